@@ -43,6 +43,10 @@ def start(context):
               peer.closed(CLIENTS, bar="ratio >= 0.4")]),
         Case("three nodes, half of peak", "answers/s", three.open(BUDGET_MS), bar=WITHIN_BUDGET),
     ]
+    with_readers = scattered.Scattered(context, sessions, SOLD_OUT_PERCENT, readers=3)
+    cases.append(Case(f"three voters and three readers, {2 * CLIENTS} clients", "answers/s",
+                      with_readers.closed(2 * CLIENTS),
+                      [Peer("souk, three nodes", three.closed(CLIENTS), bar="cpu_ratio <= 1.25")]))
     if context.seconds * context.rounds > SHORT_S:
         six = scattered.Scattered(context, sessions, SOLD_OUT_PERCENT, nodes=6)
         cases += [

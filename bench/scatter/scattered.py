@@ -16,14 +16,14 @@ STAGES = ("context", "tokens", "search", "rank")
 
 
 class Scattered(souk_cluster.Cluster):
-    """Three nodes, or more that share the same shards at replication factor 3."""
+    """Three nodes, or more that share the same shards at replication factor 3, or read them."""
 
-    def __init__(self, context, sessions, sold_out_percent, nodes=souk_cluster.NODES):
+    def __init__(self, context, sessions, sold_out_percent, nodes=souk_cluster.NODES, readers=0):
         super().__init__(context, 0, "--customer-shards", CUSTOMER_SHARDS)
         self.sessions = sessions
         self.peaks = []
-        if nodes > souk_cluster.NODES:
-            self.scale(nodes)
+        if nodes + readers > souk_cluster.NODES:
+            self.scale(nodes, readers)
         address = ",".join(self.addresses)
         for kind, path, *options in (
                 ("sessions", sessions.evidence, "--end", souk_node.END),
@@ -41,8 +41,11 @@ class Scattered(souk_cluster.Cluster):
         if "--join" in options:
             self.seed = options[-1]
 
-    def scale(self, count):
-        nodes = ", ".join(f"{{name: n{node + 1}, zone: {ZONES[node % 3]}}}" for node in range(count))
+    def scale(self, voters, readers):
+        count = voters + readers
+        roles = ["voter"] * voters + ["reader"] * readers
+        nodes = ", ".join(f"{{name: n{node + 1}, zone: {ZONES[node % 3]}, role: {role}}}"
+                          for node, role in enumerate(roles))
         manifest = self.folder / "cluster.yaml"
         manifest.write_text(f"apiVersion: souk.dev/v1\nkind: Cluster\nspec: {{nodes: [{nodes}]}}\n")
         self.ask("apply", "-f", manifest)
@@ -53,8 +56,11 @@ class Scattered(souk_cluster.Cluster):
     @staticmethod
     def is_whole(status):
         data = [shard for shard in status["shards"] if shard["table"] in souk_cluster.TABLES]
-        return souk_cluster.Cluster.is_whole({"shards": data} if len(status["nodes"]) > souk_cluster.NODES
-                                             else status)
+        if len(status["nodes"]) == souk_cluster.NODES:
+            return souk_cluster.Cluster.is_whole(status)
+        voters = [{**shard, "replicas": [one for one in shard["replicas"] if not one["reader"]]} for shard in data]
+        return (souk_cluster.Cluster.is_whole({"shards": voters}) and
+                all(one["lag"] == 0 for shard in data for one in shard["replicas"]))
 
     def counted(self):
         """What all nodes count, summed."""
