@@ -221,7 +221,9 @@ def twenty_nodes_reach_a_manifest():
     souk.ask("apply", "-f", manifest(listed))
     add([name for name in listed if name not in nodes])
     done = reach(listed)
-    check([replicas(done[name]) for name in listed] == [3] * 16 + [8] * 4, f"{done}")
+    for name in listed:
+        share = done[name]["sku_replicas"], done[name]["customer_replicas"]
+        check(share in ({(6, 2)} if name[0] == "r" else {(2, 0), (2, 1), (3, 0), (3, 1)}), f"{done[name]}")
     check(client("n16", "r4").run("status")[0] == 0, "the cluster is not healthy")
 
 

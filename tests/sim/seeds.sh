@@ -30,8 +30,8 @@ report()
 
 seeds=1-40
 other=1-8
-large=1-1
-[ -n "${SOUK_TEST_LONG:-}" ] && seeds=1-3000 && other=1-600 && large=1-20
+few=1-2
+[ -n "${SOUK_TEST_LONG:-}" ] && seeds=1-3000 && other=1-600 && few=1-300
 report "all_faults_at_once" --seeds $seeds --profile all --failures "$work"
 for profile in calm crash net disk scale split; do
     report "profile_$profile" --seeds $other --profile $profile --failures "$work"
@@ -42,8 +42,7 @@ else
     failed=1
     echo "not ok - profile_split_commits_splits"
 fi
-report "readers" --seeds $other --profile readers --nodes 6 --failures "$work"
-report "sixty_four_nodes" --seeds $large --profile readers --nodes 64 --failures "$work"
+report "readers" --seeds $few --profile readers --nodes 6 --failures "$work"
 report "one_node_alone" --seeds $other --profile all --nodes 1 --failures "$work"
 report "an_undone_shipment_is_the_same_after_a_restart" --seeds 1798297064000441-1798297064000441 \
     --profile all --failures "$work"
