@@ -110,6 +110,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects writes with MEMORY_FULL."
           runbook: docs/monitoring.md#soukmemoryfull
+      - alert: SoukBuyersEvicted
+        expr: increase(souk_evidence_evicted_buyers_total[1h]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has evicted buyers from the recommendation evidence for lack of memory."
+          runbook: docs/monitoring.md#soukbuyersevicted
       - alert: SoukIdempotencyWindowShort
         expr: souk_request_id_window_seconds > 0 and souk_request_id_window_seconds < 3600
         for: 15m

@@ -175,6 +175,17 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukMemoryFull",alertstate="firing"})
         eval_time: 3m
         exp_samples: [{labels: '{instance="a",severity="critical"}', value: 1}]
+  - name: SoukBuyersEvicted
+    interval: 1m
+    input_series:
+      - {series: 'souk_evidence_evicted_buyers_total{instance="a"}', values: 0x10 40x90}
+      - {series: 'souk_evidence_evicted_buyers_total{instance="b"}', values: 7x100}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukBuyersEvicted",alertstate="firing"}', eval_time: 10m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukBuyersEvicted",alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
+      - {expr: 'ALERTS{alertname="SoukBuyersEvicted",alertstate="firing"}', eval_time: 80m, exp_samples: []}
   - name: SoukIdempotencyWindowShort
     interval: 1m
     input_series:

@@ -100,6 +100,8 @@ static const struct role_rule role_table[] = {
     {"PersonaService/DeletePreference",       RULE_STOREFRONT},
     {"PersonaService/DeleteSubProfile",       RULE_STOREFRONT},
     {"PurgeService/PurgeErased",             OPERATOR},
+    {"EvidenceService/RebuildEvidence",      OPERATOR},
+    {"EvidenceService/GetEvidenceStatus",    RULE_ANALYST},
     {"PriceService/QuotePrices",             RULE_STOREFRONT},
     {"PriceService/ListRedemptions",         OPERATOR},
     {"RecommendService/Recommend",           RULE_STOREFRONT | RULE_ANALYST | RULE_SHEDDABLE},

@@ -197,7 +197,8 @@ static void governor_told(struct shard_call *call)
 static bool governor_is_near(const struct shard_usage *usage,
                              const struct shard_allowance *allowance)
 {
-    return allowance->full || usage->evidence_bytes > allowance->evidence_bytes / 2 ||
+    return allowance->full || usage->evicted ||
+           usage->evidence_bytes > allowance->evidence_bytes / 2 ||
            usage->request_bytes > allowance->request_bytes / 2 ||
            usage->ended_bytes > allowance->ended_bytes / 2;
 }

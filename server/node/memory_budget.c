@@ -214,6 +214,8 @@ struct shard_allowance memory_share_of(const struct memory_share *share,
         .event_retention_ms = limits[CLUSTER_LIMIT_EVENT_RETENTION] * 1000,
         .ledger_retention_ms = limits[CLUSTER_LIMIT_LEDGER_RETENTION] * 1000,
         .full = share->full,
+        /* Shards rebuild at the same time, so none may count on what the others leave. */
+        .rebuild_bytes = share_part(evidence, share->customer_replicas, evidence),
         .sessions = share_sessions(share),
     };
 }

@@ -43,7 +43,10 @@
     X(CLOCK_ERROR,          GAUGE,     "souk_clock_error_seconds",        "How far this node's clock is ahead of those of a majority of the nodes; negative if behind, 0 within 2 seconds") \
     X(CLOCK_SKEW,           GAUGE,     "souk_clock_skew_seconds",         "Largest difference between this node's clock and that of a follower of a shard that it leads") \
     X(LOG_TIME_AHEAD,       GAUGE,     "souk_log_time_ahead_seconds",     "Lead of log time over this node's clock, on the shard where it is largest; 0 if log time is not ahead") \
-    X(EVIDENCE_WINDOW,      GAUGE,     "souk_evidence_window_seconds",    "Idle time after which an actor leaves the recommendation evidence, on the shard where it is shortest; 0 while no actor has left") \
+    X(EVIDENCE_WINDOW,      GAUGE,     "souk_evidence_window_seconds",    "Idle time of the most recent actor that has left the recommendation evidence, on the shard where it is shortest; 0 while none is out") \
+    X(ACTORS_EVICTED,       COUNTER,   "souk_evidence_evicted_total",     "Actors that this node's replicas have evicted from the recommendation evidence for lack of memory") \
+    X(BUYERS_EVICTED,       COUNTER,   "souk_evidence_evicted_buyers_total", "Those of souk_evidence_evicted_total that had bought something") \
+    X(ACTORS_RESTORED,      COUNTER,   "souk_evidence_restored_total",    "Evicted actors that a rebuild has brought back into this node's replicas") \
     X(EVENT_ID_WINDOW,      GAUGE,     "souk_event_id_window_seconds",    "Time for which a repeated event id is a duplicate, on the shard where it is shortest; 604800 unless memory is short") \
     X(REQUEST_WINDOW,       GAUGE,     "souk_request_id_window_seconds",  "Length of the idempotency window on the shard where it is shortest; 86400 unless memory is short") \
     X(EXPIRED_WINDOW,       GAUGE,     "souk_expired_hold_window_seconds", "Time for which an expired hold can be committed late, on the shard where it is shortest; 86400 unless memory is short") \

@@ -74,6 +74,7 @@
     X(lane_prev_ignored,  "a shard takes a stream's item whatever should come before it") \
     X(sale_repeated,     "a report of an order that comes again is stored again")       \
     X(copy_unordered,    "a copy takes events that do not follow on from its end")      \
+    X(restore_unfenced,  "a step of a rebuild applies whatever has happened since it was read") \
     X(replica_id_reused,  "the directory gives the next replica the id of the last one")
 /* clang-format on */
 

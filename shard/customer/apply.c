@@ -130,9 +130,9 @@ void customer_append_event(struct customer_shard *shard,
                            const struct customer_event *event)
 {
     struct customer_row *row = customer_find_or_add(shard, event->customer);
-    customer_block_add(shard, row, &(const struct row_event){*event, shard->log_ms});
-    uint64_t ordinal = row->first_ordinal + row->event_count - 1;
-    if (customer_index_event(shard, row, event, ordinal)) {
+    const struct row_event stored = {*event, shard->log_ms};
+    uint64_t ordinal = customer_block_add(shard, row, &stored);
+    if (customer_run_add(shard, row, &stored, ordinal)) {
         customer_touch(shard, row);
     }
     person_add_event(shard, row, event, ordinal);
@@ -530,12 +530,13 @@ void customer_apply(struct customer_shard *shard, const struct customer_command 
     case CUSTOMER_TICK:
         return;
     case CUSTOMER_TRIM:
-        if (shard->feature_level >= FEATURE_LEVEL_2) {
-            customer_trim_apply(shard, &command->trim);
-            out->status = customer_limits_apply(shard, &command->trim);
-        } else {
-            out->status = STATUS_INVALID;
-        }
+        out->status = customer_trim_apply(shard, &command->trim);
+        return;
+    case CUSTOMER_REBUILD:
+        out->status = rebuild_request(shard);
+        return;
+    case CUSTOMER_RESTORE:
+        out->status = rebuild_apply(shard, &command->restore);
         return;
     default:
         out->status = STATUS_INVALID; /* an old log may hold anything */

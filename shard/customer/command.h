@@ -26,6 +26,8 @@ enum customer_command_kind {
     CUSTOMER_PERSONA = 8,
     CUSTOMER_TRIGGERS = 9, /* level 2: what the scanner decided for one customer */
     CUSTOMER_SALE = 10,    /* level 3: a report from the shard of an order */
+    CUSTOMER_REBUILD = 11, /* level 3: asks for a rebuild of the evidence */
+    CUSTOMER_RESTORE = 12, /* level 3, by the leader: a step of a rebuild */
 };
 
 /* What makes a command exactly-once. Events are so by event_id, or by import line. */
@@ -106,6 +108,46 @@ struct customer_trim {
     int64_t purge_before_ms;    /* stored events, once their actor has left memory */
     struct customer_limits limits;
     uint64_t sweep_to; /* actors below this rank get the limits now; 0: all (limits.c) */
+    /* Level 3: these actors leave too, unless they have had an event since. */
+    struct slice evicted; /* be64(high) be64(low) of each */
+    int64_t evicted_before_ms;
+    uint32_t evicted_values; /* bit v: one of them has the value v */
+};
+
+/* Who leaves memory first. */
+enum customer_value {
+    CUSTOMER_VALUE_VISITOR, /* has only looked */
+    CUSTOMER_VALUE_SHOPPER, /* has a cart, a wish, a rating, a profile or a login */
+    CUSTOMER_VALUE_BUYER,
+    CUSTOMER_VALUES,
+};
+
+/* Where the rebuilding of a shard's evidence stands (rebuild_plan.c). */
+struct customer_rebuild {
+    bool requested;
+    uint32_t stage;          /* 1 + the value that this pass restores; 0: none runs */
+    uint32_t round;          /* counts the passes of the stage */
+    struct hash128 position; /* the highest actor yet to come; zero: the pass is over */
+    int64_t floor_ms;        /* actors whose last event is older stay evicted */
+    int64_t next_ms;         /* none begins by itself before */
+    int64_t pause_ms;        /* which is so long after the last one that did */
+};
+
+/* Stored events of an actor. */
+struct customer_piece {
+    struct hash128 actor;
+    uint64_t ordinal;   /* of the first */
+    struct slice block; /* row_events_open */
+    bool oldest;        /* the actor has no earlier ones */
+};
+
+/* It applies only to the state that it was planned on. */
+struct customer_restore {
+    uint64_t version;                    /* row_cache.version */
+    const struct customer_piece *pieces; /* ascending */
+    uint32_t piece_count;
+    uint32_t cold; /* row_cache.cold and .rebuild after the step */
+    struct customer_rebuild rebuild;
 };
 
 /* It applies only to the state that it was decided on, so it needs no request id. */
@@ -129,6 +171,7 @@ struct customer_command {
         struct persona_command persona;
         struct customer_triggers triggers;
         struct sale_report sale;
+        struct customer_restore restore;
     };
 };
 

@@ -146,6 +146,7 @@ struct customer_usage {
     int64_t ids_from_ms;
     int64_t requests_from_ms;
     uint64_t actors;       /* with events in memory */
+    bool evicted;          /* a rebuild may find events that are not */
     uint64_t caps_percent; /* of the fullest cap of level 1 */
     uint64_t imports;
     uint64_t imports_refused;
@@ -157,12 +158,47 @@ struct customer_allowance {
     uint64_t index_bytes; /* of them in use by the sink, for the same actors */
     uint64_t request_bytes;
     int64_t retention_ms; /* 0: keep */
+    /* Level 3. */
+    uint64_t rebuild_bytes; /* what a rebuild may fill; 0: it has to wait */
+    bool unanimous;         /* every voter has said what it can afford */
+    size_t step_bytes;      /* of actors or events in one command; at least 2048 */
 };
 /* The next CUSTOMER_TRIM, a bounded step towards the allowance; false when none is due at
  * the leader's bounded time, and always at level 1. */
 bool customer_trim_plan(const struct customer_shard *shard,
                         const struct customer_allowance *allowance, int64_t bounded_ms,
                         struct customer_trim *out_trim);
+/* Level 3: adds to that trim the actors that it evicts. The arena has no limit. */
+void customer_eviction_plan(const struct customer_shard *shard,
+                            const struct customer_allowance *allowance,
+                            struct arena *arena, struct customer_trim *trim);
+/* The log time at which the next CUSTOMER_RESTORE is due; INT64_MAX: none is. */
+int64_t customer_rebuild_due_ms(const struct customer_shard *shard,
+                                const struct customer_allowance *allowance);
+/* That command, for which it reads a bounded part of the store; false when none is due. The arena has
+ * no limit. */
+bool customer_rebuild_plan(struct customer_shard *shard,
+                           const struct customer_allowance *allowance, int64_t bounded_ms,
+                           struct arena *arena, struct customer_restore *out_restore);
+
+struct customer_rebuild_status {
+    bool running;
+    uint32_t stage;         /* as in struct customer_rebuild */
+    uint32_t percent;       /* of this pass */
+    uint32_t evicted_stage; /* 1 + the highest value that may be evicted; 0: none */
+    uint64_t actors;        /* in memory */
+};
+struct customer_rebuild_status
+customer_rebuild_status(const struct customer_shard *shard);
+
+/* Actors that have left memory for lack of room, or come back, since the last call. */
+struct customer_turnover {
+    uint64_t evicted;
+    uint64_t evicted_buyers;
+    uint64_t restored;
+};
+struct customer_turnover customer_take_turnover(struct customer_shard *shard);
+
 /* Adds to a CUSTOMER_TRIM the next bounded step towards these limits; false when they are
  * reached, and always at level 1. */
 bool customer_limits_plan(const struct customer_shard *shard,

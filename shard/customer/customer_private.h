@@ -7,7 +7,7 @@
  *     flush.c     collect and flushed        read.c     what can be asked
  *     erase.c     what is left of a customer who goes: nothing
  *     read_all.c  everybody's events         trim.c     what leaves memory
- *     purge.c     what leaves the store
+ *     purge.c     what leaves the store      eviction.h which actors are in memory
  */
 #ifndef SOUK_SHARD_CUSTOMER_CUSTOMER_PRIVATE_H
 #define SOUK_SHARD_CUSTOMER_CUSTOMER_PRIVATE_H
@@ -22,6 +22,7 @@
 #include "shard/customer/customer.h"
 #include "shard/customer/erased.h"
 #include "shard/customer/event_ids.h"
+#include "shard/customer/eviction.h"
 #include "shard/customer/orders.h"
 #include "shard/customer/outbox.h"
 #include "shard/customer/persona_private.h"
@@ -30,6 +31,7 @@
 
 enum {
     EVENT_BLOCK_BYTES_MAX = 256 * 1024, /* then the next one begins */
+    TRIM_SLACK_PARTS = 256, /* a trim aims this fraction below the allowance */
 };
 
 /* Events that the store does not have yet, or is not known to have. */
@@ -38,6 +40,7 @@ struct event_block {
     struct list flying; /* of the shard, once collected */
     struct customer_row *row;
     uint64_t ordinal; /* of its first event */
+    uint64_t end;     /* the ordinal after its last */
     uint64_t index;   /* of the collect that took it; 0 not yet taken */
     struct buffer bytes;
 };
@@ -85,14 +88,19 @@ struct customer_row {
     bool counts_elsewhere; /* a copy, or an actor that has a complete one */
     bool is_copy;
     bool person_stale;
+    uint8_t value; /* enum customer_value; like the next, no part of the state */
+    bool whole;    /* the store is known to have no events before the run */
     uint64_t etag;
-    /* The run: the actor's events since it last left memory. */
+    /* The run: the actor's events since it last left memory, after those that were restored. */
     uint64_t event_count;
-    uint64_t first_ordinal;
-    uint32_t action_count;        /* those other than impressions; it may wrap */
+    uint64_t restored_count;
+    uint64_t from_ordinal;  /* of the first of all */
+    uint64_t first_ordinal; /* of the first that was not restored; no gap follows */
+    uint32_t action_count;  /* those other than impressions; it may wrap */
+    uint32_t weight;
     int64_t last_ms;              /* log time of the last */
     int64_t oldest_ms;            /* when the earliest occurred */
-    struct list recent;           /* among the actors with a run, by last_ms */
+    struct heap_node idle;        /* among the actors of its value */
     struct session_event *events; /* sorted; the newest of those that count */
     uint64_t *places; /* of each of them (hash_place); NULL: none names a location */
     uint32_t event_kept;
@@ -107,6 +115,18 @@ struct customer_row {
     struct lasting *lasting;
     struct customer_row *person; /* person.c; NULL unless a copy that counts has a run */
 };
+
+/* The ordinal of the run's next event. */
+static inline uint64_t customer_run_end(const struct customer_row *row)
+{
+    return row->first_ordinal + row->event_count - row->restored_count;
+}
+
+/* The order of actors in the store. */
+static inline bool customer_below(struct hash128 a, struct hash128 b)
+{
+    return a.high != b.high ? a.high < b.high : a.low < b.low;
+}
 
 /* The row that has the person's events. */
 static inline const struct customer_row *
@@ -151,7 +171,9 @@ struct customer_shard {
     struct list dirty;
     struct list erased;
     struct list erasing; /* collected, and not known to be deleted */
-    struct list recent;  /* longest idle first */
+    struct eviction eviction;
+    const struct customer_row *recalled; /* recall.h; NULL between reads */
+    struct row_cache cache;
     struct row_trimmed trimmed;
     struct row_limits limits;
     struct {
@@ -223,6 +245,9 @@ struct customer_row *customer_row_new(struct hash128 id); /* in no map */
 void customer_touch(struct customer_shard *shard, struct customer_row *row);
 struct customer_row *customer_find(const struct customer_shard *shard,
                                    struct hash128 customer);
+/* For reads of the person's own history: the recalled row, if there is one. */
+const struct customer_row *customer_find_to_read(const struct customer_shard *shard,
+                                                 struct hash128 customer);
 struct customer_row *customer_find_or_add(struct customer_shard *shard,
                                           struct hash128 customer);
 void customer_mark_dirty(struct customer_shard *shard, struct customer_row *row);
@@ -251,13 +276,18 @@ static inline bool customer_row_empty(const struct customer_row *row)
     return row->event_count == 0 && row->profile == NULL && row->person == NULL &&
            !row->person_stale;
 }
-/* Adds an event of this log time to the row's run; returns its ordinal. */
-uint64_t customer_run_extend(struct customer_shard *shard, struct customer_row *row,
-                             int64_t log_ms);
+/* Adds an event to the row's run and to its indexes. True if it is kept for sessions. */
+bool customer_run_add(struct customer_shard *shard, struct customer_row *row,
+                      const struct row_event *event, uint64_t ordinal);
+/* The same for a stored event, whose id is remembered if it was imported. */
+void customer_run_load(struct customer_shard *shard, struct customer_row *row,
+                       const struct row_event *event, uint64_t ordinal);
 /* Frees all that follows from the run. The sink learns it from customer_derive. */
 void customer_run_clear(struct customer_shard *shard, struct customer_row *row);
 /* Event ids recorded before this log time are forgotten. */
 int64_t customer_ids_from_ms(const struct customer_shard *shard);
+/* After event ids that were recorded up to this log time have been forgotten. */
+void customer_raise_event_floor(struct customer_shard *shard, int64_t newest_ms);
 /* Forgets the requests applied before this log time; `early`: only those that the floor
  * can then refuse. */
 void customer_forget_requests(struct customer_shard *shard, int64_t before_ms,
@@ -280,7 +310,7 @@ void customer_derive(struct customer_shard *shard, struct customer_row *row);
 /* After an event was added to the part's own row. */
 void person_add_event(struct customer_shard *shard, struct customer_row *part,
                       const struct customer_event *event, uint64_t ordinal);
-/* Before the part's run is cleared. */
+/* Before the part's run is cleared, and after events were restored to it. */
 void person_run_ends(struct customer_shard *shard, struct customer_row *part);
 /* After the persona of a row, which may be a copy, has changed. */
 void person_copy_changed(struct customer_shard *shard, const struct customer_row *copy,
@@ -288,11 +318,17 @@ void person_copy_changed(struct customer_shard *shard, const struct customer_row
                          const struct persona_node *after);
 void person_invalidate(struct customer_shard *shard, struct customer_row *row);
 void person_build(struct customer_shard *shard, struct customer_row *row);
+void person_merge(struct customer_shard *shard, struct customer_row *person,
+                  const struct customer_row *part);
 
 /* lasting.c */
 /* For every event that leaves the kept ones. */
 void lasting_add(struct customer_shard *shard, struct customer_row *row,
                  const struct session_event *event);
+/* Ends a restored dismissal if `later`, the events that had left before, touch its item. */
+void lasting_end_if_clicked(struct customer_row *row,
+                            const struct customer_event *dismissal,
+                            const struct left_out *later);
 void lasting_clear(struct customer_shard *shard, struct customer_row *row);
 /* The person's lasting and kept events as one row; only the kept ones if the arena is full. */
 struct customer_row customer_row_to_read(const struct customer_row *row,
@@ -342,11 +378,18 @@ bool customer_erasure_pending(const struct customer_shard *shard,
                               struct hash128 customer);
 
 /* trim.c */
-void customer_trim_apply(struct customer_shard *shard, const struct customer_trim *trim);
+MUST_USE enum status customer_trim_apply(struct customer_shard *shard,
+                                         const struct customer_trim *trim);
 /* Whether the store may have events of actors that are not in memory. */
 static inline bool customer_has_cold(const struct customer_shard *shard)
 {
     return shard->trimmed.ordinal_base > 0;
+}
+
+/* It changes when an actor that is not in memory may have got or lost events. */
+static inline uint64_t customer_cold_epoch(const struct customer_shard *shard)
+{
+    return (uint64_t)shard->trimmed.evidence_before_ms + shard->trimmed.ordinal_base;
 }
 
 /* purge.c: deletes some of the blocks that are past their retention. */
@@ -357,12 +400,15 @@ void customer_key_bounds(const struct customer_shard *shard, struct buffer *star
                          struct buffer *end);
 
 /* flush.c */
-void customer_block_add(struct customer_shard *shard, struct customer_row *row,
-                        const struct row_event *event);
+/* Queues an event for the store, before it joins the run. Returns its ordinal. */
+uint64_t customer_block_add(struct customer_shard *shard, struct customer_row *row,
+                            const struct row_event *event);
 
 /* --- left_out.c ------------------------------------------------------------------------ */
 
 void left_out_clear(struct customer_shard *shard, struct customer_row *row);
+/* The kinds of the item's events; 0 also if items are no longer told apart. */
+uint32_t left_out_kinds(const struct left_out *left, uint64_t sku_hash);
 /* Events of these kinds are not kept. */
 void left_out_add(struct customer_shard *shard, struct customer_row *row,
                   struct customer_left_out item);

@@ -64,13 +64,25 @@ static void events_put(struct customer_row *row, uint32_t at,
     }
 }
 
+/* Most events are the newest, but a rebuild brings the oldest. */
+static uint32_t events_place(const struct customer_row *row,
+                             const struct session_event *event)
+{
+    uint32_t low = 0, high = row->event_kept;
+    for (uint32_t middle = high - 1; low < high; middle = low + (high - low) / 2) {
+        if (session_event_compare(&row->events[middle], event) > 0) {
+            high = middle;
+        } else {
+            low = middle + 1;
+        }
+    }
+    return low;
+}
+
 void customer_keep(struct customer_shard *shard, struct customer_row *row,
                    const struct session_event *kept, uint64_t place)
 {
-    uint32_t at = row->event_kept;
-    while (at > 0 && session_event_compare(&row->events[at - 1], kept) > 0) {
-        at--;
-    }
+    uint32_t at = events_place(row, kept);
     if (row->event_kept == CUSTOMER_EVIDENCE_EVENTS_MAX) {
         const struct session_event *leaves = at > 0 ? &row->events[0] : kept;
         left_out_add(shard, row,

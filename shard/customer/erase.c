@@ -74,7 +74,10 @@ void customer_erase_history(struct customer_shard *shard, struct hash128 actor,
                             struct customer_erasure *erased)
 {
     struct customer_row *row = customer_find(shard, actor);
-
+    if (shard->feature_level >= FEATURE_LEVEL_3 && customer_has_cold(shard)) {
+        eviction_fence(shard);
+        eviction_mark(shard, actor, NULL);
+    }
     if (row != NULL) {
         erased->events += row->event_count;
         erased->sessions += row->told_count;

@@ -8,19 +8,21 @@ enum {
     ROW_BYTES_ABOUT = 64, /* a key and the batch's own bytes, for dirty_bytes */
 };
 
-void customer_block_add(struct customer_shard *shard, struct customer_row *row,
-                        const struct row_event *event)
+uint64_t customer_block_add(struct customer_shard *shard, struct customer_row *row,
+                            const struct row_event *event)
 {
     struct event_block *block = NULL;
     if (row->event_count == 0) {
-        row->first_ordinal = shard->trimmed.ordinal_base;
+        row->from_ordinal = row->first_ordinal = shard->trimmed.ordinal_base;
+        row->whole = !eviction_has_cold(shard);
     } else if (!list_empty(&row->blocks)) {
         block = LIST_ENTRY(row->blocks.previous, struct event_block, blocks);
     }
-    if (block == NULL || block->index != 0 || block->bytes.size > EVENT_BLOCK_BYTES_MAX) {
+    if (block == NULL || block->index != 0 || block->end != customer_run_end(row) ||
+        block->bytes.size > EVENT_BLOCK_BYTES_MAX) {
         block = memory_zalloc(sizeof *block);
         block->row = row;
-        block->ordinal = row->first_ordinal + row->event_count;
+        block->end = block->ordinal = customer_run_end(row);
         list_init(&block->flying);
         buffer_init(&block->bytes);
         row_events_begin(&block->bytes);
@@ -30,8 +32,8 @@ void customer_block_add(struct customer_shard *shard, struct customer_row *row,
     size_t before = block->bytes.size;
     row_events_add(&block->bytes, event);
     shard->dirty_bytes += block->bytes.size - before;
-    (void)customer_run_extend(shard, row, event->log_ms);
     customer_mark_dirty(shard, row);
+    return block->end++;
 }
 
 struct collect {
@@ -87,6 +89,17 @@ static void collect_erased(struct collect *collect)
     }
 }
 
+static void collect_marks(struct collect *collect)
+{
+    struct eviction *eviction = &collect->shard->eviction;
+    if (eviction->marks.change_count > 0) {
+        store_batch_append(collect->batch, &eviction->marks);
+        store_batch_close(&eviction->marks);
+        store_batch_init(&eviction->marks);
+        eviction->marks_index = collect->shard->index;
+    }
+}
+
 static void collect_requests(struct collect *collect)
 {
     struct customer_shard *shard = collect->shard;
@@ -136,6 +149,7 @@ void customer_collect(struct customer_shard *shard, struct store_batch *batch)
     buffer_init(&collect.value);
     customer_purge(shard, batch);
     collect_erased(&collect);
+    collect_marks(&collect);
     while ((node = list_pop(&shard->dirty)) != NULL) {
         collect_customer(&collect, LIST_ENTRY(node, struct customer_row, dirty));
     }
@@ -150,7 +164,8 @@ void customer_collect(struct customer_shard *shard, struct store_batch *batch)
                                       .event_floor_ms = shard->event_floor_ms,
                                       .request_floor_ms = shard->request_floor_ms,
                                       .trimmed = shard->trimmed,
-                                      .limits = shard->limits};
+                                      .limits = shard->limits,
+                                      .cache = shard->cache};
         row_key_shard(&collect.key, shard->options.range.first);
         row_shard_encode(&collect.value, &row);
         collect_put(&collect, buffer_slice(&collect.value));
@@ -163,6 +178,7 @@ void customer_collect(struct customer_shard *shard, struct store_batch *batch)
 
 void customer_flushed(struct customer_shard *shard, uint64_t index)
 {
+    shard->eviction.flushed_index = index;
     while (!list_empty(&shard->flying)) {
         struct event_block *block =
             LIST_ENTRY(shard->flying.next, struct event_block, flying);

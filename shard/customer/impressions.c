@@ -79,7 +79,7 @@ enum status customer_impressions(const struct customer_shard *shard,
                                  const struct customer_impression **out_impressions,
                                  uint32_t *out_count)
 {
-    const struct customer_row *row = customer_find(shard, customer);
+    const struct customer_row *row = customer_find_to_read(shard, customer);
     const struct impressions *kept = row != NULL && !row->personalization_withdrawn
                                          ? customer_history_row(row)->impressions
                                          : NULL;

@@ -71,6 +71,20 @@ void lasting_add(struct customer_shard *shard, struct customer_row *row,
     lasting->events[at] = *event;
 }
 
+void lasting_end_if_clicked(struct customer_row *row,
+                            const struct customer_event *dismissal,
+                            const struct left_out *later)
+{
+    const uint32_t no_clicks = 1 << CUSTOMER_EVENT_RETURN | 1 << CUSTOMER_EVENT_CANCEL |
+                               1 << CUSTOMER_EVENT_CART_REMOVE;
+    if (row->lasting != NULL &&
+        (left_out_kinds(later, dismissal->sku_hash) & ~no_clicks) != 0) {
+        lasting_end_dismissal(row->lasting, &(const struct session_event){
+                                                .occurred_ms = dismissal->occurred_ms + 1,
+                                                .sku_hash = dismissal->sku_hash});
+    }
+}
+
 void lasting_clear(struct customer_shard *shard, struct customer_row *row)
 {
     if (row->lasting != NULL) {

@@ -34,6 +34,14 @@ static uint32_t left_out_place(const struct left_out *left, uint64_t sku_hash)
     return low;
 }
 
+uint32_t left_out_kinds(const struct left_out *left, uint64_t sku_hash)
+{
+    uint32_t at = left_out_place(left, sku_hash);
+    return at < left->count && left->items[at].sku_hash == sku_hash
+               ? left->items[at].kinds
+               : 0;
+}
+
 /* Too many to tell them apart: from now on it may be any item. */
 static void left_out_join(struct left_out *left)
 {

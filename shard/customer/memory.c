@@ -21,6 +21,14 @@ struct customer_row *customer_find(const struct customer_shard *shard,
     return (void *)map_find(&shard->customers, customer.low, customer_equal, &customer);
 }
 
+const struct customer_row *customer_find_to_read(const struct customer_shard *shard,
+                                                 struct hash128 customer)
+{
+    return shard->recalled != NULL && persona_same(shard->recalled->id, customer)
+               ? shard->recalled
+               : customer_find(shard, customer);
+}
+
 struct customer_row *customer_row_new(struct hash128 id)
 {
     struct customer_row *row = memory_zalloc(sizeof *row);
@@ -28,7 +36,6 @@ struct customer_row *customer_row_new(struct hash128 id)
     list_init(&row->touched);
     list_init(&row->dirty);
     list_init(&row->blocks);
-    list_init(&row->recent);
     return row;
 }
 
@@ -92,15 +99,27 @@ void customer_row_drop(struct customer_shard *shard, struct customer_row *row)
     free(row);
 }
 
-uint64_t customer_run_extend(struct customer_shard *shard, struct customer_row *row,
-                             int64_t log_ms)
+bool customer_run_add(struct customer_shard *shard, struct customer_row *row,
+                      const struct row_event *event, uint64_t ordinal)
 {
     persona_summary_invalidate(shard, row->id);
-    shard->actors += row->event_count == 0;
-    row->last_ms = log_ms;
-    list_remove(&row->recent);
-    list_append(&shard->recent, &row->recent);
-    return row->first_ordinal + row->event_count++;
+    if (row->event_count == 0 || event->log_ms > row->last_ms) {
+        row->last_ms = event->log_ms;
+    }
+    shard->actors += row->event_count++ == 0;
+    bool kept = customer_index_event(shard, row, &event->event, ordinal);
+    eviction_rank(shard, row, &event->event);
+    return kept;
+}
+
+void customer_run_load(struct customer_shard *shard, struct customer_row *row,
+                       const struct row_event *event, uint64_t ordinal)
+{
+    if (event->event.origin != CUSTOMER_ORIGIN_COPY && event->event.line != 0 &&
+        event->event.event_id.size > 0) {
+        customer_imported_add(shard, row, event->event.event_id);
+    }
+    (void)customer_run_add(shard, row, event, ordinal);
 }
 
 void customer_run_clear(struct customer_shard *shard, struct customer_row *row)
@@ -118,8 +137,9 @@ void customer_run_clear(struct customer_shard *shard, struct customer_row *row)
     free(row->events);
     free(row->places);
     hash_table_close(&row->imported);
-    list_remove(&row->recent);
+    eviction_unrank(shard, row);
     row->event_count = 0;
+    row->restored_count = 0;
     row->action_count = 0;
     row->events = NULL;
     row->places = NULL;
@@ -244,17 +264,22 @@ int64_t customer_ids_from_ms(const struct customer_shard *shard)
     return trimmed != 0 && trimmed > week ? trimmed : week;
 }
 
+void customer_raise_event_floor(struct customer_shard *shard, int64_t newest_ms)
+{
+    /* However short the window has become, a fresh id is accepted. */
+    int64_t most = shard->log_ms - CUSTOMER_REQUEST_KEEP_LEAST_MS;
+    int64_t floor = newest_ms + CUSTOMER_CLOCK_AHEAD_MS;
+    floor = floor < most ? floor : most;
+    if (floor > shard->event_floor_ms) {
+        shard->event_floor_ms = floor;
+    }
+}
+
 void customer_forget(struct customer_shard *shard)
 {
     int64_t newest = event_ids_forget(&shard->ids, customer_ids_from_ms(shard));
     if (newest != INT64_MIN) {
-        /* However short the window has become, a fresh id is accepted. */
-        int64_t most = shard->log_ms - CUSTOMER_REQUEST_KEEP_LEAST_MS;
-        int64_t floor = newest + CUSTOMER_CLOCK_AHEAD_MS;
-        floor = floor < most ? floor : most;
-        if (floor > shard->event_floor_ms) {
-            shard->event_floor_ms = floor;
-        }
+        customer_raise_event_floor(shard, newest);
     }
     customer_forget_requests(shard, shard->log_ms - CUSTOMER_REQUEST_KEEP_MS, false);
 }
@@ -295,6 +320,7 @@ void customer_memory_close(struct customer_shard *shard)
     map_free_nodes(&shard->requests);
     import_lanes_close(&shard->lanes);
     event_ids_close(&shard->ids);
+    eviction_close(&shard->eviction);
     session_cut_close(&shard->cut);
     free(shard->items);
     free(shard->here);

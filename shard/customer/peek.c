@@ -14,11 +14,11 @@ struct customer_peek customer_peek(const struct customer_shard *shard,
             (persona_withdrawn(shard, customer) & PERSONA_NO_PERSONALIZATION) != 0};
     if (row != NULL && row->event_count > 0) {
         peek.has_events = true;
-        peek.mark = (struct customer_history_mark){row->first_ordinal,
-                                                   row->first_ordinal + row->event_count};
+        peek.mark =
+            (struct customer_history_mark){row->first_ordinal, customer_run_end(row)};
     } else {
         /* They may have come and gone since, or lost events to retention. */
-        peek.mark.base = ~(uint64_t)shard->trimmed.evidence_before_ms;
+        peek.mark.base = ~customer_cold_epoch(shard);
     }
     const struct persona_node *node = persona_find(shard, customer);
     if (node != NULL) {

@@ -28,8 +28,8 @@ static uint64_t person_ordinal(const struct customer_row *part, uint64_t ordinal
                                     : UINT64_C(1) << 63);
 }
 
-static void person_merge(struct customer_shard *shard, struct customer_row *person,
-                         const struct customer_row *part)
+void person_merge(struct customer_shard *shard, struct customer_row *person,
+                  const struct customer_row *part)
 {
     const struct lasting *lasting = part->lasting;
     const struct left_out *left = part->left_out;

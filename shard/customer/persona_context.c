@@ -72,7 +72,7 @@ enum status persona_context_attach(const struct customer_shard *shard,
         struct session_rules rules;
         customer_rules(shard, &rules);
         encode_zigzag(&bytes, rules.gap_ms);
-        const struct customer_row *own = customer_find(shard, query->customer);
+        const struct customer_row *own = customer_find_to_read(shard, query->customer);
         attach_events(&bytes, own != NULL ? customer_history_row(own) : NULL);
     }
     context->persona = arena_slice(arena, buffer_slice(&bytes));

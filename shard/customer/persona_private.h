@@ -11,8 +11,8 @@ struct customer_row;
 
 /* What reads would otherwise work out from every link and member. No part of the state. */
 struct persona_summary {
-    int64_t evidence_before_ms; /* the shard's, when it was made */
-    uint64_t members;           /* customer_peek.members */
+    uint64_t cold_epoch; /* the shard's, when it was made */
+    uint64_t members;    /* customer_peek.members */
     uint32_t link_bytes;
     bool valid;
     bool members_have_events;

@@ -34,8 +34,8 @@ static void summary_add_member(void *context, struct hash128 actor,
     struct persona_summary *summary = summing->summary;
     const struct customer_row *row = customer_find(summing->shard, actor);
     bool runs = row != NULL && row->event_count > 0;
-    uint64_t state = runs ? row->first_ordinal << 32 ^ row->action_count
-                          : ~(uint64_t)summary->evidence_before_ms;
+    uint64_t state =
+        runs ? row->first_ordinal << 32 ^ row->action_count : ~summary->cold_epoch;
     summary->members += hash_mix(actor.low + hash_mix(state + origin));
     summary->members_have_events |= runs;
 }
@@ -45,16 +45,14 @@ const struct persona_summary *persona_summary_of(const struct customer_shard *sh
 {
     struct persona_summary *summary = summary_in(node);
     struct persona persona;
-    if (summary->valid &&
-        summary->evidence_before_ms == shard->trimmed.evidence_before_ms) {
+    if (summary->valid && summary->cold_epoch == customer_cold_epoch(shard)) {
         return summary;
     }
     persona_get(shard, node->actor, &persona);
-    *summary =
-        (struct persona_summary){.evidence_before_ms = shard->trimmed.evidence_before_ms,
-                                 .link_bytes = persona.link_bytes,
-                                 .valid = true,
-                                 .may_have_accounts = persona.older_links > 0};
+    *summary = (struct persona_summary){.cold_epoch = customer_cold_epoch(shard),
+                                        .link_bytes = persona.link_bytes,
+                                        .valid = true,
+                                        .may_have_accounts = persona.older_links > 0};
     for (uint32_t i = 0; i < persona.link_count; i++) {
         summary->has_uncopied |= link_awaits_copy(shard, node->actor, &persona.links[i]);
         summary->may_have_accounts |= persona.links[i].account;

@@ -27,9 +27,10 @@ static uint64_t purge_judge(const struct customer_shard *shard, struct slice key
     }
     const struct customer_row *row =
         customer_find(shard, (struct hash128){key.hash, load_be64(key.id.data)});
-    if (row != NULL &&
-        (!list_empty(&row->blocks) ||
-         (row->event_count > 0 && load_be64(key.id.data + 8) >= row->first_ordinal))) {
+    const uint64_t ordinal = load_be64(key.id.data + 8);
+    const uint64_t run =
+        row != NULL && row->event_count > 0 ? row->from_ordinal : UINT64_MAX;
+    if (ordinal >= run || (row != NULL && !list_empty(&row->blocks))) {
         return 0;
     }
     enum status status = row_events_open(&reader, value);
@@ -41,7 +42,24 @@ static uint64_t purge_judge(const struct customer_shard *shard, struct slice key
         count++;
         *out_copy = event.event.origin == CUSTOMER_ORIGIN_COPY;
     }
-    return status == STATUS_NOT_FOUND ? count : 0;
+    return status == STATUS_NOT_FOUND && ordinal + count <= run ? count : 0;
+}
+
+/* A mark goes once the horizon says the same, unless a newer one may be on its way to the store. */
+static bool purge_judge_mark(const struct customer_shard *shard, struct slice key_bytes,
+                             struct slice value)
+{
+    struct key_state key;
+    struct row_mark mark;
+    if (!key_parse_state(key_bytes, &key) || key.kind != ROW_MARK || key.id.size != 8 ||
+        row_mark_decode(value, &mark) != STATUS_OK) {
+        return false;
+    }
+    const struct customer_row *row =
+        customer_find(shard, (struct hash128){key.hash, load_be64(key.id.data)});
+    return mark.last_ms < shard->trimmed.purge_before_ms &&
+           (row == NULL || row->event_count == 0) &&
+           shard->eviction.marks_index <= shard->eviction.flushed_index;
 }
 
 void customer_purge(struct customer_shard *shard, struct store_batch *batch)
@@ -66,7 +84,7 @@ void customer_purge(struct customer_shard *shard, struct store_batch *batch)
     for (unsigned rows = 0; open && cursor->valid && rows < PURGE_ROWS_MAX; rows++) {
         bool copy = false;
         uint64_t count = purge_judge(shard, cursor->key, cursor->value, &copy);
-        if (count > 0) {
+        if (count > 0 || purge_judge_mark(shard, cursor->key, cursor->value)) {
             store_batch_delete(batch, cursor->key);
             count = copy ? 0 : count < shard->events ? count : shard->events;
             shard->events -= count;

@@ -134,7 +134,7 @@ void customer_read_context(const struct customer_shard *shard,
                            struct arena *arena, struct customer_context *out_context)
 {
     struct session_rules rules;
-    const struct customer_row *row = customer_find(shard, query->customer);
+    const struct customer_row *row = customer_find_to_read(shard, query->customer);
     *out_context = (struct customer_context){0};
     if (row != NULL && !customer_row_empty(row)) {
         const struct customer_row whole = customer_row_to_read(row, arena);
@@ -191,7 +191,7 @@ enum status customer_actions(const struct customer_shard *shard, struct hash128 
                              struct arena *arena, struct customer_actions *out_actions)
 {
     struct session_rules rules;
-    const struct customer_row *row = customer_find(shard, customer);
+    const struct customer_row *row = customer_find_to_read(shard, customer);
     *out_actions = (struct customer_actions){0};
     if (row == NULL || row->personalization_withdrawn) {
         return STATUS_OK;
@@ -227,7 +227,7 @@ enum status customer_actions_add_older(const struct customer_shard *shard,
                                        struct hash128 customer, struct arena *arena,
                                        struct customer_actions *actions)
 {
-    const struct customer_row *row = customer_find(shard, customer);
+    const struct customer_row *row = customer_find_to_read(shard, customer);
     if (row == NULL || row->personalization_withdrawn ||
         customer_history_row(row)->left_out == NULL) {
         return STATUS_OK;
@@ -424,8 +424,8 @@ enum status customer_event_count(const struct customer_shard *shard,
                                  struct hash128 customer, uint64_t *out_count)
 {
     const struct customer_row *row = customer_find(shard, customer);
-    uint64_t count = row != NULL ? row->event_count : 0;
-    uint64_t run = count > 0 ? row->first_ordinal : UINT64_MAX;
+    uint64_t count = row != NULL ? row->event_count - row->restored_count : 0;
+    uint64_t run = row != NULL && row->event_count > 0 ? row->first_ordinal : UINT64_MAX;
     uint64_t below = history_stored_below(shard, customer, row);
     struct buffer start = {0}, end = {0};
     struct store_cursor *cursor = NULL;
@@ -459,7 +459,7 @@ uint64_t customer_history_end(const struct customer_shard *shard,
                               const struct customer_row *row)
 {
     if (row != NULL && row->event_count > 0) {
-        return row->first_ordinal + row->event_count;
+        return customer_run_end(row);
     }
     return customer_has_cold(shard) ? shard->trimmed.ordinal_base : 0;
 }

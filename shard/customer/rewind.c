@@ -94,6 +94,15 @@ static enum status rewind_request(int64_t now_ms, struct slice value, struct buf
     return STATUS_OK;
 }
 
+static enum status rewind_mark(int64_t now_ms, struct slice value, struct buffer *out)
+{
+    struct row_mark mark;
+    TRY(row_mark_decode(value, &mark));
+    rewind_to(&mark.last_ms, now_ms);
+    row_mark_encode(out, &mark);
+    return STATUS_OK;
+}
+
 static enum status rewind_shard(int64_t now_ms, struct slice value, struct buffer *out)
 {
     struct row_shard row;
@@ -104,6 +113,9 @@ static enum status rewind_shard(int64_t now_ms, struct slice value, struct buffe
     rewind_to(&row.trimmed.evidence_before_ms, now_ms);
     rewind_to(&row.trimmed.ids_before_ms, now_ms);
     rewind_to(&row.trimmed.purge_before_ms, now_ms - 1);
+    rewind_to(&row.cache.evicted_before_ms, now_ms);
+    rewind_to(&row.cache.rebuild.floor_ms, now_ms);
+    rewind_to(&row.cache.rebuild.next_ms, now_ms);
     row_shard_encode(out, &row);
     return STATUS_OK;
 }
@@ -114,6 +126,8 @@ static enum status rewind_value(const struct customer_rewind *rewind, uint8_t ki
                                 struct buffer *out)
 {
     switch ((enum customer_row_kind)kind) {
+    case ROW_MARK:
+        return rewind_mark(rewind->now_ms, value, out);
     case ROW_EVENTS:
         return rewind_events(rewind, value, out);
     case ROW_PROFILE:

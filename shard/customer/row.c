@@ -342,6 +342,72 @@ enum status row_events_next(struct row_events_reader *events, struct row_event *
     return STATUS_OK;
 }
 
+void row_mark_encode(struct buffer *value, const struct row_mark *mark)
+{
+    encode_u8(value, ROW_VERSION);
+    encode_varint(value, mark->from_ordinal);
+    encode_varint(value, mark->new_ordinal);
+    encode_zigzag(value, mark->last_ms);
+}
+
+enum status row_mark_decode(struct slice value, struct row_mark *out_mark)
+{
+    struct reader reader;
+    struct row_mark mark;
+    TRY(value_open(&reader, value));
+    mark.from_ordinal = read_varint(&reader);
+    mark.new_ordinal = read_varint(&reader);
+    mark.last_ms = read_zigzag(&reader);
+    TRY(reader_finish(&reader));
+    *out_mark = mark;
+    return STATUS_OK;
+}
+
+void row_cache_encode(struct buffer *value, const struct row_cache *cache)
+{
+    const struct customer_rebuild *rebuild = &cache->rebuild;
+    encode_u8(value, ROW_VERSION_CACHE);
+    encode_varint(value, cache->version);
+    encode_u8(value, (uint8_t)cache->cold);
+    encode_zigzag(value, cache->evicted_before_ms);
+    encode_u8(value, rebuild->requested);
+    encode_u8(value, (uint8_t)rebuild->stage);
+    encode_u8(value, (uint8_t)rebuild->round);
+    encode_le64(value, rebuild->position.high);
+    encode_le64(value, rebuild->position.low);
+    encode_zigzag(value, rebuild->floor_ms);
+    encode_zigzag(value, rebuild->next_ms);
+    encode_zigzag(value, rebuild->pause_ms);
+}
+
+/* Takes it off the front of the value, if it is there. */
+static enum status cache_decode(struct slice *value, struct row_cache *cache)
+{
+    struct customer_rebuild *rebuild = &cache->rebuild;
+    struct reader reader;
+    reader_init(&reader, *value);
+    if (read_u8(&reader) != ROW_VERSION_CACHE) {
+        return STATUS_OK;
+    }
+    cache->version = read_varint(&reader);
+    cache->cold = read_u8(&reader);
+    cache->evicted_before_ms = read_zigzag(&reader);
+    rebuild->requested = read_u8(&reader) != 0;
+    rebuild->stage = read_u8(&reader);
+    rebuild->round = read_u8(&reader);
+    rebuild->position.high = read_le64(&reader);
+    rebuild->position.low = read_le64(&reader);
+    rebuild->floor_ms = read_zigzag(&reader);
+    rebuild->next_ms = read_zigzag(&reader);
+    rebuild->pause_ms = read_zigzag(&reader);
+    if (reader.failed || cache->version == 0 || cache->cold >= 1u << CUSTOMER_VALUES ||
+        rebuild->stage > CUSTOMER_VALUES) {
+        return STATUS_CHECKSUM;
+    }
+    *value = slice_of(reader.next, reader_left(&reader));
+    return STATUS_OK;
+}
+
 void row_shard_encode(struct buffer *value, const struct row_shard *row)
 {
     const struct row_trimmed *trimmed = &row->trimmed;
@@ -349,6 +415,9 @@ void row_shard_encode(struct buffer *value, const struct row_shard *row)
     uint8_t version = trimmed->ids_before_ms != 0 ? ROW_VERSION_TRIMMED : ROW_VERSION;
     version = limits->now.gap_ms != 0 ? ROW_VERSION_LIMITS : version;
     version = limits->now.opt_in | limits->former_opt_in ? ROW_VERSION_OPT_IN : version;
+    if (row->cache.version > 0) {
+        row_cache_encode(value, &row->cache);
+    }
     encode_u8(value, version);
     encode_zigzag(value, row->log_ms);
     encode_zigzag(value, row->event_floor_ms);
@@ -386,6 +455,7 @@ enum status row_shard_decode(struct slice value, struct row_shard *out_row)
 {
     struct reader reader;
     struct row_shard row = {0};
+    TRY(cache_decode(&value, &row.cache));
     enum status status = value_open(&reader, value);
     uint8_t version = status == STATUS_VERSION ? value.data[0] : ROW_VERSION;
     TRY(version >= ROW_VERSION_TRIMMED && version <= ROW_VERSION_OPT_IN ? STATUS_OK

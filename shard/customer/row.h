@@ -3,10 +3,11 @@
  * The stored rows of a customer shard, under KEY_TABLE_CUSTOMER; each value begins with
  * its version byte. Numbers, once landed, never change.
  *
+ *     ROW_MARK     actor's hash, id = be64(low)                   struct row_mark
  *     ROW_PROFILE  customer's hash, id = be64(low)                the profile
  *     ROW_EVENTS   customer's hash, id = be64(low) be64(ordinal)  a block of events; the
  *                  ordinal counts the customer's events, and is that of its first. It
- *                  jumps where the actor left memory and came back (trim.c)
+ *                  jumps where the actor left memory and came back (eviction.c)
  *     ROW_PERSONA  actor's hash, id = be64(low)                   persona.h
  *     ROW_TRIGGERS customer's hash, id = be64(low)                trigger.h
  *     ROW_ORDER    actor's hash, id = be64(low) hold id           orders_table.c
@@ -29,6 +30,7 @@
 #include "shard/customer/types.h"
 
 enum customer_row_kind {
+    ROW_MARK = 0, /* so that a load meets it before the events */
     ROW_PROFILE = 1,
     ROW_EVENTS = 2,
     ROW_REQUEST = 3,
@@ -51,6 +53,7 @@ enum {
     ROW_VERSION_TRIMMED = 2, /* of the row of a shard that was trimmed */
     ROW_VERSION_LIMITS = 3,  /* of that of a shard with limits of its own */
     ROW_VERSION_OPT_IN = 4,  /* and with opt-in consent */
+    ROW_VERSION_CACHE = 5,   /* struct row_cache, and then a row of an earlier version */
 };
 
 /* What CUSTOMER_TRIM has done so far; all zero before the first. */
@@ -71,12 +74,29 @@ struct row_limits {
     uint64_t swept;
 };
 
+/* Level 3: what eviction and rebuilding have done so far; all zero before the first. */
+struct row_cache {
+    uint64_t version;          /* rises whenever evicted events change */
+    uint32_t cold;             /* eviction_cold */
+    int64_t evicted_before_ms; /* just after the last event of any evicted actor */
+    struct customer_rebuild rebuild;
+};
+
+/* Level 3: which events of an actor that was evicted or restored are in memory. It overrides the
+ * horizon. */
+struct row_mark {
+    uint64_t from_ordinal; /* those from it on */
+    uint64_t new_ordinal;  /* those below it were restored, and their ids are forgotten */
+    int64_t last_ms;       /* of the actor's last event, when it was written */
+};
+
 struct row_shard {
     int64_t log_ms;
     int64_t event_floor_ms;
     int64_t request_floor_ms;
     struct row_trimmed trimmed;
     struct row_limits limits;
+    struct row_cache cache;
 };
 
 struct row_request {
@@ -131,6 +151,9 @@ MUST_USE enum status row_events_next(struct row_events_reader *reader,
 
 void row_shard_encode(struct buffer *value, const struct row_shard *row);
 MUST_USE enum status row_shard_decode(struct slice value, struct row_shard *out_row);
+void row_cache_encode(struct buffer *value, const struct row_cache *cache);
+void row_mark_encode(struct buffer *value, const struct row_mark *mark);
+MUST_USE enum status row_mark_decode(struct slice value, struct row_mark *out_mark);
 void row_request_encode(struct buffer *value, const struct row_request *row);
 MUST_USE enum status row_request_decode(struct slice value, struct row_request *out_row);
 

@@ -31,7 +31,7 @@ struct customer_shard *customer_new(const struct customer_options *options,
     list_init(&shard->dirty);
     list_init(&shard->erased);
     list_init(&shard->erasing);
-    list_init(&shard->recent);
+    eviction_init(&shard->eviction);
     import_lanes_init(&shard->lanes);
     list_init(&shard->dirty_requests);
     list_init(&shard->flying);
@@ -61,6 +61,14 @@ void customer_free(struct customer_shard *shard)
 struct load {
     struct customer_shard *shard;
     struct customer_row *run; /* whose events were read last; NULL: nobody's */
+    struct hash128 cold;      /* the last actor with evicted events */
+    struct load_mark {
+        struct hash128 actor;
+        struct row_mark mark;
+    } * marks; /* of one hash */
+    size_t mark_count;
+    size_t mark_next;
+    size_t mark_capacity;
     struct load_id {
         struct hash128 id;
         int64_t log_ms;
@@ -103,7 +111,7 @@ static void load_end_run(struct load *load)
     load->run = NULL;
     if (row != NULL && row->last_ms < shard->trimmed.evidence_before_ms) {
         customer_run_clear(shard, row);
-
+        load->cold = row->id;
         if (customer_row_empty(row)) {
             customer_row_drop(shard, row);
         }
@@ -116,7 +124,7 @@ static enum status load_join_run(struct load *load, struct hash128 customer,
 {
     struct customer_row *row = load->run;
     if (row != NULL && row->id.high == customer.high && row->id.low == customer.low &&
-        ordinal == row->first_ordinal + row->event_count) {
+        ordinal == customer_run_end(row)) {
         return STATUS_OK;
     }
     load_end_run(load);
@@ -124,38 +132,81 @@ static enum status load_join_run(struct load *load, struct hash128 customer,
     if (row->event_count > 0 || ordinal > load->shard->trimmed.ordinal_base) {
         return STATUS_CHECKSUM;
     }
-    row->first_ordinal = ordinal;
     load->run = row;
+    return STATUS_OK;
+}
+
+/* Marks come before the events of their hash, in the same order. */
+static enum status load_mark(struct load *load, struct hash128 customer,
+                             struct slice value)
+{
+    if (load->mark_count > 0 && load->marks[0].actor.high != customer.high) {
+        load->mark_count = load->mark_next = 0;
+    }
+    memory_reserve((void **)&load->marks, &load->mark_capacity, load->mark_count + 1,
+                   sizeof *load->marks);
+    load->marks[load->mark_count].actor = customer;
+    return row_mark_decode(value, &load->marks[load->mark_count++].mark);
+}
+
+static const struct row_mark *load_mark_of(struct load *load, struct hash128 customer)
+{
+    while (load->mark_next < load->mark_count &&
+           customer_below(load->marks[load->mark_next].actor, customer)) {
+        load->mark_next++;
+    }
+    return load->mark_next < load->mark_count &&
+                   persona_same(load->marks[load->mark_next].actor, customer)
+               ? &load->marks[load->mark_next].mark
+               : NULL;
+}
+
+/* Without a mark, the row's run has been joined. */
+static enum status load_event(struct load *load, struct customer_row *row,
+                              const struct row_mark *mark, const struct row_event *event,
+                              uint64_t ordinal)
+{
+    struct customer_shard *shard = load->shard;
+    const uint64_t new_ordinal = mark != NULL ? mark->new_ordinal : 0;
+    if (row->event_count == 0) {
+        row->from_ordinal = ordinal;
+        row->first_ordinal = ordinal > new_ordinal ? ordinal : new_ordinal;
+        row->whole = !persona_same(load->cold, row->id);
+        row->stored = true;
+    }
+    if (ordinal < new_ordinal) {
+        row->restored_count++;
+    } else if (ordinal != customer_run_end(row)) {
+        return STATUS_CHECKSUM;
+    } else if (event->event.origin != CUSTOMER_ORIGIN_COPY && event->event.line == 0 &&
+               event->log_ms >= customer_ids_from_ms(shard)) {
+        memory_reserve((void **)&load->ids, &load->id_capacity, load->id_count + 1,
+                       sizeof *load->ids);
+        load->ids[load->id_count++] = (struct load_id){
+            customer_event_identity(row->id, event->event.event_id), event->log_ms, row};
+    }
+    customer_run_load(shard, row, event, ordinal);
     return STATUS_OK;
 }
 
 static enum status load_events(struct load *load, struct hash128 customer,
                                uint64_t ordinal, struct slice value)
 {
-    struct customer_shard *shard = load->shard;
+    const struct row_mark *mark = load_mark_of(load, customer);
+    struct customer_row *row = NULL;
     struct row_events_reader reader;
     struct row_event event;
     enum status status;
-    TRY(load_join_run(load, customer, ordinal));
-    struct customer_row *row = load->run;
+    TRY(mark == NULL ? load_join_run(load, customer, ordinal) : STATUS_OK);
     TRY(row_events_open(&reader, value));
-    row->stored = true;
-    while ((status = row_events_next(&reader, &event)) == STATUS_OK) {
-        (void)customer_index_event(shard, row, &event.event,
-                                   customer_run_extend(shard, row, event.log_ms));
-        if (event.event.origin == CUSTOMER_ORIGIN_COPY) {
+    for (; (status = row_events_next(&reader, &event)) == STATUS_OK; ordinal++) {
+        load->shard->events += event.event.origin != CUSTOMER_ORIGIN_COPY;
+        if (mark != NULL && ordinal < mark->from_ordinal) {
+            load->cold = customer;
             continue;
         }
-        shard->events++;
-        if (event.event.line != 0 && event.event.event_id.size > 0) {
-            customer_imported_add(shard, row, event.event.event_id);
-        } else if (event.event.line == 0 && event.log_ms >= customer_ids_from_ms(shard)) {
-            memory_reserve((void **)&load->ids, &load->id_capacity, load->id_count + 1,
-                           sizeof *load->ids);
-            load->ids[load->id_count++] =
-                (struct load_id){customer_event_identity(customer, event.event.event_id),
-                                 event.log_ms, row};
-        }
+        row = row != NULL ? row : customer_find_or_add(load->shard, customer);
+        TRY(load_event(load, row, mark, &event, ordinal));
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -182,6 +233,7 @@ static enum status load_shard_row(struct load *load, struct slice value)
     load->shard->request_floor_ms = row.request_floor_ms;
     load->shard->trimmed = row.trimmed;
     load->shard->limits = row.limits;
+    load->shard->cache = row.cache;
     customer_limits_tell(load->shard);
     return STATUS_OK;
 }
@@ -220,6 +272,8 @@ static enum status load_row(struct load *load, struct slice key, struct slice va
     customer.high = parts.hash;
     customer.low = parts.id.size >= 8 ? load_be64(parts.id.data) : 0;
     switch (parts.kind) {
+    case ROW_MARK:
+        return parts.id.size == 8 ? load_mark(load, customer, value) : STATUS_CHECKSUM;
     case ROW_PROFILE:
         return parts.id.size == 8 ? load_profile(load, customer, value) : STATUS_CHECKSUM;
     case ROW_EVENTS:
@@ -300,25 +354,6 @@ static int request_compare(const void *left, const void *right)
     return a->row.log_ms < b->row.log_ms ? -1 : a->row.log_ms > b->row.log_ms;
 }
 
-static int recent_compare(const void *left, const void *right)
-{
-    const struct customer_row *const *a = left, *const *b = right;
-    return (*a)->last_ms < (*b)->last_ms ? -1 : (*a)->last_ms > (*b)->last_ms;
-}
-
-static void load_order_runs(struct customer_shard *shard)
-{
-    struct customer_row **rows = memory_alloc(shard->actors * sizeof(void *));
-    for (size_t i = 0; i < shard->actors; i++) {
-        rows[i] = LIST_ENTRY(list_pop(&shard->recent), struct customer_row, recent);
-    }
-    qsort(rows, shard->actors, sizeof(void *), recent_compare);
-    for (size_t i = 0; i < shard->actors; i++) {
-        list_append(&shard->recent, &rows[i]->recent);
-    }
-    free(rows);
-}
-
 static void load_remember(struct load *load)
 {
     struct customer_shard *shard = load->shard;
@@ -350,7 +385,6 @@ enum status customer_load(struct customer_shard *shard)
     enum status status = load_rows(&load);
     if (status == STATUS_OK) {
         load_end_run(&load);
-        load_order_runs(shard);
         outbox_loaded(shard->outbox);
         load_remember(&load);
         /* The order of this walk does not matter: the sink's content is a set. */
@@ -365,6 +399,7 @@ enum status customer_load(struct customer_shard *shard)
         }
     }
     free(load.ids);
+    free(load.marks);
     free(load.requests);
     return status;
 }
@@ -461,6 +496,15 @@ static uint64_t digest_request(const struct request_row *request)
                     request->row.created);
 }
 
+static uint64_t digest_cache(const struct row_cache *cache)
+{
+    struct buffer bytes = {0};
+    row_cache_encode(&bytes, cache);
+    uint64_t digest = cache->version > 0 ? hash64(buffer_slice(&bytes), 0) : 0;
+    buffer_close(&bytes);
+    return digest;
+}
+
 /* Sums, so that the order of the maps does not matter. */
 uint64_t customer_digest(const struct customer_shard *shard)
 {
@@ -473,7 +517,7 @@ uint64_t customer_digest(const struct customer_shard *shard)
     if (shard->trimmed.ids_before_ms != 0) {
         digest += hash64(slice_of(&shard->trimmed, sizeof shard->trimmed), 0);
     }
-    digest += customer_limits_digest(shard);
+    digest += customer_limits_digest(shard) + digest_cache(&shard->cache);
     digest += personas_digest(&shard->personas);
     digest += import_lanes_digest(&shard->lanes);
     digest += outbox_digest(shard->outbox);

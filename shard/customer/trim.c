@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Bounding a shard's memory. The leader plans a CUSTOMER_TRIM from what the members can
- * afford; every replica applies the log times in it, so all evict alike.
- *
- * Actors leave whole, the longest idle first. Their profile stays in memory, and their events
- * in the store. An actor that returns begins a new run at `ordinal_base`, after a gap, so a
- * load can tell the runs apart: it keeps the last one if that ends at the horizon or later.
- * Cuts fall between two log times because the order within one differs after a load.
+ * afford; every replica applies the log times and the actors in it, so all evict alike (eviction.c).
  */
 #include "shard/base/feature_level.h"
 #include "shard/customer/customer_private.h"
@@ -14,22 +9,15 @@
 
 enum {
     /* Work of one step, to keep the loop responsive. */
-    TRIM_EVENTS_MAX = 16 * 1024,
     TRIM_IDS_MAX = 64 * 1024,
     TRIM_REQUESTS_MAX = 32 * 1024,
-    TRIM_SLACK_PARTS = 256,     /* a step aims this fraction below the allowance */
-    TRIM_IDS_PARTS = 4,         /* event ids take at most this fraction of it */
-    TRIM_RETENTION_MS = 5000,   /* between steps for retention alone */
-    TRIM_ID_BYTES = 48,         /* in a ring that is between half full and full */
+    TRIM_IDS_PARTS = 4,       /* event ids take at most this fraction of the allowance */
+    TRIM_RETENTION_MS = 5000, /* between steps for retention alone */
+    TRIM_ID_BYTES = 48,       /* in a ring that is between half full and full */
     TRIM_ALLOCATION_BYTES = 16, /* the allocator's own, per block */
 };
 
 /* --- Apply ----------------------------------------------------------------------------- */
-
-static struct customer_row *trim_row(const struct list *node)
-{
-    return LIST_ENTRY(node, struct customer_row, recent);
-}
 
 /* Never past log time: later events must not be older than the cut. */
 static void trim_raise(const struct customer_shard *shard, int64_t *cut_ms, int64_t to_ms)
@@ -38,29 +26,34 @@ static void trim_raise(const struct customer_shard *shard, int64_t *cut_ms, int6
     *cut_ms = to_ms > *cut_ms ? to_ms : *cut_ms;
 }
 
-void customer_trim_apply(struct customer_shard *shard, const struct customer_trim *trim)
+enum status customer_trim_apply(struct customer_shard *shard,
+                                const struct customer_trim *trim)
 {
     struct row_trimmed *done = &shard->trimmed;
-    trim_raise(shard, &done->evidence_before_ms, trim->evidence_before_ms);
+    const bool marks = shard->feature_level >= FEATURE_LEVEL_3;
+    /* Restored actors may be older than the horizon. */
+    int64_t cut_ms = marks ? 0 : done->evidence_before_ms;
+    if (shard->feature_level < FEATURE_LEVEL_2 || (!marks && trim->evicted.size > 0)) {
+        return STATUS_INVALID;
+    }
+    trim_raise(shard, &cut_ms, trim->evidence_before_ms);
+    if (marks && (cut_ms != 0 || trim->evicted.size > 0)) {
+        eviction_fence(shard);
+        trim_raise(shard, &done->ids_before_ms,
+                   1); /* the row then stores all of `done` */
+    }
+    trim_raise(shard, &done->purge_before_ms,
+               trim->purge_before_ms < cut_ms ? trim->purge_before_ms : cut_ms);
+    trim_raise(shard, &done->evidence_before_ms, marks ? done->purge_before_ms : cut_ms);
     trim_raise(shard, &done->ids_before_ms, trim->ids_before_ms);
     /* An erasure finds event ids through their actor's row. */
     trim_raise(shard, &done->ids_before_ms, done->evidence_before_ms);
-    trim_raise(shard, &done->purge_before_ms,
-               trim->purge_before_ms < done->evidence_before_ms
-                   ? trim->purge_before_ms
-                   : done->evidence_before_ms);
     customer_forget(shard);
     customer_forget_requests(shard, trim->requests_before_ms, true);
-    while (!list_empty(&shard->recent) &&
-           trim_row(shard->recent.next)->last_ms < done->evidence_before_ms) {
-        struct customer_row *row = trim_row(shard->recent.next);
-        uint64_t end = row->first_ordinal + row->event_count;
-        done->ordinal_base = end >= done->ordinal_base ? end + 1 : done->ordinal_base;
-        row->ids_head = 0;
-        customer_run_clear(shard, row);
-        customer_touch(shard, row);
-    }
+    eviction_apply_cut(shard, cut_ms);
+    eviction_apply_list(shard, trim);
     shard->shard_dirty = true;
+    return customer_limits_apply(shard, trim);
 }
 
 /* --- Plan ------------------------------------------------------------------------------ */
@@ -82,12 +75,19 @@ static uint64_t trim_caps_percent(const struct customer_shard *shard)
 struct customer_usage customer_usage(const struct customer_shard *shard)
 {
     const uint64_t row_bytes =
-        sizeof(struct customer_row) + 2 * sizeof(void *) + TRIM_ALLOCATION_BYTES;
+        sizeof(struct customer_row) + 4 * sizeof(void *) + TRIM_ALLOCATION_BYTES;
     const struct list *oldest = shard->request_order.next;
     bool requests_cut =
         shard->request_floor_ms > shard->log_ms - CUSTOMER_REQUEST_KEEP_MS;
-    bool ids_cut =
-        shard->trimmed.ids_before_ms > shard->log_ms - CUSTOMER_EVENT_ID_KEEP_MS;
+    int64_t ids_from_ms = shard->trimmed.ids_before_ms,
+            from_ms = shard->trimmed.purge_before_ms;
+    trim_raise(shard, &ids_from_ms, shard->cache.evicted_before_ms);
+    if (shard->cache.version == 0) {
+        from_ms = shard->trimmed.evidence_before_ms;
+    } else if (eviction_has_cold(shard)) {
+        trim_raise(shard, &from_ms, shard->cache.evicted_before_ms);
+    }
+    bool ids_cut = ids_from_ms > shard->log_ms - CUSTOMER_EVENT_ID_KEEP_MS;
     uint64_t ring_bytes =
         shard->ids.capacity * (sizeof *shard->ids.ring + 2 * sizeof *shard->ids.index);
     uint64_t id_bytes = shard->ids.living * TRIM_ID_BYTES;
@@ -108,11 +108,12 @@ struct customer_usage customer_usage(const struct customer_shard *shard)
                           shard->sessions * sizeof(struct told_session) + id_bytes,
         .request_bytes = shard->requests.count * (sizeof(struct request_row) +
                                                   sizeof(void *) + TRIM_ALLOCATION_BYTES),
-        .evidence_from_ms = shard->trimmed.evidence_before_ms,
-        .ids_from_ms = ids_cut ? shard->trimmed.ids_before_ms : 0,
+        .evidence_from_ms = from_ms,
+        .ids_from_ms = ids_cut ? ids_from_ms : 0,
         .requests_from_ms =
             requests_cut && oldest != &shard->request_order ? shard->request_floor_ms : 0,
         .actors = shard->actors,
+        .evicted = eviction_has_cold(shard) || shard->cache.rebuild.requested,
         .caps_percent =
             shard->feature_level < FEATURE_LEVEL_2 ? trim_caps_percent(shard) : 0,
         .imports = shard->lanes.lanes.count,
@@ -132,25 +133,6 @@ static uint64_t trim_excess(uint64_t count, uint64_t used, uint64_t allowed)
         return 0;
     }
     return (used - allowed + allowed / TRIM_SLACK_PARTS) / (used / count + 1) + 1;
-}
-
-/* The cut after `count` actors, or after those idle since `idle_ms`; 0: none goes. */
-static int64_t trim_plan_actors(const struct customer_shard *shard, uint64_t count,
-                                int64_t idle_ms)
-{
-    int64_t cut_ms = 0;
-    uint64_t work = 0;
-    for (const struct list *node = shard->recent.next;
-         node != &shard->recent && work < TRIM_EVENTS_MAX; node = node->next) {
-        const struct customer_row *row = trim_row(node);
-        if (count == 0 && row->last_ms >= idle_ms) {
-            break;
-        }
-        count -= count > 0;
-        work += row->event_kept + 1;
-        cut_ms = row->last_ms + 1;
-    }
-    return cut_ms;
 }
 
 static int64_t trim_plan_ids(const struct customer_shard *shard, uint64_t allowed_bytes)
@@ -200,7 +182,9 @@ bool customer_trim_plan(const struct customer_shard *shard,
     uint64_t actors =
         trim_excess(shard->actors, usage.evidence_bytes + allowance->index_bytes,
                     allowance->evidence_bytes);
-    trim.evidence_before_ms = trim_plan_actors(shard, actors, idle_ms);
+    const bool lists =
+        shard->feature_level >= FEATURE_LEVEL_3; /* customer_eviction_plan */
+    trim.evidence_before_ms = eviction_plan_cut(shard, lists ? 0 : actors, idle_ms);
     trim.ids_before_ms = trim_plan_ids(shard, allowance->evidence_bytes);
     /* From three quarters on, so that a burst finds room. */
     trim.requests_before_ms =
@@ -219,5 +203,5 @@ bool customer_trim_plan(const struct customer_shard *shard,
     return (trim.evidence_before_ms != 0 &&
             shard->trimmed.evidence_before_ms < bounded_ms) ||
            (trim.ids_before_ms != 0 && shard->trimmed.ids_before_ms < bounded_ms) ||
-           trim.requests_before_ms != 0;
+           trim.requests_before_ms != 0 || (lists && actors > 0);
 }

@@ -21,6 +21,7 @@ enum status allowance_pack(uint64_t node_id, const struct shard_allowance *allow
     message.session_items_max = allowance->sessions.items_max;
     message.bucket_sessions_max = allowance->sessions.sessions_max;
     message.consent_opt_in = allowance->sessions.opt_in != 0;
+    message.rebuild_bytes = allowance->rebuild_bytes;
     message.full = allowance->full;
     return message_pack(&message.base, arena, out_request);
 }
@@ -60,6 +61,7 @@ enum status allowances_take(struct allowances *all, struct slice request,
                       .event_retention_ms = message->event_retention_ms,
                       .ledger_retention_ms = message->ledger_retention_ms,
                       .full = message->full,
+                      .rebuild_bytes = message->rebuild_bytes,
                       .sessions = {message->session_gap_ms, message->session_items_max,
                                    message->bucket_sessions_max,
                                    message->consent_opt_in != 0}}};
@@ -100,10 +102,28 @@ struct shard_allowance allowances_least(const struct allowances *all, uint64_t n
             allowance_longer(least.event_retention_ms, one->event_retention_ms);
         least.ledger_retention_ms =
             allowance_longer(least.ledger_retention_ms, one->ledger_retention_ms);
+        least.rebuild_bytes = allowance_less(least.rebuild_bytes, one->rebuild_bytes);
         least.full = least.full || one->full;
         if (memcmp(&least.sessions, &one->sessions, sizeof one->sessions) != 0) {
             least.sessions = (struct customer_limits){0};
         }
     }
     return least;
+}
+
+void allowances_confirm(const struct allowances *all, uint64_t now_us,
+                        const struct raft_members *members, struct shard_allowance *least)
+{
+    uint32_t heard = 0, voters = raft_members_voter_count(members);
+    for (uint32_t m = 0; m < members->count; m++) {
+        for (size_t i = 0; members->member[m].role == RAFT_VOTER && i < RAFT_MEMBERS_MAX;
+             i++) {
+            heard += all->leases[i].node_id == members->member[m].node_id &&
+                     all->leases[i].until_us > now_us;
+        }
+    }
+    least->unanimous = heard == voters;
+    if (heard < raft_members_quorum(members)) {
+        least->rebuild_bytes = 0;
+    }
 }

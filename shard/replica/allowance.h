@@ -37,7 +37,8 @@ struct shard_usage {
     uint64_t imports_refused;
     uint64_t sources;
     uint64_t unowned_holds;
-    uint64_t level_1_caps_percent;
+    uint32_t level_1_caps_percent;
+    bool evicted; /* evidence could be rebuilt */
 };
 
 struct shard_allowance {
@@ -48,6 +49,8 @@ struct shard_allowance {
     int64_t ledger_retention_ms;
     bool full;                       /* refuse what needs more memory */
     struct customer_limits sessions; /* all zero: not known, so nothing changes */
+    uint64_t rebuild_bytes; /* of evidence, whatever other shards take; 0: not known */
+    bool unanimous;         /* set by allowances_confirm */
 };
 
 struct allowances {
@@ -69,5 +72,9 @@ MUST_USE enum status allowances_take(struct allowances *all, struct slice reques
  * if they agree. Without any, the only limit is `request_bytes`. */
 struct shard_allowance allowances_least(const struct allowances *all, uint64_t now_us,
                                         uint64_t request_bytes);
+/* A rebuild must fit the voters too. It waits unless a majority of them have leases. */
+void allowances_confirm(const struct allowances *all, uint64_t now_us,
+                        const struct raft_members *members,
+                        struct shard_allowance *least);
 
 #endif

@@ -44,7 +44,18 @@ CODEC(customer_trim, CustomerTrim, struct customer_trim,
     (NUMBER, bucket_sessions_max, limits.sessions_max)
     (NUMBER, consent_opt_in, limits.opt_in)
     (NUMBER, evidence_before_ms) (NUMBER, ids_before_ms) (NUMBER, requests_before_ms)
-    (NUMBER, purge_before_ms) (NUMBER, sweep_to))
+    (NUMBER, purge_before_ms) (NUMBER, sweep_to)
+    (BYTES, evicted) (NUMBER, evicted_before_ms) (NUMBER, evicted_values))
+
+CODEC(customer_piece, CustomerPiece, struct customer_piece,
+    (HALVES, actor, actor) (NUMBER, ordinal) (BYTES, block) (NUMBER, oldest))
+
+CODEC(customer_restore, CustomerRestore, struct customer_restore,
+    (NUMBER, version) (LIST, pieces, pieces, piece_count, UINT32_MAX, customer_piece) (NUMBER, cold)
+    (NUMBER, requested, rebuild.requested) (NUMBER, stage, rebuild.stage)
+    (NUMBER, round, rebuild.round) (HALVES, position, rebuild.position)
+    (NUMBER, floor_ms, rebuild.floor_ms) (NUMBER, next_ms, rebuild.next_ms)
+    (NUMBER, pause_ms, rebuild.pause_ms))
 
 CODEC(persona_command, PersonaCommand, struct persona_command,
     (CHECK, in->op <= PERSONA_CONSENT, STATUS_VERSION)
@@ -59,6 +70,7 @@ CODEC(sale_report, SaleReport, struct sale_report,
 
 CODEC(request_seal, RequestSeal, struct customer_command, )
 CODEC(tick, Tick, struct customer_command, )
+CODEC(customer_rebuild, CustomerRebuild, struct customer_command, )
 
 CODEC(command_identity, CommandIdentity, struct customer_identity,
     IDENTITY_ROWS(CUSTOMER_IDENTITY_IMPORT))
@@ -77,6 +89,8 @@ CODEC_FRAMED(command, customer_command, CustomerCommand, struct customer_command
     (CASE, CUSTOMER_PERSONA, MESSAGE, persona, persona, persona_command)
     (CASE, CUSTOMER_TRIGGERS, MESSAGE, triggers, triggers, customer_triggers)
     (CASE, CUSTOMER_SALE, MESSAGE, sale, sale, sale_report)
+    (CASE, CUSTOMER_REBUILD, FLAT, rebuild, customer_rebuild)
+    (CASE, CUSTOMER_RESTORE, MESSAGE, restore, restore, customer_restore)
     (UNKNOWN, STATUS_VERSION))
 /* clang-format on */
 

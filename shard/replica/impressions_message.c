@@ -15,6 +15,22 @@ enum status impressions_request_pack(struct hash128 actor, int64_t after_ms,
     return message_pack(&request.base, arena, out_request);
 }
 
+enum status impressions_request_actor(struct slice request, struct hash128 *out_actor)
+{
+    _Alignas(max_align_t) uint8_t memory[256];
+    ProtobufCMessage *message;
+    struct arena arena;
+    arena_init(&arena, memory, sizeof memory, 0);
+    enum status status = message_unpack(
+        &souk__internal__v1__impressions_request__descriptor, request, &arena, &message);
+    if (status == STATUS_OK) {
+        const PB(ImpressionsRequest) *in = (const void *)message;
+        *out_actor = (struct hash128){.high = in->actor_high, .low = in->actor_low};
+    }
+    arena_close(&arena);
+    return status;
+}
+
 enum status impressions_serve(const struct customer_shard *shard, struct slice request,
                               struct arena *arena, struct slice *out_response)
 {

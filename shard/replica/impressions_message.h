@@ -9,6 +9,9 @@ MUST_USE enum status impressions_request_pack(struct hash128 actor, int64_t afte
                                               struct arena *arena,
                                               struct slice *out_request);
 /* On the loop that owns the shard. */
+/* CHECKSUM. */
+MUST_USE enum status impressions_request_actor(struct slice request,
+                                               struct hash128 *out_actor);
 MUST_USE enum status impressions_serve(const struct customer_shard *shard,
                                        struct slice request, struct arena *arena,
                                        struct slice *out_response);

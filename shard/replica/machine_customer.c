@@ -8,6 +8,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/base/metric.h"
 #include "shard/base/mutant.h"
 #include "shard/customer/persona_context.h"
 #include "shard/recommend/evidence.h"
@@ -18,6 +19,8 @@
 #include "shard/replica/order_message.h"
 #include "shard/replica/persona_message.h"
 #include "shard/replica/profile_page.h"
+#include "shard/replica/rebuild_message.h"
+#include "shard/replica/recall_job.h"
 #include "shard/replica/redemption_message.h"
 #include "shard/replica/report_page.h"
 #include "shard/replica/review_page.h"
@@ -34,6 +37,7 @@ struct machine_customer {
     uint64_t index;            /* of the newest entry begun, or loaded */
     struct shard_allowance allowance;
     uint64_t trimmed_from_bytes; /* of evidence, when the last trim was planned */
+    size_t step_bytes;           /* of one eviction or step of a rebuild */
     bool capped;                 /* level 1 */
     /* Scratch of what histories are told. */
     struct histories_action *actions;
@@ -56,6 +60,7 @@ enum {
     INDEX_POSTING_BYTES = 16,
     INDEX_HISTORY_BYTES = 256,
     INDEX_HISTORY_POSTING_BYTES = 48,
+    STEP_BYTES_MAX = 64 * 1024,
     LIMIT_STEP_SESSIONS = 64, /* per bucket, that one entry lists or unlists */
     KINDS_PURCHASES = 1 << CUSTOMER_EVENT_PURCHASE,
     KINDS_INTENTS =
@@ -241,6 +246,13 @@ static enum status customer_machine_apply(struct machine *machine, struct slice 
 static void customer_machine_end(struct machine *machine)
 {
     customer_entry_end(customer_of(machine)->shard);
+    const struct customer_turnover turnover =
+        customer_take_turnover(customer_of(machine)->shard);
+    if (turnover.evicted + turnover.restored > 0) {
+        metric_add(METRIC_ACTORS_EVICTED, turnover.evicted);
+        metric_add(METRIC_BUYERS_EVICTED, turnover.evicted_buyers);
+        metric_add(METRIC_ACTORS_RESTORED, turnover.restored);
+    }
 }
 
 /* What of the indexes leaves with their actors. */
@@ -277,14 +289,31 @@ static bool customer_machine_plan_limits(const struct machine_customer *customer
     return true;
 }
 
+static struct customer_allowance
+customer_machine_allowance(const struct machine_customer *customer)
+{
+    const struct shard_allowance *given = &customer->allowance;
+    return (struct customer_allowance){
+        .evidence_bytes = given->evidence_bytes,
+        .index_bytes = customer_machine_index_bytes(customer),
+        .request_bytes = given->request_bytes,
+        .retention_ms = given->event_retention_ms,
+        /* With one byte, a rebuild ends for lack of room. */
+        .rebuild_bytes = given->full ? given->rebuild_bytes > 0 : given->rebuild_bytes,
+        .unanimous = given->unanimous && !given->full,
+        .step_bytes = customer->step_bytes};
+}
+
+static int64_t customer_machine_rebuild_due(const struct machine_customer *customer)
+{
+    const struct customer_allowance allowance = customer_machine_allowance(customer);
+    return customer_rebuild_due_ms(customer->shard, &allowance);
+}
+
 static bool customer_machine_plan(const struct machine_customer *customer,
                                   int64_t bounded_ms, struct customer_trim *out_trim)
 {
-    const struct customer_allowance allowance = {
-        .evidence_bytes = customer->allowance.evidence_bytes,
-        .index_bytes = customer_machine_index_bytes(customer),
-        .request_bytes = customer->allowance.request_bytes,
-        .retention_ms = customer->allowance.event_retention_ms};
+    const struct customer_allowance allowance = customer_machine_allowance(customer);
     if (!customer_trim_plan(customer->shard, &allowance, bounded_ms, out_trim)) {
         *out_trim = (struct customer_trim){0};
         return customer_machine_plan_limits(customer, out_trim);
@@ -331,7 +360,7 @@ static enum status customer_machine_admit(const struct machine *machine,
         customer_of_const(machine)->allowance.full) {
         return STATUS_MEMORY_FULL;
     }
-    if (peek->kind > CUSTOMER_SALE || peek->kind == CUSTOMER_TRIM) {
+    if (peek->kind > CUSTOMER_REBUILD || peek->kind == CUSTOMER_TRIM) {
         return STATUS_VERSION;
     }
     if (disk_full && peek->kind != CUSTOMER_TICK && peek->kind != CUSTOMER_ERASE &&
@@ -352,7 +381,7 @@ static int64_t customer_machine_next_due(const struct machine *machine)
                    customer_limits_plan(customer->shard, &customer->allowance.sessions,
                                         &trim)
                ? customer_log_ms(customer->shard) + 1
-               : INT64_MAX;
+               : customer_machine_rebuild_due(customer);
 }
 
 static bool customer_machine_tick_wanted(const struct machine *machine,
@@ -362,6 +391,7 @@ static bool customer_machine_tick_wanted(const struct machine *machine,
     struct customer_trim trim;
     /* While a cap refuses every write, nothing else would let log time pass. */
     return customer_machine_plan(customer, bounded_ms, &trim) ||
+           customer_machine_rebuild_due(customer) <= bounded_ms ||
            (customer_usage(customer->shard).caps_percent >= 99 &&
             bounded_ms >= customer_log_ms(customer->shard) + MILLISECONDS);
 }
@@ -385,9 +415,14 @@ static enum status customer_machine_tick_make(struct machine *machine, int64_t b
 {
     struct machine_customer *customer = customer_of(machine);
     struct customer_command command = {.kind = CUSTOMER_TICK};
+    const struct customer_allowance allowance = customer_machine_allowance(customer);
     if (customer_machine_plan(customer, bounded_ms, &command.trim)) {
         command.kind = CUSTOMER_TRIM;
+        customer_eviction_plan(customer->shard, &allowance, scratch, &command.trim);
         customer->trimmed_from_bytes = customer_machine_evidence_bytes(customer);
+    } else if (customer_rebuild_plan(customer->shard, &allowance, bounded_ms, scratch,
+                                     &command.restore)) {
+        command.kind = CUSTOMER_RESTORE;
     }
     return command_encode_customer(&command, scratch, out_command);
 }
@@ -503,6 +538,8 @@ static enum status customer_machine_message(const struct machine_customer *custo
         return trigger_feed_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_PERSONA:
         return persona_serve(customer->shard, query->request, arena, out);
+    case REPLICA_METHOD_REBUILD_STATUS:
+        return rebuild_status_serve(customer->shard, arena, out);
     case REPLICA_METHOD_FACTS:
         return facts_serve(customer->shard, customer->facts, query->request, result);
     default:
@@ -569,6 +606,7 @@ static void customer_machine_read(const struct machine *machine,
         out->status = STATUS_INVALID;
         break;
     }
+    recall_job_begin(machine, customer->shard, read, bounded_ms);
 }
 
 static bool customer_machine_take_degrees(struct machine *machine,
@@ -643,7 +681,8 @@ static void customer_machine_counters(const struct machine *machine,
                              .requests_from_ms = usage.requests_from_ms,
                              .imports = usage.imports,
                              .imports_refused = usage.imports_refused,
-                             .level_1_caps_percent = usage.caps_percent};
+                             .level_1_caps_percent = (uint32_t)usage.caps_percent,
+                             .evicted = usage.evicted};
 }
 
 static void customer_machine_set_leads(struct machine *machine, bool leads)
@@ -719,6 +758,9 @@ struct machine *machine_customer_new(const struct replica_options *options)
     uint32_t bucket_count = (uint32_t)options->settings->virtual_buckets;
     customer->machine.ops = &customer_ops;
     customer->capped = true;
+    customer->step_bytes = (size_t)options->settings->log_entry_max_bytes / 2;
+    customer->step_bytes =
+        customer->step_bytes < STEP_BYTES_MAX ? customer->step_bytes : STEP_BYTES_MAX;
     customer->facts = facts_cache_new();
     customer->allowance =
         allowances_least(&(const struct allowances){0}, 0,

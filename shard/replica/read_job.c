@@ -35,6 +35,7 @@ enum status read_job_finish(struct read_job *job, enum status status, bool is_lo
 {
     if (status == STATUS_OK && !(is_long && result->may_defer)) {
         status = job->run(job, result->arena, &result->response);
+        status = status == STATUS_OK && job->resume != NULL ? job->resume(job) : status;
     } else if (status == STATUS_OK) {
         if (!job->arena.charged ||
             working_memory_keeps(job->arena.request, JOB_WAITING_BYTES)) {

@@ -10,10 +10,16 @@
 #include "shard/base/arena.h"
 #include "shard/base/status.h"
 
+struct machine;
+
 struct read_job {
     /* Any thread. Packs the response into `arena`. */
     enum status (*run)(struct read_job *job, struct arena *arena,
                        struct slice *out_response);
+    /* NULL, or the job has no response: this completes the read's answer, on the shard's thread.
+     * It is left out if `machine` has been replaced. */
+    enum status (*resume)(struct read_job *job);
+    struct machine *machine;
     /* The shard's thread, whether or not it ran. The shard may be gone. */
     void (*close)(struct read_job *job);
     struct arena arena; /* for its work; has no limit, and counts as working memory */

@@ -34,9 +34,14 @@ void replica_set_pressure(struct replica *replica, struct replica_pressure press
 static void replica_pass_allowance(struct replica *replica, struct moment now)
 {
     if (replica->machine->ops->allow != NULL) {
-        const struct shard_allowance least = allowances_least(
+        struct shard_allowance least = allowances_least(
             &replica->allowances, now.monotonic_us,
             (uint64_t)replica->options.settings->request_id_memory_max_bytes);
+        least.rebuild_bytes = replica->pressure.disk_full ? 0 : least.rebuild_bytes;
+        if (least.rebuild_bytes > 0) {
+            allowances_confirm(&replica->allowances, now.monotonic_us,
+                               raft_members(replica->raft), &least);
+        }
         replica->machine->ops->allow(replica->machine, &least);
     }
 }

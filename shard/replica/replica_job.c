@@ -10,7 +10,6 @@
 /* It covers the indexes in memory, so it reads the machine itself, which must stand still. */
 struct digest_job {
     struct read_job job;
-    struct machine *machine;
     uint64_t *out_digest;
 };
 
@@ -20,15 +19,14 @@ static enum status digest_run(struct read_job *job, struct arena *arena,
     struct digest_job *work = CONTAINER_OF(job, struct digest_job, job);
     (void)arena;
     (void)out_response;
-    *work->out_digest = work->machine->ops->digest(work->machine);
+    *work->out_digest = job->machine->ops->digest(job->machine);
     return STATUS_OK;
 }
 
 static void digest_close(struct read_job *job)
 {
-    struct machine *machine = CONTAINER_OF(job, struct digest_job, job)->machine;
-    machine->digests--;
-    atomic_fetch_sub(&machine->readers, 1);
+    job->machine->digests--;
+    atomic_fetch_sub(&job->machine->readers, 1);
 }
 
 static void digest_serve(struct replica *replica, struct replica_read *read)
@@ -40,10 +38,10 @@ static void digest_serve(struct replica *replica, struct replica_read *read)
     }
     struct digest_job *work = read_job_new(sizeof *work, &callbacks,
                                            &(struct read_result){.arena = read->arena});
-    work->machine = replica->machine;
+    work->job.machine = replica->machine;
     work->out_digest = &read->answer->digest;
-    work->machine->digests++;
-    atomic_fetch_add(&work->machine->readers, 1);
+    replica->machine->digests++;
+    atomic_fetch_add(&replica->machine->readers, 1);
     read->job = &work->job;
 }
 
@@ -102,12 +100,28 @@ static enum status job_keep_response(const struct replica_read *read)
     return STATUS_OK;
 }
 
+/* The store that the job has read was whole only if the replica still has the same state machine. */
+static enum status job_resume(const struct replica *replica,
+                              const struct replica_read *read)
+{
+    const struct arena mark = *read->arena;
+    if (replica == NULL || replica->machine != read->job->machine ||
+        install_freezes(&replica->install)) {
+        return STATUS_NOT_LEADER;
+    }
+    TRY(read->job->resume(read->job));
+    return arena_keep(read->arena, &mark) ? STATUS_OK : STATUS_OVERLOADED;
+}
+
 void replica_job_end(struct replica *replica, struct moment now,
                      struct replica_read *read)
 {
     bool digest = read->query->kind == REPLICA_QUERY_DIGEST;
     enum status status = read->job->status;
-    status = status == STATUS_OK && !digest ? job_keep_response(read) : status;
+    if (status == STATUS_OK && !digest) {
+        status = read->job->resume != NULL ? job_resume(replica, read)
+                                           : job_keep_response(read);
+    }
     read->status = read->answer->status = status;
     read_job_free(read->job);
     read->job = NULL;

@@ -95,6 +95,7 @@ enum replica_method {
     REPLICA_METHOD_PROFILES = 50,     /* customer shards; profile_page.h */
     REPLICA_METHOD_ALLOWANCE = 60,    /* data shards; allowance.h */
     REPLICA_METHOD_LIMITS = 61,       /* the metadata group; cluster_limits.h */
+    REPLICA_METHOD_REBUILD_STATUS = 65,   /* customer shards; rebuild_message.h */
     REPLICA_METHOD_MERCHANDISING = 80,    /* the metadata group; merchandising_row.h */
     REPLICA_METHOD_IMPRESSIONS = 81,      /* customer shards; impressions_message.h */
     REPLICA_METHOD_REPORT = 110,          /* customer shards; report_page.h */

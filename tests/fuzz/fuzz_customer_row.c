@@ -114,6 +114,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         fuzz_persona(value);
         fuzz_triggers(value, &arena);
         (void)!row_shard_decode(value, &shard);
+        (void)!row_mark_decode(value, &(struct row_mark){0});
     }
     arena_close(&arena);
     return 0;

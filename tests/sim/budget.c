@@ -8,6 +8,9 @@ enum {
     BUDGET_TIGHT_PERCENT = 25,
     BUDGET_EVIDENCE_BYTES_MAX = 16 << 10,
     BUDGET_RETENTION_MS = 2000,
+    BUDGET_SWINGING_PERCENT = 20,
+    BUDGET_SWING_US = 1500 * 1000,
+    BUDGET_WIDE_BYTES = 1 << 20,
 };
 
 /*
@@ -33,15 +36,57 @@ bool budget_deletes_events(const struct sim_world *world)
     return hash_mix(world->options.seed) % 100 < BUDGET_TIGHT_PERCENT;
 }
 
+bool budget_swings(const struct sim_world *world)
+{
+    return hash_mix(world->options.seed) % 100 >= 100 - BUDGET_SWINGING_PERCENT;
+}
+
 static bool budget_tight(const struct sim_world *world, const struct replica *replica)
 {
     const struct sim_variant *variant = &world->variant;
     if (replica_kind(replica) == REPLICA_CUSTOMER) {
-        return budget_deletes_events(world);
+        return budget_deletes_events(world) || budget_swings(world);
     }
     return replica_kind(replica) == REPLICA_SKU &&
            (variant->ended_bytes > 0 || variant->ledger_retention_ms > 0 ||
             (lineage_splits(world) && variant->request_memory_bytes > 0));
+}
+
+static void budget_tell(struct sim_node *node, const struct replica *replica,
+                        uint64_t from_node_id, const struct shard_allowance *allowance)
+{
+    struct node_call *call = node_call_take(node);
+    if (call == NULL) {
+        return;
+    }
+    call->request = (struct sim_request){.kind = SIM_REQUEST_ALLOWANCE};
+    call->query = (struct replica_query){.kind = REPLICA_QUERY_MESSAGE,
+                                         .at_index = 1,
+                                         .message.method = REPLICA_METHOD_ALLOWANCE};
+    enum status status = allowance_pack(from_node_id, allowance, &call->arena,
+                                        &call->query.message.request);
+    ASSERT(status == STATUS_OK);
+    shard_call_init_read(&call->call, replica_shard_id(replica), &call->query,
+                         &call->answer);
+    call->call.deadline_us = node_now(node).monotonic_us + SIM_ASK_US;
+    node_call_submit(call);
+}
+
+/* A rebuild needs the word of the other members, which the node gives for them. */
+static void budget_swing(struct sim_node *node, const struct replica *replica,
+                         struct shard_allowance allowance)
+{
+    const struct sim_world *world = node->world;
+    struct replica_status status;
+    replica_status(replica, &status);
+    if (world->phase != SIM_PHASE_FAULTS || world->now_us / BUDGET_SWING_US % 3 != 0) {
+        allowance.evidence_bytes = BUDGET_WIDE_BYTES;
+    }
+    allowance.rebuild_bytes = allowance.evidence_bytes;
+    allowance.event_retention_ms = 0;
+    for (uint32_t i = 0; i < status.members.count; i++) {
+        budget_tell(node, replica, status.members.member[i].node_id, &allowance);
+    }
 }
 
 void budget_tick(struct sim_node *node)
@@ -56,22 +101,14 @@ void budget_tick(struct sim_node *node)
         .ledger_retention_ms = variant->ledger_retention_ms};
     for (size_t i = 0; i < host_replica_count(node->host); i++) {
         const struct replica *replica = host_replica_at(node->host, i);
-        struct node_call *call =
-            budget_tight(world, replica) ? node_call_take(node) : NULL;
-        if (call == NULL) {
+        if (!budget_tight(world, replica)) {
             continue;
         }
         allowance.request_bytes = budget_request_bytes(world, replica);
-        call->request = (struct sim_request){.kind = SIM_REQUEST_ALLOWANCE};
-        call->query = (struct replica_query){.kind = REPLICA_QUERY_MESSAGE,
-                                             .at_index = 1,
-                                             .message.method = REPLICA_METHOD_ALLOWANCE};
-        enum status status = allowance_pack((uint64_t)node->id + 1, &allowance,
-                                            &call->arena, &call->query.message.request);
-        ASSERT(status == STATUS_OK);
-        shard_call_init_read(&call->call, replica_shard_id(replica), &call->query,
-                             &call->answer);
-        call->call.deadline_us = node_now(node).monotonic_us + SIM_ASK_US;
-        node_call_submit(call);
+        if (replica_kind(replica) == REPLICA_CUSTOMER && budget_swings(world)) {
+            budget_swing(node, replica, allowance);
+        } else {
+            budget_tell(node, replica, (uint64_t)node->id + 1, &allowance);
+        }
     }
 }

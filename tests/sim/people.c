@@ -154,7 +154,7 @@ static int64_t wall_ms(const struct sim_world *world)
     return SIM_WALL_START_MS + (int64_t)(world->now_us / 1000);
 }
 
-static void send(struct sim_node *node, struct hash128 actor,
+void people_send(struct sim_node *node, struct hash128 actor,
                  struct customer_command command, struct arena *arena)
 {
     struct sim_world *world = node->world;
@@ -172,7 +172,7 @@ static void send(struct sim_node *node, struct hash128 actor,
     node_send_parcel(node, &parcel);
 }
 
-static void send_cart(struct sim_node *node, unsigned person, struct arena *arena)
+void people_send_cart(struct sim_node *node, unsigned person, struct arena *arena)
 {
     struct sim_world *world = node->world;
     unsigned sku = (unsigned)rng_below(&world->people.rng, world->sku_count);
@@ -184,10 +184,10 @@ static void send_cart(struct sim_node *node, unsigned person, struct arena *aren
                                          .sku_hash = world->sku_hashes[sku],
                                          .sku_id = world_sku_id(world, sku),
                                          .occurred_ms = wall_ms(world)};
-    send(node, event.customer,
-         (struct customer_command){.kind = CUSTOMER_RECORD,
-                                   .record = {.events = &event, .event_count = 1}},
-         arena);
+    people_send(node, event.customer,
+                (struct customer_command){.kind = CUSTOMER_RECORD,
+                                          .record = {.events = &event, .event_count = 1}},
+                arena);
 }
 
 /* As the server's scanner does, except that the replica that it reads may be behind. */
@@ -219,15 +219,15 @@ static void send_triggers(struct sim_node *node, struct hash128 actor,
         struct buffer bytes = {0};
         if (decision_make(subject, stock, &rules, wall_ms(world), arena, &change)) {
             trigger_state_encode(&bytes, &change);
-            send(node, subject->customer,
-                 (struct customer_command){
-                     .kind = CUSTOMER_TRIGGERS,
-                     .triggers = {.customer = subject->customer,
-                                  .etag = subject->etag,
-                                  .history_end = subject->history_end,
-                                  .cap = rules.cap,
-                                  .change = buffer_slice(&bytes)}},
-                 arena);
+            people_send(node, subject->customer,
+                        (struct customer_command){
+                            .kind = CUSTOMER_TRIGGERS,
+                            .triggers = {.customer = subject->customer,
+                                         .etag = subject->etag,
+                                         .history_end = subject->history_end,
+                                         .cap = rules.cap,
+                                         .change = buffer_slice(&bytes)}},
+                        arena);
         }
         buffer_close(&bytes);
     }
@@ -253,10 +253,10 @@ void people_tick(struct sim_world *world)
                                              .actor = customer,
                                              .other = visitor,
                                              .name = slice_from_string("cookie")};
-        send(node, customer,
-             (struct customer_command){.kind = customer_persona_kind(link.op),
-                                       .persona = link},
-             &arena);
+        people_send(node, customer,
+                    (struct customer_command){.kind = customer_persona_kind(link.op),
+                                              .persona = link},
+                    &arena);
     } else if (pick < 11) {
         const struct customer_upsert upsert = {
             .customer = customer,
@@ -264,13 +264,13 @@ void people_tick(struct sim_world *world)
             .profile = {.customer_id = slice_from_string("c"),
                         .marketing_granted = true,
                         .evidence_withdrawn = pick == 8}};
-        send(node, customer,
-             (struct customer_command){.kind = CUSTOMER_UPSERT, .upsert = upsert},
-             &arena);
+        people_send(node, customer,
+                    (struct customer_command){.kind = CUSTOMER_UPSERT, .upsert = upsert},
+                    &arena);
     } else if (pick < 16) {
         send_triggers(node, customer, &arena);
     } else {
-        send_cart(node, (unsigned)rng_below(rng, PEOPLE), &arena);
+        people_send_cart(node, (unsigned)rng_below(rng, PEOPLE), &arena);
     }
     arena_close(&arena);
 }

@@ -10,9 +10,11 @@
 
 #include "shard/base/arena.h"
 #include "shard/base/rng.h"
+#include "shard/customer/command.h"
 #include "tests/sim/operation.h"
 
 struct inventory_command;
+struct sim_node;
 struct sim_world;
 
 enum {
@@ -54,6 +56,9 @@ void people_observe(struct sim_world *world, const struct sim_operation *operati
                     const struct sim_result *result);
 /* Sends a command of one of the people, which may be lost or repeated. */
 void people_tick(struct sim_world *world);
+void people_send(struct sim_node *node, struct hash128 actor,
+                 struct customer_command command, struct arena *arena);
+void people_send_cart(struct sim_node *node, unsigned person, struct arena *arena);
 
 /* people_check.c */
 /* What a replica's state machine answers at once; NULL if no node has the key's shard open. */

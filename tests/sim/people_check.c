@@ -26,7 +26,8 @@ const struct replica_answer *people_read(struct sim_world *world, enum replica_k
         &world->nodes[shard->members[world->people.requests % shard->member_count]];
     const struct replica *replica = node->up ? host_replica(node->host, shard_id) : NULL;
     struct replica_answer *answer = arena_zalloc(arena, sizeof *answer);
-    if (replica == NULL || replica->machine == NULL) {
+    if (replica == NULL || replica->machine == NULL ||
+        install_freezes(&replica->install)) {
         return NULL;
     }
     replica->machine->ops->read(

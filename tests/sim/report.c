@@ -73,6 +73,7 @@ void report_add(struct sim_report *report, const struct sim_world *world)
     to->orders += from->orders;
     to->copied += from->copied;
     to->triggers += from->triggers;
+    to->recalled += from->recalled;
 #define TRADE_TOTAL_ADD(name) to->trade.name += from->trade.name;
     TRADE_TOTAL_TABLE(TRADE_TOTAL_ADD)
 #undef TRADE_TOTAL_ADD
@@ -181,8 +182,8 @@ void report_json(const struct sim_report *report, double seconds, FILE *file)
             counts->splits_begun, counts->splits);
     fprintf(file,
             "},\"people\":{\"orders\":%" PRIu64 ",\"copied_events\":%" PRIu64
-            ",\"triggers\":%" PRIu64,
-            counts->orders, counts->copied, counts->triggers);
+            ",\"triggers\":%" PRIu64 ",\"histories_under_eviction\":%" PRIu64,
+            counts->orders, counts->copied, counts->triggers, counts->recalled);
     fputs("},\"traders\":{", file);
     write_trade(&counts->trade, "\"", "\":", ",", file);
     fprintf(file, "},\"movements_trimmed\":%" PRIu64, counts->trimmed);

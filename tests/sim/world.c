@@ -8,6 +8,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/storage/key.h"
+#include "tests/sim/crowd.h"
 #include "tests/sim/judge.h"
 #include "tests/sim/members.h"
 #include "tests/sim/nemesis.h"
@@ -602,6 +603,7 @@ static void world_event(struct sim_world *world, const struct sim_event *event)
     case SIM_EVENT_MEMBERS:
         members_tick(world);
         people_tick(world);
+        crowd_tick(world);
         break;
     default:
         world_node_event(world, event);

@@ -109,6 +109,7 @@ struct sim_counts {
     uint64_t
         quiet; /* ticks of a conductor, under faults, at which a SKU replica was quiet */
     uint64_t orders, copied, triggers; /* that people_check.c has found right */
+    uint64_t recalled;                 /* histories that crowd.c has */
     struct trade_totals trade;
     uint64_t boots;
     uint64_t tries;     /* of operations */

@@ -20,5 +20,6 @@ rpc_command_check rec_check_actor;
 rpc_command_show rec_show_ranking;
 rpc_command_show rec_show_explanation;
 enum command_exit cli_rec(struct cli *cli);
+enum command_exit cli_rec_rebuild(struct cli *cli);
 
 #endif

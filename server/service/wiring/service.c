@@ -173,6 +173,7 @@ void service_register(struct service *service, struct rpc_server *server)
     shard_service_register(service, server);
     backup_service_register(service, server);
     purge_service_register(service, server);
+    evidence_service_register(service, server);
     import_service_register(service, server);
     cluster_service_register(service, server);
 }

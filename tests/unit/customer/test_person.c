@@ -9,6 +9,7 @@
 #include "shard/customer/person.h"
 #include "shard/customer/persona_context.h"
 #include "shard/customer/persona_private.h"
+#include "shard/customer/recall.h"
 #include "shard/customer/row.h"
 #include "shard/storage/key.h"
 #include "tests/unit/customer/golden.h"
@@ -615,6 +616,71 @@ TEST(person, an_old_batch_is_dropped_for_a_week_after_an_erasure)
     net_close();
 }
 
+/* Plans and applies the next step of a rebuild, if the store is ready for one. */
+static bool rebuild_step(struct world *world)
+{
+    const struct customer_allowance plenty = {.rebuild_bytes = 1 << 30,
+                                              .step_bytes = 2048};
+    struct customer_command command = {.kind = CUSTOMER_RESTORE};
+    bool due = customer_rebuild_plan(world->shard, &plenty, INT64_MAX - 1, &world->arena,
+                                     &command.restore);
+    EXPECT_OK(due ? world_apply(world, &command).status : STATUS_OK);
+    return due;
+}
+
+static void rebuild_ask(struct world *world)
+{
+    EXPECT_OK(
+        world_apply(world, &(struct customer_command){.kind = CUSTOMER_REBUILD}).status);
+}
+
+static uint32_t recalled_actions(struct hash128 person)
+{
+    struct world *world = world_of(person);
+    struct recall *recall = recall_new(world->shard, person, &world->arena);
+    struct customer_actions actions;
+    EXPECT_OK(recall_read(recall));
+    (void)recall_enter(world->shard, recall);
+    EXPECT_OK(customer_actions(world->shard, person, &world->arena, &actions));
+    recall_leave(world->shard);
+    recall_free(recall);
+    return actions.action_count;
+}
+
+TEST(person, an_evicted_copy_is_recalled_and_restored_unless_it_is_unlinked)
+{
+    const struct hash128 ann = actor_of(0), phone = visitor_of(1), laptop = visitor_of(3);
+    struct world *world = world_of(ann);
+    struct customer_command late = {.kind = CUSTOMER_RESTORE};
+    struct customer_actions actions;
+    net_open(FEATURE_LEVEL_3);
+    EXPECT_OK(record(ann, "", CUSTOMER_EVENT_PURCHASE, 1, 0));
+    EXPECT_OK(record(phone, "", CUSTOMER_EVENT_VIEW, 2, 0));
+    EXPECT_OK(record(laptop, "", CUSTOMER_EVENT_VIEW, 3, 0));
+    (void)link_op(PERSONA_LINK, ann, phone);
+    (void)link_op(PERSONA_LINK, ann, laptop);
+    net_settle();
+    trim(world, (struct customer_trim){.evidence_before_ms = ++world->log_ms});
+    EXPECT_EQ(evidence_counters(world->evidence).sessions, 0);
+    EXPECT_EQ(recalled_actions(ann), 3);
+    rebuild_ask(world);
+    world_flush(world);
+    EXPECT(rebuild_step(world));
+    EXPECT(customer_rebuild_plan(
+        world->shard,
+        &(struct customer_allowance){.rebuild_bytes = 1 << 30, .step_bytes = 2048},
+        INT64_MAX - 1, &world->arena, &late.restore));
+    (void)link_op(PERSONA_UNLINK, ann, phone);
+    EXPECT_STATUS(world_apply(world, &late).status, STATUS_ETAG_MISMATCH);
+    EXPECT_EQ(recalled_actions(ann), 2);
+    while (rebuild_step(world)) {
+    }
+    EXPECT_OK(customer_actions(world->shard, ann, &world->arena, &actions));
+    EXPECT_EQ(actions.action_count, 2);
+    EXPECT_EQ(evidence_counters(world->evidence).sessions, 1);
+    net_close();
+}
+
 static void random_request(struct rng *rng)
 {
     struct hash128 customer = actor_of((unsigned)rng_below(rng, CUSTOMERS));
@@ -669,6 +735,10 @@ static void random_step(struct rng *rng)
         net_lead(world);
     } else if (choice == 10) {
         world_flush(world);
+        rebuild_ask(world);
+    } else if (choice == 11) {
+        (void)rebuild_step(world);
+        (void)rebuild_step(world);
     } else if (net.flying_count > 0) {
         struct persona_command *message = &net.flying[rng_below(rng, net.flying_count)];
         if (choice >= 14) {

@@ -142,16 +142,21 @@ void world_flush(struct world *world)
     customer_flushed(world->shard, world->index);
 }
 
+void world_restart(struct world *world)
+{
+    customer_free(world->shard);
+    evidence_free(world->evidence);
+    histories_free(world->histories);
+    world_start(world);
+}
+
 void world_reload(struct world *world)
 {
     uint64_t digest = customer_digest(world->shard);
     uint64_t evidence = evidence_digest(world->evidence);
     uint64_t histories = histories_digest(world->histories);
     world_flush(world);
-    customer_free(world->shard);
-    evidence_free(world->evidence);
-    histories_free(world->histories);
-    world_start(world);
+    world_restart(world);
     EXPECT(customer_digest(world->shard) == digest);
     EXPECT(evidence_digest(world->evidence) == evidence);
     EXPECT(histories_digest(world->histories) == histories);

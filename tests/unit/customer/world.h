@@ -32,7 +32,9 @@ struct customer_event_outcome world_event(struct world *world,
                                           const struct customer_event *event);
 /* Collects, writes, and says it is flushed. */
 void world_flush(struct world *world);
-/* Flushes, forgets the shard and its evidence, and loads both anew. */
+/* Forgets the shard and its evidence, and loads both anew with the world's options. */
+void world_restart(struct world *world);
+/* Flushes and restarts; nothing may change. */
 void world_reload(struct world *world);
 
 /* A view of item "s<n>" with an id of its own. */

@@ -18,9 +18,11 @@ static void offer(struct allowances *all, uint64_t node_id, uint64_t now_us,
 TEST(allowance, the_smallest_node_counts_until_it_falls_silent)
 {
     struct allowances all = {0};
-    offer(&all, 1, 0, (struct shard_allowance){10, 500, 30, 0, 2000, true, {0}});
+    offer(&all, 1, 0,
+          (struct shard_allowance){10, 500, 30, 0, 2000, true, {0}, 0, false});
     offer(&all, 2, 1000,
-          (struct shard_allowance){100, 200, 300, 1000, 1000, false, {5, 6, 7, 0}});
+          (struct shard_allowance){
+              100, 200, 300, 1000, 1000, false, {5, 6, 7, 0}, 0, false});
     struct shard_allowance least = allowances_least(&all, 1000, 7);
     EXPECT(least.evidence_bytes == 10 && least.request_bytes == 200 && least.full);
     EXPECT(least.event_retention_ms == 0 && least.ledger_retention_ms == 2000);
@@ -31,6 +33,24 @@ TEST(allowance, the_smallest_node_counts_until_it_falls_silent)
            !least.full);
     least = allowances_least(&all, ALLOWANCE_LEASE_US + 1000, 7);
     EXPECT(least.evidence_bytes == UINT64_MAX && least.request_bytes == 7);
+}
+
+TEST(allowance, a_rebuild_needs_a_majority_of_the_voters_and_fits_the_smallest)
+{
+    const struct raft_member each[] = {
+        {1, 1, RAFT_VOTER}, {2, 2, RAFT_VOTER}, {3, 3, RAFT_VOTER}, {4, 4, RAFT_LEARNER}};
+    const uint64_t order[] = {4, 3, 2, 1}, bytes[] = {0, 0, 200, 100};
+    struct allowances all = {0};
+    struct raft_members members;
+    EXPECT_OK(raft_members_make(&members, each, 4));
+    for (unsigned i = 0; i < 4; i++) {
+        offer(&all, order[i], 0,
+              (struct shard_allowance){.rebuild_bytes = 100 * order[i]});
+        struct shard_allowance least = allowances_least(&all, 1, 0);
+        allowances_confirm(&all, 1, &members, &least);
+        EXPECT_EQ(least.rebuild_bytes, bytes[i]);
+        EXPECT_EQ(least.unanimous, i == 3);
+    }
 }
 
 TEST(cluster_limits, the_command_and_the_row_are_the_golden_ones)

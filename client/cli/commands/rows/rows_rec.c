@@ -87,6 +87,14 @@ static const struct command rows[] = {
      "  souk rec C-00017 -o json | jq -r .answer_id\n  souk rec explain 01a21fe9-f81a-7237-9614-18295108f9d7\n",
      {{NULL, NULL, NULL}},
      RPC("RecommendService/ExplainAnswer", NULL, &explanation_view, .arguments = {{"answer_id"}}, .show = rec_show_explanation)},
+    {"rec rebuild", "", 0, 0, "bring evicted customers back into the evidence",
+     "Each customer shard reads its stored events and restores as many evicted actors as its memory\n"
+     "allows, buyers first. The command shows progress until all have finished; they go on if it is\n"
+     "interrupted. EVICTED is the most valuable kind of actor that is still left out. For a customer\n"
+     "whose id is 'rebuild', use souk rec --customer rebuild.\n",
+     "  souk rec rebuild\n  souk rec rebuild --status\n",
+     {{"status", NULL, "only show what is evicted, and how far a rebuild is"},
+      {"timeout", "DURATION", "stop waiting after this long and exit 1 (1h; with --status, do not wait)"}}, cli_rec_rebuild},
 };
 /* clang-format on */
 
