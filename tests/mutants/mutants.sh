@@ -20,7 +20,7 @@ fi
 
 # Where the first seed that shows it is known to lie; --all looks from 1.
 declare -A from=([raft_older_term_counted]=315 [hold_part_expires]=216 [ingest_no_marker]=67
-    [hold_log_times]=336 [raft_read_without_quorum]=326)
+    [hold_log_times]=336 [restore_unfenced]=25 [raft_read_without_quorum]=326)
 [ -n "${SOUK_TEST_LONG:-}" ] && from=()
 
 failed=0

@@ -9,7 +9,7 @@ enum {
     BUDGET_EVIDENCE_BYTES_MAX = 16 << 10,
     BUDGET_RETENTION_MS = 2000,
     BUDGET_SWINGING_PERCENT = 20,
-    BUDGET_SWING_US = 1500 * 1000,
+    BUDGET_SWING_US = 700 * 1000,
     BUDGET_WIDE_BYTES = 1 << 20,
 };
 
@@ -39,6 +39,11 @@ bool budget_deletes_events(const struct sim_world *world)
 bool budget_swings(const struct sim_world *world)
 {
     return hash_mix(world->options.seed) % 100 >= 100 - BUDGET_SWINGING_PERCENT;
+}
+
+bool budget_is_wide(const struct sim_world *world)
+{
+    return world->phase != SIM_PHASE_FAULTS || world->now_us / BUDGET_SWING_US % 3 != 0;
 }
 
 static bool budget_tight(const struct sim_world *world, const struct replica *replica)
@@ -76,10 +81,9 @@ static void budget_tell(struct sim_node *node, const struct replica *replica,
 static void budget_swing(struct sim_node *node, const struct replica *replica,
                          struct shard_allowance allowance)
 {
-    const struct sim_world *world = node->world;
     struct replica_status status;
     replica_status(replica, &status);
-    if (world->phase != SIM_PHASE_FAULTS || world->now_us / BUDGET_SWING_US % 3 != 0) {
+    if (budget_is_wide(node->world)) {
         allowance.evidence_bytes = BUDGET_WIDE_BYTES;
     }
     allowance.rebuild_bytes = allowance.evidence_bytes;

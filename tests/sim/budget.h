@@ -19,5 +19,7 @@ struct sim_world;
 bool budget_deletes_events(const struct sim_world *world);
 /* Whether it evicts and rebuilds by turns, and deletes nothing. */
 bool budget_swings(const struct sim_world *world);
+/* Whether such a run has room for everybody at the moment. */
+bool budget_is_wide(const struct sim_world *world);
 
 #endif

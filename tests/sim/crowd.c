@@ -7,6 +7,8 @@
 
 enum {
     CROWD = 6,
+    AIMED_ERASURES = 2,
+    AIMED_US = 40 * 1000,
 };
 
 static void crowd_check(struct sim_world *world, unsigned person, struct arena *arena)
@@ -34,6 +36,30 @@ static void crowd_check(struct sim_world *world, unsigned person, struct arena *
     }
 }
 
+static bool node_has_evicted(const struct sim_node *node)
+{
+    struct replica_status status;
+    bool evicted = false;
+    for (size_t i = 0; i < host_replica_count(node->host); i++) {
+        replica_status(host_replica_at(node->host, i), &status);
+        evicted |= status.usage.evicted;
+    }
+    return evicted;
+}
+
+/* The erasures are aimed at the steps of the rebuild. */
+static void crowd_rebuild(struct sim_node *node, unsigned person, struct arena *arena)
+{
+    struct sim_world *world = node->world;
+    struct rng *rng = &world->people.rng;
+    people_send(node, people_actor(person),
+                (struct customer_command){.kind = CUSTOMER_REBUILD}, arena);
+    for (unsigned i = 0; i < AIMED_ERASURES; i++) {
+        world_plan(world, world->now_us + rng_below(rng, AIMED_US), SIM_EVENT_ERASURE,
+                   PEOPLE + (unsigned)rng_below(rng, CROWD), 0, NULL);
+    }
+}
+
 void crowd_tick(struct sim_world *world)
 {
     if (!budget_swings(world)) {
@@ -42,8 +68,6 @@ void crowd_tick(struct sim_world *world)
     struct rng *rng = &world->people.rng;
     struct sim_node *node = &world->nodes[rng_below(rng, world->node_count)];
     const unsigned person = PEOPLE + (unsigned)rng_below(rng, CROWD);
-    const struct hash128 actor = people_actor(person);
-    const uint64_t pick = rng_below(rng, 10);
     struct arena arena;
     arena_init(&arena, NULL, 0, 0);
     for (unsigned each = PEOPLE; each < PEOPLE + CROWD; each++) {
@@ -51,13 +75,23 @@ void crowd_tick(struct sim_world *world)
     }
     if (world->phase == SIM_PHASE_FAULTS && node->up) {
         people_send_cart(node, person, &arena);
-        const struct customer_command erase = {.kind = CUSTOMER_ERASE, .erase = {actor}};
-        if (pick < 6) {
-            people_send(node, actor,
-                        pick < 3 ? erase
-                                 : (struct customer_command){.kind = CUSTOMER_REBUILD},
-                        &arena);
+        if (budget_is_wide(world) && node_has_evicted(node)) {
+            crowd_rebuild(node, person, &arena);
         }
+    }
+    arena_close(&arena);
+}
+
+void crowd_erase(struct sim_world *world, unsigned person)
+{
+    struct sim_node *node =
+        &world->nodes[rng_below(&world->people.rng, world->node_count)];
+    const struct customer_command erase = {.kind = CUSTOMER_ERASE,
+                                           .erase = {people_actor(person)}};
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    if (node->up) {
+        people_send(node, erase.erase.customer, erase, &arena);
     }
     arena_close(&arena);
 }

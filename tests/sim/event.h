@@ -28,7 +28,8 @@
     X(CLIENT)       /* a client's timer; epoch: which one */                             \
     X(FAULT_BEGIN)  /* target: the place in the schedule */                              \
     X(FAULT_END)                                                                         \
-    X(MEMBERS) /* whoever runs the cluster looks at its members */
+    X(MEMBERS) /* whoever runs the cluster looks at its members */                       \
+    X(ERASURE) /* target: one of the crowd */
 
 enum sim_event_kind {
 #define SIM_EVENT_ENUM(name) SIM_EVENT_##name,

@@ -605,6 +605,9 @@ static void world_event(struct sim_world *world, const struct sim_event *event)
         people_tick(world);
         crowd_tick(world);
         break;
+    case SIM_EVENT_ERASURE:
+        crowd_erase(world, event->target);
+        break;
     default:
         world_node_event(world, event);
         break;
