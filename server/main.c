@@ -98,19 +98,23 @@ static int main_wait(const struct node *node, const sigset_t *signals)
     return number;
 }
 
-/* Keeps the process id, so that a supervisor notices nothing. Signals stay blocked and pending. */
-static int main_restart(struct node *node, char **argv)
+/* Keeps the process id, so that a supervisor notices nothing. Blocked signals stay pending. */
+static int main_exec(char **argv)
 {
     char program[PATH_MAX] = "";
-    log_event(LOG_INFO, "restarting", LOG_STRING("why", "to rejoin the cluster"));
-    node_stop(node);
     if (readlink("/proc/self/exe", program, sizeof program - 1) > 0) {
         execv(program, argv);
     }
     execvp(argv[0], argv); /* the file was replaced since the start */
-    fprintf(stderr, "soukd: cannot restart: %s; start it again to rejoin\n",
-            strerror(errno));
+    fprintf(stderr, "soukd: cannot restart: %s; start it again\n", strerror(errno));
     return MAIN_EXIT_FAILED;
+}
+
+static int main_restart(struct node *node, char **argv)
+{
+    log_event(LOG_INFO, "restarting", LOG_STRING("why", "to rejoin the cluster"));
+    node_stop(node);
+    return main_exec(argv);
 }
 
 static int main_serve(const struct settings *settings, char **argv)
@@ -137,20 +141,19 @@ static int main_serve(const struct settings *settings, char **argv)
     return EXIT_SUCCESS;
 }
 
-/* Set for the process that main_restart becomes: it has the same arguments. */
+/* Set for the process that main_exec becomes: it has the same arguments. */
 #define MAIN_RESTORED_VARIABLE "SOUKD_RESTORED"
 
 static bool main_restore(const struct settings *settings,
                          const struct config_flags *flags)
 {
-    const struct recover_options options = {
-        flags->recover_from, flags->accept_missing_shards, flags->rewind_time != NULL};
+    const struct recover_options options = {.others = flags->recover_from,
+                                            .backup = flags->recover_to,
+                                            .accept_missing_shards =
+                                                flags->accept_missing_shards,
+                                            .rewind_time = flags->rewind_time != NULL};
     struct problem problem;
     enum status status;
-    if ((flags->restore == NULL && !flags->recover) ||
-        getenv(MAIN_RESTORED_VARIABLE) != NULL) {
-        return true;
-    }
     if (settings->dir[0] == '\0') {
         status = problem_set(&problem, STATUS_INVALID, "dir",
                              "name the data directory with --dir DIR");
@@ -158,6 +161,12 @@ static bool main_restore(const struct settings *settings,
                restore_check_clock(flags->rewind_time, system_clock_wall_ms(),
                                    &problem) != STATUS_OK) {
         status = problem.status;
+    } else if (flags->manifest != NULL) {
+        status = restore_onto_cluster(settings,
+                                      &(struct restore_options){flags->restore,
+                                                                flags->manifest,
+                                                                options.rewind_time},
+                                      &problem);
     } else {
         status = flags->recover ? restore_survivors(settings, &options, &problem)
                                 : restore_backup(settings, flags->restore,
@@ -189,8 +198,15 @@ int main(int argc, char **argv)
         return MAIN_EXIT_USAGE;
     }
 #endif
-    if (!main_restore(&settings, &flags)) {
+    bool restores = (flags.restore != NULL || flags.recover) &&
+                    getenv(MAIN_RESTORED_VARIABLE) == NULL;
+    if (restores && !main_restore(&settings, &flags)) {
         return MAIN_EXIT_FAILED;
     }
-    return flags.no_serve ? EXIT_SUCCESS : main_serve(&settings, argv);
+    if (flags.no_serve || flags.recover_to != NULL) {
+        return EXIT_SUCCESS;
+    }
+    /* gRPC's threads from the restore would not have the signals blocked. */
+    return restores && flags.manifest != NULL ? main_exec(argv)
+                                              : main_serve(&settings, argv);
 }

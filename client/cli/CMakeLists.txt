@@ -7,10 +7,18 @@ pkg_check_modules(LIBCRYPTO REQUIRED IMPORTED_TARGET libcrypto)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 find_library(CSV_LIBRARY csv REQUIRED)
 
+# soukd reads manifests too.
+set(manifest_sources core/text.c manifest/manifest.c manifest/manifest_cluster.c)
+souk_library(souk_manifest
+  SOURCES ${manifest_sources}
+  PUBLIC souk_base PkgConfig::JANSSON
+  PRIVATE PkgConfig::YAML)
+
 souk_sources(sources)
+list(REMOVE_ITEM sources ${manifest_sources})
 souk_library(souk_cli
   SOURCES ${sources}
-  PUBLIC souk_client souk_base PkgConfig::JANSSON
+  PUBLIC souk_client souk_manifest souk_base PkgConfig::JANSSON
   PRIVATE souk_admin souk_backup PkgConfig::YAML PkgConfig::SMARTCOLS PkgConfig::LIBARCHIVE PkgConfig::LIBCRYPTO ${CSV_LIBRARY})
 souk_program(souk SOURCES main.c LINKS souk_cli)
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME cli)

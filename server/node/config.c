@@ -318,6 +318,12 @@ static const char **config_action_value(const struct config_flag *flag,
     if (strcmp(flag->name, "restore") == 0) {
         return &flags->restore;
     }
+    if (strcmp(flag->name, "manifest") == 0) {
+        return &flags->manifest;
+    }
+    if (strcmp(flag->name, "recover_to") == 0) {
+        return &flags->recover_to;
+    }
     if (strcmp(flag->name, "rewind_time") == 0) {
         return &flags->rewind_time;
     }
@@ -392,6 +398,17 @@ enum status config_read_flags(struct settings *settings, int argc, char *const a
         (out_flags->recover_from != NULL || out_flags->accept_missing_shards)) {
         return config_fail(error,
                            "--recover-from and --accept-missing-shards need --recover");
+    }
+    if (out_flags->manifest != NULL && out_flags->restore == NULL) {
+        return config_fail(error,
+                           "--manifest needs --restore; a running cluster takes one "
+                           "with souk apply");
+    }
+    if (out_flags->recover_to != NULL &&
+        (!out_flags->recover || out_flags->rewind_time != NULL)) {
+        return config_fail(
+            error,
+            "--recover-to needs --recover, and leaves --rewind-time to the restore");
     }
     if ((out_flags->no_serve || out_flags->rewind_time != NULL) && !out_flags->recover &&
         out_flags->restore == NULL) {

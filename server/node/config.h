@@ -32,6 +32,8 @@ struct config_flags {
     /* What to do once, before the node starts. Not settings, so that no file repeats them. */
     const char *restore;      /* NULL: not given */
     const char *recover_from; /* likewise */
+    const char *manifest;     /* likewise */
+    const char *recover_to;   /* likewise */
     const char *rewind_time;  /* likewise; the present time, as the operator says */
     bool recover;
     bool accept_missing_shards;

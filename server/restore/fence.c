@@ -15,7 +15,7 @@ enum status fence_sources(struct staging *staging, const struct backup_header *h
     size_t count = 0;
     for (size_t i = 0; i < header->shard_count; i++) {
         const struct backup_shard *shard = &header->shards[i];
-        if (shard->table == KEY_TABLE_SKU) {
+        if (shard->table == KEY_TABLE_SKU && staging_holds(staging, shard->shard_id)) {
             shards[count++] = (struct restored_shard){
                 .range = {.start = shard->range_start, .end = shard->range_end},
                 .behind = behind != NULL && behind[i]};

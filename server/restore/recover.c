@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "server/coordinator/shard_layout.h"
+#include "server/restore/backup_builder.h"
 #include "server/restore/fence.h"
 #include "server/restore/restore.h"
 #include "server/restore/staging.h"
@@ -25,6 +26,7 @@ enum {
 
 struct recovery {
     struct staging staging;
+    struct backup_builder builder;
     struct survivor survivors[DIRECTORY_NODES_MAX];
     size_t survivor_count;
     struct layout layout;
@@ -370,14 +372,38 @@ static enum status recover_shard(struct recovery *recovery, struct backup_shard 
     return STATUS_OK;
 }
 
+/* Each shard is replayed in a data directory of its own, which is deleted before the next. */
+static enum status recover_into_backup(struct recovery *recovery, const char *dir)
+{
+    struct backup_header *header = &recovery->header;
+    header->created_ms = system_clock_wall_ms();
+    header->feature_level =
+        folder_identity(recovery->survivors[0].folder)->first_feature_level;
+    TRY(backup_builder_open(&recovery->builder, dir, &recovery->staging, header));
+    for (size_t i = 0; i < header->shard_count; i++) {
+        TRY(staging_open(&recovery->staging, header));
+        TRY(recover_shard(recovery, &header->shards[i], &recovery->behind[i]));
+        TRY(backup_builder_add(&recovery->builder, &recovery->staging,
+                               &header->shards[i]));
+        staging_close(&recovery->staging);
+    }
+    TRY(backup_builder_finish(&recovery->builder, header, recovery->behind));
+    log_event(LOG_WARN, "recovered into a backup", LOG_STRING("backup", dir),
+              LOG_STRING("next", "restore it, then run souk stock audit"));
+    return STATUS_OK;
+}
+
 static enum status recover_all(struct recovery *recovery,
                                const struct recover_options *options)
 {
     TRY(recover_open_survivors(recovery, options->others));
     recover_list_shards(recovery);
     TRY(recover_check_missing(recovery, options->accept_missing_shards));
-    TRY(staging_open(&recovery->staging, &recovery->header));
     recovery->behind = memory_zalloc(recovery->header.shard_count * sizeof(bool));
+    if (options->backup != NULL) {
+        return recover_into_backup(recovery, options->backup);
+    }
+    TRY(staging_open(&recovery->staging, &recovery->header));
     for (size_t i = 0; i < recovery->header.shard_count; i++) {
         TRY(recover_shard(recovery, &recovery->header.shards[i], &recovery->behind[i]));
     }
@@ -396,14 +422,17 @@ enum status restore_survivors(const struct settings *settings,
     for (size_t i = 0; i < recovery->survivor_count; i++) {
         survivor_close(&recovery->survivors[i]);
     }
-    status = status == STATUS_OK ? staging_commit(&recovery->staging) : status;
-    if (status == STATUS_OK) {
+    bool in_place = options->backup == NULL;
+    status =
+        status == STATUS_OK && in_place ? staging_commit(&recovery->staging) : status;
+    if (status == STATUS_OK && in_place) {
         log_event(LOG_WARN, "recovered as a new cluster",
                   LOG_STRING(
                       "next",
                       "run souk stock audit; the old data is kept in " STAGING_OLD_NAME));
     }
     staging_close(&recovery->staging);
+    backup_builder_close(&recovery->builder);
     backup_header_close(&recovery->header);
     layout_close(&recovery->layout);
     free(recovery->behind);

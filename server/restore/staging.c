@@ -9,9 +9,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "server/coordinator/shard_layout.h"
 #include "server/node/clock_monitor.h"
 #include "server/node/disk.h"
+#include "server/node/roster.h"
+#include "server/restore/first_placement.h"
 #include "server/restore/rewind.h"
 #include "server/runtime/system_clock.h"
 #include "shard/base/assert.h"
@@ -76,8 +77,10 @@ static enum status staging_failed(struct problem *problem, const char *dir)
         strerror(errno));
 }
 
-/* What makes up a new data directory, in the order in which it moves into place. */
-static const char *const staging_parts[] = {"state", "log", "log_identity", "identity"};
+/* What makes up a new data directory, in the order in which it moves into place. Only a
+ * member has the two before the last. */
+static const char *const staging_parts[] = {
+    "state", "log", "log_identity", ROSTER_NAME, STAGING_MARK_NAME, "identity"};
 
 enum status staging_clean(const char *dir, struct problem *problem)
 {
@@ -94,7 +97,52 @@ enum status staging_clean(const char *dir, struct problem *problem)
     return staging_remove(dir, STAGING_NAME) ? STATUS_OK : staging_failed(problem, dir);
 }
 
-static struct folder_identity staging_identity(const struct backup_header *header)
+enum status staging_check_empty(const char *dir, const char *allowed,
+                                struct problem *problem)
+{
+    const struct dirent *entry;
+    bool empty = true;
+    DIR *listing = opendir(dir);
+    while (listing != NULL && empty && (entry = readdir(listing)) != NULL) {
+        empty =
+            strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
+            strcmp(entry->d_name, "lost+found") == 0 ||
+            (allowed != NULL && strncmp(entry->d_name, allowed, strlen(allowed)) == 0);
+    }
+    if (listing != NULL) {
+        closedir(listing);
+    }
+    return empty ? STATUS_OK
+                 : problem_set(problem, STATUS_ALREADY_EXISTS, "dir",
+                               "%.200s is not empty; restore into an empty directory, or "
+                               "leave out --restore to start on what is there",
+                               dir);
+}
+
+uint64_t staging_backup_digest(const struct backup_header *header)
+{
+    struct buffer bytes = {0};
+    backup_header_encode(header, &bytes);
+    uint64_t digest = hash64(buffer_slice(&bytes), 0);
+    buffer_close(&bytes);
+    return digest;
+}
+
+/* 0: the new directory has none. */
+static uint64_t staging_replica_id(const struct staging *staging, uint64_t shard_id)
+{
+    const struct staging_member *member = staging->member;
+    return member != NULL
+               ? directory_runs(&member->directory, shard_id, member->identity.node_id, 0)
+               : shard_id;
+}
+
+bool staging_holds(const struct staging *staging, uint64_t shard_id)
+{
+    return staging_replica_id(staging, shard_id) != 0;
+}
+
+struct folder_identity staging_identity(const struct backup_header *header)
 {
     struct folder_identity identity = {.hash_seed = header->hash_seed,
                                        .node_id = 1,
@@ -118,7 +166,8 @@ static struct folder_identity staging_identity(const struct backup_header *heade
 enum status staging_open(struct staging *staging, const struct backup_header *header)
 {
     const struct settings *settings = staging->settings;
-    const struct folder_identity identity = staging_identity(header);
+    const struct folder_identity identity =
+        staging->member != NULL ? staging->member->identity : staging_identity(header);
     if (file_system_ensure_folder(file_system_posix(), settings->dir) != STATUS_OK) {
         return staging_failed(staging->problem, settings->dir);
     }
@@ -173,71 +222,77 @@ enum status staging_write(struct staging *staging, struct store_batch *batch)
     return staging_unwritten(staging, status);
 }
 
+/* Closes the value. */
+static void staging_put_meta(struct store_batch *batch, uint64_t shard_id,
+                             enum meta_kind kind, struct buffer *value)
+{
+    struct buffer key = {0};
+    key_append_meta(&key, &(struct key_meta){shard_id, (uint8_t)kind});
+    store_batch_put(batch, buffer_slice(&key), buffer_slice(value));
+    buffer_close(&key);
+    buffer_close(value);
+    *value = (struct buffer){0};
+}
+
 enum status staging_place(struct staging *staging, const struct backup_shard *shard,
                           uint32_t feature_level)
 {
+    uint64_t replica_id = staging_replica_id(staging, shard->shard_id);
+    struct raft_members members = {0};
+    if (staging->member != NULL) {
+        first_members(&staging->member->directory, shard->shard_id, &members);
+    }
     const struct meta_descriptor descriptor = {
         .shard_id = shard->shard_id,
-        .replica_id = shard->shard_id,
+        .replica_id = replica_id,
+        .member_version = members.version,
         .table = (enum key_table)shard->table,
         .feature_level = feature_level,
         .range = {.start = shard->range_start, .end = shard->range_end},
         .range_version = 1};
     const struct meta_applied applied = {
         .index = shard->index, .term = shard->term, .log_time_ms = shard->log_time_ms};
-    struct buffer key = {0}, value = {0};
+    struct buffer value = {0};
     struct store_batch rows;
     struct log_batch log;
     store_batch_init(&rows);
-    key_append_meta(&key, &(struct key_meta){shard->shard_id, META_DESCRIPTOR});
     meta_descriptor_encode(&value, &descriptor);
-    store_batch_put(&rows, buffer_slice(&key), buffer_slice(&value));
-    buffer_clear(&key);
-    buffer_clear(&value);
-    key_append_meta(&key, &(struct key_meta){shard->shard_id, META_APPLIED});
+    staging_put_meta(&rows, shard->shard_id, META_DESCRIPTOR, &value);
     meta_applied_encode(&value, &applied);
-    store_batch_put(&rows, buffer_slice(&key), buffer_slice(&value));
+    staging_put_meta(&rows, shard->shard_id, META_APPLIED, &value);
+    if (members.count > 0) {
+        raft_members_encode(&members, &value);
+        staging_put_meta(&rows, shard->shard_id, META_MEMBERS, &value);
+    }
     enum status status = staging_write(staging, &rows);
     store_batch_close(&rows);
-    buffer_close(&key);
-    buffer_close(&value);
     if (status != STATUS_OK || shard->index == 0) {
         return status;
     }
     log_batch_init(&log);
-    log_batch_add_state(&log, shard->shard_id, shard->term, 0, shard->index);
-    log_batch_add_reset(&log, shard->shard_id, shard->index, shard->term);
+    log_batch_add_state(&log, replica_id, shard->term, 0, shard->index);
+    log_batch_add_reset(&log, replica_id, shard->index, shard->term);
     status = log_store_append(staging->log, &log);
     log_batch_close(&log);
     return staging_unwritten(staging, status);
 }
 
-/* The new directory has no members and none of the old token keys. It names the shards unless they are those of a new store,
- * which the identity's counts describe. No shard stays frozen. */
+/* The new directory has none of the old members or token keys. A standalone node's names the shards
+ * unless they are those of a new store, which the identity's counts describe. No shard stays frozen. */
 static void staging_put_layout(const struct staging *staging,
                                const struct backup_header *header,
                                struct store_batch *batch)
 {
-    const struct folder_identity *identity = folder_identity(staging->folder);
     struct buffer key = {0}, value = {0};
-    struct layout even = {0};
     struct directory directory;
     directory_init(&directory);
-    shard_layout_even(&even, identity->sku_shards, identity->customer_shards);
+    if (staging->member != NULL) {
+        directory_copy(&directory, &staging->member->directory);
+    } else {
+        first_layout(header, &directory.layout);
+    }
     for (size_t i = 0; i < header->shard_count; i++) {
-        const struct backup_shard *shard = &header->shards[i];
-        const struct layout_shard *usual = layout_find(&even, shard->shard_id);
-        bool sku = shard->table == KEY_TABLE_SKU;
-        if (shard->table == KEY_TABLE_DIRECTORY) {
-            continue;
-        }
-        layout_add(&directory.layout,
-                   &(struct layout_shard){.shard_id = shard->shard_id,
-                                          .table = sku ? LAYOUT_SKU : LAYOUT_CUSTOMER,
-                                          .start = shard->range_start,
-                                          .end = shard->range_end});
-        directory.layout.revision |= usual == NULL || usual->start != shard->range_start;
-        replica_freeze_key(shard->shard_id, &key);
+        replica_freeze_key(header->shards[i].shard_id, &key);
         store_batch_delete(batch, buffer_slice(&key));
         buffer_clear(&key);
     }
@@ -246,20 +301,35 @@ static void staging_put_layout(const struct staging *staging,
     buffer_clear(&key);
     replica_membership_key(&key);
     store_batch_delete(batch, buffer_slice(&key));
-    if (directory.layout.revision > 0) {
+    if (directory.layout.revision > 0 || directory.version > 0) {
         directory_encode(&directory, &value);
         store_batch_put(batch, buffer_slice(&key), buffer_slice(&value));
+    }
+    if (directory.layout.revision > 0) {
         replica_layout_put(batch, &directory.layout);
     }
     directory_close(&directory);
-    layout_close(&even);
     buffer_close(&key);
     buffer_close(&value);
 }
 
+static enum status staging_write_member(const struct staging *staging,
+                                        const struct backup_header *header)
+{
+    const char *path = folder_path(staging->folder);
+    char digest[sizeof "18446744073709551615"];
+    (void)snprintf(digest, sizeof digest, "%llu",
+                   (unsigned long long)staging_backup_digest(header));
+    TRY(roster_write(file_system_posix(), path, staging->member->peer_port,
+                     &staging->member->directory));
+    return file_system_replace(file_system_posix(), path, STAGING_MARK_NAME,
+                               slice_from_string(digest));
+}
+
 enum status staging_seal(struct staging *staging, const struct backup_header *header)
 {
-    int64_t now_ms = system_clock_wall_ms();
+    int64_t now_ms =
+        staging->member != NULL ? staging->member->now_ms : system_clock_wall_ms();
     uint64_t random = load_le64(folder_identity(staging->folder)->cluster_id);
     struct store_batch batch;
     if (header->feature_level < FEATURE_LEVEL_NEWEST) {
@@ -271,10 +341,16 @@ enum status staging_seal(struct staging *staging, const struct backup_header *he
     TRY(rewind_ledger(staging, header, now_ms));
     for (size_t i = 0; i < header->shard_count; i++) {
         struct backup_shard shard = header->shards[i];
+        if (!staging_holds(staging, shard.shard_id)) {
+            continue;
+        }
         TRY(rewind_shard(staging, &shard, now_ms));
         shard.index += STAGING_INDEX_GAP + random % STAGING_INDEX_SPREAD;
         shard.term++;
         TRY(staging_place(staging, &shard, FEATURE_LEVEL_NEWEST));
+    }
+    if (staging->member != NULL) {
+        TRY(staging_unwritten(staging, staging_write_member(staging, header)));
     }
     store_batch_init(&batch);
     staging_put_layout(staging, header, &batch);
@@ -344,7 +420,8 @@ enum status staging_commit(struct staging *staging)
                  file_system_replace(file_system_posix(), staged.text, "moving",
                                      slice_from_string("")) == STATUS_OK;
     for (size_t i = 0; moved && i < sizeof staging_parts / sizeof staging_parts[0]; i++) {
-        moved = staging_move(staged.text, dir, staging_parts[i]);
+        moved = !staging_exists(staged.text, staging_parts[i]) ||
+                staging_move(staged.text, dir, staging_parts[i]);
     }
     return moved ? staging_clean(dir, staging->problem)
                  : staging_failed(staging->problem, dir);

@@ -51,5 +51,7 @@ MUST_USE enum status inventory_spread_locations(struct store *store,
                                                 const struct restored_shard *shards,
                                                 size_t count, uint64_t hash_seed,
                                                 struct store_batch *batch);
+/* Whether this is the key of a row that the two functions above read or write. */
+bool inventory_fence_uses(struct slice bytes);
 
 #endif

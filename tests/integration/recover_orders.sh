@@ -24,7 +24,7 @@ sell() {
 }
 
 # Leaves node 3 with all shards but 2, to which the SKU $lost belongs, and recovers it with $bin.
-lose_a_shard() {
+lose_a_shard() { # [BACKUP to recover through]
   cluster_form
   for location in a b c d e f g h; do souk location put $location > /dev/null; done
   echo sku_id,location_id,delta > "$folder/stock.csv"
@@ -46,7 +46,14 @@ lose_a_shard() {
   souk_at 1 shard remove-replica 2 3 > /dev/null 2>&1 || fail "remove-replica"
   await "node 3 to drop shard 2" 30 grep -q 'a replica was discarded' "$folder/node3.log"
   node_kill 1 2 3
-  node_up 3 --recover --accept-missing-shards
+  if [ $# = 0 ]; then
+    node_up 3 --recover --accept-missing-shards
+    return
+  fi
+  "$bin/soukd" --dir "$folder/node3" --recover --accept-missing-shards --recover-to "$1" 2> "$folder/recover.log" ||
+    fail "recovering into a backup"
+  rm -r "$folder/node3"
+  node_up 3 --restore "$1"
 }
 
 release_the_orphans() {
@@ -99,6 +106,17 @@ souk stock count start yearly b > /dev/null
 souk stock count submit yearly "$kept=5" "$lost=4" > /dev/null
 [ "$(souk stock count close yearly -o json | value 'c["lines"], c["units_lost"]')" = "(2, 1)" ] || fail "the count"
 echo "ok - the lost shard has the locations, a cart's lost units are missing, and a count goes on"
+
+node_kill 3
+rm -r "$folder"/node? "$folder"/node?.log
+lose_a_shard "$folder/recovered"
+release_the_orphans
+souk stock stream "$folder/stock.csv" --source wms > /dev/null 2>&1 || true
+expect "$lost" 10/0
+for location in c d e f g h; do
+  souk stock set "$lost" $location 1 > /dev/null || fail "the lost shard lacks location $location"
+done
+echo "ok - a recovery into a backup also moves the stream back and gives the lost shard the locations"
 
 node_kill 3
 rm -r "$folder"/node? "$folder"/node?.log

@@ -8,6 +8,7 @@
 #include "client/cli/core/field.h"
 #include "client/cli/core/progress.h"
 #include "client/cli/core/text.h"
+#include "client/cli/manifest/manifest_cluster.h"
 #include "client/cli/manifest/manifest_kind.h"
 
 enum {
@@ -31,59 +32,13 @@ static size_t size_of(const json_t *object, const char *key)
 
 /* --- Submitting ------------------------------------------------------------------------ */
 
-/* Rewrites "5m" as the "300.000s" of a protobuf Duration. */
-static bool cluster_convert_duration(json_t *spec, const char *key)
-{
-    const json_t *value = json_object_get(spec, key);
-    int64_t ms;
-    if (value == NULL || json_is_null(value)) {
-        return true;
-    }
-    if (!text_duration_ms(field_text(spec, key), &ms)) {
-        return false;
-    }
-    json_object_set_new(
-        spec, key, json_sprintf("%lld.%03ds", (long long)(ms / 1000), (int)(ms % 1000)));
-    return true;
-}
-
-static const char *const byte_units[] = {"Ki", "Mi", "Gi", "Ti"};
-enum {
-    BYTE_UNITS = sizeof byte_units / sizeof byte_units[0],
-};
-
-/* Rewrites "4Gi" or "4GiB" as a number. The codec judges whatever has no unit. */
-static bool cluster_convert_bytes(json_t *shards, const char *key)
-{
-    const char *text = field_text(shards, key);
-    size_t digits = strspn(text, "0123456789");
-    for (unsigned i = 0; i < BYTE_UNITS && digits > 0 && digits <= 6; i++) {
-        if (strncmp(text + digits, byte_units[i], 2) == 0 &&
-            (text[digits + 2] == '\0' || strcmp(text + digits + 2, "B") == 0)) {
-            json_object_set_new(shards, key,
-                                json_integer(strtoll(text, NULL, 10) << 10 * (i + 1)));
-            return true;
-        }
-    }
-    return text[digits] == '\0';
-}
-
 static enum command_exit cluster_submit(struct cli *cli, const struct manifest *manifest,
                                         bool validate_only, json_t **out_result)
 {
-    json_t *spec = json_deep_copy(manifest->spec);
-    json_t *shards = json_object_get(spec, "shards");
-    if (!cluster_convert_duration(spec, "deadAfter") ||
-        !cluster_convert_duration(spec, "dead_after")) {
-        json_decref(spec);
-        return manifest_refuse(cli, manifest, "spec.deadAfter",
-                               "expected a duration such as 90s or 5m");
-    }
-    if (!cluster_convert_bytes(shards, "maxBytes") ||
-        !cluster_convert_bytes(shards, "max_bytes")) {
-        json_decref(spec);
-        return manifest_refuse(cli, manifest, "spec.shards.maxBytes",
-                               "expected a size such as 512Mi or 4Gi");
+    struct problem problem;
+    json_t *spec = manifest_cluster_spec(manifest, &problem);
+    if (spec == NULL) {
+        return manifest_refuse(cli, manifest, problem.field, problem.message);
     }
     enum command_exit result = manifest_rpc(
         cli, manifest, "ClusterService/ApplyClusterSpec",
@@ -120,9 +75,9 @@ static json_t *cluster_lines(const json_t *spec)
     long long bytes = number_of(json_object_get(spec, "shards"), "max_bytes");
     if (bytes != 0) {
         const char *unit = "";
-        for (unsigned k = 0; k < BYTE_UNITS && bytes % 1024 == 0; k++) {
+        for (unsigned k = 0; k < MANIFEST_BYTE_UNITS && bytes % 1024 == 0; k++) {
             bytes /= 1024;
-            unit = byte_units[k];
+            unit = manifest_byte_units[k];
         }
         (void)snprintf(line, sizeof line, "shards.maxBytes: %lld%s", bytes, unit);
         json_object_set_new(lines, line, json_true());

@@ -75,8 +75,9 @@ static uint32_t spec_take_count(const Souk__V1__ShardCounts *shards, bool given,
     return given && (shards->max_bytes == 0 || count > present) ? count : present;
 }
 
-static enum status spec_take(const struct shard_map *map, const Souk__V1__ClusterSpec *in,
-                             struct spec *out, struct problem *problem)
+enum status cluster_take_spec(const struct shard_map *map,
+                              const Souk__V1__ClusterSpec *in, struct spec *out,
+                              struct problem *problem)
 {
     int64_t dead_after_ms = SPEC_DEAD_AFTER_MS_DEFAULT;
     if (in == NULL) {
@@ -306,7 +307,8 @@ void cluster_apply_spec(struct rpc_call *rpc,
     souk__v1__apply_cluster_spec_response__init(&apply->response);
     if (service_require_level(service, FEATURE_LEVEL_2, "a cluster manifest", &problem) !=
             STATUS_OK ||
-        spec_take(service->map, request->spec, &apply->spec, &problem) != STATUS_OK ||
+        cluster_take_spec(service->map, request->spec, &apply->spec, &problem) !=
+            STATUS_OK ||
         (spec_needs_level_3(&apply->spec) != NULL &&
          service_require_level(service, FEATURE_LEVEL_3, spec_needs_level_3(&apply->spec),
                                &problem) != STATUS_OK)) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The handlers of ClusterService for placement by spec. Private to this directory. */
+/* The handlers of ClusterService for placement by spec. */
 #ifndef SOUK_SERVER_SERVICE_CLUSTER_SPEC_H
 #define SOUK_SERVER_SERVICE_CLUSTER_SPEC_H
 
@@ -10,6 +10,11 @@
 /* cluster_spec.c */
 void cluster_apply_spec(struct rpc_call *rpc,
                         const Souk__V1__ApplyClusterSpecRequest *request, void *context);
+struct shard_map;
+/* Validates a spec and fills in its defaults, for a cluster with these shards. */
+MUST_USE enum status cluster_take_spec(const struct shard_map *map,
+                                       const Souk__V1__ClusterSpec *in, struct spec *out,
+                                       struct problem *problem);
 /* NULL when the directory has no spec. */
 Souk__V1__ClusterSpec *cluster_reply_spec(struct reply *reply,
                                           const struct directory *directory);

@@ -175,3 +175,11 @@ enum status inventory_fence(struct store *store, const struct restored_shard *sh
     free(fenced);
     return status;
 }
+
+bool inventory_fence_uses(struct slice bytes)
+{
+    struct key_state key;
+    return key_parse_state(bytes, &key) && key.table == KEY_TABLE_SKU &&
+           (key.kind == ROW_HERITAGE || key.kind == ROW_SOURCE || key.kind == ROW_LANE ||
+            key.kind == ROW_LOCATION || key.kind == ROW_LOCATION_COPY);
+}
