@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
-# targets: soukd souk
+# targets: soukd souk souk_faults
 # timeout: 120
 # parallel: yes
-# The redemptions of format 3: uses in stripes, which a later limit counts. Once the data is 30 days old,
-# opening it moves the shipped ones to the archive, which must not change what it says.
+# The redemptions of format 3: uses in stripes and in the archive, which a later limit counts. Once the data is
+# 30 days old, opening it archives more of them, which must not change what it says.
 #     folder_3_promotions.sh BUILD --write    writes folder_3_promotions/
 format=3_promotions
 # shellcheck source=tests/golden/format.bash
@@ -17,20 +17,37 @@ promote() { # FIELDS
   souk apply -f "$folder/shop.yaml"
 }
 
-fill() {
-  souk location put leipzig
-  promote ""
-  for sku in MUG JUG TEA POT; do
-    souk sku put $sku --price '10 EUR'
-    souk stock set $sku leipzig 9
-    for customer in ada ben; do
-      token=$(souk price quote $sku --customer $customer --for-hold -o json | jq -r .quote_token)
-      order=$(held $sku --quote "$token" --reference "$customer-$sku")
-      souk hold commit "$order"
-    done
-    if [ $sku = POT ]; then souk hold cancel "$order"; else souk hold fulfil "$order"; fi
+sell() { # SKU ENDING, for Ben's order
+  souk sku put "$1" --price '10 EUR'
+  souk stock set "$1" leipzig 9
+  for customer in ada ben; do
+    token=$(souk price quote "$1" --customer $customer --for-hold -o json | jq -r .quote_token)
+    order=$(held "$1" --quote "$token" --reference "$customer-$1")
+    souk hold commit "$order"
+    if [ $customer = ada ]; then souk hold fulfil "$order"; else souk hold "$2" "$order"; fi
   done
-  promote ", limitPerCustomer: 4"
+}
+
+fill() {
+  node_stop 1
+  rm -r "$folder/node1"
+  faults_begin 1
+  faults_set 1 $((-40 * 86400)) 0
+  node_up 1
+  (
+    export LD_PRELOAD=$bin/souk_faults.so SOUK_FAULTS=$folder/faults1
+    souk location put leipzig
+    promote ""
+    sell MUG fulfil
+    sell JUG cancel
+    sell CUP fulfil
+  )
+  node_stop 1
+  faults_set 1 0 0
+  node_up 1 --clock-step-wait-s 0
+  sell TEA fulfil
+  sell POT get
+  promote ", limitPerCustomer: 5"
 }
 
 look() {
