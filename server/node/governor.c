@@ -216,7 +216,7 @@ static void governor_tell(struct governor *governor, struct governor_shard *shar
                        &ask->query.message.request) == STATUS_OK) {
         shard->tells_leader =
             status->role != RAFT_LEADER && status->feature_level >= FEATURE_LEVEL_2 &&
-            !runtime_is_reader(governor->options.runtime, shard->shard_id) &&
+            runtime_may_vote(governor->options.runtime, shard->shard_id) &&
             governor_is_near(&status->usage, &allowance);
         atomic_fetch_add(&governor->pending, 1);
         governor_ask(ask, shard->shard_id, governor->options.node_id, governor_told);

@@ -9,13 +9,13 @@
 #include "shard/base/memory.h"
 
 /* By the node's last place, which also names a replica that is leaving. */
-static bool reads_is_reader(const struct loop *loop, const struct directory *directory,
-                            uint64_t shard_id)
+static bool reads_may_vote(const struct loop *loop, const struct directory *directory,
+                           uint64_t shard_id)
 {
     size_t first, count = directory_shard_places(directory, shard_id, &first);
     for (size_t i = first + count; i-- > first;) {
         if (directory->places[i].node_id == loop->node_id) {
-            return directory->places[i].reader;
+            return !directory->places[i].reader;
         }
     }
     return false;
@@ -41,7 +41,7 @@ static void reads_follow_table(struct loop *loop, const struct directory *direct
             host_set_holders(loop->host, &shards[i]);
             struct runtime_place *place = runtime_find(runtime, shards[i].shard_id);
             place->follower_reads = shards[i].count > 1;
-            place->reader = reads_is_reader(loop, directory, shards[i].shard_id);
+            place->may_vote = reads_may_vote(loop, directory, shards[i].shard_id);
             loop->has_rounds = loop->has_rounds || shards[i].count > 1;
         }
     }
@@ -85,10 +85,10 @@ struct runtime_sight runtime_sight(const struct runtime *runtime, uint64_t shard
                                   .orphaned = place->standing == REPLICA_ORPHANED};
 }
 
-bool runtime_is_reader(const struct runtime *runtime, uint64_t shard_id)
+bool runtime_may_vote(const struct runtime *runtime, uint64_t shard_id)
 {
     const struct runtime_place *place = runtime_find(runtime, shard_id);
-    return place != NULL && place->reader;
+    return place != NULL && place->may_vote;
 }
 
 uint64_t runtime_prepare_reads(struct runtime *runtime, uint64_t staleness_us)

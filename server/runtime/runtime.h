@@ -242,8 +242,8 @@ void runtime_give_up(const char *where, const char *what, enum status status)
  */
 uint32_t runtime_cluster_level(const struct runtime *runtime);
 
-/* Is this node's replica of the shard a reader's? Any thread. */
-bool runtime_is_reader(const struct runtime *runtime, uint64_t shard_id);
+/* Is this node's replica of the shard known to be no reader's? Any thread. */
+bool runtime_may_vote(const struct runtime *runtime, uint64_t shard_id);
 /* What the store may take on disk in total before disk_full_percent is passed; 0: not known. */
 uint64_t runtime_disk_capacity(const struct runtime *runtime);
 

@@ -24,7 +24,7 @@ struct runtime_place {
     bool closed;           /* for that; its loop's */
     _Atomic(enum replica_standing) standing; /* written by its loop */
     _Atomic(bool) follower_reads;            /* likewise */
-    _Atomic(bool) reader;                    /* likewise */
+    _Atomic(bool) may_vote;                  /* likewise */
     _Atomic(bool) leads;                     /* likewise */
     uint64_t trusted_until_us;               /* without a leader; its loop's */
     /* Its loop's. */

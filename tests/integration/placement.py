@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The cases of readers.sh and twenty_nodes.sh. They share the demo's nodes, load and checks."""
+"""The cases of readers.sh, sizes.sh and twenty_nodes.sh. They share the demo's nodes, load and checks."""
 import contextlib
 import json
 import pathlib
@@ -24,6 +24,7 @@ DIRECTORY = 1000000
 VOTERS = {"n1": "", "n2": "", "n3": ""}
 READERS = {"r1": "role: reader", "r2": "role: reader, group: g", "r3": "role: reader, group: g"}
 SKUS = 300_000  # more than a small node has room for
+EVENTS = 150_000
 nodes = {}
 
 
@@ -197,19 +198,39 @@ def large_shards_are_split_and_the_manifest_stays_the_same():
     check(souk.run("diff", "-f", manifest({"n1": ""}, *settings))[0] == 0, "the manifest differs")
 
 
-def a_small_reader_and_a_small_voter_are_refused_what_does_not_fit():
-    add(("r1", "n2"), *SMALL)
-    for name, listed in ("r1", {"n1": "", "r1": "role: reader"}), ("n2", {"n1": "drain: true", "n2": ""}):
-        path = manifest(listed, "replicationFactor: 1")
-        souk.ask("apply", "-f", path)
-        until("the refusal", lambda: souk.status()["placement"]["waiting_for"].startswith("room on node"))
-        code, _, talk = souk.run("apply", "-f", path, "--wait", "--timeout", "2s", output="table")
-        check(code == 1 and f"room on node {name}: shard" in talk, talk)
-        check(f"node {name} is refused a replica" in souk.run("status", output="table")[1], "no reason shown")
-        node = placed()[name]
-        check(0 < replicas(node) < len(data_shards()), f"{node}")
-        check(metric("souk_memory_full", name) == 0, f"{name} is full")
-        check(client(name).status()["skus"] == SKUS, "SKUs are missing")
+def expect_refusal(name, listed):
+    add([name], *SMALL)
+    path = manifest(listed, "replicationFactor: 1")
+    souk.ask("apply", "-f", path)
+    until("the refusal", lambda: souk.status()["placement"]["waiting_for"].startswith("room on node"))
+    code, _, talk = souk.run("apply", "-f", path, "--wait", "--timeout", "2s", output="table")
+    check(code == 1 and f"room on node {name}: shard" in talk, talk)
+    check(f"node {name} is refused a replica" in souk.run("status", output="table")[1], "no reason shown")
+    node = placed()[name]
+    check(0 < replicas(node) < len(data_shards()), f"{node}")
+    check(metric("souk_memory_full", name) == 0, f"{name} is full")
+    check(client(name).status()["skus"] == SKUS, "SKUs are missing")
+
+
+def a_small_reader_is_refused_what_does_not_fit():
+    expect_refusal("r1", {"n1": "", "r1": "role: reader"})
+
+
+def it_causes_no_eviction_although_it_has_no_room_for_evidence():
+    """Its own share of evidence is 5% of its budget. The pause keeps the replicas on it."""
+    reach({"n1": "", "r1": "role: reader"}, "replicationFactor: 1", "paused: true")
+    check(placed()["r1"]["customer_replicas"] == 2, "it has no evidence")
+    offer("n1", "--keys", 20_000, "--setup", "--events", EVENTS, "--seconds", 0.1, "--rate", 10)
+    nodes["r1"].stop()
+    nodes["r1"].start(*FLAGS, *SMALL)
+    time.sleep(3)  # for its allowances
+    evidence = metric("souk_memory_evidence_bytes", "n1")
+    print(evidence)
+    check(evidence > 20 << 20 and metric("souk_evidence_window_seconds", "n1") == 0, f"{evidence} bytes are left")
+
+
+def a_small_voter_is_refused_what_does_not_fit():
+    expect_refusal("n2", {"n1": "drain: true", "n2": ""})
 
 
 # --- Twenty nodes ---
@@ -267,7 +288,7 @@ if sys.argv[2] == "twenty":
         reach(VOTERS)
         under_load(client(*VOTERS), twenty_nodes_reach_a_manifest, replicas_agree_and_the_ledger_adds_up,
                    they_shrink_to_three)
-else:
+elif sys.argv[2] == "readers":
     with cluster(4, 2) as souk:
         add(("n2", "n3"))
         reach(VOTERS)
@@ -277,9 +298,12 @@ else:
         under_load(client("r2"), a_frozen_reader_stops_no_write_no_split_and_no_finalizing)
         run(replicas_agree_and_the_ledger_adds_up)
         under_load(client("n1", "n2"), a_group_takes_over_from_a_dead_reader_and_roles_can_change)
+else:
     with cluster(4, 2) as souk:
         fill()
         run(a_small_node_cannot_join_a_cluster_without_a_manifest)
         run(large_shards_are_split_and_the_manifest_stays_the_same)
-        run(a_small_reader_and_a_small_voter_are_refused_what_does_not_fit)
+        run(a_small_reader_is_refused_what_does_not_fit)
+        run(it_causes_no_eviction_although_it_has_no_room_for_evidence)
+        run(a_small_voter_is_refused_what_does_not_fit)
 shutil.rmtree(WORK)

@@ -4,5 +4,5 @@
 # targets: soukd souk souk-load
 # timeout: 900
 # all: only
-# Readers and their groups under load; small nodes and readers; splits by size.
+# Readers and their groups under load, frozen, dead and changing roles.
 exec /usr/bin/python3 -B "$(dirname "$0")/placement.py" "$1" readers

@@ -5,7 +5,7 @@
 #include "client/cli/views/views.h"
 
 enum {
-    MEMBERS_BYTES = 256,
+    MEMBERS_BYTES = 2048,
 };
 
 /* A 64-bit key in hexadecimal. */
