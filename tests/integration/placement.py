@@ -225,8 +225,7 @@ def it_causes_no_eviction_although_it_has_no_room_for_evidence():
     nodes["r1"].start(*FLAGS, *SMALL)
     time.sleep(3)  # for its allowances
     evidence = metric("souk_memory_evidence_bytes", "n1")
-    print(evidence)
-    check(evidence > 20 << 20 and metric("souk_evidence_window_seconds", "n1") == 0, f"{evidence} bytes are left")
+    check(evidence > 20 << 20 and metric("souk_evidence_evicted_total", "n1") == 0, f"{evidence} bytes are left")
 
 
 def a_small_voter_is_refused_what_does_not_fit():

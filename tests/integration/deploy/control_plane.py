@@ -111,12 +111,12 @@ class ControlPlane:
         )
 
     def add_machine(self, name, zone):
-        """With two volumes to claim."""
+        """With three volumes to claim."""
         labels = {"kubernetes.io/hostname": name, "topology.kubernetes.io/zone": zone}
         room = {"cpu": "8", "memory": "32Gi", "pods": "20"}
         node = {"metadata": {"name": name, "labels": labels}, "status": {"capacity": room}}
         self.call("POST", "/api/v1/nodes", node)
-        for path in (f"{name}-a", f"{name}-b"):
+        for path in (f"{name}-a", f"{name}-b", f"{name}-c"):
             volume = {
                 "capacity": {"storage": "1Ti"},
                 "accessModes": ["ReadWriteOnce"],
