@@ -4,6 +4,7 @@
  * the result is as even as possible. Otherwise they are weighed by memory and writes, and a shard
  * moves only for a clear gain, so that changing figures do not move it back.
  */
+#include "shard/base/assert.h"
 #include "shard/placement/plan_private.h"
 
 enum {
@@ -127,6 +128,7 @@ static void balance_offer(struct balance *balance, const struct plan_shard *shar
         balance_weigh(balance, shard, from, targets);
         return;
     }
+    ASSERT(from < DIRECTORY_NODES_MAX);
     balance->sources |= targets != 0 ? node_bit(from) : 0;
     balance->edges[from] |= targets;
     NODE_SET_FOREACH (to, targets) {
