@@ -68,7 +68,7 @@ static struct spec managed_spec(const struct sim_world *world)
             node->drain = node_set_has(world->manifest.drained, i);
             node->reader = node_set_has(managed_readers(world, &world->manifest), i);
             if (node->reader && (seed % 2 == 0 || i >= 2 * GROUP_NODES)) {
-                node->group[0] = (char)('a' + (i - 1) / GROUP_NODES);
+                node->group[0] = (char)('a' + (i + GROUP_NODES - 1) / GROUP_NODES);
             }
         }
     }
