@@ -117,6 +117,11 @@ does sku put K --kit A:2,B
 does sku put K2 --kit A
 refuses "requested 1 of kit 'K', but .* its part 'A'.*souk stock check K:" hold create K K2:2
 refuses "requested 2, available 1 of kit 'K'.*souk stock check K:" hold create K:2
+does sku put OUTER --kit B,K2
+does sku put BROKEN --kit B,NOPE
+refuses "a part of the kit does not exist.*souk stock check BROKEN " hold create BROKEN
+[ "$({ souk_at 1 stock check OUTER -o json || true; } | jq -c '.lines[] | [.ok, .available, .failed_part_id]')" = '[false,0,"K2"]' ] ||
+  fail "stock check accepts a kit in a kit"
 orders kit K
 lists kit hold find --sku K --location a
 lists '' hold find --sku K --location b

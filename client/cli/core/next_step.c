@@ -300,7 +300,10 @@ static const char *next_by_message(const struct souk_error *error)
         const char *reason, *words, *step;
     } steps[] = {
         {"INSUFFICIENT_STOCK", " of kit '",
-         "souk stock check %S:QUANTITY   names the part that is short"},
+         "souk stock check %S:QUANTITY ...   with all lines of the cart, names the short "
+         "part"},
+        {"NOT_FOUND", "a part of the kit", "souk stock check %S   names the part"},
+        {"SKU_NOT_ACTIVE", "a part of the kit", "souk stock check %S   names the part"},
         {"INSUFFICIENT_STOCK", "if it is disabled",
          "souk location get %L   shows whether it is disabled, and its channels"},
         {"EXCEEDS_ORDER", "CancelHold without lines",

@@ -251,7 +251,7 @@ void refusal_of_outcome(const struct inventory_outcome *outcome,
     if (outcome->status == STATUS_INSUFFICIENT_STOCK && outcome->shortage_count > 0) {
         refusal_name_shortage(names, out);
     }
-    if (outcome->status != STATUS_NOT_FOUND) {
+    if (outcome->status != STATUS_NOT_FOUND || outcome->field == INVENTORY_FIELD_KIT) {
         return;
     }
     if (sku && names->sku_id.size > 0) {

@@ -83,6 +83,23 @@ static void fold_status(struct reply *reply, size_t line, struct slice part_id,
     kit->status->field = reply_text(reply, slice_from_string(field));
 }
 
+void check_kits_refuse_inner(const struct slice *inner, size_t count, struct reply *reply,
+                             Souk__V1__CheckAvailabilityResponse *response)
+{
+    struct problem problem;
+    problem_set(&problem, STATUS_INVALID, "",
+                "it is a kit itself; name its parts instead");
+    for (size_t i = count; inner != NULL && i < response->n_results && !reply->failed;
+         i++) {
+        if (inner[i].size > 0) {
+            response->results[i]->status = reply_item_status(reply, &problem);
+            response->results[i]->available = response->results[i]->location_available =
+                0;
+            response->all_available = false;
+        }
+    }
+}
+
 void check_kits_fold(const struct slice *kits, size_t count, struct reply *reply,
                      Souk__V1__CheckAvailabilityResponse *response)
 {

@@ -10,6 +10,9 @@
 const Souk__V1__CheckAvailabilityRequest *
 check_kits_expand(const Souk__V1__CheckAvailabilityRequest *request,
                   const struct slice *kits, struct arena *arena);
+/* Fails the lines of parts that are kits themselves. `inner` has the parts of each line, or is NULL. */
+void check_kits_refuse_inner(const struct slice *inner, size_t count, struct reply *reply,
+                             Souk__V1__CheckAvailabilityResponse *response);
 /* Turns the response to the expanded request into that of its first `count` lines. */
 void check_kits_fold(const struct slice *kits, size_t count, struct reply *reply,
                      Souk__V1__CheckAvailabilityResponse *response);

@@ -162,6 +162,7 @@ static void check_fill(const struct edge_many *many, struct reply *reply,
 struct checked_kits {
     const struct slice *kits;
     size_t count;
+    const struct slice *inner; /* of every line of the expanded request; NULL: not read */
 };
 
 static void check_ask(struct edge_many *many);
@@ -175,6 +176,7 @@ static void check_reply(struct edge_many *many)
     if (edge_many_read_ok(many)) {
         check_fill(many, &reply, &response);
         if (checked != NULL) {
+            check_kits_refuse_inner(checked->inner, checked->count, &reply, &response);
             check_kits_fold(checked->kits, checked->count, &reply, &response);
         }
         if (edge_many_fits(many, &reply, &response.base)) {
@@ -191,26 +193,34 @@ static void check_got_kits(void *user, enum status status, const struct slice *k
     if (edge_failed(&many->edge, status)) {
         return;
     }
+    if (many->user != NULL) {
+        ((struct checked_kits *)many->user)->inner = kits;
+        check_reply(many);
+        return;
+    }
     const void *expanded = check_kits_expand(request, kits, many->scatter.arena);
     if (expanded == NULL) {
         check_reply(many);
         return;
     }
-    const struct checked_kits checked = {kits, request->n_lines};
+    const struct checked_kits checked = {.kits = kits, .count = request->n_lines};
     many->user = arena_copy(many->scatter.arena, &checked, sizeof checked);
     many->request = expanded;
     check_ask(many);
 }
 
-/* A shard reports a kit as untracked. */
+/* A shard reports a kit as untracked, also one among the parts of another. */
 static void check_answered(struct edge_many *many)
 {
     const Souk__V1__CheckAvailabilityRequest *request = many->request;
     struct slice *ids = NULL;
-    for (unsigned p = 0; many->user == NULL && p < many->scatter.part_count; p++) {
+    const struct checked_kits *checked = many->user;
+    const size_t first = checked != NULL ? checked->count : 0;
+    for (unsigned p = 0; p < many->scatter.part_count; p++) {
         const struct shard_request *part = many->scatter.parts[p];
         for (uint32_t i = 0; part->status == STATUS_OK && i < part->item_count; i++) {
-            if (part->answer.inventory.checks[i].available == INT64_MAX) {
+            if (part->items[i] >= first &&
+                part->answer.inventory.checks[i].available == INT64_MAX) {
                 ids = ids != NULL ? ids
                                   : arena_zalloc(many->scatter.arena,
                                                  request->n_lines * sizeof *ids);
