@@ -9,7 +9,7 @@ WIRE_KNOWS(inventory_money, 24);
 WIRE_KNOWS(inventory_sku, 280);
 WIRE_KNOWS(inventory_location, 152);
 WIRE_KNOWS(inventory_level, 176);
-WIRE_KNOWS(inventory_expiry, 16);
+WIRE_KNOWS(inventory_expiry, 24);
 WIRE_KNOWS(inventory_allotment, 64);
 WIRE_KNOWS(inventory_hold, 136);
 WIRE_KNOWS(inventory_hold_line, 96);
@@ -546,6 +546,7 @@ static void wire_expiry(struct wire *wire, struct inventory_expiry *expiry)
 {
     wire_i64(wire, &expiry->expire_ms);
     wire_i64(wire, &expiry->units);
+    wire_i64(wire, &expiry->incoming);
 }
 
 /* Level 3. They extend the byte of `has_alias`. */

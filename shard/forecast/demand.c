@@ -56,7 +56,10 @@ void demand_add(struct demand *demand, const struct demand_change *change)
     }
     demand->previous_ms = change->time_ms;
     demand->first_stocked = change->available_before > 0;
-    demand->deducted += change->deducted;
+    double mistaken =
+        fmin(change->deducted + fmax(change->shipped, 0), demand->undeducted);
+    demand->undeducted = fmax(demand->undeducted - mistaken + change->undeducted, 0);
+    demand->deducted += fmax(change->deducted - mistaken, 0);
     day->sold += demand_without_deducted(demand, change->sold);
     day->fell += (float)demand_without_deducted(demand, fmax(-change->unexplained, 0));
     day->rose += (float)fmax(change->unexplained, 0);

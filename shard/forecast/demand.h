@@ -18,6 +18,7 @@ struct demand_change {
     double unexplained; /* change of on_hand that names no cause, as by an ERP's value */
     double shipped;     /* units of orders that left on_hand */
     double deducted;    /* units of orders that an earlier change took from on_hand */
+    double undeducted;  /* units whose shipment was undone while on_hand stayed */
     double received;
     double available_before;
     double available_after;
@@ -47,6 +48,7 @@ struct demand {
     int64_t previous_ms; /* of the change added last; 0: none */
     double available;    /* after the newest change */
     double deducted;     /* units whose decrease of on_hand is still to be found */
+    double undeducted;   /* units whose mistaken shipment is still to be found */
 };
 
 /* Covers the `day_count` whole days before `now_ms`. `days` is zeroed and is borrowed. */

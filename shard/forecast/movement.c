@@ -49,6 +49,8 @@ static void movement_classify(const struct inventory_movement *movement,
     } else if (movement->reason == STOCK_REASON_FULFIL) {
         out->shipped = -gain;
         out->deducted = fmax(gain - movement_gain(movement, STOCK_BUCKET_COMMITTED), 0);
+    } else if (movement->reason == STOCK_REASON_UNSHIP) {
+        out->undeducted = movement_gain(movement, STOCK_BUCKET_COMMITTED) - gain;
     } else if (movement->reason == STOCK_REASON_CORRECTION ||
                movement->reason == STOCK_REASON_IMPORT) {
         out->unexplained = movement_unexplained(movement);

@@ -246,6 +246,7 @@ struct inventory_allotment {
 struct inventory_expiry {
     int64_t expire_ms;
     int64_t units;
+    int64_t incoming; /* besides those */
 };
 
 struct inventory_level {

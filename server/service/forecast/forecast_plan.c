@@ -79,9 +79,7 @@ void forecast_fill(const struct forecast_plan *plan, const struct sku_history *h
     out->incoming = level->buckets[STOCK_BUCKET_INCOMING];
     if (out->daily_demand > 0) {
         out->_days_of_cover_case = SOUK__V1__STOCK_FORECAST___DAYS_OF_COVER_DAYS_OF_COVER;
-        int64_t spoiled = spoilage_units(level, out->daily_demand, now_ms, INT64_MAX);
-        out->days_of_cover =
-            fmax((double)out->available - (double)spoiled, 0) / out->daily_demand;
+        out->days_of_cover = spoilage_days_of_cover(level, out->daily_demand, now_ms);
     }
     out->expiring = spoilage_units(level, outlook->horizon.demand, now_ms,
                                    forecast_plan_due(plan, now_ms).end_ms);

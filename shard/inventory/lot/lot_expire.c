@@ -97,9 +97,10 @@ void lots_view_expiries(const struct inventory *inventory, const struct level_ro
     view->expiry_count = 0;
     for (size_t i = 0; expiries != NULL && i < place->count; i++) {
         const struct lot *lot = place->lots[i];
-        if (lot->expire_ms != 0 && lot->units[STOCK_BUCKET_ON_HAND] > 0) {
+        if (lot->expire_ms != 0) {
             expiries[view->expiry_count++] = (struct inventory_expiry){
-                lot->expire_ms, lot->units[STOCK_BUCKET_ON_HAND]};
+                lot->expire_ms, lot->units[STOCK_BUCKET_ON_HAND],
+                lot->units[STOCK_BUCKET_INCOMING]};
         }
     }
 }
