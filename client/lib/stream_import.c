@@ -176,7 +176,7 @@ API_ENCODER(import_allotment, ImportAllotment, souk_import_allotment,
 
 API_ENCODER(delivery, Delivery, souk_import_delivery,
     (TEXT, sku_id) (TEXT, location_id) (TEXT, reference) (NUMBER, quantity) (NUMBER, received)
-    (TIME, expected_time))
+    (TIME, expected_time) (NUMBER, transfer) (TEXT, transfer_lot))
 
 API_ENCODER(lot, Lot, souk_import_lot,
     (TEXT, sku_id) (TEXT, location_id) (TEXT, lot) (TEXT, serial) (TIME, expire_time) (NUMBER, on_hand)

@@ -252,6 +252,7 @@ struct inventory_delivery_change {
     int64_t expected_ms;   /* PUT: 0 keeps it */
     int64_t received;      /* PUT of an import: 0 keeps it */
     bool already_incoming; /* PUT */
+    bool transfer;         /* PUT of an import, with the lot in `trace` if it has one */
     int64_t occurred_ms;   /* receipts, as are the next two */
     struct inventory_trace trace;
     int64_t expire_ms;

@@ -17,11 +17,18 @@ enum {
     DELIVERIES_OF_REFERENCE_MAX = 10000, /* in one shard */
 };
 
+/* Where a delivery's units get their lots. */
+struct delivery_origin {
+    bool transfer;    /* they had them before it was made */
+    struct slice lot; /* then, if they are all of one; else empty */
+};
+
 struct delivery_listed {
     struct slice sku_id;
     struct slice location_id;
     struct slice reference;
     struct inventory_delivery delivery;
+    struct delivery_origin origin;
 };
 
 /* An empty filter matches all. */

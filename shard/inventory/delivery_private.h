@@ -22,7 +22,7 @@ struct delivery_row {
     struct delivery_reference *reference;
     struct list of_reference;
     struct inventory_delivery view;
-    bool transfer; /* its units had their lots before it was made */
+    struct delivery_origin origin; /* its lot follows the struct */
 };
 
 struct delivery_sku {
@@ -67,7 +67,7 @@ wide delivery_units(const struct inventory *inventory, const struct level_row *l
 /* Adds, replaces or, if it has no open units, removes the delivery. `reference` may be a row's own. */
 void delivery_store(struct inventory *inventory, struct level_row *level,
                     struct slice reference, struct inventory_delivery view,
-                    bool transfer);
+                    struct delivery_origin origin);
 /* After the row's level. */
 MUST_USE enum status delivery_load(struct inventory *inventory,
                                    const struct key_state *key, struct slice value);

@@ -452,7 +452,10 @@ struct level_change {
     int64_t expire_ms; /* of the lot, if it is new */
     /* lots_included, at the level and at the destination of a move. */
     int64_t included[2];
-    bool transfer; /* what leaves `incoming` has its lots already */
+    bool writes_off;           /* an adjustment that lowers on_hand, and is included */
+    bool on_hand_stays;        /* as of inventory_order */
+    bool transfer;             /* what leaves `incoming` has its lots already */
+    struct slice transfer_lot; /* this one, if it is known */
 };
 /* Appends the movement to the ledger, as the SKU's next. */
 void level_note(struct inventory *inventory, struct sku_row *sku,

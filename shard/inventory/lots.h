@@ -56,7 +56,7 @@ MUST_USE enum status lots_load(struct inventory *inventory, struct sku_row *sku,
                                const struct key_state *key, struct slice value);
 uint64_t lots_digest(const struct inventory *inventory);
 
-/* --- lot_follow.c: writes of a level ---------------------------------------------------------- */
+/* --- lot_follow.c, lot_named.c: writes of a level --------------------------------------------- */
 /* Named units that leave on_hand while they are set apart leave that bucket too. */
 void lots_widen(struct inventory *inventory, const struct level_row *level,
                 int64_t buckets[STOCK_BUCKET_COUNT], const struct level_change *change);
@@ -69,9 +69,17 @@ void lots_follow(struct inventory *inventory, struct level_row *level,
  * `level` may be NULL. */
 int64_t lots_included(const struct inventory *inventory, const struct level_row *level,
                       int64_t occurred_ms, int64_t delta);
+/* The same for an adjustment that a later value includes. It can also undo a guess of units set apart. */
+int64_t lots_included_adjustment(const struct inventory *inventory,
+                                 const struct level_row *level, int64_t occurred_ms,
+                                 int64_t delta);
 /* The level's incoming units that have a lot or a serial number. `level` may be NULL. */
 wide lots_named_incoming(const struct inventory *inventory,
                          const struct level_row *level);
+/* The only lot with more incoming units than `claimed` returns for it; empty if there is no such lot. */
+struct slice
+lots_sole_incoming(const struct inventory *inventory, const struct level_row *level,
+                   wide (*claimed)(const struct level_row *level, struct slice lot));
 
 /* --- lot_check.c: before a change that names units. False: refused in `out`. ------------------- */
 bool lots_check_adjust(struct inventory *inventory, struct sku_row *sku,

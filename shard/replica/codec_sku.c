@@ -151,7 +151,7 @@ CODEC(command_hold_line, CommandHoldLine, struct inventory_hold_line,
 
 CODEC(delivery_change, DeliveryChange, struct inventory_delivery_change,
     (BYTES, sku_id) (BYTES, location_id) (BYTES, reference) (NUMBER, quantity) (NUMBER, expected_ms)
-    (NUMBER, received) (NUMBER, already_incoming) (NUMBER, occurred_ms) (NUMBER, expire_ms) TRACE_ROWS)
+    (NUMBER, received) (NUMBER, already_incoming) (NUMBER, transfer) (NUMBER, occurred_ms) (NUMBER, expire_ms) TRACE_ROWS)
 
 CODEC(lot_label, LotLabel, struct inventory_lot_label,
     (BYTES, sku_id) (BYTES, location_id) (NUMBER, expire_ms) (NUMBER, on_hand) (NUMBER, damaged)

@@ -10,7 +10,8 @@ CODEC_FRAMED(message, delivery_query, DeliveryQuery, struct delivery_query,
 
 CODEC(listed_delivery, ListedDelivery, struct delivery_listed,
     (BYTES, sku_id) (BYTES, location_id) (BYTES, reference) (NUMBER, quantity, delivery.quantity)
-    (NUMBER, received, delivery.received) (NUMBER, expected_ms, delivery.expected_ms))
+    (NUMBER, received, delivery.received) (NUMBER, expected_ms, delivery.expected_ms)
+    (NUMBER, transfer, origin.transfer) (BYTES, lot, origin.lot))
 
 CODEC_FRAMED(message, delivery_page, DeliveryPage, struct delivery_page,
     (LIST, found, found, count, INVENTORY_PAGE_SIZE_MAX, listed_delivery) (BYTES, next_token))

@@ -87,6 +87,21 @@ def a_forecast_leaves_out_the_units_that_will_expire_unsold(cluster):
         assert "CREAM" in [item.sku_id for item in node.ReviewStock(kind="STOCK_REVIEW_KIND_REORDER").items]
 
 
+def an_undone_deduction_leaves_the_forecast_as_it_was(cluster):
+    now = int(time.time())
+    for sku, tracking in ("RICE", "LOT_TRACKING_NONE"), ("OATS", "LOT_TRACKING_LOTS"):
+        cluster.UpsertSku(sku={"sku_id": sku, "lot_tracking": tracking})
+        receive(cluster, sku, 100, occurred_time={"seconds": now - 11 * DAY_S})
+        for days in range(10, 0, -1):
+            receive(cluster, sku, -4, reason="STOCK_REASON_SALE", occurred_time={"seconds": now - days * DAY_S})
+        order = sell(cluster, [{"sku_id": sku, "quantity": 20}])
+        before = cluster.ForecastStock(sku_id=sku).forecasts[0]
+        cluster.FulfilHold(hold_id=order, already_deducted=True)
+        cluster.UndoShipment(hold_id=order, already_on_hand=True)
+        cluster.FulfilHold(hold_id=order)
+        assert cluster.ForecastStock(sku_id=sku).forecasts[0] == before and before.daily_demand > 3
+
+
 def a_lot_expires_on_an_idle_shard_and_is_not_recommended(cluster):
     def offered():
         items = cluster.Recommend(visitor_id="v", placement="new", count=50).items
@@ -127,5 +142,6 @@ if __name__ == "__main__":
     run(an_order_ships_the_first_to_expire_and_a_recall_finds_its_buyer, everybody)
     run(lots_follow_a_transfer_and_a_count, everybody)
     run(a_forecast_leaves_out_the_units_that_will_expire_unsold, everybody)
+    run(an_undone_deduction_leaves_the_forecast_as_it_was, everybody)
     run(a_lot_expires_on_an_idle_shard_and_is_not_recommended, everybody)
     run(a_serial_ships_once_and_a_list_continues_across_a_split, everybody)

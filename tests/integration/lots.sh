@@ -19,6 +19,11 @@ lots_at() {
 }
 same_at() { lots_at "$1" | diff -u "$folder/lots.txt" -; }
 
+for step in "sku put SOUP --lot-tracking lots" "stock adjust SOUP a +5 --lot S1" "stock move SOUP 5 a b/incoming" \
+  "delivery put T9 SOUP b 5 --expected 2200-02-01 --already-incoming" "delivery put PO9 SOUP b 5 --expected 2200-01-01"; do
+  # shellcheck disable=SC2086
+  souk_at 1 $step > /dev/null || fail "souk $step"
+done
 lots_at 1 > "$folder/lots.txt"
 grep -q '"serial":"B"' "$folder/lots.txt" || fail "no serial number is listed"
 # shellcheck disable=SC2046
@@ -36,6 +41,9 @@ for kind in locations catalog stock deliveries lots; do
     > "$folder/copy.out" 2>&1 || fail "copying $kind: $(cat "$folder/copy.out")"
 done
 same_at 4 || fail "the copy has other lots"
+souk_at 4 delivery receive T9 > /dev/null
+[ "$(souk_at 4 stock lots SOUP --lot S1 -o json | jq -c '[.lots[].on_hand]')" = '[5]' ] ||
+  fail "the copy's transfer does not bring its lot"
 echo "ok - an export and an import keep the lots"
 
 node_kill 1 2 4

@@ -23,7 +23,7 @@ class Cluster:
 
     def __getattr__(self, name):
         def call(**fields):
-            if not name.startswith(("Quote", "List", "Get", "Apply", "Recommend", "Rank", "Record")):
+            if not name.startswith(("Quote", "List", "Get", "Apply", "Recommend", "Rank", "Record", "Forecast")):
                 fields = {**once(), **fields}
             for attempt in range(300):
                 try:

@@ -51,7 +51,8 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         MUST("allotted", NULL), MAY("taken"), MAY("sold")}},
     {.kind = "deliveries", .fields = {
         MUST("reference", "purchase_order|po_number|po"), MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION),
-        MUST("quantity", "qty"), MUST("expected_time", "expected|expected_date|eta"), MAY("received")}},
+        MUST("quantity", "qty"), MUST("expected_time", "expected|expected_date|eta"), MAY("received"),
+        MAY("transfer"), MAY("transfer_lot")}},
     {.kind = "lots", .fields = {
         MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION),
         {"lot", SCHEMA_EITHER, "lot_number|batch|batch_number"}, {"serial", SCHEMA_EITHER, "serial_number"},
@@ -475,7 +476,9 @@ static bool import_delivery_row(struct import_rules *rules, struct row *row,
            row_text(row, "reference", &record->reference) &&
            row_number(row, "quantity", 1, &record->quantity) &&
            row_number(row, "received", 0, &record->received) &&
-           row_time(row, "expected_time", &record->expected_time_ms);
+           row_time(row, "expected_time", &record->expected_time_ms) &&
+           row_flag(row, "transfer", &record->transfer) &&
+           row_text(row, "transfer_lot", &record->transfer_lot);
 }
 
 static bool import_lot_row(struct import_rules *rules, struct row *row,

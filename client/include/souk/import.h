@@ -68,6 +68,8 @@ struct souk_import_delivery {
     int64_t quantity;
     int64_t received;
     int64_t expected_time_ms;
+    bool transfer;
+    const char *transfer_lot;
 };
 
 /* The units of a lot, or the unit with one serial number; see souk.v1.ImportRow.lot. */

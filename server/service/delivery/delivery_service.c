@@ -22,6 +22,8 @@ static Souk__V1__Delivery *delivery_reply(struct reply *reply,
     out->received = listed->delivery.received;
     out->open = out->quantity - out->received;
     out->expected_time = reply_time(reply, listed->delivery.expected_ms);
+    out->transfer = listed->origin.transfer;
+    out->transfer_lot = reply_text(reply, listed->origin.lot);
     out->overdue = out->open > 0 && listed->delivery.expected_ms < service_now().wall_ms;
     return out;
 }
@@ -105,9 +107,12 @@ static void delivery_one_done(struct edge_one *one)
     struct reply reply = {.arena = one->edge.arena};
     Souk__V1__ReceiveDeliveryResponse ended = SOUK__V1__RECEIVE_DELIVERY_RESPONSE__INIT;
     Souk__V1__UpsertDeliveryResponse put = SOUK__V1__UPSERT_DELIVERY_RESPONSE__INIT;
-    put.delivery = ended.delivery = delivery_reply(
-        &reply, &(struct delivery_listed){change->sku_id, change->location_id,
-                                          change->reference, outcome->delivery});
+    put.delivery = ended.delivery =
+        delivery_reply(&reply, &(struct delivery_listed){change->sku_id,
+                                                         change->location_id,
+                                                         change->reference,
+                                                         outcome->delivery,
+                                                         {0}});
     put.level = ended.level = reply_level(&reply, &outcome->level);
     put.created = outcome->created;
     put.stamp = reply_stamp(&reply, &one->call.stamp);

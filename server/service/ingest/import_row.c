@@ -89,6 +89,9 @@ static enum status import_take_delivery(const Souk__V1__Delivery *row,
     TRY(check_id("delivery.location_id", row->location_id, &out->location_id, problem));
     TRY(check_text("delivery.reference", row->reference, INVENTORY_REFERENCE_BYTES_MAX,
                    &out->reference, problem));
+    TRY(check_text("delivery.transfer_lot", row->transfer_lot, INVENTORY_ID_BYTES_MAX,
+                   &out->trace.lot, problem));
+    out->transfer = row->transfer || out->trace.lot.size > 0;
     if (row->open != 0 || row->overdue) {
         return problem_set(
             problem, STATUS_INVALID, "delivery.open",

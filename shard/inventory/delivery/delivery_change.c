@@ -51,16 +51,36 @@ static wide delivery_incoming_delta(const struct inventory *inventory,
     return delta > uncovered ? delta : uncovered;
 }
 
-/* Whether incoming units that have their lots, still lack a delivery. */
-static bool delivery_is_transfer(const struct inventory *inventory,
-                                 const struct level_row *level)
+/* The open units of the level's transfers: all, or those known to be of one lot. */
+static wide delivery_transferred(const struct level_row *level, struct slice lot)
 {
-    const struct delivery_span span = delivery_span(inventory, level);
-    wide named = lots_named_incoming(inventory, level);
+    const struct delivery_span span = delivery_span(level->location->inventory, level);
+    wide units = 0;
     for (size_t i = 0; i < span.count; i++) {
-        named -= span.rows[i]->transfer ? delivery_open(span.rows[i]) : 0;
+        const struct delivery_origin *origin = &span.rows[i]->origin;
+        units += origin->transfer && (lot.size == 0 || slice_equal(lot, origin->lot))
+                     ? delivery_open(span.rows[i])
+                     : 0;
     }
-    return named > 0;
+    return units;
+}
+
+/* A new delivery is a transfer if incoming units that have their lots still lack one. */
+static struct delivery_origin
+delivery_origin_of(const struct inventory *inventory, const struct level_row *level,
+                   const struct inventory_delivery_change *command)
+{
+    struct delivery_origin origin = {.transfer = true, .lot = command->trace.lot};
+    if (command->transfer) {
+        return origin;
+    }
+    origin.transfer =
+        command->already_incoming && lots_named_incoming(inventory, level) >
+                                         delivery_transferred(level, slice_of(NULL, 0));
+    origin.lot = origin.transfer
+                     ? lots_sole_incoming(inventory, level, delivery_transferred)
+                     : slice_of(NULL, 0);
+    return origin;
 }
 
 void delivery_put(struct inventory *inventory,
@@ -104,9 +124,9 @@ void delivery_put(struct inventory *inventory,
     out->created = row == NULL;
     stock_level_make(inventory, &target);
     delivery_store(inventory, target.level, command->reference, view,
-                   row != NULL ? row->transfer
-                               : command->already_incoming &&
-                                     delivery_is_transfer(inventory, target.level));
+                   row != NULL && !command->transfer
+                       ? row->origin
+                       : delivery_origin_of(inventory, target.level, command));
     level_write(inventory, target.level, buckets,
                 &(struct level_change){.reason = STOCK_REASON_CORRECTION,
                                        .reference = command->reference});
@@ -141,6 +161,8 @@ delivery_take(struct inventory *inventory, const struct delivery_row *row, int64
               const struct inventory_delivery_change *command)
 {
     bool receives = delivery_receives(inventory);
+    struct buffer lot = {0}; /* outlives the row */
+    buffer_append_slice(&lot, row->origin.lot);
     const struct level_change change = {
         .reason = receives ? STOCK_REASON_RECEIPT : STOCK_REASON_CORRECTION,
         .reference = command->reference,
@@ -150,7 +172,8 @@ delivery_take(struct inventory *inventory, const struct delivery_row *row, int64
         .included = {receives ? lots_included(inventory, row->level, command->occurred_ms,
                                               units)
                               : 0},
-        .transfer = row->transfer};
+        .transfer = row->origin.transfer,
+        .transfer_lot = buffer_slice(&lot)};
     struct inventory_delivery view = row->view;
     struct level_row *level = row->level;
     int64_t buckets[STOCK_BUCKET_COUNT];
@@ -162,8 +185,9 @@ delivery_take(struct inventory *inventory, const struct delivery_row *row, int64
     } else {
         view.quantity -= units;
     }
-    delivery_store(inventory, level, command->reference, view, row->transfer);
+    delivery_store(inventory, level, command->reference, view, row->origin);
     level_write(inventory, level, buckets, &change);
+    buffer_close(&lot);
     lots_expire_sku(inventory, level->sku);
     return view;
 }
@@ -247,7 +271,6 @@ void delivery_follow(struct inventory *inventory, struct level_row *level,
             excess < delivery_open(first) ? (int64_t)excess : delivery_open(first);
         view.received += units;
         excess -= units;
-        delivery_store(inventory, level, first->reference->node.id, view,
-                       first->transfer);
+        delivery_store(inventory, level, first->reference->node.id, view, first->origin);
     }
 }

@@ -71,9 +71,9 @@ enum status inventory_deliveries(const struct inventory *inventory,
             CONTAINER_OF(node, const struct delivery_sku, node);
         for (size_t i = list_resume(sku, &token); i < sku->count; i++) {
             const struct delivery_row *row = sku->rows[i];
-            const struct delivery_listed listed = {node->id,
-                                                   row->level->location->node.id,
-                                                   row->reference->node.id, row->view};
+            const struct delivery_listed listed = {
+                node->id, row->level->location->node.id, row->reference->node.id,
+                row->view, row->origin};
             bool matches = list_matches(query->location_id, listed.location_id) &&
                            list_matches(query->reference, listed.reference);
             if ((matches && out->count == size) || looked++ == DELIVERY_LOOKED_MAX) {

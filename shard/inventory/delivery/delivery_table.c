@@ -147,10 +147,10 @@ static struct delivery_reference *delivery_reference_get(struct inventory *inven
 
 static void delivery_add(struct inventory *inventory, struct level_row *level,
                          struct slice reference, struct inventory_delivery view,
-                         bool transfer)
+                         struct delivery_origin origin)
 {
     struct delivery_sku *sku = delivery_sku_find(inventory, level->sku);
-    struct delivery_row *row = memory_alloc(sizeof *row);
+    struct delivery_row *row = memory_alloc(sizeof *row + origin.lot.size);
     if (sku == NULL) {
         sku = memory_zalloc(sizeof *sku);
         sku->node.id = level->sku->node.id;
@@ -158,11 +158,14 @@ static void delivery_add(struct inventory *inventory, struct level_row *level,
         table_insert(&inventory->deliveries.skus, &sku->node);
         inventory->row_bytes += DELIVERY_SKU_BYTES;
     }
-    *row =
-        (struct delivery_row){.level = level,
-                              .reference = delivery_reference_get(inventory, reference),
-                              .view = view,
-                              .transfer = transfer};
+    *row = (struct delivery_row){
+        .level = level,
+        .reference = delivery_reference_get(inventory, reference),
+        .view = view,
+        .origin = {origin.transfer, slice_of(row + 1, origin.lot.size)}};
+    if (origin.lot.size > 0) {
+        memcpy(row + 1, origin.lot.data, origin.lot.size);
+    }
     list_init(&row->of_reference);
     list_append(&row->reference->rows, &row->of_reference);
     row->reference->count++;
@@ -172,7 +175,7 @@ static void delivery_add(struct inventory *inventory, struct level_row *level,
     memmove((void *)(sku->rows + at + 1), (const void *)(sku->rows + at),
             (sku->count++ - at) * sizeof(void *));
     sku->rows[at] = row;
-    inventory->row_bytes += DELIVERY_ROW_BYTES;
+    inventory->row_bytes += DELIVERY_ROW_BYTES + origin.lot.size;
 }
 
 static void delivery_remove(struct inventory *inventory, struct delivery_row *row)
@@ -188,8 +191,8 @@ static void delivery_remove(struct inventory *inventory, struct delivery_row *ro
     memmove((void *)(sku->rows + at), (const void *)(sku->rows + at + 1),
             (--sku->count - at) * sizeof(void *));
     list_remove(&row->of_reference);
+    inventory->row_bytes -= DELIVERY_ROW_BYTES + row->origin.lot.size;
     free(row);
-    inventory->row_bytes -= DELIVERY_ROW_BYTES;
     if (--reference->count == 0) {
         table_remove(&inventory->deliveries.references, &reference->node);
         inventory->row_bytes -= sizeof *reference + reference->node.id.size;
@@ -219,27 +222,31 @@ static void delivery_key(struct buffer *key, const struct level_row *level,
 }
 
 static void delivery_encode(struct buffer *out, const struct inventory_delivery *view,
-                            bool transfer)
+                            struct delivery_origin origin)
 {
     encode_u8(out, ROW_VERSION);
     encode_varint(out, (uint64_t)view->quantity);
     encode_varint(out, (uint64_t)view->received);
     encode_varint(out, (uint64_t)view->expected_ms);
-    if (transfer) {
+    if (origin.transfer) {
         encode_u8(out, 1);
+    }
+    if (origin.lot.size > 0) {
+        encode_bytes(out, origin.lot);
     }
 }
 
 void delivery_store(struct inventory *inventory, struct level_row *level,
-                    struct slice reference, struct inventory_delivery view, bool transfer)
+                    struct slice reference, struct inventory_delivery view,
+                    struct delivery_origin origin)
 {
     struct delivery_row *before = delivery_find(inventory, level, reference);
     struct buffer key = {0}, value = {0};
     delivery_key(&key, level, reference);
     if (view.received < view.quantity) {
-        delivery_encode(&value, &view, transfer);
+        delivery_encode(&value, &view, origin);
         store_batch_put(&inventory->staged, buffer_slice(&key), buffer_slice(&value));
-        delivery_add(inventory, level, reference, view, transfer);
+        delivery_add(inventory, level, reference, view, origin);
     } else {
         store_batch_delete(&inventory->staged, buffer_slice(&key));
     }
@@ -267,7 +274,9 @@ enum status delivery_load(struct inventory *inventory, const struct key_state *k
     view.quantity = (int64_t)read_varint(&reader);
     view.received = (int64_t)read_varint(&reader);
     view.expected_ms = (int64_t)read_varint(&reader);
-    bool transfer = reader_left(&reader) > 0 && read_u8(&reader) != 0;
+    struct delivery_origin origin = {.transfer = reader_left(&reader) > 0 &&
+                                                 read_u8(&reader) != 0};
+    origin.lot = reader_left(&reader) > 0 ? read_bytes(&reader) : slice_of(NULL, 0);
     TRY(reader_finish(&reader));
     if (level == NULL || key->hash != sku->node.hash || reference.size == 0 ||
         view.received < 0 || view.quantity <= view.received || view.expected_ms <= 0 ||
@@ -275,7 +284,7 @@ enum status delivery_load(struct inventory *inventory, const struct key_state *k
             level->buckets[STOCK_BUCKET_INCOMING]) {
         return STATUS_CHECKSUM;
     }
-    delivery_add(inventory, level, reference, view, transfer);
+    delivery_add(inventory, level, reference, view, origin);
     return STATUS_OK;
 }
 
@@ -290,7 +299,7 @@ uint64_t deliveries_digest(const struct inventory *inventory)
             CONTAINER_OF(node, const struct delivery_sku, node);
         for (size_t i = 0; i < sku->count; i++) {
             buffer_clear(&bytes);
-            delivery_encode(&bytes, &sku->rows[i]->view, sku->rows[i]->transfer);
+            delivery_encode(&bytes, &sku->rows[i]->view, sku->rows[i]->origin);
             delivery_key(&bytes, sku->rows[i]->level, sku->rows[i]->reference->node.id);
             sum += hash64(buffer_slice(&bytes), ROW_DELIVERY);
         }

@@ -326,6 +326,10 @@ static void flow_run(struct lot_run *run, struct lot_flow flow)
     if (flow_labels(&flow) && flow_from_stock(&flow) && name.size == 0 &&
         run->change->transfer) {
         run->named_only = true;
+        if (run->change->transfer_lot.size > 0) {
+            flow_take_lot(run, &flow, lot_find(from, run->change->transfer_lot),
+                          INT64_MAX, true);
+        }
         flow_take_any(run, &flow, true);
         run->named_only = false;
     }
@@ -342,15 +346,6 @@ static void flow_run(struct lot_run *run, struct lot_flow flow)
 }
 
 /* --- Guesses --------------------------------------------------------------------------------- */
-
-static int64_t guessed_units(const struct lot_place *place, int64_t most)
-{
-    wide units = 0;
-    for (size_t i = 0; place != NULL && i < place->count; i++) {
-        units += place->lots[i]->units[STOCK_BUCKET_ON_HAND];
-    }
-    return units < most ? (int64_t)units : most;
-}
 
 /* Gives the level back what values took: the units that the change names, then the last that they took. */
 static void run_undo_guess(struct lot_run *run, struct lot_place *guessed, int64_t units)
@@ -396,7 +391,8 @@ static void run_give_up(struct lot_run *run, struct lot_place *place, int64_t un
     piece_add_untold(run, INT64_MAX);
     piece_write(run);
     if (order_id_given(run->piece.hold_id)) { /* these units are not the order's */
-        run->piece.reason = STOCK_REASON_CORRECTION;
+        run->piece.reason =
+            change->on_hand_stays ? change->reason : STOCK_REASON_CORRECTION;
         run->piece.hold_id = (struct inventory_hold_id){0};
     }
     run->change = &none;
@@ -420,12 +416,11 @@ struct lot_ends {
     size_t count;
 };
 
-static void ends_add(struct lot_place *place, const int64_t before[STOCK_BUCKET_COUNT],
-                     const int64_t after[STOCK_BUCKET_COUNT], struct lot_ends *sources,
-                     struct lot_ends *sinks)
+static void ends_reach(struct lot_place *place, const int64_t had[LOT_CONDITIONS_END],
+                       const int64_t after[STOCK_BUCKET_COUNT], struct lot_ends *sources,
+                       struct lot_ends *sinks)
 {
-    int64_t had[LOT_CONDITIONS_END], has[LOT_CONDITIONS_END];
-    lot_conditions(before, had);
+    int64_t has[LOT_CONDITIONS_END];
     lot_conditions(after, has);
     for (enum stock_bucket i = 1; i <= STOCK_BUCKET_INCOMING; i++) {
         struct lot_ends *ends = has[i] < had[i] ? sources : sinks;
@@ -436,13 +431,28 @@ static void ends_add(struct lot_place *place, const int64_t before[STOCK_BUCKET_
     }
 }
 
+static void ends_add(struct lot_place *place, const int64_t before[STOCK_BUCKET_COUNT],
+                     const int64_t after[STOCK_BUCKET_COUNT], struct lot_ends *sources,
+                     struct lot_ends *sinks)
+{
+    int64_t had[LOT_CONDITIONS_END];
+    lot_conditions(before, had);
+    ends_reach(place, had, after, sources, sinks);
+}
+
 static struct lot_end run_exit(struct lot_run *run, const struct lot_end *from,
                                struct lot_end outside)
 {
-    if (run->change->values & 1u << STOCK_BUCKET_ON_HAND &&
-        from->condition == STOCK_BUCKET_ON_HAND) {
+    /* Units that are set apart are a guess too, unless their own bucket falls. */
+    bool guess = (run->correcting || run->change->values & 1u << STOCK_BUCKET_ON_HAND) &&
+                 (from->condition == STOCK_BUCKET_ON_HAND ||
+                  (from->condition != STOCK_BUCKET_INCOMING &&
+                   (run->correcting || run->whole.after[from->condition] >=
+                                           run->whole.before[from->condition])));
+    if (guess) {
         outside.place = run->guessed =
             lot_guessed_get(run->inventory, from->place->level);
+        outside.condition = from->condition;
     }
     return outside;
 }
@@ -503,6 +513,49 @@ static void run_ship_deducted(struct lot_run *run, struct lot_place *order, int6
     }
 }
 
+/* A value has taken units that were set apart, so its guess cannot be undone unit by unit. All of it
+ * comes back, the named units leave, and the rest is guessed anew. */
+static void run_write_off_late(struct lot_run *run, struct lot_place *guessed)
+{
+    const struct level_change *change = run->change, unnamed = {0};
+    struct lot_place *place = run->places[0];
+    struct lot_ends sources = {0}, sinks = {0};
+    int64_t had[LOT_CONDITIONS_END], named[LOT_CONDITIONS_END];
+    lot_conditions(run->whole.before, had);
+    lot_named_units(run->inventory, place->level, change, named);
+    run->change = &unnamed;
+    run->correcting = true;
+    run->piece.reason = STOCK_REASON_CORRECTION;
+    for (enum stock_bucket c = 1; c < STOCK_BUCKET_INCOMING; c++) {
+        struct lot_flow back = {{guessed, c, 0}, {place, c, 0}, INT64_MAX};
+        for (size_t i = 0; i < guessed->count; i++) {
+            had[c] += guessed->lots[i]->units[c];
+            flow_take_lot(run, &back, guessed->lots[i], guessed->lots[i]->units[c],
+                          false);
+        }
+    }
+    piece_write(run);
+    lot_place_changed(run->inventory, guessed);
+    run->change = change;
+    run->correcting = false;
+    run->piece.reason = run->whole.reason;
+    for (enum stock_bucket c = 1; c < STOCK_BUCKET_INCOMING; c++) {
+        int64_t units = named[c] < had[c] ? named[c] : had[c];
+        flow_run(run, (struct lot_flow){.from = {place, c, 0}, .units = units});
+        had[c] -= units;
+    }
+    ends_reach(place, had, run->whole.after, &sources, &sinks);
+    if (sources.count > 0) {
+        piece_add_untold(run, INT64_MAX);
+        piece_write(run);
+        run->change = &unnamed;
+        run->correcting = true;
+        run->piece.reason = STOCK_REASON_CORRECTION;
+        run_flows(run, &sources, &sinks, (struct lot_end){NULL, STOCK_BUCKET_ON_HAND, 0});
+        run->change = change;
+    }
+}
+
 /* Where the units of a shipment go, and those of a return come from; NULL for other changes. */
 static struct lot_place *run_order(struct lot_run *run)
 {
@@ -531,7 +584,7 @@ static int64_t run_begin(struct lot_run *run, const struct level_row *level, boo
                               (before[STOCK_BUCKET_ON_HAND] - after[STOCK_BUCKET_ON_HAND])
                         : -run->change->included[0];
     units = level_sound(before) >= 0 && units <= INT64_MAX - before[STOCK_BUCKET_ON_HAND]
-                ? guessed_units(guessed, units)
+                ? lot_place_units(guessed, STOCK_BUCKET_ON_HAND, units)
                 : 0;
     if (units > 0) {
         run_undo_guess(run, guessed, units);
@@ -548,6 +601,34 @@ static int64_t run_surplus(const struct lot_run *run, unsigned side)
                    units <= INT64_MAX - after[STOCK_BUCKET_ON_HAND]
                ? units
                : 0;
+}
+
+static void run_write(struct lot_run *run, struct lot_place *order, bool ships)
+{
+    struct lot_ends sources = {0}, sinks = {0};
+    const int64_t surplus[] = {run_surplus(run, 0), run_surplus(run, 1)};
+    run->whole.before[STOCK_BUCKET_ON_HAND] +=
+        run_begin(run, run->places[0]->level, ships);
+    run->whole.after[STOCK_BUCKET_ON_HAND] += surplus[0];
+    run->whole.to.after[STOCK_BUCKET_ON_HAND] += surplus[1];
+    ends_add(run->places[0], run->whole.before, run->whole.after, &sources, &sinks);
+    if (run->places[1] != NULL) {
+        ends_add(run->places[1], run->whole.to.before, run->whole.to.after, &sources,
+                 &sinks);
+    }
+    run_flows(run, &sources, &sinks, (struct lot_end){order, STOCK_BUCKET_ON_HAND, 0});
+    if (ships) {
+        run_ship_deducted(run, order,
+                          run->piece.after[STOCK_BUCKET_COMMITTED] -
+                              run->whole.after[STOCK_BUCKET_COMMITTED]);
+    }
+    memcpy(run->piece.after, run->whole.after, sizeof run->whole.after);
+    memcpy(run->piece.to.after, run->whole.to.after, sizeof run->whole.after);
+    for (unsigned side = 0; side < 2; side++) {
+        if (surplus[side] > 0) {
+            run_give_up(run, run->places[side], surplus[side]);
+        }
+    }
 }
 
 void lots_follow(struct inventory *inventory, struct level_row *level,
@@ -567,34 +648,17 @@ void lots_follow(struct inventory *inventory, struct level_row *level,
                           .whole = *movement,
                           .piece = *movement,
                           .piece_lot = change->trace.lot};
-    struct lot_ends sources = {0}, sinks = {0};
     struct lot_place *order = run_order(&run);
     memcpy(run.piece.after, movement->before, sizeof movement->before);
     memcpy(run.piece.to.after, movement->to.before, sizeof movement->before);
     run.places[0] = lot_place_get(inventory, run.book, level->location->node.id);
     run.places[1] =
         to != NULL ? lot_place_get(inventory, run.book, to->location->node.id) : NULL;
-    const int64_t surplus[] = {run_surplus(&run, 0), run_surplus(&run, 1)};
-    run.whole.before[STOCK_BUCKET_ON_HAND] += run_begin(&run, level, ships);
-    run.whole.after[STOCK_BUCKET_ON_HAND] += surplus[0];
-    run.whole.to.after[STOCK_BUCKET_ON_HAND] += surplus[1];
-    ends_add(run.places[0], run.whole.before, run.whole.after, &sources, &sinks);
-    if (to != NULL) {
-        ends_add(run.places[1], run.whole.to.before, run.whole.to.after, &sources,
-                 &sinks);
-    }
-    run_flows(&run, &sources, &sinks, (struct lot_end){order, STOCK_BUCKET_ON_HAND, 0});
-    if (ships) {
-        run_ship_deducted(&run, order,
-                          run.piece.after[STOCK_BUCKET_COMMITTED] -
-                              movement->after[STOCK_BUCKET_COMMITTED]);
-    }
-    memcpy(run.piece.after, run.whole.after, sizeof movement->after);
-    memcpy(run.piece.to.after, run.whole.to.after, sizeof movement->after);
-    for (unsigned side = 0; side < 2; side++) {
-        if (surplus[side] > 0) {
-            run_give_up(&run, run.places[side], surplus[side]);
-        }
+    if (change->writes_off && lot_guess_is_deep(inventory, level)) {
+        run_write_off_late(&run, lot_guessed_find(inventory, level));
+        memcpy(run.piece.after, movement->after, sizeof movement->after);
+    } else {
+        run_write(&run, order, ships);
     }
     piece_add_untold(&run, INT64_MAX);
     piece_write(&run);
@@ -606,61 +670,5 @@ void lots_follow(struct inventory *inventory, struct level_row *level,
         if (changed[i] != NULL) {
             lot_place_changed(inventory, changed[i]);
         }
-    }
-}
-
-int64_t lots_included(const struct inventory *inventory, const struct level_row *level,
-                      int64_t occurred_ms, int64_t delta)
-{
-    if (level == NULL || level->sku->lots == SKU_LOTS_NONE ||
-        !level_history_covers(inventory, level, STOCK_BUCKET_ON_HAND, occurred_ms)) {
-        return 0;
-    }
-    return delta >= 0 ? delta
-                      : -guessed_units(lot_guessed_find(inventory, level),
-                                       level_clip(-(wide)delta));
-}
-
-void lots_widen(struct inventory *inventory, const struct level_row *level,
-                int64_t buckets[STOCK_BUCKET_COUNT], const struct level_change *change)
-{
-    int64_t left =
-        level_history_covers(inventory, level, STOCK_BUCKET_ON_HAND, change->occurred_ms)
-            ? -change->included[0]
-            : level_clip((wide)level->buckets[STOCK_BUCKET_ON_HAND] -
-                         buckets[STOCK_BUCKET_ON_HAND]);
-    if (!inventory_trace_given(&change->trace) ||
-        inventory->apply.kind == INVENTORY_STOCK_MOVE || left <= 0) {
-        return;
-    }
-    const struct lot_book *book = lot_book(inventory, level->sku);
-    struct slice serials = change->trace.serials;
-    if (level->sku->lots == SKU_LOTS_SERIALS && serials.size > 0) {
-        for (; serials.size > 0 && left > 0; left--) {
-            const struct lot_serial *row =
-                lot_serial_find(inventory, book, inventory_serial_next(&serials));
-            if (row != NULL && row->lot->place->level == level &&
-                (row->condition == STOCK_BUCKET_DAMAGED ||
-                 row->condition == STOCK_BUCKET_QUALITY_CONTROL)) {
-                buckets[row->condition]--;
-            }
-        }
-        return;
-    }
-    const struct lot *lot = lot_find(
-        lot_place_find(inventory, book, level->location->node.id), change->trace.lot);
-    const struct lot *guessed =
-        lot_find(change->included[0] < 0 ? lot_guessed_find(inventory, level) : NULL,
-                 change->trace.lot);
-    if (guessed != NULL && lot != NULL && !lot_expired(lot, inventory->log_ms)) {
-        left -= guessed->units[STOCK_BUCKET_ON_HAND] < left
-                    ? guessed->units[STOCK_BUCKET_ON_HAND]
-                    : left;
-    }
-    for (unsigned i = 1;
-         lot != NULL && lot->name.size > 0 && i <= STOCK_BUCKET_QUALITY_CONTROL; i++) {
-        int64_t units = lot->units[i] < left ? lot->units[i] : left;
-        buckets[i] -= i != STOCK_BUCKET_ON_HAND ? units : 0;
-        left -= units;
     }
 }

@@ -109,6 +109,16 @@ static inline bool lot_expired(const struct lot *lot, int64_t now_ms)
     return lot->expire_ms != 0 && lot->expire_ms <= now_ms;
 }
 
+/* --- lot_named.c ----------------------------------------------------------------------------- */
+/* At most `most`; 0 for NULL. */
+int64_t lot_place_units(const struct lot_place *place, enum stock_bucket condition,
+                        int64_t most);
+/* Whether values have left the level with fewer units than are set apart, now or earlier. */
+bool lot_guess_is_deep(const struct inventory *inventory, const struct level_row *level);
+/* What a late write-off takes of each condition. */
+void lot_named_units(const struct inventory *inventory, const struct level_row *level,
+                     const struct level_change *change, int64_t out[LOT_CONDITIONS_END]);
+
 /* --- lot_rows.c ------------------------------------------------------------------------------ */
 void lot_serial_store(struct inventory *inventory, const struct lot_serial *serial);
 void lot_row_delete(struct inventory *inventory, const struct lot_book *book,

@@ -338,6 +338,7 @@ static void item_return(struct inventory *inventory, const struct order_step *st
             level_clip((wide)buckets[STOCK_BUCKET_ON_HAND] + item->quantity);
     } else if (rows.sku->lots != SKU_LOTS_NONE) {
         change.included[0] = item->quantity;
+        change.on_hand_stays = true;
     }
     if (item->action != ORDER_RETURN) {
         int64_t *also = &buckets[item->action == ORDER_RESTORE ? STOCK_BUCKET_COMMITTED

@@ -84,8 +84,8 @@ static void stock_adjust_included(struct inventory *inventory,
                                   const struct inventory_stock_adjust *command)
 {
     struct inventory_outcome check = {.status = STATUS_OK};
-    int64_t included =
-        lots_included(inventory, target->level, command->occurred_ms, command->delta);
+    int64_t included = lots_included_adjustment(inventory, target->level,
+                                                command->occurred_ms, command->delta);
     if (command->bucket == STOCK_BUCKET_ON_HAND && included != 0 &&
         inventory_trace_given(&command->trace) &&
         lots_check_adjust(inventory, target->sku, command, &check)) {
@@ -95,7 +95,8 @@ static void stock_adjust_included(struct inventory *inventory,
                                           .occurred_ms = command->occurred_ms,
                                           .expire_ms = command->expire_ms,
                                           .trace = command->trace,
-                                          .included = {included}});
+                                          .included = {included},
+                                          .writes_off = included < 0});
     }
 }
 

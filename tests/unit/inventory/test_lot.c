@@ -369,6 +369,60 @@ SHOP_TEST(a_late_write_off_of_an_expired_lot_gives_back_what_a_value_guessed)
     EXPECT_EQ(shop_level(shop, "B@L1").available, 6);
 }
 
+/* Expired, inspected and fresh units, any value, and a write-off from before it. */
+TEST(lot, a_write_off_and_a_lower_value_give_the_same_in_either_order)
+{
+    static const struct {
+        const char *level, *units;
+        int64_t count;
+    } losses[] = {
+        {"B@L1", "y", 3}, {"B@L1", "y", 1}, {"B@L1", "x", 5}, {"C@L1", ":s1,s3", 2}};
+    for (int64_t i = 0; i < 4 * 5; i++) {
+        char results[2][256];
+        const char *level = losses[i % 4].level;
+        for (int late = 0; late < 2; late++) {
+            struct shop *shop = shop_open_at(1, FEATURE_LEVEL_3);
+            stock(shop);
+            EXPECT_OK(MOVE("x", "B@L1", SOUND, "L1", INSPECTED, 2));
+            EXPECT_OK(MOVE(":s1,s2", "C@L1", SOUND, "L1", DAMAGED, 2));
+            shards_later(&shop->shards, 3 * HOUR_MS);
+            struct inventory_command both[] = {
+                shop_adjust_command(shop, level, -losses[i % 4].count),
+                shop_set_command(shop, level, level[0] == 'B' ? i / 4 : i / 4 % 2)};
+            both[0].stock_adjust.trace = trace(shop, losses[i % 4].units);
+            both[0].stock_adjust.occurred_ms = shop->shards.now_ms - 2;
+            both[1].stock_set.occurred_ms = shop->shards.now_ms - 1;
+            EXPECT_OK(shop_ask(shop, both[late]));
+            EXPECT_OK(shop_ask(shop, both[!late]));
+            const struct slice lots = described(shop, level[0]);
+            (void)snprintf(results[late], sizeof results[late], "%.*s available %" PRId64,
+                           (int)lots.size, (const char *)lots.data,
+                           shop_level(shop, level).available);
+            shop_close(shop);
+        }
+        EXPECT_SLICE(S(results[1]), S(results[0]));
+    }
+}
+
+SHOP_TEST(each_of_two_transfers_brings_its_own_lot)
+{
+    stock(shop);
+    for (int i = 0; i < 2; i++) {
+        EXPECT_OK(MOVE(i == 0 ? "x" : "y", "B@L1", SOUND, "L2", INCOMING, 3));
+        struct inventory_command put =
+            shop_delivery_command(shop, INVENTORY_DELIVERY_PUT, i == 0 ? "T1" : "T2",
+                                  "B@L2", 3, WORLD_START_MS + HOUR_MS);
+        put.delivery_change.already_incoming = true;
+        EXPECT_OK(shop_ask(shop, put));
+    }
+    shop->reloads = true;
+    EXPECT_OK(shop_ask(shop, shop_delivery_command(shop, INVENTORY_DELIVERY_RECEIVE, "T1",
+                                                   "B@L2", 1, 0)));
+    EXPECT_OK(shop_ask(shop, shop_delivery_command(shop, INVENTORY_DELIVERY_RECEIVE, "T1",
+                                                   "B@L2", 0, 0)));
+    EXPECT_LOTS('B', "x@L1=2 @L1=1 y@L2=0i3 x@L2=3");
+}
+
 SHOP_TEST(a_mistaken_deducted_shipment_is_undone_without_adding_units)
 {
     stock(shop);

@@ -74,7 +74,7 @@ static const struct command rows[] = {
      "are the units that holds have used through this channel and in total; 0 for a new allotment.\n",
      "  souk import allotments allotments.csv\n", {IMPORT_OPTIONS}, cli_import},
     {"import deliveries", "FILE", 1, 1, "import expected deliveries",
-     "Columns: reference,sku_id,location_id,quantity,expected_time,received\n"
+     "Columns: reference,sku_id,location_id,quantity,expected_time,received,transfer,transfer_lot\n"
      "quantity includes the received units. Each row is a souk delivery put --already-incoming, so a\n"
      "level's incoming rises only as far as needed to cover its deliveries.\n",
      "  souk import deliveries purchase-orders.csv\n", {IMPORT_OPTIONS}, cli_import},
