@@ -63,7 +63,7 @@ static struct spec managed_spec(const struct sim_world *world)
     for (unsigned i = 0; i < world->node_count; i++) {
         if (world->nodes[i].wanted) {
             struct spec_node *node = &spec.nodes[spec.node_count++];
-            (void)snprintf(node->name, sizeof node->name, "%s", managed_name(i));
+            (void)snprintf(node->name, sizeof node->name, "%.15s", managed_name(i));
             node->zone[0] = (char)(seed % 3 == 0 ? 0 : 'a' + i % 3);
             node->drain = node_set_has(world->manifest.drained, i);
             node->reader = node_set_has(managed_readers(world, &world->manifest), i);
