@@ -44,7 +44,11 @@ void raft_status(const struct raft *raft, struct raft_status *out_status)
         .vote = raft->vote,
         .leader_id = raft_leader_id(raft),
         .transfer_target = raft->transfer_target,
-        .silent_ticks = raft->role == RAFT_LEADER ? 0 : raft->election_elapsed,
+        .silent_ticks =
+            raft->role == RAFT_LEADER
+                ? 0
+                : raft->election_elapsed +
+                      (raft->leader_overdue ? raft->limits.election_ticks : 0),
         .commit = raft->commit,
         .applied = raft->applied,
         .log_first = raft->log.base_index + 1,

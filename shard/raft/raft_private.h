@@ -108,6 +108,7 @@ struct raft {
     /* Time. */
     bool begun; /* a step was taken */
     uint32_t election_elapsed;
+    bool leader_overdue;       /* that timer has run out since the leader was heard */
     uint32_t election_timeout; /* drawn anew each time */
     uint32_t heartbeat_elapsed;
     uint32_t idle_ticks; /* in a row, up to election_ticks */

@@ -96,6 +96,7 @@ static bool receive_leader(struct raft *raft, const struct raft_message *message
         raft_become_follower(raft, raft->term, message->from);
     }
     raft->election_elapsed = 0;
+    raft->leader_overdue = false;
     return true;
 }
 

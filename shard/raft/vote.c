@@ -143,6 +143,7 @@ void raft_vote_tick(struct raft *raft)
 {
     raft->election_elapsed++;
     if (raft->election_elapsed >= raft->election_timeout) {
+        raft->leader_overdue = true;
         raft_restart_timer(raft);
         raft_vote_campaign(raft, false);
     }

@@ -164,6 +164,16 @@ def a_frozen_reader_stops_no_write_no_split_and_no_finalizing():
     check(replicas(done["r1"]) == replicas(done["r2"]) + replicas(done["r3"]) == 8, f"{done}")
 
 
+def a_reader_without_voters_stays_unready():
+    with frozen("n1"), frozen("n2"), frozen("n3"):
+        until("r1 to have no quorum", lambda: metric("souk_ready", "r1") == 0)
+        for _ in range(40):
+            check(metric("souk_ready", "r1") == 0, "r1 is ready again")
+            time.sleep(0.2)
+    for node in nodes.values():
+        node.wait_until_ready()
+
+
 def a_group_takes_over_from_a_dead_reader_and_roles_can_change():
     nodes["r3"].kill()
     souk.ask("apply", "-f", manifest(VOTERS | READERS, "deadAfter: 10s"))
@@ -201,6 +211,8 @@ def large_shards_are_split_and_the_manifest_stays_the_same():
 def expect_refusal(name, listed):
     add([name], *SMALL)
     path = manifest(listed, "replicationFactor: 1")
+    until("a preview of the refusal",
+          lambda: f"because node {name} is refused a replica" in souk.run("diff", "-f", path, output="table")[1])
     souk.ask("apply", "-f", path)
     until("the refusal", lambda: souk.status()["placement"]["waiting_for"].startswith("room on node"))
     code, _, talk = souk.run("apply", "-f", path, "--wait", "--timeout", "2s", output="table")
@@ -296,6 +308,7 @@ elif sys.argv[2] == "readers":
         run(a_reader_serves_what_was_just_written_without_asking_outside_its_group)
         under_load(client("r2"), a_frozen_reader_stops_no_write_no_split_and_no_finalizing)
         run(replicas_agree_and_the_ledger_adds_up)
+        run(a_reader_without_voters_stays_unready)
         under_load(client("n1", "n2"), a_group_takes_over_from_a_dead_reader_and_roles_can_change)
 else:
     with cluster(4, 2) as souk:
