@@ -28,6 +28,7 @@
 #include "shard/base/encode.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
+#include "shard/placement/topology.h"
 
 #define PB(name)  Souk__Internal__V1__##name
 #define PLAN_NAME "restore-plan"
@@ -278,8 +279,10 @@ static enum status restore_check_seeds(struct restore *restore)
         if (status == STATUS_UNIMPLEMENTED) {
             return problem_set(
                 restore->problem, STATUS_INVALID, "join",
-                "%.80s runs without restoring. Stop it if it is of the old cluster. "
-                "If the restore is over, start this node without --restore, and it joins",
+                "%.60s runs without restoring. Seeds must be voters, with --restore and "
+                "--manifest; stop it if it is of the old cluster. If the restore is "
+                "over, "
+                "start this node without --restore",
                 address);
         }
     }
@@ -333,6 +336,11 @@ static enum status restore_read_manifest(struct restore *restore, const char *pa
     enum status status = shard_layout_to_map(&layout, &map, restore->problem);
     if (status == STATUS_OK) {
         status = manifest_spec_read(path, &map, &restore->spec, restore->problem);
+    }
+    if (status == STATUS_OK) {
+        status = topology_check_settings(
+            &restore->spec, layout_count(&layout, LAYOUT_SKU),
+            layout_count(&layout, LAYOUT_CUSTOMER), restore->problem);
     }
     shard_map_close(&map);
     layout_close(&layout);

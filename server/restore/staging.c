@@ -107,6 +107,8 @@ enum status staging_check_empty(const char *dir, const char *allowed,
         empty =
             strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
             strcmp(entry->d_name, "lost+found") == 0 ||
+            strcmp(entry->d_name, ROSTER_NONCE_NAME) ==
+                0 || /* of a join that never happened */
             (allowed != NULL && strncmp(entry->d_name, allowed, strlen(allowed)) == 0);
     }
     if (listing != NULL) {

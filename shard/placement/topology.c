@@ -204,9 +204,8 @@ static enum status check_nodes(const struct directory *directory, const struct s
     return STATUS_OK;
 }
 
-enum status topology_check_spec(const struct directory *directory,
-                                const struct spec *spec, uint32_t sku_shards,
-                                uint32_t customer_shards, struct problem *problem)
+enum status topology_check_settings(const struct spec *spec, uint32_t sku_shards,
+                                    uint32_t customer_shards, struct problem *problem)
 {
     if (spec->replication_factor % 2 == 0 || spec->replication_factor > SPEC_FACTOR_MAX) {
         return problem_set(problem, STATUS_INVALID, "spec.replication_factor",
@@ -228,7 +227,14 @@ enum status topology_check_spec(const struct directory *directory,
             SPEC_SHARD_BYTES_MIN >> 20);
     }
     TRY(check_shards("spec.shards.sku", spec->sku_shards, sku_shards, problem));
-    TRY(check_shards("spec.shards.customer", spec->customer_shards, customer_shards,
-                     problem));
+    return check_shards("spec.shards.customer", spec->customer_shards, customer_shards,
+                        problem);
+}
+
+enum status topology_check_spec(const struct directory *directory,
+                                const struct spec *spec, uint32_t sku_shards,
+                                uint32_t customer_shards, struct problem *problem)
+{
+    TRY(topology_check_settings(spec, sku_shards, customer_shards, problem));
     return check_nodes(directory, spec, problem);
 }

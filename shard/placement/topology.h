@@ -70,5 +70,9 @@ MUST_USE enum status topology_check_spec(const struct directory *directory,
                                          const struct spec *spec, uint32_t sku_shards,
                                          uint32_t customer_shards,
                                          struct problem *problem);
+/* The part of that which does not concern the nodes. */
+MUST_USE enum status topology_check_settings(const struct spec *spec, uint32_t sku_shards,
+                                             uint32_t customer_shards,
+                                             struct problem *problem);
 
 #endif

@@ -84,6 +84,8 @@ refused "n5 and n4 have different backups" backup 5
 refused "different manifests" split 5 --manifest "$folder/other.yaml"
 refused "different values of a setting" split 5 --session-gap-s 60
 refused "bad.yaml:4:3: expected a duration" split 5 --manifest "$folder/bad.yaml"
+sed 's/^spec:/&\n  shards: {sku: 2}/' "$folder/other.yaml" > "$folder/few.yaml"
+refused "cannot be merged" split 5 --manifest "$folder/few.yaml"
 refused "does not list n55" split 5 --name n55
 refused "different choices of --rewind-time" split 5 --rewind-time "$(date -u +%FT%RZ)"
 refused truncated short 5
