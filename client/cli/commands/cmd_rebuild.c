@@ -41,6 +41,27 @@ static void rebuild_show_progress(const json_t *shards)
     }
 }
 
+static void rebuild_use_words(json_t *shards)
+{
+    for (size_t i = 0; i < json_array_size(shards); i++) {
+        json_t *shard = json_array_get(shards, i);
+        if (value_text(shard, "pass")[0] == '\0') {
+            json_object_del(shard, "pass_percent");
+        }
+        json_object_set_new(shard, "evicted", json_string(value_text(shard, "evicted")));
+        json_object_set_new(shard, "pass", json_string(value_text(shard, "pass")));
+    }
+}
+
+static bool rebuild_left_out(const json_t *shards)
+{
+    bool any = false;
+    for (size_t i = 0; i < json_array_size(shards); i++) {
+        any = any || value_text(json_array_get(shards, i), "evicted")[0] != '\0';
+    }
+    return any;
+}
+
 /* Asks until no shard is rebuilding or the time is over. */
 static enum command_exit rebuild_wait(struct cli *cli, int64_t timeout_ms,
                                       json_t **out_response)
@@ -87,6 +108,14 @@ enum command_exit cli_rec_rebuild(struct cli *cli)
     bool late = timeout_ms > 0 && json_is_true(json_object_get(response, "rebuilding"));
     json_t *shards = json_incref(json_object_get(response, "shards"));
     json_object_del(response, "shards");
+    if (starts && !late && rebuild_left_out(shards)) {
+        (void)fputs("souk: memory has no room for all evicted actors; raise "
+                    "memory_budget_bytes, or add nodes\n",
+                    stderr);
+    }
+    if (cli->output.format == OUTPUT_TABLE) {
+        rebuild_use_words(shards);
+    }
     output_rows(&cli->output, "shards", columns, shards, response);
     return late ? cli_problem(cli,
                               "the rebuild did not finish within --timeout, and goes on; "

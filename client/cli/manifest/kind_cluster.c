@@ -168,6 +168,10 @@ static void cluster_show(struct cli *cli, json_t *result, bool validate_only)
                           ? ""
                           : "; until it does, replicas move only for repair");
     }
+    json_array_foreach(json_object_get(result, "refusals"), i, name)
+    {
+        (void)fprintf(out, "the steps stop short, because %s\n", json_string_value(name));
+    }
 }
 
 /* --- Waiting --------------------------------------------------------------------------- */

@@ -211,7 +211,7 @@ static void report_waiting(const struct placement_report *report,
     }
 }
 
-static char *report_refusal(struct reply *reply, const struct plan_room *room,
+char *cluster_reply_refusal(struct reply *reply, const struct plan_room *room,
                             struct node_capacity capacity)
 {
     char text[PLACEMENT_WAITING_BYTES];
@@ -241,8 +241,8 @@ static void report_rooms(struct placement_report *report)
         node->replica_memory_bytes = rooms[i].used.memory_bytes;
         node->replica_disk_bytes = rooms[i].used.disk_bytes;
         if (rooms[i].refused.shard_id != 0) {
-            node->refusal =
-                report_refusal(&report->reply, &rooms[i], directory->nodes[i].capacity);
+            node->refusal = cluster_reply_refusal(&report->reply, &rooms[i],
+                                                  directory->nodes[i].capacity);
         }
         if (rooms[i].blocks && report->refusing == NULL && !report->reply.failed) {
             report->refusing = node;

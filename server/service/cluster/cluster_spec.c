@@ -15,6 +15,7 @@
 
 enum {
     SPEC_FACTOR_DEFAULT = 3,
+    REFUSAL_TEXT_BYTES = 512,
     PREVIEW_WORK_MAX = 100000, /* steps times shards, for every 16 nodes */
 };
 #define SPEC_DEAD_AFTER_MS_MAX (INT64_C(365) * 24 * 60 * 60 * 1000)
@@ -224,6 +225,32 @@ static void apply_stored(struct shard_request *proposal)
     }
 }
 
+/* Of the directory after the last step. */
+static void apply_add_refusals(struct spec_apply *apply,
+                               const struct directory *directory)
+{
+    Souk__V1__ApplyClusterSpecResponse *response = &apply->response;
+    struct reply *reply = &apply->reply;
+    struct plan_room rooms[DIRECTORY_NODES_MAX];
+    plan_rooms(directory, rooms);
+    response->refusals = reply_alloc(reply, DIRECTORY_NODES_MAX * sizeof(char *));
+    for (uint32_t i = 0; i < directory->node_count; i++) {
+        const struct directory_node *node = &directory->nodes[i];
+        char text[REFUSAL_TEXT_BYTES];
+        if (!rooms[i].blocks) {
+            continue;
+        }
+        const char *name = cluster_reply_name(reply, directory, node->node_id);
+        const char *why = cluster_reply_refusal(reply, &rooms[i], node->capacity);
+        if (!reply->failed) {
+            (void)snprintf(text, sizeof text, "node %s is refused a replica: %s", name,
+                           why);
+            response->refusals[response->n_refusals++] =
+                reply_text(reply, slice_from_string(text));
+        }
+    }
+}
+
 /* Fills the response by applying `command` to `directory`, a copy. */
 static enum status apply_preview(struct spec_apply *apply, struct directory *directory,
                                  const struct directory_command *command,
@@ -258,6 +285,9 @@ static enum status apply_preview(struct spec_apply *apply, struct directory *dir
         }
     }
     response->more_steps = plan_preview(directory, limit, apply_add_step, apply) > limit;
+    if (!response->more_steps) {
+        apply_add_refusals(apply, directory);
+    }
     return reply->failed ? problem_set(problem, STATUS_TOO_LARGE, "",
                                        "the list of steps does not fit into a response")
                          : STATUS_OK;

@@ -29,6 +29,11 @@ size_t cluster_preview_limit(const struct spec *spec);
 void cluster_get_placement(struct rpc_call *rpc,
                            const Souk__V1__GetPlacementRequest *request, void *context);
 
+struct plan_room;
+/* Why a node does not get the replica that `room` names. */
+char *cluster_reply_refusal(struct reply *reply, const struct plan_room *room,
+                            struct node_capacity capacity);
+
 struct scatter;
 /* Adds a status read of each SKU shard, each customer shard and the metadata group, in that order. */
 void cluster_ask_groups(struct scatter *scatter, bool at_leader);
