@@ -276,6 +276,10 @@ static enum status restore_check_seeds(struct restore *restore)
         enum status status =
             gathering_call(restore->gathering, address, 0, false, &answer, &why);
         souk__internal__v1__restore_plan__free_unpacked(answer.plan, NULL);
+        if (status == STATUS_INVALID && i == 0) {
+            *restore->problem = why; /* the first seed may exit once it has said so */
+            return status;
+        }
         if (status == STATUS_UNIMPLEMENTED) {
             return problem_set(
                 restore->problem, STATUS_INVALID, "join",
