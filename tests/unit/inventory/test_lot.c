@@ -377,7 +377,7 @@ TEST(lot, a_write_off_and_a_lower_value_give_the_same_in_either_order)
         int64_t count;
     } losses[] = {
         {"B@L1", "y", 3}, {"B@L1", "y", 1}, {"B@L1", "x", 5}, {"C@L1", ":s1,s3", 2}};
-    for (int64_t i = 0; i < 4 * 5; i++) {
+    for (int64_t i = 0; i < 20; i++) {
         char results[2][256];
         const char *level = losses[i % 4].level;
         for (int late = 0; late < 2; late++) {

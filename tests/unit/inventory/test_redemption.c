@@ -345,8 +345,9 @@ TEST(redemption, lists_page_newest_first_and_old_unlimited_ones_are_deleted)
 static struct shop *level_3_open(unsigned shard_count)
 {
     struct shop *shop = shop_open_at(shard_count, FEATURE_LEVEL_3);
-    for (char letter = 'A'; letter <= 'D'; letter++) {
-        shop_set(shop, (char[]){letter, '@', 'L', '1', 0}, UNITS);
+    static const char *const levels[] = {"A@L1", "B@L1", "C@L1", "D@L1"};
+    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
+        shop_set(shop, levels[i], UNITS);
     }
     return shop;
 }
