@@ -8,7 +8,8 @@
 #include "shard/inventory/state/walk.h"
 
 enum {
-    SPLIT_ROWS_PER_SEEK = 64, /* a scan reads so many in the time of finding one hash */
+    SPLIT_ROWS_PER_SEEK = 256, /* a scan reads so many in the time of finding one hash */
+    SPLIT_SEEKS_FEW = 64,
 };
 
 void split_put(struct division *division, enum split_side side, struct key_state key,
@@ -107,11 +108,12 @@ static enum status split_visit(void *context, const struct key_state *key,
 static enum status split_rows(struct division *division)
 {
     const struct inventory_split *split = division->split;
-    const struct row_walk walk = {split->store, split_visit, division};
+    struct row_walk walk = {split->store, split_visit, division, false};
     if (split->only.count == 0) {
         TRY(walk_rows(&walk, split->range));
     }
     for (size_t i = 0; i < split->only.count; i++) {
+        walk.short_range = split->only.hashes[i] != split->range.start;
         TRY(walk_rows(&walk, walk_one_hash(split->only.hashes[i])));
     }
     store_batch_append(division->last, &division->stage);
@@ -130,7 +132,7 @@ struct split_hashes inventory_split_hashes(const struct inventory *inventory)
     struct split_hashes only = {0};
     if (most >
             1 + (inventory->skus.count + inventory->level_count) / SPLIT_ROWS_PER_SEEK &&
-        most > SPLIT_ROWS_PER_SEEK) {
+        most > SPLIT_SEEKS_FEW) {
         return only;
     }
     only.hashes = memory_alloc(most * sizeof *only.hashes);

@@ -616,9 +616,10 @@ static enum status load_visit(void *context, const struct key_state *key,
 static enum status load_walks(struct load *load)
 {
     const struct inventory_options *options = &load->inventory->options;
-    TRY(walk_rows(&(struct row_walk){options->store, load_visit_first, load},
+    TRY(walk_rows(&(struct row_walk){options->store, load_visit_first, load, false},
                   walk_one_hash(options->range.start)));
-    TRY(walk_rows(&(struct row_walk){options->store, load_visit, load}, options->range));
+    TRY(walk_rows(&(struct row_walk){options->store, load_visit, load, false},
+                  options->range));
     return load_check_locations(load->inventory);
 }
 

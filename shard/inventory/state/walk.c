@@ -8,7 +8,8 @@ static enum status walk_between(const struct row_walk *walk, struct slice start,
                                 struct slice end)
 {
     struct store_cursor *cursor = NULL;
-    const struct store_scan scan = {.start = start, .end = end, .uncached = true};
+    const struct store_scan scan = {
+        .start = start, .end = end, .uncached = !walk->short_range};
     enum status status = store_cursor_open(walk->store, &scan, &cursor);
     for (; status == STATUS_OK && cursor->valid; store_cursor_next(cursor)) {
         struct key_state key;

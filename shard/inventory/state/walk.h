@@ -11,6 +11,7 @@ struct row_walk {
     enum status (*visit)(void *context, const struct key_state *key,
                          const struct store_cursor *row);
     void *context;
+    bool short_range; /* so reading ahead would cost more than the rows */
 };
 
 /* Skips the archive under the range's first hash. Returns the first failure of `visit`, IO or CHECKSUM. */
