@@ -2,7 +2,7 @@
 """What one replica needs for each SKU, level, customer, event and order: the basis of docs/scaling.md.
 
 One node is filled in that order with the sample shop. After each kind it restarts, and the growth of its
-anonymous memory and of its table files is divided by the number of rows.
+anonymous memory and of a backup is divided by the number of rows. The table files vary too much with compaction.
 """
 
 import functools
@@ -19,7 +19,7 @@ from lib.context import TOP, Context
 
 TITLE = "memory, disk and CPU of one replica per SKU, level, customer, event and order"
 ROUNDS = 1
-SKUS, CUSTOMERS, EVENTS, ORDERS = 200_000, 200_000, 2_000_000, 20_000
+SKUS, CUSTOMERS, EVENTS, ORDERS = 100_000, 100_000, 1_000_000, 10_000
 SMOKE_SHARE = 100  # a run of one second takes so many times fewer rows
 IN_FLIGHT = 50
 ORDER_LINES = 3
@@ -47,14 +47,15 @@ class Shop:
         self.memory, self.disk = self.restart()
 
     def restart(self) -> tuple[int, int]:
-        """Returns the node's memory and disk use."""
+        """Returns the node's memory, and the size of a backup."""
         self.process.terminate()
         self.process.wait(300)
         self.process, self.port = self.context.node(self.data, start_s=600)
         time.sleep(SETTLE_S / self.share)
         status = pathlib.Path("/proc", str(self.process.pid), "status").read_text()
-        return (int(status.partition("RssAnon:")[2].split()[0]) * 1024,
-                sum(table.stat().st_size for table in self.data.rglob("*.sst")))
+        backup, _ = self.context.run_json([*self.souk, "--address", f"127.0.0.1:{self.port}", "backup", "create",
+                                           self.context.folder / f"backup-{self.process.pid}"], timeout_s=600)
+        return int(status.partition("RssAnon:")[2].split()[0]) * 1024, int(backup["bytes"])
 
     def load(self, kind: str) -> int:
         file = self.files / f"{kind}.csv"
@@ -89,7 +90,7 @@ class Shop:
         memory, disk = self.memory, self.disk
         self.memory, self.disk = self.restart()
         return Sample((self.memory - memory) / rows, cpu_s * 1e6 / rows,
-                      extra={"rows": rows, "disk_bytes": round((self.disk - disk) / rows)})
+                      extra={"rows": rows, "backup_bytes": round((self.disk - disk) / rows)})
 
 
 def start(context: Context) -> list[Case]:
