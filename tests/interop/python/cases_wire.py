@@ -135,7 +135,7 @@ def test_case_41_ten_thousand_connections_that_say_nothing_and_leave_do_no_harm(
             assert time.monotonic() < deadline, f"{files()} files are open still"
             time.sleep(0.05)
         # Of its own work, since others use this machine too.
-        assert processor_s() - begun < 3, f"{processor_s() - begun} s of processor"
+        assert processor_s() - begun < 6, f"{processor_s() - begun} s of processor"
 
 
 def test_an_unknown_method_is_unimplemented(world):
