@@ -138,10 +138,9 @@ static enum status given_queue(struct stage_candidates *self,
 
 /* --- The stage ------------------------------------------------------------------------- */
 
-static enum status candidates_start(void *stage, struct stage_env *env)
+struct sources_input candidates_input(const struct stage_candidates *self,
+                                      const struct stage_env *env)
 {
-    struct stage_candidates *self = stage;
-    const struct placement *placement = env->plan->placement;
     struct sources_input in = {.env = env,
                                .history = self->history,
                                .seeds = self->seeds,
@@ -151,6 +150,14 @@ static enum status candidates_start(void *stage, struct stage_env *env)
                                .tier = *self->tier,
                                .excluded = self->exclusions->skus};
     in.tier.sources = self->search->sources;
+    return in;
+}
+
+static enum status candidates_start(void *stage, struct stage_env *env)
+{
+    struct stage_candidates *self = stage;
+    const struct placement *placement = env->plan->placement;
+    struct sources_input in = candidates_input(self, env);
     for (uint32_t i = 0; i < placement->source_count; i++) {
         self->sources.reports[i].asked |= tier_has(&in.tier, &placement->sources[i]);
     }

@@ -29,6 +29,9 @@ struct stage_candidates {
     struct sources_output sources;
 };
 
+/* What the current tier's sources rank, without an arena. */
+struct sources_input candidates_input(const struct stage_candidates *self,
+                                      const struct stage_env *env);
 /* Whether the SKU is neither queued nor excluded. */
 bool candidates_is_new(const struct stage_candidates *candidates, uint64_t sku_hash);
 /* Queues a SKU that no source has ranked. A SKU is queued only once. */

@@ -79,7 +79,8 @@ static enum status preferences_start(void *stage, struct stage_env *env)
         const struct persona_preference *stored = &persona.preferences[i];
         struct recommend_preference *entry = &self->entries[self->count++];
         struct problem problem;
-        *entry = (struct recommend_preference){stored->name, stored->effect, NULL};
+        *entry = (struct recommend_preference){stored->name, stored->effect, NULL,
+                                               stored->filter};
         filter_cost_add(&self->cost, stored->filter);
         self->boosts |= (uint32_t)(stored->effect == PERSONA_PREFER && !self->stale) << i;
         filters |= stored->effect != PERSONA_PREFER;

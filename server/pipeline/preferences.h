@@ -7,10 +7,13 @@
 #include "shard/customer/persona.h"
 #include "shard/inventory/query/filter.h"
 
+#define PREFERENCE_FACTOR 2.0 /* of a PREFER, as of a boost */
+
 struct recommend_preference {
     struct slice name;
     enum persona_effect effect;
     const struct filter *items;
+    struct slice items_text;
 };
 
 struct stage_preferences {

@@ -38,11 +38,10 @@ void products_release(struct stage_products *products, struct hash_list skus)
 }
 
 /* A pin may show a reference. */
-static bool batch_has_products(const struct stage_products *self,
-                               const struct recommend_plan *plan)
+bool products_in_batch(const struct stage_stock *stock, const struct recommend_plan *plan)
 {
-    const struct stock_batch *batch = &self->stock->current;
-    for (uint32_t i = self->targeting->has_pins ? 0 : batch->reference_count;
+    const struct stock_batch *batch = &stock->current;
+    for (uint32_t i = stock->targeting->has_pins ? 0 : batch->reference_count;
          i < batch->count; i++) {
         if (products_term(plan, batch->items[i].sku) != 0) {
             return true;
@@ -57,7 +56,7 @@ static enum status products_start(void *stage, struct stage_env *env)
     const struct recommend_plan *plan = env->plan;
     const struct hash_list excluded = self->exclusions->skus;
     if (env->late || plan->given_count > 0 || self->of_excluded != NULL ||
-        excluded.count == 0 || !batch_has_products(self, plan)) {
+        excluded.count == 0 || !products_in_batch(self->stock, plan)) {
         return STATUS_OK;
     }
     TRY(STAGE_NEW_ZEROED(env, self->of_excluded, 2 * (size_t)excluded.count));

@@ -8,7 +8,6 @@
 #include "server/pipeline/stock.h"
 
 struct stage_products {
-    const struct stage_targeting *targeting;
     const struct stage_exclusions *exclusions;
     const struct stage_stock *stock;
 
@@ -23,6 +22,9 @@ struct stage_products {
 /* The term of the SKU's product (shard/inventory/sku_term.h); 0 if it has none or `sku` is NULL. */
 uint64_t products_term(const struct recommend_plan *plan,
                        const struct inventory_sku *sku);
+/* Whether an item of the current batch that may be shown has a product. */
+bool products_in_batch(const struct stage_stock *stock,
+                       const struct recommend_plan *plan);
 /* These SKUs no longer exclude their products. */
 void products_release(struct stage_products *products, struct hash_list skus);
 

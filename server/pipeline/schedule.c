@@ -147,6 +147,29 @@ static enum status restrict_to_eligible(struct recommend_flow *flow)
                : STATUS_OK;
 }
 
+/* --- Fetching for rules ------------------------------------------------------------------ */
+
+static enum status fetch_or_select(struct recommend_flow *flow)
+{
+    bool due = false;
+    if (!budget_spent(&flow->budget)) {
+        TRY(fetch_is_due(&flow->fetch, &flow->env, &due));
+    }
+    if (!due) {
+        return go_to(flow, STAGE_selection);
+    }
+    budget_begin_scan(&flow->budget, false);
+    TRY(update_pushdown(flow));
+    return go_to(flow, STAGE_fetch);
+}
+
+static enum status check_fetched(struct recommend_flow *flow)
+{
+    flow->batch.fetched = flow->fetch.chosen.items;
+    flow->batch.fetched_count = flow->fetch.chosen.count;
+    return go_to(flow, flow->batch.fetched_count > 0 ? STAGE_stock : STAGE_selection);
+}
+
 /* --- Tiers ----------------------------------------------------------------------------- */
 
 /* New candidates score no higher than the last one, in the order that the rules gave its batch. */
@@ -335,6 +358,12 @@ enum status schedule_next(struct recommend_flow *flow)
 {
     if (flow->stage < STAGE_tokens) {
         return next_after_preparation(flow);
+    }
+    if (flow->stage == STAGE_pins) {
+        return fetch_or_select(flow);
+    }
+    if (flow->stage == STAGE_fetch) {
+        return check_fetched(flow);
     }
     if (flow->stage == STAGE_eligible) {
         note_unread_slices(flow);

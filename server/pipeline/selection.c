@@ -30,6 +30,19 @@ static enum status selection_take(struct stage_selection *self,
     return STATUS_OK;
 }
 
+/* A fetched item is shown only in a position that its boosts give it. Otherwise it waits for its turn
+ * in the queue. */
+static void selection_take_fetched(struct stage_selection *self,
+                                   const struct recommend_plan *plan,
+                                   const struct checked_item *item)
+{
+    if (item->position <= plan->count &&
+        shortlist_check(&self->list, plan, self->products, item) == DROP_NONE) {
+        shortlist_add(&self->list, plan, item);
+        self->has_fetched = true;
+    }
+}
+
 /* No given item is dropped, but those that cannot be sold come last. */
 static void selection_take_given(struct stage_selection *self,
                                  const struct recommend_plan *plan, bool sellable)
@@ -62,7 +75,12 @@ static enum status selection_start(void *stage, struct stage_env *env)
     for (uint32_t i = 0; i < self->verdicts->count && self->list.count < env->plan->count;
          i++) {
         const struct checked_item *item = &self->verdicts->items[i];
-        if (pins->count == 0 || !shortlist_has(pins, item->read->sku_hash)) {
+        if (shortlist_has(self->has_fetched ? &self->list : pins, item->read->sku_hash)) {
+            continue;
+        }
+        if (item->read->fetched) {
+            selection_take_fetched(self, env->plan, item);
+        } else {
             TRY(selection_take(self, env, item));
         }
     }
@@ -71,13 +89,26 @@ static enum status selection_start(void *stage, struct stage_env *env)
 
 const struct stage_ops stage_selection_ops = {.start = selection_start};
 
+/* Each variant that is shown is an impression of its product. */
+static bool variant_capped(const struct shortlist *list,
+                           const struct recommend_plan *plan,
+                           const struct checked_item *item)
+{
+    uint64_t product = products_term(plan, item->read->sku);
+    uint32_t shown = 0;
+    for (uint32_t i = 0; item->cap_room != UINT32_MAX && i < list->count; i++) {
+        shown += list->items[i].product == product;
+    }
+    return shown >= item->cap_room;
+}
+
 void selection_fill(const struct stage_selection *selection,
                     const struct recommend_plan *plan, struct shortlist *list)
 {
     for (uint32_t i = 0; i < selection->deferred_count && list->count < plan->count;
          i++) {
         const struct selection_deferred *each = &selection->deferred[i];
-        if (each->cause == DROP_VARIANT &&
+        if (each->cause == DROP_VARIANT && !variant_capped(list, plan, each->item) &&
             !shortlist_group_full(list, plan, each->item->read->sku)) {
             shortlist_add(list, plan, each->item);
         }

@@ -19,6 +19,7 @@ struct stage_selection {
     const struct stage_pins *pins;
 
     struct shortlist list; /* the pins come first */
+    bool has_fetched;      /* so a later batch may repeat one of the list */
     uint32_t dropped[DROP_CAUSES];
     uint32_t *dropped_by_rule; /* NULL: no rule applies, or no batch was read */
     uint32_t dropping_rules;   /* rules that have dropped any */

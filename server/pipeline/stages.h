@@ -6,12 +6,14 @@
 #include "server/pipeline/answer.h"
 #include "server/pipeline/budget.h"
 #include "server/pipeline/catalogue.h"
+#include "server/pipeline/fetch.h"
 
 /* The stages of a group run in the table's order. schedule.c chooses what follows a group. */
 enum stage_group {
     GROUP_PREPARE,   /* once */
     GROUP_RETRIEVE,  /* per tier, and again to widen its lists */
     GROUP_CHECK,     /* per batch of candidates */
+    GROUP_SELECT,    /* likewise, once nothing more is fetched for the batch */
     GROUP_ON_DEMAND, /* each stage is a group of its own */
 };
 
@@ -40,18 +42,21 @@ enum stage_group {
                                          IN(search) IN(merge)) \
     X(stock,       CHECK,     RANK,      IN(batch) IN(targeting) IN(references) \
                                          IN(candidates)) \
-    X(products,    CHECK,     LOOKUP,    IN(targeting) IN(exclusions) IN(stock)) \
+    X(products,    CHECK,     LOOKUP,    IN(exclusions) IN(stock)) \
+    X(impressions, CHECK,     LOOKUP,    IN(history) IN(targeting) IN(stock)) \
     X(match,       CHECK,     RANK,      IN(preferences) IN(targeting) IN(stock)) \
     X(upsell,      CHECK,     RANK,      IN(seeds) IN(stock)) \
-    X(verdicts,    CHECK,     RANK,      IN(batch) IN(history) IN(preferences) \
-                                         IN(targeting) IN(stock) IN(match) IN(upsell)) \
+    X(verdicts,    CHECK,     RANK,      IN(batch) IN(preferences) IN(targeting) \
+                                         IN(stock) IN(products) IN(impressions) \
+                                         IN(match) IN(upsell)) \
     X(pins,        CHECK,     RANK,      IN(targeting) IN(exclusions) IN(candidates) \
                                          IN(stock) IN(products) IN(verdicts)) \
-    X(selection,   CHECK,     RANK,      IN(targeting) IN(products) IN(verdicts) \
+    X(selection,   SELECT,    RANK,      IN(targeting) IN(products) IN(verdicts) \
                                          IN(pins)) \
     X(pushdown,    ON_DEMAND, ELIGIBLE,  IN(preferences) IN(targeting) IN(products) \
                                          IN(upsell) IN(selection)) \
     X(eligible,    ON_DEMAND, ELIGIBLE,  IN(tier) IN(candidates) IN(pushdown)) \
+    X(fetch,       ON_DEMAND, ELIGIBLE,  IN(candidates) IN(pins) IN(pushdown)) \
     X(catalogue,   ON_DEMAND, CATALOGUE, IN(selection) IN(pushdown)) \
     X(answer,      ON_DEMAND, DONE,      IN(history) IN(enrollment) IN(seeds) \
                                          IN(targeting) IN(exclusions) IN(candidates) \

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/pipeline/stock.h"
 
+#include <string.h>
+
 #include "shard/base/mutant.h"
 #include "shard/inventory/kit.h"
 
@@ -19,26 +21,53 @@ const struct stock_item *stock_reference(const struct stage_stock *stock,
     return NULL;
 }
 
-static enum status stock_start(void *stage, struct stage_env *env)
+static enum status stock_list(struct stage_stock *self, struct stage_env *env)
 {
-    struct stage_stock *self = stage;
     uint32_t references = self->batch->with_references ? self->references->count : 0;
     uint32_t count = references + self->batch->count;
-    struct stock_item *items = arena_zalloc(env->arena, count * sizeof *items);
-    uint64_t *hashes = arena_alloc(env->arena, count * sizeof *hashes);
-    if (items == NULL || hashes == NULL) {
-        return STATUS_TOO_LARGE;
-    }
+    struct stock_item *items = NULL;
+    TRY(STAGE_NEW_ZEROED(env, items, count));
     for (uint32_t i = 0; i < references; i++) {
-        items[i].sku_hash = hashes[i] = self->references->hashes[i];
+        items[i].sku_hash = self->references->hashes[i];
     }
     for (uint32_t i = references; i < count; i++) {
         items[i].candidate = self->candidates->queue[self->batch->first + i - references];
-        items[i].sku_hash = hashes[i] = items[i].candidate.item->sku_hash;
+        items[i].sku_hash = items[i].candidate.item->sku_hash;
     }
     self->current = (struct stock_batch){items, references, count};
+    self->read_before = 0;
+    self->batch_count++;
+    return STATUS_OK;
+}
+
+static enum status stock_add_fetched(struct stage_stock *self, struct stage_env *env)
+{
+    struct stock_batch *batch = &self->current;
+    struct stock_item *items = NULL;
+    TRY(STAGE_NEW(env, items, batch->count + self->batch->fetched_count));
+    memcpy(items, batch->items, batch->count * sizeof *items);
+    batch->items = items;
+    self->read_before = batch->count;
+    for (uint32_t i = 0; i < self->batch->fetched_count; i++) {
+        const struct candidate fetched = self->batch->fetched[i];
+        items[batch->count++] = (struct stock_item){
+            .sku_hash = fetched.item->sku_hash, .candidate = fetched, .fetched = true};
+    }
+    return STATUS_OK;
+}
+
+static enum status stock_start(void *stage, struct stage_env *env)
+{
+    struct stage_stock *self = stage;
+    uint64_t *hashes = NULL;
+    TRY((self->batch->fetched_count > 0 ? stock_add_fetched : stock_list)(self, env));
+    uint32_t count = self->current.count - self->read_before;
+    TRY(STAGE_NEW(env, hashes, count));
+    for (uint32_t i = 0; i < count; i++) {
+        hashes[i] = self->current.items[self->read_before + i].sku_hash;
+    }
     self->parts = NULL;
-    if (self->batch_count++ == 0) {
+    if (self->batch_count == 1) {
         self->first = self->current;
     }
     if (env->late) {
@@ -97,7 +126,8 @@ static enum status stock_reply(void *stage, struct stage_env *env,
     }
     const struct recommend_reply *copy = arena_copy(env->arena, reply, sizeof *reply);
     for (uint32_t i = 0; i < ask->sku_hash_count; i++) {
-        struct stock_item *item = &self->current.items[ask->indexes[i]];
+        struct stock_item *item =
+            &self->current.items[self->read_before + ask->indexes[i]];
         item->stock = &reply->availabilities[i];
         item->sku = item->stock->found ? item->stock->sku : NULL;
         item->reply = copy;
@@ -120,7 +150,7 @@ static uint32_t stock_parts(const struct stage_stock *self, const struct stage_e
                             uint64_t *out)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < self->current.count; i++) {
+    for (uint32_t i = self->read_before; i < self->current.count; i++) {
         struct slice kit = stock_kit(&self->current.items[i]);
         for (struct kit_part part; kit_next(&kit, &part); count++) {
             if (out != NULL) {
@@ -133,7 +163,7 @@ static uint32_t stock_parts(const struct stage_stock *self, const struct stage_e
 
 static enum status stock_limit_kits(struct stage_stock *self, struct stage_env *env)
 {
-    for (uint32_t i = 0, at = 0; i < self->current.count; i++) {
+    for (uint32_t i = self->read_before, at = 0; i < self->current.count; i++) {
         struct stock_item *item = &self->current.items[i];
         struct slice kit = stock_kit(item);
         if (kit.size == 0) {

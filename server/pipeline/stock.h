@@ -15,9 +15,10 @@ struct stock_item {
     const struct recommend_reply *reply;
     unsigned shard;
     bool sellable; /* as the request's stock mode defines it */
+    bool fetched;  /* for a rule or preference; it has no place in the queue */
 };
 
-/* The references, if this batch has them, and then the candidates. */
+/* The references, if this batch has them, the candidates, and then the fetched ones. */
 struct stock_batch {
     struct stock_item *items;
     uint32_t reference_count;
@@ -33,6 +34,7 @@ struct stage_stock {
     struct stock_batch current;
     struct stock_batch first;
     uint32_t batch_count;
+    uint32_t read_before; /* items of the batch that an earlier round has read */
     const struct inventory_availability *
         *parts; /* of the batch's kits; NULL in the first round */
 };

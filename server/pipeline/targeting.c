@@ -13,7 +13,8 @@ static bool rule_fits(const struct stage_history *history,
     if (rule->action == RULE_PIN) {
         return rule->position <= plan->count;
     }
-    return rule->action != RULE_CAP || history->impressions.count > 0;
+    return rule->action != RULE_CAP || history->consents ||
+           history->impressions.count > 0;
 }
 
 /* Whether it matches for some shopper. */
@@ -56,10 +57,13 @@ static void targeting_select(struct stage_targeting *self,
         rule_set_add(&self->selected, i);
         self->rules = rules;
         self->has_pins |= rule->action == RULE_PIN;
+        self->has_caps |= rule->action == RULE_CAP;
         self->reorders |= rule->action == RULE_BOOST || rule->action == RULE_BURY ||
                           (rule->action == RULE_PIN && rule->sku_id_count == 0);
-        self->personal |= (rule->targeting.personal && self->visit.shopper_known) ||
-                          (rule->action == RULE_CAP && self->history->read);
+        self->personal |=
+            rule->action == RULE_CAP
+                ? self->history->read && self->history->impressions.count > 0
+                : rule->targeting.personal && self->visit.shopper_known;
     }
 }
 

@@ -17,6 +17,7 @@ struct stage_targeting {
     struct rule_set selected;
     bool reorders; /* rules or preferences may change the order */
     bool has_pins;
+    bool has_caps;
     bool personal;           /* a selected rule depends on the actor */
     bool facts_missing;      /* segments could not be evaluated */
     struct filter_cost cost; /* of all conditions that a candidate is tested against */

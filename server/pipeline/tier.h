@@ -43,6 +43,9 @@ struct candidate_batch {
     uint32_t count;
     uint32_t selected; /* items that earlier batches put into the answer */
     bool with_references;
+    /* If there are any, the first batch is checked again, with these after its earlier items. */
+    const struct candidate *fetched;
+    uint32_t fetched_count;
 };
 
 static inline bool tier_has(const struct tier *tier,

@@ -3,28 +3,6 @@
 
 #include <math.h>
 
-#include "shard/customer/impressions.h"
-
-#define PREFER_FACTOR 2.0
-
-static uint32_t impressions_since(struct impression_list all, uint64_t sku_hash,
-                                  int64_t after_ms)
-{
-    uint32_t low = 0, high = all.count, count = 0;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (all.items[middle].sku_hash < sku_hash) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    for (; low < all.count && all.items[low].sku_hash == sku_hash; low++) {
-        count += all.items[low].at_ms > after_ms;
-    }
-    return count;
-}
-
 static enum drop_cause ineligibility(const struct stage_upsell *upsell,
                                      const struct stock_item *item,
                                      const struct match_result *match)
@@ -53,15 +31,17 @@ static enum status verdict_apply(const struct stage_verdicts *self,
     uint16_t acting[RULES_MAX], kept = 0;
     for (uint32_t left = match->favours & self->preferences->boosts; left != 0;
          left &= left - 1) {
-        item->factor *= PREFER_FACTOR;
+        item->factor *= PREFERENCE_FACTOR;
     }
     for (uint32_t i = 0; i < match->rule_count && !verdict->excluded; i++) {
         const struct rule *rule = &self->targeting->rules->entries[match->rules[i]];
-        verdict->excluded =
-            rule->action == RULE_EXCLUDE ||
-            (rule->action == RULE_CAP &&
-             impressions_since(self->history->impressions, item->read->sku_hash,
-                               env->wall_ms - rule->window_ms) >= rule->impressions);
+        if (rule->action == RULE_CAP) {
+            uint32_t seen = impressions_since(self->impressions, env->plan, item->read,
+                                              env->wall_ms - rule->window_ms);
+            item->cap_room = stage_min(
+                item->cap_room, rule->impressions - stage_min(seen, rule->impressions));
+        }
+        verdict->excluded = rule->action == RULE_EXCLUDE || item->cap_room == 0;
         kept = verdict->excluded ? 0 : kept;
         if (verdict->excluded || rule->action != RULE_CAP) {
             acting[kept++] = match->rules[i];
@@ -88,11 +68,66 @@ enum status verdicts_check(const struct stage_verdicts *verdicts,
         (struct checked_item){.read = read,
                               .favours = match->favours,
                               .cause = ineligibility(verdicts->upsell, read, match),
+                              .cap_room = UINT32_MAX,
                               .factor = 1};
     return out_item->cause == DROP_NONE && (match->rule_count > 0 || match->favours != 0)
                ? verdict_apply(verdicts, env, match, out_item)
                : STATUS_OK;
 }
+
+/* --- Reach ----------------------------------------------------------------------------- */
+
+static bool item_matches(const struct checked_item *item, uint32_t booster)
+{
+    if (booster >= REACH_PREFERENCES) {
+        return (item->favours >> (booster - REACH_PREFERENCES) & 1) != 0;
+    }
+    for (uint32_t i = 0; i < item->verdict.rule_count; i++) {
+        if (item->verdict.rules[i] == booster) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Counts item `index` as the booster's next match, unless an earlier variant of its product was. */
+static double item_claim(struct stage_verdicts *self, uint32_t index, uint32_t booster)
+{
+    uint64_t product = self->items[index].product;
+    for (uint32_t i = 0; product != 0 && i < index; i++) {
+        if (self->items[i].product == product && item_matches(&self->items[i], booster)) {
+            return HUGE_VAL;
+        }
+    }
+    return reach_position(&self->reach, booster, self->reach.matches[booster]++);
+}
+
+/* The earliest position that the boosters of an eligible item give it. */
+static double item_reach(struct stage_verdicts *self, const struct recommend_plan *plan,
+                         uint32_t index)
+{
+    struct checked_item *item = &self->items[index];
+    uint64_t product = products_term(plan, item->read->sku);
+    double position = HUGE_VAL;
+    if (product != 0 && hash_list_has_sorted(self->products->excluded, product)) {
+        return position;
+    }
+    item->product = plan->separate_variants ? 0 : product;
+    for (uint32_t left = item->favours & self->preferences->boosts; left != 0;
+         left &= left - 1) {
+        uint32_t booster = REACH_PREFERENCES + (uint32_t)__builtin_ctz(left);
+        position = fmin(position, item_claim(self, index, booster));
+    }
+    for (uint32_t i = 0; i < item->verdict.rule_count; i++) {
+        uint32_t rule = item->verdict.rules[i];
+        if (reach_has_rule(&self->targeting->rules->entries[rule])) {
+            position = fmin(position, item_claim(self, index, rule));
+        }
+    }
+    return position;
+}
+
+/* --- Order ----------------------------------------------------------------------------- */
 
 /* On a tie the rule wins: the second item with a boost of 2 passes the first. */
 static bool item_before(const struct checked_item *a, const struct checked_item *b)
@@ -101,18 +136,22 @@ static bool item_before(const struct checked_item *a, const struct checked_item 
            (a->position <= b->position && a->factor > b->factor);
 }
 
-/* Insertion sort: it is stable, and most items are in place. A batch has at most 500. */
-static void verdicts_sort(struct stage_verdicts *self, bool given)
+/* Insertion sort: it is stable, and most items are in place. A batch has a few hundred. */
+static void verdicts_sort(struct stage_verdicts *self, const struct recommend_plan *plan)
 {
     double position = self->batch->selected;
     for (uint32_t i = 0; i < self->count; i++) {
+        double reach = self->reach.matches != NULL && self->items[i].cause == DROP_NONE
+                           ? item_reach(self, plan, i)
+                           : HUGE_VAL;
         struct checked_item item = self->items[i];
         uint32_t at = i;
         if (item.cause == DROP_NONE) {
-            item.position = ++position / item.factor;
+            item.position =
+                (item.read->fetched ? reach : fmin(++position, reach)) / item.factor;
         } else {
             /* It is counted as dropped if it stood before a shown item. Given items go last. */
-            item.position = given ? HUGE_VAL : position + 1;
+            item.position = plan->given_count > 0 ? HUGE_VAL : position + 1;
             item.factor = HUGE_VAL;
         }
         for (; at > 0 && item_before(&item, &self->items[at - 1]); at--) {
@@ -125,7 +164,12 @@ static void verdicts_sort(struct stage_verdicts *self, bool given)
 static enum status verdicts_start(void *stage, struct stage_env *env)
 {
     struct stage_verdicts *self = stage;
-    self->count = self->batch->count;
+    self->count = self->stock->current.count - self->stock->current.reference_count;
+    self->reach = (struct reach){0};
+    if (self->targeting->reorders && self->stock->batch_count == 1 &&
+        reach_applies(env->plan)) {
+        TRY(reach_init(&self->reach, self->targeting, env));
+    }
     TRY(STAGE_NEW(env, self->items, self->count));
     for (uint32_t i = 0; i < self->count; i++) {
         TRY(verdicts_check(self, env, self->stock->current.reference_count + i,
@@ -133,7 +177,7 @@ static enum status verdicts_start(void *stage, struct stage_env *env)
     }
     if (self->targeting->rules != NULL || self->targeting->reorders ||
         self->upsell->filter != NULL) {
-        verdicts_sort(self, env->plan->given_count > 0);
+        verdicts_sort(self, env->plan);
     }
     return STATUS_OK;
 }

@@ -5,7 +5,9 @@
 #ifndef SOUK_SERVER_PIPELINE_VERDICTS_H
 #define SOUK_SERVER_PIPELINE_VERDICTS_H
 
+#include "server/pipeline/impressions.h"
 #include "server/pipeline/match.h"
+#include "server/pipeline/reach.h"
 #include "server/pipeline/upsell.h"
 
 /* Why a candidate is not shown. */
@@ -35,21 +37,25 @@ struct checked_item {
     struct recommend_verdict verdict;
     uint32_t favours;
     enum drop_cause cause;
-    double factor;   /* the product of its boosts and buries */
-    double position; /* the sort key */
+    uint32_t cap_room; /* impressions of its product that the caps still allow */
+    uint64_t product;  /* its term, if it counts towards the reach of boosts; else 0 */
+    double factor;     /* the product of its boosts and buries */
+    double position;   /* the sort key */
 };
 
 struct stage_verdicts {
     const struct candidate_batch *batch;
-    const struct stage_history *history;
     const struct stage_preferences *preferences;
     const struct stage_targeting *targeting;
     const struct stage_stock *stock;
+    const struct stage_products *products;
+    const struct stage_impressions *impressions;
     const struct stage_match *match;
     const struct stage_upsell *upsell;
 
     struct checked_item *items; /* the batch's candidates, in their new order */
     uint32_t count;
+    struct reach reach; /* of the first batch */
 };
 
 /* Checks the item of the current batch that has this index. Sets all but its position. */

@@ -20,7 +20,8 @@ struct inventory;
 enum {
     ELIGIBILITY_SLICE_MAX = 2048,  /* SKUs that one slice returns */
     ELIGIBILITY_TERMS_MAX = 2048,  /* of `without` */
-    ELIGIBILITY_LOOKUP_MAX = 8192, /* hashes of one lookup */
+    ELIGIBILITY_LOOKUP_MAX = 8192, /* hashes of one lookup, and of `among` */
+    ELIGIBILITY_CONDITIONS_MAX = 512,
 };
 
 struct eligibility_query {
@@ -35,6 +36,20 @@ struct eligibility_query {
     uint32_t limit;          /* 1 .. ELIGIBILITY_SLICE_MAX */
     uint32_t candidates_max; /* with more candidates they are only counted; 0: no limit */
     bool with_create_ms;
+
+    /* Level 3. With conditions (query/item_facts.h), the slice has a group of eligible SKUs for each
+     * that any SKU meets, in their order. `from` then applies to the first condition. */
+    const struct slice *conditions;
+    uint32_t condition_count;
+    uint32_t group_limit;  /* a group ends with so many SKUs */
+    uint32_t groups_max;   /* the slice ends with so many groups */
+    const uint64_t *among; /* if there are any, groups have no other SKUs */
+    uint32_t among_count;
+};
+
+struct eligibility_group {
+    uint32_t condition; /* index in the query */
+    uint32_t count;     /* of the slice's hashes, after those of the earlier groups */
 };
 
 struct eligibility_slice {
@@ -51,6 +66,9 @@ struct eligibility_slice {
     uint64_t next;             /* with `more`: the next slice's `from` */
     bool channel_unserved;     /* no location at all serves the demand's channel */
     uint32_t location_missing; /* 1 + the index of an unknown location; 0: all exist */
+    const struct eligibility_group *groups; /* each has ascending hashes */
+    uint32_t group_count;
+    uint32_t conditions_read; /* to their end; `next` is within the one after them */
 };
 
 /* The slice lives in the arena. INVALID (a limit), BAD_FILTER, TOO_LARGE (arena). */

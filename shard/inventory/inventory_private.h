@@ -167,6 +167,7 @@ struct level_row {
     struct level_stamps *stamps;   /* NULL: no source has told of it with a time */
     struct level_allotments *allotments; /* NULL: none */
     bool indexed[SKU_STOCK_TERMS];       /* the stock terms that the index has of it */
+    uint16_t stock_bound; /* the index's, in SKU_STOCK_BAND_UNITS: 0 or a power of two */
 };
 
 /* No hold of a heap is due later, or has a higher sequence. Most new holds exceed both. */

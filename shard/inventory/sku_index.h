@@ -21,12 +21,17 @@ struct roaring_bitmap_s;
 
 enum {
     SKU_STOCK_TERMS = 2, /* IN_STOCK and ORDERABLE */
+    /* A SKU in stock band b has at most SKU_STOCK_BAND_UNITS * 2^b units to sell, backorders
+     * included. The last band has no limit, and band 0 has no term. */
+    SKU_STOCK_BAND_UNITS = 16,
+    SKU_STOCK_BAND_LAST = 12,
 };
 
 /* The index's part of a SKU row. */
 struct sku_index_entry {
     uint32_t number;                  /* from 1; 0 until the SKU is indexed */
     uint32_t levels[SKU_STOCK_TERMS]; /* how many of its levels have each stock term */
+    uint32_t stock_bound;             /* the sum of its levels' */
 };
 
 struct sku_index *sku_index_new(uint64_t hash_seed);
@@ -52,6 +57,9 @@ void sku_index_unite(const struct sku_index *index, uint64_t term,
                      struct roaring_bitmap_s *bitmap);
 void sku_index_subtract(const struct sku_index *index, uint64_t term,
                         struct roaring_bitmap_s *bitmap);
+/* Adds every SKU that may have so many units to sell, which are more than SKU_STOCK_BAND_UNITS. */
+void sku_index_unite_stocked(const struct sku_index *index, int64_t units,
+                             struct roaring_bitmap_s *bitmap);
 /* `number` comes from a bitmap of this index. */
 const struct sku_row *sku_index_row(const struct sku_index *index, uint32_t number);
 /* An estimate. */

@@ -134,6 +134,7 @@ uint64_t sku_term_of(uint64_t seed, const struct inventory_sku *sku,
     case SKU_TERM_IN_STOCK:
     case SKU_TERM_ORDERABLE:
     case SKU_TERM_UNTRACKED:
+    case SKU_TERM_STOCK_BAND:
     case SKU_TERM_NAME_TRIGRAM:
         break;
     }

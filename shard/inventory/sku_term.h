@@ -29,6 +29,7 @@ enum sku_term_field {
     SKU_TERM_NAME_TRIGRAM = 13,
     SKU_TERM_PRICE_BAND = 14, /* its value is the number of the band */
     SKU_TERM_UNTRACKED = 15,  /* in stock everywhere */
+    SKU_TERM_STOCK_BAND = 24, /* sku_index.h; its value is the number of the band */
 };
 
 enum {

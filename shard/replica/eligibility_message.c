@@ -33,13 +33,20 @@ CODEC_FRAMED(message, eligible_request, EligibleRequest, struct eligibility_quer
     (NUMBER, quantity, demand.quantity)
     (NUMBER, allow_backorder, demand.allow_backorder)
     (BYTES, filter) (NUMBER, in_stock) (NUMBER, from_hash, from) (NUMBER, limit)
-    (NUMBER, candidates_max) (NUMBER, with_create_ms))
+    (NUMBER, candidates_max) (NUMBER, with_create_ms)
+    (SLICES, conditions, conditions, condition_count, UINT32_MAX)
+    (NUMBERS, among_hashes, among, among_count, UINT32_MAX)
+    (NUMBER, group_limit) (NUMBER, groups_max))
+
+CODEC(eligible_group, EligibleGroup, struct eligibility_group, (NUMBER, condition) (NUMBER, count))
 
 CODEC_FRAMED(message, eligible_response, EligibleResponse, struct eligibility_slice,
     (CHECK, in->n_sku_hashes <= ELIGIBILITY_SLICE_MAX, STATUS_CHECKSUM)
     (NUMBERS, sku_hashes, hashes, count, ELIGIBILITY_SLICE_MAX) (CUSTOM, times)
     (NUMBER, candidates) (NUMBER, filtered) (NUMBER, not_sellable) (NUMBER, more)
-    (NUMBER, next_hash, next) (NUMBER, channel_unserved) (NUMBER, location_missing))
+    (NUMBER, next_hash, next) (NUMBER, channel_unserved) (NUMBER, location_missing)
+    (LIST, groups, groups, group_count, ELIGIBILITY_CONDITIONS_MAX, eligible_group)
+    (NUMBER, conditions_read))
 /* clang-format on */
 
 enum status eligible_request_pack(const struct eligibility_query *query,

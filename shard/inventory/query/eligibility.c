@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "shard/inventory/query/filter_private.h"
+#include "shard/inventory/query/item_facts.h"
 #include "shard/inventory/query/location_set.h"
 #include "shard/inventory/query/row_scan.h"
 #include "shard/inventory/state/rows.h"
@@ -18,6 +19,8 @@ enum {
     ELIGIBILITY_SPARSE_RATIO = 4,
     ELIGIBILITY_WALK_WORK = 3, /* of stepping to a row */
     ELIGIBILITY_WALK_BATCH = 32,
+    ELIGIBILITY_TEST_WORK = 100, /* of parsing a test and looking it up */
+    ELIGIBILITY_SORT_WORK = 6,   /* per row */
 };
 
 /* One slice being read. */
@@ -28,6 +31,11 @@ struct reading {
     struct row_scan scan;
     roaring_bitmap_t *candidates;
     bool exact; /* every candidate matches the filter */
+    const struct filter
+        *condition; /* of the current group, unless the bitmaps decide it */
+    struct filter_cost condition_cost;
+    uint64_t from;
+    uint32_t limit; /* of out->count */
     uint64_t *hashes;
     int64_t *create_ms;
     struct eligibility_slice *out;
@@ -158,13 +166,27 @@ static void candidates_select(struct reading *reading)
 static bool slice_has_room(struct reading *reading, const struct sku_row *row)
 {
     struct eligibility_slice *out = reading->out;
-    out->more = out->count == reading->query->limit || row_scan_exhausted(&reading->scan);
+    out->more = out->count == reading->limit || row_scan_exhausted(&reading->scan);
     out->next = out->more ? row->node.hash : 0;
     return !out->more;
 }
 
+static bool slice_meets_condition(struct reading *reading, const struct sku_row *row)
+{
+    struct filter_fact facts[ITEM_FACTS] = {
+        [ITEM_FACT_AVAILABLE] = filter_fact_number(
+            row_scan_available(&reading->scan, &reading->stock, row), 0)};
+    struct inventory_sku sku;
+    row_scan_decode(&reading->scan, row, &sku);
+    reading->scan.work += filter_sku_work(reading->condition_cost, &sku);
+    return filter_match_facts(reading->condition, &sku, facts);
+}
+
 static void slice_consider(struct reading *reading, const struct sku_row *row)
 {
+    if (reading->condition != NULL && !slice_meets_condition(reading, row)) {
+        return;
+    }
     if (!reading->exact && !row_scan_match(&reading->scan, row)) {
         reading->out->filtered++;
         return;
@@ -186,8 +208,7 @@ static void slice_consider(struct reading *reading, const struct sku_row *row)
 static void slice_walk(struct reading *reading)
 {
     const struct table *skus = &reading->inventory->skus;
-    const struct table_node *node =
-        table_seek(skus, reading->query->from, (struct slice){0});
+    const struct table_node *node = table_seek(skus, reading->from, (struct slice){0});
     while (node != NULL) {
         const struct sku_row *rows[ELIGIBILITY_WALK_BATCH];
         unsigned count = 0;
@@ -224,9 +245,8 @@ static int sorted_row_compare(const void *left, const void *right)
     return (a->hash > b->hash) - (a->hash < b->hash);
 }
 
-static void slice_sort(struct reading *reading)
+static void slice_sort(struct reading *reading, size_t candidates)
 {
-    size_t candidates = (size_t)reading->out->candidates;
     uint32_t *numbers = memory_alloc(candidates * sizeof *numbers);
     struct sorted_row *rows = memory_alloc(candidates * sizeof *rows);
     size_t count = 0;
@@ -234,7 +254,7 @@ static void slice_sort(struct reading *reading)
     for (size_t i = 0; i < candidates; i++) {
         const struct sku_row *row = sku_index_row(reading->inventory->index, numbers[i]);
         rows[count] = (struct sorted_row){.hash = row->node.hash, .row = row};
-        count += row->node.hash >= reading->query->from;
+        count += row->node.hash >= reading->from;
     }
     qsort(rows, count, sizeof *rows, sorted_row_compare);
     for (size_t i = 0; i < count && slice_has_room(reading, rows[i].row); i++) {
@@ -242,6 +262,16 @@ static void slice_sort(struct reading *reading)
     }
     free(rows);
     free(numbers);
+}
+
+static void slice_fill(struct reading *reading, uint64_t candidates)
+{
+    if (candidates <= ELIGIBILITY_SORTED_MAX &&
+        candidates * ELIGIBILITY_SPARSE_RATIO <= reading->inventory->skus.count) {
+        slice_sort(reading, (size_t)candidates);
+    } else {
+        slice_walk(reading);
+    }
 }
 
 static enum status slice_read(struct reading *reading, struct arena *arena)
@@ -265,22 +295,109 @@ static enum status slice_read(struct reading *reading, struct arena *arena)
     if (out->hashes == NULL || (query->with_create_ms && out->create_ms == NULL)) {
         return STATUS_TOO_LARGE;
     }
-    if (out->candidates <= ELIGIBILITY_SORTED_MAX &&
-        out->candidates * ELIGIBILITY_SPARSE_RATIO <= reading->inventory->skus.count) {
-        slice_sort(reading);
-    } else {
-        slice_walk(reading);
+    slice_fill(reading, out->candidates);
+    return STATUS_OK;
+}
+
+/* --- Groups -------------------------------------------------------------------------- */
+
+static void candidates_keep_among(struct reading *reading)
+{
+    const struct eligibility_query *query = reading->query;
+    roaring_bitmap_t *among = roaring_bitmap_create();
+    ASSERT(among != NULL);
+    for (uint32_t i = 0; i < query->among_count; i++) {
+        const struct table_node *node =
+            table_find_hash(&reading->inventory->skus, query->among[i]);
+        if (node != NULL) {
+            roaring_bitmap_add(
+                among, CONTAINER_OF(node, const struct sku_row, node)->indexed.number);
+        }
+    }
+    (void)candidates_intersect(reading, among);
+}
+
+/* Adds the candidates that meet the condition to the slice. */
+static enum status group_read(struct reading *reading, struct slice text,
+                              struct arena *parsed)
+{
+    roaring_bitmap_t *all = reading->candidates;
+    const struct filter *condition = NULL;
+    bool exact = true;
+    arena_reset(parsed);
+    TRY(item_facts_parse(text, parsed, &condition));
+    if (condition == NULL) {
+        return STATUS_BAD_FILTER;
+    }
+    reading->candidates = filter_candidates(condition, reading->inventory, &exact);
+    roaring_bitmap_and_inplace(reading->candidates, all);
+    reading->condition = exact ? NULL : condition;
+    reading->condition_cost = (struct filter_cost){0};
+    filter_cost_add(&reading->condition_cost, text);
+    uint64_t count = roaring_bitmap_get_cardinality(reading->candidates);
+    if (count > 0) {
+        slice_fill(reading, count);
+    }
+    /* Counted last, so that the first condition of a slice always advances. */
+    reading->scan.work +=
+        (uint64_t)reading->condition_cost.tests * ELIGIBILITY_TEST_WORK +
+        (count <= ELIGIBILITY_SORTED_MAX ? count * ELIGIBILITY_SORT_WORK : 0);
+    roaring_bitmap_free(reading->candidates);
+    reading->candidates = all;
+    return STATUS_OK;
+}
+
+static enum status groups_read(struct reading *reading, struct arena *arena,
+                               struct arena *parsed)
+{
+    const struct eligibility_query *query = reading->query;
+    struct eligibility_slice *out = reading->out;
+    struct eligibility_group *groups =
+        arena_alloc(arena, query->groups_max * sizeof *groups);
+    out->groups = groups;
+    out->hashes = reading->hashes = arena_alloc(arena, query->limit * sizeof(uint64_t));
+    if (groups == NULL || out->hashes == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    candidates_select(reading);
+    if (query->among_count > 0) {
+        candidates_keep_among(reading);
+    }
+    while (out->conditions_read < query->condition_count && !out->more &&
+           out->group_count < query->groups_max && !row_scan_exhausted(&reading->scan)) {
+        uint32_t first = out->count, end = first + query->group_limit;
+        reading->limit = end < query->limit ? end : query->limit;
+        TRY(group_read(reading, query->conditions[out->conditions_read], parsed));
+        if (out->count > first) {
+            groups[out->group_count++] =
+                (struct eligibility_group){out->conditions_read, out->count - first};
+        }
+        out->more = out->more && out->count < end;
+        out->next = out->more ? out->next : 0;
+        out->conditions_read += !out->more;
+        reading->from = 0;
     }
     return STATUS_OK;
+}
+
+static bool query_is_valid(const struct eligibility_query *query)
+{
+    bool groups = query->group_limit >= 1 &&
+                  query->group_limit <= ELIGIBILITY_SLICE_MAX && query->groups_max >= 1 &&
+                  query->groups_max <= ELIGIBILITY_CONDITIONS_MAX &&
+                  query->condition_count <= ELIGIBILITY_CONDITIONS_MAX &&
+                  query->among_count <= ELIGIBILITY_LOOKUP_MAX;
+    return query->limit >= 1 && query->limit <= ELIGIBILITY_SLICE_MAX &&
+           query->without_count <= ELIGIBILITY_TERMS_MAX &&
+           query->location_count <= INVENTORY_QUERY_IDS_MAX &&
+           (query->condition_count == 0 || groups);
 }
 
 enum status inventory_eligible(const struct inventory *inventory,
                                const struct eligibility_query *query, struct arena *arena,
                                struct eligibility_slice *out)
 {
-    if (query->limit < 1 || query->limit > ELIGIBILITY_SLICE_MAX ||
-        query->without_count > ELIGIBILITY_TERMS_MAX ||
-        query->location_count > INVENTORY_QUERY_IDS_MAX) {
+    if (!query_is_valid(query)) {
         return STATUS_INVALID;
     }
     struct reading reading = {.inventory = inventory,
@@ -290,15 +407,21 @@ enum status inventory_eligible(const struct inventory *inventory,
                                         .demand = query->demand},
                               .candidates = roaring_bitmap_create(),
                               .exact = true,
+                              .from = query->from,
+                              .limit = query->limit,
                               .out = out};
     struct location_set locations;
     ASSERT(reading.candidates != NULL);
     location_set_attach(&locations, inventory->options.hash_seed, &reading.stock);
     *out = (struct eligibility_slice){0};
     enum status status = row_scan_init(&reading.scan, query->filter);
+    struct arena parsed;
+    arena_init(&parsed, NULL, 0, 0);
     if (status == STATUS_OK) {
-        status = slice_read(&reading, arena);
+        status = query->condition_count > 0 ? groups_read(&reading, arena, &parsed)
+                                            : slice_read(&reading, arena);
     }
+    arena_close(&parsed);
     row_scan_close(&reading.scan);
     roaring_bitmap_free(reading.candidates);
     return status;

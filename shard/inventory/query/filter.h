@@ -104,7 +104,7 @@ static inline struct filter_fact filter_fact_number(int64_t units, int32_t nanos
     return (struct filter_fact){.present = true, .units = units, .nanos = nanos};
 }
 
-/* As filter_parse. Such a filter cannot be evaluated on a SKU index. */
+/* As filter_parse. A SKU index can evaluate only the vocabulary of item_facts.h. */
 MUST_USE enum status filter_parse_facts(struct slice text,
                                         const struct filter_vocabulary *vocabulary,
                                         struct arena *arena,

@@ -4,6 +4,7 @@
 
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/query/filter_private.h"
+#include "shard/inventory/query/item_facts.h"
 
 enum {
     /* Trigrams that are looked up for one substring, and for a whole filter. */
@@ -118,11 +119,33 @@ static void test_price_range(const struct filter *test, const struct inventory *
     }
 }
 
+/* Of the facts, only a lower limit on the stock rules SKUs out. */
+static void test_fact(const struct filter *test, const struct inventory *inventory,
+                      roaring_bitmap_t *bitmap)
+{
+    int64_t units = test->value.number.units;
+    if (test->fact == ITEM_FACT_AVAILABLE && units > SKU_STOCK_BAND_UNITS &&
+        (test->compare == FILTER_GREATER || test->compare == FILTER_GREATER_EQUAL ||
+         test->compare == FILTER_EQUAL)) {
+        sku_index_unite_stocked(inventory->index, units, bitmap);
+    } else {
+        sku_index_unite(inventory->index,
+                        sku_term_present(inventory->options.hash_seed, SKU_TERM_ACTIVE,
+                                         (struct slice){0}),
+                        bitmap);
+    }
+}
+
 static roaring_bitmap_t *test_candidates(const struct filter *test,
                                          const struct planning *planning, bool *exact)
 {
     const struct inventory *inventory = planning->inventory;
     roaring_bitmap_t *bitmap = bitmap_new();
+    if (test->field == FILTER_FACT) {
+        test_fact(test, inventory, bitmap);
+        *exact = false;
+        return bitmap;
+    }
     uint64_t present = test_present(test, inventory->options.hash_seed);
     if (test_is_equality(test)) {
         test_equal(test, inventory, bitmap);

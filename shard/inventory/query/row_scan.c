@@ -50,6 +50,21 @@ bool row_scan_sellable(struct row_scan *scan, const struct inventory_query *quer
     return row->untracked && row->state == SKU_STATE_ACTIVE;
 }
 
+int64_t row_scan_available(struct row_scan *scan, const struct inventory_query *query,
+                           const struct sku_row *row)
+{
+    const struct inventory_demand *demand = &query->demand;
+    wide sum = 0;
+    scan->work += WORK_ROW + (uint64_t)WORK_LEVEL * row->level_count;
+    for (uint32_t i = 0; i < row->level_count; i++) {
+        if (read_location_sells(query, row->levels[i])) {
+            sum += level_clip(
+                level_room(row->levels[i], demand->channel, demand->allow_backorder));
+        }
+    }
+    return row->untracked ? INT64_MAX : level_clip(sum);
+}
+
 /* An embedding is skipped, not read. */
 static uint64_t document_work(const struct sku_row *row, const struct inventory_sku *sku)
 {

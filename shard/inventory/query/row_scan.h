@@ -30,6 +30,9 @@ bool row_scan_exhausted(const struct row_scan *scan);
 /* Whether the SKU is ACTIVE and one of the query's locations can meet its demand. */
 bool row_scan_sellable(struct row_scan *scan, const struct inventory_query *query,
                        const struct sku_row *row);
+/* As struct inventory_availability has it; INT64_MAX for a kit. */
+int64_t row_scan_available(struct row_scan *scan, const struct inventory_query *query,
+                           const struct sku_row *row);
 /* The result borrows from the row, and from the scan until the next call. */
 void row_scan_decode(struct row_scan *scan, const struct sku_row *row,
                      struct inventory_sku *out_sku);

@@ -139,6 +139,42 @@ void sku_index_remove(struct sku_index *index, struct sku_row *row)
     row->indexed.number = 0;
 }
 
+static unsigned stock_band(wide units)
+{
+    unsigned band = 0;
+    while (band < SKU_STOCK_BAND_LAST && units > SKU_STOCK_BAND_UNITS << band) {
+        band++;
+    }
+    return band;
+}
+
+static uint64_t stock_band_term(const struct sku_index *index, unsigned band)
+{
+    return sku_term_number(
+        sku_term_present(index->seed, SKU_TERM_STOCK_BAND, (struct slice){0}), band, 0);
+}
+
+/* Levels are rounded up to a band first, so that most changes of stock change nothing here. */
+static void index_bound_stock(struct index_change *change, struct level_row *level,
+                              wide units)
+{
+    struct sku_index_entry *entry = &level->sku->indexed;
+    uint16_t bound = units > 0 ? (uint16_t)(1U << stock_band(units)) : 0;
+    if (bound == level->stock_bound) {
+        return;
+    }
+    unsigned before = stock_band((wide)entry->stock_bound * SKU_STOCK_BAND_UNITS);
+    entry->stock_bound = entry->stock_bound - level->stock_bound + bound;
+    level->stock_bound = bound;
+    unsigned after = stock_band((wide)entry->stock_bound * SKU_STOCK_BAND_UNITS);
+    if (before != after && before > 0) {
+        posting_remove(change, stock_band_term(change->index, before));
+    }
+    if (before != after && after > 0) {
+        posting_add(change, stock_band_term(change->index, after));
+    }
+}
+
 void sku_index_level(struct sku_index *index, struct level_row *level)
 {
     static const enum sku_term_field fields[SKU_STOCK_TERMS] = {SKU_TERM_IN_STOCK,
@@ -161,6 +197,10 @@ void sku_index_level(struct sku_index *index, struct level_row *level)
         if (has[i] ? entry->levels[i]++ == 0 : --entry->levels[i] == 0) {
             visit(&change, anywhere);
         }
+    }
+    if (entry->number != 0) {
+        index_bound_stock(&change, level,
+                          available + level->buckets[STOCK_BUCKET_BACKORDER_LIMIT]);
     }
 }
 
@@ -200,6 +240,18 @@ void sku_index_subtract(const struct sku_index *index, uint64_t term,
         roaring_bitmap_andnot_inplace(bitmap, posting->bitmap);
     } else if (posting != NULL) {
         roaring_bitmap_remove(bitmap, posting->only);
+    }
+}
+
+void sku_index_unite_stocked(const struct sku_index *index, int64_t units,
+                             roaring_bitmap_t *bitmap)
+{
+    ASSERT(units > SKU_STOCK_BAND_UNITS);
+    sku_index_unite(index,
+                    sku_term_present(index->seed, SKU_TERM_UNTRACKED, (struct slice){0}),
+                    bitmap);
+    for (unsigned band = stock_band(units); band <= SKU_STOCK_BAND_LAST; band++) {
+        sku_index_unite(index, stock_band_term(index, band), bitmap);
     }
 }
 

@@ -5,7 +5,7 @@
 #include "shard/base/hash.h"
 #include "shard/base/rng.h"
 #include "shard/inventory/eligibility.h"
-#include "shard/inventory/query/filter.h"
+#include "shard/inventory/query/item_facts.h"
 #include "shard/inventory/sku_term.h"
 #include "tests/lib/test.h"
 #include "tests/unit/inventory/world.h"
@@ -236,6 +236,110 @@ TEST(eligibility, agrees_with_a_look_at_every_sku_after_any_changes_and_a_reload
     world_close(&world);
 }
 
+/* Reads all slices of the query's groups. Bit n of out[c]: SKU n meets condition c. */
+static void read_groups(struct world *world, struct eligibility_query query,
+                        uint64_t *out)
+{
+    while (query.condition_count > 0) {
+        struct eligibility_slice slice;
+        EXPECT_OK(inventory_eligible(world->inventory, &query, &world->arena, &slice));
+        for (uint32_t g = 0, at = 0; g < slice.group_count; g++) {
+            for (uint32_t end = at + slice.groups[g].count; at < end; at++) {
+                char id[ID_BYTES];
+                unsigned n = 0;
+                while (hash64(S(sku_id(n, id)), world->options.hash_seed) !=
+                       slice.hashes[at]) {
+                    n++;
+                }
+                EXPECT((out[slice.groups[g].condition] >> n & 1) == 0);
+                out[slice.groups[g].condition] |= UINT64_C(1) << n;
+            }
+        }
+        query.conditions += slice.conditions_read;
+        query.condition_count -= slice.conditions_read;
+        query.from = slice.next;
+        out += slice.conditions_read;
+    }
+}
+
+static uint64_t meet_one_by_one(struct world *world,
+                                const struct eligibility_query *query, struct slice text)
+{
+    const struct filter *condition = NULL;
+    uint64_t set = 0;
+    EXPECT_OK(item_facts_parse(text, &world->arena, &condition));
+    for (unsigned n = 0; n < SKUS; n++) {
+        char name[ID_BYTES];
+        struct slice id = S(sku_id(n, name));
+        const struct inventory_availability *one =
+            world_read(world,
+                       (struct inventory_query){.kind = INVENTORY_QUERY_AVAILABILITY,
+                                                .sku_ids = &id,
+                                                .sku_count = 1,
+                                                .demand = query->demand})
+                ->availabilities;
+        const struct filter_fact facts[ITEM_FACTS] = {
+            filter_fact_number(one->available, 0)};
+        set |=
+            (uint64_t)(one->sellable && filter_match_facts(condition, one->sku, facts) &&
+                       (query->among_count == 0 || n % 2 == 0))
+            << n;
+    }
+    return set;
+}
+
+TEST(eligibility, groups_agree_with_a_look_at_every_sku_whatever_its_stock)
+{
+    static const char *const signs[] = {">", ">", ">=", "=", "<"};
+    static const int stocks[] = {0, 16, 17, 33, 64, 65, 500, 512, 65536, 70000};
+    uint64_t even[SKUS / 2];
+    struct world world;
+    struct rng rng;
+    int met = 0;
+    char id[ID_BYTES];
+    rng_init(&rng, 22);
+    open_with_locations(&world);
+    world_location(&world, places[0]);
+    world_location(&world, places[1]);
+    for (unsigned n = 0; n < SKUS; n += 2) {
+        even[n / 2] = hash64(S(sku_id(n, id)), world.options.hash_seed);
+    }
+    for (unsigned round = 0; round < 600; round++) {
+        char filter[FILTER_BYTES], stock[64], both[FILTER_BYTES + 80];
+        uint64_t found[3] = {0};
+        random_change(&world, &rng);
+        (void)world_apply(&world,
+                          world_set_command(sku_id(round * 7 % SKUS, id),
+                                            PICK(&rng, places), PICK(&rng, stocks)));
+        if (round % 200 == 199) {
+            world_reload(&world);
+        }
+        random_filter(&rng, filter);
+        (void)snprintf(stock, sizeof stock, "stock.available %s %d", PICK(&rng, signs),
+                       PICK(&rng, stocks));
+        (void)snprintf(both, sizeof both, "%s OR NOT %s", filter, stock);
+        const struct slice conditions[] = {S(filter), S(stock), S(both)};
+        const struct eligibility_query query = {
+            .in_stock = true,
+            .demand = {.channel = S(round % 3 == 0 ? "web" : ""),
+                       .allow_backorder = round % 2 == 0},
+            .limit = 1 + (uint32_t)rng_below(&rng, 40),
+            .conditions = conditions,
+            .condition_count = 3,
+            .group_limit = SKUS,
+            .groups_max = 1 + round % 4,
+            .among = even,
+            .among_count = round % 5 == 0 ? SKUS / 2 : 0};
+        read_groups(&world, query, found);
+        for (unsigned c = 0; c < 3; c++) {
+            EXPECT_EQ(found[c], meet_one_by_one(&world, &query, conditions[c]));
+        }
+        met += __builtin_popcountll(found[1]);
+    }
+    EXPECT(met > 2000);
+    world_close(&world);
+}
+
 static void put_branded(struct world *world, unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {
@@ -296,6 +400,26 @@ TEST(eligibility, a_costly_filter_is_scanned_in_slices_without_keeping_what_fail
                                  .filter = S(filter + strlen("sku_id:S1499 OR "))});
     EXPECT(page->looked > 0 && page->looked < SCANNED_SKUS / 3);
     EXPECT(page->next_page_token.size > 0 && world.arena.used_bytes - used < 256);
+    world_close(&world);
+}
+
+TEST(eligibility, overstock_is_found_without_a_scan_and_a_full_group_ends)
+{
+    const struct slice conditions[] = {S("stock.available > 500"), S("brand = common")};
+    const struct eligibility_query query = {.limit = 100,
+                                            .conditions = conditions,
+                                            .condition_count = 2,
+                                            .group_limit = 7,
+                                            .groups_max = 2};
+    struct eligibility_slice slice;
+    struct world world;
+    world_open(&world);
+    world_location(&world, places[0]);
+    put_branded(&world, 3 * SCANNED_SKUS); /* more than one slice reads */
+    EXPECT_OK(world_apply(&world, world_set_command("S77", places[0], 501))->status);
+    EXPECT_OK(inventory_eligible(world.inventory, &query, &world.arena, &slice));
+    EXPECT(slice.conditions_read == 2 && !slice.more && slice.group_count == 2);
+    EXPECT(slice.groups[0].count == 1 && slice.groups[1].count == 7);
     world_close(&world);
 }
 

@@ -2,6 +2,7 @@
 #include "tests/unit/pipeline/flow_world.h"
 
 #include "shard/base/rng.h"
+#include "shard/inventory/query/item_facts.h"
 #include "shard/inventory/sku_term.h"
 
 /* --- Building ---------------------------------------------------------------------- */
@@ -452,6 +453,57 @@ static void answer_eligible(struct world *world, const struct recommend_plan *pl
     reply->eligible = slice;
 }
 
+static bool world_meets(const struct world *world, const struct eligibility_query *query,
+                        const struct filter *const filters[2], unsigned sku)
+{
+    const struct filter_fact facts[ITEM_FACTS] = {
+        [ITEM_FACT_AVAILABLE] = filter_fact_number(world->stock[sku], 0)};
+    return (world->stock[sku] > 0 || !query->in_stock) &&
+           (query->among_count == 0 ||
+            hash_list_has((struct hash_list){query->among, query->among_count},
+                          world->hashes[sku])) &&
+           filter_match(filters[0], &world->sku[sku]) &&
+           filter_match_facts(filters[1], &world->sku[sku], facts);
+}
+
+/* A slice reads WORLD_SLICE_CONDITIONS conditions, each to its end. */
+static void answer_groups(struct world *world, const struct recommend_ask *ask,
+                          struct recommend_reply *reply)
+{
+    const struct eligibility_query *query = ask->eligibility;
+    struct eligibility_slice *slice = arena_zalloc(&world->arena, sizeof *slice);
+    struct eligibility_group *groups =
+        arena_alloc(&world->arena, query->groups_max * sizeof *groups);
+    uint64_t *hashes = arena_alloc(&world->arena, (size_t)query->groups_max *
+                                                      WORLD_SKUS_MAX * sizeof *hashes);
+    const struct filter *filters[2];
+    EXPECT_OK(item_facts_parse(query->filter, &world->arena, &filters[0]));
+    for (uint32_t c = 0; c < query->condition_count && c < WORLD_SLICE_CONDITIONS &&
+                         slice->group_count < query->groups_max;
+         slice->conditions_read = ++c) {
+        uint32_t count = 0;
+        EXPECT_OK(item_facts_parse(query->conditions[c], &world->arena, &filters[1]));
+        for (unsigned i = 0; i < world->sku_count; i++) {
+            if (shard_map_find(&world->map, SHARD_MAP_SKU, world->hashes[i]) ==
+                    ask->shard &&
+                world_meets(world, query, filters, i)) {
+                hashes[slice->count + count++] = world->hashes[i];
+            }
+        }
+        if (count > 0) {
+            slice->count += hash_list_sort(hashes + slice->count, count).count;
+            groups[slice->group_count++] = (struct eligibility_group){c, count};
+        }
+    }
+    slice->hashes = hashes;
+    slice->groups = groups;
+    /* It never gets through the first condition of a long catalogue. */
+    if (world->endless && query->among_count == 0) {
+        *slice = (struct eligibility_slice){.more = true, .next = query->from + 1};
+    }
+    reply->eligible = slice;
+}
+
 static void answer_lookup(struct world *world, const struct recommend_ask *ask,
                           struct recommend_reply *reply)
 {
@@ -498,7 +550,9 @@ void world_answer(struct world *world, struct recommend_flow *flow,
         break;
     case RECOMMEND_CATALOGUE:
     case RECOMMEND_ELIGIBLE:
-        if (ask->eligibility != NULL) {
+        if (ask->eligibility != NULL && ask->eligibility->condition_count > 0) {
+            answer_groups(world, ask, &reply);
+        } else if (ask->eligibility != NULL) {
             answer_eligible(world, &flow->plan, ask, &reply);
         } else {
             answer_list(world, ask, &reply);

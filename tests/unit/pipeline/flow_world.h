@@ -23,6 +23,7 @@ enum {
     WORLD_CLICKS_MAX = 5,
     WORLD_PLACES = 3, /* places that people name; more can be asked for */
     WORLD_SLICE_SKUS = 64,
+    WORLD_SLICE_CONDITIONS = 300,
     WORLD_QUEUE = 256,
     WORLD_ANSWER_US = 1000,
     WORLD_SOFT_US = 100000,
@@ -81,6 +82,7 @@ struct world {
     struct inventory_attribute attributes[WORLD_SKUS_MAX][2]; /* colour, brand */
     int64_t stock[WORLD_SKUS_MAX];
     uint64_t candidates_per_shard; /* what each shard's bitmaps are said to select */
+    bool endless;                  /* scans for a rule's matches never end */
     struct world_person people[WORLD_PEOPLE_MAX];
     unsigned people_count;
     struct customer_context context; /* of whoever asks */

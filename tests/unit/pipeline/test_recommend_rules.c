@@ -242,6 +242,147 @@ TEST(recommend_rules, costly_rules_pause_the_flow_and_give_the_same_answer)
     shop_close(&shop);
 }
 
+/* --- Matches beyond the first batch ---------------------------------------------------------- */
+
+/* Four items, so the first batch has 18. Places 25, 33 and 39 have the brand "far". */
+static void shop_open_far(struct shop *shop, unsigned shards)
+{
+    static const unsigned far[] = {25, 33, 39};
+    shop_open(shop, shards);
+    shop->plan.feature_level = FEATURE_LEVEL_3;
+    shop->plan.count = 4;
+    for (unsigned i = 0; i < 3; i++) {
+        shop->world.sku[shop->order[far[i]]].brand = slice_from_string("far");
+    }
+}
+
+TEST(recommend_rules, a_pin_fetches_its_best_match_that_can_be_shown)
+{
+    for (unsigned shards = 1; shards <= 5; shards += 2) {
+        struct shop shop;
+        shop_open_far(&shop, shards);
+        shop_rules(&shop, "{'name': 'p', 'pin': 1, 'items': 'brand = far'}");
+        EXPECT_STRING(shop_ask(&shop), "25 0 1 2");
+        shop.world.stock[shop.order[25]] = 0;
+        EXPECT_STRING(shop_ask(&shop), "33 0 1 2");
+        shop.plan.excluded = &shop.world.hashes[shop.order[33]];
+        shop.plan.excluded_count = 1;
+        EXPECT_STRING(shop_ask(&shop), "39 0 1 2");
+        shop.plan.feature_level = FEATURE_LEVEL_2;
+        EXPECT_STRING(shop_ask(&shop), "0 1 2 3");
+        shop_close(&shop);
+    }
+}
+
+TEST(recommend_rules, a_pin_fetches_again_if_its_best_matches_are_excluded)
+{
+    struct shop shop;
+    shop_open_far(&shop, 3);
+    for (unsigned i = 20; i < 40; i++) {
+        shop.world.stock[shop.order[i]] = i < 36 ? 900 : 600;
+    }
+    shop_rules(&shop, "{'name': 'p', 'pin': 2, 'items': 'stock.available > 500'},"
+                      "{'name': 'x', 'exclude': true, 'items': 'stock.available > 800'}");
+    EXPECT_STRING(shop_ask(&shop), "0 36 1 2");
+    EXPECT_EQ(shop.flow.budget.phases[RECOMMEND_ELIGIBLE].rounds, 1);
+    shop_close(&shop);
+}
+
+TEST(recommend_rules, a_boost_brings_in_more_matches_the_stronger_it_is)
+{
+    static const char *const cases[][2] = {{"1.9", "0 1 2 3"},
+                                           {"2", "0 1 2 25"},
+                                           {"8", "25 0 33 1"},
+                                           {"1000", "25 33 39 0"}};
+    struct shop shop;
+    shop_open_far(&shop, 3);
+    for (unsigned i = 0; i < 4; i++) {
+        shop_rules(&shop, "{'name': 'b', 'boost': %s, 'items': 'brand = far'}",
+                   cases[i][0]);
+        EXPECT_STRING(shop_ask(&shop), cases[i][1]);
+        EXPECT_EQ(shop.flow.budget.phases[RECOMMEND_ELIGIBLE].rounds, i > 0);
+    }
+    shop_close(&shop);
+}
+
+TEST(recommend_rules, a_rule_that_the_first_batch_serves_fetches_nothing)
+{
+    struct shop shop;
+    shop_open_far(&shop, 3);
+    shop.world.sku[shop.order[6]].brand = slice_from_string("far");
+    shop_rules(&shop, "{'name': 'p', 'pin': 1, 'items': 'brand = far'},"
+                      "{'name': 'b', 'boost': 2, 'items': 'brand = far'}");
+    EXPECT_STRING(shop_ask(&shop), "6 0 1 2");
+    EXPECT_EQ(shop.flow.budget.phases[RECOMMEND_ELIGIBLE].rounds, 0);
+    shop_close(&shop);
+}
+
+TEST(recommend_rules, a_fetched_item_is_shown_once_and_spares_wait_for_their_turn)
+{
+    struct shop shop;
+    shop_open_far(&shop, 3);
+    for (unsigned i = 1; i < 25; i++) {
+        shop.world.stock[shop.order[i]] = 0;
+    }
+    shop_rules(&shop, "{'name': 'b', 'boost': 2, 'items': 'brand = far'}");
+    EXPECT_STRING(shop_ask(&shop), "0 25 26 27");
+    shop_rules(&shop, "{'name': 'p', 'pin': 1, 'items': 'brand = far'}");
+    EXPECT_STRING(shop_ask(&shop), "25 0 26 27");
+    shop_close(&shop);
+}
+
+TEST(recommend_rules, rules_without_matches_do_not_displace_the_last_of_1000)
+{
+    struct buffer json = {0};
+    struct problem problem = {0};
+    struct shop shop;
+    shop_open_far(&shop, 3);
+    buffer_append_slice(&json, slice_from_string("{'rules': ["));
+    for (unsigned rule = 1; rule < RULES_MAX; rule++) {
+        char text[128];
+        (void)snprintf(text, sizeof text,
+                       "{'name': 'r%u', 'boost': 1000, 'items': 'brand = b%u'},", rule,
+                       rule);
+        buffer_append_slice(&json, slice_from_string(text));
+    }
+    buffer_append_slice(
+        &json, slice_from_string("{'name': 'b', 'boost': 2, 'items': 'brand = far'}]}"));
+    buffer_append(&json, "", 1);
+    shop.plan.merchandising = document_from_json((const char *)json.data, &problem);
+    EXPECT_STRING(shop_ask(&shop), "0 1 2 25");
+    EXPECT_EQ(shop.flow.budget.phases[RECOMMEND_ELIGIBLE].rounds, 4);
+    EXPECT_EQ(shop.flow.budget.phases[RECOMMEND_RANK].rounds, 2);
+    buffer_close(&json);
+    shop_close(&shop);
+}
+
+TEST(recommend_rules, a_long_scan_for_matches_gives_way_to_the_likely_skus)
+{
+    struct shop shop;
+    shop_open_far(&shop, 3);
+    shop.world.endless = true;
+    shop_rules(&shop, "{'name': 'p', 'pin': 1, 'items': 'brand = far'}");
+    EXPECT_STRING(shop_ask(&shop), "25 0 1 2");
+    EXPECT_EQ(shop.flow.budget.phases[RECOMMEND_ELIGIBLE].rounds,
+              FETCH_CONDITION_SLICES_MAX + 1);
+    shop_close(&shop);
+}
+
+TEST(recommend_rules, a_dead_shard_costs_only_its_own_matches)
+{
+    struct shop shop;
+    shop_open_far(&shop, 8);
+    unsigned dead =
+        shard_map_find(&shop.world.map, SHARD_MAP_SKU, shop.world.hashes[shop.order[25]]);
+    shop.world.skus[dead] = DEAD;
+    shop_rules(&shop, "{'name': 'p', 'pin': 1, 'items': 'brand = far'}");
+    (void)shop_ask(&shop);
+    EXPECT(shop.flow.answer.count == 4 && shop.flow.answer.items[0].verdict.pinned);
+    EXPECT(!flow_shows(&shop.flow, shop.world.hashes[shop.order[25]]));
+    EXPECT(coverage_fraction(&shop.flow.coverage) < 1);
+    shop_close(&shop);
+}
+
 /* --- Restrictions without a leader ----------------------------------------------------------- */
 
 struct shopper {
@@ -394,5 +535,64 @@ TEST(recommend_rules, without_any_replica_personal_exclusions_apply_to_everybody
     EXPECT(!flow_shows(&shop.flow, shop.world.hashes[shop.order[0]]));
     EXPECT(flow_shows(&shop.flow, shop.world.hashes[shop.order[3]]));
     EXPECT_EQ(shop.flow.answer.personal, RECOMMEND_PERSONAL_LATE);
+    shop_close(&shop);
+}
+
+/* --- Preferences and caps ---------------------------------------------------------------------- */
+
+TEST(recommend_rules, a_preference_fetches_its_best_match)
+{
+    const struct persona persona = {
+        .preference_count = 1,
+        .preferences = {
+            {slice_from_string("a"), PERSONA_PREFER, slice_from_string("brand = far")}}};
+    struct buffer row = {0}, attached = {0};
+    struct shop shop;
+    shop_open_far(&shop, 3);
+    persona_encode(&row, &persona);
+    encode_bytes(&attached, buffer_slice(&row));
+    shop.plan.has_actor = true;
+    shop.world.context =
+        (struct customer_context){.known = true, .persona = buffer_slice(&attached)};
+    EXPECT_STRING(shop_ask(&shop), "0 25 1 2");
+    EXPECT_EQ(shop.flow.answer.items[1].favours, 1);
+    shop.world.context.personalization_withdrawn = true;
+    EXPECT_STRING(shop_ask(&shop), "0 1 2 3");
+    buffer_close(&row);
+    buffer_close(&attached);
+    shop_close(&shop);
+}
+
+/* Places 0 to 4 are sizes of one shirt. */
+TEST(recommend_rules, a_cap_counts_the_impressions_of_all_variants)
+{
+    struct shop shop;
+    shop_open_far(&shop, 3);
+    for (unsigned i = 0; i < 5; i++) {
+        shop.world.sku[shop.order[i]].product_id = slice_from_string("shirt");
+    }
+    uint64_t sizes[] = {shop.world.hashes[shop.order[0]],
+                        shop.world.hashes[shop.order[3]]};
+    (void)hash_list_sort(sizes, 2);
+    struct customer_impression seen[] = {{sizes[0], WORLD_NOW_MS}, {sizes[1], 1}};
+    shop.plan.has_actor = true;
+    shop.world.context = (struct customer_context){.known = true};
+    shop.world.impressions = (struct impression_list){seen, 2};
+    shop_rules(&shop, "{'name': 'c', 'cap': {'impressions': 2, 'window': '3600s'}}");
+    EXPECT_STRING(shop_ask(&shop), "0 5 6 7");
+    seen[1].at_ms = WORLD_NOW_MS;
+    EXPECT_STRING(shop_ask(&shop), "5 6 7 8");
+    shop.plan.separate_variants = true;
+    EXPECT_STRING(shop_ask(&shop), "0 1 2 3");
+
+    /* Nor does one short answer show more variants than the cap allows. */
+    shop.plan.separate_variants = false;
+    for (unsigned i = 0; i < shop.world.sku_count; i++) {
+        shop.world.stock[i] = shop.world.sku[i].product_id.size > 0;
+    }
+    shop.world.impressions.count = 0;
+    EXPECT_STRING(shop_ask(&shop), "0 1");
+    shop.world.impressions.count = 1;
+    EXPECT_STRING(shop_ask(&shop), "0");
     shop_close(&shop);
 }
