@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The unary calls of souk.v1.RecommendService. */
+#include "client/include/souk/page.h"
 #include "client/lib/call_rows.h"
 #include "client/lib/fields_recommend.h"
 #include "proto/souk/v1/recommend.grpc-c.h"
@@ -55,6 +56,35 @@ CALL(recommend_rank_with_flags, recommend, RankItems, rank_items,
     (BASE, request, recommend_rank_input) EXTRAS_ROWS
     (VALUE, missing_ranges_only, (in->flags & SOUK_RECOMMEND_MISSING_RANGES_ONLY) != 0),
     souk_recommend_rank_reply, (CUSTOM, recommend_rank_output));
+
+CANDIDATE_MAPPINGS(page, souk_recommend_page_request)
+
+MAPPING_ENCODER(page_diversity, struct souk_page_placement, Souk__V1__Diversity, souk__v1__diversity,
+    (TEXT, attribute, diversity_attribute) (NUMBER, group_items_max, diversity_items_max))
+
+MAPPING_ENCODER(page_placement, struct souk_page_placement, Souk__V1__RecommendRequest, souk__v1__recommend_request,
+    (IF, in->diversity_attribute != NULL || in->diversity_items_max != 0, FLAT, diversity, page_diversity)
+    (TEXTS, seeds, seeds, seed_count) (TEXT, placement) (NUMBER, count) (TEXT, filter)
+    (NUMBER, exclude_seen) (NUMBER, exclude_current) (NUMBER, exclude_purchased))
+
+API_DECODER(shown_content, ShownContent, souk_shown_content,
+    (VALUE, experiment, in->experiment != NULL ? in->experiment->experiment : "")
+    (VALUE, variant, in->experiment != NULL ? in->experiment->variant : "")
+    (TEXT, slot) (TEXT, name) (TEXT, answer_id) (TEXT, title) (TEXT, body) (TEXT, url) (TEXT, image_url)
+    (TEXT, featured_sku_id))
+
+CALL(recommend_page, recommend, RecommendPage, recommend_page,
+    souk_recommend_page_request,
+    (EACH, placements, placements, placement_count, page_placement)
+    (TEXTS, content_slots, content_slots, content_slot_count)
+    (TEXTS, session_items, session_items, session_item_count) (TEXTS, seeds, seeds, seed_count)
+    (TEXTS, cart, cart, cart_count) (FLAT, stock, page_stock)
+    (IF, in->budget_soft_ms != 0 || in->min_coverage > 0, FLAT, budget, page_budget)
+    ACTOR_ROWS (READ, read) EXTRAS_ROWS (NUMBER, no_personalization) (NUMBER, separate_variants)
+    (NUMBER, missing_ranges_only) (BUDGET, budget_soft_ms),
+    souk_recommend_page_reply,
+    (EACH, placements, placements, placement_count, recommend_response)
+    (EACH, content, content, content_count, shown_content));
 
 API_DECODER(answer_source, AnswerSource, souk_answer_source,
     (TEXT, source) (NUMBER, weight) (NUMBER, tier) (NUMBER, asked) (NUMBER, candidates))

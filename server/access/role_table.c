@@ -106,6 +106,7 @@ static const struct role_rule role_table[] = {
     {"PriceService/ListRedemptions",         OPERATOR},
     {"RecommendService/Recommend",           RULE_STOREFRONT | RULE_ANALYST | RULE_SHEDDABLE},
     {"RecommendService/BatchRecommend",      RULE_STOREFRONT | RULE_ANALYST},
+    {"RecommendService/RecommendPage",       RULE_STOREFRONT | RULE_ANALYST | RULE_SHEDDABLE},
     {"RecommendService/RankItems",           RULE_STOREFRONT | RULE_ANALYST | RULE_SHEDDABLE},
     {"RecommendService/ExplainAnswer",       RULE_STOREFRONT | RULE_ANALYST | RULE_SHEDDABLE},
     {"SecretService/RotateSecret",           OPERATOR},

@@ -7,7 +7,8 @@ static uint64_t *exclusions_alloc(const struct stage_exclusions *self,
     const struct stage_history *history = self->history;
     size_t count = (size_t)env->plan->excluded_count + env->plan->session_item_count +
                    history->dismissed.count + history->purchased.count +
-                   history->clicks.count + history->action_count + self->seeds->count + 2;
+                   history->clicks.count + history->action_count + self->seeds->count +
+                   stage_page_skus(env->plan).count + 2;
     return arena_alloc(env->arena, count * sizeof(uint64_t));
 }
 
@@ -41,6 +42,7 @@ static enum status exclusions_start(void *stage, struct stage_env *env)
     struct stage_exclusions *self = stage;
     const struct recommend_plan *plan = env->plan;
     const struct hash_list lists[] = {{plan->excluded, plan->excluded_count},
+                                      stage_page_skus(plan),
                                       self->history->dismissed,
                                       self->history->purchased};
     uint32_t placement = plan->placement->exclusions;
@@ -86,6 +88,7 @@ enum status exclusions_optional(const struct stage_exclusions *exclusions,
     for (uint32_t i = 0; i < count; i++) {
         if (hash_list_has_sorted(exclusions->skus, seen[i]) &&
             !hash_list_has(cart, seen[i]) &&
+            !hash_list_has(stage_page_skus(plan), seen[i]) &&
             !hash_list_has(exclusions->history->dismissed, seen[i]) &&
             !hash_list_has_sorted(exclusions->history->purchased, seen[i]) &&
             !hash_list_has(requested, seen[i]) && !hash_list_has(kept, seen[i])) {

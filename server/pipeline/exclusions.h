@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Lists the SKUs that are not shown: the cart, what was dismissed or purchased, and what the request
+/* Lists the SKUs that are not shown: the cart, the rest of the page, what was dismissed or purchased, and what the request
  * or the placement excludes as seen or current. */
 #ifndef SOUK_SERVER_PIPELINE_EXCLUSIONS_H
 #define SOUK_SERVER_PIPELINE_EXCLUSIONS_H

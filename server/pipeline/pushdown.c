@@ -61,8 +61,8 @@ static enum status update_closed(struct stage_pushdown *self, const struct stage
     TRY(stage_allocated(terms));
     struct shortlist filled = *list; /* shares the list's unused room */
     selection_fill(self->selection, env->plan, &filled);
-    bool products =
-        self->selection->dropped[DROP_VARIANT] > 0 && filled.count == env->plan->count;
+    bool products = self->selection->dropped[DROP_VARIANT] > 0 &&
+                    (filled.count == env->plan->count || env->plan->page != NULL);
     for (uint32_t i = 0; i < list->count; i++) {
         uint64_t group = list->items[i].group;
         closed_add(terms, &count, products ? list->items[i].product : 0);

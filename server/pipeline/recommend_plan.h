@@ -85,12 +85,25 @@ enum recommend_diversity {
     RECOMMEND_DIVERSITY_PRODUCT,
 };
 
+struct content_slot;
+
+/* What a flow knows of the page that it is a part of. */
+struct recommend_page_part {
+    const uint64_t *skus;     /* that earlier parts show */
+    const uint64_t *products; /* beside them: the term of each one's product, or 0 */
+    uint32_t shown_count;
+    /* If there are any, the flow ranks nothing. Their featured SKUs are the given items. */
+    const struct content_slot *const *slots;
+    uint32_t slot_count;
+};
+
 struct recommend_plan {
     const struct shard_map *map;
     const struct placement *placement;
     const char *placement_name;                /* as requested */
     const struct merchandising *merchandising; /* NULL: there is no document */
     struct visit_context context;
+    const struct recommend_page_part *page; /* NULL: the request is not for a page */
     bool seeds_from_cart;
     bool only_exclusions;  /* other merchandising rules do not apply */
     uint32_t bucket_count; /* V of evidence and histories */

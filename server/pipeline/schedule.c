@@ -19,7 +19,7 @@ static enum status go_to(struct recommend_flow *flow, enum stage_id stage)
 static enum status finish(struct recommend_flow *flow, bool cut_short)
 {
     flow->cut_short = cut_short;
-    return go_to(flow, STAGE_answer);
+    return go_to(flow, stage_fills_slots(&flow->plan) ? STAGE_slots : STAGE_answer);
 }
 
 /* --- Batches --------------------------------------------------------------------------- */
@@ -190,7 +190,9 @@ static enum status retrieve(struct recommend_flow *flow, enum stage_id from)
 static uint32_t usable_sources(const struct recommend_flow *flow, uint32_t first,
                                uint32_t end)
 {
-    return tier_sources(flow->plan.placement, first, end) & flow->seeds.sources;
+    return stage_fills_slots(&flow->plan)
+               ? 0
+               : tier_sources(flow->plan.placement, first, end) & flow->seeds.sources;
 }
 
 static enum status next_tier(struct recommend_flow *flow)
@@ -346,7 +348,7 @@ static enum status next_for_given(struct recommend_flow *flow)
 static enum status next_after_preparation(struct recommend_flow *flow)
 {
     bool given = flow->plan.given_count > 0;
-    if (!given && flow->enrollment.trial.holdout) {
+    if (!given && (flow->enrollment.trial.holdout || stage_fills_slots(&flow->plan))) {
         return finish(flow, false);
     }
     return !given && stage_pushes_down(&flow->plan) && flow->preferences.filter_narrows
@@ -358,6 +360,9 @@ enum status schedule_next(struct recommend_flow *flow)
 {
     if (flow->stage < STAGE_tokens) {
         return next_after_preparation(flow);
+    }
+    if (flow->stage == STAGE_slots) {
+        return go_to(flow, STAGE_answer);
     }
     if (flow->stage == STAGE_pins) {
         return fetch_or_select(flow);

@@ -83,6 +83,15 @@ bool shortlist_group_full(const struct shortlist *list, const struct recommend_p
                              plan->diversity_group_items_max;
 }
 
+/* The products stage excludes these too, unless its lookup fails. */
+static bool page_shows(const struct recommend_plan *plan, uint64_t product)
+{
+    return plan->page != NULL && !plan->separate_variants &&
+           hash_list_has(
+               (struct hash_list){plan->page->products, plan->page->shown_count},
+               product);
+}
+
 enum drop_cause shortlist_check(const struct shortlist *list,
                                 const struct recommend_plan *plan,
                                 const struct stage_products *products,
@@ -92,7 +101,8 @@ enum drop_cause shortlist_check(const struct shortlist *list,
         return item->cause;
     }
     uint64_t product = products_term(plan, item->read->sku);
-    if (product != 0 && hash_list_has_sorted(products->excluded, product)) {
+    if (product != 0 && (hash_list_has_sorted(products->excluded, product) ||
+                         page_shows(plan, product))) {
         return DROP_EXCLUDED;
     }
     if (shortlist_group_full(list, plan, item->read->sku)) {

@@ -5,6 +5,7 @@
 
 #include "server/coordinator/recommend_coverage.h"
 #include "server/pipeline/ask.h"
+#include "server/pipeline/hashes.h"
 #include "shard/base/feature_level.h"
 
 /* The home loop's tables. Only its thread may read them. */
@@ -60,6 +61,19 @@ struct stage_ops {
 static inline bool stage_pushes_down(const struct recommend_plan *plan)
 {
     return plan->feature_level >= FEATURE_LEVEL_2;
+}
+
+static inline bool stage_fills_slots(const struct recommend_plan *plan)
+{
+    return plan->page != NULL && plan->page->slot_count > 0;
+}
+
+/* The SKUs that earlier parts of the page show. */
+static inline struct hash_list stage_page_skus(const struct recommend_plan *plan)
+{
+    return plan->page != NULL
+               ? (struct hash_list){plan->page->skus, plan->page->shown_count}
+               : (struct hash_list){0};
 }
 
 static inline uint32_t stage_min(uint32_t a, uint32_t b)

@@ -7,6 +7,7 @@
 #include "server/pipeline/budget.h"
 #include "server/pipeline/catalogue.h"
 #include "server/pipeline/fetch.h"
+#include "server/pipeline/slots.h"
 
 /* The stages of a group run in the table's order. schedule.c chooses what follows a group. */
 enum stage_group {
@@ -58,6 +59,7 @@ enum stage_group {
     X(eligible,    ON_DEMAND, ELIGIBLE,  IN(tier) IN(candidates) IN(pushdown)) \
     X(fetch,       ON_DEMAND, ELIGIBLE,  IN(candidates) IN(pins) IN(pushdown)) \
     X(catalogue,   ON_DEMAND, CATALOGUE, IN(selection) IN(pushdown)) \
+    X(slots,       ON_DEMAND, RANK,      IN(history) IN(targeting) IN(stock)) \
     X(answer,      ON_DEMAND, DONE,      IN(history) IN(enrollment) IN(seeds) \
                                          IN(targeting) IN(exclusions) IN(candidates) \
                                          IN(pins) IN(selection) IN(eligible))

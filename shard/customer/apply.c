@@ -77,7 +77,8 @@ static enum status event_check(const struct customer_shard *shard,
 {
     TRY(customer_event_check(event, NULL));
     if (shard->feature_level < FEATURE_LEVEL_3 &&
-        (event->kind == CUSTOMER_EVENT_CANCEL || customer_event_has_hold(event))) {
+        (event->kind == CUSTOMER_EVENT_CANCEL || customer_event_has_hold(event) ||
+         customer_event_is_of_content(event))) {
         return STATUS_INVALID;
     }
     if (event->profile_id.size > 0) {

@@ -8,6 +8,7 @@
 #include "shard/base/buffer.h"
 #include "shard/base/encode.h"
 #include "shard/base/identifier.h"
+#include "shard/base/uuid.h"
 
 enum {
     NANOS_PER_UNIT = 1000000000,
@@ -56,9 +57,18 @@ static bool money_valid(const struct customer_money *money)
            !(money->units < 0 && money->nanos > 0);
 }
 
-static bool kind_without_item(enum customer_event_kind kind)
+bool customer_event_is_of_content(const struct customer_event *event)
 {
-    return kind == CUSTOMER_EVENT_SEARCH || kind == CUSTOMER_EVENT_STORE_VISIT;
+    return event->sku_id.size == 0 && !uuid_is_nil(event->answer_id) &&
+           (event->kind == CUSTOMER_EVENT_IMPRESSION ||
+            event->kind == CUSTOMER_EVENT_CLICK);
+}
+
+static bool event_needs_no_item(const struct customer_event *event)
+{
+    return event->kind == CUSTOMER_EVENT_SEARCH ||
+           event->kind == CUSTOMER_EVENT_STORE_VISIT ||
+           customer_event_is_of_content(event);
 }
 
 enum status customer_event_check(const struct customer_event *event,
@@ -75,9 +85,8 @@ enum status customer_event_check(const struct customer_event *event,
     if (event->kind < CUSTOMER_EVENT_VIEW || event->kind >= CUSTOMER_EVENT_KINDS) {
         return refuse(problem, "kind", "must be a known kind");
     }
-    if (event->sku_id.size > 0
-            ? !identifier_valid(event->sku_id) || event->sku_hash == 0
-            : !kind_without_item(event->kind) || event->sku_hash != 0) {
+    if (event->sku_id.size > 0 ? !identifier_valid(event->sku_id) || event->sku_hash == 0
+                               : !event_needs_no_item(event) || event->sku_hash != 0) {
         return refuse(problem, "sku_id", "must be " IDENTIFIER_RULE);
     }
     if (customer_event_has_hold(event) && event->kind != CUSTOMER_EVENT_PURCHASE &&

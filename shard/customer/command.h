@@ -189,6 +189,8 @@ uint64_t customer_erase_fingerprint(const struct customer_erase *erase);
  * For the edge, before append; apply runs it again. `problem` may be NULL. */
 MUST_USE enum status customer_event_check(const struct customer_event *event,
                                           struct problem *problem);
+/* Level 3: an impression or click of a response that showed no SKU, such as a banner. */
+bool customer_event_is_of_content(const struct customer_event *event);
 MUST_USE enum status customer_upsert_check(const struct customer_upsert *upsert,
                                            struct problem *problem);
 

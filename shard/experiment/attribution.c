@@ -62,6 +62,26 @@ static void attribution_credit(const struct attribution_input *input)
     free(positions);
 }
 
+/* Gives the remaining purchases the placement of the last click on content without a SKU. */
+static void attribution_credit_content(const struct attribution_input *input)
+{
+    const struct activity_event *click = NULL;
+    for (size_t i = 0; i < input->count; i++) {
+        const struct activity_event *event = &input->events[i];
+        uint16_t *placement = &input->placements[event->order];
+        if (event->at_ms < input->from_ms) {
+            continue;
+        }
+        if (*placement != ATTRIBUTION_NONE) {
+            click = event->kind == CUSTOMER_EVENT_CLICK && event->sku_hash == 0 ? event
+                                                                                : click;
+        } else if (event->kind == CUSTOMER_EVENT_PURCHASE && click != NULL &&
+                   event->at_ms - click->at_ms <= input->window_ms) {
+            *placement = input->placements[click->order];
+        }
+    }
+}
+
 static void attribution_add(struct attribution_sums *sums,
                             const struct activity_event *event)
 {
@@ -160,6 +180,7 @@ void attribution_sum(const struct attribution_input *input, struct attribution *
     }
     if (answered) {
         attribution_credit(input);
+        attribution_credit_content(input);
     }
     for (size_t i = 0; i < input->count; i++) {
         const struct activity_event *event = &input->events[i];

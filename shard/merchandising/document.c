@@ -6,6 +6,7 @@
 #include "proto/souk/v1/merchandising.pb-c.h"
 #include "shard/base/memory.h"
 #include "shard/merchandising/compiler.h"
+#include "shard/merchandising/content_slots.h"
 #include "shard/merchandising/experiments.h"
 #include "shard/merchandising/placements.h"
 #include "shard/merchandising/promotions.h"
@@ -16,7 +17,7 @@
 
 /* A section may refer to those before it. */
 static enum status (*const sections[])(struct compiler *compiler) = {
-    placements_compile, segments_compile,   triggers_compile,
+    placements_compile, segments_compile,   content_slots_compile, triggers_compile,
     rules_compile,      promotions_compile, experiments_compile,
 };
 

@@ -6,6 +6,7 @@
 
 #include "proto/souk/v1/merchandising.pb-c.h"
 #include "shard/merchandising/compiler.h"
+#include "shard/merchandising/content_slots.h"
 #include "shard/merchandising/promotions.h"
 
 #define HOLDOUT "holdout"
@@ -53,6 +54,35 @@ static enum status variant_promotion(struct compiler *compiler,
     return STATUS_OK;
 }
 
+static enum status variant_content(struct compiler *compiler,
+                                   const Souk__V1__ExperimentVariant *spec,
+                                   struct experiment *experiment,
+                                   struct experiment_arm *arm)
+{
+    const struct content_slot *slot =
+        experiment->placement != NULL ? experiment->placement->slot : NULL;
+    if (spec->placement[0] != '\0' && (slot != NULL || arm->placement->slot != NULL)) {
+        return compiler_fail(compiler, "placement",
+                             "a content slot cannot replace or be replaced; list the "
+                             "variant's content instead");
+    }
+    if (spec->n_content > 0 && slot == NULL) {
+        return compiler_fail(compiler, "content",
+                             "the experiment's placement must be a content slot");
+    }
+    for (size_t i = 0; i < spec->n_content; i++) {
+        uint32_t index = content_slot_index(slot, spec->content[i]);
+        if (index == slot->count) {
+            return compiler_fail(compiler, compiler_element(compiler, "content", i),
+                                 "the slot '%s' has no content '%.64s'", slot->name,
+                                 spec->content[i]);
+        }
+        arm->content |= 1U << index;
+    }
+    experiment->content |= arm->content;
+    return STATUS_OK;
+}
+
 static enum status variant_compile(struct compiler *compiler,
                                    const Souk__V1__ExperimentVariant *spec,
                                    struct experiment *experiment)
@@ -79,7 +109,8 @@ static enum status variant_compile(struct compiler *compiler,
         TRY(variant_promotion(compiler, spec, i, experiment, &arm->promotions));
     }
     experiment->promotions |= arm->promotions;
-    return experiment_placement(compiler, spec->placement, &arm->placement);
+    TRY(experiment_placement(compiler, spec->placement, &arm->placement));
+    return variant_content(compiler, spec, experiment, arm);
 }
 
 /* Reports recompute each actor's variant, which must therefore hold for the whole period. */
@@ -168,7 +199,7 @@ static enum status experiment_compile(struct compiler *compiler, size_t index,
 static enum status experiments_check_tags(struct compiler *compiler)
 {
     const struct placements *placements = compiler->document->placements;
-    uint32_t tags[PLACEMENTS + NAMED_PLACEMENTS_MAX];
+    uint32_t tags[PLACEMENTS + NAMED_PLACEMENTS_MAX + CONTENT_SLOTS_MAX];
     for (uint32_t i = 0; i < placements->count; i++) {
         tags[i] = assignment_tag(placements->entries[i].placement.name);
         for (uint32_t earlier = 0; earlier < i; earlier++) {

@@ -15,6 +15,7 @@ struct experiment_arm {
     const struct named_placement
         *placement;      /* NULL: the holdout, or no placement takes part */
     uint64_t promotions; /* bit i: the spec's promotion i */
+    uint32_t content;    /* bit i: choice i of the experiment's slot */
 };
 
 struct experiment {
@@ -23,6 +24,7 @@ struct experiment {
     int64_t end_ms;                          /* exclusive; INT64_MAX: never */
     const struct named_placement *placement; /* NULL: none takes part */
     uint64_t promotions;                     /* of all arms */
+    uint32_t content;                        /* likewise */
     struct assignment assignment;
     struct experiment_arm arms[ASSIGNMENT_ARMS_MAX];
 };

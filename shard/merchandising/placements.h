@@ -15,6 +15,8 @@ enum {
 struct named_placement {
     struct placement placement; /* under its own name */
     uint32_t index;             /* in `struct placements` */
+    /* If set, the entry is this content slot, and `placement` has only its name. These come last. */
+    const struct content_slot *slot;
 };
 
 struct placements {

@@ -119,6 +119,12 @@ static enum status rule_place(struct compiler *compiler, uint32_t rule,
             return compiler_fail(compiler, compiler_element(compiler, "placements", i),
                                  "there is no placement '%.64s'", spec->placements[i]);
         }
+        if (placement->slot != NULL) {
+            return compiler_fail(
+                compiler, compiler_element(compiler, "placements", i),
+                "'%s' is a content slot; give its content a condition instead",
+                spec->placements[i]);
+        }
         rule_set_add(&of_placement[placement->index], rule);
     }
     return STATUS_OK;

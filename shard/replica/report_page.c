@@ -217,7 +217,8 @@ static void scan_items(struct scan *scan, PB(ReportCustomer) * out)
             : answered && event->kind == CUSTOMER_EVENT_IMPRESSION ? EXPOSURE_IMPRESSIONS
             : answered && event->kind == CUSTOMER_EVENT_CLICK      ? EXPOSURE_CLICKS
                                                                    : EXPOSURE_COUNTS;
-        if (what != EXPOSURE_COUNTS && event->at_ms >= scan->seen.first_ms) {
+        if (what != EXPOSURE_COUNTS && event->sku_id.size > 0 &&
+            event->at_ms >= scan->seen.first_ms) {
             out->item_ids[out->n_item_ids++] =
                 mapping_bytes(arena_slice(&scan->job.arena, event->sku_id));
             out->item_kinds[out->n_item_kinds++] = what;

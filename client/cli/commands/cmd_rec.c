@@ -141,8 +141,16 @@ static json_t *rec_names(struct cli *cli, const json_t *items)
     return names;
 }
 
-static void rec_print_items(struct cli *cli, json_t *shown, const json_t *why,
-                            bool ranked)
+void rec_word_items(struct cli *cli, json_t *items, const json_t *why)
+{
+    json_t *names = rec_names(cli, items);
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        rec_word_item(json_array_get(items, i), names, why);
+    }
+    json_decref(names);
+}
+
+void rec_print_items(struct cli *cli, json_t *shown, const json_t *why, bool ranked)
 {
     const char *stock = cli_switch(cli, "backorder") ? "WITH BACKORDER" : "IN STOCK";
     const struct output_column columns[][8] = {
@@ -160,11 +168,7 @@ static void rec_print_items(struct cli *cli, json_t *shown, const json_t *why,
          {"CAN BE HAD", "sellable"},
          {"BECAUSE", "because"}},
     };
-    json_t *items = json_object_get(shown, "items"), *names = rec_names(cli, items);
-    for (size_t i = 0; i < json_array_size(items); i++) {
-        rec_word_item(json_array_get(items, i), names, why);
-    }
-    json_decref(names);
+    rec_word_items(cli, json_object_get(shown, "items"), why);
     view_print_member(&cli->output, &(struct view){.columns = columns[ranked]}, "items",
                       shown);
 }

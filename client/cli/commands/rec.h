@@ -19,6 +19,10 @@ rpc_command_check rec_check;
 rpc_command_check rec_check_actor;
 rpc_command_show rec_show_ranking;
 rpc_command_show rec_show_explanation;
+/* Sets each item's "because". `why` is an explanation, or NULL. */
+void rec_word_items(struct cli *cli, json_t *items, const json_t *why);
+/* Words and prints the items of a response. */
+void rec_print_items(struct cli *cli, json_t *shown, const json_t *why, bool ranked);
 enum command_exit cli_rec(struct cli *cli);
 enum command_exit cli_rec_rebuild(struct cli *cli);
 

@@ -39,6 +39,6 @@ extern const struct view timeline_view;
 
 /* views_rec.c */
 extern const struct view answer_view, ranking_view, explanation_view, derivation_view,
-    answer_source_view, answer_stage_view;
+    answer_source_view, answer_stage_view, page_view, shown_content_view;
 
 #endif

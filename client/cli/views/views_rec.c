@@ -137,6 +137,30 @@ const struct view answer_view = {
         RULE_FIELDS),
 };
 
+const struct view shown_content_view = {
+    VIEW_FIELDS(
+        {"slot", view_value},
+        {"name", view_value},
+        {"title", view_value},
+        {"body", view_value},
+        {"url", view_value},
+        {"image_url", view_value},
+        {"featured_sku_id", view_value},
+        {"answer_id", view_value},
+        {"consent_used", view_value},
+        {"experiment", view_inline, .view = &assignment_view}),
+    VIEW_COLUMNS({"SLOT", "slot"}, {"CONTENT", "name"}, {"TITLE", "title"}, {"FEATURES", "featured_sku_id"},
+                 {"VARIANT", "variant"}, {"ANSWER", "answer_id"}),
+};
+
+const struct view page_view = {
+    VIEW_FIELDS(
+        {"content", view_list_always, .view = &shown_content_view},
+        {"content_coverage", view_optional, .view = &coverage_view},
+        {"placements", view_list_always, .view = &answer_view},
+        {"merchandising_version", view_value}),
+};
+
 const struct view ranking_view = {
     VIEW_FIELDS(
         {"items", view_list_always, .view = &ranked_item_view},

@@ -17,6 +17,7 @@
 #include <souk/json.h>
 #include <souk/location.h>
 #include <souk/outcome.h>
+#include <souk/page.h>
 #include <souk/recommend.h>
 #include <souk/stock.h>
 #include <souk/stock_stream.h>

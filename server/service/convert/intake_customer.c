@@ -405,6 +405,10 @@ enum status intake_event(const struct service *service, const Souk__V1__Event *e
     TRY(service_require_id(service, "location_id", out->location_id, problem));
     TRY(intake_answer_id(service, event->answer_id, &out->answer_id, problem));
     TRY(intake_order(service, event, out, problem));
+    if (customer_event_is_of_content(out)) {
+        TRY(service_require_level(service, FEATURE_LEVEL_3,
+                                  "an impression or click without sku_id", problem));
+    }
     if (event->quantity < 0) {
         return problem_set(
             problem, STATUS_INVALID, "quantity",
@@ -420,7 +424,8 @@ enum status intake_event(const struct service *service, const Souk__V1__Event *e
     }
     if (out->sku_id.size == 0 && strcmp(refusal.field, "sku_id") == 0) {
         return problem_set(problem, refusal.status, "sku_id",
-                           "sku_id is required except for a search or a store visit");
+                           "sku_id is required except for a search or a store visit, and "
+                           "for an impression or click with an answer_id");
     }
     return problem_set(problem, refusal.status, refusal.field, "%s: %s", refusal.field,
                        refusal.message);

@@ -6,6 +6,7 @@
 #include "server/service/experiment/report_call.h"
 #include "server/service/merchandising/label_loader.h"
 #include "server/service/service_state.h"
+#include "shard/merchandising/content_slots.h"
 #include "shard/merchandising/segment.h"
 
 #define DAY_MS INT64_C(86400000)
@@ -17,7 +18,8 @@ enum {
     ATTRIBUTION_DAYS_MAX = 90,
 };
 
-_Static_assert(PLACEMENTS + NAMED_PLACEMENTS_MAX < ATTRIBUTION_PLACEMENTS_MAX,
+_Static_assert(PLACEMENTS + NAMED_PLACEMENTS_MAX + CONTENT_SLOTS_MAX <
+                   ATTRIBUTION_PLACEMENTS_MAX,
                "every placement has a tag");
 
 /* `last_ms` is the end of the report's period, or now. */

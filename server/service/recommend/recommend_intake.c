@@ -81,6 +81,7 @@ static enum status recommend_named_placement(struct recommend_run *run, const ch
     const struct named_placement *named =
         document != NULL ? merchandising_placement(document, name) : NULL;
     struct placement *copy = NULL;
+    named = named != NULL && named->slot == NULL ? named : NULL;
     if (named != NULL) {
         copy = arena_copy(run->edge.arena, &named->placement, sizeof *copy);
     }

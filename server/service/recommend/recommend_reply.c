@@ -241,10 +241,9 @@ static bool recommend_consent(const struct recommend_run *run)
            recommend_price_personalized(run);
 }
 
-static Souk__V1__ExperimentAssignment *
-recommend_experiment(const struct recommend_flow *flow, struct reply *reply)
+Souk__V1__ExperimentAssignment *recommend_reply_trial(const struct recommend_trial *trial,
+                                                      struct reply *reply)
 {
-    const struct recommend_trial *trial = &flow->enrollment.trial;
     Souk__V1__ExperimentAssignment *message =
         trial->arm != NULL ? reply_alloc(reply, sizeof *message) : NULL;
     if (message != NULL) {
@@ -296,7 +295,7 @@ void recommend_reply_answer(struct recommend_run *run, struct reply *reply,
     answer->answer_time = reply_time(reply, flow->env.wall_ms);
     const struct rule_effects effects = rule_effects_of(flow, reply);
     answer->merchandising_version = effects.version;
-    answer->experiment = recommend_experiment(flow, reply);
+    answer->experiment = recommend_reply_trial(&flow->enrollment.trial, reply);
     answer->rules = rule_effects_reply(&effects, reply, &answer->n_rules);
     answer->answer_id =
         recommend_remember(run, answer->items, answer->n_items, &effects, reply);
@@ -321,7 +320,7 @@ void recommend_reply_rank(struct recommend_run *run, struct reply *reply,
     answer->answer_time = reply_time(reply, flow->env.wall_ms);
     const struct rule_effects effects = rule_effects_of(flow, reply);
     answer->merchandising_version = effects.version;
-    answer->experiment = recommend_experiment(flow, reply);
+    answer->experiment = recommend_reply_trial(&flow->enrollment.trial, reply);
     answer->rules = rule_effects_reply(&effects, reply, &answer->n_rules);
     answer->answer_id = recommend_remember(run, items, answer->n_items, &effects, reply);
 }
@@ -392,10 +391,10 @@ enum status recommend_check(const struct recommend_run *run, struct problem *pro
     return STATUS_OK;
 }
 
-void recommend_trailers(struct recommend_run *run)
+unsigned recommend_stamps(const struct recommend_run *run,
+                          struct replica_stamp stamps[static SESSION_TOKEN_SHARDS_MAX])
 {
     const struct coverage *coverage = &run->flow.coverage;
-    struct replica_stamp stamps[SESSION_TOKEN_SHARDS_MAX];
     unsigned count = 0;
     for (enum shard_map_table table = SHARD_MAP_SKU; table <= SHARD_MAP_CUSTOMER;
          table++) {
@@ -409,5 +408,11 @@ void recommend_trailers(struct recommend_run *run)
             }
         }
     }
-    edge_trailers(&run->edge, stamps, count, false);
+    return count;
+}
+
+void recommend_trailers(struct recommend_run *run)
+{
+    struct replica_stamp stamps[SESSION_TOKEN_SHARDS_MAX];
+    edge_trailers(&run->edge, stamps, recommend_stamps(run, stamps), false);
 }

@@ -19,6 +19,12 @@ void recommend_reply_answer(struct recommend_run *run, struct reply *reply,
                             Souk__V1__RecommendResponse *answer);
 void recommend_reply_rank(struct recommend_run *run, struct reply *reply,
                           Souk__V1__RankItemsResponse *answer);
+/* NULL if the request took part in no experiment. */
+Souk__V1__ExperimentAssignment *recommend_reply_trial(const struct recommend_trial *trial,
+                                                      struct reply *reply);
+/* What was read; returns how many stamps. */
+unsigned recommend_stamps(const struct recommend_run *run,
+                          struct replica_stamp stamps[static SESSION_TOKEN_SHARDS_MAX]);
 /* What was read counts as seen. */
 void recommend_trailers(struct recommend_run *run);
 

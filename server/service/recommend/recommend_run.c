@@ -518,7 +518,9 @@ static void recommend_run_begin(struct runtime_task *task, struct moment now)
     arena_init(&run->hedges, NULL, 0, RECOMMEND_HEDGES_BYTES_MAX);
     arena_init(&run->requests, NULL, 0, RECOMMEND_ANSWER_BYTES_MAX);
     arena_charge(&run->requests, run->edge.arena->request);
-    run->plan.merchandising = merchandising_pin(run->edge.service->merchandising);
+    if (run->plan.merchandising == NULL) {
+        run->plan.merchandising = merchandising_pin(run->edge.service->merchandising);
+    }
     arena_init(&run->job_arena, NULL, 0, RECOMMEND_ANSWER_BYTES_MAX);
     arena_charge(&run->job_arena, run->edge.arena->request);
     recommend_flow_start(&run->flow, &run->plan, &tables, run->edge.arena, now);

@@ -17,7 +17,8 @@ struct recommend_run {
     struct edge edge; /* rpc is NULL inside a batch */
     const void *request;
     const struct rpc_call *caller; /* inside a batch, its stream's; until `finish` */
-    struct recommend_plan plan;
+    struct recommend_plan
+        plan;         /* a document in it is a reference that the run releases */
     bool wants_fresh; /* it says `strong`, or its stream bears a session token */
     /* Both on the home loop, once each. The answer is there; answers that come later are
      * still written into the run's memory. */

@@ -6,6 +6,7 @@
 #include "server/service/call/ordered_stream.h"
 #include "server/service/call/service_private.h"
 #include "server/service/recommend/recommend_intake.h"
+#include "server/service/recommend/recommend_page.h"
 #include "server/service/recommend/recommend_reply.h"
 
 struct recommend_response {
@@ -57,8 +58,7 @@ static void recommend_go(struct recommend_run *run, enum status status,
     recommend_run_start(run);
 }
 
-/* False when the call has failed, or starts again because the shards are other ones now. */
-static bool recommend_responds(struct recommend_run *run)
+bool recommend_responds(struct recommend_run *run)
 {
     struct problem problem;
     if (run->met_split && service_newest(run->edge.service) != run->edge.service) {
@@ -126,6 +126,7 @@ void recommend_service_register(struct service *service, struct rpc_server *serv
 {
     static const struct souk__v1__recommend_service__handlers handlers = {
         .recommend = recommend_serve,
+        .recommend_page = recommend_page,
         .rank_items = recommend_serve_rank,
         .explain_answer = recommend_explain,
         .batch_recommend = {.open = recommend_batch_open,

@@ -16,4 +16,8 @@ void recommend_batch_message(struct rpc_stream *rpc,
 void recommend_explain(struct rpc_call *rpc,
                        const Souk__V1__ExplainAnswerRequest *request, void *context);
 
+struct recommend_run;
+/* False when the call has failed, or starts again because the shards are other ones now. */
+bool recommend_responds(struct recommend_run *run);
+
 #endif

@@ -126,6 +126,25 @@ static void shop_recommend(struct rpc_call *call,
     souk__v1__recommend_service__recommend__reply(call, &answer.response);
 }
 
+/* One placement and one content, whose title is the shopper. */
+static void shop_page(struct rpc_call *call,
+                      const Souk__V1__RecommendPageRequest *request, void *context)
+{
+    Souk__V1__RecommendPageResponse response = SOUK__V1__RECOMMEND_PAGE_RESPONSE__INIT;
+    Souk__V1__ShownContent content = SOUK__V1__SHOWN_CONTENT__INIT, *contents = &content;
+    struct shop_answer answer;
+    Souk__V1__RecommendResponse *answers = &answer.response;
+    (void)context;
+    shop_fill(&answer, request->placements[1]->filter);
+    content.slot = request->content_slots[0];
+    content.title = request->customer_id;
+    content.body = request->context->device;
+    response.placements = &answers;
+    response.content = &contents;
+    response.n_placements = response.n_content = 1;
+    souk__v1__recommend_service__recommend_page__reply(call, &response);
+}
+
 /* The SKUs asked for, backwards; the last of them is unknown. */
 static void shop_rank(struct rpc_call *call, const Souk__V1__RankItemsRequest *request,
                       void *context)
@@ -286,6 +305,7 @@ static void shop_open(struct shop *shop)
 {
     static const struct souk__v1__recommend_service__handlers handlers = {
         .recommend = shop_recommend,
+        .recommend_page = shop_page,
         .rank_items = shop_rank,
         .explain_answer = shop_explain,
         .batch_recommend = {.open = shop_stream_open,
@@ -377,6 +397,32 @@ TEST(recommend, asks_with_every_field_and_reads_every_part_of_the_answer)
     EXPECT_STRING(shop.asked, "similar C-1 count=7 101 filter=price < 9 diverse=brand/2 "
                               "soft=50 session=A,B seeds=S,T cart=C stock=2/web/3/1 "
                               "at=berlin");
+}
+
+TEST(recommend, fills_a_page)
+{
+    static const char *const slots[] = {"hero"};
+    const struct souk_page_placement placements[] = {{.count = 3},
+                                                     {.filter = "price < 9"}};
+    const struct souk_recommend_page_request request = {.placements = placements,
+                                                        .placement_count = 2,
+                                                        .content_slots = slots,
+                                                        .content_slot_count = 1,
+                                                        .customer_id = "C-1",
+                                                        .extras.device = "kiosk"};
+    struct shop shop;
+    struct souk_recommend_page_reply *reply = NULL;
+    shop_open(&shop);
+    struct souk_client *client = shop_client(&shop);
+    EXPECT_EQ(souk_recommend_page(client, &request, NULL, &reply, NULL), SOUK_OK);
+    EXPECT(reply->placement_count == 1 && reply->content_count == 1);
+    EXPECT_STRING(reply->placements[0].items[0].sku_id, "price < 9");
+    EXPECT_STRING(reply->content[0].slot, "hero");
+    EXPECT_STRING(reply->content[0].title, "C-1");
+    EXPECT_STRING(reply->content[0].body, "kiosk");
+    EXPECT_STRING(reply->content[0].variant, "");
+    souk_reply_free(reply);
+    shop_close(&shop, client);
 }
 
 TEST(recommend, ranks_given_items)

@@ -139,3 +139,16 @@ TEST(exposure, a_group_that_sells_but_is_never_shown_stays_in_the_list)
     EXPECT_EQ(total.counts[EXPOSURE_IMPRESSIONS], 6);
     exposure_close(&exposure);
 }
+
+TEST(attribution, a_click_on_content_earns_what_nothing_else_is_credited_with)
+{
+    const struct step steps[] = {
+        {1, 1, CUSTOMER_EVENT_PURCHASE, NONE},   {2, 2, CUSTOMER_EVENT_CLICK, 0},
+        {3, 0, CUSTOMER_EVENT_CLICK, 1},         {4, 0, CUSTOMER_EVENT_IMPRESSION, 2},
+        {5, 2, CUSTOMER_EVENT_PURCHASE, NONE},   {6, 4, CUSTOMER_EVENT_PURCHASE, NONE},
+        {1004, 8, CUSTOMER_EVENT_PURCHASE, NONE}};
+    const struct attribution sums = sum(steps, sizeof steps);
+    EXPECT_EQ(units(sums.placements[0]), 2);
+    EXPECT_EQ(units(sums.placements[1]), 4);
+    EXPECT_EQ(units(sums.placements[2]), 0);
+}

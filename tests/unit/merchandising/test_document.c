@@ -26,6 +26,19 @@ TEST(document, a_named_placement_keeps_the_switches_of_its_base)
     merchandising_unpin(document);
 }
 
+#define SLOT "'contentSlots': [{'name': 's', 'content': [{'name': 'a'}]}]"
+#define TRIAL(placement, variant)                                                        \
+    "'experiments': [{'name': 'e', 'startTime': '2020-01-01T00:00:00Z', 'placement': "   \
+    "'" placement "', 'holdoutPercent': 5, 'variants': [{'name': 'v', " variant "}]}]"
+
+TEST(document, content_slots_need_feature_level_3)
+{
+    struct problem problem;
+    const struct merchandising *document = document_from_json("{" SLOT "}", &problem);
+    EXPECT_STRING(document->level_3_field, "content_slots");
+    merchandising_unpin(document);
+}
+
 TEST(document, a_refusal_names_the_field)
 {
     static const char *const cases[][2] = {
@@ -42,6 +55,20 @@ TEST(document, a_refusal_names_the_field)
         {"{'placements': [{'name': 'a', 'extends': 'new', 'sources': 'walk;new=walk'}]}",
          "spec.placements[0].sources"},
         {"{'timeZone': 'Mars/Olympus'}", "spec.time_zone"},
+        {"{'contentSlots': [{'name': 'new', 'content': [{'name': 'a'}]}]}",
+         "spec.content_slots[0].name"},
+        {"{'contentSlots': [{'name': 's'}]}", "spec.content_slots[0].content"},
+        {"{'contentSlots': [{'name': 's', 'content': [{'name': 'a', 'requireStock': "
+         "true}]}]}",
+         "spec.content_slots[0].content[0].require_stock"},
+        {"{" SLOT ", 'rules': [{'name': 'r', 'placements': ['s']}]}",
+         "spec.rules[0].placements[0]"},
+        {"{" SLOT ", " TRIAL("s", "'content': ['b']") "}",
+         "spec.experiments[0].variants[0].content[0]"},
+        {"{" SLOT ", " TRIAL("new", "'content': ['a']") "}",
+         "spec.experiments[0].variants[0].content"},
+        {"{" SLOT ", " TRIAL("new", "'placement': 's'") "}",
+         "spec.experiments[0].variants[0].placement"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct problem problem;

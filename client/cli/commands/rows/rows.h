@@ -18,6 +18,7 @@
     X(customer, "Customers") \
     X(segment, "Customers") \
     X(rec, "Recommendations and prices") \
+    X(page, "Recommendations and prices") \
     X(price, "Recommendations and prices") \
     X(merchandising, "Recommendations and prices") \
     X(experiment, "Recommendations and prices") \

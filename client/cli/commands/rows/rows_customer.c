@@ -116,7 +116,7 @@ static const struct command rows[] = {
       {"location", "LOCATION", "location of the event", BIND("events.location_id")},
       {"price", "AMOUNT", "unit price, such as '9.90 EUR'", BIND("events.price", bind_money)},
       {"profile", "PROFILE", "the customer's sub-profile, such as somebody they shop for", BIND("events.profile_id")},
-      {"answer", "ANSWER_ID", "the recommendation that showed the SKUs", BIND("events.answer_id")},
+      {"answer", "ANSWER_ID", "the recommendation that showed the SKUs, or the content that was shown", BIND("events.answer_id")},
       {"hold", "HOLD", "the order of a purchase, cancel or return; if it has a buyer, its own lines count instead", BIND("events.hold_id")},
       {"event-id", "ID", "idempotency key of a single event", BIND("events.event_id")}},
      RPC("EventService/RecordEvents", NULL, &recorded_events_view, .arguments = {{"events.kind", bind_event_kind}},
