@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Corrects the lots that an absolute value guessed, when a change that it includes arrives. */
+#include "shard/inventory/lot/lot_run.h"
+
+void lot_guess_undo(struct lot_run *run, struct lot_place *guessed, int64_t units)
+{
+    struct lot_flow flow = {{guessed, STOCK_BUCKET_ON_HAND, 0},
+                            {run->places[0], STOCK_BUCKET_ON_HAND, 0},
+                            units};
+    const struct level_change *change = run->change, unnamed = {0};
+    run->change = &unnamed;
+    run->correcting = true;
+    run->piece.reason = STOCK_REASON_CORRECTION;
+    run->piece.hold_id = (struct inventory_hold_id){0};
+    for (struct slice serials = change->trace.serials;
+         serials.size > 0 && flow.units > 0;) {
+        const struct slice serial = inventory_serial_next(&serials);
+        struct lot_serial *row = lot_serial_find_any(run->inventory, run->book, serial);
+        if (row != NULL && row->lot->place == guessed) {
+            lot_flow_move(run, &flow, row->lot, 1, serial, false);
+        }
+    }
+    if (change->trace.lot.size > 0) {
+        lot_flow_take_lot(run, &flow, lot_find(guessed, change->trace.lot), INT64_MAX,
+                          false);
+    }
+    for (size_t i = guessed->count; i-- > 0;) {
+        lot_flow_take_lot(run, &flow, guessed->lots[i],
+                          guessed->lots[i]->units[STOCK_BUCKET_ON_HAND], false);
+    }
+    lot_piece_write(run);
+    run->piece_lot = change->trace.lot;
+    run->change = change;
+    run->correcting = false;
+    run->piece.reason = run->whole.reason;
+    run->piece.hold_id = run->whole.hold_id;
+    lot_place_changed(run->inventory, guessed);
+}
+
+void lot_guess_give_up(struct lot_run *run, struct lot_place *place, int64_t units)
+{
+    struct lot_flow flow = {.from = {place, STOCK_BUCKET_ON_HAND, 0}, .units = units};
+    struct lot *unnamed = lot_find(place, slice_of(NULL, 0));
+    const struct level_change *change = run->change, none = {0};
+    lot_piece_add_untold(run, INT64_MAX);
+    lot_piece_write(run);
+    if (order_id_given(run->piece.hold_id)) { /* these units are not the order's */
+        run->piece.reason =
+            change->on_hand_stays ? change->reason : STOCK_REASON_CORRECTION;
+        run->piece.hold_id = (struct inventory_hold_id){0};
+    }
+    run->change = &none;
+    run->correcting = true;
+    lot_flow_take_lot(run, &flow, unnamed, lot_anonymous(unnamed, STOCK_BUCKET_ON_HAND),
+                      false);
+    if (flow.units > 0) {
+        flow.to = (struct lot_end){lot_guessed_get(run->inventory, place->level),
+                                   STOCK_BUCKET_ON_HAND, 0};
+        run->guessed = flow.to.place;
+        lot_flow_take_any(run, &flow, true);
+        lot_flow_take_any(run, &flow, false);
+    }
+    run->change = change;
+}
