@@ -252,7 +252,8 @@ struct inventory_delivery_change {
     int64_t expected_ms;   /* PUT: 0 keeps it */
     int64_t received;      /* PUT of an import: 0 keeps it */
     bool already_incoming; /* PUT */
-    bool transfer;         /* PUT of an import, with the lot in `trace` if it has one */
+    bool imported;         /* PUT: it is a transfer only if the next says so */
+    bool transfer;         /* PUT of an import; `trace.lot` is its packing list */
     int64_t occurred_ms;   /* receipts, as are the next two */
     struct inventory_trace trace;
     int64_t expire_ms;
@@ -458,6 +459,23 @@ struct inventory_message_line {
     int64_t missing;
 };
 
+/* Level 3. The steps that bring an archived redemption back (redemption.h). Do not renumber. */
+enum recall_step {
+    RECALL_NONE,
+    RECALL_SEARCH, /* to a shard whose archive may have it */
+    RECALL_FOUND,  /* to the redemption's key */
+    RECALL_DROP,   /* to the shard that found it */
+    RECALL_ABSENT, /* to the redemption's key: no archive has it, or none any more */
+};
+
+struct inventory_recall {
+    enum recall_step step;
+    uint64_t key;
+    uint64_t archive;    /* the first hash of a shard. SEARCH: the lowest to look under */
+    int64_t create_ms;   /* FOUND, DROP */
+    struct slice prices; /* FOUND */
+};
+
 /* HOLD_PREPARE and so on: the home of a hold and one SKU of it on another shard. */
 struct inventory_hold_message {
     struct inventory_hold_id hold_id;
@@ -515,6 +533,7 @@ struct inventory_hold_message {
     struct slice preferred; /* level 3; PREPARE; as of inventory_hold_create */
     bool allow_preorder;    /* level 3; PREPARE, ORDER_STEP */
     bool striped;           /* level 3; VOTE of a promotion: its stripes may be used */
+    struct inventory_recall recall; /* level 3; STATE with `prices` */
 };
 
 /* What waiting reads touch, and what the shard's memory needs. Due holds on the SKUs and

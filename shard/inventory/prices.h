@@ -26,7 +26,7 @@ enum {
 
 /* Level 2: after this, the redemption of an ended order is deleted unless it counts against a limit. */
 #define REDEMPTION_KEEP_MS (INT64_C(400) * 24 * 60 * 60 * 1000)
-/* Level 3: this long after its order has ended, a redemption is final and only on disk. */
+/* Level 3: this long after its order has ended, a redemption is only on disk. */
 #define REDEMPTION_FINAL_MS (INT64_C(30) * 24 * 60 * 60 * 1000)
 
 /* The unit price of one SKU. */

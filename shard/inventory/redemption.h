@@ -16,6 +16,12 @@
  * only once the promotion's shard has recorded that there are stripes, and has said so in a vote. If
  * the promotion gets a limit later, quotes therefore know to add up the stripes, and they sign what
  * is left of the limit.
+ *
+ * A reopened order may give its use back after it has been archived. The archive is on disk, and after a split
+ * it may be another shard's, so the state is not acknowledged until the row is back (redemption_recall.c):
+ *
+ *     STATE -> SEARCH, shard by shard --> FOUND -> DROP -> ABSENT -> ACK
+ *                 +-----------------------------------------^
  */
 #ifndef SOUK_SHARD_INVENTORY_REDEMPTION_H
 #define SOUK_SHARD_INVENTORY_REDEMPTION_H
@@ -42,6 +48,8 @@ struct redemption_group {
     /* Stored, in ROW_REDEMPTION_COUNT. */
     uint64_t archived; /* of `used`; by buyer only under the promotion's own key */
     bool striped;
+    uint64_t
+        archive; /* none of those is archived under a lower hash; by promotion only */
 };
 
 struct redemption_row {
@@ -50,8 +58,8 @@ struct redemption_row {
     struct heap_node ended;
     struct list links[REDEMPTION_INDEXES];
     struct redemption_group *groups[REDEMPTION_INDEXES];
-    uint64_t version;       /* of the hold; while archiving, the entry's index */
-    int64_t end_ms;         /* of its order; 0: open, or it ended before level 3 */
+    uint64_t version; /* of the hold; 0: recalled. While archiving, the entry's index */
+    int64_t end_ms;   /* of its order; 0: open, or it ended before level 3 */
     struct redemption view; /* its slices follow the struct */
 };
 
@@ -78,7 +86,11 @@ struct redemption_row *redemption_of_link(const struct list *link,
 void redemption_put(struct inventory *inventory, const struct redemption *view,
                     uint64_t version);
 void redemption_delete(struct inventory *inventory, struct redemption_row *row);
-/* Of a row that is in no table. */
+/* Puts an archived use back. It then counts as a row, and no longer as archived. */
+void redemption_unarchive(struct inventory *inventory, const struct redemption *view);
+/* A row that is in no table. */
+struct redemption_row *redemption_new(struct inventory *inventory,
+                                      const struct redemption *view);
 void redemption_free(struct inventory *inventory, struct redemption_row *row);
 struct hash128 redemption_buyer(const struct redemption *view);
 /* Records that the promotion, which has a row, may have uses in its stripes. */
@@ -92,6 +104,7 @@ uint64_t redemptions_digest(const struct inventory *inventory);
 /* --- redemption_archive.c: rows that are only in the store --------------------------------- */
 /* Takes a row that is in no table. */
 void redemption_archive(struct inventory *inventory, struct redemption_row *row);
+void redemption_archive_drop(struct inventory *inventory, const struct redemption *view);
 void redemption_archive_flushed(struct inventory *inventory, uint64_t index);
 /* The redemption is borrowed. Returning false ends the walk. */
 typedef bool redemption_visitor(void *context, const struct redemption *found);
@@ -104,7 +117,23 @@ MUST_USE enum status redemption_archive_count(const struct inventory *inventory,
                                               uint64_t key, struct hash128 buyer,
                                               uint64_t *count);
 
+/* --- redemption_recall.c ------------------------------------------------------------------- */
+/* `row` is the hold's, or NULL. True: the message has to wait for a search, which has begun. */
+bool redemption_recall_begin(struct inventory *inventory,
+                             const struct redemption_row *row,
+                             const struct inventory_hold_message *message);
+/* Applies any step but RECALL_ABSENT. */
+void redemption_recall_take(struct inventory *inventory,
+                            const struct inventory_hold_message *message);
+/* Not in apply. Searches this shard's archive, and turns the parcel into the next step. */
+MUST_USE enum status redemption_recall_search(const struct inventory *inventory,
+                                              struct arena *arena,
+                                              struct inventory_command *parcel);
+
 /* --- redemption.c: the promotion's shard --------------------------------------------------- */
+/* The hold's version up to which the use is over; 0 if it never ended. */
+uint64_t redemption_buried(const struct inventory *inventory,
+                           struct inventory_hold_id hold_id, uint64_t key);
 /* A PREPARE or STATE message that has prices. */
 void redemption_take(struct inventory *inventory, enum inventory_command_kind kind,
                      const struct inventory_hold_message *message);

@@ -151,7 +151,8 @@ CODEC(command_hold_line, CommandHoldLine, struct inventory_hold_line,
 
 CODEC(delivery_change, DeliveryChange, struct inventory_delivery_change,
     (BYTES, sku_id) (BYTES, location_id) (BYTES, reference) (NUMBER, quantity) (NUMBER, expected_ms)
-    (NUMBER, received) (NUMBER, already_incoming) (NUMBER, transfer) (NUMBER, occurred_ms) (NUMBER, expire_ms) TRACE_ROWS)
+    (NUMBER, received) (NUMBER, already_incoming) (NUMBER, imported) (NUMBER, transfer)
+    (NUMBER, occurred_ms) (NUMBER, expire_ms) TRACE_ROWS)
 
 CODEC(lot_label, LotLabel, struct inventory_lot_label,
     (BYTES, sku_id) (BYTES, location_id) (NUMBER, expire_ms) (NUMBER, on_hand) (NUMBER, damaged)
@@ -190,6 +191,9 @@ CODEC(hold_message_line, HoldMessageLine, struct inventory_message_line,
 CODEC(hold_message_shortage, HoldMessageShortage, struct inventory_shortage,
     (NUMBER, place, line) (NUMBER, requested) (NUMBER, available))
 
+CODEC(redemption_recall, RedemptionRecall, struct inventory_recall,
+    (ENUM, step) (NUMBER, key) (NUMBER, archive) (NUMBER, create_ms) (BYTES, prices))
+
 CODEC(hold_message, HoldMessage, struct inventory_hold_message,
     (MESSAGE, hold_id, hold_id, command_hold_id)
     (MESSAGE, request_id, request_id, hash128)
@@ -198,6 +202,7 @@ CODEC(hold_message, HoldMessage, struct inventory_hold_message,
     (LIST, items, items, item_count, INVENTORY_ORDER_ITEMS_MAX, order_item)
     (NUMBERS, replaces, replaces, replace_count, INVENTORY_REPLACES_MAX)
     (OPTIONAL, list_price, list_price, command_money, in->list_price.currency[0] != '\0')
+    (OPTIONAL, recall, recall, redemption_recall, in->recall.step != RECALL_NONE)
     (BYTES, buyer) (NUMBER, named_ms) (NUMBER, allow_preorder) (BYTES, preferred) (NUMBER, kit) (NUMBER, striped)
     (NUMBER, sku_hash) (NUMBER, version) (ENUM, state) (NUMBER, expire_ms) (NUMBER, fulfil)
     (NUMBER, code) (NUMBER, field) (NUMBER, line) (ENUM, report) (BYTES, sku_id) (BYTES, reference)

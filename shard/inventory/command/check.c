@@ -426,6 +426,23 @@ static bool check_source_update(const struct inventory_source_update *update,
     return true;
 }
 
+static bool check_recall(const struct inventory_hold_message *message, bool states,
+                         struct check_fault *fault)
+{
+    const struct inventory_recall *recall = &message->recall;
+    struct price_reader reader;
+    struct price_item item;
+    bool valid = states && message->prices.size > 0 &&
+                 (unsigned)recall->step <= RECALL_ABSENT && recall->create_ms >= 0;
+    if (valid && recall->step == RECALL_FOUND) {
+        prices_open(&reader, recall->prices);
+        valid = recall->key == message->sku_hash && prices_valid(recall->prices) &&
+                prices_next(&reader, &item);
+    }
+    return check_level_3("recall", fault) &&
+           (valid || check_refuse(fault, INVENTORY_FIELD_OTHER, "recall", "malformed"));
+}
+
 /* Another shard has made it; an old or damaged log may hold anything. */
 bool check_message(enum inventory_command_kind kind,
                    const struct inventory_hold_message *message,
@@ -438,6 +455,9 @@ bool check_message(enum inventory_command_kind kind,
                     (unsigned)message->state > HOLD_STATE_ABORTED ||
                     message->state == HOLD_STATE_TENTATIVE))) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "state", "no such state");
+    }
+    if (message->recall.step != RECALL_NONE && !check_recall(message, states, fault)) {
+        return false;
     }
     if (message->prices.size > 0 && (prepares || states)) {
         return check_level_2(true, "prices", fault) &&

@@ -87,6 +87,15 @@ void hold_ask_plan(struct inventory *inventory, struct part_row *part)
     heap_push(&inventory->asks, &part->ask);
 }
 
+static struct slice mail_pack(uint8_t **end, struct slice bytes)
+{
+    if (bytes.size > 0) {
+        bytes.data = memcpy(*end, bytes.data, bytes.size);
+        *end += bytes.size;
+    }
+    return bytes;
+}
+
 void hold_mail_put(struct inventory *inventory, enum inventory_command_kind kind,
                    uint64_t to_hash, const struct inventory_hold_message *message)
 {
@@ -95,10 +104,14 @@ void hold_mail_put(struct inventory *inventory, enum inventory_command_kind kind
     if (!inventory->leads || inventory->mail_count >= OUTBOX_MAIL_MAX) {
         return;
     }
-    mail = memory_alloc(sizeof *mail + bytes);
+    mail = memory_alloc(sizeof *mail + bytes + message->prices.size +
+                        message->reference.size);
+    uint8_t *end = (uint8_t *)(mail + 1) + bytes;
     mail->kind = kind;
     mail->to_hash = to_hash;
     mail->message = *message;
+    mail->message.prices = mail_pack(&end, message->prices);
+    mail->message.reference = mail_pack(&end, message->reference);
     if (bytes > 0) {
         memcpy(mail + 1, message->shortages, bytes);
     }
@@ -232,13 +245,18 @@ static bool parcel_mail(struct inventory *inventory, struct arena *arena,
                                              (mail->message.shortage_count + 1) *
                                                      sizeof(struct inventory_shortage) -
                                                  sizeof(struct inventory_shortage));
-    if (mail->kind == INVENTORY_HOLD_STATE) {
-        parcel_answer(inventory, arena, &out->hold_message);
-    } else {
+    out->hold_message.prices = arena_slice(arena, mail->message.prices);
+    out->hold_message.reference = arena_slice(arena, mail->message.reference);
+    enum status status = STATUS_OK;
+    if (mail->kind != INVENTORY_HOLD_STATE) {
         parcel_reply(inventory, mail->kind, arena, &out->hold_message);
+    } else if (mail->message.recall.step == RECALL_NONE) {
+        parcel_answer(inventory, arena, &out->hold_message);
+    } else if (mail->message.recall.step == RECALL_SEARCH) {
+        status = redemption_recall_search(inventory, arena, out);
     }
     free(mail);
-    return true;
+    return status == STATUS_OK; /* or it is lost, as any mail may be */
 }
 
 static void parcel_prepare(const struct hold_row *hold, const struct hold_share *share,

@@ -113,12 +113,11 @@ static enum status redemption_verdict(const struct inventory *inventory,
 
 /* --- Messages ------------------------------------------------------------------------------ */
 
-/* The hold's version up to which the use is over; 0 if it never ended. */
-static uint64_t buried_version(const struct inventory *inventory,
-                               const struct inventory_hold_message *message)
+uint64_t redemption_buried(const struct inventory *inventory,
+                           struct inventory_hold_id hold_id, uint64_t key)
 {
-    const struct request_record *record = requests_find(
-        inventory, requests_tombstone_id(message->hold_id, message->sku_hash));
+    const struct request_record *record =
+        requests_find(inventory, requests_tombstone_id(hold_id, key));
     return record != NULL && record->result_size == sizeof(uint64_t)
                ? load_be64(record->result)
                : 0;
@@ -135,7 +134,8 @@ static void redemption_bury(struct inventory *inventory,
     };
     uint8_t version[sizeof message->version];
     store_be64(version, message->version);
-    if (buried_version(inventory, message) < message->version) {
+    if (redemption_buried(inventory, message->hold_id, message->sku_hash) <
+        message->version) {
         requests_remember(inventory, &identity, slice_of(version, sizeof version));
     }
 }
@@ -145,7 +145,8 @@ static void redemption_prepare(struct inventory *inventory,
 {
     const struct redemption_row *row =
         redemption_find(inventory, message->sku_hash, message->hold_id);
-    if (row == NULL && message->version <= buried_version(inventory, message)) {
+    if (row == NULL && message->version <= redemption_buried(inventory, message->hold_id,
+                                                             message->sku_hash)) {
         return;
     }
     struct price_reader reader;
@@ -213,8 +214,17 @@ void redemption_take(struct inventory *inventory, enum inventory_command_kind ki
         redemption_prepare(inventory, message);
         return;
     }
+    if (message->recall.step != RECALL_NONE && message->recall.step != RECALL_ABSENT) {
+        redemption_recall_take(inventory, message);
+        return;
+    }
     struct redemption_row *row =
         redemption_find(inventory, message->sku_hash, message->hold_id);
+    /* An orphan is released without prices, and has no shard that would repeat the message. */
+    if (message->recall.step == RECALL_NONE && message->prices.size > 0 &&
+        redemption_recall_begin(inventory, row, message)) {
+        return;
+    }
     if (row == NULL || row->version < message->version) {
         redemption_follow(inventory, row, message);
     }

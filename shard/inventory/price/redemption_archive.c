@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Redemptions that have left memory (feature level 3). They no longer change, so they stay under the
- * first hash of the shard that wrote them, whatever their key:
+ * Redemptions that have left memory (feature level 3). They stay under the first hash of the shard that
+ * wrote them, whatever their key, unless they are recalled (redemption_recall.c):
  *
  *     key:   ROW_REDEMPTION_ARCHIVE; u8 index, be64 term, the inverted id (so the newest is first)
  *     value: u8 version, u8 given_back; in ARCHIVE_OF_PROMOTION then u8 state, bytes reference, prices
  *
- * Apply only writes these rows. Until the store has them, reads find them in `archiving`.
+ * Apply only writes these rows. Until the store has them, reads find them in `archiving`. A row there
+ * hides the stored one, so a dropped one leaves a TENTATIVE row, which no read counts or lists.
  */
 #include <stdlib.h>
 
@@ -56,6 +57,20 @@ static void archive_key(const struct inventory *inventory, struct archive_term t
     encode_be64(key, ~id->key);
 }
 
+/* The store may have a row before redemption_archive_flushed says so. */
+static struct redemption_row *archiving_find(const struct inventory *inventory,
+                                             const struct redemption_id *id)
+{
+    const struct list *archiving = &inventory->redemptions.archiving;
+    for (const struct list *link = archiving->next; link != archiving;
+         link = link->next) {
+        if (redemption_id_compare(&redemption_of_link(link, 0)->view.id, id) == 0) {
+            return redemption_of_link(link, 0);
+        }
+    }
+    return NULL;
+}
+
 /* --- Writing ------------------------------------------------------------------------------- */
 
 static void archive_put(struct inventory *inventory, const struct redemption *view,
@@ -64,6 +79,10 @@ static void archive_put(struct inventory *inventory, const struct redemption *vi
     struct flush_scratch *scratch = &inventory->scratch;
     const struct archive_term term = term_of(finds);
     archive_key(inventory, term, &view->id, &scratch->key);
+    if (view->state == HOLD_STATE_TENTATIVE) {
+        store_batch_delete(&inventory->staged, buffer_slice(&scratch->key));
+        return;
+    }
     encode_u8(&scratch->value, ROW_VERSION);
     encode_u8(&scratch->value, view->given_back);
     if (term.index == ARCHIVE_OF_PROMOTION) {
@@ -91,6 +110,19 @@ void redemption_archive(struct inventory *inventory, struct redemption_row *row)
     }
     row->version = inventory->apply.position.index;
     list_append(&inventory->redemptions.archiving, &row->links[0]);
+}
+
+void redemption_archive_drop(struct inventory *inventory, const struct redemption *view)
+{
+    struct redemption_row *row = archiving_find(inventory, &view->id);
+    if (row != NULL) {
+        list_remove(&row->links[0]);
+        redemption_free(inventory, row);
+    }
+    row = redemption_new(inventory, view);
+    row->view.state = HOLD_STATE_TENTATIVE;
+    row->view.given_back = true;
+    redemption_archive(inventory, row);
 }
 
 void redemption_archive_flushed(struct inventory *inventory, uint64_t index)
@@ -197,7 +229,8 @@ enum status redemption_archive_list(const struct inventory *inventory,
     }
     enum status status = walk_open(&walk);
     while (status == STATUS_OK && (status = walk_find(&walk)) == STATUS_OK &&
-           (status = walk_read(&walk)) == STATUS_OK && visit(context, &walk.found)) {
+           (archiving_find(inventory, &walk.found.id) != NULL ||
+            ((status = walk_read(&walk)) == STATUS_OK && visit(context, &walk.found)))) {
         store_cursor_next(walk.cursor);
     }
     return walk_close(&walk, status);
@@ -207,19 +240,6 @@ static bool use_is_striped(const struct redemption *use, uint64_t key)
 {
     return !use->given_back && use->id.key != key &&
            promotion_has_stripe(key, use->id.key);
-}
-
-/* The store may have a row before redemption_archive_flushed says so. */
-static bool use_is_archiving(const struct inventory *inventory,
-                             const struct redemption_id *id)
-{
-    const struct list *archiving = &inventory->redemptions.archiving;
-    const struct list *link = archiving->next;
-    while (link != archiving &&
-           redemption_id_compare(&redemption_of_link(link, 0)->view.id, id) != 0) {
-        link = link->next;
-    }
-    return link != archiving;
 }
 
 enum status redemption_archive_count(const struct inventory *inventory, uint64_t key,
@@ -237,7 +257,7 @@ enum status redemption_archive_count(const struct inventory *inventory, uint64_t
         inventory->options.store != NULL ? walk_open(&walk) : STATUS_NOT_FOUND;
     while (status == STATUS_OK && (status = walk_find(&walk)) == STATUS_OK) {
         *count += use_is_striped(&walk.found, key) &&
-                  !use_is_archiving(inventory, &walk.found.id);
+                  archiving_find(inventory, &walk.found.id) == NULL;
         store_cursor_next(walk.cursor);
     }
     return walk_close(&walk, status);

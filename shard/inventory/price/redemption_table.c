@@ -9,7 +9,7 @@
  * What archived redemptions still count for (level 3):
  *
  *     key:   ROW_REDEMPTION_COUNT under the same key; u8 index, be64 value (twice)
- *     value: u8 version, varint archived, u8 striped
+ *     value: u8 version, varint archived, u8 striped, [be64 archive, unless it is 0]
  */
 #include <stdlib.h>
 
@@ -214,6 +214,19 @@ static struct slice pack(uint8_t **end, struct slice bytes)
     return copy;
 }
 
+struct redemption_row *redemption_new(struct inventory *inventory,
+                                      const struct redemption *view)
+{
+    struct redemption_row *row = memory_zalloc(row_bytes(view));
+    uint8_t *end = (uint8_t *)(row + 1);
+    row->view = *view;
+    row->view.reference = pack(&end, view->reference);
+    row->view.prices = pack(&end, view->prices);
+    list_init(&row->links[0]);
+    inventory->row_bytes += row_bytes(view) + ALLOCATION_BYTES;
+    return row;
+}
+
 static struct redemption_row *row_set(struct inventory *inventory,
                                       const struct redemption *view, uint64_t version,
                                       int64_t end_ms)
@@ -221,15 +234,11 @@ static struct redemption_row *row_set(struct inventory *inventory,
     struct redemptions *table = &inventory->redemptions;
     struct redemption_row *old =
         redemption_find(inventory, view->id.key, view->id.hold_id);
-    struct redemption_row *row = memory_zalloc(row_bytes(view));
-    uint8_t *end = (uint8_t *)(row + 1);
+    struct redemption_row *row = redemption_new(inventory, view);
     struct price_reader reader;
     struct price_item item = {0};
     row->version = version;
     row->end_ms = end_ms;
-    row->view = *view;
-    row->view.reference = pack(&end, view->reference);
-    row->view.prices = pack(&end, view->prices);
     prices_open(&reader, row->view.prices);
     (void)prices_next(&reader, &item);
     const struct hash128 values[REDEMPTION_INDEXES] = {
@@ -251,7 +260,6 @@ static struct redemption_row *row_set(struct inventory *inventory,
     }
     map_insert(&table->rows, &row->node,
                hash_mix(row->view.id.key ^ row->view.id.hold_id.unique));
-    inventory->row_bytes += row_bytes(&row->view) + ALLOCATION_BYTES;
     return row;
 }
 
@@ -318,6 +326,9 @@ static void count_encode(const struct redemption_group *group,
     encode_u8(value, ROW_VERSION);
     encode_varint(value, group->archived);
     encode_u8(value, group->striped);
+    if (group->archive != 0) {
+        encode_be64(value, group->archive);
+    }
 }
 
 static void count_put(struct inventory *inventory, const struct redemption_group *group,
@@ -326,8 +337,12 @@ static void count_put(struct inventory *inventory, const struct redemption_group
     struct flush_scratch *scratch = &inventory->scratch;
     buffer_clear(&scratch->key);
     count_encode(group, index, &scratch->key, &scratch->value);
-    store_batch_put(&inventory->staged, buffer_slice(&scratch->key),
-                    buffer_slice(&scratch->value));
+    if (group_is_stored(group)) {
+        store_batch_put(&inventory->staged, buffer_slice(&scratch->key),
+                        buffer_slice(&scratch->value));
+    } else {
+        store_batch_delete(&inventory->staged, buffer_slice(&scratch->key));
+    }
     buffer_clear(&scratch->value);
 }
 
@@ -363,7 +378,8 @@ void redemption_delete(struct inventory *inventory, struct redemption_row *row)
 }
 
 /* Apply checks limits under the promotion's own key, so only there does each buyer keep a count. */
-static void row_archive(struct inventory *inventory, struct redemption_row *row)
+static unsigned row_counts(const struct inventory *inventory,
+                           const struct redemption_row *row)
 {
     struct price_reader reader;
     struct price_item item = {0};
@@ -372,13 +388,35 @@ static void row_archive(struct inventory *inventory, struct redemption_row *row)
     bool by_buyer =
         buyer_known(reader.buyer) &&
         promotion_key(item.promotion, inventory->options.hash_seed) == row->view.id.key;
-    for (unsigned i = REDEMPTIONS_OF_PROMOTION;
-         !row->view.given_back &&
-         i <= (by_buyer ? REDEMPTIONS_OF_BUYER : REDEMPTIONS_OF_PROMOTION);
-         i++) {
-        row->groups[i]->archived++;
-        row->groups[i]->used++; /* the row takes its own use along */
-        count_put(inventory, row->groups[i], i);
+    return row->view.given_back ? 0
+           : by_buyer           ? REDEMPTIONS_OF_BUYER + 1
+                                : REDEMPTIONS_OF_PROMOTION + 1;
+}
+
+void redemption_unarchive(struct inventory *inventory, const struct redemption *view)
+{
+    redemption_put(inventory, view, 0);
+    const struct redemption_row *row =
+        redemption_find(inventory, view->id.key, view->id.hold_id);
+    for (unsigned i = 0; i < row_counts(inventory, row); i++) {
+        struct redemption_group *group = row->groups[i];
+        if (group->archived > 0) {
+            group->used--;
+            group->archive = --group->archived > 0 ? group->archive : 0;
+            count_put(inventory, group, i);
+        }
+    }
+}
+
+static void row_archive(struct inventory *inventory, struct redemption_row *row)
+{
+    for (unsigned i = 0; i < row_counts(inventory, row); i++) {
+        struct redemption_group *group = row->groups[i];
+        if (group->archived++ == 0 && i == REDEMPTIONS_OF_PROMOTION) {
+            group->archive = inventory->options.range.start;
+        }
+        group->used++; /* the row takes its own use along */
+        count_put(inventory, group, i);
     }
     row_key(&inventory->scratch.key, &row->view.id);
     store_batch_delete(&inventory->staged, buffer_slice(&inventory->scratch.key));
@@ -438,6 +476,7 @@ static enum status count_load(struct inventory *inventory, const struct key_stat
     struct redemption_group *group = group_get(inventory, index, key->hash, buyer);
     group->archived = read_varint(&reader);
     group->striped = read_u8(&reader) != 0;
+    group->archive = reader_left(&reader) > 0 ? read_be64(&reader) : 0;
     group->used += group->archived;
     return reader_finish(&reader);
 }

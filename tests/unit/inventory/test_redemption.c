@@ -479,6 +479,94 @@ TEST(redemption, archived_uses_count_against_limits)
     shop_close(shop);
 }
 
+static void reopen(struct shop *shop, struct inventory_hold_id id)
+{
+    struct inventory_command undo = shop_order_command(shop, id, "unship A:1");
+    undo.order.copy = arena_slice(&shop->shards.arena,
+                                  shop_get(shop, INVENTORY_QUERY_ORDER, id)->order_copy);
+    EXPECT_OK(shop_ask(shop, undo));
+}
+
+TEST(redemption, an_archived_use_is_given_back_once)
+{
+    struct shop *shop = level_3_open(2);
+    const struct deal anna = {1, 2, 1}, ben = {2, 2, 1}, cleo = {3, 2, 1};
+    const struct inventory_hold_id undone = ship(shop, "A:1", anna, "order-1"),
+                                   kept = ship(shop, "A:1", ben, "");
+    struct redemption *found;
+    archive(shop);
+    reopen(shop, kept);
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, kept));
+    reopen(shop, undone);
+    EXPECT_EQ(uses(shop, "first", 1).total, 2);
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_CANCEL, undone));
+    for (int round = 0; round < 2; round++) {
+        EXPECT_EQ(uses(shop, "first", 1).total, 1);
+        EXPECT_EQ(uses(shop, "first", 1).by_buyer, 0);
+        EXPECT_EQ(listed(shop, (struct redemption_query){0}, &found), 2);
+        EXPECT(!found[0].given_back && found[1].given_back);
+        EXPECT_SLICE(found[1].reference, S("order-1"));
+        shop->reloads = true;
+        archive(shop);
+    }
+    (void)ship(shop, "A:1", anna, "");
+    EXPECT_STATUS(shop_ask(shop, priced(shop, "A:1", cleo)), STATUS_PROMOTION_EXHAUSTED);
+    shop_close(shop);
+}
+
+/* The promotion's key goes to a new shard, and its archive stays behind. */
+static void split_below_first(struct shop *shop)
+{
+    const uint64_t key = key_of(shop, "first");
+    const struct inventory_options *options = &world_of(shop, key)->options;
+    char name[32];
+    uint64_t cut = 0;
+    for (unsigned i = 0; cut <= options->range.start || cut > key; i++) {
+        (void)snprintf(name, sizeof name, "cut-%u", i);
+        cut = key_hash(S(name), options->hash_seed);
+    }
+    EXPECT(shards_split(&shop->shards, name));
+}
+
+TEST(redemption, archived_uses_are_given_back_despite_splits_lost_messages_and_restarts)
+{
+    static const char *const carts[] = {"A:1", "C:1 A:1", "D:1 A:1"};
+    for (uint64_t seed = 1; seed <= 24; seed++) {
+        struct shop *shop = level_3_open(1);
+        struct shards_chances chances = {.lose = 10, .repeat = 25, .die = 1};
+        struct inventory_hold_id ids[4];
+        struct redemption *found;
+        rng_init(&chances.rng, seed);
+        for (unsigned i = 0; i < 4; i++) {
+            ids[i] = ship(shop, carts[i % 3], (struct deal){1, seed % 2 * 9, 0}, "");
+        }
+        archive(shop);
+        split_below_first(shop);
+        split_below_first(shop);
+        (void)shards_split(&shop->shards, shop->skus[seed % SHOP_SKUS]);
+        for (unsigned i = 0; i < 3; i++) {
+            reopen(shop, ids[i]);
+            struct inventory_command cancel =
+                shop_order_command(shop, ids[i], "cancel A:1");
+            EXPECT_OK(shop_ask(shop, cancel));
+            shards_come_clean(&shop->shards);
+            EXPECT_EQ(uses(shop, "first", 1).total, 3 - i);
+            EXPECT_EQ(uses(shop, "first", 1).by_buyer, 3 - i);
+        }
+        reopen(shop, ids[3]);
+        struct inventory_command cancel =
+            world_change_command(INVENTORY_HOLD_CANCEL, ids[3]);
+        EXPECT_OK(shards_apply(&shop->shards, &cancel)->status);
+        shards_stumble(&shop->shards, &chances, 200);
+        shards_come_clean(&shop->shards);
+        EXPECT_EQ(listed(shop, (struct redemption_query){.hold_id = ids[3]}, &found), 1);
+        EXPECT(found[0].given_back && found[0].state == HOLD_STATE_CANCELLED);
+        EXPECT_EQ(uses(shop, "first", 1).total, 0);
+        EXPECT_EQ(uses(shop, "first", 1).by_buyer, 0);
+        shop_close(shop);
+    }
+}
+
 /* --- Any order of messages ------------------------------------------------------------------ */
 
 struct crowd {
@@ -602,12 +690,13 @@ static void put_hex(FILE *out, struct slice bytes, char after)
     EXPECT(fputc(after, out) == after);
 }
 
-static void put_rows(FILE *out, struct shop *shop, uint8_t least_kind, uint8_t most_kind)
+static void put_rows(FILE *out, struct world *world, uint8_t least_kind,
+                     uint8_t most_kind)
 {
     const struct store_scan scan = {.descending = false};
     struct store_cursor *cursor;
-    world_flush(shop->shards.worlds);
-    EXPECT_OK(store_cursor_open(shop->shards.worlds[0].store, &scan, &cursor));
+    world_flush(world);
+    EXPECT_OK(store_cursor_open(world->store, &scan, &cursor));
     for (; cursor->valid; store_cursor_next(cursor)) {
         struct key_state key;
         uint8_t kind = key_parse_state(cursor->key, &key) ? key.kind : 0;
@@ -631,7 +720,7 @@ static void put_life(FILE *out)
     shards_pull(&shop->shards);
     put_hex(out, shop->shards.parcels[0].bytes, '\n');
     shards_carry(&shop->shards);
-    put_rows(out, shop, 0, UINT8_MAX);
+    put_rows(out, shop->shards.worlds, 0, UINT8_MAX);
     shop_close(shop);
 }
 
@@ -640,9 +729,32 @@ static void put_archive(FILE *out)
     struct shop *shop = level_3_open(1);
     (void)ship(shop, "A:1", (struct deal){.buyer = 7}, "order-1");
     (void)ship(shop, "A:2", (struct deal){.buyer = 7}, "");
-    put_rows(out, shop, ROW_REDEMPTION_COUNT, ROW_REDEMPTION_ARCHIVE);
+    put_rows(out, shop->shards.worlds, ROW_REDEMPTION_COUNT, ROW_REDEMPTION_ARCHIVE);
     archive(shop);
-    put_rows(out, shop, ROW_REDEMPTION_COUNT, ROW_REDEMPTION_ARCHIVE);
+    put_rows(out, shop->shards.worlds, ROW_REDEMPTION_COUNT, ROW_REDEMPTION_ARCHIVE);
+    shop_close(shop);
+}
+
+static void put_recall(FILE *out)
+{
+    struct shop *shop = level_3_open(1);
+    struct shards *shards = &shop->shards;
+    split_below_first(shop);
+    const struct inventory_hold_id id =
+        ship(shop, "A:1", (struct deal){7, 9, 0}, "order-1");
+    (void)ship(shop, "A:1", (struct deal){8, 9, 0}, "");
+    archive(shop);
+    split_below_first(shop);
+    reopen(shop, id);
+    struct inventory_command cancel = world_change_command(INVENTORY_HOLD_CANCEL, id);
+    EXPECT_OK(shards_apply(shards, &cancel)->status);
+    for (shards_pull(shards); shards->parcel_count > 0; shards_pull(shards)) {
+        put_hex(out, shards->parcels[0].bytes, '\n');
+        shards_deliver(shards, 0);
+        shards_drop(shards, 0);
+    }
+    put_rows(out, world_of(shop, key_of(shop, "first")), ROW_REDEMPTION_COUNT,
+             ROW_REDEMPTION);
     shop_close(shop);
 }
 
@@ -671,4 +783,9 @@ TEST(redemption, prices_are_logged_sent_and_stored_in_their_golden_bytes)
 TEST(redemption, stripes_and_the_archive_are_stored_in_their_golden_bytes)
 {
     expect_golden("golden/inventory/redemption_archive.txt", put_archive);
+}
+
+TEST(redemption, a_recall_is_sent_and_stored_in_its_golden_bytes)
+{
+    expect_golden("golden/inventory/redemption_recall.txt", put_recall);
 }
