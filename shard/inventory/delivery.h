@@ -15,12 +15,13 @@
 enum {
     DELIVERIES_OF_LEVEL_MAX = 256,
     DELIVERIES_OF_REFERENCE_MAX = 10000, /* in one shard */
+    DELIVERY_LIST_BYTES_MAX = 32 << 10,  /* of a packing list */
 };
 
 /* Where a delivery's units get their lots. */
 struct delivery_origin {
     bool transfer;    /* they had them before it was made */
-    struct slice lot; /* then, if they are all of one; else empty */
+    struct slice lot; /* then its packing list (packing_list.h); empty: not known */
 };
 
 struct delivery_listed {

@@ -12,6 +12,7 @@
 #ifndef SOUK_SHARD_INVENTORY_LOTS_H
 #define SOUK_SHARD_INVENTORY_LOTS_H
 
+#include "shard/base/buffer.h"
 #include "shard/base/heap.h"
 #include "shard/base/list.h"
 #include "shard/inventory/allot.h"
@@ -76,10 +77,16 @@ int64_t lots_included_adjustment(const struct inventory *inventory,
 /* The level's incoming units that have a lot or a serial number. `level` may be NULL. */
 wide lots_named_incoming(const struct inventory *inventory,
                          const struct level_row *level);
-/* The only lot with more incoming units than `claimed` returns for it; empty if there is no such lot. */
-struct slice
-lots_sole_incoming(const struct inventory *inventory, const struct level_row *level,
-                   wide (*claimed)(const struct level_row *level, struct slice lot));
+
+/* --- lot_incoming.c --------------------------------------------------------------------------- */
+enum lots_unlisted {
+    LOTS_UNLISTED_NAMED,   /* with a lot or a serial number, first to expire first */
+    LOTS_UNLISTED_BY_LOT,  /* with a lot, and without listing their serial numbers */
+    LOTS_UNLISTED_UNNAMED, /* with neither */
+};
+/* Appends up to so many incoming units that no delivery has to a packing list. Returns their number. */
+int64_t lots_list_unlisted(const struct level_row *level, int64_t units,
+                           enum lots_unlisted which, struct buffer *list);
 
 /* --- lot_check.c: before a change that names units. False: refused in `out`. ------------------- */
 bool lots_check_adjust(struct inventory *inventory, struct sku_row *sku,
@@ -107,6 +114,8 @@ bool lots_due(const struct inventory *inventory, const struct sku_row *sku,
               int64_t now_ms);
 void lots_expire_sku(struct inventory *inventory, struct sku_row *sku);
 void lots_expire_due(struct inventory *inventory, uint32_t count_max);
+/* When a lot that the level has, in any bucket, expires; 0: never, or it has no such lot. */
+int64_t lots_expiry(const struct level_row *level, struct slice name);
 /* Sets the view's expiries. */
 void lots_view_expiries(const struct inventory *inventory, const struct level_row *level,
                         struct arena *arena, struct inventory_level *view);

@@ -30,10 +30,25 @@ struct location_row;
 
 enum {
     ORDER_PREPARE_MS = 2000, /* for a command that names no deadline */
+    BACKORDER_PLACES_MAX =
+        16, /* of one line; beyond, the newest two share the later one */
 };
 
-/* A line that was promised beyond the stock of its level. From feature level 3 on it keeps its place
- * until it ends, because it waits again if the units that it got vanish. */
+/* A place in a level's queue. */
+struct backorder_place {
+    uint64_t sequence; /* of the SKU's movement that promised the units */
+    int64_t units;
+};
+
+/* The places of a line's units, oldest first. A cart that has grown has several. The first place has all
+ * units that the others do not, and its own `units` is 0. */
+struct backorder_places {
+    uint32_t count;
+    struct backorder_place at[BACKORDER_PLACES_MAX];
+};
+
+/* A line that was promised beyond the stock of its level. From feature level 3 on it keeps its places
+ * until it ends, because it waits again if the units that it got vanish. Its last units are those that wait. */
 struct backorder {
     struct heap_node queue;  /* while it has `units` */
     struct heap_node served; /* at least while it has other units than those */
@@ -42,9 +57,12 @@ struct backorder {
     struct part_row *part;
     int64_t units; /* that wait */
     int64_t claim; /* scratch of one command; 0 between commands */
-    uint64_t
-        sequence; /* of the SKU's movement that promised them: the place in the queue */
+    /* The first units that wait, and the last that do not, as far as they have one place. */
+    struct backorder_place next;
+    struct backorder_place last_served;
     bool committed;
+    uint32_t place_count;
+    struct backorder_place places[]; /* as in struct backorder_places */
 };
 
 /* What orders keep at a level; derived from their rows. */
@@ -61,7 +79,9 @@ struct level_orders {
     wide lent_waiting; /* of `waiting`, of holds that are being replaced */
     wide lost;         /* sound units that left without being shipped */
     /* What released lines leave to the line that replaces them. */
-    uint64_t vacated_sequence;
+    struct backorder_place *vacated; /* sequence 0: units without a place */
+    size_t vacated_count;
+    size_t vacated_capacity;
     wide vacated_units; /* that did not wait */
 };
 
@@ -147,9 +167,9 @@ static inline int64_t backorder_units(const struct line_stock *stock)
 }
 struct slice backorder_channel(const struct backorder *waiting);
 void backorder_set(struct backorder *waiting, int64_t units, bool committed);
-/* Gives the line a place in its level's queue; it has none. */
-void backorder_restore(const struct hold_moved *line, int64_t units, uint64_t sequence,
-                       bool committed);
+/* Gives the line places in its level's queue; it has none. */
+void backorder_restore(const struct hold_moved *line, int64_t units,
+                       const struct backorder_places *places, bool committed);
 /* The new line of an undone shipment waits for the units that other holds count on. */
 void backorder_unshipped(struct inventory *inventory, const struct hold_moved *line);
 /* A line whose units were held without it leaves those that arrived meanwhile to older backorders. */
@@ -168,7 +188,25 @@ void backorder_report(const struct part_row *part, struct arena *arena,
 void backorder_hear(struct inventory *inventory, struct hold_row *hold,
                     const struct inventory_hold_message *message);
 
+/* --- backorder_place.c -------------------------------------------------------------------- */
+/* None, for NULL. */
+struct backorder_places backorder_places_of(const struct backorder *waiting);
+/* How many of the units that wait have this place. */
+int64_t backorder_waiting_at(const struct backorder *waiting, uint32_t place);
+/* Sets `next` and `last_served`. */
+void backorder_locate(struct backorder *waiting);
+/* The line's last units are given up, or it has only so many left. */
+void backorder_places_give_up(struct backorder *waiting, int64_t units);
+void backorder_places_limit(struct backorder *waiting, int64_t units);
+/* Leaves the places of a released line to the one that replaces it. */
+void backorder_places_vacate(struct level_orders *orders, const struct hold_moved *line);
+/* The places of a line that has just taken units: vacated ones first, and the rest at the end of the queue.
+ * True if it has inherited any. */
+bool backorder_places_join(const struct hold_moved *moved, struct backorder_places *out);
+
 /* --- backorder_queue.c -------------------------------------------------------------------- */
+/* All units that the line has taken, waiting or not. */
+int64_t backorder_line_units(const struct backorder *waiting);
 /* The level has `orders`, and is about to change; `lost` is by how many sound units. */
 void backorder_level_changed(struct inventory *inventory, struct level_row *level,
                              wide lost);

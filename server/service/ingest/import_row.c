@@ -9,6 +9,7 @@
 #include "server/service/convert/intake.h"
 #include "server/service/ingest/import_names.h"
 #include "server/service/ingest/import_persona.h"
+#include "shard/inventory/delivery.h"
 #include "shard/replica/command.h"
 
 /* Buckets beside on_hand: those that are set. */
@@ -83,13 +84,15 @@ static enum status import_take_delivery(const Souk__V1__Delivery *row,
                                         struct inventory_delivery_change *out,
                                         struct problem *problem)
 {
-    *out = (struct inventory_delivery_change){
-        .quantity = row->quantity, .received = row->received, .already_incoming = true};
+    *out = (struct inventory_delivery_change){.quantity = row->quantity,
+                                              .received = row->received,
+                                              .already_incoming = true,
+                                              .imported = true};
     TRY(check_id("delivery.sku_id", row->sku_id, &out->sku_id, problem));
     TRY(check_id("delivery.location_id", row->location_id, &out->location_id, problem));
     TRY(check_text("delivery.reference", row->reference, INVENTORY_REFERENCE_BYTES_MAX,
                    &out->reference, problem));
-    TRY(check_text("delivery.transfer_lot", row->transfer_lot, INVENTORY_ID_BYTES_MAX,
+    TRY(check_text("delivery.transfer_lot", row->transfer_lot, DELIVERY_LIST_BYTES_MAX,
                    &out->trace.lot, problem));
     out->transfer = row->transfer || out->trace.lot.size > 0;
     if (row->open != 0 || row->overdue) {

@@ -2,6 +2,8 @@
 /* Stateless validation of the commands about deliveries. */
 #include "shard/base/identifier.h"
 #include "shard/inventory/command/check_private.h"
+#include "shard/inventory/delivery.h"
+#include "shard/inventory/packing_list.h"
 
 static bool check_delivery_fields(const struct inventory_delivery_change *command,
                                   struct check_fault *fault)
@@ -35,6 +37,15 @@ bool check_delivery(const struct inventory_delivery_change *command,
     if (!identifier_valid(command->location_id)) {
         return check_refuse(fault, INVENTORY_FIELD_LOCATION_ID, "location_id",
                             "required with sku_id");
+    }
+    if (command->transfer) {
+        return check_delivery_fields(command, fault) &&
+               ((check_utf8(command->trace.lot, DELIVERY_LIST_BYTES_MAX) &&
+                 packing_valid(command->trace.lot)) ||
+                check_refuse(
+                    fault, INVENTORY_FIELD_OTHER, "transfer_lot",
+                    "must be a lot, or a list such as \"L1:4 L2#A17\" of at most "
+                    "32 KiB"));
     }
     return check_delivery_fields(command, fault) &&
            check_trace(&command->trace, command->quantity, fault) &&

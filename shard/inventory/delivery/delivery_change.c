@@ -5,6 +5,7 @@
 
 #include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/packing_list.h"
 
 static void delivery_show(const struct stock_target *target,
                           struct inventory_delivery view, struct arena *arena,
@@ -51,36 +52,85 @@ static wide delivery_incoming_delta(const struct inventory *inventory,
     return delta > uncovered ? delta : uncovered;
 }
 
-/* The open units of the level's transfers: all, or those known to be of one lot. */
-static wide delivery_transferred(const struct level_row *level, struct slice lot)
+/* Stores the delivery with fewer open units, and frees the row. Appends the units that left to `taken`. */
+static void delivery_reduce(struct inventory *inventory, const struct delivery_row *row,
+                            struct inventory_delivery view,
+                            const struct inventory_trace *trace, struct buffer *taken)
 {
-    const struct delivery_span span = delivery_span(level->location->inventory, level);
-    wide units = 0;
+    int64_t open = view.quantity - view.received;
+    struct buffer list = {0};
+    buffer_append_slice(&list, row->origin.lot);
+    packing_take(&list, delivery_open(row), delivery_open(row) - open, trace, taken);
+    packing_finish(&list, open, DELIVERY_LIST_BYTES_MAX);
+    delivery_store(inventory, row->level, row->reference->node.id, view,
+                   (struct delivery_origin){row->origin.transfer, buffer_slice(&list)});
+    buffer_close(&list);
+}
+
+/* Incoming units that have a lot or a serial number, beyond those that transfers expect. */
+static wide delivery_unexpected(const struct inventory *inventory,
+                                const struct level_row *level)
+{
+    const struct delivery_span span = delivery_span(inventory, level);
+    wide units = lots_named_incoming(inventory, level);
     for (size_t i = 0; i < span.count; i++) {
-        const struct delivery_origin *origin = &span.rows[i]->origin;
-        units += origin->transfer && (lot.size == 0 || slice_equal(lot, origin->lot))
-                     ? delivery_open(span.rows[i])
-                     : 0;
+        const struct delivery_row *row = span.rows[i];
+        struct packing_reader reader = packing_open(row->origin.lot, delivery_open(row));
+        units -= row->origin.transfer ? delivery_open(row) : 0;
+        for (struct packing_item item; packing_next(&reader, &item);) {
+            units += item.lot.size == 0 && item.serial.size == 0 ? item.units : 0;
+        }
     }
     return units;
 }
 
-/* A new delivery is a transfer if incoming units that have their lots still lack one. */
-static struct delivery_origin
-delivery_origin_of(const struct inventory *inventory, const struct level_row *level,
-                   const struct inventory_delivery_change *command)
+/* Lists up to so many unexpected units: by serial number if that fits. Returns their number. */
+static int64_t delivery_list_units(const struct level_row *level, int64_t units,
+                                   struct buffer *list)
 {
-    struct delivery_origin origin = {.transfer = true, .lot = command->trace.lot};
-    if (command->transfer) {
-        return origin;
+    wide unexpected = delivery_unexpected(level->location->inventory, level);
+    size_t before = list->size;
+    if (unexpected <= 0) {
+        return 0;
     }
-    origin.transfer =
-        command->already_incoming && lots_named_incoming(inventory, level) >
-                                         delivery_transferred(level, slice_of(NULL, 0));
-    origin.lot = origin.transfer
-                     ? lots_sole_incoming(inventory, level, delivery_transferred)
-                     : slice_of(NULL, 0);
-    return origin;
+    units = unexpected < units ? (int64_t)unexpected : units;
+    int64_t listed = lots_list_unlisted(level, units, LOTS_UNLISTED_NAMED, list);
+    if (list->size > DELIVERY_LIST_BYTES_MAX) {
+        list->size = before;
+        (void)lots_list_unlisted(level, units, LOTS_UNLISTED_BY_LOT, list);
+    }
+    return listed;
+}
+
+/* Stores a delivery that is new, is imported, or has no fewer open units than `row`. It is a transfer if
+ * it gets units that have their lots already. */
+static void delivery_extend(struct inventory *inventory, struct level_row *level,
+                            const struct delivery_row *row,
+                            struct inventory_delivery view,
+                            const struct inventory_delivery_change *command)
+{
+    int64_t open = view.quantity - view.received;
+    int64_t had = row != NULL ? delivery_open(row) : 0;
+    bool transfer = command->transfer || (row != NULL && row->origin.transfer);
+    struct buffer list = {0};
+    if (command->transfer) {
+        (void)packing_extend(&list, command->trace.lot, open);
+    } else {
+        int64_t unnamed = transfer ? open - had : open;
+        if (row != NULL) {
+            (void)packing_extend(&list, row->origin.lot, had);
+        }
+        if (command->already_incoming && !command->imported && open > had) {
+            int64_t listed = delivery_list_units(level, open - had, &list);
+            transfer = transfer || listed > 0;
+            unnamed -= listed;
+        }
+        packing_append(&list, &(struct packing_item){.units = transfer ? unnamed : 0});
+    }
+    packing_finish(&list, open, DELIVERY_LIST_BYTES_MAX);
+    delivery_store(inventory, level, command->reference, view,
+                   (struct delivery_origin){transfer, buffer_slice(&list)});
+    buffer_close(&list);
 }
 
 void delivery_put(struct inventory *inventory,
@@ -123,13 +173,18 @@ void delivery_put(struct inventory *inventory,
     buckets[STOCK_BUCKET_INCOMING] = (int64_t)incoming;
     out->created = row == NULL;
     stock_level_make(inventory, &target);
-    delivery_store(inventory, target.level, command->reference, view,
-                   row != NULL && !command->transfer
-                       ? row->origin
-                       : delivery_origin_of(inventory, target.level, command));
+    struct buffer taken = {0};
+    if (row != NULL && !command->transfer &&
+        view.quantity - view.received < delivery_open(row)) {
+        delivery_reduce(inventory, row, view, &(struct inventory_trace){0}, &taken);
+    } else {
+        delivery_extend(inventory, target.level, row, view, command);
+    }
     level_write(inventory, target.level, buckets,
                 &(struct level_change){.reason = STOCK_REASON_CORRECTION,
-                                       .reference = command->reference});
+                                       .reference = command->reference,
+                                       .transfer_lot = buffer_slice(&taken)});
+    buffer_close(&taken);
     delivery_show(&target, view, arena, out);
 }
 
@@ -161,9 +216,8 @@ delivery_take(struct inventory *inventory, const struct delivery_row *row, int64
               const struct inventory_delivery_change *command)
 {
     bool receives = delivery_receives(inventory);
-    struct buffer lot = {0}; /* outlives the row */
-    buffer_append_slice(&lot, row->origin.lot);
-    const struct level_change change = {
+    struct buffer taken = {0};
+    struct level_change change = {
         .reason = receives ? STOCK_REASON_RECEIPT : STOCK_REASON_CORRECTION,
         .reference = command->reference,
         .occurred_ms = command->occurred_ms,
@@ -172,8 +226,7 @@ delivery_take(struct inventory *inventory, const struct delivery_row *row, int64
         .included = {receives ? lots_included(inventory, row->level, command->occurred_ms,
                                               units)
                               : 0},
-        .transfer = row->origin.transfer,
-        .transfer_lot = buffer_slice(&lot)};
+        .transfer = row->origin.transfer};
     struct inventory_delivery view = row->view;
     struct level_row *level = row->level;
     int64_t buckets[STOCK_BUCKET_COUNT];
@@ -185,9 +238,10 @@ delivery_take(struct inventory *inventory, const struct delivery_row *row, int64
     } else {
         view.quantity -= units;
     }
-    delivery_store(inventory, level, command->reference, view, row->origin);
+    delivery_reduce(inventory, row, view, &command->trace, &taken);
+    change.transfer_lot = buffer_slice(&taken);
     level_write(inventory, level, buckets, &change);
-    buffer_close(&lot);
+    buffer_close(&taken);
     lots_expire_sku(inventory, level->sku);
     return view;
 }
@@ -271,6 +325,8 @@ void delivery_follow(struct inventory *inventory, struct level_row *level,
             excess < delivery_open(first) ? (int64_t)excess : delivery_open(first);
         view.received += units;
         excess -= units;
-        delivery_store(inventory, level, first->reference->node.id, view, first->origin);
+        struct buffer taken = {0};
+        delivery_reduce(inventory, first, view, &(struct inventory_trace){0}, &taken);
+        buffer_close(&taken);
     }
 }

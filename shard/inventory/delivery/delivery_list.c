@@ -4,6 +4,8 @@
 
 enum {
     DELIVERY_LOOKED_MAX = 8192, /* for one page */
+    DELIVERY_PAGE_LIST_BYTES = 512
+                               << 10, /* of packing lists; a page ends after so many */
 };
 
 static struct slice list_token(const struct inventory *inventory,
@@ -48,6 +50,7 @@ enum status inventory_deliveries(const struct inventory *inventory,
     struct delivery_listed *found = arena_alloc(arena, size * sizeof *found);
     struct page_token token = {.id = query->sku_id};
     uint32_t looked = 0;
+    size_t list_bytes = 0;
     *out = (struct delivery_page){.found = found};
     if (found == NULL) {
         return STATUS_TOO_LARGE;
@@ -76,12 +79,14 @@ enum status inventory_deliveries(const struct inventory *inventory,
                 row->view, row->origin};
             bool matches = list_matches(query->location_id, listed.location_id) &&
                            list_matches(query->reference, listed.reference);
-            if ((matches && out->count == size) || looked++ == DELIVERY_LOOKED_MAX) {
+            bool full = out->count == size || list_bytes >= DELIVERY_PAGE_LIST_BYTES;
+            if ((matches && full) || looked++ == DELIVERY_LOOKED_MAX) {
                 out->next_token = list_token(inventory, row, arena);
                 return out->next_token.size > 0 ? STATUS_OK : STATUS_TOO_LARGE;
             }
             if (matches) {
                 found[out->count++] = listed;
+                list_bytes += listed.origin.lot.size;
             }
         }
     }

@@ -3,9 +3,10 @@
  * What deliveries promise. Units that arrive first pay off the deficit, the safety stock, vanished
  * units and other channels' allotments, and then serve the backorders, oldest first. With allotments
  * a promise may be later than needed, because all lines ahead count, whichever channel they use.
+ * They also replace the units that have expired by then (outlook.h).
  */
 #include "shard/base/mutant.h"
-#include "shard/inventory/inventory_private.h"
+#include "shard/inventory/delivery/outlook.h"
 
 static int64_t promise_now(const struct level_row *level, int64_t now_ms)
 {
@@ -43,19 +44,24 @@ static int64_t promise_time(const struct level_row *level, struct slice channel,
                             wide needed, int64_t now_ms)
 {
     const struct delivery_span span = delivery_span(level->location->inventory, level);
+    struct outlook outlook = outlook_open(level, span, promise_now(level, now_ms));
     wide arrived = -promise_deficit(level);
-    for (size_t i = 0; i < span.count; i++) {
-        if (span.rows[i]->view.expected_ms < promise_now(level, now_ms)) {
+    int64_t promise_ms = 0;
+    for (size_t i = 0; i < span.count && promise_ms == 0; i++) {
+        const int64_t at_ms = span.rows[i]->view.expected_ms;
+        if (at_ms < promise_now(level, now_ms)) {
             continue;
         }
-        arrived += delivery_open(span.rows[i]);
-        if (arrived > 0 &&
-            allot_balance_after(level, channel,
-                                promise_usable(level, channel, arrived)) >= needed) {
-            return span.rows[i]->view.expected_ms;
+        arrived += delivery_open(span.rows[i]) - outlook_expire(&outlook, at_ms);
+        if (arrived > 0) {
+            wide units = allot_balance_after(level, channel,
+                                             promise_usable(level, channel, arrived));
+            promise_ms = units >= needed ? at_ms : 0;
+            outlook_serve(&outlook, units, at_ms);
         }
     }
-    return 0;
+    outlook_close(&outlook);
+    return promise_ms;
 }
 
 wide delivery_preorder_limit(const struct level_row *level, struct slice channel,
@@ -77,6 +83,11 @@ int64_t delivery_promise(const struct level_row *level, struct slice channel, wi
     return promise_time(level, channel, units + level_waiting(level), now_ms);
 }
 
+static uint64_t last_place(const struct backorder *line)
+{
+    return line->places[line->place_count - 1].sequence;
+}
+
 int64_t inventory_hold_promise(const struct inventory *inventory,
                                struct inventory_hold_id id, struct slice sku_id,
                                struct slice location_id, int64_t now_ms)
@@ -94,7 +105,7 @@ int64_t inventory_hold_promise(const struct inventory *inventory,
         const struct backorder *line =
             CONTAINER_OF(queue->nodes[i], const struct backorder, queue);
         if (order_id_equal(line->part != NULL ? line->part->id : line->hold->id, id) &&
-            (last == NULL || line->sequence > last->sequence)) {
+            (last == NULL || last_place(line) > last_place(last))) {
             last = line;
         }
     }
@@ -105,7 +116,10 @@ int64_t inventory_hold_promise(const struct inventory *inventory,
     for (size_t i = 0; i < queue->count; i++) {
         const struct backorder *line =
             CONTAINER_OF(queue->nodes[i], const struct backorder, queue);
-        needed += line->sequence <= last->sequence ? line->units : 0;
+        for (uint32_t k = 0;
+             k < line->place_count && line->places[k].sequence <= last_place(last); k++) {
+            needed += backorder_waiting_at(line, k);
+        }
     }
     return promise_time(level, backorder_channel(last), needed, now_ms);
 }

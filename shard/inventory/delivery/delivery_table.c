@@ -3,7 +3,8 @@
  * Deliveries in memory and in the store. A row lies under its SKU's hash:
  *
  *     id:    sku_id NUL location_id NUL reference
- *     value: version, varint quantity, varint received, varint expected_ms
+ *     value: version, varint quantity, varint received, varint expected_ms,
+ *            [a transfer: u8 1, [bytes packing list]]
  */
 #include <stdlib.h>
 

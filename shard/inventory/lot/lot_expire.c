@@ -83,6 +83,16 @@ void lots_expire_due(struct inventory *inventory, uint32_t count_max)
     }
 }
 
+int64_t lots_expiry(const struct level_row *level, struct slice name)
+{
+    const struct inventory *inventory = level->location->inventory;
+    const struct lot *lot =
+        lot_find(lot_place_find(inventory, lot_book(inventory, level->sku),
+                                level->location->node.id),
+                 name);
+    return lot != NULL ? lot->expire_ms : 0;
+}
+
 void lots_view_expiries(const struct inventory *inventory, const struct level_row *level,
                         struct arena *arena, struct inventory_level *view)
 {

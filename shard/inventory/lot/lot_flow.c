@@ -2,6 +2,7 @@
 /* Chooses the units of one flow, and moves them: those that the change names, then those that expire first. */
 #include "shard/base/mutant.h"
 #include "shard/inventory/lot/lot_run.h"
+#include "shard/inventory/packing_list.h"
 
 /* A lot that the change names, or the unnamed one. */
 static struct lot *run_lot(struct lot_run *run, struct lot_place *place)
@@ -62,10 +63,34 @@ static bool flow_labels(const struct lot_flow *flow)
     return !flow_from_stock(flow) || flow->from.condition == STOCK_BUCKET_INCOMING;
 }
 
+static bool flow_from_incoming(const struct lot_flow *flow)
+{
+    return flow_from_stock(flow) && flow->from.condition == STOCK_BUCKET_INCOMING;
+}
+
+/* The lot of the next unit that the packing list has without a serial number. */
+static struct lot *flow_listed_blank(struct lot_run *run, const struct lot_flow *flow)
+{
+    struct packing_reader reader = packing_open(run->change->transfer_lot, INT64_MAX);
+    int64_t before = run->listed_blanks++;
+    for (struct packing_item item; packing_next(&reader, &item);) {
+        if (item.serial.size == 0 && (before -= item.units) < 0) {
+            return lot_find(flow->from.place, item.lot);
+        }
+    }
+    return NULL;
+}
+
 /* The lot with an anonymous unit that can get a new serial number. */
-static struct lot *flow_blank(const struct lot_run *run, const struct lot_flow *flow)
+static struct lot *flow_blank(struct lot_run *run, const struct lot_flow *flow)
 {
     const struct lot_place *place = flow->from.place;
+    struct lot *listed = flow_from_incoming(flow) && run->change->trace.lot.size == 0
+                             ? flow_listed_blank(run, flow)
+                             : NULL;
+    if (lot_anonymous(listed, flow->from.condition) > 0) {
+        return listed;
+    }
     const struct slice names[] = {run->change->trace.lot, slice_of(NULL, 0)};
     for (size_t i = 0; i < 2; i++) {
         struct lot *lot = lot_find(place, names[i]);
@@ -129,7 +154,7 @@ void lot_flow_take_lot(struct lot_run *run, struct lot_flow *flow, struct lot *l
     if (lot == NULL || left <= 0) {
         return;
     }
-    if (anonymous > 0 && !(run->named_only && lot->name.size == 0)) {
+    if (anonymous > 0) {
         lot_flow_move(run, flow, lot, anonymous, slice_of(NULL, 0), flow_labels(flow));
         left -= anonymous;
     }
@@ -172,6 +197,48 @@ void lot_flow_take_any(struct lot_run *run, struct lot_flow *flow, bool first_pa
     }
 }
 
+/* Takes the listed units that are still incoming. If the change names a lot, only those of that lot and
+ * those without one. */
+static void flow_take_list(struct lot_run *run, struct lot_flow *flow, struct slice list)
+{
+    const struct slice name = run->change->trace.lot;
+    struct packing_reader reader = packing_open(list, INT64_MAX);
+    for (struct packing_item item; flow->units > 0 && packing_next(&reader, &item);) {
+        if (name.size > 0 && item.lot.size > 0 && !slice_equal(name, item.lot)) {
+            continue;
+        }
+        if (item.serial.size == 0) {
+            lot_flow_take_lot(run, flow, lot_find(flow->from.place, item.lot), item.units,
+                              true);
+            continue;
+        }
+        const struct lot_serial *row =
+            lot_serial_find(run->inventory, run->book, item.serial);
+        if (row != NULL && row->lot->place == flow->from.place &&
+            row->condition == STOCK_BUCKET_INCOMING) {
+            lot_flow_move(run, flow, row->lot, 1, row->node.id, true);
+        }
+    }
+}
+
+/* A delivery's own units, then those of no delivery. Of these, a transfer prefers the ones that have their
+ * lots, and any other change the ones that do not. */
+static void flow_take_incoming(struct lot_run *run, struct lot_flow *flow)
+{
+    const bool named = run->change->trace.lot.size > 0;
+    flow_take_list(run, flow, run->change->transfer_lot);
+    for (int pass = 0; pass < 2 && flow->units > 0 && !named; pass++) {
+        struct buffer list = {0};
+        (void)lots_list_unlisted(flow->from.place->level, flow->units,
+                                 run->change->transfer == (pass == 0)
+                                     ? LOTS_UNLISTED_NAMED
+                                     : LOTS_UNLISTED_UNNAMED,
+                                 &list);
+        flow_take_list(run, flow, buffer_slice(&list));
+        buffer_close(&list);
+    }
+}
+
 void lot_flow_run(struct lot_run *run, struct lot_flow flow)
 {
     const struct slice name = run->change->trace.lot;
@@ -179,19 +246,11 @@ void lot_flow_run(struct lot_run *run, struct lot_flow flow)
     if (run_has_serials(run)) {
         flow_take_serials(run, &flow);
     }
+    if (flow_from_incoming(&flow)) {
+        flow_take_incoming(run, &flow);
+    }
     for (int pass = 0; pass < 2 && name.size > 0; pass++) {
         lot_flow_take_lot(run, &flow, lot_find(from, name), INT64_MAX, pass == 0);
-    }
-    /* Out of `incoming`, a transfer takes the units that have their lots; any other change, purchases. */
-    if (flow_labels(&flow) && flow_from_stock(&flow) && name.size == 0 &&
-        run->change->transfer) {
-        run->named_only = true;
-        if (run->change->transfer_lot.size > 0) {
-            lot_flow_take_lot(run, &flow, lot_find(from, run->change->transfer_lot),
-                              INT64_MAX, true);
-        }
-        lot_flow_take_any(run, &flow, true);
-        run->named_only = false;
     }
     if (flow_labels(&flow) && (name.size > 0 || flow_from_stock(&flow))) {
         lot_flow_take_lot(run, &flow, lot_find(from, slice_of(NULL, 0)), INT64_MAX, true);

@@ -110,24 +110,3 @@ void lots_widen(struct inventory *inventory, const struct level_row *level,
         buckets[c] -= named[c] < buckets[c] ? named[c] : buckets[c];
     }
 }
-
-struct slice
-lots_sole_incoming(const struct inventory *inventory, const struct level_row *level,
-                   wide (*claimed)(const struct level_row *level, struct slice lot))
-{
-    const struct lot_place *place = lot_place_find(
-        inventory, lot_book(inventory, level->sku), level->location->node.id);
-    struct slice found = {0};
-    for (size_t i = 0; place != NULL && i < place->count; i++) {
-        const struct lot *lot = place->lots[i];
-        if (lot->name.size == 0 || lot->units[STOCK_BUCKET_INCOMING] == 0 ||
-            lot->units[STOCK_BUCKET_INCOMING] <= claimed(level, lot->name)) {
-            continue;
-        }
-        if (found.size > 0) {
-            return slice_of(NULL, 0);
-        }
-        found = lot->name;
-    }
-    return found;
-}

@@ -43,6 +43,7 @@ struct lot {
     struct slice name; /* empty: the unnamed lot */
     int64_t expire_ms; /* 0: never */
     int64_t units[LOT_CONDITIONS_END];
+    int64_t listed;       /* scratch of lot_incoming.c; else 0 */
     struct heap *serials; /* of each condition, by name; NULL until there is one */
 };
 
@@ -51,6 +52,7 @@ struct lot_serial {
     struct heap_node in_lot;
     struct lot *lot;
     enum stock_bucket condition;
+    bool listed; /* scratch of lot_incoming.c; else false */
 };
 
 /* Units that steps have named: a serial number, or some of a place's lot. */

@@ -31,7 +31,7 @@ struct lot_run {
     int64_t piece_units;
     struct slice piece_lot; /* of a lot that stays until the run ends */
     struct buffer piece_serials;
-    bool named_only; /* flows leave anonymous units of the unnamed lot */
+    int64_t listed_blanks; /* units of the packing list that got a serial number */
     bool correcting; /* the pieces make or undo a guess, and are no part of the change */
 };
 

@@ -18,14 +18,14 @@ enum {
 
 static bool backorder_less(const struct heap_node *a, const struct heap_node *b)
 {
-    return CONTAINER_OF(a, const struct backorder, queue)->sequence <
-           CONTAINER_OF(b, const struct backorder, queue)->sequence;
+    return CONTAINER_OF(a, const struct backorder, queue)->next.sequence <
+           CONTAINER_OF(b, const struct backorder, queue)->next.sequence;
 }
 
 static bool backorder_newer(const struct heap_node *a, const struct heap_node *b)
 {
-    return CONTAINER_OF(a, const struct backorder, served)->sequence >
-           CONTAINER_OF(b, const struct backorder, served)->sequence;
+    return CONTAINER_OF(a, const struct backorder, served)->last_served.sequence >
+           CONTAINER_OF(b, const struct backorder, served)->last_served.sequence;
 }
 
 struct level_orders *level_orders_get(struct level_row *level)
@@ -46,6 +46,7 @@ void level_orders_free(struct level_orders *orders)
         heap_close(&orders->queue);
         heap_close(&orders->served);
         list_remove(&orders->refill);
+        free(orders->vacated);
         free(orders);
     }
 }
@@ -92,27 +93,35 @@ void backorder_set(struct backorder *waiting, int64_t units, bool committed)
     allot_wait(waiting->level, backorder_channel(waiting), (wide)units - waiting->units);
     waiting->units = units;
     waiting->committed = committed;
-    if (units == 0) {
-        heap_remove(&orders->queue, &waiting->queue);
-    } else if (waiting->queue.place == 0) {
+    heap_remove(&orders->queue, &waiting->queue);
+    heap_remove(&orders->served, &waiting->served);
+    backorder_locate(waiting);
+    if (units > 0) {
         heap_push(&orders->queue, &waiting->queue);
     }
-    if (waiting->served.place == 0) {
-        heap_push(&orders->served, &waiting->served);
-    }
+    heap_push(&orders->served, &waiting->served);
 }
 
-void backorder_restore(const struct hold_moved *line, int64_t units, uint64_t sequence,
-                       bool committed)
+void backorder_restore(const struct hold_moved *line, int64_t units,
+                       const struct backorder_places *places, bool committed)
 {
-    struct backorder *waiting = memory_alloc(sizeof *waiting);
+    size_t bytes = places->count * sizeof places->at[0];
+    struct backorder *waiting = memory_alloc(sizeof *waiting + bytes);
     *waiting = (struct backorder){.level = line->level,
                                   .hold = line->hold,
                                   .part = line->part,
-                                  .sequence = sequence};
+                                  .place_count = places->count};
+    memcpy(waiting->places, places->at, bytes);
     (void)level_orders_get(line->level);
     line->stock->waiting = waiting;
     backorder_set(waiting, units, committed);
+}
+
+static void backorder_append(const struct hold_moved *line, int64_t units, bool committed)
+{
+    const struct backorder_places last = {
+        .count = 1, .at[0].sequence = line->level->sku->movement_sequence};
+    backorder_restore(line, units, &last, committed);
 }
 
 void backorder_drop(struct line_stock *stock)
@@ -165,19 +174,15 @@ static void backorder_join(const struct hold_moved *moved)
 {
     struct line_stock *stock = moved->stock;
     int64_t units = level_clip((wide)backorder_units(stock) + backorder_beyond(moved));
-    struct level_orders *orders = moved->level->orders;
-    uint64_t sequence = stock->waiting != NULL ? stock->waiting->sequence
-                                               : moved->level->sku->movement_sequence;
     bool committed = stock->waiting != NULL && stock->waiting->committed;
-    bool inherits = orders != NULL && orders->vacated_sequence != 0 &&
-                    orders->vacated_sequence < sequence;
-    if (inherits) {
-        sequence = orders->vacated_sequence;
-        orders->vacated_sequence = 0;
+    struct backorder_places places;
+    if (units == 0 && moved->level->orders == NULL) {
+        return;
     }
+    bool inherits = backorder_places_join(moved, &places);
     if (units > 0 || inherits || stock->waiting != NULL) {
         backorder_drop(stock);
-        backorder_restore(moved, units, sequence, committed);
+        backorder_restore(moved, units, &places, committed);
     }
 }
 
@@ -185,7 +190,7 @@ void backorder_unshipped(struct inventory *inventory, const struct hold_moved *l
 {
     int64_t units = backorder_lacking(level_unpromised(line->level), line->quantity);
     if (units > 0) {
-        backorder_restore(line, units, line->level->sku->movement_sequence, true);
+        backorder_append(line, units, true);
         backorder_level_changed(inventory, line->level, 0);
         backorder_changed(inventory, line->hold, line->part);
     }
@@ -196,8 +201,7 @@ void backorder_yield(struct inventory *inventory, const struct hold_moved *line)
     int64_t units = backorder_units(line->stock);
     if (units < line->quantity && level_waiting(line->level) > units) {
         backorder_drop(line->stock);
-        backorder_restore(line, line->quantity, line->level->sku->movement_sequence,
-                          false);
+        backorder_append(line, line->quantity, false);
         backorder_level_changed(inventory, line->level, 0);
         backorder_changed(inventory, line->hold, line->part);
     }
@@ -207,12 +211,8 @@ void backorder_yield(struct inventory *inventory, const struct hold_moved *line)
 static void backorder_vacate(struct inventory *inventory, const struct hold_moved *moved)
 {
     struct level_orders *orders = level_orders_get(moved->level);
-    const struct backorder *waiting = moved->stock->waiting;
     orders->vacated_units += moved->quantity - backorder_units(moved->stock);
-    if (waiting != NULL &&
-        (orders->vacated_sequence == 0 || waiting->sequence < orders->vacated_sequence)) {
-        orders->vacated_sequence = waiting->sequence;
-    }
+    backorder_places_vacate(orders, moved);
     state_changed(&inventory->refills, &orders->refill);
 }
 
@@ -225,6 +225,9 @@ static void backorder_reduce(const struct hold_moved *moved, enum stock_reason r
     int64_t units = waiting->units > given_up ? waiting->units - given_up : 0;
     if (reason == STOCK_REASON_FULFIL) {
         units = waiting->units < moved->left ? waiting->units : moved->left;
+        backorder_places_limit(waiting, moved->left);
+    } else {
+        backorder_places_give_up(waiting, given_up);
     }
     if (units == 0 && (!level_rules_3(moved->level) || (!commits && moved->left == 0))) {
         backorder_drop(moved->stock);

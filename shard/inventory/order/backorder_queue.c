@@ -80,6 +80,11 @@ static struct hold_moved queue_line(const struct backorder *waiting)
                : hold_line_moved(waiting->hold, i, hold_line_taken(waiting->hold, i));
 }
 
+int64_t backorder_line_units(const struct backorder *waiting)
+{
+    return queue_line(waiting).quantity;
+}
+
 static void queue_change(struct inventory *inventory, struct backorder *waiting,
                          int64_t units)
 {
@@ -130,6 +135,7 @@ static void queue_take_back(struct inventory *inventory, struct level_orders *or
         wide taken = -allot_balance(level, backorder_channel(newest));
         taken = taken < orders->lost ? taken : orders->lost;
         taken = taken < ready ? taken : ready;
+        taken = taken < newest->last_served.units ? taken : newest->last_served.units;
         if (ready <= 0 && newest->units > 0) {
             heap_remove(&orders->served, &newest->served);
         } else if (taken <= 0) {
@@ -156,8 +162,9 @@ static void queue_serve(struct inventory *inventory, struct level_orders *orders
         if (spare <= 0) {
             passed_add(&passed, &orders->queue, &first->queue);
         } else {
-            queue_change(inventory, first,
-                         spare < first->units ? first->units - (int64_t)spare : 0);
+            int64_t served =
+                spare < first->next.units ? (int64_t)spare : first->next.units;
+            queue_change(inventory, first, first->units - served);
         }
     }
     passed_return(&passed, &orders->queue);
@@ -172,6 +179,8 @@ void backorder_fill(struct inventory *inventory)
         queue_charge(inventory, orders->level);
         queue_serve(inventory, orders);
         orders->lost = orders->vacated_units = 0;
-        orders->vacated_sequence = 0;
+        free(orders->vacated);
+        orders->vacated = NULL;
+        orders->vacated_count = orders->vacated_capacity = 0;
     }
 }

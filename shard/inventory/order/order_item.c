@@ -440,16 +440,15 @@ static void item_adopt(struct inventory *inventory, const struct order_step *ste
         item_line_of(inventory, step->donor, item, item->origin);
     const struct hold_moved moved = item_moved(step, item, line->level);
     int64_t waiting = backorder_units(from.stock);
-    bool queued = from.stock->waiting != NULL;
-    uint64_t sequence = queued ? from.stock->waiting->sequence : 0;
+    const struct backorder_places places = backorder_places_of(from.stock->waiting);
     if (from.part != NULL) {
         hold_part_refuse_borrower(inventory, from.part);
     }
     hold_move(inventory, &from, STOCK_REASON_RELEASE);
     item_reduce(inventory, &from, false);
     hold_move(inventory, &moved, STOCK_REASON_HOLD);
-    if (queued) {
-        backorder_restore(line, waiting, sequence, false);
+    if (places.count > 0) {
+        backorder_restore(line, waiting, &places, false);
         backorder_changed(inventory, line->hold, line->part);
     }
     /* A recovery has lost the commit at the hold's shard only. A part has one state. */

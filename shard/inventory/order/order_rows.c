@@ -189,6 +189,9 @@ void order_step_free(struct order_step *step)
 /* Level 3, beside `missing`: nothing of the line waits, but it has a place in the queue. */
 static const uint64_t STOCK_SERVED = UINT64_C(1) << 63;
 
+/* Level 3, beside the units that wait: the number of further places follows the first, and then each. */
+static const uint64_t STOCK_PLACES = UINT64_C(1) << 63;
+
 static bool stock_plain(const struct line_stock *stock)
 {
     return stock->waiting == NULL && stock->missing == 0;
@@ -198,9 +201,34 @@ static void put_stock(struct buffer *out, const struct line_stock *stock)
 {
     bool served = stock->waiting != NULL && stock->waiting->units == 0;
     encode_varint(out, (uint64_t)stock->missing | (served ? STOCK_SERVED : 0));
-    encode_varint(out, (uint64_t)backorder_units(stock));
-    if (stock->waiting != NULL) {
-        encode_varint(out, stock->waiting->sequence);
+    const struct backorder_places places = backorder_places_of(stock->waiting);
+    encode_varint(out, (uint64_t)backorder_units(stock) |
+                           (places.count > 1 ? STOCK_PLACES : 0));
+    if (places.count > 0) {
+        encode_varint(out, places.at[0].sequence);
+    }
+    if (places.count > 1) {
+        encode_varint(out, places.count - 1);
+    }
+    for (uint32_t i = 1; i < places.count; i++) {
+        encode_varint(out, places.at[i].sequence);
+        encode_varint(out, (uint64_t)places.at[i].units);
+    }
+}
+
+static void get_places(struct reader *reader, bool several, struct backorder_places *out)
+{
+    out->at[0] = (struct backorder_place){.sequence = read_varint(reader)};
+    out->count = 1 + (several ? get_u32(reader, BACKORDER_PLACES_MAX - 1) : 0);
+    for (uint32_t i = 1; i < out->count; i++) {
+        out->at[i].sequence = read_varint(reader);
+        out->at[i].units = get_number(reader, INT64_MAX);
+        if (out->at[i].units == 0 || out->at[i].sequence <= out->at[i - 1].sequence) {
+            reader_fail(reader);
+        }
+    }
+    if (several && out->count == 1) {
+        reader_fail(reader);
     }
 }
 
@@ -211,11 +239,15 @@ static void get_stock(struct reader *reader, const struct hold_moved *line,
     uint64_t missing = read_varint(reader);
     bool served = missing & STOCK_SERVED;
     line->stock->missing = (int64_t)(missing & ~STOCK_SERVED);
-    int64_t units = get_number(reader, line->level != NULL ? line->quantity : 0);
-    if (served && (units > 0 || line->level == NULL)) {
+    uint64_t waiting = read_varint(reader);
+    int64_t units = (int64_t)(waiting & ~STOCK_PLACES);
+    if (units > (line->level != NULL ? line->quantity : 0) ||
+        (served ? units > 0 || line->level == NULL : waiting == STOCK_PLACES)) {
         reader_fail(reader);
     } else if (units > 0 || served) {
-        backorder_restore(line, units, read_varint(reader), committed);
+        struct backorder_places places;
+        get_places(reader, waiting & STOCK_PLACES, &places);
+        backorder_restore(line, units, &places, committed);
     }
 }
 

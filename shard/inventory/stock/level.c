@@ -174,6 +174,14 @@ static void level_record(struct inventory *inventory, struct level_row *level,
                          struct level_row *to, struct inventory_movement *movement,
                          const struct level_change *change)
 {
+    /* Deliveries first, so that the lots of those that count as received are the ones to leave. */
+    if (movement->after[STOCK_BUCKET_INCOMING] < level->buckets[STOCK_BUCKET_INCOMING]) {
+        delivery_follow(inventory, level, movement->after[STOCK_BUCKET_INCOMING]);
+    }
+    if (to != NULL &&
+        movement->to.after[STOCK_BUCKET_INCOMING] < to->buckets[STOCK_BUCKET_INCOMING]) {
+        delivery_follow(inventory, to, movement->to.after[STOCK_BUCKET_INCOMING]);
+    }
     if (level->sku->lots != SKU_LOTS_NONE) {
         lots_follow(inventory, level, to, movement, change);
     } else {
@@ -204,9 +212,6 @@ static void level_become(struct inventory *inventory, struct level_row *level,
     if (level->location->count != NULL &&
         buckets[STOCK_BUCKET_ON_HAND] != level->buckets[STOCK_BUCKET_ON_HAND]) {
         count_capture(inventory, level);
-    }
-    if (buckets[STOCK_BUCKET_INCOMING] < level->buckets[STOCK_BUCKET_INCOMING]) {
-        delivery_follow(inventory, level, buckets[STOCK_BUCKET_INCOMING]);
     }
     inventory->units_on_hand +=
         (wide)buckets[STOCK_BUCKET_ON_HAND] - level->buckets[STOCK_BUCKET_ON_HAND];

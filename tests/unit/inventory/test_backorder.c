@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who gets a level's units at feature level 3, when features meet. Line A only anchors the hold. */
+#include <stdio.h>
+
 #include "tests/lib/test.h"
 #include "tests/unit/inventory/shop.h"
 
@@ -125,6 +127,61 @@ SHOP_TEST(a_replaced_cart_keeps_its_place)
     first = held(shop, "A:3 B:2", "", &first);
     receive(shop, -1);
     EXPECT_HOLD(first, "held A:3@L1 B:2@L1 backordered=1");
+}
+
+SHOP_TEST(a_cart_that_grows_keeps_its_place_only_for_the_units_that_it_had)
+{
+    stock(shop, 0, 40);
+    shop->reloads = true;
+    struct inventory_hold_id first = held(shop, "A:1 B:1", "", NULL);
+    const struct inventory_hold_id second = held(shop, "A:1 B:2", "", NULL);
+    first = held(shop, "A:1 B:4", "", &first);
+    const struct inventory_hold_id third = held(shop, "A:1 B:2", "", NULL);
+    first = held(shop, "A:1 B:9", "", &first);
+    first = held(shop, "A:1 B:6", "", &first);
+    receive(shop, 3);
+    EXPECT_HOLD(first, "held A:1@L1 B:6@L1 backordered=5");
+    EXPECT_HOLD(second, "held A:1@L1 B:2@L1");
+    receive(shop, 6);
+    EXPECT_HOLD(first, "held A:1@L1 B:6@L1 backordered=1");
+    EXPECT_HOLD(third, "held A:1@L1 B:2@L1");
+    receive(shop, -7);
+    EXPECT_HOLD(first, "held A:1@L1 B:6@L1 backordered=5");
+    EXPECT_HOLD(second, "held A:1@L1 B:2@L1 backordered=1");
+    EXPECT_HOLD(third, "held A:1@L1 B:2@L1 backordered=2");
+}
+
+SHOP_TEST(the_places_of_a_grown_cart_last_through_a_merge_and_a_shipment)
+{
+    stock(shop, 0, 40);
+    struct inventory_hold_id first = held(shop, "A:1 B:2", "", NULL);
+    const struct inventory_hold_id second = held(shop, "A:1 B:2", "", NULL);
+    first = held(shop, "A:1 B:5", "", &first);
+    const struct inventory_hold_id merged = held(shop, "A:1", "", NULL);
+    EXPECT_OK(shop_ask(shop, shop_merge_command(merged, first)));
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, merged));
+    receive(shop, 3);
+    EXPECT_OK(shop_order(shop, merged, "ship B:2"));
+    EXPECT_OK(shop_order(shop, merged, "cancel B:1"));
+    receive(shop, 2);
+    EXPECT_HOLD(second, "held A:1@L1 B:2@L1");
+    receive(shop, -1);
+    EXPECT_HOLD(second, "held A:1@L1 B:2@L1");
+}
+
+SHOP_TEST(a_cart_that_grows_very_often_does_not_jump_the_queue)
+{
+    stock(shop, 0, 200);
+    struct inventory_hold_id first = held(shop, "A:1 B:1", "", NULL), other = first;
+    for (int units = 2; units <= 20; units++) {
+        char lines[32];
+        (void)snprintf(lines, sizeof lines, "A:1 B:%d", units);
+        other = held(shop, "A:1 B:1", "", NULL);
+        first = held(shop, lines, "", &first);
+    }
+    receive(shop, 38);
+    EXPECT_HOLD(other, "held A:1@L1 B:1@L1");
+    EXPECT_HOLD(first, "held A:1@L1 B:20@L1 backordered=1");
 }
 
 SHOP_TEST(a_replaced_cart_keeps_units_that_were_allotted_since)

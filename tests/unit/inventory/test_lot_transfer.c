@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Lots and serial numbers in transfers and deliveries. */
+#include "shard/inventory/delivery.h"
 #include "tests/unit/inventory/lot_shop.h"
 
 SHOP_TEST(lots_follow_transfers_and_a_recall_stops_one)
@@ -94,4 +95,173 @@ SHOP_TEST(a_delivery_is_received_into_lots)
     EXPECT_LOTS('C', "@L1=0i3 z@L1=4:s1:s2:s3:s4");
     EXPECT_OK(receive(shop, "B@L1", 0, "v", -1));
     EXPECT_EQ(shop->outcome.level.buckets[DAMAGED], 1);
+}
+
+static struct inventory_command put_command(struct shop *shop, const char *reference,
+                                            const char *level, int64_t quantity)
+{
+    struct inventory_command put =
+        shop_delivery_command(shop, INVENTORY_DELIVERY_PUT, reference, level, quantity,
+                              WORLD_START_MS + HOUR_MS);
+    put.delivery_change.already_incoming = true;
+    return put;
+}
+
+static void arrive(struct shop *shop, const char *reference, const char *level,
+                   int64_t quantity, const char *units)
+{
+    struct inventory_command command = shop_delivery_command(
+        shop, INVENTORY_DELIVERY_RECEIVE, reference, level, quantity, 0);
+    command.delivery_change.trace = trace(shop, units);
+    EXPECT_OK(shop_ask(shop, command));
+}
+
+/* Of the SKU's delivery at this place in the list. */
+static struct slice packing_list(struct shop *shop, char sku, uint32_t index)
+{
+    struct delivery_page page;
+    EXPECT_OK(
+        inventory_deliveries(shop_world(shop, sku)->inventory,
+                             &(struct delivery_query){.sku_id = shop_sku(shop, sku)},
+                             &shop->shards.arena, &page));
+    EXPECT(index < page.count);
+    return arena_slice(&shop->shards.arena, page.found[index].origin.lot);
+}
+
+/* T1 brings the lot that expires first, and T2 two others and a unit without one. */
+static void send_two_transfers(struct shop *shop)
+{
+    stock(shop);
+    EXPECT_OK(adjust(shop, "B@L1", 2, "a b", 5));
+    EXPECT_OK(MOVE("", "B@L1", SOUND, "L2", INCOMING, 3));
+    EXPECT_OK(shop_ask(shop, put_command(shop, "T1", "B@L2", 3)));
+    EXPECT_OK(MOVE("", "B@L1", SOUND, "L2", INCOMING, 8));
+    EXPECT_OK(shop_ask(shop, put_command(shop, "T2", "B@L2", 8)));
+}
+
+SHOP_TEST(a_transfer_of_several_lots_brings_its_own_after_restarts_and_a_split)
+{
+    send_two_transfers(shop);
+    EXPECT_SLICE(packing_list(shop, 'B', 0), S("y"));
+    EXPECT_SLICE(packing_list(shop, 'B', 1), S("a%20b:2 x:5 :1"));
+    shop->reloads = true;
+    arrive(shop, "T2", "B@L2", 3, "");
+    EXPECT_LOTS('B', "y@L2=0i3 a b@L2=2 x@L2=1i4 @L2=0i1");
+    EXPECT(shards_split(&shop->shards, shop->skus[1]));
+    arrive(shop, "T2", "B@L2", 0, "");
+    EXPECT_LOTS('B', "y@L2=0i3 a b@L2=2 x@L2=5 @L2=1");
+}
+
+SHOP_TEST(a_transfer_that_is_named_reduced_or_cancelled_leaves_the_others_alone)
+{
+    send_two_transfers(shop);
+    arrive(shop, "T2", "B@L2", 4, "x");
+    EXPECT_SLICE(packing_list(shop, 'B', 1), S("a%20b:2 x:1 :1"));
+    EXPECT_OK(shop_ask(shop, put_command(shop, "T2", "B@L2", 7)));
+    EXPECT_LOTS('B', "y@L2=0i3 a b@L2=0i1 x@L2=4i1 @L2=0i1");
+    EXPECT_OK(shop_ask(shop, shop_delivery_command(shop, INVENTORY_DELIVERY_CANCEL, "T2",
+                                                   "B@L2", 0, 0)));
+    EXPECT_LOTS('B', "y@L2=0i3 x@L2=4");
+}
+
+SHOP_TEST(a_transfer_without_a_delivery_leaves_the_lots_of_one_that_has_one)
+{
+    stock(shop);
+    EXPECT_OK(MOVE("y", "B@L1", SOUND, "L2", INCOMING, 3));
+    EXPECT_OK(shop_ask(shop, put_command(shop, "T1", "B@L2", 3)));
+    EXPECT_OK(MOVE("x", "B@L1", SOUND, "L2", INCOMING, 5));
+    EXPECT_OK(MOVE("", "B@L2", INCOMING, "L2", SOUND, 6));
+    EXPECT_LOTS('B', "@L1=1 y@L2=1i2 x@L2=5");
+}
+
+SHOP_TEST(each_of_two_transfers_brings_its_own_serial_numbers)
+{
+    stock(shop);
+    EXPECT_OK(MOVE(":s1", "C@L1", SOUND, "L2", INCOMING, 1));
+    EXPECT_OK(shop_ask(shop, put_command(shop, "T1", "C@L2", 1)));
+    EXPECT_OK(MOVE("", "C@L1", SOUND, "L2", INCOMING, 2));
+    EXPECT_OK(shop_ask(shop, put_command(shop, "T2", "C@L2", 2)));
+    arrive(shop, "T2", "C@L2", 1, ":s3");
+    EXPECT_SLICE(packing_list(shop, 'C', 1), S("z#s2"));
+    arrive(shop, "T2", "C@L2", 1, "");
+    EXPECT_SLICE(moved(shop, 'C', 0).trace.serials, slice_of("s2", sizeof "s2"));
+}
+
+SHOP_TEST(an_import_gives_each_delivery_the_lots_that_it_had)
+{
+    static const char *const malformed[] = {"x:0", "x:", "x y", "x#", "x%", "x:1y"};
+    stock(shop);
+    EXPECT_OK(MOVE("", "B@L1", SOUND, "L2", INCOMING, 9));
+    struct inventory_command row = put_command(shop, "purchase", "B@L2", 1);
+    row.delivery_change.imported = true;
+    EXPECT_OK(shop_ask(shop, row));
+    row.delivery_change.reference = S("T1");
+    row.delivery_change.quantity = 3;
+    row.delivery_change.transfer = true;
+    for (size_t i = 0; i < sizeof malformed / sizeof malformed[0]; i++) {
+        row.delivery_change.trace.lot = S(malformed[i]);
+        EXPECT_STATUS(shop_ask(shop, row), STATUS_INVALID);
+    }
+    row.delivery_change.trace.lot = S("y:1 x:2");
+    EXPECT_OK(shop_ask(shop, row));
+    arrive(shop, "purchase", "B@L2", 0, "");
+    arrive(shop, "T1", "B@L2", 0, "");
+    EXPECT_LOTS('B', "y@L2=1i2 x@L2=2i3 @L2=1");
+}
+
+static void expect_delivery(struct shop *shop, const char *reference, const char *level,
+                            int64_t quantity, int64_t hours)
+{
+    struct inventory_command put = put_command(shop, reference, level, quantity);
+    put.delivery_change.expected_ms = WORLD_START_MS + hours * HOUR_MS;
+    EXPECT_OK(shop_ask(shop, put));
+}
+
+/* In hours after the start; 0: there is no date. */
+static int64_t promise(struct shop *shop, struct inventory_hold_id id,
+                       const char *location)
+{
+    int64_t promise_ms = inventory_hold_promise(shop_world(shop, 'B')->inventory, id,
+                                                shop_sku(shop, 'B'), S(location), 0);
+    return promise_ms != 0 ? (promise_ms - WORLD_START_MS) / HOUR_MS : 0;
+}
+
+SHOP_TEST(a_promise_does_not_count_units_that_expire_before_it)
+{
+    stock(shop);
+    shop_allow_backorder(shop, "B@L1", 100);
+    const struct inventory_hold_id id = shop_sell(shop, "A:1 B:11");
+    expect_delivery(shop, "P1", "B@L1", 2, 3);
+    EXPECT_EQ(promise(shop, id, "L1"), 0);
+    expect_delivery(shop, "P2", "B@L1", 3, 4);
+    EXPECT_EQ(promise(shop, id, "L1"), 4);
+    shards_later(&shop->shards, 2 * HOUR_MS);
+    world_tick(shop_world(shop, 'B'));
+    shards_carry(&shop->shards);
+    EXPECT_HOLD(id, "committed A:1@L1 B:11@L1 backordered=5");
+    EXPECT_EQ(promise(shop, id, "L1"), 4);
+}
+
+SHOP_TEST(a_promise_does_not_replace_units_that_ship_before_they_expire)
+{
+    stock(shop);
+    shop_allow_backorder(shop, "B@L1", 100);
+    (void)shop_sell(shop, "A:1 B:3");
+    const struct inventory_hold_id first = shop_sell(shop, "A:1 B:8");
+    const struct inventory_hold_id second = shop_sell(shop, "A:1 B:4");
+    expect_delivery(shop, "P1", "B@L1", 2, 3);
+    expect_delivery(shop, "P2", "B@L1", 4, 20);
+    EXPECT_EQ(promise(shop, first, "L1"), 3);
+    EXPECT_EQ(promise(shop, second, "L1"), 20);
+}
+
+SHOP_TEST(a_promise_does_not_count_a_transfer_that_expires_on_its_way)
+{
+    stock(shop);
+    EXPECT_OK(MOVE("", "B@L1", SOUND, "L2", INCOMING, 4));
+    shop_allow_backorder(shop, "B@L2", 100);
+    const struct inventory_hold_id id = shop_sell(shop, "A:1 B:2@L2");
+    expect_delivery(shop, "T1", "B@L2", 4, 3);
+    expect_delivery(shop, "P1", "B@L2", 1, 5);
+    EXPECT_EQ(promise(shop, id, "L2"), 5);
 }

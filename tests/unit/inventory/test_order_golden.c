@@ -206,6 +206,23 @@ static void life_of_corrections(FILE *out, struct shop *shop)
     ask_halfway(out, shop, command);
 }
 
+static void life_of_a_growing_cart(FILE *out, struct shop *shop)
+{
+    static const char *const carts[] = {"A:1 B:2", "A:3 B:5"};
+    struct inventory_hold_id id = {0};
+    (void)out;
+    shop_allow_backorder(shop, "A@L1", 9);
+    shop_allow_backorder(shop, "B@L1", 9);
+    for (uint32_t i = 0; i < 2; i++) {
+        struct inventory_command command = shop_hold_command(shop, carts[i]);
+        command.hold_create.allow_backorder = true;
+        command.hold_create.replaces = &id;
+        command.hold_create.replace_count = i;
+        EXPECT_OK(shop_ask(shop, command));
+        id = shop->outcome.hold.hold_id;
+    }
+}
+
 static void put_rows(FILE *out, struct world *world)
 {
     const struct store_scan scan = {.descending = false};
@@ -276,4 +293,10 @@ TEST(order_golden, guesses_transfers_and_undone_deductions_keep_their_bytes)
 {
     expect_golden("golden/inventory/corrections_3.txt", FEATURE_LEVEL_3,
                   life_of_corrections);
+}
+
+TEST(order_golden, the_places_of_a_cart_that_has_grown_keep_their_bytes)
+{
+    expect_golden("golden/inventory/places_3.txt", FEATURE_LEVEL_3,
+                  life_of_a_growing_cart);
 }
