@@ -188,6 +188,43 @@ uint64_t split_wanted(const struct directory *directory, const struct layout *la
     return spec->paused ? 0 : split_oversized(directory, layout, buckets);
 }
 
+/* Into how many shards the limit divides one, if each half has half of its bytes. */
+static uint32_t split_pieces(const struct directory *directory,
+                             const struct layout_shard *shard, uint32_t buckets)
+{
+    const struct shard_size *size = sizes_find(&directory->sizes, shard->shard_id);
+    const uint64_t most_bytes = directory->spec.shard_max_bytes;
+    struct layout_shard piece = *shard;
+    uint32_t pieces = 1;
+    while (size != NULL && most_bytes != 0 && size->memory_bytes / pieces > most_bytes &&
+           layout_cut(&piece, buckets) != 0) {
+        piece.end = layout_cut(&piece, buckets);
+        pieces *= 2;
+    }
+    return pieces;
+}
+
+uint32_t split_count_left(const struct directory *directory, const struct layout *layout,
+                          uint32_t buckets)
+{
+    const struct spec *spec = &directory->spec;
+    uint32_t count = 0;
+    for (enum layout_table table = LAYOUT_CUSTOMER;
+         directory->generation > 0 && !spec->paused && table >= LAYOUT_SKU; table--) {
+        uint32_t listed = table == LAYOUT_SKU ? spec->sku_shards : spec->customer_shards;
+        uint32_t shards = 0, pieces = 0;
+        for (size_t i = 0; i < layout->shard_count; i++) {
+            const struct layout_shard *shard = &layout->shards[i];
+            if (shard->table == table && shard->retired_by == 0) {
+                shards++;
+                pieces += split_pieces(directory, shard, buckets);
+            }
+        }
+        count += (listed > pieces ? listed : pieces) - shards;
+    }
+    return count == 0 && layout->splitting_id != 0 ? 1 : count;
+}
+
 void split_survey_begin(const struct directory *directory, uint64_t shard_id,
                         uint64_t node_id, struct split_survey *out_survey)
 {

@@ -54,6 +54,10 @@ MUST_USE enum status split_apply(struct directory *directory,
 uint64_t split_wanted(const struct directory *directory, const struct layout *layout,
                       uint32_t buckets);
 
+/* How many splits that takes in all by the present sizes, a running one included. */
+uint32_t split_count_left(const struct directory *directory, const struct layout *layout,
+                          uint32_t buckets);
+
 /* What one replica of the parent said. */
 struct split_report {
     uint64_t replica_id;

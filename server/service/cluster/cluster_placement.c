@@ -132,7 +132,8 @@ static const char *report_silent_node(const struct placement_report *report,
     return NULL;
 }
 
-static bool report_splits(const struct placement_report *report)
+/* A split has ended when this node routes to its halves. */
+static uint32_t report_splits(const struct placement_report *report)
 {
     const struct directory *directory = report->directory;
     const struct shard_map *map = report->many->edge.service->map;
@@ -141,13 +142,13 @@ static bool report_splits(const struct placement_report *report)
     if (directory->layout.revision == 0) {
         shard_layout_of_map(map, &first);
     }
-    uint64_t wanted = split_wanted(
+    uint32_t left = split_count_left(
         directory, directory->layout.revision > 0 ? &directory->layout : &first,
         map->virtual_buckets);
     layout_close(&first);
-    return wanted != 0 || directory->layout.splitting_id != 0 ||
-           (!spec->paused &&
-            report->shard_count < (size_t)spec->sku_shards + spec->customer_shards);
+    bool unrouted = !spec->paused && report->shard_count <
+                                         (size_t)spec->sku_shards + spec->customer_shards;
+    return left == 0 && unrouted ? 1 : left;
 }
 
 /* Until then, the steps that are left are a guess. */
@@ -183,7 +184,7 @@ static void report_waiting(const struct placement_report *report,
     } else if (response->n_changing_shard_ids > 0) {
         what = "a replica change of";
         shard_id = response->changing_shard_ids[0];
-    } else if (report_splits(report)) {
+    } else if (report_splits(report) > 0) {
         (void)snprintf(out, PLACEMENT_WAITING_BYTES, "the split of a shard");
     } else if (response->steps_remaining > 0) {
         (void)snprintf(out, PLACEMENT_WAITING_BYTES, "the next step");
@@ -261,7 +262,8 @@ static void report_progress(struct placement_report *report)
     size_t steps = plan_preview(&copy, limit, NULL, NULL);
     directory_close(&copy);
     response->more_steps = steps > limit;
-    response->steps_remaining = (uint32_t)(steps > limit ? limit : steps);
+    response->steps_remaining =
+        (uint32_t)(steps > limit ? limit : steps) + report_splits(report);
     report_rooms(report);
     report_waiting(report, waiting);
     response->reached = waiting[0] == '\0';

@@ -176,6 +176,13 @@ TEST(plan_sizes, the_largest_shard_above_the_limit_is_split_and_its_halves_are_n
     model_set_size(model, 3, 600, 0);
     model_set_size(model, 9, 700, 0);
     EXPECT_EQ(split_wanted(directory, &layout, 64), 0);
+    EXPECT_EQ(split_count_left(directory, &layout, 64), 0);
+    directory->spec.customer_shards = 4;
+    EXPECT_EQ(split_count_left(directory, &layout, 64), 3);
+    directory->spec.customer_shards = 1;
+    directory->spec.shard_max_bytes = 256 << 20;
+    EXPECT_EQ(split_count_left(directory, &layout, 64), 6);
+    EXPECT_EQ(split_count_left(directory, &layout, 2), 4);
     directory->spec.shard_max_bytes = 512 << 20;
     EXPECT_EQ(split_wanted(directory, &layout, 64), 9);
     EXPECT_EQ(split_wanted(directory, &layout, 1), 3); /* one bucket cannot be cut */
