@@ -110,6 +110,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects writes with MEMORY_FULL."
           runbook: docs/monitoring.md#soukmemoryfull
+      - alert: SoukSmallNode
+        expr: souk_memory_evidence_share_percent >= 85 and on (job, namespace) (souk_memory_evidence_share_percent > 0 < 65)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is short of memory for evidence while other nodes have room, so all replicas of its shards evict to fit it; raise its budget."
+          runbook: docs/monitoring.md#souksmallnode
       - alert: SoukBuyersEvicted
         expr: increase(souk_evidence_evicted_buyers_total[1h]) > 0
         for: 5m

@@ -175,6 +175,18 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukMemoryFull",alertstate="firing"})
         eval_time: 3m
         exp_samples: [{labels: '{instance="a",severity="critical"}', value: 1}]
+  - name: SoukSmallNode
+    interval: 1m
+    input_series:
+      - {series: 'souk_memory_evidence_share_percent{instance="a"}', values: 97x40}
+      - {series: 'souk_memory_evidence_share_percent{instance="b"}', values: 20x20 84x20}
+      - {series: 'souk_memory_evidence_share_percent{instance="reader"}', values: 0x40}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukSmallNode",alertstate="firing"}', eval_time: 9m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukSmallNode",alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
+      - {expr: 'ALERTS{alertname="SoukSmallNode",alertstate="firing"}', eval_time: 25m, exp_samples: []}
   - name: SoukBuyersEvicted
     interval: 1m
     input_series:

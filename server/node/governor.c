@@ -266,6 +266,25 @@ static void governor_watch_process(struct governor *governor)
     }
 }
 
+/* Only a voter's share makes a shard evict. */
+static void governor_show_evidence_share(const struct governor *governor)
+{
+    uint64_t fullest = 0;
+    for (unsigned i = 0; i < governor->shard_count; i++) {
+        const struct governor_shard *shard = &governor->shards[i];
+        const struct shard_usage *usage = &shard->status.usage;
+        if (shard->measured && shard->status.kind == REPLICA_CUSTOMER &&
+            (shard->status.role == RAFT_LEADER ||
+             runtime_may_vote(governor->options.runtime, shard->shard_id))) {
+            uint64_t percent =
+                1 + usage->evidence_bytes * 100 /
+                        (memory_share_of(&governor->share, usage).evidence_bytes + 1);
+            fullest = percent > fullest ? percent : fullest;
+        }
+    }
+    metric_gauge_set(METRIC_MEMORY_EVIDENCE_SHARE, (int64_t)fullest);
+}
+
 static void governor_divide(struct governor *governor)
 {
     struct memory_share *share = &governor->share;
@@ -291,6 +310,7 @@ static void governor_divide(struct governor *governor)
     governor_show_windows(governor);
     governor_show_caps(governor);
     governor_watch_process(governor);
+    governor_show_evidence_share(governor);
     atomic_store(&governor->pending, 1);
     for (unsigned i = 0; i < governor->shard_count; i++) {
         governor_tell(governor, &governor->shards[i]);

@@ -32,6 +32,7 @@
     X(MEMORY_FULL,          GAUGE,     "souk_memory_full",                "1 while this node is at its memory budget and writes that need more fail with MEMORY_FULL, else 0") \
     X(MEMORY_FIXED,         GAUGE,     "souk_memory_fixed_bytes",         "Memory that cannot be evicted: catalogue, levels, open holds, profiles and item counts, in bytes") \
     X(MEMORY_EVIDENCE,      GAUGE,     "souk_memory_evidence_bytes",      "Memory of recommendation evidence and event ids, in bytes") \
+    X(MEMORY_EVIDENCE_SHARE, GAUGE,    "souk_memory_evidence_share_percent", "How much of its share of the budget the evidence of this node's fullest voting replica takes; at 100 all replicas of that shard evict. 0 without a voting replica of a customer shard") \
     X(MEMORY_ITEM_COUNTS,   GAUGE,     "souk_memory_item_counts_bytes",   "The part of souk_memory_fixed_bytes that is the item counts of all shards, in bytes") \
     X(MEMORY_REQUESTS,      GAUGE,     "souk_memory_request_ids_bytes",   "Memory of the idempotency window, in bytes") \
     X(MEMORY_ENDED,         GAUGE,     "souk_memory_ended_holds_bytes",   "Memory of holds that have ended, in bytes") \

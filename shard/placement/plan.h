@@ -7,7 +7,7 @@
  *     repair     add missing replicas; replace those of dead nodes
  *     relocate   drain nodes, spread over zones, remove surplus replicas
  *     retire     remove a dropped node once it is empty
- *     room       move replicas off a node that is nearly full
+ *     room       move replicas off a node that is nearly full, or small and filling up
  *     balance    even out replicas per node, then preferred leaders, for each table
  *     readers    give each group of readers every shard once
  *

@@ -4,8 +4,11 @@
 
 /* In thousandths. The gaps between them keep a replica from moving back and forth. */
 enum {
-    FILL_RELIEVING = 750, /* at most, after taking a replica off a nearly full node */
-    FILL_SPARE = 800,     /* at most, after a move for balance */
+    FILL_SMALL_SPARE = 650, /* at most, after a move for balance from a larger node */
+    /* At most, after taking a replica off a nearly full node. Above it, a node gives replicas to
+     * larger ones: it would make them evict, and a move takes a while. */
+    FILL_RELIEVING = 750,
+    FILL_SPARE = 800, /* at most, after a move for balance */
     FILL_NEARLY = 900,
     FILL_FULL = 1000,
     /* A reader evicts nothing, and must be able to hold what an equal voter is full with. The
@@ -48,6 +51,14 @@ static uint64_t fill_most(struct fill fill)
     return larger(fill.memory, fill.disk);
 }
 
+static bool node_is_smaller(const struct plan *plan, unsigned node, unsigned other)
+{
+    const struct directory_node *nodes = plan->directory->nodes;
+    return nodes[node].capacity.memory_bytes != 0 &&
+           sizes_clearly_less(nodes[node].capacity.memory_bytes,
+                              nodes[other].capacity.memory_bytes);
+}
+
 void plan_measure(struct plan *plan)
 {
     struct shard_size largest = {0};
@@ -63,7 +74,7 @@ void plan_measure(struct plan *plan)
         }
     }
     for (unsigned node = 0; node < plan->topology.node_count; node++) {
-        if (fill_most(fill_of(plan, node, &largest, 1)) <= FILL_RELIEVING) {
+        if (fill_most(fill_of(plan, node, &largest, 1)) <= FILL_SMALL_SPARE) {
             plan->roomy |= node_bit(node);
         }
     }
@@ -135,9 +146,12 @@ node_set plan_with_spare_room(struct plan *plan, const struct plan_shard *shard,
     node_set spare = nodes & plan->roomy;
     NODE_SET_FOREACH (to, nodes & ~plan->roomy) {
         struct fill fill = fill_of(plan, to, &shard->size, 1);
-        uint64_t most =
-            larger(FILL_SPARE, fill_most(fill_of(plan, from, &shard->size, -1)));
-        if (fill_most(fill) <= most && room_suffices(plan, shard, to, fill)) {
+        struct fill left = fill_of(plan, from, &shard->size, -1);
+        bool shrinks = node_is_smaller(plan, to, from) &&
+                       !node_set_has(plan->topology.readers, to) &&
+                       fill.memory > larger(FILL_SMALL_SPARE, left.memory);
+        if (fill_most(fill) <= larger(FILL_SPARE, fill_most(left)) && !shrinks &&
+            room_suffices(plan, shard, to, fill)) {
             spare |= node_bit(to);
         } else if (load[from] > load[to] + shard->cost[PLAN_REPLICAS]) {
             room_refuse(plan, shard, to, false);
@@ -152,19 +166,29 @@ bool plan_reader_overflows(const struct plan *plan, unsigned node)
     return fill.memory > FILL_READER_OVERFLOWS || fill.disk > FILL_FULL;
 }
 
+static bool room_relieves(const struct plan *plan, const struct plan_shard *shard,
+                          unsigned from, unsigned to)
+{
+    const struct fill before = fill_of(plan, from, &shard->size, 0);
+    const struct fill left = fill_of(plan, from, &shard->size, -1);
+    const struct fill taken = fill_of(plan, to, &shard->size, 1);
+    if (fill_most(before) > FILL_NEARLY && fill_most(left) < fill_most(before) &&
+        fill_most(taken) <= FILL_RELIEVING) {
+        return true;
+    }
+    return node_is_smaller(plan, from, to) && before.memory > FILL_RELIEVING &&
+           left.memory < before.memory && taken.disk <= FILL_RELIEVING &&
+           taken.memory <= FILL_NEARLY &&
+           (before.memory > FILL_NEARLY ||
+            sizes_clearly_less(taken.memory, before.memory));
+}
+
 bool plan_relieve(struct plan *plan, const struct plan_shard *shard)
 {
     NODE_SET_FOREACH (from, shard->holders & plan->topology.serving & ~plan->roomy) {
-        uint64_t before = fill_most(fill_of(plan, from, &shard->size, 0));
-        if (before <= FILL_NEARLY ||
-            fill_most(fill_of(plan, from, &shard->size, -1)) == before) {
-            continue;
-        }
         node_set targets = plan_targets(plan, shard, from), spare = 0;
         NODE_SET_FOREACH (to, targets & ~plan->down) {
-            if (fill_most(fill_of(plan, to, &shard->size, 1)) <= FILL_RELIEVING) {
-                spare |= node_bit(to);
-            }
+            spare |= room_relieves(plan, shard, from, to) ? node_bit(to) : 0;
         }
         if (spare != 0) {
             return plan_move(

@@ -31,10 +31,14 @@ evidence_is 1 "evicted and actors < $actors and not status['rebuilding']" || fai
 echo "ok - a rebuild without room ends, and says that buyers are left out"
 
 budget=2147483648
+small_nodes_are() { [ "$(souk_at 1 status -o json | jq -c '[.conditions[] | select(.reason == "SMALL_NODE").node_id]')" = "$1" ]; }
+small_nodes_are '[]' || fail "one of three equal nodes counts as small"
 for node in 1 2 3; do
+  [ $node != 3 ] || await "the status to name the one small node" 60 small_nodes_are '[3]'
   node_stop $node
   node_up $node
 done
+echo "ok - the status names the node that makes the others evict"
 await "the rebuild to begin by itself" 60 evidence_is 1 "status['rebuilding']"
 leader=$(leader_of 1 5)
 other=$((leader % 3 + 1))

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "proto/souk/v1/cluster.grpc-c.h"
 #include "server/service/call/service_private.h"
@@ -17,12 +18,19 @@
 /* The reply is a GetClusterResponse. An earlier release takes the question for the id of an unknown
  * recommendation, and returns NOT_FOUND. */
 #define CONDITIONS_QUESTION "conditions"
+/* Evidence fills whatever memory there is, so a node is small only while another has room. Callers
+ * never see the second reason. */
+#define REASON_SMALL "SMALL_NODE"
+#define REASON_ROOMY "ROOMY_NODE"
 
 enum {
     CONDITIONS_WAIT_US = 1000 * 1000,
-    CONDITIONS_OF_NODE_MAX = 11 + DIRECTORY_NODES_MAX,
+    CONDITIONS_OF_NODE_MAX = 12 + DIRECTORY_NODES_MAX,
     CONDITIONS_LEAD_FAILING_S = 600, /* a quote lasts as long, so fresh ones fail */
     CONDITIONS_MESSAGE_BYTES = 400,
+    /* Of souk_memory_evidence_share_percent, as in the alert SoukSmallNode. */
+    CONDITIONS_SMALL_PERCENT = 85,
+    CONDITIONS_ROOMY_PERCENT = 65,
 };
 
 /* Conditions in the making, and the node that new ones are about. */
@@ -111,6 +119,22 @@ static void conditions_of_writes(const struct conditions_desk *desk,
     }
 }
 
+static void conditions_of_evidence(struct conditions *list)
+{
+    long long percent = metric_value(METRIC_MEMORY_EVIDENCE_SHARE);
+    if (percent >= CONDITIONS_SMALL_PERCENT) {
+        conditions_add(
+            list, REASON_SMALL, false,
+            "evidence takes %lld%% of its share of this node's budget of %lld MiB, "
+            "while other nodes have room, and every replica evicts to fit the "
+            "smallest; raise its memory_budget_bytes, or add a larger node in its "
+            "zone to the manifest",
+            percent, (long long)metric_value(METRIC_MEMORY_BUDGET) >> 20);
+    } else if (percent > 0 && percent < CONDITIONS_ROOMY_PERCENT) {
+        conditions_add(list, REASON_ROOMY, false, "%lld%%", percent);
+    }
+}
+
 static void conditions_of_clocks(struct conditions *list)
 {
     long long step_s = metric_value(METRIC_CLOCK_STEP);
@@ -156,6 +180,7 @@ static enum status conditions_of_node(const struct conditions_desk *desk)
         conditions_add(&list, "NOT_READY", true, "%s", state.why_unready);
     }
     conditions_of_writes(desk, &list);
+    conditions_of_evidence(&list);
     conditions_of_clocks(&list);
     for (size_t i = 0; i < state.unreachable_count; i++) {
         conditions_add(&list, "PEER_UNREACHABLE", false,
@@ -220,6 +245,24 @@ static void survey_collect(struct conditions *list, const struct shard_request *
     }
 }
 
+static void survey_compare_memory(Souk__V1__GetClusterResponse *response)
+{
+    bool any_roomy = false;
+    size_t kept = 0;
+    for (size_t i = 0; i < response->n_conditions; i++) {
+        any_roomy =
+            any_roomy || strcmp(response->conditions[i]->reason, REASON_ROOMY) == 0;
+    }
+    for (size_t i = 0; i < response->n_conditions; i++) {
+        const char *reason = response->conditions[i]->reason;
+        if (strcmp(reason, REASON_ROOMY) != 0 &&
+            (any_roomy || strcmp(reason, REASON_SMALL) != 0)) {
+            response->conditions[kept++] = response->conditions[i];
+        }
+    }
+    response->n_conditions = kept;
+}
+
 static void survey_reply(struct edge_many *many)
 {
     struct conditions list;
@@ -231,6 +274,7 @@ static void survey_reply(struct edge_many *many)
     if (list.reply.failed) {
         edge_fail_memory(&many->edge);
     } else {
+        survey_compare_memory(&list.response);
         souk__v1__cluster_service__get_cluster__reply(many->edge.rpc, &list.response);
     }
 }

@@ -68,7 +68,7 @@ TEST(plan_sizes, a_small_node_gets_what_fits_and_says_why_it_gets_no_more)
         struct model *model = model_sized(10000, 100, 1);
         model_apply(model, 3, "----");
         model_set_capacity(model, 3, disk ? 10000 : 260, disk ? 260 : 0);
-        EXPECT_EQ(model_settle(model), 2);
+        EXPECT_EQ(model_settle(model), disk ? 2 : 1);
         struct plan_room room = room_of(model, 3);
         EXPECT(room.refused.shard_id != 0 && !room.blocks && room.lacks_disk == disk);
         model_apply(model, 3,
@@ -110,6 +110,23 @@ TEST(plan_sizes, a_node_that_the_data_outgrows_is_relieved)
     }
     (void)model_settle(model);
     EXPECT_EQ(mib_on(model, 3), 300);
+    model_free(model);
+}
+
+/* The large nodes end up 90% full. */
+TEST(plan_sizes, a_small_node_never_comes_near_eviction_while_larger_ones_have_room)
+{
+    struct model *model = model_sized(2000, 10, 1);
+    model_apply(model, 3, "----");
+    model_set_capacity(model, 3, 400, 0);
+    for (uint64_t mib = 10; mib <= 200; mib += 5) {
+        for (uint64_t shard_id = 1; shard_id <= model->shard_count; shard_id++) {
+            model_set_size(model, shard_id, mib, 0);
+        }
+        EXPECT(mib_on(model, 3) <= 400);
+        (void)model_settle(model);
+        EXPECT(mib_on(model, 3) > 0 && mib_on(model, 3) <= (mib <= 150 ? 300 : 360));
+    }
     model_free(model);
 }
 
