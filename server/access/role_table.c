@@ -108,6 +108,7 @@ static const struct role_rule role_table[] = {
     {"RecommendService/BatchRecommend",      RULE_STOREFRONT | RULE_ANALYST},
     {"RecommendService/RecommendPage",       RULE_STOREFRONT | RULE_ANALYST | RULE_SHEDDABLE},
     {"RecommendService/RankItems",           RULE_STOREFRONT | RULE_ANALYST | RULE_SHEDDABLE},
+    {"RecommendService/FindLikelyBuyers",    OPERATOR},
     {"RecommendService/ExplainAnswer",       RULE_STOREFRONT | RULE_ANALYST | RULE_SHEDDABLE},
     {"SecretService/RotateSecret",           OPERATOR},
     {"ShardService/SplitShard",              OPERATOR},

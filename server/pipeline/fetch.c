@@ -5,6 +5,10 @@ enum {
     REQUEST_BYTES_MAX = 16 << 10, /* of the conditions of one slice */
 };
 
+_Static_assert(3 * RECOMMEND_COUNT_MAX + DEMAND_TABLE_PLENTY_MAX <=
+                   ELIGIBILITY_LOOKUP_MAX,
+               "the likely SKUs fit into one request");
+
 enum status fetch_is_due(struct stage_fetch *fetch, const struct stage_env *env,
                          bool *out_due)
 {
@@ -59,6 +63,10 @@ static enum status fetch_ask_shard(const struct stage_fetch *self, struct stage_
         .groups_max = self->groups_max - cursor->groups,
         .among = among.hashes,
         .among_count = among.count};
+    if (self->demands != NULL) {
+        query.demands = self->demands + (among.hashes - self->likely.hashes);
+        query.demand_count = among.count;
+    }
     uint32_t most =
         stage_min(self->listed_count - cursor->next, ELIGIBILITY_CONDITIONS_MAX);
     for (size_t bytes = 0; query.condition_count < most && bytes < REQUEST_BYTES_MAX;) {
@@ -84,6 +92,35 @@ static enum status fetch_ask(struct stage_fetch *self, struct stage_env *env)
     return STATUS_OK;
 }
 
+/* For conditions on days of cover, the first listing only named SKUs that may match. Those join the
+ * likely SKUs, and so do the SKUs with the most cover. */
+static enum status fetch_add_demands(struct stage_fetch *self, struct stage_env *env)
+{
+    struct demand_source *demand = env->plan->merchandising->demand;
+    uint32_t count = self->likely.count;
+    uint64_t *hashes = NULL;
+    TRY(STAGE_NEW(env, hashes, ELIGIBILITY_LOOKUP_MAX));
+    memcpy(hashes, self->likely.hashes, count * sizeof *hashes);
+    count += demand != NULL ? demand->plenty(demand, hashes + count) : 0;
+    for (uint32_t i = 0; i < self->listed_count; i++) {
+        struct shortfall *each = self->listed[i];
+        for (; each->reads_cover && each->count > 0; each->count--) {
+            if (count < ELIGIBILITY_LOOKUP_MAX) {
+                hashes[count++] = each->hashes[each->count - 1];
+            }
+        }
+    }
+    self->likely = hash_list_sort(hashes, count);
+    TRY(STAGE_NEW(env, self->demands, self->likely.count));
+    for (uint32_t i = 0; i < self->likely.count; i++) {
+        self->demands[i] =
+            demand != NULL
+                ? demand->daily(demand, hashes[i], self->pins->targeting->visit.places)
+                : ITEM_DEMAND_UNKNOWN;
+    }
+    return STATUS_OK;
+}
+
 /* The second listing is of the conditions that the first left incomplete. */
 static enum status fetch_begin_listing(struct stage_fetch *self, struct stage_env *env)
 {
@@ -92,16 +129,19 @@ static enum status fetch_begin_listing(struct stage_fetch *self, struct stage_en
     TRY(stage_allocated(self->listed = (struct shortfall **)arena_alloc(
                             env->arena, self->shortfalls.count * sizeof(void *))));
     TRY(STAGE_NEW(env, self->conditions, self->shortfalls.count));
+    bool reads_cover = false;
     self->listed_count = self->rounds = 0;
     for (uint32_t i = 0; i < self->shortfalls.count; i++) {
         struct shortfall *each = &self->shortfalls.items[i];
         if (each->incomplete == self->among_likely) {
             self->conditions[self->listed_count] = each->condition;
             self->listed[self->listed_count++] = each;
+            reads_cover |= each->reads_cover;
         }
     }
     if (self->among_likely && self->listed_count > 0) {
         TRY(fetch_likely(self->candidates, env, &self->likely));
+        TRY(reads_cover ? fetch_add_demands(self, env) : STATUS_OK);
     }
     TRY(self->cursors == NULL ? STAGE_NEW_ZEROED(env, self->cursors, shards) : STATUS_OK);
     for (unsigned i = 0; i < shards; i++) {
@@ -220,6 +260,7 @@ static void fetch_end_first_listing(struct stage_fetch *self, const struct stage
         struct shortfall *each = &list->items[i];
         if (each->count > 0) {
             shortfall_trim(each);
+            each->incomplete |= each->reads_cover;
         }
         if (each->count > 0 || each->incomplete) {
             list->items[kept++] = *each;

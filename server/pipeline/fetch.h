@@ -50,6 +50,7 @@ struct stage_fetch {
     uint32_t listed_count;
     bool among_likely;
     struct hash_list likely;
+    int64_t *demands; /* of each of them; NULL if no condition reads days of cover */
     struct fetch_cursor *cursors; /* one per SKU shard */
     uint32_t rounds;
 };

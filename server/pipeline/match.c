@@ -33,7 +33,7 @@ static enum status match_item(const struct stage_match *self, const struct stage
     if (!out->passes || self->targeting->rules == NULL) {
         return STATUS_OK;
     }
-    visit_set_stock(visit, item->stock->available);
+    visit_set_item(visit, item->sku, item->stock->available);
     const struct rule_match match = {plan->merchandising, &self->targeting->selected,
                                      visit, item->sku_hash, item->sku};
     out->rule_count = (uint16_t)rule_cache_match(

@@ -106,6 +106,9 @@ enum status shortfalls_list(struct shortfalls *list, const struct stage_pins *pi
         const struct rule *rule = &rules->entries[i];
         struct shortfall each = {i, rule->items_text, rule->factor,
                                  .missing = booster_missing(pins, i, last)};
+        each.reads_cover =
+            each.missing > 0 &&
+            (filter_measure(rule->items).facts >> FACT_STOCK_COVER & 1) != 0;
         if (each.missing > 0 && rule->action == RULE_PIN) {
             each.priority =
                 rivals[rule->position]++ < PINS_PER_POSITION ? PRIORITY_PIN : 0;

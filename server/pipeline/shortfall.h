@@ -15,7 +15,8 @@ struct shortfall {
     uint64_t *hashes;
     uint32_t count;
     uint32_t capacity;
-    bool incomplete; /* there may be others */
+    bool reads_cover; /* which the shards can test only on given SKUs */
+    bool incomplete;  /* there may be others */
 };
 
 struct shortfalls {

@@ -24,7 +24,7 @@ static bool featured_is_hidden(const struct stage_slots *self,
     const struct stage_targeting *targeting = self->targeting;
     struct visit visit = targeting->visit;
     uint16_t matched[RULES_MAX];
-    visit_set_stock(&visit, item->stock->available);
+    visit_set_item(&visit, item->sku, item->stock->available);
     return hash_list_has(self->history->dismissed, item->sku_hash) ||
            !preferences_allow(targeting->preferences, item->sku) ||
            (targeting->rules != NULL &&

@@ -75,12 +75,33 @@ static const struct facts *targeting_facts(const struct stage_targeting *self)
     return facts != NULL && facts->digest == NULL ? facts : NULL;
 }
 
+static enum status targeting_prepare_cover(struct stage_targeting *self,
+                                           const struct stage_env *env)
+{
+    const struct recommend_plan *plan = env->plan;
+    uint64_t *places = NULL;
+    TRY(STAGE_NEW(env, places, plan->location_count));
+    for (uint32_t i = 0; i < plan->location_count; i++) {
+        places[i] = demand_place(plan->location_ids[i]);
+    }
+    self->visit.places = (struct demand_places){
+        places, hash_list_sort(places, plan->location_count).count};
+    if (!plan->only_exclusions) {
+        self->steering = steering_of(plan->merchandising, plan->placement->name);
+        self->reorders |= self->steering != NULL;
+    }
+    return STATUS_OK;
+}
+
 static enum status targeting_evaluate(struct stage_targeting *self,
                                       const struct stage_env *env)
 {
     const struct merchandising *document = env->plan->merchandising;
     const struct facts *facts = self->history->facts;
     visit_init(&self->visit, document, &env->plan->context, env->wall_ms);
+    if ((document->facts_used >> FACT_STOCK_COVER & 1) != 0) {
+        TRY(targeting_prepare_cover(self, env));
+    }
     if (self->history->consents && context_facts_wanted(env->plan) != 0) {
         self->facts_missing = facts == NULL || facts->digest != NULL;
         if (!self->facts_missing &&

@@ -6,6 +6,7 @@
 #include "server/pipeline/history.h"
 #include "server/pipeline/preferences.h"
 #include "shard/merchandising/rules.h"
+#include "shard/merchandising/steering.h"
 
 struct stage_targeting {
     const struct stage_fallback *fallback;
@@ -15,7 +16,8 @@ struct stage_targeting {
     struct visit visit;        /* set only if there is a document */
     const struct rules *rules; /* NULL: none applies */
     struct rule_set selected;
-    bool reorders; /* rules or preferences may change the order */
+    const struct steering *steering; /* NULL: the placement has none */
+    bool reorders;                   /* rules or preferences may change the order */
     bool has_pins;
     bool has_caps;
     bool personal;           /* a selected rule depends on the actor */

@@ -175,6 +175,13 @@ static enum status verdicts_start(void *stage, struct stage_env *env)
         TRY(verdicts_check(self, env, self->stock->current.reference_count + i,
                            &self->items[i]));
     }
+    if (self->targeting->steering != NULL) {
+        self->steered =
+            self->stock->batch_count > 1 ? self->steered : (struct steered){0};
+        TRY(steer_batch(self->items, self->count,
+                        env->plan->count - self->batch->selected, self->targeting, env,
+                        &self->steered));
+    }
     if (self->targeting->rules != NULL || self->targeting->reorders ||
         self->upsell->filter != NULL) {
         verdicts_sort(self, env->plan);

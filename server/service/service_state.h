@@ -50,6 +50,7 @@ struct service {
     struct answer_memory *answers;
     struct erasures *erasures;
     struct label_loader *labels;
+    struct demand_source *demand;
     struct trigger_scanners *trigger_scanners;
     struct merchandising_holder *merchandising;
     struct shard_call_desk desk;

@@ -45,6 +45,10 @@ struct eligibility_query {
     uint32_t groups_max;   /* the slice ends with so many groups */
     const uint64_t *among; /* if there are any, groups have no other SKUs */
     uint32_t among_count;
+    /* The daily demand (item_facts.h) of each of those, which then are ascending. Without any, a
+     * condition on days of cover is met by every SKU that the bitmaps select. */
+    const int64_t *demands;
+    uint32_t demand_count;
 };
 
 struct eligibility_group {

@@ -61,6 +61,7 @@ void visit_init(struct visit *visit, const struct merchandising *document,
     /* A week is added so that a negative offset leaves the sum positive. */
     int64_t minutes = now_ms / MINUTE_MS + offset + (int64_t)VISIT_DAYS * DAY_MINUTES;
     *visit = (struct visit){
+        .document = document,
         .now_ms = now_ms,
         .day = (uint32_t)((minutes / DAY_MINUTES + EPOCH_DAY) % VISIT_DAYS),
         .minute = (uint32_t)(minutes % DAY_MINUTES)};
@@ -70,4 +71,23 @@ void visit_init(struct visit *visit, const struct merchandising *document,
     visit->facts[FACT_CONTEXT_HOUR] = filter_fact_number(visit->minute / 60, 0);
     visit->facts[FACT_CONTEXT_DAY] =
         filter_fact_text(slice_from_string(visit_day_names[visit->day]));
+}
+
+void visit_set_item(struct visit *visit, const struct inventory_sku *sku,
+                    int64_t available)
+{
+    uint64_t used = visit->document != NULL ? visit->document->facts_used : 0;
+    visit->facts[FACT_STOCK_AVAILABLE] = filter_fact_number(available, 0);
+    if ((used >> FACT_MARGIN & 1) != 0) {
+        visit->facts[FACT_MARGIN] = item_facts_margin(sku);
+    }
+    if ((used >> FACT_MARGIN_PERCENT & 1) != 0) {
+        visit->facts[FACT_MARGIN_PERCENT] = item_facts_margin_percent(sku);
+    }
+    if ((used >> FACT_STOCK_COVER & 1) != 0 && visit->document->demand != NULL) {
+        struct demand_source *demand = visit->document->demand;
+        visit->facts[FACT_STOCK_COVER] = item_facts_cover(
+            available,
+            demand->daily(demand, hash64(sku->sku_id, demand->hash_seed), visit->places));
+    }
 }

@@ -6,13 +6,14 @@
 #ifndef SOUK_SHARD_MERCHANDISING_CONDITION_H
 #define SOUK_SHARD_MERCHANDISING_CONDITION_H
 
-#include "shard/inventory/query/filter.h"
+#include "shard/merchandising/demand_table.h"
 
 /* What a condition may speak of. */
 enum condition_scope {
     CONDITION_ITEM = 1, /* also the fields of a SKU */
     CONDITION_CONTEXT = 2,
     CONDITION_SHOPPER = 4,
+    CONDITION_DEMAND = 8, /* of an item; nodes may differ on it, so it decides no price */
 };
 
 /* X(NAME, "field", scope, kind). The field of ATTRIBUTES or MONEY is a prefix with its dot. */
@@ -46,7 +47,10 @@ enum condition_scope {
     X(CUSTOMER_CART,           "customer.cart",                   SHOPPER, LIST)         \
     X(CUSTOMER_DAYS_UNTIL,     "customer.days_until.",            SHOPPER, ATTRIBUTES)   \
     X(CUSTOMER_DAYS_SINCE,     "customer.days_since.",            SHOPPER, ATTRIBUTES)   \
-    X(CUSTOMER_YEARS_SINCE,    "customer.years_since.",           SHOPPER, ATTRIBUTES)
+    X(CUSTOMER_YEARS_SINCE,    "customer.years_since.",           SHOPPER, ATTRIBUTES)   \
+    X(MARGIN,           "margin",              ITEM,   NUMBER)                           \
+    X(MARGIN_PERCENT,   "margin_percent",      ITEM,   NUMBER)                           \
+    X(STOCK_COVER,      "stock.days_of_cover", DEMAND, NUMBER)
 /* clang-format on */
 
 enum fact {
@@ -98,6 +102,8 @@ struct visit_context {
 
 /* One request. It borrows the text of its facts. */
 struct visit {
+    const struct merchandising *document; /* may be NULL */
+    struct demand_places places;          /* whose stock counts */
     int64_t now_ms;
     uint32_t day;    /* local; 0 is Monday */
     uint32_t minute; /* of the local day */
@@ -116,11 +122,9 @@ extern const char *const visit_day_names[VISIT_DAYS];
 void visit_init(struct visit *visit, const struct merchandising *document,
                 const struct visit_context *context, int64_t now_ms);
 
-/* Call before matching an item. */
-static inline void visit_set_stock(struct visit *visit, int64_t available)
-{
-    visit->facts[FACT_STOCK_AVAILABLE] = filter_fact_number(available, 0);
-}
+/* Call before matching an item. It sets the facts of the item that the document reads. */
+void visit_set_item(struct visit *visit, const struct inventory_sku *sku,
+                    int64_t available);
 
 /* As filter_parse. `scopes` is a sum of enum condition_scope. */
 MUST_USE enum status condition_parse(struct slice text, unsigned scopes,

@@ -12,13 +12,14 @@
 #include "shard/merchandising/promotions.h"
 #include "shard/merchandising/rules.h"
 #include "shard/merchandising/segment.h"
+#include "shard/merchandising/steering.h"
 #include "shard/merchandising/triggers.h"
 #include "shard/merchandising/zone.h"
 
 /* A section may refer to those before it. */
 static enum status (*const sections[])(struct compiler *compiler) = {
-    placements_compile, segments_compile,   content_slots_compile, triggers_compile,
-    rules_compile,      promotions_compile, experiments_compile,
+    placements_compile, steering_compile, segments_compile,   content_slots_compile,
+    triggers_compile,   rules_compile,    promotions_compile, experiments_compile,
 };
 
 static void *document_alloc(void *arena, size_t size)
@@ -80,6 +81,7 @@ enum status merchandising_compile(const struct merchandising_source *source,
     document->version = source->version;
     document->built_in = source->built_in;
     document->labels = source->labels;
+    document->demand = source->demand;
     atomic_init(&document->references, 1);
     arena_init(&document->arena, NULL, 0, 0);
     enum status status = document_compile(document, source, problem);

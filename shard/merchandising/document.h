@@ -21,6 +21,8 @@ struct merchandising {
 
     /* The sections; each belongs to the file that compiles it. */
     const struct placements *placements;
+    const struct steering
+        *steering;             /* one per placement of the spec; NULL: none steers */
     const struct rules *rules; /* NULL: none */
     const struct experiments *experiments;
     const struct promotions *promotions; /* NULL: none */
@@ -44,7 +46,8 @@ struct merchandising {
     struct filter_cost shopper_cost;  /* of all others */
 
     const struct placement_table *built_in;
-    struct label_source *labels; /* NULL: nobody has favourites */
+    struct label_source *labels;  /* NULL: nobody has favourites */
+    struct demand_source *demand; /* NULL: none is known */
     struct arena arena;
     _Atomic(uint32_t) references;
 };
@@ -55,6 +58,7 @@ struct merchandising_source {
     struct slice zone_file;                 /* of the spec's time zone, if it names one */
     const struct placement_table *built_in; /* must outlive the document */
     struct label_source *labels;            /* likewise; may be NULL */
+    struct demand_source *demand;           /* likewise */
     const struct Souk__V1__MerchandisingSpec *previous; /* see compiler.h */
     const int64_t *trigger_since_ms; /* by enum trigger_kind; may be NULL */
 };

@@ -95,7 +95,8 @@ static enum status rule_compile(struct compiler *compiler, const Souk__V1__Rule 
     out->name = slice_from_string(spec->name);
     out->items_text = slice_from_string(spec->items);
     TRY(compiler_targeting(compiler, &targeting, &out->targeting));
-    TRY(compiler_condition(compiler, "items", spec->items, CONDITION_ITEM, &out->items));
+    TRY(compiler_condition(compiler, "items", spec->items,
+                           CONDITION_ITEM | CONDITION_DEMAND, &out->items));
     TRY(rule_action(compiler, spec, out));
     return out->items != NULL || out->action == RULE_CAP
                ? STATUS_OK

@@ -68,7 +68,7 @@ static struct trigger_stock screen_item(struct screen *screen,
     if (item->sku == NULL) {
         return stock;
     }
-    visit_set_stock(&screen->visit, item->available);
+    visit_set_item(&screen->visit, item->sku, item->available);
     stock.excluded = screen_excludes(screen, item->sku);
     const struct offer offer = promotions_best(screen->document->promotions,
                                                screen->offers, &screen->visit, item->sku);

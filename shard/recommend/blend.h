@@ -38,4 +38,11 @@ MUST_USE enum status recommend_blend(const struct blend_list *lists, size_t list
                                      struct arena *arena,
                                      struct recommend_ranked *out_ranked);
 
+/* A blended item's score within the band of its tier, 0 to 1. */
+static inline double blend_relevance(const struct recommend_ranked_item *item)
+{
+    double part = item->score * BLEND_TIERS - (BLEND_TIERS - 1 - item->tier);
+    return part < 0 ? 0 : part > 1 ? 1 : part;
+}
+
 #endif

@@ -36,6 +36,7 @@ CODEC_FRAMED(message, eligible_request, EligibleRequest, struct eligibility_quer
     (NUMBER, candidates_max) (NUMBER, with_create_ms)
     (SLICES, conditions, conditions, condition_count, UINT32_MAX)
     (NUMBERS, among_hashes, among, among_count, UINT32_MAX)
+    (NUMBERS, demands, demands, demand_count, UINT32_MAX)
     (NUMBER, group_limit) (NUMBER, groups_max))
 
 CODEC(eligible_group, EligibleGroup, struct eligibility_group, (NUMBER, condition) (NUMBER, count))

@@ -128,6 +128,7 @@ def customers_come_and_go(node):
     assert {item.sku_id for item in answer.items} == {"S1", "S2"}
     assert len(node.ExplainAnswer(answer_id=answer.answer_id).items) == 2
     assert len(node.RecommendPage(placements=[{"count": 2}, {"count": 3}]).placements[1].items) == 3
+    assert node.FindLikelyBuyers(sku_id="S0").coverage == 1
     assert len(node.RankItems(customer_id="ann", sku_ids=SKUS).items) == len(SKUS)
     assert node.EraseCustomer(customer_id="ann").proof.events_removed == 3
 

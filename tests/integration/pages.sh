@@ -8,5 +8,6 @@
 # shellcheck source=tests/integration/python.bash
 . "$(dirname "$0")/python.bash"
 cluster_begin "$1"
+node_flags() { echo --customer-shards 2 --sku-shards 3; }
 cluster_form
 python_with pages.py 1 2 3

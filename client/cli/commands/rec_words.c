@@ -116,7 +116,16 @@ static void rec_word_rules(json_t *item)
     size_t index;
     json_array_foreach(json_object_get(item, "reasons"), index, reason)
     {
-        if (!field_is(reason, "rule", "")) {
+        if (field_is(reason, "kind", "overstocked") ||
+            field_is(reason, "kind", "selling_out")) {
+            json_object_set_new(item, "because",
+                                json_sprintf("%s%s%s",
+                                             index > 0 ? field_text(item, "because") : "",
+                                             index > 0 ? "; " : "",
+                                             field_is(reason, "kind", "overstocked")
+                                                 ? "moved up: overstocked"
+                                                 : "moved down: selling out"));
+        } else if (!field_is(reason, "rule", "")) {
             json_object_set_new(
                 item, "because",
                 json_sprintf("%s%s%s%s %s", index > 0 ? field_text(item, "because") : "",

@@ -39,6 +39,7 @@ extern const struct view timeline_view;
 
 /* views_rec.c */
 extern const struct view answer_view, ranking_view, explanation_view, derivation_view,
-    answer_source_view, answer_stage_view, page_view, shown_content_view;
+    answer_source_view, answer_stage_view, page_view, shown_content_view,
+    likely_buyers_view, likely_buyer_view;
 
 #endif

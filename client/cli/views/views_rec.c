@@ -133,6 +133,7 @@ const struct view answer_view = {
         {"coverage", view_inline, .view = &coverage_view},
         {"answer_time", view_time},
         {"consent_used", view_omit}, /* an explanation shows it */
+        {"relevance_loss", view_value},
         {"experiment", view_inline, .view = &assignment_view},
         RULE_FIELDS),
 };
@@ -159,6 +160,22 @@ const struct view page_view = {
         {"content_coverage", view_optional, .view = &coverage_view},
         {"placements", view_list_always, .view = &answer_view},
         {"merchandising_version", view_value}),
+};
+
+const struct view likely_buyer_view = {
+    VIEW_FIELDS(
+        {"customer_id", view_value},
+        {"score", view_real},
+        {"reason", view_enum, .text = "BUYER_REASON_"},
+        {"related_sku_id", view_value}),
+    VIEW_COLUMNS({"CUSTOMER", "customer_id"}, {"SCORE", "score", true}, {"REASON", "reason"}, {"RELATED", "related_sku_id"}),
+};
+
+const struct view likely_buyers_view = {
+    VIEW_FIELDS(
+        {"buyers", view_list_always, .view = &likely_buyer_view},
+        {"coverage", view_real},
+        {"consenting_customers", view_always}),
 };
 
 const struct view ranking_view = {

@@ -67,6 +67,9 @@ enum souk_reason_kind {
     SOUK_REASON_PREFERRED = 13, /* a preference of the customer, named likewise */
     SOUK_REASON_EXCLUDED = 14,
     SOUK_REASON_CAPPED = 15,
+    /* The placement's steering moved the item up, or down, for its days of cover. */
+    SOUK_REASON_OVERSTOCKED = 18,
+    SOUK_REASON_SELLING_OUT = 19,
 };
 
 struct souk_reason {

@@ -17,6 +17,7 @@ struct merchandising_holder {
     struct runtime *runtime;
     const struct placement_table *built_in;
     struct label_loader *labels;
+    struct demand_source *demand;
     unsigned loop;
     struct runtime_task start;
     struct runtime_task stop;
@@ -46,6 +47,7 @@ static enum status holder_compile(const struct merchandising_holder *holder,
         .zone_file = stored.zone_file,
         .trigger_since_ms = stored.trigger_since_ms,
         .built_in = holder->built_in,
+        .demand = holder->demand,
         .labels = label_loader_source(holder->labels)};
     status = merchandising_compile(&source, out_document, problem);
     arena_close(&arena);
@@ -73,6 +75,8 @@ static void holder_moved(struct runtime_watcher *watcher, struct moment now)
         return;
     }
     label_loader_keep(holder->labels, segments_need_labels(document->facts_used));
+    atomic_store(&holder->demand->wanted,
+                 (document->facts_used >> FACT_STOCK_COVER & 1) != 0);
     pthread_mutex_lock(&holder->lock);
     document = atomic_exchange(&holder->current, document);
     pthread_mutex_unlock(&holder->lock);
@@ -98,7 +102,7 @@ static void holder_unwatch(struct runtime_task *task, struct moment now)
 struct merchandising_holder *
 merchandising_holder_start(struct runtime *runtime,
                            const struct placement_table *built_in,
-                           struct label_loader *labels)
+                           struct label_loader *labels, struct demand_source *demand)
 {
     struct merchandising_holder *holder = memory_zalloc(sizeof *holder);
     bool hosted = runtime_loop_of(runtime, DIRECTORY_SHARD_ID, &holder->loop);
@@ -108,6 +112,7 @@ merchandising_holder_start(struct runtime *runtime,
     holder->rule_caches =
         memory_zalloc(runtime_loop_count(runtime) * sizeof *holder->rule_caches);
     holder->labels = labels;
+    holder->demand = demand;
     holder->start.run = holder_watch;
     holder->stop.run = holder_unwatch;
     holder->watcher.shard_id = DIRECTORY_SHARD_ID;

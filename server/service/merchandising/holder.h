@@ -12,7 +12,7 @@ struct runtime;
 struct merchandising_holder *
 merchandising_holder_start(struct runtime *runtime,
                            const struct placement_table *built_in,
-                           struct label_loader *labels);
+                           struct label_loader *labels, struct demand_source *demand);
 /* Before runtime_stop. */
 void merchandising_holder_stop(struct merchandising_holder *holder);
 void merchandising_holder_free(struct merchandising_holder *holder);

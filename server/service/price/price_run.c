@@ -27,7 +27,7 @@ static void run_choose_next(struct price_run *run)
 {
     struct price_line *line = &run->lines[run->chosen_count++];
     if (line->sku != NULL) {
-        visit_set_stock(run->visit, line->available);
+        visit_set_item(run->visit, line->sku, line->available);
         line->offer = promotions_best(run->promotions, run->open, run->visit, line->sku);
     }
     if (promotion_bit(run, line->offer.promotion) & run->promotions->limited) {

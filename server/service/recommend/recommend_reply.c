@@ -44,7 +44,7 @@ static void recommend_reasons(const struct recommend_flow *flow,
     const struct recommend_ranked_item *item = shown->item;
     message->reasons =
         reply_alloc(reply, (item->reason_count + shown->verdict.rule_count +
-                            flow->preferences.count + 1) *
+                            flow->preferences.count + 2) *
                                sizeof *message->reasons);
     if (shown->verdict.pinned && shown->fallback) {
         return; /* it is no substitute for something closer */
@@ -101,6 +101,18 @@ static void recommend_rule_reasons(const struct recommend_flow *flow,
             reason->rule = reply_text(reply, rule->name);
             reason->weight = shown->verdict.pinned && message->n_reasons == 1;
         }
+    }
+}
+
+/* It has no count: a storefront may not know how fast a SKU sells. */
+static void recommend_steering_reason(int8_t steered, Souk__V1__RecommendedItem *message,
+                                      struct reply *reply)
+{
+    Souk__V1__Reason *reason =
+        steered != 0 && !reply->failed ? recommend_reason(reply, message) : NULL;
+    if (reason != NULL) {
+        reason->kind = steered > 0 ? SOUK__V1__REASON_KIND__REASON_KIND_OVERSTOCKED
+                                   : SOUK__V1__REASON_KIND__REASON_KIND_SELLING_OUT;
     }
 }
 
@@ -166,6 +178,7 @@ static Souk__V1__RecommendedItem *recommend_item(const struct recommend_run *run
     if (flow->plan.given_count == 0 && !shown->verdict.pinned) {
         recommend_no_evidence(message, reply);
     }
+    recommend_steering_reason(shown->verdict.steered, message, reply);
     recommend_rule_reasons(flow, shown, message, reply);
     if (shown->favours != 0) {
         recommend_preference_reasons(&flow->preferences, shown->favours, message, reply);
@@ -288,6 +301,7 @@ void recommend_reply_answer(struct recommend_run *run, struct reply *reply,
     const struct recommend_flow *flow = &run->flow;
     answer->items = recommend_reply_items(run, reply);
     answer->n_items = reply->failed ? 0 : flow->answer.count;
+    answer->relevance_loss = steered_loss(flow->verdicts.steered);
     answer->coverage = recommend_reply_coverage(
         reply, &flow->coverage, flow->plan.missing_ranges_only, flow->env.wall_ms);
     answer->consent_used =

@@ -5,6 +5,7 @@
 #include "proto/souk/v1/recommend.grpc-c.h"
 #include "server/service/call/ordered_stream.h"
 #include "server/service/call/service_private.h"
+#include "server/service/recommend/likely_buyers.h"
 #include "server/service/recommend/recommend_intake.h"
 #include "server/service/recommend/recommend_page.h"
 #include "server/service/recommend/recommend_reply.h"
@@ -128,6 +129,7 @@ void recommend_service_register(struct service *service, struct rpc_server *serv
         .recommend = recommend_serve,
         .recommend_page = recommend_page,
         .rank_items = recommend_serve_rank,
+        .find_likely_buyers = likely_buyers_find,
         .explain_answer = recommend_explain,
         .batch_recommend = {.open = recommend_batch_open,
                             .message = recommend_batch_message,

@@ -18,6 +18,7 @@
 #include "server/service/explain/answer_desk.h"
 #include "server/service/explain/answer_memory.h"
 #include "server/service/explain/erasures.h"
+#include "server/service/forecast/demand_loader.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/merchandising/label_loader.h"
 #include "server/service/token.h"
@@ -77,8 +78,9 @@ struct service *service_new(const struct service_options *options)
                                          options->node_id, service_nonce());
     service->erasures = erasures_start(service->runtime, service->map, service->answers);
     service->labels = label_loader_start(service);
+    service->demand = demand_loader_start(service);
     service->merchandising = merchandising_holder_start(
-        service->runtime, options->placements, service->labels);
+        service->runtime, options->placements, service->labels, service->demand);
     service->desk = (struct shard_call_desk){service_desk_serve, service};
     service->trigger_scanners = trigger_scanners_start(service);
     return service;
@@ -121,6 +123,7 @@ void service_free(struct service *service)
         merchandising_holder_free(service->merchandising);
         token_signer_free(service->signer);
         label_loader_free(service->labels);
+        demand_loader_free(service->demand);
         trigger_scanners_free(service->trigger_scanners);
         answer_memory_free(service->answers);
         for (unsigned i = 0; i < service->hedge_count; i++) {

@@ -171,13 +171,32 @@ static bool slice_has_room(struct reading *reading, const struct sku_row *row)
     return !out->more;
 }
 
+static int hash_compare(const void *left, const void *right)
+{
+    const uint64_t *a = left, *b = right;
+    return (*a > *b) - (*a < *b);
+}
+
+static int64_t query_demand(const struct eligibility_query *query, uint64_t sku_hash)
+{
+    const uint64_t *found = query->demand_count > 0
+                                ? bsearch(&sku_hash, query->among, query->among_count,
+                                          sizeof sku_hash, hash_compare)
+                                : NULL;
+    return found != NULL ? query->demands[found - query->among] : ITEM_DEMAND_UNKNOWN;
+}
+
 static bool slice_meets_condition(struct reading *reading, const struct sku_row *row)
 {
-    struct filter_fact facts[ITEM_FACTS] = {
-        [ITEM_FACT_AVAILABLE] = filter_fact_number(
-            row_scan_available(&reading->scan, &reading->stock, row), 0)};
+    int64_t available = row_scan_available(&reading->scan, &reading->stock, row);
     struct inventory_sku sku;
     row_scan_decode(&reading->scan, row, &sku);
+    const struct filter_fact facts[ITEM_FACTS] = {
+        [ITEM_FACT_AVAILABLE] = filter_fact_number(available, 0),
+        [ITEM_FACT_MARGIN] = item_facts_margin(&sku),
+        [ITEM_FACT_MARGIN_PERCENT] = item_facts_margin_percent(&sku),
+        [ITEM_FACT_COVER] =
+            item_facts_cover(available, query_demand(reading->query, row->node.hash))};
     reading->scan.work += filter_sku_work(reading->condition_cost, &sku);
     return filter_match_facts(reading->condition, &sku, facts);
 }
@@ -331,7 +350,9 @@ static enum status group_read(struct reading *reading, struct slice text,
     }
     reading->candidates = filter_candidates(condition, reading->inventory, &exact);
     roaring_bitmap_and_inplace(reading->candidates, all);
-    reading->condition = exact ? NULL : condition;
+    bool undecidable = reading->query->demand_count == 0 &&
+                       (filter_measure(condition).facts >> ITEM_FACT_COVER & 1) != 0;
+    reading->condition = exact || undecidable ? NULL : condition;
     reading->condition_cost = (struct filter_cost){0};
     filter_cost_add(&reading->condition_cost, text);
     uint64_t count = roaring_bitmap_get_cardinality(reading->candidates);
@@ -386,7 +407,8 @@ static bool query_is_valid(const struct eligibility_query *query)
                   query->group_limit <= ELIGIBILITY_SLICE_MAX && query->groups_max >= 1 &&
                   query->groups_max <= ELIGIBILITY_CONDITIONS_MAX &&
                   query->condition_count <= ELIGIBILITY_CONDITIONS_MAX &&
-                  query->among_count <= ELIGIBILITY_LOOKUP_MAX;
+                  query->among_count <= ELIGIBILITY_LOOKUP_MAX &&
+                  (query->demand_count == 0 || query->demand_count == query->among_count);
     return query->limit >= 1 && query->limit <= ELIGIBILITY_SLICE_MAX &&
            query->without_count <= ELIGIBILITY_TERMS_MAX &&
            query->location_count <= INVENTORY_QUERY_IDS_MAX &&

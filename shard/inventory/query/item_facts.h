@@ -7,8 +7,23 @@
 
 enum item_fact {
     ITEM_FACT_AVAILABLE, /* stock.available */
+    ITEM_FACT_MARGIN,
+    ITEM_FACT_MARGIN_PERCENT,
+    ITEM_FACT_COVER, /* stock.days_of_cover */
     ITEM_FACTS,
 };
+
+enum {
+    ITEM_DEMAND_ONE = 1000000, /* a daily demand of one unit */
+    ITEM_DEMAND_UNKNOWN = -1,
+    ITEM_COVER_DAYS_MAX = 9999, /* also that of stock without demand */
+};
+
+/* Price minus cost, and that in percent of the price. Missing unless both have one currency. */
+struct filter_fact item_facts_margin(const struct inventory_sku *sku);
+struct filter_fact item_facts_margin_percent(const struct inventory_sku *sku);
+/* Missing if the demand is unknown. */
+struct filter_fact item_facts_cover(int64_t available, int64_t daily_demand);
 
 /* As filter_parse. The result's facts are indexed by enum item_fact. */
 MUST_USE enum status item_facts_parse(struct slice text, struct arena *arena,

@@ -8,8 +8,16 @@
 
 const struct merchandising *document_from_json(const char *json, struct problem *problem)
 {
+    return document_with_demand(json, NULL, problem);
+}
+
+const struct merchandising *document_with_demand(const char *json,
+                                                 struct demand_source *demand,
+                                                 struct problem *problem)
+{
     static struct placement_table built_in;
-    struct merchandising_source source = {.version = 1, .built_in = &built_in};
+    struct merchandising_source source = {
+        .version = 1, .built_in = &built_in, .demand = demand};
     const struct merchandising *document = NULL;
     ProtobufCMessage *spec;
     struct arena arena;

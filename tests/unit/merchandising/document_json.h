@@ -8,4 +8,9 @@
 /* Version 1. NULL, with the problem, if it is refused. */
 const struct merchandising *document_from_json(const char *json, struct problem *problem);
 
+/* The same, with a source of demand that outlives the document. */
+const struct merchandising *document_with_demand(const char *json,
+                                                 struct demand_source *demand,
+                                                 struct problem *problem);
+
 #endif

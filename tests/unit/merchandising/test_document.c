@@ -95,7 +95,7 @@ TEST(condition, reads_the_item_and_the_context_within_its_scopes)
     EXPECT_OK(condition_parse(text, CONDITION_ITEM | CONDITION_CONTEXT, &arena,
                               &condition, &problem));
     EXPECT(!condition_match(condition, &visit, &sku));
-    visit_set_stock(&visit, 4);
+    visit_set_item(&visit, &sku, 4);
     EXPECT(condition_match(condition, &visit, &sku));
     EXPECT_STATUS(condition_parse(text, CONDITION_CONTEXT, &arena, &condition, &problem),
                   STATUS_BAD_FILTER);

@@ -84,7 +84,7 @@ TEST(rule_index, finds_what_testing_every_rule_finds)
                                           .category_count = 2,
                                           .attributes = &attribute,
                                           .attribute_count = 1};
-        visit_set_stock(&visit, (int64_t)rng_below(&rng, 4));
+        visit_set_item(&visit, &sku, (int64_t)rng_below(&rng, 4));
         uint32_t count = rules_match(document->rules, &all, &visit, &sku, found);
         for (uint32_t i = 0; i < RULES; i++) {
             if (condition_match(document->rules->entries[i].items, &visit, &sku)) {
@@ -102,7 +102,7 @@ static uint32_t matches_cached(struct rule_cache *cache, const struct rule_match
     struct rule_match stocked = *match;
     struct visit visit = {0};
     uint16_t found[RULES_MAX], wanted[RULES_MAX];
-    visit_set_stock(&visit, stock);
+    visit_set_item(&visit, match->sku, stock);
     stocked.visit = &visit;
     uint32_t count = rule_cache_match(cache, &stocked, found);
     EXPECT_EQ(count, rules_match(match->document->rules, match->set, &visit, match->sku,

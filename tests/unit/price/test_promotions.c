@@ -34,7 +34,7 @@ static struct slice winner(const char *promotions, struct shopper shopper)
     EXPECT(document != NULL);
     visit_init(&visit, document, &(struct visit_context){0}, NOON_MS);
     visit.shopper_known = shopper.consents;
-    visit_set_stock(&visit, shopper.available);
+    visit_set_item(&visit, &mug, shopper.available);
     uint64_t open = promotions_open(document->promotions, &visit, shopper.is_customer);
     struct offer offer = promotions_best(document->promotions, open, &visit, &mug);
     EXPECT(snprintf(name, sizeof name, "%s",

@@ -19,6 +19,7 @@
     X(segment, "Customers") \
     X(rec, "Recommendations and prices") \
     X(page, "Recommendations and prices") \
+    X(audience, "Recommendations and prices") \
     X(price, "Recommendations and prices") \
     X(merchandising, "Recommendations and prices") \
     X(experiment, "Recommendations and prices") \

@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# targets: soukd souk
+# all: only
+# Margin, days of cover and likely buyers on three nodes, before and after splits. See steering.py.
+# shellcheck source=tests/integration/cluster.bash
+. "$(dirname "$0")/cluster.bash"
+# shellcheck source=tests/integration/python.bash
+. "$(dirname "$0")/python.bash"
+cluster_begin "$1"
+node_flags() { echo --customer-shards 2 --sku-shards 3; }
+cluster_form
+python_with steering.py 1 2 3
