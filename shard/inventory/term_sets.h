@@ -28,7 +28,7 @@ struct term_set *term_sets_find(const struct term_sets *term_sets, uint64_t term
 /* Repeating either changes nothing. */
 void term_sets_add(struct term_sets *term_sets, uint64_t term, uint32_t number);
 void term_sets_remove(struct term_sets *term_sets, uint64_t term, uint32_t number);
-/* Between these two, additions to one term are made together, and nothing else may be called. */
+/* Between these two, additions to one term are made together, and sets may not be read. */
 void term_sets_begin_batch(struct term_sets *term_sets);
 void term_sets_end_batch(struct term_sets *term_sets);
 /* Raises the number to the first that has the term. False: there is none. */

@@ -120,7 +120,9 @@ void term_sets_end_batch(struct term_sets *term_sets)
 
 void term_sets_remove(struct term_sets *term_sets, uint64_t term, uint32_t number)
 {
-    ASSERT(term_sets->runs == NULL);
+    if (term_sets->runs != NULL) {
+        term_run_flush(term_sets, &term_sets->runs[term % RUN_COUNT]);
+    }
     struct term_set *set = term_sets_find(term_sets, term);
     if (set == NULL ||
         (set->bitmap != NULL ? !roaring_bitmap_remove_checked(set->bitmap, number)

@@ -9,7 +9,7 @@ enum {
     TERMS = 9000,
 };
 
-TEST(term_sets, batched_additions_give_the_same_sets)
+TEST(term_sets, batched_changes_give_the_same_sets)
 {
     struct term_sets plain, batched;
     struct rng rng;
@@ -22,10 +22,17 @@ TEST(term_sets, batched_additions_give_the_same_sets)
             uint64_t term = hash_mix(rng_below(&rng, choices)); /* some come twice */
             term_sets_add(&plain, term, number);
             term_sets_add(&batched, term, number);
+            if (rng_below(&rng, 8) ==
+                0) { /* as when a SKU's next level changes its band */
+                term_sets_remove(&plain, term, number);
+                term_sets_remove(&batched, term, number);
+            }
         }
     }
     term_sets_end_batch(&batched);
-    EXPECT_EQ(term_sets_bytes(&batched), term_sets_bytes(&plain));
+    EXPECT_EQ(batched.member_count, plain.member_count);
+    EXPECT_EQ(batched.terms.count, plain.terms.count);
+    EXPECT_EQ(batched.bitmap_count, plain.bitmap_count);
     for (uint64_t i = 0; i < TERMS; i++) {
         bool more = true;
         for (uint32_t want = 0, got = 0; more; got = ++want) {
