@@ -84,15 +84,30 @@ static struct hedge_node *hedge_place(struct hedge *hedge, uint64_t node_id)
 }
 
 void hedge_heard(struct hedge *hedge, enum shard_map_table table, unsigned shard,
-                 uint64_t node_id, uint64_t took_us)
+                 uint64_t node_id, uint64_t asked_us, uint64_t now_us)
 {
     struct hedge_node *node = hedge_place(hedge, node_id);
+    uint64_t took_us = now_us - asked_us;
+    node->heard_us = now_us;
     hedge->nodes_of[table][shard] = node_id;
     node->took_us[node->heard++ % HEDGE_ANSWERS] =
         took_us < UINT32_MAX ? (uint32_t)took_us : UINT32_MAX;
     if (node->heard >= HEDGE_ANSWERS && node->heard % HEDGE_RECKON_EVERY == 0) {
         node->after_us = hedge_reckon(node);
     }
+}
+
+bool hedge_silent(struct hedge *hedge, uint64_t node_id, uint64_t asked_us,
+                  uint64_t now_us)
+{
+    const struct hedge_node *node = node_id != 0 ? hedge_find(hedge, node_id) : NULL;
+    if (node == NULL || hedge->percent == 0) {
+        return false;
+    }
+    uint64_t since_us = node->heard_us > asked_us ? node->heard_us : asked_us;
+    uint64_t usual_us = node->after_us > 0 ? node->after_us : HEDGE_LEARN_US;
+    return now_us >= since_us + HEDGE_SILENT_LEAST_US &&
+           now_us >= since_us + HEDGE_SILENT_FACTOR * usual_us;
 }
 
 bool hedge_take(struct hedge *hedge)

@@ -209,6 +209,13 @@ bool host_take_read(struct shard_host *host, struct moment now, struct shard_cal
         reads_wait_here(host, shard, now, call);
         return true;
     }
+    /* A reader is in no majority, so only a round that asks all holders finds that it is silent. */
+    const struct read_holder *first = &shard->holders[0];
+    if (call->fresh.second_choice && first->reader &&
+        first->node_id != host->reads.node_id && first->probe_round == 0) {
+        shard->survey_us = 0;
+        reads_want_round(host, shard, now.monotonic_us - 1, 0);
+    }
     const struct read_proof *proof = reads_proof_or_round(host, shard, call, now);
     if (proof == NULL && shard->failing) {
         metric_add(METRIC_READS_FALLEN_BACK, 1);

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cases of readers.sh, sizes.sh and twenty_nodes.sh. They share the demo's nodes, load and checks."""
+import concurrent.futures
 import contextlib
 import json
 import pathlib
@@ -153,6 +154,19 @@ def a_reader_serves_what_was_just_written_without_asking_outside_its_group():
     served = {name: metric("souk_calls_from_elsewhere_total", name) - before[name] for name in nodes}
     # The voters still serve subscriptions, reports and hedges.
     check(served["r1"] == 0 and served["r3"] > 4 * sum(served[name] for name in VOTERS), f"{asked}: {served}")
+
+
+def searches_under_way_at_a_reader_that_freezes_go_to_the_voters():
+    """There are more of them than the budget for hedges allows."""
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        before = metric("souk_recommendations_partial_total", "r2"), metric("souk_calls_from_elsewhere_total", "r3")
+        load = pool.submit(offer, "r2", "--keys", 100, "--mix", "recommend", "--seconds", 3, "--clients", 200,
+                           "--budget-ms", 1000)
+        until("searches at r3", lambda: metric("souk_calls_from_elsewhere_total", "r3") > before[1] + 500)
+        with frozen("r3"):
+            load.result()
+    partial = metric("souk_recommendations_partial_total", "r2") - before[0]
+    check(partial == 0, f"{partial} recommendations had partial coverage")
 
 
 def a_frozen_reader_stops_no_write_no_split_and_no_finalizing():
@@ -309,6 +323,7 @@ elif sys.argv[2] == "readers":
         run(a_bad_role_group_or_size_is_refused_with_its_field)
         under_load(client(*VOTERS), each_group_of_readers_holds_every_shard_once_and_never_votes)
         run(a_reader_serves_what_was_just_written_without_asking_outside_its_group)
+        run(searches_under_way_at_a_reader_that_freezes_go_to_the_voters)
         under_load(client("r2"), a_frozen_reader_stops_no_write_no_split_and_no_finalizing)
         run(replicas_agree_and_the_ledger_adds_up)
         run(a_reader_without_voters_stays_unready)

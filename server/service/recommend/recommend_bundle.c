@@ -40,8 +40,9 @@ struct recommend_bundle {
     struct shard_call call;
     struct runtime_task back;
     struct arena arena;
+    uint64_t node_id;
     uint64_t hedge_us; /* when it is late; 0: not any more */
-    bool hedged;       /* with a share of the budget */
+    bool hedged;       /* in all of its parts */
 };
 
 static struct bundle_part *bundle_part(struct multi_part *part)
@@ -110,6 +111,7 @@ static bool bundle_submit(struct recommend_run *run, const struct replica_query 
                                         .run = run,
                                         .ask = ask,
                                         .multi = *multi,
+                                        .node_id = node_id,
                                         .back.run = bundle_back};
     arena_init(&bundle->arena, NULL, 0, RECOMMEND_ANSWER_BYTES_MAX);
     arena_charge(&bundle->arena, run->edge.arena->request);
@@ -345,7 +347,7 @@ static void bundle_back(struct runtime_task *task, struct moment now)
     if (bundle->multi.step == MULTI_READ && ask->kind == RECOMMEND_SEARCH &&
         bundle->call.status == STATUS_OK) {
         hedge_heard(recommend_run_hedge(run), ask->table, ask->shard,
-                    bundle->call.at_node, now.monotonic_us - ask->asked_us);
+                    bundle->call.at_node, ask->asked_us, now.monotonic_us);
     }
     if (!run->finished && !run->working) {
         recommend_run_check_memory(run);
@@ -357,12 +359,13 @@ static void bundle_back(struct runtime_task *task, struct moment now)
 
 /* --- Late bundles ---------------------------------------------------------------------- */
 
-/* One share of the budget hedges all parts. A part whose leader fell silent needs none. */
+/* One share of the budget hedges all parts. None is needed if the node fell silent, or a part's leader. */
 static void bundle_hedge(struct recommend_bundle *bundle, struct moment now)
 {
     struct recommend_run *run = bundle->run;
     struct hedge *hedge = recommend_run_hedge(run);
-    bundle->hedged = recommend_ask_hedges(run, bundle->ask) && hedge_take(hedge);
+    bundle->hedged = recommend_ask_unheard(run, bundle->ask, bundle->node_id, now) ||
+                     (recommend_ask_hedges(run, bundle->ask) && hedge_take(hedge));
     bundle->hedge_us = 0;
     for (uint32_t i = 0; hedge->percent > 0 && i < bundle->multi.part_count; i++) {
         struct bundle_part *own = bundle_part(bundle->multi.parts[i]);

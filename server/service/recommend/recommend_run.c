@@ -73,7 +73,7 @@ static void recommend_question_heard(const struct recommend_question *question,
     if (ask->kind == RECOMMEND_SEARCH && question->late == NULL) {
         hedge_heard(recommend_run_hedge(question->run), ask->table, ask->shard,
                     node_id != 0 ? node_id : question->run->edge.service->options.node_id,
-                    now.monotonic_us - ask->asked_us);
+                    ask->asked_us, now.monotonic_us);
     }
 }
 
@@ -122,11 +122,23 @@ bool recommend_ask_hedges(const struct recommend_run *run,
              ask->kind == RECOMMEND_RANK));
 }
 
-/* A leader that is slow keeps its work but for a share of the searches. One that is silent does
+bool recommend_ask_unheard(const struct recommend_run *run,
+                           const struct recommend_ask *ask, uint64_t node_id,
+                           struct moment now)
+{
+    return run->plan.feature_level >= FEATURE_LEVEL_2 &&
+           node_id != run->edge.service->options.node_id &&
+           hedge_silent(recommend_run_hedge(run), node_id, ask->asked_us,
+                        now.monotonic_us);
+}
+
+/* A node that is slow keeps its work but for a share of the searches. One that is silent does
  * none, so nothing is done twice if all of it goes elsewhere. */
-static bool recommend_question_hedges(const struct recommend_question *question)
+static bool recommend_question_hedges(const struct recommend_question *question,
+                                      struct moment now)
 {
     return recommend_question_orphaned(question) ||
+           recommend_ask_unheard(question->run, question->ask, question->node_id, now) ||
            (recommend_ask_hedges(question->run, question->ask) &&
             hedge_take(recommend_run_hedge(question->run)));
 }
@@ -151,7 +163,7 @@ static void recommend_run_look_late(struct recommend_run *run, struct moment now
         }
         if (question->hedge_us > now.monotonic_us) {
             recommend_question_look_at(question, question->hedge_us);
-        } else if (recommend_question_hedges(question)) {
+        } else if (recommend_question_hedges(question, now)) {
             question->hedge_us = 0;
             recommend_hedge_begin(question, now);
         } else {
@@ -331,6 +343,7 @@ void recommend_run_send(struct recommend_run *run, const struct recommend_ask *a
     if (local) {
         return; /* no other replica is nearer */
     }
+    question->node_id = recommend_run_hedge(run)->nodes_of[ask->table][ask->shard];
     if (recommend_question_orphaned(question)) {
         recommend_question_look_at(question, now.monotonic_us);
     } else {

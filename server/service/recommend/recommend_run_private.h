@@ -19,7 +19,8 @@ struct recommend_question {
     enum status failed; /* how it ended; OK: it has not, or with an answer */
     /* When to look whether another replica is to be asked, too; 0: not any more. */
     uint64_t hedge_us;
-    bool hedged;                     /* another replica is being found, or asked */
+    uint64_t node_id; /* that answered for its shard last, and so probably has it; or 0 */
+    bool hedged;      /* another replica is being found, or asked */
     struct recommend_question *late; /* of one that asks it: who was late; else NULL */
     /* Not NULL: it was never sent, and stands for a part of this bundle that is late. */
     const struct recommend_bundle *bundle;
@@ -32,6 +33,10 @@ struct recommend_question {
 struct hedge *recommend_run_hedge(const struct recommend_run *run);
 struct call_freshness recommend_ask_freshness(const struct recommend_run *run,
                                               const struct recommend_ask *ask);
+/* Whether the node that has the ask is another one, and has fallen silent. */
+bool recommend_ask_unheard(const struct recommend_run *run,
+                           const struct recommend_ask *ask, uint64_t node_id,
+                           struct moment now);
 /* Whether a slow node is worth a share of the hedge budget for this ask. */
 bool recommend_ask_hedges(const struct recommend_run *run,
                           const struct recommend_ask *ask);

@@ -35,14 +35,14 @@ TEST(hedge, a_node_is_late_by_its_own_percentile)
     world_open(&map, &hedge, 5);
     EXPECT_EQ(hedge_after_us(&hedge, SHARD_MAP_SKU, 0), HEDGE_LEARN_US);
     for (uint64_t i = 0; i < HEDGE_ANSWERS; i++) {
-        hedge_heard(&hedge, SHARD_MAP_SKU, 0, 7, 10000 + i * 100);
-        hedge_heard(&hedge, SHARD_MAP_SKU, 1, 8, 10);
+        hedge_heard(&hedge, SHARD_MAP_SKU, 0, 7, 0, 10000 + i * 100);
+        hedge_heard(&hedge, SHARD_MAP_SKU, 1, 8, 0, 10);
     }
     /* 64 answers: three of them may be slower. */
     EXPECT_EQ(hedge_after_us(&hedge, SHARD_MAP_SKU, 0), 10000 + 60 * 100);
     EXPECT_EQ(hedge_after_us(&hedge, SHARD_MAP_SKU, 1), HEDGE_LEAST_US);
     EXPECT_EQ(hedge_after_us(&hedge, SHARD_MAP_SKU, 2), HEDGE_LEARN_US);
-    hedge_heard(&hedge, SHARD_MAP_SKU, 2, 7, 1); /* that node leads it now */
+    hedge_heard(&hedge, SHARD_MAP_SKU, 2, 7, 0, 1); /* that node leads it now */
     EXPECT_EQ(hedge_after_us(&hedge, SHARD_MAP_SKU, 2), 10000 + 60 * 100);
     world_close(&map, &hedge);
 }
@@ -100,12 +100,30 @@ TEST(hedge, more_nodes_than_it_knows_push_out_the_least_heard)
     struct hedge hedge;
     world_open(&map, &hedge, 5);
     for (unsigned i = 0; i < HEDGE_ANSWERS; i++) {
-        hedge_heard(&hedge, SHARD_MAP_SKU, 0, 1, 5000);
+        hedge_heard(&hedge, SHARD_MAP_SKU, 0, 1, 0, 5000);
     }
     for (uint64_t node = 2; node < 100; node++) {
-        hedge_heard(&hedge, SHARD_MAP_SKU, 1, node, 100);
+        hedge_heard(&hedge, SHARD_MAP_SKU, 1, node, 0, 100);
     }
     EXPECT_EQ(hedge_after_us(&hedge, SHARD_MAP_SKU, 0), 5000);
     EXPECT_EQ(hedge_after_us(&hedge, SHARD_MAP_SKU, 1), HEDGE_LEARN_US);
+    world_close(&map, &hedge);
+}
+
+TEST(hedge, a_node_is_silent_only_while_it_answers_nothing)
+{
+    struct shard_map map;
+    struct hedge hedge;
+    world_open(&map, &hedge, 5);
+    for (unsigned i = 0; i < HEDGE_ANSWERS; i++) {
+        hedge_heard(&hedge, SHARD_MAP_SKU, 0, 7, 0, 1000);
+        hedge_heard(&hedge, SHARD_MAP_SKU, 1, 8, 0, 50000);
+    }
+    EXPECT(!hedge_silent(&hedge, 7, 100000, 119999));
+    EXPECT(hedge_silent(&hedge, 7, 100000, 120000));
+    EXPECT(!hedge_silent(&hedge, 8, 100000, 199999)); /* its searches take long */
+    EXPECT(hedge_silent(&hedge, 8, 100000, 200000));
+    hedge_heard(&hedge, SHARD_MAP_SKU, 0, 7, 90000, 190000); /* only busy */
+    EXPECT(!hedge_silent(&hedge, 7, 100000, 200000));
     world_close(&map, &hedge);
 }
