@@ -191,8 +191,11 @@ void wire_customer_outcome(struct wire *wire, struct customer_outcome *outcome)
     wire_i64(wire, &outcome->erased.log_ms);
     wire_u64(wire, &outcome->erased.events);
     wire_u64(wire, &outcome->erased.sessions);
-    uint8_t flags = customer_erasure_flags(&outcome->erased);
+    const uint8_t evicted_bit = 0x80;
+    uint8_t flags = customer_erasure_flags(&outcome->erased) |
+                    (wire_writes(wire) && outcome->may_have_evicted ? evicted_bit : 0);
     wire_u8(wire, &flags);
+    outcome->may_have_evicted = (flags & evicted_bit) != 0;
     customer_erasure_set_flags(&outcome->erased, flags);
     wire_event_outcomes(wire, outcome);
     wire_u32(wire, &outcome->stored);

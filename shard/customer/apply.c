@@ -377,6 +377,7 @@ static void erase_decide(struct customer_shard *shard,
     if (shard->feature_level >= FEATURE_LEVEL_3) {
         out->erased.persona = ordered || hash64(persona_row(shard, actor), 0) != row_hash;
         out->erased.linked = linked;
+        out->erased.events += command->erase.evicted_events;
     }
 }
 
@@ -483,6 +484,20 @@ static bool command_anchor(const struct customer_command *command, uint64_t *out
     return command->kind == CUSTOMER_REQUEST_SEAL;
 }
 
+/* What the handler has still to do after a request, replayed or not. */
+static void request_note_followups(const struct customer_shard *shard,
+                                   const struct customer_command *command,
+                                   struct customer_outcome *out)
+{
+    out->may_have_evicted = command->kind == CUSTOMER_UPSERT &&
+                            shard->feature_level >= FEATURE_LEVEL_3 &&
+                            customer_has_cold(shard);
+    out->unsettled = (command->kind == CUSTOMER_UPSERT &&
+                      persona_unsettled(shard, command->upsert.customer)) ||
+                     (command->kind == CUSTOMER_ERASE &&
+                      persona_unsettled(shard, command->erase.customer));
+}
+
 void customer_apply(struct customer_shard *shard, const struct customer_command *command,
                     struct arena *arena, struct customer_outcome *out)
 {
@@ -548,10 +563,7 @@ void customer_apply(struct customer_shard *shard, const struct customer_command 
         return;
     }
     request_apply(shard, command, anchor, arena, out);
-    out->unsettled = (command->kind == CUSTOMER_UPSERT &&
-                      persona_unsettled(shard, command->upsert.customer)) ||
-                     (command->kind == CUSTOMER_ERASE &&
-                      persona_unsettled(shard, command->erase.customer));
+    request_note_followups(shard, command, out);
 }
 
 enum status customer_room(const struct customer_shard *shard, uint32_t event_count)

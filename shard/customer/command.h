@@ -84,6 +84,9 @@ struct customer_upsert {
 /* The pseudonym alone: an erasure never brings the clear id into the log. */
 struct customer_erase {
     struct hash128 customer;
+    /* Level 3. For the proof: the events of all erased actors that are only in the store, as the
+     * caller has just read them. Not in the fingerprint, because a retry finds none. */
+    uint64_t evicted_events;
 };
 
 enum {

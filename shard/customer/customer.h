@@ -106,6 +106,7 @@ struct customer_outcome {
     bool created;   /* UPSERT: the profile is new */
     bool unsettled; /* UPSERT, ERASE: persona_unsettled. Else persona_copies_awaited. */
     /* Level 3. */
+    bool may_have_evicted; /* UPSERT: the profile counts only the events in memory */
     bool granted; /* UPSERT: the stored profile lacked a consent that it has now */
     bool
         of_erased; /* with `duplicate`: the line was skipped, because its actor was erased */
@@ -281,6 +282,9 @@ MUST_USE enum status customer_history(const struct customer_shard *shard,
 /* The actor's stored events, also those that have left memory. CHECKSUM, VERSION, IO. */
 MUST_USE enum status customer_event_count(const struct customer_shard *shard,
                                           struct hash128 customer, uint64_t *out_count);
+/* Those of them that are not in memory. */
+MUST_USE enum status customer_evicted_count(const struct customer_shard *shard,
+                                            struct hash128 customer, uint64_t *out_count);
 
 /* Where a walk over everybody's events stands. */
 struct customer_place {

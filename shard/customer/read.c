@@ -455,6 +455,16 @@ enum status customer_event_count(const struct customer_shard *shard,
     return status;
 }
 
+enum status customer_evicted_count(const struct customer_shard *shard,
+                                   struct hash128 customer, uint64_t *out_count)
+{
+    const struct customer_row *row = customer_find(shard, customer);
+    uint64_t in_memory = row != NULL ? row->event_count : 0, count;
+    TRY(customer_event_count(shard, customer, &count));
+    *out_count = count > in_memory ? count - in_memory : 0;
+    return STATUS_OK;
+}
+
 uint64_t customer_history_end(const struct customer_shard *shard,
                               const struct customer_row *row)
 {

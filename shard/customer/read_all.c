@@ -323,6 +323,9 @@ enum status customer_profiles(const struct customer_shard *shard, struct hash128
 {
     uint32_t room = count < CUSTOMER_HISTORY_MAX ? count : CUSTOMER_HISTORY_MAX;
     size_t bytes = 0;
+    if (customer_has_cold(shard) && room > READ_ALL_CUSTOMERS_MAX) {
+        room = READ_ALL_CUSTOMERS_MAX;
+    }
     *out = (struct customer_profiles){.last = after};
     out->profiles = arena_alloc(arena, (room + 1) * sizeof *out->profiles);
     if (out->profiles == NULL) {
@@ -338,8 +341,10 @@ enum status customer_profiles(const struct customer_shard *shard, struct hash128
         }
         out->last = row->id;
         if (row->profile != NULL) {
+            uint64_t events;
+            TRY(customer_event_count(shard, row->id, &events));
             out->profiles[out->count++] = (struct customer_stored_profile){
-                slice_of(row->profile, row->profile_size), row->event_count, row->id};
+                slice_of(row->profile, row->profile_size), events, row->id};
             bytes += row->profile_size;
         }
     }

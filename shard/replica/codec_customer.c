@@ -31,7 +31,8 @@ CODEC(customer_upsert, CustomerUpsert, struct customer_upsert,
     (NUMBER, marketing_written) (NUMBER, consent_kept) (NUMBER, personalization_kept)
     (NUMBER, evidence_kept) (NUMBER, etag) (NUMBER, attributes_max) (NUMBER, merges))
 
-CODEC(customer_erase, CustomerErase, struct customer_erase, (MESSAGE, customer, customer, hash128))
+CODEC(customer_erase, CustomerErase, struct customer_erase,
+    (MESSAGE, customer, customer, hash128) (NUMBER, evicted_events))
 
 CODEC(customer_triggers, CustomerTriggers, struct customer_triggers,
     (MESSAGE, customer, customer, hash128)

@@ -32,7 +32,7 @@ bool persona_take_parcel(struct customer_shard *shard, uint64_t now_us,
 /* clang-format off */
 CODEC_FRAMED(message, persona_request, PersonaRequest, struct persona_query,
     (HALVES, actor, actor) (ENUM, wait) (HALVES, visitor, visitor) (NUMBER, counts)
-    (NUMBER, all_links) (NUMBER, index))
+    (NUMBER, all_links) (NUMBER, index) (NUMBER, evicted_only))
 
 CODEC(persona_other_link, PersonaOtherLink, struct persona_other_link,
     (HALVES, visitor, visitor) (BYTES, id) (NUMBER, link_ms) (NUMBER, account) (HALVES, holder, holder)
@@ -124,7 +124,8 @@ enum status persona_serve(const struct customer_shard *shard, struct slice reque
                    : persona_profile_actor(query.actor, persona.profiles[i - 1]);
         rows[response.n_rows++] = mapping_bytes(persona_row(shard, actor));
         if (query.counts) {
-            TRY(customer_event_count(shard, actor, &counts[response.n_event_counts++]));
+            TRY((query.evicted_only ? customer_evicted_count : customer_event_count)(
+                shard, actor, &counts[response.n_event_counts++]));
         }
     }
     response.rows = rows;

@@ -19,9 +19,10 @@ struct persona_query {
     struct hash128 actor;
     enum persona_wait wait;
     struct hash128 visitor;
-    bool counts;    /* of stored events; may read the store */
-    bool all_links; /* also those that the actor's row does not hold */
-    uint64_t index; /* PERSONA_WAIT_COPIES */
+    bool counts;       /* of stored events; may read the store */
+    bool evicted_only; /* level 3: the counts leave out the events in memory */
+    bool all_links;    /* also those that the actor's row does not hold */
+    uint64_t index;    /* PERSONA_WAIT_COPIES */
 };
 
 /* An older link, or one of a sub-profile. */

@@ -50,7 +50,9 @@ for each in SKUS:
     node.UpsertSku(sku={"sku_id": each})
 record([event("ada", PURCHASE, "S0"), event("ada", DISMISS, "S1"), event("ada", VIEW, "S2"),
         event("ada", VIEW, "S4"),
-        event("bob", PURCHASE, "S0")])
+        event("bob", PURCHASE, "S0"),
+        {"event_id": "seen", "visitor_id": "bobs-phone", "kind": VIEW, "sku_id": "S5"}])
+node.LinkIdentity(customer_id="bob", visitor_id="bobs-phone")
 expect_own_history({"S2"})
 buyers = 0
 while metric("evidence_evicted_buyers_total") < 30_000:
@@ -62,6 +64,12 @@ expect_own_history({"S2"})
 record([event("ada", VIEW, "S3")])
 expect_own_history({"S2", "S4"})
 print("ok - an evicted customer's purchases, views and dismissals count, also after a new event")
-node.EraseCustomer(customer_id="bob")
+assert node.UpsertCustomer(customer={"customer_id": "ada"}).customer.event_count == 5
+page = node.ListCustomers()
+while not page.customers and page.next_page_token:
+    page = node.ListCustomers(page_token=page.next_page_token)
+assert [customer.event_count for customer in page.customers] == [5], page
+assert node.EraseCustomer(customer_id="bob").proof.events_removed == 2
+print("ok - event counts and the proof of an erasure include evicted events")
 assert BUY_AGAIN not in shown("bob", "buy-again").values()
 pathlib.Path(os.environ["COUNT_FILE"]).write_text(str(buyers + 1))

@@ -253,17 +253,15 @@ static void customer_erased(struct edge_one *one)
 
 static enum status customer_erase_encode(struct edge_one *one,
                                          const Souk__V1__EraseCustomerRequest *request,
-                                         struct hash128 *out_actor,
+                                         struct customer_command *command,
                                          struct problem *problem)
 {
-    struct customer_command command = {.kind = CUSTOMER_ERASE};
     struct inventory_identity identity;
     TRY(edge_identity(&one->edge, request->request_id, request->request_time, &identity,
                       problem));
-    TRY(customer_erased_actor(one, request, &command.erase.customer, problem));
-    *out_actor = command.erase.customer;
-    return customer_log(one, &command, &identity, customer_hash(*out_actor),
-                        customer_erase_fingerprint(&command.erase), problem);
+    TRY(customer_erased_actor(one, request, &command->erase.customer, problem));
+    return customer_log(one, command, &identity, customer_hash(command->erase.customer),
+                        customer_erase_fingerprint(&command->erase), problem);
 }
 
 static void customer_erase(struct rpc_call *rpc,
@@ -272,15 +270,15 @@ static void customer_erase(struct rpc_call *rpc,
     struct service *service = context;
     struct edge_one *one = edge_one_new(service, rpc, request);
     struct problem problem;
-    struct hash128 actor;
+    struct customer_command command = {.kind = CUSTOMER_ERASE};
     if (one == NULL) {
         return;
     }
-    if (customer_erase_encode(one, request, &actor, &problem) != STATUS_OK) {
+    if (customer_erase_encode(one, request, &command, &problem) != STATUS_OK) {
         edge_fail(&one->edge, &problem);
         return;
     }
-    persona_submit_erase(one, actor, customer_erased);
+    persona_submit_erase(one, &command, customer_erased);
 }
 
 void customer_service_register(struct service *service, struct rpc_server *server)

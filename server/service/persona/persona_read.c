@@ -110,7 +110,8 @@ static void read_ask(struct persona_read *read)
     struct persona_query query = read->query;
     if (read->visitor_view != NULL) {
         query = (struct persona_query){.actor = read->members[read->member_next].actor,
-                                       .counts = true};
+                                       .counts = true,
+                                       .evicted_only = read->query.evicted_only};
     }
     shard_request_init(request, read->edge, to_customer(query.actor));
     if (read->visitor_view != NULL) {

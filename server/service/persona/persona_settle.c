@@ -1,16 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- *     upsert:  propose -> [wait]
- *     erase:   read the links -> propose -> [wait -> confirm each other shard -> propose again]
+ *     upsert:  propose -> [wait] -> count evicted events
+ *     erase:   read the links -> count evicted events -> propose -> [wait -> confirm each other shard -> propose again]
  *
  * The steps in brackets run only if the outcome is unsettled. The second proposal is a replay,
- * which returns the proof with the visitors' counts.
+ * which returns the proof with the visitors' counts. Apply cannot count evicted events, which are only
+ * on disk; a shard that does not answer for them delays a change, but does not stop it.
  */
 #include "server/service/persona/persona_settle.h"
 
 #include "server/service/call/confirm.h"
 #include "server/service/call/service_private.h"
 #include "server/service/persona/persona_read.h"
+#include "shard/base/feature_level.h"
+#include "shard/replica/command.h"
+
+enum {
+    SETTLE_COUNT_WAIT_US = 2000 * 1000,
+};
 
 struct settle {
     struct edge_one *one;
@@ -20,6 +27,8 @@ struct settle {
     struct confirm *confirm;
     struct hash128 *others; /* one linked actor of each other shard */
     uint32_t other_count;
+    struct customer_command erase;
+    uint64_t deadline_us; /* of the call, while the counts have an earlier one */
     bool replayed;
 };
 
@@ -90,28 +99,66 @@ static void settle_ask(struct settle *settle, struct persona_query query,
     persona_read_start(settle->read);
 }
 
-/* Waits if the outcome is unsettled, or else finishes. */
-static void settle_wait(struct edge_one *one, void (*done)(struct persona_read *read))
+static void settle_count(struct settle *settle, struct persona_query query,
+                         void (*done)(struct persona_read *read))
+{
+    struct edge *edge = &settle->one->edge;
+    uint64_t wait_us = (uint64_t)rpc_call_time_left_us(edge->rpc) / 2;
+    uint64_t due_us = service_now().monotonic_us +
+                      (wait_us < SETTLE_COUNT_WAIT_US ? wait_us : SETTLE_COUNT_WAIT_US);
+    settle->deadline_us = edge->deadline_us;
+    edge->deadline_us = due_us < edge->deadline_us ? due_us : edge->deadline_us;
+    query.actor = settle->actor;
+    query.counts = true;
+    settle_ask(settle, query, done);
+}
+
+static struct settle *settle_counted(struct persona_read *read)
+{
+    struct settle *settle = settle_of(read);
+    settle->one->edge.deadline_us = settle->deadline_us;
+    return settle;
+}
+
+/* False: the outcome is settled, and `done` will not run. */
+static bool settle_wait(struct edge_one *one, void (*done)(struct persona_read *read))
 {
     struct settle *settle = one->user;
     settle->replayed = one->outcome->customer.replayed;
-    if (one->outcome->customer.unsettled) {
-        settle_ask(
-            settle,
-            (struct persona_query){.actor = settle->actor, .wait = PERSONA_WAIT_ALL},
-            done);
-    } else {
-        settle->finish(one);
+    if (!one->outcome->customer.unsettled) {
+        return false;
     }
+    settle_ask(settle,
+               (struct persona_query){.actor = settle->actor, .wait = PERSONA_WAIT_ALL},
+               done);
+    return true;
 }
 
 /* --- Profile writes ---------------------------------------------------------------------- */
+
+static void upsert_counted(struct persona_read *read)
+{
+    struct settle *settle = settle_counted(read);
+    if (read->status == STATUS_OK) {
+        settle->one->outcome->customer.profile.event_count = read->view.event_counts[0];
+    }
+    settle->finish(settle->one);
+}
+
+static void upsert_count(struct settle *settle)
+{
+    if (settle->one->outcome->customer.may_have_evicted) {
+        settle_count(settle, (struct persona_query){0}, upsert_counted);
+    } else {
+        settle->finish(settle->one);
+    }
+}
 
 static void upsert_settled(struct persona_read *read)
 {
     struct settle *settle = settle_of(read);
     if (read->status == STATUS_OK) {
-        settle->finish(settle->one);
+        upsert_count(settle);
     } else {
         persona_fail_wait(&settle->one->edge, read->status);
     }
@@ -119,7 +166,9 @@ static void upsert_settled(struct persona_read *read)
 
 static void upsert_applied(struct edge_one *one)
 {
-    settle_wait(one, upsert_settled);
+    if (!settle_wait(one, upsert_settled)) {
+        upsert_count(one->user);
+    }
 }
 
 void persona_submit_upsert(struct edge_one *one, struct hash128 customer,
@@ -183,7 +232,10 @@ static void erase_settled(struct persona_read *read)
 
 static void erase_applied(struct edge_one *one)
 {
-    settle_wait(one, erase_settled);
+    const struct settle *settle = one->user;
+    if (!settle_wait(one, erase_settled)) {
+        settle->finish(one);
+    }
 }
 
 static void erase_add_other(struct settle *settle, struct hash128 other)
@@ -197,6 +249,20 @@ static void erase_add_other(struct settle *settle, struct hash128 other)
         }
     }
     settle->others[settle->other_count++] = other;
+}
+
+/* The read has the counts of the shards that answered. */
+static void erase_counted(struct persona_read *read)
+{
+    struct settle *settle = settle_counted(read);
+    struct edge_one *one = settle->one;
+    settle->erase.erase.evicted_events = read->view.event_counts[0] + read->member_events;
+    if (command_encode_customer(&settle->erase, one->edge.arena, &one->command) !=
+        STATUS_OK) {
+        edge_fail_memory(&one->edge);
+        return;
+    }
+    persona_submit(one, settle->actor, erase_applied);
 }
 
 static void erase_links_read(struct persona_read *read)
@@ -224,13 +290,22 @@ static void erase_links_read(struct persona_read *read)
     if (persona->owned) {
         erase_add_other(settle, persona->owner);
     }
-    persona_submit(settle->one, settle->actor, erase_applied);
+    if (service_cluster_level(edge->service) >= FEATURE_LEVEL_3) {
+        settle_count(settle,
+                     (struct persona_query){.evicted_only = true, .all_links = true},
+                     erase_counted);
+    } else {
+        persona_submit(settle->one, settle->actor, erase_applied);
+    }
 }
 
-void persona_submit_erase(struct edge_one *one, struct hash128 actor, edge_finish *finish)
+void persona_submit_erase(struct edge_one *one, const struct customer_command *command,
+                          edge_finish *finish)
 {
+    const struct hash128 actor = command->erase.customer;
     struct settle *settle = settle_new(one, actor, finish);
     if (settle != NULL) {
+        settle->erase = *command;
         settle_ask(settle, (struct persona_query){.actor = actor, .all_links = true},
                    erase_links_read);
     }

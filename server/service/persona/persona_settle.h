@@ -10,7 +10,7 @@
 void persona_submit_upsert(struct edge_one *one, struct hash128 customer,
                            edge_finish *finish);
 /* Also waits for the replicas of the other shards, and adds the linked visitors to the proof. */
-void persona_submit_erase(struct edge_one *one, struct hash128 actor,
+void persona_submit_erase(struct edge_one *one, const struct customer_command *command,
                           edge_finish *finish);
 
 /* Proposes one->command to the actor's shard. */

@@ -250,6 +250,32 @@ static unsigned stored_marks(const struct world *world)
     return count;
 }
 
+TEST(eviction, lists_and_the_proof_of_an_erasure_count_evicted_events)
+{
+    struct customer_profiles page;
+    struct arena arena;
+    struct world world;
+    arena_init(&arena, NULL, 0, 0);
+    open_at(&world, FEATURE_LEVEL_3);
+    record(&world, 1, CUSTOMER_EVENT_PURCHASE, 1);
+    record(&world, 1, CUSTOMER_EVENT_VIEW, 2);
+    (void)settle(&world, 0);
+    record(&world, 1, CUSTOMER_EVENT_VIEW, 3);
+    const struct customer_command upsert = request(&world, CUSTOMER_UPSERT, 1);
+    EXPECT(world_apply(&world, &upsert).may_have_evicted);
+    EXPECT_OK(customer_profiles(world.shard, (struct hash128){0}, 10, &arena, &page));
+    EXPECT_EQ(page.count, 1);
+    EXPECT_EQ(page.profiles[0].event_count, 3);
+    struct customer_command erase = request(&world, CUSTOMER_ERASE, 1);
+    for (int attempt = 0; attempt < 2; attempt++) {
+        EXPECT_OK(
+            customer_evicted_count(world.shard, actor(1), &erase.erase.evicted_events));
+        EXPECT_EQ(world_apply(&world, &erase).erased.events, 3);
+    }
+    arena_close(&arena);
+    world_close(&world);
+}
+
 TEST(eviction, erasure_and_retention_leave_nothing_to_restore)
 {
     struct customer_allowance retaining = allowance_of(PLENTY);
