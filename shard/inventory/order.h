@@ -292,6 +292,11 @@ struct hold_row *order_revive(struct inventory *inventory,
                               const struct inventory_order *command, struct arena *arena,
                               struct inventory_outcome *out);
 
+/* --- orphan.c ----------------------------------------------------------------------------- */
+void orphan_release(struct inventory *inventory,
+                    const struct inventory_orphan_release *command, struct arena *arena,
+                    struct inventory_outcome *out);
+
 /* --- order_rows.c: stored forms --------------------------------------------------------------- */
 struct order_step *order_step_copy(const struct order_step *step);
 void order_step_free(struct order_step *step);

@@ -183,7 +183,7 @@ void delivery_put(struct inventory *inventory,
     level_write(inventory, target.level, buckets,
                 &(struct level_change){.reason = STOCK_REASON_CORRECTION,
                                        .reference = command->reference,
-                                       .transfer_lot = buffer_slice(&taken)});
+                                       .packing_list = buffer_slice(&taken)});
     buffer_close(&taken);
     delivery_show(&target, view, arena, out);
 }
@@ -239,7 +239,7 @@ delivery_take(struct inventory *inventory, const struct delivery_row *row, int64
         view.quantity -= units;
     }
     delivery_reduce(inventory, row, view, &command->trace, &taken);
-    change.transfer_lot = buffer_slice(&taken);
+    change.packing_list = buffer_slice(&taken);
     level_write(inventory, level, buckets, &change);
     buffer_close(&taken);
     lots_expire_sku(inventory, level->sku);

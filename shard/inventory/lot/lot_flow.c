@@ -71,7 +71,7 @@ static bool flow_from_incoming(const struct lot_flow *flow)
 /* The lot of the next unit that the packing list has without a serial number. */
 static struct lot *flow_listed_blank(struct lot_run *run, const struct lot_flow *flow)
 {
-    struct packing_reader reader = packing_open(run->change->transfer_lot, INT64_MAX);
+    struct packing_reader reader = packing_open(run->change->packing_list, INT64_MAX);
     int64_t before = run->listed_blanks++;
     for (struct packing_item item; packing_next(&reader, &item);) {
         if (item.serial.size == 0 && (before -= item.units) < 0) {
@@ -226,7 +226,7 @@ static void flow_take_list(struct lot_run *run, struct lot_flow *flow, struct sl
 static void flow_take_incoming(struct lot_run *run, struct lot_flow *flow)
 {
     const bool named = run->change->trace.lot.size > 0;
-    flow_take_list(run, flow, run->change->transfer_lot);
+    flow_take_list(run, flow, run->change->packing_list);
     for (int pass = 0; pass < 2 && flow->units > 0 && !named; pass++) {
         struct buffer list = {0};
         (void)lots_list_unlisted(flow->from.place->level, flow->units,
