@@ -9,6 +9,7 @@
 struct sku_extra {
     bool untracked;
     enum souk_lot_tracking lot_tracking;
+    int64_t release_time_ms;
 };
 
 static const struct souk_sku *skus_back(Souk__V1__Sku *const *skus, size_t count,
@@ -20,7 +21,7 @@ static const struct souk_sku *skus_back(Souk__V1__Sku *const *skus, size_t count
         (void)sku_decode(skus[i], &out[i], arena);
         ((struct sku_extra *)(out + count))[i] = (struct sku_extra){
             skus[i]->tracking == SOUK__V1__SKU_TRACKING__SKU_TRACKING_UNTRACKED,
-            (enum souk_lot_tracking)skus[i]->lot_tracking};
+            (enum souk_lot_tracking)skus[i]->lot_tracking, convert_time_back(skus[i]->release_time)};
     }
     return out;
 }
@@ -42,6 +43,11 @@ enum souk_lot_tracking souk_sku_list_lot_tracking(const struct souk_sku_list_rep
                                                   size_t index)
 {
     return sku_extra_of(reply, index).lot_tracking;
+}
+
+int64_t souk_sku_list_release_time_ms(const struct souk_sku_list_reply *reply, size_t index)
+{
+    return sku_extra_of(reply, index).release_time_ms;
 }
 
 /* Likewise, the locations are followed by their routing. */

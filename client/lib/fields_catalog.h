@@ -3,6 +3,8 @@
 #ifndef SOUK_CLIENT_LIB_FIELDS_CATALOG_H
 #define SOUK_CLIENT_LIB_FIELDS_CATALOG_H
 
+#include <string.h>
+
 #include "client/include/souk/catalog.h"
 #include "client/include/souk/location.h"
 #include "client/lib/rows.h"
@@ -43,5 +45,18 @@ API(location, Location, souk_location,
     (TEXT, location_id) (TEXT, name) (ENUM, type) (TEXT, address) (NUMBER, latitude_e7)
     (NUMBER, longitude_e7) (TEXT, time_zone) (TEXT, etag) TIMES_ROWS)
 /* clang-format on */
+
+/* The message of an import row or a stream update. See souk_sku.create_time_ms. */
+static inline Souk__V1__Sku *sku_masked_message(struct arena *arena, const struct souk_sku *sku,
+                                                const char *const *mask, size_t mask_count)
+{
+    Souk__V1__Sku *out = sku_message(arena, sku);
+    for (size_t i = 0; i < mask_count; i++) {
+        if (mask[i] != NULL && strcmp(mask[i], "release_time") == 0) {
+            out->release_time = convert_time(arena, sku->create_time_ms);
+        }
+    }
+    return out;
+}
 
 #endif

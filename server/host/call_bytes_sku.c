@@ -6,7 +6,7 @@
 
 WIRE_KNOWS(inventory_attribute, 48);
 WIRE_KNOWS(inventory_money, 24);
-WIRE_KNOWS(inventory_sku, 280);
+WIRE_KNOWS(inventory_sku, 288);
 WIRE_KNOWS(inventory_location, 152);
 WIRE_KNOWS(inventory_level, 176);
 WIRE_KNOWS(inventory_expiry, 24);
@@ -22,7 +22,7 @@ WIRE_KNOWS(inventory_answer, 456);
 WIRE_KNOWS(inventory_hold_event, 176);
 WIRE_KNOWS(inventory_open_count, 80);
 WIRE_KNOWS(inventory_counted, 32);
-WIRE_KNOWS(inventory_outcome, 1808);
+WIRE_KNOWS(inventory_outcome, 1816);
 WIRE_KNOWS(inventory_source_outcome, 80);
 WIRE_KNOWS(inventory_source_failure, 40);
 WIRE_KNOWS(inventory_product, 104);
@@ -66,26 +66,30 @@ static void wire_money(struct wire *wire, struct inventory_money *money)
     wire_i32(wire, &money->nanos);
 }
 
-/* One number for the state, the tracking, the lots and whether a kit follows: the state alone for most SKUs. */
+/* One number for the state, the tracking, the lots and whether a kit and a release time follow: the
+ * state alone for most SKUs. */
 static void wire_sku_state(struct wire *wire, struct inventory_sku *sku)
 {
     enum {
         STATES = SKU_STATE_RETIRED + 1,
         LOTS = 16,
         KIT = 64,
+        RELEASE = 128,
     };
     uint32_t number = wire_number(wire,
                                   sku->state + STATES * sku->tracking + LOTS * sku->lots +
-                                      (sku->kit.size > 0 ? KIT : 0),
-                                  2 * KIT - 1);
+                                      (sku->kit.size > 0 ? KIT : 0) + (sku->release_ms != 0 ? RELEASE : 0), 2 * RELEASE - 1);
     sku->state = (enum sku_state)(number % STATES);
     sku->tracking = (enum sku_tracking)(number % LOTS / STATES);
     sku->lots = (enum sku_lots)(number % KIT / LOTS);
     if (sku->tracking > SKU_TRACKING_UNTRACKED || sku->lots > SKU_LOTS_SERIALS) {
         wire_fail(wire);
     }
-    if (number >= KIT) {
+    if ((number & KIT) != 0) {
         wire_slice(wire, &sku->kit);
+    }
+    if ((number & RELEASE) != 0) {
+        wire_i64(wire, &sku->release_ms);
     }
 }
 

@@ -36,6 +36,7 @@ struct eligibility_query {
     uint32_t limit;          /* 1 .. ELIGIBILITY_SLICE_MAX */
     uint32_t candidates_max; /* with more candidates they are only counted; 0: no limit */
     bool with_create_ms;
+    int64_t now_ms; /* the shard's own */
 
     /* Level 3. With conditions (query/item_facts.h), the slice has a group of eligible SKUs for each
      * that any SKU meets, in their order. `from` then applies to the first condition. */
@@ -64,7 +65,8 @@ struct eligibility_slice {
     uint32_t filtered;
     uint32_t not_sellable;
     const uint64_t *hashes;   /* ascending */
-    const int64_t *create_ms; /* beside `hashes`, if requested */
+    /* Beside `hashes`, if requested: the release time if there is one, and INT64_MIN before it. */
+    const int64_t *create_ms;
     uint32_t count;
     bool more;
     uint64_t next;             /* with `more`: the next slice's `from` */

@@ -112,10 +112,17 @@ struct inventory_sku {
     struct slice
         embedding;    /* numbers of 4 bytes (IEEE 754, little-endian): never read here */
     struct slice kit; /* level 3; its parts, as in kit.h; empty: it is no kit */
+    int64_t release_ms; /* level 3; 0: none */
     uint64_t etag;
     int64_t create_ms;
     int64_t update_ms;
 };
+
+/* Since when the SKU counts as new. */
+static inline int64_t inventory_sku_arrival_ms(const struct inventory_sku *sku)
+{
+    return sku->release_ms != 0 ? sku->release_ms : sku->create_ms;
+}
 
 /* One way in which the SKUs of a product differ: "size", with the values there are. */
 struct inventory_axis {

@@ -24,6 +24,8 @@ struct arrival_row {
  * removals leave fewer than a pool in a cut list, it is made anew. */
 struct arrivals {
     struct map rows;
+    struct map upcoming; /* rows that are scheduled, and so not among `rows` */
+    int64_t due_ms;      /* none of them is earlier */
     struct arrival *newest; /* NEWEST_MAX + 1 */
     uint32_t newest_count;
     bool cut; /* there are older ones outside */
@@ -45,17 +47,29 @@ static bool row_equal(const struct map_node *node, const void *key)
     return row->arrival.sku_hash == *(const uint64_t *)key;
 }
 
-static struct arrival_row *row_find(const struct arrivals *arrivals, uint64_t sku_hash)
+static struct arrival_row *row_find(const struct map *rows, uint64_t sku_hash)
 {
-    return (void *)map_find(&arrivals->rows, hash_mix(sku_hash), row_equal, &sku_hash);
+    return (void *)map_find(rows, hash_mix(sku_hash), row_equal, &sku_hash);
 }
 
 struct arrivals *arrivals_new(void)
 {
     struct arrivals *arrivals = memory_zalloc(sizeof *arrivals);
     map_init(&arrivals->rows);
+    map_init(&arrivals->upcoming);
     arrivals->newest = memory_alloc((NEWEST_MAX + 1) * sizeof *arrivals->newest);
     return arrivals;
+}
+
+static void rows_close(struct map *rows)
+{
+    struct map_node *node = map_next(rows, NULL);
+    while (node != NULL) {
+        struct map_node *next = map_next(rows, node);
+        free(node);
+        node = next;
+    }
+    map_close(rows);
 }
 
 void arrivals_free(struct arrivals *arrivals)
@@ -63,38 +77,39 @@ void arrivals_free(struct arrivals *arrivals)
     if (arrivals == NULL) {
         return;
     }
-    struct map_node *node = map_next(&arrivals->rows, NULL);
-    while (node != NULL) {
-        struct map_node *next = map_next(&arrivals->rows, node);
-        free(node);
-        node = next;
-    }
-    map_close(&arrivals->rows);
+    rows_close(&arrivals->rows);
+    rows_close(&arrivals->upcoming);
     free(arrivals->newest);
     free(arrivals);
 }
 
 uint64_t arrivals_count(const struct arrivals *arrivals)
 {
-    return arrivals->rows.count;
+    return arrivals->rows.count + arrivals->upcoming.count;
 }
 
 uint64_t arrivals_memory_bytes(const struct arrivals *arrivals)
 {
-    return arrivals->rows.count * (sizeof(struct arrival_row) + sizeof(void *)) +
+    return arrivals_count(arrivals) * (sizeof(struct arrival_row) + sizeof(void *)) +
            (NEWEST_MAX + 1) * sizeof *arrivals->newest;
 }
 
-uint64_t arrivals_digest(const struct arrivals *arrivals)
+static uint64_t rows_digest(const struct map *rows)
 {
     uint64_t digest = 0;
     const struct map_node *node = NULL;
-    while ((node = map_next(&arrivals->rows, node)) != NULL) {
+    while ((node = map_next(rows, node)) != NULL) {
         const struct arrival_row *row = (const void *)node;
         digest +=
             hash_mix(hash_mix(row->arrival.sku_hash) ^ (uint64_t)row->arrival.create_ms);
     }
     return digest;
+}
+
+/* It does not depend on how far a replica has advanced. */
+uint64_t arrivals_digest(const struct arrivals *arrivals)
+{
+    return rows_digest(&arrivals->rows) + rows_digest(&arrivals->upcoming);
 }
 
 static uint32_t newest_place(const struct arrivals *arrivals, const struct arrival *item)
@@ -138,10 +153,20 @@ static void newest_take(struct arrivals *arrivals, const struct arrival *item)
     }
 }
 
+static void upcoming_remove(struct arrivals *arrivals, uint64_t sku_hash)
+{
+    struct arrival_row *row = row_find(&arrivals->upcoming, sku_hash);
+    if (row != NULL) {
+        map_remove(&arrivals->upcoming, &row->node);
+        free(row);
+    }
+}
+
 void arrivals_put(struct arrivals *arrivals, uint64_t sku_hash, int64_t create_ms)
 {
-    struct arrival_row *row = row_find(arrivals, sku_hash);
+    struct arrival_row *row = row_find(&arrivals->rows, sku_hash);
     if (row == NULL) {
+        upcoming_remove(arrivals, sku_hash);
         row = memory_zalloc(sizeof *row);
         map_insert(&arrivals->rows, &row->node, hash_mix(sku_hash));
     } else {
@@ -153,11 +178,38 @@ void arrivals_put(struct arrivals *arrivals, uint64_t sku_hash, int64_t create_m
 
 void arrivals_remove(struct arrivals *arrivals, uint64_t sku_hash)
 {
-    struct arrival_row *row = row_find(arrivals, sku_hash);
+    struct arrival_row *row = row_find(&arrivals->rows, sku_hash);
+    upcoming_remove(arrivals, sku_hash);
     if (row != NULL) {
         newest_take(arrivals, &row->arrival);
         map_remove(&arrivals->rows, &row->node);
         free(row);
+    }
+}
+
+void arrivals_schedule(struct arrivals *arrivals, uint64_t sku_hash, int64_t release_ms)
+{
+    struct arrival_row *row = memory_zalloc(sizeof *row);
+    arrivals_remove(arrivals, sku_hash);
+    row->arrival = (struct arrival){sku_hash, release_ms};
+    map_insert(&arrivals->upcoming, &row->node, hash_mix(sku_hash));
+    arrivals->due_ms = release_ms < arrivals->due_ms ? release_ms : arrivals->due_ms;
+}
+
+void arrivals_advance(struct arrivals *arrivals, int64_t now_ms)
+{
+    if (now_ms < arrivals->due_ms) {
+        return;
+    }
+    arrivals->due_ms = INT64_MAX;
+    for (struct map_node *node = map_next(&arrivals->upcoming, NULL), *next; node != NULL; node = next) {
+        const struct arrival each = ((const struct arrival_row *)(const void *)node)->arrival;
+        next = map_next(&arrivals->upcoming, node);
+        if (each.create_ms <= now_ms) {
+            arrivals_put(arrivals, each.sku_hash, each.create_ms);
+        } else if (each.create_ms < arrivals->due_ms) {
+            arrivals->due_ms = each.create_ms;
+        }
     }
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * New arrivals: SKUs by create time, and beside the newest a bounded share of others out
+ * New arrivals: SKUs by release or create time, and beside the newest a bounded share of others out
  * of the newest pool, so that everything new is seen by somebody. Chance is an argument:
  * the share is drawn by the lowest keyed hashes under a seed, so one seed gives one
  * answer on any number of shards.
@@ -23,6 +23,9 @@ struct arrivals *arrivals_new(void);
 void arrivals_free(struct arrivals *arrivals);
 /* Adds a SKU, or moves it. */
 void arrivals_put(struct arrivals *arrivals, uint64_t sku_hash, int64_t create_ms);
+/* The same for a time that may lie ahead. The SKU is not listed before arrivals_advance gets there. */
+void arrivals_schedule(struct arrivals *arrivals, uint64_t sku_hash, int64_t release_ms);
+void arrivals_advance(struct arrivals *arrivals, int64_t now_ms);
 /* Harmless for a SKU that is not there. */
 void arrivals_remove(struct arrivals *arrivals, uint64_t sku_hash);
 uint64_t arrivals_count(const struct arrivals *arrivals);

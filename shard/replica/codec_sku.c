@@ -27,6 +27,7 @@ CODEC(sku_upsert, SkuUpsert, struct inventory_sku_upsert,
     (ENUM, tracking, sku.tracking)
     (BYTES, kit, sku.kit)
     (ENUM, lots, sku.lots)
+    (NUMBER, release_ms, sku.release_ms)
     (BYTES, embedding, sku.embedding)
     (SLICES, merged_names, merged_names, merged_count, INVENTORY_ATTRIBUTES_MAX)
     (SLICES, reserved, reserved, reserved_count, INVENTORY_GTINS_MAX + INVENTORY_ALIASES_MAX)

@@ -56,12 +56,13 @@ enum status eligible_request_pack(const struct eligibility_query *query,
     return eligible_request_to_bytes(query, arena, out_request);
 }
 
-enum status eligible_serve(const struct inventory *inventory, struct slice request,
+enum status eligible_serve(const struct inventory *inventory, struct slice request, int64_t now_ms,
                            struct arena *arena, struct slice *out_response)
 {
     struct eligibility_query query;
     struct eligibility_slice slice;
     TRY(eligible_request_from_bytes(request, arena, &query));
+    query.now_ms = now_ms;
     TRY(inventory_eligible(inventory, &query, arena, &slice));
     return eligible_response_to_bytes(&slice, arena, out_response);
 }

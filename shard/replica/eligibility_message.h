@@ -16,7 +16,7 @@ MUST_USE enum status eligible_request_pack(const struct eligibility_query *query
                                            struct arena *arena,
                                            struct slice *out_request);
 MUST_USE enum status eligible_serve(const struct inventory *inventory,
-                                    struct slice request, struct arena *arena,
+                                    struct slice request, int64_t now_ms, struct arena *arena,
                                     struct slice *out_response);
 MUST_USE enum status eligible_response_unpack(struct slice response, struct arena *arena,
                                               const struct eligibility_slice **out_slice);

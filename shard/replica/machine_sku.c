@@ -126,7 +126,11 @@ static void sku_told_put(void *context, uint64_t sku_hash,
     }
     sku_tokens(machine, sku);
     content_put(machine->content, sku_hash, machine->tokens, machine->token_count);
-    arrivals_put(machine->arrivals, sku_hash, sku->create_ms);
+    if (sku->release_ms > sku->update_ms) {
+        arrivals_schedule(machine->arrivals, sku_hash, sku->release_ms);
+    } else {
+        arrivals_put(machine->arrivals, sku_hash, inventory_sku_arrival_ms(sku));
+    }
 }
 
 /* Weights come from the degrees of all shards. The thread's own table has at least what
@@ -201,7 +205,7 @@ static enum status sku_read_message(const struct machine_sku *sku,
     struct slice *response = &read->answer->response;
     switch (read->query->message.method) {
     case REPLICA_METHOD_ELIGIBLE:
-        return eligible_serve(sku->inventory, request, read->arena, response);
+        return eligible_serve(sku->inventory, request, now_ms, read->arena, response);
     case REPLICA_METHOD_IDENTIFY:
         return identify_serve(sku->inventory, request, read->arena, response);
     case REPLICA_METHOD_PROMOTION_USES:
@@ -471,6 +475,7 @@ static void sku_read(const struct machine *machine, struct replica_read *read,
             inventory_read(sku->inventory, &inventory, read->arena, &out->inventory);
         break;
     case REPLICA_QUERY_SKU_SEARCH:
+        arrivals_advance(sku->arrivals, bounded_ms);
         out->status = sku_search(sku, read);
         break;
     case REPLICA_QUERY_TOKENS:

@@ -131,6 +131,9 @@ static bool export_catalog(struct export_job *job)
             output_text(row, "lot_tracking",
                         lots == SOUK_LOT_TRACKING_LOTS ? "lots" : "serials");
         }
+        if (souk_sku_list_release_time_ms(reply, i) != 0) {
+            output_time(row, "release_time", souk_sku_list_release_time_ms(reply, i));
+        }
         export_put(job, row);
     }
     return export_paged(job, reply->sku_count, reply->stamps, reply->stamp_count,
@@ -478,7 +481,7 @@ static const struct export_kind export_kinds[] = {
     {"catalog",
      {"sku_id", "name", "state", "product_id", "brand", "category", "price", "currency",
       "cost", "cost_currency", "unit", "unit_exponent", "gtins", "aliases", "attributes",
-      "options", "embedding", "stock_tracking", "lot_tracking"},
+      "options", "embedding", "stock_tracking", "lot_tracking", "release_time"},
      export_catalog,
      export_total_skus},
     {"stock",

@@ -101,6 +101,11 @@ bool bind_time(const struct binding_input *input)
     return true;
 }
 
+bool bind_time_or_none(const struct binding_input *input)
+{
+    return input->text[0] == '\0' ? binding_set(input, json_null()) : bind_time(input);
+}
+
 bool bind_money(const struct binding_input *input)
 {
     struct souk_money money = {0};

@@ -42,6 +42,7 @@ binding_reader bind_number;
 binding_reader bind_enum;
 binding_reader bind_duration;
 binding_reader bind_time;
+binding_reader bind_time_or_none; /* an empty text clears the field */
 binding_reader bind_money;
 binding_reader bind_utc_offset; /* +HH:MM, as minutes */
 binding_reader bind_place;      /* LATITUDE,LONGITUDE */

@@ -38,7 +38,7 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         MUST("sku_id", SCHEMA_SKU "|id"), ALSO("name", "title|product_name|item_name"), MAY("state"), MAY("brand"),
         MAY("category"), MAY("price"), MAY("currency"), MAY("product_id"), MAY("cost"), MAY("cost_currency"),
         MAY("unit"), MAY("unit_exponent"), MAY("gtins"), MAY("aliases"), MAY("attributes"), MAY("options"),
-        MAY("embedding"), MAY("stock_tracking"), MAY("lot_tracking")}},
+        MAY("embedding"), MAY("stock_tracking"), MAY("lot_tracking"), MAY("release_time")}},
     {.kind = "kits", .fields = {MUST("sku_id", SCHEMA_SKU "|kit"), MUST("parts", "components")}},
     {.kind = "identifiers", .fields = {MUST("identifier", "alias|gtin|barcode"), MUST("sku_id", SCHEMA_SKU)}},
     {.kind = "stock", .fields = {
@@ -99,7 +99,7 @@ static bool import_writes(const struct import_rules *rules, struct row *row,
         "souk_persona"};
     /* An export has these columns at every level. */
     if (rules->feature_level < FEATURE_LEVEL_3 &&
-        text_is_one_of(field, "priority, disabled or supplied_by")) {
+        text_is_one_of(field, "priority, disabled, supplied_by or release_time")) {
         return row_value(row, field) != NULL;
     }
     for (size_t i = 0; i < sizeof never / sizeof never[0]; i++) {
@@ -245,6 +245,7 @@ static bool import_catalog_more(struct import_rules *rules, struct row *row,
     return row_id(row, "product_id", false, &sku->product_id) &&
            import_price(rules, row, "cost", "cost_currency", &sku->cost) &&
            row_text(row, "unit", &sku->unit) &&
+           row_time(row, "release_time", &sku->create_time_ms) &&
            import_ids(row, "gtins", &sku->gtins, &sku->gtin_count) &&
            import_ids(row, "aliases", &sku->aliases, &sku->alias_count) &&
            import_options(row, sku) && import_embedding(row, sku);

@@ -40,6 +40,8 @@ struct souk_sku {
         *embedding; /* of a model of your own, up to 2,048 numbers; kept as it is */
     size_t embedding_count;
     const char *etag;
+    /* In an import row or a stream update whose update mask has "release_time", this is the release time
+     * to write, and 0 removes it (feature level 3). Other writes ignore it. */
     int64_t create_time_ms;
     int64_t update_time_ms;
 };
@@ -273,6 +275,8 @@ enum souk_lot_tracking {
 /* What the stock of reply->skus[index] is kept by. */
 SOUK_API enum souk_lot_tracking
 souk_sku_list_lot_tracking(const struct souk_sku_list_reply *reply, size_t index);
+/* The release time of reply->skus[index]; 0 if it has none. */
+SOUK_API int64_t souk_sku_list_release_time_ms(const struct souk_sku_list_reply *reply, size_t index);
 SOUK_CALL(sku_delete, souk_sku_delete_request, souk_sku_delete_reply);
 SOUK_CALL(identifier_resolve, souk_identifier_resolve_request,
           souk_identifier_resolve_reply);

@@ -137,6 +137,7 @@ static const struct intake_path intake_sku_paths[] = {
     {"kit", SKU_FIELD_KIT},
     {"kit.parts", SKU_FIELD_KIT},
     {"lot_tracking", SKU_FIELD_LOTS},
+    {"release_time", SKU_FIELD_RELEASE},
     {"sku_id", 0}, /* names the row; written by no update */
     {"*", SKU_FIELDS_ALL},
     {NULL, 0},
@@ -377,6 +378,19 @@ static void intake_lots(Souk__V1__LotTracking tracking, bool whole,
     }
 }
 
+/* Likewise. The epoch itself becomes the millisecond after it, since 0 means none. */
+static enum status intake_release(const Google__Protobuf__Timestamp *time, bool whole,
+                                  struct inventory_sku_upsert *out, struct problem *problem)
+{
+    if (time == NULL || !(whole || out->update_mask & SKU_FIELD_RELEASE)) {
+        return STATUS_OK;
+    }
+    out->update_mask |= SKU_FIELD_RELEASE;
+    TRY(check_time("sku.release_time", time, &out->sku.release_ms, problem));
+    out->sku.release_ms += out->sku.release_ms == 0;
+    return STATUS_OK;
+}
+
 /* A write of all fields includes the kit only if it has one. */
 static enum status intake_kit(const Souk__V1__Kit *kit, struct arena *arena,
                               struct inventory_sku_upsert *out, struct problem *problem)
@@ -431,6 +445,7 @@ enum status intake_sku(const Souk__V1__Sku *sku, const Google__Protobuf__FieldMa
     bool whole = out->update_mask == SKU_FIELDS_ALL;
     TRY(intake_kit(sku->kit, arena, out, problem));
     intake_lots(sku->lot_tracking, whole, out);
+    TRY(intake_release(sku->release_time, whole, out, problem));
     TRY(intake_money("sku.price", sku->price, &plain->price, problem));
     TRY(intake_money("sku.cost", sku->cost, &plain->cost, problem));
     TRY(intake_sku_lists(sku, out->attributes_max, arena, plain, problem));

@@ -232,6 +232,7 @@ Souk__V1__Sku *reply_sku(struct reply *reply, const struct inventory_sku *sku)
         message->embedding = reply_floats(reply, sku->embedding, &message->n_embedding);
     }
     message->etag = reply_etag(reply, sku->etag);
+    message->release_time = reply_time(reply, sku->release_ms);
     message->create_time = reply_time(reply, sku->create_ms);
     message->update_time = reply_time(reply, sku->update_ms);
     return message;

@@ -48,6 +48,9 @@ static void catalog_merge(struct inventory_sku *into, const struct inventory_sku
     if (mask & SKU_FIELD_LOTS) {
         into->lots = from->lots;
     }
+    if (mask & SKU_FIELD_RELEASE) {
+        into->release_ms = from->release_ms;
+    }
     if (from->tracking != SKU_TRACKING_UNSPECIFIED) {
         into->tracking = from->tracking;
     }

@@ -126,6 +126,9 @@ static void command_put_sku(struct buffer *out,
     if (mask & SKU_FIELD_LOTS) {
         encode_u8(out, (uint8_t)sku->lots);
     }
+    if (mask & SKU_FIELD_RELEASE) {
+        encode_zigzag(out, sku->release_ms);
+    }
 }
 
 static void command_put_product(struct buffer *out,

@@ -218,7 +218,7 @@ static void slice_consider(struct reading *reading, const struct sku_row *row)
     if (reading->create_ms != NULL) {
         struct inventory_sku sku;
         row_scan_decode(&reading->scan, row, &sku);
-        reading->create_ms[reading->out->count] = sku.create_ms;
+        reading->create_ms[reading->out->count] = sku.release_ms > reading->query->now_ms ? INT64_MIN : inventory_sku_arrival_ms(&sku);
     }
     reading->hashes[reading->out->count++] = row->node.hash;
 }

@@ -158,6 +158,7 @@ void rows_get_money(struct reader *reader, struct inventory_money *out)
 enum {
     SKU_UNTRACKED = 0x10, /* beside the state */
     SKU_KIT = 0x80,       /* likewise; `bytes kit` follow */
+    SKU_RELEASE = 0x08,   /* likewise; `zigzag release_ms` follows the kit */
     SKU_LOTS_SHIFT = 5,   /* likewise, two bits for enum sku_lots */
     SKU_LOTS = 3 << SKU_LOTS_SHIFT,
 };
@@ -168,9 +169,12 @@ void rows_sku_encode(struct buffer *out, const struct inventory_sku *sku)
     encode_u8(out,
               (uint8_t)(sku->state |
                         (sku->tracking == SKU_TRACKING_UNTRACKED ? SKU_UNTRACKED : 0) |
-                        (sku->kit.size > 0 ? SKU_KIT : 0) | sku->lots << SKU_LOTS_SHIFT));
+                        (sku->release_ms != 0 ? SKU_RELEASE : 0) | (sku->kit.size > 0 ? SKU_KIT : 0) | sku->lots << SKU_LOTS_SHIFT));
     if (sku->kit.size > 0) {
         encode_bytes(out, sku->kit);
+    }
+    if (sku->release_ms != 0) {
+        encode_zigzag(out, sku->release_ms);
     }
     encode_le64(out, sku->etag);
     encode_zigzag(out, sku->create_ms);
@@ -202,10 +206,11 @@ enum status rows_sku_decode(struct slice value, struct arena *arena,
     struct reader reader;
     TRY(rows_open(&reader, value));
     uint8_t state = read_u8(&reader);
-    sku.state = (enum sku_state)(state & ~(SKU_UNTRACKED | SKU_KIT | SKU_LOTS));
+    sku.state = (enum sku_state)(state & ~(SKU_UNTRACKED | SKU_KIT | SKU_LOTS | SKU_RELEASE));
     sku.lots = (enum sku_lots)((state & SKU_LOTS) >> SKU_LOTS_SHIFT);
     if (sku.lots > SKU_LOTS_SERIALS ||
-        (state & SKU_KIT && (sku.kit = read_bytes(&reader)).size == 0)) {
+        (state & SKU_KIT && (sku.kit = read_bytes(&reader)).size == 0) ||
+ (state & SKU_RELEASE && (sku.release_ms = read_zigzag(&reader)) == 0)) {
         reader_fail(&reader);
     }
     sku.tracking =
