@@ -29,6 +29,8 @@ pkg_check_modules(LIBUV REQUIRED IMPORTED_TARGET libuv)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 find_library(ROCKSDB_LIBRARY rocksdb REQUIRED)
 find_library(ROARING_LIBRARY roaring REQUIRED)
+find_library(STEMMER_LIBRARY stemmer REQUIRED)
+find_library(UTF8PROC_LIBRARY utf8proc REQUIRED)
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT DEFINED CMAKE_C_COMPILER_LAUNCHER)

@@ -270,6 +270,9 @@ buy_again_popular_percent: 90
 # Similar items: an attribute value shared by more SKUs than this adds to scores but generates no candidates (1..1000000 SKUs)
 content_reach: 5000
 
+# Language in which search queries are stemmed unless they name one: a Snowball language such as german or fr, or none (text)
+query_language: "english"
+
 # Time for which a SKU counts as a new arrival (1..3650 days)
 arrivals_days: 30
 

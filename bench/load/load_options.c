@@ -34,6 +34,7 @@ void load_options_usage(FILE *out)
         "  --as-customers  each line of that file is a customer to recommend for\n"
         "  --placement P   of a recommendation, --count N items, 20\n"
         "  --missing-ranges  coverage lists only what is missing\n"
+        "  --query WORDS   of a recommendation; not with --batch\n"
         "  --filter F      of a recommendation, --budget-ms N its time budget\n"
         "  --server PID    count its CPU time, too; may be repeated\n"
         "  --location L, --ttl-ms N, --deadline-ms N, --seed N\n"
@@ -69,6 +70,7 @@ enum {
     OPTION_MISSING_RANGES,
     OPTION_PLACEMENT,
     OPTION_FILTER,
+    OPTION_QUERY,
     OPTION_HELP,
     OPTION_NUMBERS, /* from here on: the rows of load_numbers */
 };
@@ -160,6 +162,9 @@ static bool parse_one(int option, struct load_options *options, double *numbers)
     case OPTION_PLACEMENT:
         options->placement = optarg;
         return true;
+    case OPTION_QUERY:
+        options->query = optarg;
+        return true;
     case OPTION_FILTER:
         options->filter = optarg;
         return true;
@@ -210,6 +215,7 @@ bool load_options_parse(int argc, char **argv, struct load_options *out_options)
         {"missing-ranges", no_argument, NULL, OPTION_MISSING_RANGES},
         {"as-customers", no_argument, NULL, OPTION_AS_CUSTOMERS},
         {"placement", required_argument, NULL, OPTION_PLACEMENT},
+        {"query", required_argument, NULL, OPTION_QUERY},
         {"filter", required_argument, NULL, OPTION_FILTER},
         {"help", no_argument, NULL, OPTION_HELP},
     };
@@ -242,6 +248,10 @@ bool load_options_parse(int argc, char **argv, struct load_options *out_options)
         return false;
     }
     take_numbers(&options, numbers);
+    if (options.query != NULL && options.batch > 1) {
+        (void)fputs("souk-load: --query does not go with --batch\n", stderr);
+        return false;
+    }
     *out_options = options;
     return true;
 }

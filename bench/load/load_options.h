@@ -48,6 +48,7 @@ struct load_options {
     bool missing_ranges;
     bool as_customers;               /* their items are customer ids */
     const char *placement;           /* of a recommendation; NULL: the server's own */
+    const char *query;               /* of a recommendation, one to a call; NULL: none */
     const char *filter;              /* of a recommendation; NULL: none */
     int32_t count;                   /* of a recommendation */
     pid_t servers[LOAD_SERVERS_MAX]; /* whose CPU time is counted */

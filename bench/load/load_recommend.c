@@ -136,9 +136,9 @@ void load_recommend_start(struct load_slot *slot)
     if (load->recommendations.stream != NULL) {
         load_stream_push(&load->recommendations.way, slot);
     } else {
-        const struct souk_recommend_with_flags_request request = {
-            .request = slot->questions[0], .flags = recommend_flags(load)};
-        souk_recommend_with_flags_start(load->client, &request, NULL, recommend_done,
-                                        slot);
+        const struct souk_recommend_search_request request = {
+            .base = {.request = slot->questions[0], .flags = recommend_flags(load)},
+            .query = load->options.query};
+        souk_recommend_search_start(load->client, &request, NULL, recommend_done, slot);
     }
 }

@@ -13,6 +13,7 @@ import filters
 import serenade
 import session_files
 import souk_node
+import text_search
 
 TITLE = "recommendations from live sessions, one by one and in batches, Serenade beside it"
 
@@ -44,7 +45,7 @@ SHORT_PAIRS = 50_000
 SHORT_CUSTOMERS = (1_000, 5_000)
 
 GROUPS = ("unary", "batch", "open", "events", "sold-out", "also-bought", "curve", "filters",
-          "shards")
+          "search", "shards")
 
 STATE = {}
 
@@ -173,6 +174,8 @@ def start(context):
         cases += also_bought_cases(context, sessions)
     if "curve" in wanted:
         cases += curve(context)
+    if "search" in wanted:
+        cases += text_search.cases(context, is_short(context))
     if "filters" in wanted:
         cases += filters.cases(context, is_short(context))
     return cases

@@ -21,7 +21,8 @@ static const struct souk_sku *skus_back(Souk__V1__Sku *const *skus, size_t count
         (void)sku_decode(skus[i], &out[i], arena);
         ((struct sku_extra *)(out + count))[i] = (struct sku_extra){
             skus[i]->tracking == SOUK__V1__SKU_TRACKING__SKU_TRACKING_UNTRACKED,
-            (enum souk_lot_tracking)skus[i]->lot_tracking, convert_time_back(skus[i]->release_time)};
+            (enum souk_lot_tracking)skus[i]->lot_tracking,
+            convert_time_back(skus[i]->release_time)};
     }
     return out;
 }
@@ -45,7 +46,8 @@ enum souk_lot_tracking souk_sku_list_lot_tracking(const struct souk_sku_list_rep
     return sku_extra_of(reply, index).lot_tracking;
 }
 
-int64_t souk_sku_list_release_time_ms(const struct souk_sku_list_reply *reply, size_t index)
+int64_t souk_sku_list_release_time_ms(const struct souk_sku_list_reply *reply,
+                                      size_t index)
 {
     return sku_extra_of(reply, index).release_time_ms;
 }
@@ -103,6 +105,10 @@ CALL(sku_batch_get, catalog, BatchGetSkus, batch_get_skus,
 CALL(sku_list, catalog, ListSkus, list_skus,
     souk_sku_list_request, PAGE_ROWS,
     souk_sku_list_reply, SKUS_ROWS (TEXT, next_page_token) STAMPS_ROW);
+
+CALL(sku_find, catalog, ListSkus, list_skus,
+    souk_sku_find_request, (BASE, list, sku_list_input) (TEXT, filter) (TEXT, query) (TEXT, query_language),
+    souk_sku_list_reply, (CUSTOM, sku_list_output));
 
 WRITE_CALL(sku_delete, catalog, DeleteSku, delete_sku,
     souk_sku_delete_request, (TEXT, sku_id) (TEXT, etag),

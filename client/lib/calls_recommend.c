@@ -37,6 +37,10 @@ CALL(recommend_with_flags, recommend, Recommend, recommend,
     (VALUE, missing_ranges_only, (in->flags & SOUK_RECOMMEND_MISSING_RANGES_ONLY) != 0),
     souk_recommend_reply, (CUSTOM, recommend_response));
 
+CALL(recommend_search, recommend, Recommend, recommend,
+    souk_recommend_search_request, (BASE, base, recommend_with_flags_input) (TEXT, query) (TEXT, query_language),
+    souk_recommend_reply, (CUSTOM, recommend_response));
+
 CANDIDATE_MAPPINGS(rank, souk_recommend_rank_request)
 
 API_DECODER(ranked_item, RankedItem, souk_ranked_item,

@@ -47,8 +47,10 @@ API(location, Location, souk_location,
 /* clang-format on */
 
 /* The message of an import row or a stream update. See souk_sku.create_time_ms. */
-static inline Souk__V1__Sku *sku_masked_message(struct arena *arena, const struct souk_sku *sku,
-                                                const char *const *mask, size_t mask_count)
+static inline Souk__V1__Sku *sku_masked_message(struct arena *arena,
+                                                const struct souk_sku *sku,
+                                                const char *const *mask,
+                                                size_t mask_count)
 {
     Souk__V1__Sku *out = sku_message(arena, sku);
     for (size_t i = 0; i < mask_count; i++) {

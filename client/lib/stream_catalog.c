@@ -94,7 +94,8 @@ static void catalog_update(struct arena *arena, const struct souk_catalog_update
         return;
     }
     out->change_case = SOUK__V1__CATALOG_UPDATE__CHANGE_SKU;
-    out->sku = sku_masked_message(arena, &update->sku, update->update_mask, update->update_mask_count);
+    out->sku = sku_masked_message(arena, &update->sku, update->update_mask,
+                                  update->update_mask_count);
     out->update_mask =
         convert_mask(arena, update->update_mask, update->update_mask_count);
 }

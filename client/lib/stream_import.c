@@ -263,7 +263,8 @@ static void import_event(struct arena *arena, const struct souk_import_row *row,
 
 static Souk__V1__Sku *import_sku(struct arena *arena, const struct souk_import_row *row)
 {
-    Souk__V1__Sku *out = sku_masked_message(arena, &row->record.sku, row->update_mask, row->update_mask_count);
+    Souk__V1__Sku *out = sku_masked_message(arena, &row->record.sku, row->update_mask,
+                                            row->update_mask_count);
     if (row->kind != SOUK_IMPORT_SKU) {
         out->tracking = row->kind == SOUK_IMPORT_UNTRACKED_SKU
                             ? SOUK__V1__SKU_TRACKING__SKU_TRACKING_UNTRACKED

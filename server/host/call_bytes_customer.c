@@ -19,9 +19,9 @@ WIRE_KNOWS(customer_counters, 56);
 WIRE_KNOWS(evidence_counters, 40);
 WIRE_KNOWS(replica_customer_query, 64);
 WIRE_KNOWS(recommend_customer_search, 208);
-WIRE_KNOWS(recommend_sku_search, 272); /* slicing does not travel */
+WIRE_KNOWS(recommend_sku_search, 544); /* slicing does not travel */
 WIRE_KNOWS(recommend_customer_found, 2192);
-WIRE_KNOWS(recommend_sku_found, 96);
+WIRE_KNOWS(recommend_sku_found, 168);
 WIRE_KNOWS(recommend_tokens, 16);
 WIRE_KNOWS(together_pair, 24);
 WIRE_KNOWS(together_query, 48);
@@ -259,6 +259,10 @@ static void wire_sku_search(struct wire *wire, struct recommend_sku_search *sear
         WIRE_OWN(wire, &search->content, content_query_encode, content_query_decode);
     }
     wire_u32(wire, &search->arrivals_pool);
+    if (has_source(search->sources, RECOMMEND_SOURCE_WORDS)) {
+        WIRE_OWN(wire, &search->words, content_query_encode, content_query_decode);
+        wire_i64(wire, &search->words.from_ms);
+    }
 }
 
 void wire_together(struct wire *wire, struct replica_query *query)
@@ -335,6 +339,9 @@ static void wire_sku_found(struct wire *wire, struct recommend_sku_found *found)
     }
     if (has_source(found->sources, RECOMMEND_SOURCE_ARRIVALS)) {
         WIRE_OWN(wire, &found->arrivals, arrivals_list_encode, arrivals_list_decode);
+    }
+    if (has_source(found->sources, RECOMMEND_SOURCE_WORDS)) {
+        WIRE_OWN(wire, &found->words, recommend_partial_encode, recommend_partial_decode);
     }
 }
 

@@ -15,7 +15,7 @@ WIRE_KNOWS(inventory_hold, 136);
 WIRE_KNOWS(inventory_hold_line, 96);
 WIRE_KNOWS(inventory_alias, 48);
 WIRE_KNOWS(inventory_movement, 496);
-WIRE_KNOWS(inventory_query, 376); /* location_set, slicing and now_ms do not travel */
+WIRE_KNOWS(inventory_query, 392); /* location_set, slicing and now_ms do not travel */
 WIRE_KNOWS(inventory_availability, 56);
 WIRE_KNOWS(inventory_counters, 104);
 WIRE_KNOWS(inventory_answer, 456);
@@ -78,7 +78,9 @@ static void wire_sku_state(struct wire *wire, struct inventory_sku *sku)
     };
     uint32_t number = wire_number(wire,
                                   sku->state + STATES * sku->tracking + LOTS * sku->lots +
-                                      (sku->kit.size > 0 ? KIT : 0) + (sku->release_ms != 0 ? RELEASE : 0), 2 * RELEASE - 1);
+                                      (sku->kit.size > 0 ? KIT : 0) +
+                                      (sku->release_ms != 0 ? RELEASE : 0),
+                                  2 * RELEASE - 1);
     sku->state = (enum sku_state)(number % STATES);
     sku->tracking = (enum sku_tracking)(number % LOTS / STATES);
     sku->lots = (enum sku_lots)(number % KIT / LOTS);
@@ -434,7 +436,8 @@ void wire_inventory_query(struct wire *wire, struct inventory_query *query)
     wire_position(wire, &query->from);
     wire_bool(wire, &query->homes_only);
     wire_slice(wire, &query->identifier);
-    wire_slice(wire, &query->product_id);
+    wire_slice(wire, query->kind == INVENTORY_QUERY_SKU_LIST ? &query->words
+                                                             : &query->product_id);
     wire_check_lines(wire, query);
     wire_i32(wire, &query->near_latitude_e7);
     wire_i32(wire, &query->near_longitude_e7);

@@ -41,6 +41,7 @@
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 #include "shard/base/rng.h"
+#include "shard/inventory/words.h"
 #include "shard/recommend/placement.h"
 #include "shard/replica/replica_split.h"
 #include "shard/storage/folder.h"
@@ -184,6 +185,7 @@ static enum status node_open_folder(struct node *node, struct problem *problem)
                            "no data folder; name one with --dir DIR");
     }
     TRY(node_check_buckets(settings, settings->customer_shards, problem));
+    TRY(word_language_check("query_language", settings->query_language, problem));
     placement_table_init(&node->placements);
     TRY(placement_parse(slice_from_string(settings->placements), &node->placements,
                         problem));

@@ -146,6 +146,7 @@ struct sources_input candidates_input(const struct stage_candidates *self,
                                .seeds = self->seeds,
                                .search = self->search,
                                .scores = self->merge->scores,
+                               .matches = &self->matches->pool,
                                .given = &self->given,
                                .tier = *self->tier,
                                .excluded = self->exclusions->skus};

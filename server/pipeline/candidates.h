@@ -20,6 +20,7 @@ struct stage_candidates {
     const struct stage_exclusions *exclusions;
     const struct stage_search *search;
     const struct stage_merge *merge;
+    const struct stage_matches *matches;
 
     struct candidate *queue;
     uint32_t count;

@@ -5,10 +5,11 @@
 
 /* The shards' results, sorted by source. */
 struct merge_parts {
-    const struct recommend_partial **neighbours, **content;
+    const struct recommend_partial **neighbours, **content, **words;
     const struct walk_partial **walk, **walk_then;
     struct arrivals_list *arrivals;
-    size_t neighbours_count, content_count, walk_count, walk_then_count, arrivals_count;
+    size_t neighbours_count, content_count, words_count, walk_count, walk_then_count,
+        arrivals_count;
 };
 
 static enum status merge_gather(const struct stage_search *search,
@@ -16,6 +17,7 @@ static enum status merge_gather(const struct stage_search *search,
 {
     TRY(STAGE_NEW(env, out->neighbours, search->result_count));
     TRY(STAGE_NEW(env, out->content, search->result_count));
+    TRY(STAGE_NEW(env, out->words, search->result_count));
     TRY(STAGE_NEW(env, out->walk, search->result_count));
     TRY(STAGE_NEW(env, out->walk_then, search->result_count));
     TRY(STAGE_NEW(env, out->arrivals, search->result_count));
@@ -34,6 +36,10 @@ static enum status merge_gather(const struct stage_search *search,
             result->sku->content.item_count > 0) {
             out->content[out->content_count++] = &result->sku->content;
         }
+        if ((result->sources & SOURCE_BIT(WORDS)) != 0 &&
+            result->sku->words.item_count > 0) {
+            out->words[out->words_count++] = &result->sku->words;
+        }
         if ((result->sources & SOURCE_BIT(ARRIVALS)) != 0) {
             out->arrivals[out->arrivals_count++] = result->sku->arrivals;
         }
@@ -42,13 +48,14 @@ static enum status merge_gather(const struct stage_search *search,
 }
 
 /* Each SKU is on one shard, so the rows are concatenated. */
-static enum status merge_content(const struct merge_parts *parts, uint32_t related,
+static enum status merge_content(const struct recommend_partial *const *parts,
+                                 size_t count, uint32_t related,
                                  const struct stage_env *env,
                                  struct recommend_partial *out)
 {
     size_t rows = 0;
-    for (size_t i = 0; i < parts->content_count; i++) {
-        rows += parts->content[i]->item_count;
+    for (size_t i = 0; i < count; i++) {
+        rows += parts[i]->item_count;
     }
     *out = (struct recommend_partial){.bucket_count = SHARD_MAP_VIRTUAL_BUCKETS,
                                       .buckets = UINT64_MAX,
@@ -56,8 +63,8 @@ static enum status merge_content(const struct merge_parts *parts, uint32_t relat
     TRY(STAGE_NEW(env, out->items, rows));
     TRY(STAGE_NEW(env, out->parts, rows * related));
     TRY(STAGE_NEW(env, out->evidence, rows * related));
-    for (size_t i = 0; i < parts->content_count; i++) {
-        const struct recommend_partial *from = parts->content[i];
+    for (size_t i = 0; i < count; i++) {
+        const struct recommend_partial *from = parts[i];
         size_t to = (size_t)out->item_count * related;
         size_t cells = (size_t)from->item_count * related;
         memcpy(out->items + out->item_count, from->items,
@@ -73,13 +80,14 @@ static enum status merge_start(void *stage, struct stage_env *env)
 {
     struct stage_merge *self = stage;
     const struct stage_search *search = self->search;
-    uint32_t sources = self->tier->content_only ? SOURCE_BIT(CONTENT) : search->sources;
+    uint32_t sources =
+        search->sources & (self->tier->content_only ? SOURCES_BY_TOKENS : UINT32_MAX);
     struct merge_parts parts = {0};
     TRY(stage_round_open(env, 0)); /* an empty round reports the phase */
     if ((sources & SOURCES_OF_SHARDS) == 0) {
         return STATUS_OK;
     }
-    TRY(self->scores == NULL ? STAGE_NEW(env, self->scores, 1) : STATUS_OK);
+    TRY(self->scores == NULL ? STAGE_NEW_ZEROED(env, self->scores, 1) : STATUS_OK);
     TRY(merge_gather(search, env, &parts));
     struct merged_scores *out = self->scores;
     struct arena *arena = env->arena;
@@ -94,7 +102,12 @@ static enum status merge_start(void *stage, struct stage_env *env)
         TRY(walk_merge(parts.walk_then, parts.walk_then_count, arena, &out->walk_then));
     }
     if ((sources & SOURCE_BIT(CONTENT)) != 0) {
-        TRY(merge_content(&parts, search->sku.content.seed_count, env, &out->content));
+        TRY(merge_content(parts.content, parts.content_count,
+                          search->sku.content.seed_count, env, &out->content));
+    }
+    if ((sources & SOURCE_BIT(WORDS)) != 0) {
+        TRY(merge_content(parts.words, parts.words_count, search->sku.words.seed_count,
+                          env, &out->words));
     }
     if ((sources & SOURCE_BIT(ARRIVALS)) != 0) {
         TRY(arrivals_merge(parts.arrivals, parts.arrivals_count, env->plan->arrivals.pool,

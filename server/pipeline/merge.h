@@ -11,6 +11,7 @@ struct merged_scores {
     struct walk_partial walk;
     struct walk_partial walk_then;
     struct recommend_partial content;
+    struct recommend_partial words;
     struct arrivals_list arrivals;
 };
 

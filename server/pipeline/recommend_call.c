@@ -63,11 +63,10 @@ static enum status call_search(const struct recommend_plan *plan,
         query->sku_search = ask->sku_search;
         return STATUS_OK;
     }
-    struct content_query content = ask->sku_search->content;
-    const struct sku_set within = set_in_range(
-        content.within, shard_map_range(plan->map, SHARD_MAP_SKU, ask->shard));
-    content.within = &within;
-    return similar_request_pack(&content, arena,
+    const struct sku_set within =
+        set_in_range(ask->sku_search->content.within,
+                     shard_map_range(plan->map, SHARD_MAP_SKU, ask->shard));
+    return similar_request_pack(ask->sku_search, &within, arena,
                                 call_message(query, REPLICA_METHOD_SIMILAR));
 }
 
@@ -101,7 +100,9 @@ enum status recommend_call_query(const struct recommend_plan *plan,
 {
     *out_query = (struct replica_query){0};
     if (ask->eligibility != NULL) {
-        return eligible_request_pack(ask->eligibility, arena,
+        struct eligibility_query eligibility = *ask->eligibility;
+        eligibility.words = plan->query;
+        return eligible_request_pack(&eligibility, arena,
                                      call_message(out_query, REPLICA_METHOD_ELIGIBLE));
     }
     if (ask->facts_wants != 0) {

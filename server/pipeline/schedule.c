@@ -112,6 +112,14 @@ static void note_unread_slices(struct recommend_flow *flow)
 /* Whether every eligible SKU is known to be among the candidates. */
 static bool eligible_exhausted(struct recommend_flow *flow)
 {
+    const struct sku_set *matches = &flow->matches.pool.skus;
+    bool matched = matches_complete(&flow->matches);
+    for (uint32_t i = 0; matched && i < matches->count; i++) {
+        matched = !candidates_is_new(&flow->candidates, matches->hashes[i]);
+    }
+    if (matched) {
+        return true;
+    }
     eligible_prune(&flow->eligible);
     return flow->eligible.knowledge == ELIGIBLE_ALL && flow->eligible.count == 0;
 }

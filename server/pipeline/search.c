@@ -1,11 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/pipeline/search.h"
 
+#include "server/pipeline/words.h"
 #include "shard/recommend/evidence.h"
 
 _Static_assert(RECOMMEND_FLOW_SEEDS_MAX <= 64, "a bit for each seed");
 
 /* --- Queries --------------------------------------------------------------------------- */
+
+static uint32_t content_wanted(const struct stage_search *self,
+                               const struct recommend_plan *plan)
+{
+    uint32_t count = tier_list_length(self->tier, plan, SEARCH_CONTENT_BASE) +
+                     self->exclusions->skus.count;
+    return plan->given_count > 0 ? RECOMMEND_COUNT_MAX
+                                 : stage_min(count, RECOMMEND_COUNT_MAX);
+}
 
 static void query_content(struct stage_search *self, const struct stage_env *env)
 {
@@ -13,11 +23,8 @@ static void query_content(struct stage_search *self, const struct stage_env *env
     const struct degree_table *degrees = env->tables->degrees[RECOMMEND_DEGREES_TOKENS];
     struct content_query *query = &self->sku.content;
     uint32_t weights[RECOMMEND_FLOW_SEEDS_MAX];
-    uint32_t count = tier_list_length(self->tier, plan, SEARCH_CONTENT_BASE) +
-                     self->exclusions->skus.count;
     *query = (struct content_query){
-        .count = plan->given_count > 0 ? RECOMMEND_COUNT_MAX
-                                       : stage_min(count, RECOMMEND_COUNT_MAX),
+        .count = content_wanted(self, plan),
         .reach = plan->content_reach,
         .bucket_count = SHARD_MAP_VIRTUAL_BUCKETS,
         .buckets = UINT64_MAX,
@@ -174,12 +181,17 @@ static enum status search_start(void *stage, struct stage_env *env)
         self->sources &=
             self->sku.content.seed_count > 0 ? UINT32_MAX : ~SOURCE_BIT(CONTENT);
     }
-    uint32_t asked = tier->content_only ? SOURCE_BIT(CONTENT) : self->sources;
+    if ((self->sources & SOURCE_BIT(WORDS)) != 0) {
+        words_query(self->tokens, env, content_wanted(self, env->plan), &self->sku.words);
+        self->sources &= self->sku.words.seed_count > 0 ? UINT32_MAX : ~SOURCE_BIT(WORDS);
+    }
+    uint32_t asked =
+        self->sources & (tier->content_only ? SOURCES_BY_TOKENS : UINT32_MAX);
     /* The eligible stage has already found the arrivals of `within`. */
     asked &= tier->within != NULL ? ~SOURCE_BIT(ARRIVALS) : UINT32_MAX;
     self->customer.sources = asked & SOURCES_OF_CUSTOMER_SHARDS;
     self->sku.sources = asked & SOURCES_OF_SKU_SHARDS;
-    self->sku.content.within = tier->within;
+    self->sku.content.within = self->sku.words.within = tier->within;
     self->sku.arrivals_pool = env->plan->arrivals.pool;
     uint32_t count =
         (self->customer.sources != 0 ? shard_map_count(map, SHARD_MAP_CUSTOMER) : 0) +
@@ -238,6 +250,11 @@ static uint32_t sku_usable(const struct recommend_sku_found *found,
         (found->content.related != query->content.seed_count ||
          found->content.item_count > query->content.count)) {
         sources &= ~SOURCE_BIT(CONTENT);
+    }
+    if ((sources & SOURCE_BIT(WORDS)) != 0 &&
+        (found->words.related != query->words.seed_count ||
+         found->words.item_count > query->words.count)) {
+        sources &= ~SOURCE_BIT(WORDS);
     }
     return sources;
 }

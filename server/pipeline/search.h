@@ -24,7 +24,8 @@ struct stage_search {
     const struct stage_exclusions *exclusions;
     const struct stage_tokens *tokens;
 
-    uint32_t sources; /* the tier's, without CONTENT if no seed has tokens */
+    uint32_t
+        sources; /* the tier's, without CONTENT or WORDS if no seed has such tokens */
     struct recommend_customer_search customer;
     struct recommend_sku_search sku;
     struct search_result *results;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/pipeline/seeds.h"
 
+#include "server/pipeline/tier.h"
 #include "shard/recommend/adapt.h"
 #include "shard/recommend/habits.h"
 
@@ -118,11 +119,14 @@ static enum status seeds_start(void *stage, struct stage_env *env)
     const bool present[] = {[RECOMMEND_NEEDS_NOTHING] = true,
                             [RECOMMEND_NEEDS_CLICKS] = self->click_count > 0,
                             [RECOMMEND_NEEDS_SEEDS] = self->count > 0,
-                            [RECOMMEND_NEEDS_HISTORY] = history->action_count > 0};
+                            [RECOMMEND_NEEDS_HISTORY] = history->action_count > 0,
+                            [RECOMMEND_NEEDS_QUERY] = plan->query.size > 0};
     for (uint32_t i = 0; i < plan->placement->source_count; i++) {
         enum recommend_source source = plan->placement->sources[i].source;
         self->sources |= (uint32_t)present[recommend_source_needs(source)] << source;
     }
+    self->sources &=
+        plan->feature_level >= FEATURE_LEVEL_3 ? UINT32_MAX : ~SOURCE_BIT(WORDS);
     return STATUS_OK;
 }
 

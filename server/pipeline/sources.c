@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/pipeline/sources.h"
 
+#include "server/pipeline/words.h"
 #include "shard/base/assert.h"
 #include "shard/recommend/adapt.h"
 #include "shard/recommend/blend.h"
@@ -68,18 +69,23 @@ static enum status rank_walk(const struct sources_input *in, bool then,
 
 /* Each shard sent its best SKUs, excluded ones included. Cutting the union before excluding makes
  * the result independent of the number of shards. */
-static enum status rank_content(const struct sources_input *in,
+static enum status rank_content(const struct sources_input *in, bool words,
                                 const struct recommend_rank_options *options,
                                 struct recommend_ranked *out)
 {
-    const struct content_query *query = &in->search->sku.content;
+    const struct content_query *query =
+        words ? &in->search->sku.words : &in->search->sku.content;
     uint32_t wanted = tier_list_length(&in->tier, in->env->plan, SEARCH_CONTENT_BASE) +
                       in->excluded.count;
     const struct recommend_rank_options all = {
         .count = spans_tiers(in) ? query->count : stage_min(wanted, query->count),
         .within = options->within};
     uint32_t kept = 0;
-    TRY(content_rank(&in->scores->content, query, &all, in->arena, out));
+    TRY(content_rank(words ? &in->scores->words : &in->scores->content, query, &all,
+                     in->arena, out));
+    if (words) {
+        words_rescore(query, in->env, out);
+    }
     for (uint32_t i = 0; i < out->item_count && kept < options->count; i++) {
         if (!hash_list_has_sorted(in->excluded, out->items[i].sku_hash)) {
             out->items[kept++] = out->items[i];
@@ -218,7 +224,11 @@ static enum status rank_source(const struct sources_input *in,
     case RECOMMEND_SOURCE_WALK_THEN:
         return rank_walk(in, source == RECOMMEND_SOURCE_WALK_THEN, options, out);
     case RECOMMEND_SOURCE_CONTENT:
-        return rank_content(in, options, out);
+    case RECOMMEND_SOURCE_WORDS:
+        return rank_content(in, source == RECOMMEND_SOURCE_WORDS, options, out);
+    case RECOMMEND_SOURCE_QUERY:
+        return match_pool_rank(in->matches, ELIGIBILITY_RELEVANCE_MAX, options, in->arena,
+                               out);
     case RECOMMEND_SOURCE_BUY_AGAIN:
         return rank_buy_again(in, &history, options, out);
     case RECOMMEND_SOURCE_RECENTLY_VIEWED:
@@ -257,6 +267,17 @@ static bool list_truncated(const struct sources_input *in, enum recommend_source
     }
     return full || (in->tier.within == NULL && count > 0 &&
                     count + in->excluded.count >= RECOMMEND_COUNT_MAX);
+}
+
+/* The few words of an adaptive placement are not worth another search. */
+static bool tokens_truncated(const struct sources_input *in)
+{
+    const struct recommend_sku_search *search = &in->search->sku;
+    return ((in->tier.sources & SOURCE_BIT(CONTENT)) != 0 &&
+            in->scores->content.item_count >= search->content.count) ||
+           ((in->tier.sources & SOURCE_BIT(WORDS)) != 0 &&
+            !in->env->plan->placement->adaptive &&
+            in->scores->words.item_count >= search->words.count);
 }
 
 /* The first item stays even if it is not given, because scores are relative to it. */
@@ -309,15 +330,15 @@ enum status sources_blend(const struct sources_input *in, struct sources_output 
         .count = tier->widened && tier->within == NULL
                      ? RECOMMEND_COUNT_MAX
                      : tier_list_length(tier, plan, SOURCES_LIST_BASE),
-        .within = tier->within,
+        .within = tier->within == NULL && (tier->sources & SOURCE_BIT(QUERY)) != 0
+                      ? &in->matches->skus
+                      : tier->within,
         .excluded = in->excluded.hashes,
         .excluded_count = in->excluded.count,
         .excluded_sorted = true};
     const struct recommend_rank_options blend = {.count = options.count};
     size_t count = 0;
-    out->content_truncated =
-        can_rank_within(plan) && (tier->sources & SOURCE_BIT(CONTENT)) != 0 &&
-        in->scores->content.item_count >= in->search->sku.content.count;
+    out->content_truncated = can_rank_within(plan) && tokens_truncated(in);
     out->truncated = out->content_truncated;
     for (uint32_t i = 0; i < plan->placement->source_count; i++) {
         const struct placement_source *source = &plan->placement->sources[i];
@@ -335,7 +356,10 @@ enum status sources_blend(const struct sources_input *in, struct sources_output 
             list_keep_given(in->given, list);
         }
         indexes[count] = i;
-        lists[count++] = (struct blend_list){list, source->weight, source->tier};
+        double factor = source->source == RECOMMEND_SOURCE_WORDS
+                            ? words_factor(&in->search->sku.words, in->env, list)
+                            : 1;
+        lists[count++] = (struct blend_list){list, source->weight * factor, source->tier};
     }
     if (plan->placement->adaptive) {
         lists_adapt(in, lists, indexes, count, out);

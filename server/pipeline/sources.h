@@ -4,7 +4,7 @@
 #ifndef SOUK_SERVER_PIPELINE_SOURCES_H
 #define SOUK_SERVER_PIPELINE_SOURCES_H
 
-#include "server/pipeline/merge.h"
+#include "server/pipeline/matches.h"
 
 /* One per source of the placement, in its order. */
 struct recommend_source_report {
@@ -20,6 +20,7 @@ struct sources_input {
     const struct stage_seeds *seeds;
     const struct stage_search *search;
     const struct merged_scores *scores;
+    const struct match_pool *matches;
     const struct hash_index *given;
     struct tier tier;
     struct hash_list excluded; /* sorted */

@@ -39,8 +39,9 @@ enum stage_group {
     X(search,      RETRIEVE,  SEARCH,    IN(tier) IN(history) IN(seeds) IN(exclusions) \
                                          IN(tokens)) \
     X(merge,       RETRIEVE,  MERGE,     IN(tier) IN(search)) \
+    X(matches,     RETRIEVE,  LOOKUP,    IN(tier) IN(history) IN(preferences) IN(merge)) \
     X(candidates,  RETRIEVE,  MERGE,     IN(tier) IN(history) IN(seeds) IN(exclusions) \
-                                         IN(search) IN(merge)) \
+                                         IN(search) IN(merge) IN(matches)) \
     X(stock,       CHECK,     RANK,      IN(batch) IN(targeting) IN(references) \
                                          IN(candidates)) \
     X(products,    CHECK,     LOOKUP,    IN(exclusions) IN(stock)) \

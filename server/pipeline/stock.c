@@ -75,7 +75,8 @@ static enum status stock_start(void *stage, struct stage_env *env)
     }
     TRY(stage_ask_owners(env, RECOMMEND_RANK, hashes, count, 0));
     for (uint32_t i = 0; i < env->round.count; i++) {
-        env->round.asks[i].brief = !self->targeting->reads_attributes;
+        env->round.asks[i].brief =
+            !self->targeting->reads_attributes && env->plan->query.size == 0;
     }
     return STATUS_OK;
 }

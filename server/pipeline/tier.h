@@ -10,7 +10,8 @@
 /* The sources that shards compute. The others use the home loop's tables. */
 #define SOURCES_OF_CUSTOMER_SHARDS                                                       \
     (SOURCE_BIT(NEIGHBOURS) | SOURCE_BIT(WALK) | SOURCE_BIT(WALK_THEN))
-#define SOURCES_OF_SKU_SHARDS (SOURCE_BIT(CONTENT) | SOURCE_BIT(ARRIVALS))
+#define SOURCES_BY_TOKENS     (SOURCE_BIT(CONTENT) | SOURCE_BIT(WORDS))
+#define SOURCES_OF_SKU_SHARDS (SOURCES_BY_TOKENS | SOURCE_BIT(ARRIVALS))
 #define SOURCES_OF_SHARDS     (SOURCES_OF_CUSTOMER_SHARDS | SOURCES_OF_SKU_SHARDS)
 
 /* How far the tier's lists have been widened. */
@@ -28,7 +29,7 @@ struct tier {
     double score_max; /* of the candidates that it adds */
     enum tier_depth depth;
     bool widened;      /* sources return their long lists */
-    bool content_only; /* the search repeats CONTENT at the new depth */
+    bool content_only; /* the search repeats CONTENT and WORDS at the new depth */
     bool scan;         /* the eligible stage scans instead of probing */
 
     /* At TIER_WITHIN. */

@@ -4,11 +4,27 @@
 static enum status tokens_start(void *stage, struct stage_env *env)
 {
     struct stage_tokens *self = stage;
-    if (self->count > 0 || (self->tier->sources & SOURCE_BIT(CONTENT)) == 0) {
+    if (self->count > 0 || (self->tier->sources & SOURCES_BY_TOKENS) == 0) {
         return STATUS_OK;
     }
     self->count = stage_min(self->seeds->count, CONTENT_SEEDS_MAX);
     return stage_ask_owners(env, RECOMMEND_TOKENS, self->seeds->hashes, self->count, 0);
+}
+
+static void tokens_keep(struct stage_tokens *self, uint32_t seed,
+                        struct recommend_tokens all)
+{
+    uint32_t count = 0;
+    while (count < all.token_count && all.tokens[count] != CONTENT_TOKEN_SKUS) {
+        count++;
+    }
+    if (count <= CONTENT_TOKENS_MAX) {
+        self->of_seed[seed] = (struct recommend_tokens){all.tokens, count};
+    }
+    if (count < all.token_count && all.token_count - count - 1 <= CONTENT_TOKENS_MAX) {
+        self->words_of_seed[seed] = (struct recommend_tokens){
+            all.tokens + count + 1, all.token_count - count - 1};
+    }
 }
 
 static enum status tokens_reply(void *stage, struct stage_env *env,
@@ -26,9 +42,7 @@ static enum status tokens_reply(void *stage, struct stage_env *env,
         return STATUS_OK;
     }
     for (uint32_t i = 0; i < ask->sku_hash_count; i++) {
-        if (reply->tokens[i].token_count <= CONTENT_TOKENS_MAX) {
-            self->of_seed[ask->indexes[i]] = reply->tokens[i];
-        }
+        tokens_keep(self, ask->indexes[i], reply->tokens[i]);
     }
     return STATUS_OK;
 }

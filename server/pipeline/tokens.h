@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads the attribute tokens of the seeds, before the first tier that searches by CONTENT. */
+/* Reads the tokens of the seeds, before the first tier that searches by CONTENT or WORDS. */
 #ifndef SOUK_SERVER_PIPELINE_TOKENS_H
 #define SOUK_SERVER_PIPELINE_TOKENS_H
 
@@ -11,6 +11,7 @@ struct stage_tokens {
     const struct stage_seeds *seeds;
 
     struct recommend_tokens of_seed[CONTENT_SEEDS_MAX];
+    struct recommend_tokens words_of_seed[CONTENT_SEEDS_MAX];
     uint32_t count; /* 0: not read */
 };
 

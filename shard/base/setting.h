@@ -106,6 +106,7 @@
     N(buy_again_due_percent, 0, 0, 1000,    "%",                    "Buy again: score boost for an item whose usual repurchase interval has nearly elapsed") \
     N(buy_again_popular_percent, 90, 0, 1000, "%",                  "Buy again: what the most popular of a customer's items gains, in percent of one purchase; the others gain in proportion") \
     N(content_reach,        5000, 1, 1000000, "SKUs",               "Similar items: an attribute value shared by more SKUs than this adds to scores but generates no candidates") \
+    S(query_language,       "english",      "",                     "Language in which search queries are stemmed unless they name one: a Snowball language such as german or fr, or none") \
     N(arrivals_days,        30, 1, 3650,    "days",                 "Time for which a SKU counts as a new arrival") \
     N(arrivals_explored_percent, 10, 0, 100, "%",                   "Share of new-arrival results picked at random from all new SKUs instead of newest first") \
     N(virtual_buckets,      64, 1, 64,      "",                     "Partitions of recommendation evidence (V); must be a power of two, and each must lie within one customer shard") \

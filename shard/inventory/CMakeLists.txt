@@ -4,4 +4,4 @@ souk_sources(sources)
 souk_library(souk_inventory
   SOURCES ${sources}
   PUBLIC souk_base souk_storage
-  PRIVATE ${ROARING_LIBRARY})
+  PRIVATE ${ROARING_LIBRARY} ${STEMMER_LIBRARY} ${UTF8PROC_LIBRARY})

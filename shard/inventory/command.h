@@ -75,7 +75,7 @@ enum {
     SKU_FIELD_TRACKING = 1u << 15,
     SKU_FIELD_KIT =
         1u << 20, /* level 3; not among ALL either, so older clients keep it */
-    SKU_FIELD_LOTS = 1u << 21, /* likewise */
+    SKU_FIELD_LOTS = 1u << 21,    /* likewise */
     SKU_FIELD_RELEASE = 1u << 25, /* likewise */
     SKU_FIELDS_ALL = ((1u << 12) - 1) | SKU_FIELD_ALIASES | SKU_FIELD_EMBEDDING,
 };

@@ -22,6 +22,7 @@ enum {
     ELIGIBILITY_TERMS_MAX = 2048,  /* of `without` */
     ELIGIBILITY_LOOKUP_MAX = 8192, /* hashes of one lookup, and of `among` */
     ELIGIBILITY_CONDITIONS_MAX = 512,
+    ELIGIBILITY_RELEVANCE_MAX = 1 << 20,
 };
 
 struct eligibility_query {
@@ -37,6 +38,12 @@ struct eligibility_query {
     uint32_t candidates_max; /* with more candidates they are only counted; 0: no limit */
     bool with_create_ms;
     int64_t now_ms; /* the shard's own */
+    struct slice
+        words; /* a packed query (words.h) that the SKUs must match, or empty; level 3 */
+    /* Level 3: the request is for the best matches (shard/recommend/matches.h), not for a slice. */
+    bool best_matches;
+    const uint64_t *favoured;
+    uint32_t favoured_count;
 
     /* Level 3. With conditions (query/item_facts.h), the slice has a group of eligible SKUs for each
      * that any SKU meets, in their order. `from` then applies to the first condition. */
@@ -64,12 +71,16 @@ struct eligibility_slice {
     /* ACTIVE SKUs ruled out by the filter, and by stock. The slices of a shard add up. */
     uint32_t filtered;
     uint32_t not_sellable;
-    const uint64_t *hashes;   /* ascending */
+    const uint64_t *hashes; /* ascending */
     /* Beside `hashes`, if requested: the release time if there is one, and INT64_MIN before it. */
     const int64_t *create_ms;
     uint32_t count;
     bool more;
-    uint64_t next;             /* with `more`: the next slice's `from` */
+    uint64_t next; /* with `more`: the next slice's `from` */
+    /* Of best matches: beside `hashes`, which are in no order and begin with the favoured. */
+    const uint32_t *relevances;
+    uint32_t relevance_count;
+    uint32_t favoured_count;
     bool channel_unserved;     /* no location at all serves the demand's channel */
     uint32_t location_missing; /* 1 + the index of an unknown location; 0: all exist */
     const struct eligibility_group *groups; /* each has ascending hashes */
@@ -82,6 +93,16 @@ MUST_USE enum status inventory_eligible(const struct inventory *inventory,
                                         const struct eligibility_query *query,
                                         struct arena *arena,
                                         struct eligibility_slice *out);
+
+/* `relevance` is 1 to ELIGIBILITY_RELEVANCE_MAX, and depends only on the SKU and the words. */
+typedef void eligibility_match_visit(void *context, uint64_t sku_hash,
+                                     uint32_t relevance);
+/* Visits all SKUs that match the query's words and that the bitmaps select, in no order. It reads no
+ * rows, so some may not be eligible. `out` gets no hashes. Errors as above. */
+MUST_USE enum status inventory_match(const struct inventory *inventory,
+                                     const struct eligibility_query *query,
+                                     eligibility_match_visit *visit, void *context,
+                                     struct eligibility_slice *out);
 
 struct eligibility_identity {
     uint64_t sku_hash; /* 0: the hash is of no SKU id, alias or GTIN of this shard */

@@ -134,6 +134,7 @@ struct inventory_query {
     bool ready;           /* ORDER_SEARCH: open units, and none of them backordered */
     bool sellable;        /* SKU_LIST: those alone of which the demand is at a location */
     struct slice filter;  /* SKU_LIST: filter.h; those alone that it matches */
+    struct slice words;   /* SKU_LIST: likewise, a packed query of words.h; level 3 */
     uint32_t look_max;    /* SKU_LIST: a page ends when so many were looked at; 0: any */
     uint32_t page_size;   /* 0: the default */
     struct slice page_token;

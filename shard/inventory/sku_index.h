@@ -16,6 +16,7 @@
 
 struct sku_index;
 struct sku_row;
+struct word_index;
 struct level_row;
 struct roaring_bitmap_s;
 
@@ -62,6 +63,7 @@ void sku_index_unite_stocked(const struct sku_index *index, int64_t units,
                              struct roaring_bitmap_s *bitmap);
 /* `number` comes from a bitmap of this index. */
 const struct sku_row *sku_index_row(const struct sku_index *index, uint32_t number);
+const struct word_index *sku_index_words(const struct sku_index *index);
 /* An estimate. */
 uint64_t sku_index_memory_bytes(const struct sku_index *index);
 

@@ -136,6 +136,8 @@ uint64_t sku_term_of(uint64_t seed, const struct inventory_sku *sku,
     case SKU_TERM_UNTRACKED:
     case SKU_TERM_STOCK_BAND:
     case SKU_TERM_NAME_TRIGRAM:
+    case SKU_TERM_NAME_WORD:
+    case SKU_TERM_OTHER_WORD:
         break;
     }
     return 0;

@@ -203,7 +203,8 @@ static enum status experiments_check_tags(struct compiler *compiler)
     for (uint32_t i = 0; i < placements->count; i++) {
         tags[i] = assignment_tag(placements->entries[i].placement.name);
         for (uint32_t earlier = 0; earlier < i; earlier++) {
-            if (tags[earlier] == tags[i]) {
+            /* Documents from before `search` existed must still compile. */
+            if (tags[earlier] == tags[i] && earlier != PLACEMENT_SEARCH) {
                 compiler_at(compiler, "placements", i - PLACEMENTS);
                 return compiler_fail(
                     compiler, "name",

@@ -4,6 +4,11 @@
 #include "proto/souk/v1/merchandising.pb-c.h"
 #include "shard/merchandising/compiler.h"
 
+static bool is_search(const char *name)
+{
+    return strcmp(name, placement_at(PLACEMENT_SEARCH)->name) == 0;
+}
+
 static enum status placement_compile(struct compiler *compiler,
                                      const Souk__V1__NamedPlacement *spec,
                                      struct named_placement *out)
@@ -11,7 +16,7 @@ static enum status placement_compile(struct compiler *compiler,
     const struct named_placement *base =
         merchandising_placement(compiler->document, spec->extends);
     struct problem problem;
-    if (placement_find(slice_from_string(spec->name)) != NULL) {
+    if (placement_find(slice_from_string(spec->name)) != NULL && !is_search(spec->name)) {
         return compiler_fail(compiler, "name", "'%s' is a built-in placement",
                              spec->name);
     }
@@ -27,7 +32,52 @@ static enum status placement_compile(struct compiler *compiler,
         return compiler_fail(compiler, "sources", "%s",
                              problem.message + strlen("placements, "));
     }
+    for (uint32_t i = 0; spec->sources[0] != '\0' && i < out->placement.source_count;
+         i++) {
+        if (out->placement.sources[i].source == RECOMMEND_SOURCE_WORDS ||
+            out->placement.sources[i].source == RECOMMEND_SOURCE_QUERY) {
+            compiler->document->level_3_field = "the sources words and query";
+        }
+    }
     return STATUS_OK;
+}
+
+/* Whether the document refers to the built-in `search`, which earlier releases lack. */
+static bool spec_names_search(const Souk__V1__MerchandisingSpec *spec, bool redefined)
+{
+    bool extended = false, named = false;
+    for (size_t i = 0; i < spec->n_placements; i++) {
+        extended |= is_search(spec->placements[i]->extends);
+    }
+    for (size_t i = 0; i < spec->n_rules; i++) {
+        for (size_t n = 0; n < spec->rules[i]->n_placements; n++) {
+            named |= is_search(spec->rules[i]->placements[n]);
+        }
+    }
+    for (size_t i = 0; i < spec->n_experiments; i++) {
+        named |= is_search(spec->experiments[i]->placement);
+        for (size_t n = 0; n < spec->experiments[i]->n_variants; n++) {
+            named |= is_search(spec->experiments[i]->variants[n]->placement);
+        }
+    }
+    return extended || (named && !redefined);
+}
+
+/* A document's own `search` takes the place of the built-in one, which is newer than documents. */
+static void placements_add(struct compiler *compiler, struct placements *placements,
+                           struct named_placement *entries, uint32_t count)
+{
+    bool redefined = false;
+    for (uint32_t i = 0; i < count; i++) {
+        struct named_placement entry = entries[PLACEMENTS + i];
+        entry.index =
+            is_search(entry.placement.name) ? PLACEMENT_SEARCH : placements->count++;
+        entries[entry.index] = entry;
+        redefined |= entry.index == PLACEMENT_SEARCH;
+    }
+    if (spec_names_search(compiler->spec, redefined)) {
+        compiler->document->level_3_field = "the placement search";
+    }
 }
 
 enum status placements_compile(struct compiler *compiler)
@@ -48,9 +98,9 @@ enum status placements_compile(struct compiler *compiler)
         compiler_at(compiler, "placements", i);
         TRY(placement_compile(compiler, compiler->spec->placements[i],
                               &entries[PLACEMENTS + i]));
-        entries[PLACEMENTS + i].index = PLACEMENTS + i;
     }
-    placements->count += (uint32_t)count; /* only now, so that a base is a built-in one */
+    /* Only now, so that a base is a built-in one. */
+    placements_add(compiler, placements, entries, (uint32_t)count);
     return STATUS_OK;
 }
 

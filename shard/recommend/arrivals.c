@@ -24,8 +24,8 @@ struct arrival_row {
  * removals leave fewer than a pool in a cut list, it is made anew. */
 struct arrivals {
     struct map rows;
-    struct map upcoming; /* rows that are scheduled, and so not among `rows` */
-    int64_t due_ms;      /* none of them is earlier */
+    struct map upcoming;    /* rows that are scheduled, and so not among `rows` */
+    int64_t due_ms;         /* none of them is earlier */
     struct arrival *newest; /* NEWEST_MAX + 1 */
     uint32_t newest_count;
     bool cut; /* there are older ones outside */
@@ -202,8 +202,10 @@ void arrivals_advance(struct arrivals *arrivals, int64_t now_ms)
         return;
     }
     arrivals->due_ms = INT64_MAX;
-    for (struct map_node *node = map_next(&arrivals->upcoming, NULL), *next; node != NULL; node = next) {
-        const struct arrival each = ((const struct arrival_row *)(const void *)node)->arrival;
+    for (struct map_node *node = map_next(&arrivals->upcoming, NULL), *next; node != NULL;
+         node = next) {
+        const struct arrival each =
+            ((const struct arrival_row *)(const void *)node)->arrival;
         next = map_next(&arrivals->upcoming, node);
         if (each.create_ms <= now_ms) {
             arrivals_put(arrivals, each.sku_hash, each.create_ms);

@@ -59,6 +59,14 @@ static int hash_compare(const void *left, const void *right)
     return a < b ? -1 : a > b;
 }
 
+static void degree_note(struct content_index *index, uint64_t token, int64_t change)
+{
+    if (index->first == NULL || token != CONTENT_TOKEN_SKUS) {
+        degree_log_note(&(index->first != NULL ? index->first : index)->degree_log, token,
+                        0, change);
+    }
+}
+
 static void token_add(struct content_index *index, struct content_sku *sku, uint32_t slot)
 {
     struct content_token *token = token_find_or_add(index, sku->tokens[slot]);
@@ -68,7 +76,7 @@ static void token_add(struct content_index *index, struct content_sku *sku, uint
     sku->places[slot] = (struct content_place){token, (uint32_t)token->count};
     token->entries[token->count++] = (struct content_entry){sku, slot};
     index->postings++;
-    degree_log_note(&index->degree_log, token->hash, 0, 1);
+    degree_note(index, token->hash, 1);
 }
 
 /* The last entry moves into the gap. */
@@ -79,7 +87,7 @@ static void token_take(struct content_index *index, struct content_place place)
     token->entries[place.place] = moved;
     moved.sku->places[moved.slot].place = place.place;
     index->postings--;
-    degree_log_note(&index->degree_log, token->hash, 0, -1);
+    degree_note(index, token->hash, -1);
     if (token->count == 0) {
         map_remove(&index->token_index, &token->node);
         free(token->entries);
@@ -107,7 +115,7 @@ void content_remove(struct content_index *index, uint64_t sku_hash)
     index->skus[sku->number] = last;
     last->number = sku->number;
     map_remove(&index->sku_index, &sku->node);
-    degree_log_note(&index->degree_log, CONTENT_TOKEN_SKUS, 0, -1);
+    degree_note(index, CONTENT_TOKEN_SKUS, -1);
     sku_free(sku);
 }
 
@@ -145,10 +153,17 @@ void content_put(struct content_index *index, uint64_t sku_hash, const uint64_t 
                    sizeof *index->skus);
     index->skus[index->sku_count++] = sku;
     map_insert(&index->sku_index, &sku->node, hash_mix(sku_hash));
-    degree_log_note(&index->degree_log, CONTENT_TOKEN_SKUS, 0, 1);
+    degree_note(index, CONTENT_TOKEN_SKUS, 1);
     for (uint32_t i = 0; i < kept; i++) {
         token_add(index, sku, i);
     }
+}
+
+void content_date(struct content_index *index, uint64_t sku_hash, int64_t arrival_ms)
+{
+    struct content_sku *sku = content_sku_find(index, sku_hash);
+    ASSERT(sku != NULL);
+    sku->arrival_ms = arrival_ms;
 }
 
 const uint64_t *content_tokens(const struct content_index *index, uint64_t sku_hash,
@@ -189,6 +204,13 @@ struct content_index *content_new(void)
     map_init(&index->sku_index);
     map_init(&index->token_index);
     degree_log_init(&index->degree_log);
+    return index;
+}
+
+struct content_index *content_new_beside(struct content_index *first)
+{
+    struct content_index *index = content_new();
+    index->first = first;
     return index;
 }
 

@@ -35,6 +35,9 @@ enum {
 #define CONTENT_TOKEN_SKUS UINT64_C(0)
 
 struct content_index *content_new(void);
+/* An index of other tokens of the same SKUs. Its degrees are published with those of `first`, which
+ * counts the SKUs and must outlive it. */
+struct content_index *content_new_beside(struct content_index *first);
 void content_free(struct content_index *index);
 /* The tokens of an attribute: a hash of name and value, never CONTENT_TOKEN_SKUS. */
 uint64_t content_token(struct slice name, struct slice value);
@@ -42,6 +45,8 @@ uint64_t content_token(struct slice name, struct slice value);
  * none at all is a SKU without attributes. The same tokens again change nothing. */
 void content_put(struct content_index *index, uint64_t sku_hash, const uint64_t *tokens,
                  uint32_t token_count);
+/* Sets the time that content_query.from_ms is compared with, after content_put. */
+void content_date(struct content_index *index, uint64_t sku_hash, int64_t arrival_ms);
 /* Harmless for a SKU that is not there. */
 void content_remove(struct content_index *index, uint64_t sku_hash);
 /* Sorted, distinct; NULL and 0 when there is no such SKU. Borrowed until the next
@@ -76,6 +81,7 @@ struct content_query {
     uint64_t buckets;      /* SKUs of these are asked for */
     /* Searches these SKUs alone, whatever the reach; NULL: all. Not encoded. */
     const struct sku_set *within;
+    int64_t from_ms; /* unless 0, SKUs with an earlier date are left out. Not encoded. */
     struct slicing *slicing; /* the shard's own; NULL: the search does not pause */
 };
 /* Lowers the query's reach until the tokens within it bring about `reach` candidates in all,

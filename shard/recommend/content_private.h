@@ -11,6 +11,7 @@
 struct content_sku {
     struct map_node node;
     uint64_t sku_hash;
+    int64_t arrival_ms;
     uint32_t number; /* place in content_index.skus */
     uint32_t token_count;
     struct content_place {
@@ -39,6 +40,7 @@ struct content_index {
     size_t sku_count;
     size_t sku_capacity;
     struct degree_log degree_log;
+    struct content_index *first; /* whose log is used instead; or NULL */
     uint64_t postings;
 };
 

@@ -271,8 +271,12 @@ static bool match_below(const struct content_search *search,
     return sum * slack < least * sqrt((double)match->norm);
 }
 
-static bool sku_wanted(const struct content_query *query, uint64_t sku_hash)
+static bool sku_wanted(const struct content_query *query, const struct content_sku *sku)
 {
+    uint64_t sku_hash = sku->sku_hash;
+    if (query->from_ms != 0 && sku->arrival_ms < query->from_ms) {
+        return false;
+    }
     for (uint32_t s = 0; s < query->seed_count; s++) {
         if (query->seeds[s].sku_hash == sku_hash) {
             return false;
@@ -342,7 +346,7 @@ static uint32_t content_candidates(const struct content_index *index,
                 const struct content_sku *sku = token->entries[n].sku;
                 uint8_t bit = (uint8_t)(1u << (sku->number & 7));
                 if ((marks[sku->number >> 3] & bit) == 0 &&
-                    sku_wanted(search->query, sku->sku_hash)) {
+                    sku_wanted(search->query, sku)) {
                     marks[sku->number >> 3] |= bit;
                     out_hashes[count++] = sku->sku_hash;
                 }
@@ -456,7 +460,7 @@ enum status content_search(const struct content_index *index,
         }
         const struct content_sku *sku =
             content_sku_find(index, scan.candidates[scan.next]);
-        if (sku != NULL && (query->within == NULL || sku_wanted(query, sku->sku_hash))) {
+        if (sku != NULL && (query->within == NULL || sku_wanted(query, sku))) {
             content_score(&search, sku, &scan);
         }
     }

@@ -26,7 +26,9 @@
     X(RECENTLY_VIEWED, "recently-viewed", "the customer's own views", HISTORY)           \
     X(TRENDING, "trending", "what rises of late", NOTHING)                               \
     X(ARRIVALS, "arrivals", "what is new", NOTHING)                                      \
-    X(POPULAR, "popular", "what most people take", NOTHING)
+    X(POPULAR, "popular", "what most people take", NOTHING)                              \
+    X(WORDS, "words", "words in common, where evidence is scarce", SEEDS)                \
+    X(QUERY, "query", "how well the text matches the query", QUERY)
 
 enum recommend_source {
 #define RECOMMEND_SOURCE_ENUM(name, ...) RECOMMEND_SOURCE_##name,
@@ -40,6 +42,7 @@ enum recommend_needs {
     RECOMMEND_NEEDS_CLICKS,  /* of the session that goes on */
     RECOMMEND_NEEDS_SEEDS,   /* of the request, the session or the history */
     RECOMMEND_NEEDS_HISTORY, /* a customer who consents to personalization */
+    RECOMMEND_NEEDS_QUERY,
 };
 
 /* Exclusion switches of a placement; a call may add to them. */
@@ -55,19 +58,22 @@ enum {
     X(FOR_YOU,         "for-you",        PLACEMENT_EXCLUDE_CURRENT | PLACEMENT_ADAPTIVE, \
       {RECOMMEND_SOURCE_WALK, 4, 0}, {RECOMMEND_SOURCE_WALK_THEN, 6, 0},                 \
       {RECOMMEND_SOURCE_NEIGHBOURS, 8, 0}, {RECOMMEND_SOURCE_BUY_AGAIN, 1, 0},           \
-      {RECOMMEND_SOURCE_CONTENT, 3, 0}, {RECOMMEND_SOURCE_TRENDING, 1, 1},               \
-      {RECOMMEND_SOURCE_POPULAR, 1, 2})                                                  \
+      {RECOMMEND_SOURCE_CONTENT, 3, 0}, {RECOMMEND_SOURCE_WORDS, 6, 0},                  \
+      {RECOMMEND_SOURCE_TRENDING, 1, 1}, {RECOMMEND_SOURCE_POPULAR, 1, 2})               \
     X(SESSION,         "session",         0,                                             \
       {RECOMMEND_SOURCE_NEIGHBOURS, 1, 0}, {RECOMMEND_SOURCE_WALK, 1, 1},                \
-      {RECOMMEND_SOURCE_CONTENT, 1, 2}, {RECOMMEND_SOURCE_POPULAR, 1, 3})                \
+      {RECOMMEND_SOURCE_CONTENT, 1, 2}, {RECOMMEND_SOURCE_WORDS, 1, 2},                  \
+      {RECOMMEND_SOURCE_POPULAR, 1, 3})                                                  \
     X(ALSO_BOUGHT,     "also-bought",     PLACEMENT_EXCLUDE_SEEN,                        \
       {RECOMMEND_SOURCE_WALK, 1, 0}, {RECOMMEND_SOURCE_NEIGHBOURS, 1, 1},                \
-      {RECOMMEND_SOURCE_CONTENT, 1, 2}, {RECOMMEND_SOURCE_POPULAR, 1, 3})                \
+      {RECOMMEND_SOURCE_CONTENT, 1, 2}, {RECOMMEND_SOURCE_WORDS, 1, 2},                  \
+      {RECOMMEND_SOURCE_POPULAR, 1, 3})                                                  \
     X(BOUGHT_TOGETHER, "bought-together", PLACEMENT_EXCLUDE_SEEN,                        \
       {RECOMMEND_SOURCE_WALK_THEN, 1, 0}, {RECOMMEND_SOURCE_WALK, 1, 1},                 \
       {RECOMMEND_SOURCE_NEIGHBOURS, 1, 2}, {RECOMMEND_SOURCE_POPULAR, 1, 3})             \
     X(SIMILAR,         "similar",         PLACEMENT_EXCLUDE_SEEN,                        \
       {RECOMMEND_SOURCE_CONTENT, 2, 0}, {RECOMMEND_SOURCE_NEIGHBOURS, 1, 0},             \
+      {RECOMMEND_SOURCE_WORDS, 3, 0},                                                    \
       {RECOMMEND_SOURCE_WALK, 1, 1}, {RECOMMEND_SOURCE_POPULAR, 1, 2})                   \
     X(BUY_AGAIN,       "buy-again",       0,                                             \
       {RECOMMEND_SOURCE_BUY_AGAIN, 1, 0}, {RECOMMEND_SOURCE_WALK, 1, 1},                 \
@@ -82,7 +88,11 @@ enum {
       {RECOMMEND_SOURCE_POPULAR, 1, 2})                                                  \
     X(UPSELL,          "upsell",          PLACEMENT_EXCLUDE_SEEN,                        \
       {RECOMMEND_SOURCE_CONTENT, 2, 0}, {RECOMMEND_SOURCE_NEIGHBOURS, 1, 0},             \
-      {RECOMMEND_SOURCE_POPULAR, 1, 1})
+      {RECOMMEND_SOURCE_WORDS, 3, 0}, {RECOMMEND_SOURCE_POPULAR, 1, 1})                  \
+    X(SEARCH,          "search",          0,                                             \
+      {RECOMMEND_SOURCE_QUERY, 12, 0}, {RECOMMEND_SOURCE_BUY_AGAIN, 3, 0},               \
+      {RECOMMEND_SOURCE_WALK, 3, 0}, {RECOMMEND_SOURCE_NEIGHBOURS, 2, 0},                \
+      {RECOMMEND_SOURCE_POPULAR, 3, 0})
 /* clang-format on */
 
 enum placement_name {

@@ -38,7 +38,9 @@ enum recommend_reason_kind {
     RECOMMEND_REASON_RECENTLY_VIEWED = 6, /* the customer's own views */
     RECOMMEND_REASON_SIMILAR = 7,         /* content: attributes in common */
     RECOMMEND_REASON_TRENDING = 8,        /* sessions of late */
-    RECOMMEND_REASON_NEW = 9,             /* by create time */
+    RECOMMEND_REASON_NEW = 9,             /* by release or create time */
+    RECOMMEND_REASON_SIMILAR_WORDS = 16,  /* words in common */
+    RECOMMEND_REASON_MATCHES_QUERY = 17,
 };
 
 struct recommend_reason {

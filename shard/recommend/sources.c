@@ -1,13 +1,58 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sums of what several shards of one node found. */
+/* The token searches of a SKU shard, and sums of what several shards of one node found. */
 #include "shard/recommend/sources.h"
 
 #include <string.h>
 
+#include "shard/base/slicing.h"
 #include "shard/recommend/best.h"
 #include "shard/recommend/evidence.h"
 
 #define HAS(sources, name) (((sources)&1U << RECOMMEND_SOURCE_##name) != 0)
+
+/* Both searches may pause, so each has a slicing of its own. */
+struct tokens_progress {
+    struct recommend_sku_found found;
+    struct slicing content;
+    struct slicing words;
+};
+
+enum status recommend_search_tokens(const struct content_indexes *indexes,
+                                    const struct degree_table *degrees,
+                                    const struct recommend_sku_search *search,
+                                    struct slicing *slicing, struct arena *arena,
+                                    struct recommend_sku_found *out)
+{
+    struct tokens_progress progress = {.found = *out};
+    (void)slicing_resume(slicing, &progress, sizeof progress);
+    const struct {
+        enum recommend_source source;
+        const struct content_index *index;
+        const struct content_query *query;
+        struct slicing *slicing;
+        struct recommend_partial *partial;
+    } steps[] = {
+        {RECOMMEND_SOURCE_CONTENT, indexes->attributes, &search->content,
+         &progress.content, &progress.found.content},
+        {RECOMMEND_SOURCE_WORDS, indexes->words, &search->words, &progress.words,
+         &progress.found.words},
+    };
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        if (((search->sources & ~progress.found.sources) >> steps[i].source & 1) == 0) {
+            continue;
+        }
+        struct content_query query = *steps[i].query;
+        query.slicing = slicing != NULL ? steps[i].slicing : NULL;
+        steps[i].slicing->more = false;
+        TRY(content_search(steps[i].index, degrees, &query, arena, steps[i].partial));
+        if (slicing != NULL && steps[i].slicing->more) {
+            return slicing_pause(slicing, arena, &progress, sizeof progress);
+        }
+        progress.found.sources |= 1U << steps[i].source;
+    }
+    *out = progress.found;
+    return STATUS_OK;
+}
 
 static uint64_t walk_items(const struct walk_partial *partial)
 {
@@ -28,6 +73,7 @@ uint64_t recommend_customer_found_items(const struct recommend_customer_found *f
 uint64_t recommend_sku_found_items(const struct recommend_sku_found *found)
 {
     return (uint64_t)(HAS(found->sources, CONTENT) ? found->content.item_count : 0) +
+           (HAS(found->sources, WORDS) ? found->words.item_count : 0) +
            (HAS(found->sources, ARRIVALS) ? found->arrivals.item_count : 0);
 }
 
@@ -59,17 +105,24 @@ recommend_customer_found_merge(const struct recommend_customer_found *const *fou
     return STATUS_OK;
 }
 
+static const struct recommend_partial *content_of(const struct recommend_sku_found *found,
+                                                  bool words)
+{
+    return words ? &found->words : &found->content;
+}
+
 /* Keeps the query's count of rows, in the order of content_search. A kept row is numbered by its
  * shard and its place there. */
 static enum status content_merge(const struct recommend_sku_found *const *found,
-                                 size_t count, const struct content_query *query,
-                                 struct arena *arena, struct recommend_partial *out)
+                                 size_t count, bool words,
+                                 const struct content_query *query, struct arena *arena,
+                                 struct recommend_partial *out)
 {
     struct best_item *best = arena_alloc(arena, query->count * sizeof *best);
     size_t related = query->seed_count;
     uint32_t kept = 0;
     for (size_t i = 0; best != NULL && i < count; i++) {
-        const struct recommend_partial *from = &found[i]->content;
+        const struct recommend_partial *from = content_of(found[i], words);
         for (uint32_t row = 0; row < from->item_count; row++) {
             struct best_item item = {.sku_hash = from->items[row],
                                      .row = (uint32_t)i * RECOMMEND_COUNT_MAX + row};
@@ -93,7 +146,7 @@ static enum status content_merge(const struct recommend_sku_found *const *found,
     }
     for (uint32_t i = 0; i < kept; i++) {
         const struct recommend_partial *from =
-            &found[best[i].row / RECOMMEND_COUNT_MAX]->content;
+            content_of(found[best[i].row / RECOMMEND_COUNT_MAX], words);
         size_t first = best[i].row % RECOMMEND_COUNT_MAX * related;
         out->items[i] = best[i].sku_hash;
         memcpy(out->parts + i * related, from->parts + first,
@@ -111,7 +164,10 @@ enum status recommend_sku_found_merge(const struct recommend_sku_found *const *f
                                       struct recommend_sku_found *out)
 {
     if (HAS(search->sources, CONTENT)) {
-        TRY(content_merge(found, count, &search->content, arena, &out->content));
+        TRY(content_merge(found, count, false, &search->content, arena, &out->content));
+    }
+    if (HAS(search->sources, WORDS)) {
+        TRY(content_merge(found, count, true, &search->words, arena, &out->words));
     }
     if (HAS(search->sources, ARRIVALS)) {
         struct arrivals_list *lists = arena_alloc(arena, count * sizeof *lists);

@@ -32,18 +32,34 @@ struct recommend_customer_found {
     struct walk_partial walk_then;
 };
 
-/* Of a SKU shard; out of CONTENT and ARRIVALS. CONTENT is missing in what is found while
- * the shard's degrees of tokens are not known yet. */
+/* Of a SKU shard; out of CONTENT, WORDS and ARRIVALS. The first two are missing in what is found
+ * while the shard's degrees of tokens are not known yet. */
 struct recommend_sku_search {
     uint32_t sources;
     struct content_query content;
-    uint32_t arrivals_pool; /* 1 .. ARRIVALS_POOL_MAX */
+    struct content_query words; /* level 3 */
+    uint32_t arrivals_pool;     /* 1 .. ARRIVALS_POOL_MAX */
 };
 struct recommend_sku_found {
     uint32_t sources;
     struct recommend_partial content;
+    struct recommend_partial words;
     struct arrivals_list arrivals;
 };
+
+/* The token indexes of a SKU shard. */
+struct content_indexes {
+    struct content_index *attributes;
+    struct content_index *words;
+};
+
+/* Searches CONTENT and WORDS as far as they are asked for, and adds them to `out`. That is set only
+ * by the last slice. Errors as content_search. */
+MUST_USE enum status recommend_search_tokens(const struct content_indexes *indexes,
+                                             const struct degree_table *degrees,
+                                             const struct recommend_sku_search *search,
+                                             struct slicing *slicing, struct arena *arena,
+                                             struct recommend_sku_found *out);
 
 /* The items that a result names, counted once per list. */
 uint64_t recommend_customer_found_items(const struct recommend_customer_found *found);
@@ -60,7 +76,8 @@ recommend_sku_found_merge(const struct recommend_sku_found *const *found, size_t
                           const struct recommend_sku_search *search, struct arena *arena,
                           struct recommend_sku_found *out);
 
-/* The attribute tokens of SKUs, asked of their owners before content can be searched. */
+/* The attribute tokens of SKUs, asked of their owners before content can be searched. From
+ * level 3 a shard appends CONTENT_TOKEN_SKUS and the tokens of its words, if the SKU has any. */
 struct recommend_tokens {
     const uint64_t *tokens; /* sorted, distinct; NULL and 0 of an unknown SKU */
     uint32_t token_count;

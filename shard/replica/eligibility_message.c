@@ -2,6 +2,7 @@
 #include "shard/replica/eligibility_message.h"
 
 #include "proto/souk/internal/v1/eligibility.pb-c.h"
+#include "shard/recommend/matches.h"
 #include "shard/replica/codec.h"
 
 /* --- ELIGIBLE ------------------------------------------------------------------------ */
@@ -30,6 +31,8 @@ CODEC_FRAMED(message, eligible_request, EligibleRequest, struct eligibility_quer
     (SLICES, location_ids, location_ids, location_count, UINT32_MAX)
     (NUMBERS, without_terms, without, without_count, UINT32_MAX)
     (BYTES, channel, demand.channel)
+    (BYTES, words) (NUMBER, best_matches)
+    (NUMBERS, favoured, favoured, favoured_count, MATCHES_FAVOURED_MAX)
     (NUMBER, quantity, demand.quantity)
     (NUMBER, allow_backorder, demand.allow_backorder)
     (BYTES, filter) (NUMBER, in_stock) (NUMBER, from_hash, from) (NUMBER, limit)
@@ -44,6 +47,7 @@ CODEC(eligible_group, EligibleGroup, struct eligibility_group, (NUMBER, conditio
 CODEC_FRAMED(message, eligible_response, EligibleResponse, struct eligibility_slice,
     (CHECK, in->n_sku_hashes <= ELIGIBILITY_SLICE_MAX, STATUS_CHECKSUM)
     (NUMBERS, sku_hashes, hashes, count, ELIGIBILITY_SLICE_MAX) (CUSTOM, times)
+    (NUMBERS, relevances, relevances, relevance_count, ELIGIBILITY_SLICE_MAX) (NUMBER, favoured_count)
     (NUMBER, candidates) (NUMBER, filtered) (NUMBER, not_sellable) (NUMBER, more)
     (NUMBER, next_hash, next) (NUMBER, channel_unserved) (NUMBER, location_missing)
     (LIST, groups, groups, group_count, ELIGIBILITY_CONDITIONS_MAX, eligible_group)
@@ -56,14 +60,39 @@ enum status eligible_request_pack(const struct eligibility_query *query,
     return eligible_request_to_bytes(query, arena, out_request);
 }
 
-enum status eligible_serve(const struct inventory *inventory, struct slice request, int64_t now_ms,
-                           struct arena *arena, struct slice *out_response)
+_Static_assert(MATCHES_BEST_MAX + MATCHES_BEST_FAVOURED_MAX <= ELIGIBILITY_SLICE_MAX,
+               "one response");
+
+static enum status eligible_best_matches(const struct inventory *inventory,
+                                         const struct eligibility_query *query,
+                                         struct arena *arena,
+                                         struct eligibility_slice *out)
+{
+    struct match_picker *picker =
+        match_picker_new(query->favoured, query->favoured_count, arena);
+    struct match_list best;
+    if (picker == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    TRY(inventory_match(inventory, query, match_picker_offer, picker, out));
+    TRY(match_picker_finish(picker, arena, &best));
+    out->hashes = best.hashes;
+    out->relevances = best.relevances;
+    out->count = out->relevance_count = best.count;
+    out->favoured_count = best.favoured_count;
+    return STATUS_OK;
+}
+
+enum status eligible_serve(const struct inventory *inventory, struct slice request,
+                           int64_t now_ms, struct arena *arena,
+                           struct slice *out_response)
 {
     struct eligibility_query query;
     struct eligibility_slice slice;
     TRY(eligible_request_from_bytes(request, arena, &query));
     query.now_ms = now_ms;
-    TRY(inventory_eligible(inventory, &query, arena, &slice));
+    TRY((query.best_matches ? eligible_best_matches
+                            : inventory_eligible)(inventory, &query, arena, &slice));
     return eligible_response_to_bytes(&slice, arena, out_response);
 }
 
@@ -140,23 +169,41 @@ enum status identify_response_unpack(struct slice response, uint32_t count,
 
 /* --- SIMILAR ------------------------------------------------------------------------- */
 
-enum status similar_request_pack(const struct content_query *query, struct arena *arena,
+/* Moves what was encoded into the arena. */
+static enum status similar_keep(struct buffer *encoded, struct arena *arena,
+                                ProtobufCBinaryData *out)
+{
+    *out = mapping_bytes(arena_slice(arena, buffer_slice(encoded)));
+    bool whole = out->len == encoded->size;
+    buffer_close(encoded);
+    return whole ? STATUS_OK : STATUS_TOO_LARGE;
+}
+
+enum status similar_request_pack(const struct recommend_sku_search *search,
+                                 const struct sku_set *within, struct arena *arena,
                                  struct slice *out_request)
 {
     Souk__Internal__V1__SimilarRequest request =
         SOUK__INTERNAL__V1__SIMILAR_REQUEST__INIT;
-    struct buffer encoded;
-    buffer_init(&encoded);
-    content_query_encode(query, &encoded);
-    request.query = mapping_bytes(slice_of(encoded.data, encoded.size));
-    request.sku_hashes = mapping_borrow(query->within->hashes);
-    request.n_sku_hashes = query->within->count;
+    struct buffer content = {0}, words = {0};
+    if ((search->sources >> RECOMMEND_SOURCE_CONTENT & 1) != 0) {
+        content_query_encode(&search->content, &content);
+    }
+    if ((search->sources >> RECOMMEND_SOURCE_WORDS & 1) != 0) {
+        content_query_encode(&search->words, &words);
+        request.words_from_ms = search->words.from_ms;
+    }
+    request.query = mapping_bytes(buffer_slice(&content));
+    request.words_query = mapping_bytes(buffer_slice(&words));
+    request.sku_hashes = mapping_borrow(within->hashes);
+    request.n_sku_hashes = within->count;
     enum status status = message_pack(&request.base, arena, out_request);
-    buffer_close(&encoded);
+    buffer_close(&content);
+    buffer_close(&words);
     return status;
 }
 
-enum status similar_serve(const struct content_index *index,
+enum status similar_serve(const struct content_indexes *indexes,
                           const struct degree_table *tokens, struct slice request,
                           struct slicing *slicing, struct arena *arena,
                           struct slice *out_response)
@@ -164,30 +211,40 @@ enum status similar_serve(const struct content_index *index,
     Souk__Internal__V1__SimilarResponse response =
         SOUK__INTERNAL__V1__SIMILAR_RESPONSE__INIT;
     ProtobufCMessage *message = NULL;
-    struct content_query query;
-    struct recommend_partial partial;
-    struct buffer encoded;
+    struct recommend_sku_search search = {0};
+    struct recommend_sku_found found = {0};
+    struct buffer encoded = {0};
     TRY(message_unpack(&souk__internal__v1__similar_request__descriptor, request, arena,
                        &message));
     const Souk__Internal__V1__SimilarRequest *from = (const void *)message;
     const struct sku_set within = {.hashes = from->sku_hashes,
                                    .count = (uint32_t)from->n_sku_hashes};
-    TRY(content_query_decode(mapping_slice(from->query), arena, &query));
-    if (tokens == NULL) {
-        return message_pack(&response.base, arena, out_response);
+    if (from->query.len > 0 || from->words_query.len == 0) {
+        TRY(content_query_decode(mapping_slice(from->query), arena, &search.content));
+        search.sources |= 1U << RECOMMEND_SOURCE_CONTENT;
     }
-    query.within = &within;
-    query.slicing = slicing;
-    TRY(content_search(index, tokens, &query, arena, &partial));
+    if (from->words_query.len > 0) {
+        TRY(content_query_decode(mapping_slice(from->words_query), arena, &search.words));
+        search.sources |= 1U << RECOMMEND_SOURCE_WORDS;
+    }
+    search.content.within = search.words.within = &within;
+    search.words.from_ms = from->words_from_ms;
+    if (tokens != NULL) {
+        TRY(recommend_search_tokens(indexes, tokens, &search, slicing, arena, &found));
+    }
     if (slicing != NULL && slicing->more) {
         return STATUS_OK;
     }
-    buffer_init(&encoded);
-    recommend_partial_encode(&partial, &encoded);
-    response.partial = mapping_bytes(slice_of(encoded.data, encoded.size));
-    enum status status = message_pack(&response.base, arena, out_response);
-    buffer_close(&encoded);
-    return status;
+    if ((found.sources >> RECOMMEND_SOURCE_CONTENT & 1) != 0) {
+        recommend_partial_encode(&found.content, &encoded);
+        TRY(similar_keep(&encoded, arena, &response.partial));
+    }
+    if ((found.sources >> RECOMMEND_SOURCE_WORDS & 1) != 0) {
+        buffer_init(&encoded);
+        recommend_partial_encode(&found.words, &encoded);
+        TRY(similar_keep(&encoded, arena, &response.words_partial));
+    }
+    return message_pack(&response.base, arena, out_response);
 }
 
 enum status similar_response_unpack(struct slice response, struct arena *arena,
@@ -205,6 +262,11 @@ enum status similar_response_unpack(struct slice response, struct arena *arena,
         TRY(recommend_partial_decode(mapping_slice(from->partial), arena,
                                      &found->content));
         found->sources = 1U << RECOMMEND_SOURCE_CONTENT;
+    }
+    if (from->words_partial.len > 0) {
+        TRY(recommend_partial_decode(mapping_slice(from->words_partial), arena,
+                                     &found->words));
+        found->sources |= 1U << RECOMMEND_SOURCE_WORDS;
     }
     *out_found = found;
     return STATUS_OK;

@@ -16,8 +16,8 @@ MUST_USE enum status eligible_request_pack(const struct eligibility_query *query
                                            struct arena *arena,
                                            struct slice *out_request);
 MUST_USE enum status eligible_serve(const struct inventory *inventory,
-                                    struct slice request, int64_t now_ms, struct arena *arena,
-                                    struct slice *out_response);
+                                    struct slice request, int64_t now_ms,
+                                    struct arena *arena, struct slice *out_response);
 MUST_USE enum status eligible_response_unpack(struct slice response, struct arena *arena,
                                               const struct eligibility_slice **out_slice);
 
@@ -32,11 +32,12 @@ MUST_USE enum status
 identify_response_unpack(struct slice response, uint32_t count, struct arena *arena,
                          const struct eligibility_identity **out_identities);
 
-/* `query->within` is set. */
-MUST_USE enum status similar_request_pack(const struct content_query *query,
+/* The search's CONTENT and WORDS, among these SKUs. */
+MUST_USE enum status similar_request_pack(const struct recommend_sku_search *search,
+                                          const struct sku_set *within,
                                           struct arena *arena, struct slice *out_request);
 /* `tokens` is NULL while the weights of tokens are unknown; nothing is searched then. */
-MUST_USE enum status similar_serve(const struct content_index *index,
+MUST_USE enum status similar_serve(const struct content_indexes *indexes,
                                    const struct degree_table *tokens,
                                    struct slice request, struct slicing *slicing,
                                    struct arena *arena, struct slice *out_response);

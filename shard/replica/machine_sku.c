@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A SKU shard: shard/inventory, and what shard/recommend keeps of its catalogue: content
- * (attributes as tokens) and arrivals. Only ACTIVE SKUs are told: others are not for sale.
+ * (sku_tokens.h) and arrivals. Only ACTIVE SKUs are told: others are not for sale.
  */
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "shard/base/assert.h"
@@ -19,26 +17,17 @@
 #include "shard/replica/order_message.h"
 #include "shard/replica/redemption_message.h"
 #include "shard/replica/review_page.h"
+#include "shard/replica/sku_tokens.h"
 #include "shard/replica/source_page.h"
 #include "shard/replica/sourcing_message.h"
-
-enum {
-    /* A SKU's attributes and options, its path of categories, product and brand. */
-    SKU_TOKENS_MAX = INVENTORY_ATTRIBUTES_MAX + INVENTORY_OPTIONS_MAX +
-                     INVENTORY_CATEGORY_DEPTH_MAX + 2,
-    SKU_NUMBER_BYTES = 24,
-};
 
 struct machine_sku {
     struct machine machine;
     struct inventory *inventory;
-    struct content_index *content;
+    struct sku_tokens tokens;
     struct arrivals *arrivals;
     uint64_t index; /* of the newest entry begun, or loaded */
     bool memory_full;
-    /* Scratch of one SKU. */
-    uint64_t tokens[SKU_TOKENS_MAX];
-    uint32_t token_count;
     /* Names of the next TICK. */
     uint64_t sku_hashes[INVENTORY_TICK_NAMES_MAX];
     struct inventory_hold_id holds[INVENTORY_TICK_NAMES_MAX];
@@ -58,61 +47,10 @@ static const struct machine_sku *sku_of_const(const struct machine *machine)
 
 /* --- What recommendations read ------------------------------------------------------ */
 
-/* A stored row may hold more than a command can bring: what is beyond is left out. */
-static void sku_token_add(struct machine_sku *machine, uint64_t token)
-{
-    if (machine->token_count < SKU_TOKENS_MAX) {
-        machine->tokens[machine->token_count++] = token;
-    }
-}
-
-static void sku_attribute_tokens(struct machine_sku *machine,
-                                 const struct inventory_attribute *attributes,
-                                 uint32_t attribute_count)
-{
-    for (uint32_t i = 0; i < attribute_count; i++) {
-        const struct inventory_attribute *attribute = &attributes[i];
-        struct slice value = attribute->text;
-        char number[SKU_NUMBER_BYTES];
-        if (attribute->kind != INVENTORY_ATTRIBUTE_TEXT) {
-            snprintf(number, sizeof number, "%" PRId64, attribute->number);
-            value = slice_from_string(number);
-        }
-        sku_token_add(machine, content_token(attribute->name, value));
-    }
-}
-
-/* A category counts with all above it: "Home > Mugs" is another than "Gifts > Mugs". */
-static void sku_category_tokens(struct machine_sku *machine,
-                                const struct inventory_sku *sku)
-{
-    uint64_t above = 0;
-    for (uint32_t i = 0; i < sku->category_count; i++) {
-        above = content_token(slice_of(&above, sizeof above), sku->categories[i]);
-        sku_token_add(machine, above);
-    }
-}
-
-/* Into the scratch. */
-static void sku_tokens(struct machine_sku *machine, const struct inventory_sku *sku)
-{
-    machine->token_count = 0;
-    sku_category_tokens(machine, sku);
-    sku_attribute_tokens(machine, sku->attributes, sku->attribute_count);
-    sku_attribute_tokens(machine, sku->options, sku->option_count);
-    if (sku->product_id.size > 0) {
-        sku_token_add(machine,
-                      content_token(slice_from_string("product"), sku->product_id));
-    }
-    if (sku->brand.size > 0) {
-        sku_token_add(machine, content_token(slice_from_string("brand"), sku->brand));
-    }
-}
-
 static void sku_told_remove(void *context, uint64_t sku_hash)
 {
     struct machine_sku *machine = context;
-    content_remove(machine->content, sku_hash);
+    sku_tokens_remove(&machine->tokens, sku_hash);
     arrivals_remove(machine->arrivals, sku_hash);
 }
 
@@ -124,8 +62,7 @@ static void sku_told_put(void *context, uint64_t sku_hash,
         sku_told_remove(context, sku_hash);
         return;
     }
-    sku_tokens(machine, sku);
-    content_put(machine->content, sku_hash, machine->tokens, machine->token_count);
+    sku_tokens_put(&machine->tokens, sku_hash, sku);
     if (sku->release_ms > sku->update_ms) {
         arrivals_schedule(machine->arrivals, sku_hash, sku->release_ms);
     } else {
@@ -139,7 +76,7 @@ static bool sku_tokens_known(const struct machine_sku *sku,
                              const struct degree_table *tokens)
 {
     return tokens != NULL && degree_table_items(tokens, CONTENT_TOKEN_SKUS) >=
-                                 (int64_t)content_count(sku->content);
+                                 (int64_t)content_count(sku->tokens.indexes.attributes);
 }
 
 static enum status sku_search(const struct machine_sku *sku, struct replica_read *read)
@@ -151,50 +88,15 @@ static enum status sku_search(const struct machine_sku *sku, struct replica_read
     if (out == NULL) {
         return STATUS_TOO_LARGE;
     }
-    if (search->sources & 1u << RECOMMEND_SOURCE_CONTENT &&
-        sku_tokens_known(sku, read->tokens)) {
-        struct content_query query = search->content;
-        query.slicing = replica_read_slicing(read);
-        TRY(content_search(sku->content, read->tokens, &query, arena, &out->content));
-        out->content.version = sku->index;
-        out->sources |= 1u << RECOMMEND_SOURCE_CONTENT;
+    if (sku_tokens_known(sku, read->tokens)) {
+        TRY(recommend_search_tokens(&sku->tokens.indexes, read->tokens, search,
+                                    replica_read_slicing(read), arena, out));
+        out->content.version = out->words.version = sku->index;
     }
     if (search->sources & 1u << RECOMMEND_SOURCE_ARRIVALS && !read->slicing.more) {
         TRY(arrivals_newest(sku->arrivals, search->arrivals_pool, arena, &out->arrivals));
         out->sources |= 1u << RECOMMEND_SOURCE_ARRIVALS;
     }
-    return STATUS_OK;
-}
-
-/* Copies: the answer leaves this thread. */
-static enum status sku_read_tokens(const struct machine_sku *sku,
-                                   const struct replica_tokens_query *query,
-                                   struct arena *arena,
-                                   const struct recommend_tokens **out_tokens)
-{
-    if (query->sku_hash_count > REPLICA_TOKENS_SKUS_MAX) {
-        return STATUS_INVALID;
-    }
-    struct recommend_tokens *all =
-        arena_zalloc(arena, ((size_t)query->sku_hash_count + 1) * sizeof *all);
-    if (all == NULL) {
-        return STATUS_TOO_LARGE;
-    }
-    for (uint32_t i = 0; i < query->sku_hash_count; i++) {
-        const uint64_t *found =
-            content_tokens(sku->content, query->sku_hashes[i], &all[i].token_count);
-        size_t bytes = all[i].token_count * sizeof *found;
-        if (bytes == 0) {
-            continue;
-        }
-        uint64_t *copy = arena_alloc(arena, bytes);
-        if (copy == NULL) {
-            return STATUS_TOO_LARGE;
-        }
-        memcpy(copy, found, bytes);
-        all[i].tokens = copy;
-    }
-    *out_tokens = all;
     return STATUS_OK;
 }
 
@@ -229,7 +131,7 @@ static enum status sku_read_message(const struct machine_sku *sku,
     case REPLICA_METHOD_CLAIMS_STAND:
         return claims_serve(sku->inventory, &read->query->message, read->arena, response);
     case REPLICA_METHOD_SIMILAR:
-        return similar_serve(sku->content,
+        return similar_serve(&sku->tokens.indexes,
                              sku_tokens_known(sku, read->tokens) ? read->tokens : NULL,
                              request, replica_read_slicing(read), read->arena, response);
     default:
@@ -243,7 +145,7 @@ static void sku_free(struct machine *machine)
 {
     struct machine_sku *sku = sku_of(machine);
     inventory_free(sku->inventory);
-    content_free(sku->content);
+    sku_tokens_close(&sku->tokens);
     arrivals_free(sku->arrivals);
     free(sku);
 }
@@ -479,7 +381,7 @@ static void sku_read(const struct machine *machine, struct replica_read *read,
         out->status = sku_search(sku, read);
         break;
     case REPLICA_QUERY_TOKENS:
-        out->status = sku_read_tokens(sku, &query->tokens, read->arena, &out->tokens);
+        out->status = sku_tokens_read(&sku->tokens, read);
         break;
     case REPLICA_QUERY_MESSAGE:
         out->status = sku_read_message(sku, read, bounded_ms);
@@ -504,10 +406,11 @@ static bool sku_take_degrees(struct machine *machine, enum recommend_degrees kin
                              struct degree_delta *out_delta)
 {
     struct machine_sku *sku = sku_of(machine);
-    if (kind != RECOMMEND_DEGREES_TOKENS || !content_degrees_changed(sku->content)) {
+    if (kind != RECOMMEND_DEGREES_TOKENS ||
+        !content_degrees_changed(sku->tokens.indexes.attributes)) {
         return false;
     }
-    content_take_degrees(sku->content, sku->index, out_delta);
+    content_take_degrees(sku->tokens.indexes.attributes, sku->index, out_delta);
     return true;
 }
 
@@ -526,11 +429,12 @@ static uint64_t sku_dirty_bytes(const struct machine *machine)
     return inventory_dirty_bytes(sku_of_const(machine)->inventory);
 }
 
+/* Words are left out: earlier releases have none, and they depend on the versions of two libraries. */
 static uint64_t sku_digest(const struct machine *machine)
 {
     const struct machine_sku *sku = sku_of_const(machine);
     uint64_t digest = inventory_digest(sku->inventory);
-    digest = hash_mix(digest) ^ content_digest(sku->content);
+    digest = hash_mix(digest) ^ content_digest(sku->tokens.indexes.attributes);
     return hash_mix(digest) ^ arrivals_digest(sku->arrivals);
 }
 
@@ -545,7 +449,7 @@ static void sku_counters(const struct machine *machine, struct replica_status *o
     arena_close(&arena);
     out_status->inventory = answer.counters;
     out_status->evidence_bytes =
-        content_memory_bytes(sku->content) + arrivals_memory_bytes(sku->arrivals);
+        sku_tokens_bytes(&sku->tokens) + arrivals_memory_bytes(sku->arrivals);
     out_status->inventory.memory_bytes += out_status->evidence_bytes;
     const struct inventory_usage usage = inventory_usage(sku->inventory);
     out_status->usage = (struct shard_usage){
@@ -604,7 +508,7 @@ struct machine *machine_sku_new(const struct replica_options *options)
             (uint64_t)options->settings->request_id_memory_max_bytes,
         .sink = {.context = sku, .sku_put = sku_told_put, .sku_remove = sku_told_remove},
     };
-    sku->content = content_new();
+    sku_tokens_init(&sku->tokens);
     sku->arrivals = arrivals_new();
     sku->inventory = inventory_new(&inventory);
     return &sku->machine;

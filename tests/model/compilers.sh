@@ -33,7 +33,7 @@ build() {
     "$@" -std=c17 -D_GNU_SOURCE -DNDEBUG -I"$top" -c "$source" \
       -o "$work/$name.o/$(basename "$(dirname "$source")")_$(basename "$source").o"
   done
-  "$@" "$work/$name.o"/*.o -pthread -lxxhash -lroaring -o "$work/$name.program"
+  "$@" "$work/$name.o"/*.o -pthread -lxxhash -lroaring -lstemmer -lutf8proc -o "$work/$name.program"
   "$work/$name.program" >"$work/$name"
 }
 

@@ -81,16 +81,18 @@ bool rec_check(struct cli *cli, json_t *request)
         cli_usage(cli, "either --exclude-current or --include-current");
         return false;
     }
-    if (!at_hand && !rec_has(request, "placement")) {
+    bool searches = field_text(request, "query")[0] != '\0';
+    if (!at_hand && !searches && !rec_has(request, "placement")) {
         if (!rec_is_personal(request)) {
             cli_usage(cli,
                       "for whom, or from what? a CUSTOMER, --visitor, --session SKU,SKU, "
-                      "--seed SKU, or a --placement that needs none, such as trending");
+                      "--seed SKU, --query WORDS, or a --placement that needs none, such "
+                      "as trending");
             return false;
         }
         output_text(request, "placement", "for-you");
     }
-    if (at_hand && !cli_switch(cli, "include-current")) {
+    if (at_hand && !searches && !cli_switch(cli, "include-current")) {
         json_object_set_new(request, "exclude_current", json_true());
     }
     return true;
@@ -117,8 +119,10 @@ static json_t *rec_names(struct cli *cli, const json_t *items)
     json_t *names = json_object(), *ids = json_array(), *response = NULL;
     for (size_t i = 0; i < json_array_size(items) && json_array_size(ids) < REC_ITEMS_MAX;
          i++) {
+        const json_t *item = json_array_get(items, i),
+                     *after = rec_reason_after_query(item);
         const char *id =
-            field_text(rec_best_reason(json_array_get(items, i)), "related_sku_id");
+            field_text(after != NULL ? after : rec_best_reason(item), "related_sku_id");
         if (id[0] != '\0' && !rec_has(names, id)) {
             json_object_set_new(names, id, json_null());
             json_array_append_new(ids, json_string(id));

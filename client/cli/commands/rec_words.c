@@ -58,6 +58,7 @@ static const struct {
     {"buy_again", "you bought it ", "time", "times", NULL, NULL},
     {"recently_viewed", "you looked at it or put it aside ", "time", "times", NULL, NULL},
     {"similar", "", "attribute", "attributes", " in common with ", ""},
+    {"similar_words", "", "word", "words", " in common with ", ""},
 };
 
 static void rec_reason_words(const json_t *reason, const json_t *names,
@@ -84,6 +85,8 @@ static void rec_reason_words(const json_t *reason, const json_t *names,
     } else if (field_is(reason, "kind", "popular") ||
                field_is(reason, "kind", "trending")) {
         rec_crowd_words(reason, out);
+    } else if (field_is(reason, "kind", "matches_query")) {
+        rec_add(out, "matches the query");
     } else if (field_is(reason, "kind", "new")) {
         rec_add(out, "new");
     } else if (field_is(reason, "kind", "preferred")) {
@@ -107,6 +110,15 @@ const json_t *rec_best_reason(const json_t *item)
         }
     }
     return best;
+}
+
+const json_t *rec_reason_after_query(const json_t *item)
+{
+    const json_t *next = json_array_get(json_object_get(item, "reasons"), 1);
+    return field_is(rec_best_reason(item), "kind", "matches_query") &&
+                   json_number_value(json_object_get(next, "weight")) > 0
+               ? next
+               : NULL;
 }
 
 /* A rule that is the first reason replaces the words; the others follow them. */
@@ -156,6 +168,10 @@ void rec_word_item(json_t *item, const json_t *names, const json_t *why)
         rec_add(words, "there is no such SKU");
     } else if (best != NULL) {
         rec_reason_words(best, names, words);
+    }
+    if (rec_reason_after_query(item) != NULL) {
+        rec_add(words, "; ");
+        rec_reason_words(rec_reason_after_query(item), names, words);
     }
     if (field_flag(best, "fallback")) {
         rec_add(words, "; %s",

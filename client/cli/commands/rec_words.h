@@ -13,6 +13,8 @@ enum {
 
 /* The reason that weighs most; NULL when there is none. */
 const json_t *rec_best_reason(const json_t *item);
+/* Every search result matches, so its next reason tells why it stands where it does. May be NULL. */
+const json_t *rec_reason_after_query(const json_t *item);
 /* Sets the item's "because", such as "12 people who bought Red mug also bought this". `names` maps
  * SKU ids to names, and `why` is the answer's explanation. Either may be NULL. */
 void rec_word_item(json_t *item, const json_t *names, const json_t *why);

@@ -93,6 +93,14 @@ struct souk_sku_list_request {
     struct souk_read read;
 };
 
+/* Lists the SKUs that match. A page may be empty although more follow. */
+struct souk_sku_find_request {
+    struct souk_sku_list_request list;
+    const char *filter;
+    const char *query;          /* feature level 3 */
+    const char *query_language; /* NULL: the node's */
+};
+
 struct souk_sku_list_reply {
     struct souk_answer answer;
     const struct souk_sku *skus;
@@ -263,6 +271,7 @@ SOUK_CALL(sku_upsert, souk_sku_upsert_request, souk_sku_upsert_reply);
 SOUK_CALL(sku_get, souk_sku_get_request, souk_sku_get_reply);
 SOUK_CALL(sku_batch_get, souk_sku_batch_get_request, souk_sku_batch_get_reply);
 SOUK_CALL(sku_list, souk_sku_list_request, souk_sku_list_reply);
+SOUK_CALL(sku_find, souk_sku_find_request, souk_sku_list_reply);
 /* Whether reply->skus[index] has no stock levels and is always available. */
 SOUK_API bool souk_sku_list_untracked(const struct souk_sku_list_reply *reply,
                                       size_t index);
@@ -276,7 +285,8 @@ enum souk_lot_tracking {
 SOUK_API enum souk_lot_tracking
 souk_sku_list_lot_tracking(const struct souk_sku_list_reply *reply, size_t index);
 /* The release time of reply->skus[index]; 0 if it has none. */
-SOUK_API int64_t souk_sku_list_release_time_ms(const struct souk_sku_list_reply *reply, size_t index);
+SOUK_API int64_t souk_sku_list_release_time_ms(const struct souk_sku_list_reply *reply,
+                                               size_t index);
 SOUK_CALL(sku_delete, souk_sku_delete_request, souk_sku_delete_reply);
 SOUK_CALL(identifier_resolve, souk_identifier_resolve_request,
           souk_identifier_resolve_reply);

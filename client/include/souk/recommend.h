@@ -67,6 +67,8 @@ enum souk_reason_kind {
     SOUK_REASON_PREFERRED = 13, /* a preference of the customer, named likewise */
     SOUK_REASON_EXCLUDED = 14,
     SOUK_REASON_CAPPED = 15,
+    SOUK_REASON_SIMILAR_WORDS = 16,
+    SOUK_REASON_MATCHES_QUERY = 17,
     /* The placement's steering moved the item up, or down, for its days of cover. */
     SOUK_REASON_OVERSTOCKED = 18,
     SOUK_REASON_SELLING_OUT = 19,
@@ -135,6 +137,16 @@ struct souk_recommend_with_flags_request {
 };
 
 SOUK_CALL(recommend_with_flags, souk_recommend_with_flags_request, souk_recommend_reply);
+
+/* Recommends only SKUs that match a text; see souk.v1.RecommendRequest.query. Feature level 3. */
+struct souk_recommend_search_request {
+    struct souk_recommend_with_flags_request
+        base; /* its placement is "search" when NULL */
+    const char *query;
+    const char *query_language; /* NULL: the node's */
+};
+
+SOUK_CALL(recommend_search, souk_recommend_search_request, souk_recommend_reply);
 
 /* --- Given items, in order --------------------------------------------------------- */
 

@@ -14,6 +14,8 @@ function reasonText(reason) {
     REASON_KIND_ALSO_BOUGHT: `Bought by buyers of ${other}`,
     REASON_KIND_THEN_BOUGHT: `Bought with or after ${other}`,
     REASON_KIND_SIMILAR: `Shares attributes with ${other}`,
+    REASON_KIND_SIMILAR_WORDS: `Shares words with ${other}`,
+    REASON_KIND_MATCHES_QUERY: "Matches the query",
     REASON_KIND_BUY_AGAIN: "Bought before",
     REASON_KIND_RECENTLY_VIEWED: "Viewed recently",
     REASON_KIND_POPULAR: reason.evidence_count > 0 ? "Popular" : "In stock",

@@ -10,7 +10,7 @@ enum {
     /* A page asks no further shard past this. With that shard's part, whose last item may have
      * 1 MiB, it stays below the 4 MiB that gRPC clients accept by default. */
     LIST_PAGE_BYTES = 5 << 18,
-    /* A shard reads its ledger in short slices. A page ends after so many without a match. */
+    /* A shard scans in short slices. A page ends after so many without a match. */
     LIST_EMPTY_SLICES_MAX = 64,
 };
 
@@ -119,6 +119,7 @@ static enum status list_take(struct edge_list *list)
     TRY(list->listing.take(list, &page));
     if (page.count == 0 && page.next_token.size > 0 &&
         (list->listing.query.kind == INVENTORY_QUERY_MOVEMENTS ||
+         list->listing.query.kind == INVENTORY_QUERY_SKU_LIST ||
          list->listing.query.kind == INVENTORY_QUERY_ORDER_SEARCH) &&
         ++list->empty_slices < LIST_EMPTY_SLICES_MAX) {
         list->walk.inner = page.next_token;

@@ -6,8 +6,11 @@
 #include "server/service/catalog/resolve.h"
 #include "server/service/catalog/sku_write.h"
 #include "server/service/convert/intake.h"
+#include "server/service/convert/intake_query.h"
 #include "server/service/convert/reply.h"
 #include "server/service/ingest/catalog_stream.h"
+#include "shard/base/feature_level.h"
+#include "shard/inventory/query/filter.h"
 
 /* --- Writing ----------------------------------------------------------------------- */
 
@@ -209,17 +212,50 @@ static void *catalog_item(const struct edge_list *list, struct reply *reply,
     return reply_sku(reply, &page->answer.inventory.skus[index]);
 }
 
+/* The filter and the query of a listing. Without them, page tokens are those of earlier releases. */
+static enum status catalog_list_narrow(const struct edge *edge,
+                                       const Souk__V1__ListSkusRequest *request,
+                                       struct edge_listing *listing,
+                                       struct problem *problem)
+{
+    const struct slice text = slice_from_string(request->filter);
+    const struct filter *filter;
+    struct intake_query query;
+    TRY(filter_parse(text, edge->arena, &filter, problem));
+    if (filter_measure(filter).options) {
+        TRY(service_require_level(edge->service, FEATURE_LEVEL_2,
+                                  "options.NAME in a filter", problem));
+    }
+    TRY(intake_query(edge->service, request->query, request->query_language, edge->arena,
+                     &query, problem));
+    listing->query.filter = text;
+    listing->query.words = query.packed;
+    if (text.size > 0 || query.packed.size > 0) {
+        listing->fingerprint = hash64(slice_from_string(request->query), hash64(text, 0));
+    }
+    return STATUS_OK;
+}
+
 static void catalog_list_skus(struct rpc_call *rpc,
                               const Souk__V1__ListSkusRequest *request, void *context)
 {
-    edge_list_serve(context, rpc,
-                    &(struct edge_listing){.list = PAGE_LIST_SKUS,
-                                           .page_size = request->page_size,
-                                           .page_token = request->page_token,
-                                           .read = request->read,
-                                           .query = {.kind = INVENTORY_QUERY_SKU_LIST},
-                                           .count_offset = EDGE_LIST_COUNT(sku_count),
-                                           .item = catalog_item});
+    struct edge_list *list = edge_list_new(context, rpc);
+    struct problem problem;
+    struct edge_listing listing = {.list = PAGE_LIST_SKUS,
+                                   .page_size = request->page_size,
+                                   .page_token = request->page_token,
+                                   .read = request->read,
+                                   .query = {.kind = INVENTORY_QUERY_SKU_LIST},
+                                   .count_offset = EDGE_LIST_COUNT(sku_count),
+                                   .item = catalog_item};
+    if (list == NULL) {
+        return;
+    }
+    if (catalog_list_narrow(&list->edge, request, &listing, &problem) != STATUS_OK) {
+        edge_fail(&list->edge, &problem);
+        return;
+    }
+    edge_list_start(list, &listing);
 }
 
 void catalog_service_register(struct service *service, struct rpc_server *server)

@@ -380,7 +380,8 @@ static void intake_lots(Souk__V1__LotTracking tracking, bool whole,
 
 /* Likewise. The epoch itself becomes the millisecond after it, since 0 means none. */
 static enum status intake_release(const Google__Protobuf__Timestamp *time, bool whole,
-                                  struct inventory_sku_upsert *out, struct problem *problem)
+                                  struct inventory_sku_upsert *out,
+                                  struct problem *problem)
 {
     if (time == NULL || !(whole || out->update_mask & SKU_FIELD_RELEASE)) {
         return STATUS_OK;

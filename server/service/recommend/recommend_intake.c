@@ -7,6 +7,7 @@
 
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
+#include "server/service/convert/intake_query.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/merchandising/request_context.h"
 #include "shard/base/feature_level.h"
@@ -106,8 +107,14 @@ static enum status recommend_placement(struct recommend_run *run, const char *na
     run->plan.placement = placement_table_find(run->edge.service->options.placements,
                                                slice_from_string(asked));
     run->plan.placement_name = asked;
-    enum status status =
-        run->plan.placement != NULL ? STATUS_OK : recommend_named_placement(run, asked);
+    const struct placement *built_in = run->plan.placement;
+    enum status status = built_in != NULL && built_in->base != PLACEMENT_SEARCH
+                             ? STATUS_OK
+                             : recommend_named_placement(run, asked);
+    if (status == STATUS_NOT_FOUND && built_in != NULL) {
+        run->plan.placement = built_in; /* no document redefines it */
+        return STATUS_OK;
+    }
     if (status != STATUS_NOT_FOUND) {
         return status == STATUS_OK ? status : recommend_memory("placement", problem);
     }
@@ -261,6 +268,41 @@ static enum status recommend_filter_text(struct recommend_run *run, const char *
         run->plan.filter_text = arena_slice(run->edge.arena, slice_from_string(text));
     }
     return STATUS_OK;
+}
+
+struct recommend_wanted {
+    const struct filter *filter;
+    const struct word_query *words;
+};
+
+static bool recommend_wanted_match(const void *context, const struct inventory_sku *sku)
+{
+    const struct recommend_wanted *wanted = context;
+    return filter_match(wanted->filter, sku) && word_query_matches(wanted->words, sku);
+}
+
+/* The query joins the filter, so whatever finds a candidate, only matches are shown. */
+static enum status recommend_query_text(struct recommend_run *run,
+                                        const Souk__V1__RecommendRequest *request,
+                                        struct problem *problem)
+{
+    struct recommend_plan *plan = &run->plan;
+    struct intake_query query;
+    bool searches = context_needs(plan, RECOMMEND_NEEDS_QUERY);
+    TRY(intake_query(run->edge.service, request->query, request->query_language,
+                     run->edge.arena, &query, problem));
+    if (query.parsed == NULL) {
+        return searches ? problem_set(problem, STATUS_INVALID, "query",
+                                      "query: missing; the placement '%.64s' needs one",
+                                      plan->placement_name)
+                        : STATUS_OK;
+    }
+    const struct recommend_wanted wanted = {plan->filter_context, query.parsed};
+    plan->query = query.packed;
+    plan->filter = recommend_wanted_match;
+    plan->filter_context = arena_copy(run->edge.arena, &wanted, sizeof wanted);
+    plan->filter_narrows = !searches;
+    return plan->filter_context != NULL ? STATUS_OK : recommend_memory("query", problem);
 }
 
 /* A field of SKUs, or an attribute by its name or as attributes.NAME, or options.NAME, as filters have it. */
@@ -425,7 +467,9 @@ enum status recommend_intake(struct recommend_run *run,
     struct recommend_hash_list cart;
     recommend_plan_init(plan, service->map);
     recommend_options(plan, service);
-    TRY(recommend_placement(run, request->placement, PLACEMENT_SESSION, problem));
+    TRY(recommend_placement(
+        run, request->placement,
+        request->query[0] != '\0' ? PLACEMENT_SEARCH : PLACEMENT_SESSION, problem));
     if (request->actor_case == SOUK__V1__RECOMMEND_REQUEST__ACTOR_CUSTOMER_ID) {
         TRY(recommend_actor(run, "customer_id", request->customer_id,
                             SERVICE_ACTOR_CUSTOMER, problem));
@@ -455,6 +499,7 @@ enum status recommend_intake(struct recommend_run *run,
     plan->excluded_ids = cart.ids;
     plan->excluded_count = cart.count;
     TRY(recommend_filter_text(run, request->filter, problem));
+    TRY(recommend_query_text(run, request, problem));
     TRY(recommend_diversity(run, request->diversity, problem));
     TRY(recommend_common(run, &common, problem));
     recommend_plan_cart_as_seeds(plan);

@@ -97,8 +97,9 @@ static bool check_sku_update(const struct inventory_sku_upsert *command,
     }
     if ((command->merged_count > 0 && !known) ||
         (command->update_mask != SKU_FIELDS_NONE &&
-         (command->update_mask & ~(uint32_t)(SKU_FIELDS_ALL | SKU_FIELD_TRACKING |
-                                             SKU_FIELD_KIT | SKU_FIELD_LOTS | SKU_FIELD_RELEASE)) != 0)) {
+         (command->update_mask &
+          ~(uint32_t)(SKU_FIELDS_ALL | SKU_FIELD_TRACKING | SKU_FIELD_KIT |
+                      SKU_FIELD_LOTS | SKU_FIELD_RELEASE)) != 0)) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "update_mask",
                             "names an unknown field");
     }
@@ -106,7 +107,8 @@ static bool check_sku_update(const struct inventory_sku_upsert *command,
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.lot_tracking",
                             "unknown value");
     }
-    if (command->update_mask & SKU_FIELD_RELEASE && !check_level_3("sku.release_time", fault)) {
+    if (command->update_mask & SKU_FIELD_RELEASE &&
+        !check_level_3("sku.release_time", fault)) {
         return false;
     }
     return !(command->update_mask & SKU_FIELD_LOTS) ||

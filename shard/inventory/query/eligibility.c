@@ -9,6 +9,7 @@
 #include "shard/inventory/query/location_set.h"
 #include "shard/inventory/query/row_scan.h"
 #include "shard/inventory/state/rows.h"
+#include "shard/inventory/word_index.h"
 
 enum {
     /* With more locations, "in stock anywhere" selects and the rows decide. */
@@ -38,6 +39,8 @@ struct reading {
     uint32_t limit; /* of out->count */
     uint64_t *hashes;
     int64_t *create_ms;
+    eligibility_match_visit *visit; /* set if the matches are visited instead of listed */
+    void *visit_context;
     struct eligibility_slice *out;
 };
 
@@ -158,6 +161,10 @@ static void candidates_select(struct reading *reading)
     for (uint32_t i = 0; i < query->without_count; i++) {
         sku_index_subtract(inventory->index, query->without[i], reading->candidates);
     }
+    if (query->words.size > 0) {
+        word_index_search(sku_index_words(inventory->index), &reading->scan.words,
+                          reading->candidates, reading->visit, reading->visit_context);
+    }
 }
 
 /* --- The slice ----------------------------------------------------------------------- */
@@ -218,7 +225,9 @@ static void slice_consider(struct reading *reading, const struct sku_row *row)
     if (reading->create_ms != NULL) {
         struct inventory_sku sku;
         row_scan_decode(&reading->scan, row, &sku);
-        reading->create_ms[reading->out->count] = sku.release_ms > reading->query->now_ms ? INT64_MIN : inventory_sku_arrival_ms(&sku);
+        reading->create_ms[reading->out->count] = sku.release_ms > reading->query->now_ms
+                                                      ? INT64_MIN
+                                                      : inventory_sku_arrival_ms(&sku);
     }
     reading->hashes[reading->out->count++] = row->node.hash;
 }
@@ -301,7 +310,7 @@ static enum status slice_read(struct reading *reading, struct arena *arena)
     candidates_select(reading);
     out->candidates = roaring_bitmap_get_cardinality(reading->candidates);
     out->more = query->candidates_max > 0 && out->candidates > query->candidates_max;
-    if (out->more || out->candidates == 0) {
+    if (out->more || out->candidates == 0 || reading->visit != NULL) {
         out->next = out->more ? query->from : 0;
         return STATUS_OK;
     }
@@ -412,12 +421,13 @@ static bool query_is_valid(const struct eligibility_query *query)
     return query->limit >= 1 && query->limit <= ELIGIBILITY_SLICE_MAX &&
            query->without_count <= ELIGIBILITY_TERMS_MAX &&
            query->location_count <= INVENTORY_QUERY_IDS_MAX &&
-           (query->condition_count == 0 || groups);
+           (query->condition_count == 0 || (groups && !query->best_matches));
 }
 
-enum status inventory_eligible(const struct inventory *inventory,
-                               const struct eligibility_query *query, struct arena *arena,
-                               struct eligibility_slice *out)
+static enum status eligibility_read(const struct inventory *inventory,
+                                    const struct eligibility_query *query,
+                                    struct arena *arena, eligibility_match_visit *visit,
+                                    void *context, struct eligibility_slice *out)
 {
     if (!query_is_valid(query)) {
         return STATUS_INVALID;
@@ -431,12 +441,16 @@ enum status inventory_eligible(const struct inventory *inventory,
                               .exact = true,
                               .from = query->from,
                               .limit = query->limit,
+                              .visit = visit,
+                              .visit_context = context,
                               .out = out};
     struct location_set locations;
     ASSERT(reading.candidates != NULL);
     location_set_attach(&locations, inventory->options.hash_seed, &reading.stock);
     *out = (struct eligibility_slice){0};
     enum status status = row_scan_init(&reading.scan, query->filter);
+    status =
+        status == STATUS_OK ? row_scan_set_words(&reading.scan, query->words) : status;
     struct arena parsed;
     arena_init(&parsed, NULL, 0, 0);
     if (status == STATUS_OK) {
@@ -447,6 +461,21 @@ enum status inventory_eligible(const struct inventory *inventory,
     row_scan_close(&reading.scan);
     roaring_bitmap_free(reading.candidates);
     return status;
+}
+
+enum status inventory_eligible(const struct inventory *inventory,
+                               const struct eligibility_query *query, struct arena *arena,
+                               struct eligibility_slice *out)
+{
+    return eligibility_read(inventory, query, arena, NULL, NULL, out);
+}
+
+enum status inventory_match(const struct inventory *inventory,
+                            const struct eligibility_query *query,
+                            eligibility_match_visit *visit, void *context,
+                            struct eligibility_slice *out)
+{
+    return eligibility_read(inventory, query, NULL, visit, context, out);
 }
 
 /* --- Identities ---------------------------------------------------------------------- */

@@ -132,6 +132,7 @@ static enum status read_sku_page(struct read_page *page, struct row_scan *scan)
         const struct sku_row *sku = CONTAINER_OF(node, struct sku_row, node);
         looked++;
         if ((query->sellable && !row_scan_sellable(scan, query, sku)) ||
+            !row_scan_has_words(scan, page->inventory, sku) ||
             !row_scan_match(scan, sku)) {
             continue;
         }
@@ -158,6 +159,7 @@ static enum status read_sku_list(struct read_page *page)
 {
     struct row_scan scan;
     enum status status = row_scan_init(&scan, page->query->filter);
+    status = status == STATUS_OK ? row_scan_set_words(&scan, page->query->words) : status;
     if (status == STATUS_OK) {
         status = read_sku_page(page, &scan);
     }

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/inventory/query/row_scan.h"
 
+#include <roaring/roaring.h>
+
 #include "shard/inventory/state/rows.h"
+#include "shard/inventory/word_index.h"
 
 enum {
     WORK_ROW = 8, /* the cache misses of reaching a row's levels or document */
@@ -14,6 +17,8 @@ enum status row_scan_init(struct row_scan *scan, struct slice filter)
     struct problem problem;
     scan->filter = NULL;
     scan->work = 0;
+    scan->has_words = false;
+    scan->with_words = NULL;
     arena_init(&scan->parsed, NULL, 0, 0);
     arena_init(&scan->scratch, scan->block, sizeof scan->block, 0);
     enum status status = filter_parse(filter, &scan->parsed, &scan->filter, &problem);
@@ -22,8 +27,18 @@ enum status row_scan_init(struct row_scan *scan, struct slice filter)
     return status;
 }
 
+enum status row_scan_set_words(struct row_scan *scan, struct slice words)
+{
+    struct problem problem;
+    scan->has_words = words.size > 0;
+    return scan->has_words ? word_query_parse(words, &scan->words, &problem) : STATUS_OK;
+}
+
 void row_scan_close(struct row_scan *scan)
 {
+    if (scan->with_words != NULL) {
+        roaring_bitmap_free(scan->with_words);
+    }
     arena_close(&scan->parsed);
     arena_close(&scan->scratch);
 }
@@ -91,4 +106,31 @@ bool row_scan_match(struct row_scan *scan, const struct sku_row *row)
     row_scan_decode(scan, row, &sku);
     scan->work += filter_sku_work(scan->cost, &sku);
     return filter_match(scan->filter, &sku);
+}
+
+/* Only ACTIVE SKUs are indexed. The others are split into words here, at about a unit per byte. */
+bool row_scan_has_words(struct row_scan *scan, const struct inventory *inventory,
+                        const struct sku_row *row)
+{
+    struct inventory_sku sku;
+    if (!scan->has_words) {
+        return true;
+    }
+    if (row->state != SKU_STATE_ACTIVE) {
+        row_scan_decode(scan, row, &sku);
+        scan->work += row->document_size - sku.embedding.size;
+        return word_query_matches(&scan->words, &sku);
+    }
+    if (scan->with_words == NULL) {
+        scan->with_words = roaring_bitmap_create();
+        ASSERT(scan->with_words != NULL);
+        sku_index_unite(inventory->index,
+                        sku_term_present(inventory->options.hash_seed, SKU_TERM_ACTIVE,
+                                         (struct slice){0}),
+                        scan->with_words);
+        word_index_search(sku_index_words(inventory->index), &scan->words,
+                          scan->with_words, NULL, NULL);
+    }
+    scan->work += WORK_ROW;
+    return roaring_bitmap_contains(scan->with_words, row->indexed.number);
 }

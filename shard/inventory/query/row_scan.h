@@ -8,6 +8,7 @@
 
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/query/filter.h"
+#include "shard/inventory/words.h"
 
 enum {
     ROW_SCAN_SCRATCH_BYTES = 2048,
@@ -17,6 +18,10 @@ struct row_scan {
     const struct filter *filter;
     struct filter_cost cost;
     uint64_t work;
+    bool has_words;
+    struct word_query words;
+    struct roaring_bitmap_s
+        *with_words;      /* the ACTIVE SKUs that match them; NULL until needed */
     struct arena parsed;  /* the filter */
     struct arena scratch; /* one document */
     _Alignas(16) uint8_t block[ROW_SCAN_SCRATCH_BYTES];
@@ -24,6 +29,8 @@ struct row_scan {
 
 /* BAD_FILTER. Close the scan whatever this returns. */
 MUST_USE enum status row_scan_init(struct row_scan *scan, struct slice filter);
+/* A packed query (words.h), or none. INVALID. */
+MUST_USE enum status row_scan_set_words(struct row_scan *scan, struct slice words);
 void row_scan_close(struct row_scan *scan);
 bool row_scan_exhausted(const struct row_scan *scan);
 
@@ -37,5 +44,7 @@ int64_t row_scan_available(struct row_scan *scan, const struct inventory_query *
 void row_scan_decode(struct row_scan *scan, const struct sku_row *row,
                      struct inventory_sku *out_sku);
 bool row_scan_match(struct row_scan *scan, const struct sku_row *row);
+bool row_scan_has_words(struct row_scan *scan, const struct inventory *inventory,
+                        const struct sku_row *row);
 
 #endif

@@ -169,7 +169,8 @@ void rows_sku_encode(struct buffer *out, const struct inventory_sku *sku)
     encode_u8(out,
               (uint8_t)(sku->state |
                         (sku->tracking == SKU_TRACKING_UNTRACKED ? SKU_UNTRACKED : 0) |
-                        (sku->release_ms != 0 ? SKU_RELEASE : 0) | (sku->kit.size > 0 ? SKU_KIT : 0) | sku->lots << SKU_LOTS_SHIFT));
+                        (sku->release_ms != 0 ? SKU_RELEASE : 0) |
+                        (sku->kit.size > 0 ? SKU_KIT : 0) | sku->lots << SKU_LOTS_SHIFT));
     if (sku->kit.size > 0) {
         encode_bytes(out, sku->kit);
     }
@@ -206,11 +207,12 @@ enum status rows_sku_decode(struct slice value, struct arena *arena,
     struct reader reader;
     TRY(rows_open(&reader, value));
     uint8_t state = read_u8(&reader);
-    sku.state = (enum sku_state)(state & ~(SKU_UNTRACKED | SKU_KIT | SKU_LOTS | SKU_RELEASE));
+    sku.state =
+        (enum sku_state)(state & ~(SKU_UNTRACKED | SKU_KIT | SKU_LOTS | SKU_RELEASE));
     sku.lots = (enum sku_lots)((state & SKU_LOTS) >> SKU_LOTS_SHIFT);
     if (sku.lots > SKU_LOTS_SERIALS ||
         (state & SKU_KIT && (sku.kit = read_bytes(&reader)).size == 0) ||
- (state & SKU_RELEASE && (sku.release_ms = read_zigzag(&reader)) == 0)) {
+        (state & SKU_RELEASE && (sku.release_ms = read_zigzag(&reader)) == 0)) {
         reader_fail(&reader);
     }
     sku.tracking =

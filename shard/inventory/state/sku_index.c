@@ -7,6 +7,7 @@
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/state/rows.h"
 #include "shard/inventory/term_sets.h"
+#include "shard/inventory/word_index.h"
 
 enum {
     INDEX_SCRATCH_BYTES = 2048, /* decodes a usual document without malloc */
@@ -15,6 +16,7 @@ enum {
 struct sku_index {
     uint64_t seed;
     struct term_sets term_sets;
+    struct word_index *words;
     struct sku_row **rows; /* by number; number 0 is unused */
     size_t row_count;
     size_t row_capacity;
@@ -26,6 +28,7 @@ struct sku_index *sku_index_new(uint64_t hash_seed)
     struct sku_index *index = memory_zalloc(sizeof *index);
     index->seed = hash_seed;
     term_sets_init(&index->term_sets);
+    index->words = word_index_new(&index->term_sets, hash_seed);
     index->row_count = 1;
     index->free_numbers = roaring_bitmap_create();
     ASSERT(index->free_numbers != NULL);
@@ -37,6 +40,7 @@ void sku_index_free(struct sku_index *index)
     if (index == NULL) {
         return;
     }
+    word_index_free(index->words);
     term_sets_close(&index->term_sets);
     roaring_bitmap_free(index->free_numbers);
     free(index->rows);
@@ -102,6 +106,9 @@ void sku_index_forget(struct sku_index *index, const struct sku_row *row)
         rows_sku_decode(slice_of(row->document, row->document_size), &scratch, &sku);
     ASSERT(status == STATUS_OK); /* it was decoded or encoded when it was put */
     index_visit(index, row, &sku, posting_remove);
+    if (sku.state == SKU_STATE_ACTIVE) {
+        word_index_remove(index->words, row->indexed.number, &sku);
+    }
     arena_close(&scratch);
 }
 
@@ -126,6 +133,9 @@ void sku_index_put(struct sku_index *index, struct sku_row *row,
         index->rows[row->indexed.number] = row;
     }
     index_visit(index, row, sku, posting_add);
+    if (sku->state == SKU_STATE_ACTIVE) {
+        word_index_add(index->words, row->indexed.number, row->node.hash, sku);
+    }
 }
 
 void sku_index_remove(struct sku_index *index, struct sku_row *row)
@@ -261,8 +271,13 @@ const struct sku_row *sku_index_row(const struct sku_index *index, uint32_t numb
     return index->rows[number];
 }
 
+const struct word_index *sku_index_words(const struct sku_index *index)
+{
+    return index->words;
+}
+
 uint64_t sku_index_memory_bytes(const struct sku_index *index)
 {
-    return term_sets_bytes(&index->term_sets) +
+    return term_sets_bytes(&index->term_sets) + word_index_bytes(index->words) +
            index->row_capacity * sizeof(struct sku_row *);
 }

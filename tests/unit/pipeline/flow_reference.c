@@ -435,6 +435,9 @@ static bool reference_ready(const struct reference *reference,
     case RECOMMEND_SOURCE_BUY_AGAIN:
     case RECOMMEND_SOURCE_RECENTLY_VIEWED:
         return asker->action_count > 0;
+    case RECOMMEND_SOURCE_WORDS: /* the world's shards know no words */
+    case RECOMMEND_SOURCE_QUERY:
+        return false;
     case RECOMMEND_SOURCE_TRENDING:
     case RECOMMEND_SOURCE_ARRIVALS:
     case RECOMMEND_SOURCE_POPULAR:
@@ -594,6 +597,8 @@ static void reference_list(struct reference *reference, enum recommend_source so
     case RECOMMEND_SOURCE_POPULAR:
         list_late(reference, true, count, out);
         break;
+    case RECOMMEND_SOURCE_WORDS:
+    case RECOMMEND_SOURCE_QUERY:
     case RECOMMEND_SOURCES:
         test_fail(__FILE__, __LINE__, "no such source");
     }
@@ -684,22 +689,6 @@ static void reference_tier(struct reference *reference, uint32_t tier, bool whol
     }
 }
 
-static struct inventory_availability *reference_stock(const struct reference *reference,
-                                                      uint64_t hash)
-{
-    struct world *world = reference->world;
-    unsigned sku = world_sku_of(world, hash);
-    struct inventory_availability *stock = arena_zalloc(&world->arena, sizeof *stock);
-    if (sku < world->sku_count) {
-        stock->found = true;
-        stock->sku = &world->sku[sku];
-        stock->sellable =
-            world->sku[sku].state == SKU_STATE_ACTIVE &&
-            (world->stock[sku] > 0 || reference->plan->stock == RECOMMEND_STOCK_NONE);
-    }
-    return stock;
-}
-
 static struct slice reference_group(const struct reference *reference,
                                     const struct inventory_sku *sku)
 {
@@ -735,8 +724,8 @@ static uint32_t reference_show(const struct reference *reference, uint32_t first
     const struct recommend_plan *plan = reference->plan;
     for (uint32_t i = first; i < reference->count && count < plan->count; i++) {
         const struct recommend_shown *candidate = &reference->all[i];
-        const struct inventory_availability *stock =
-            reference_stock(reference, candidate->item->sku_hash);
+        const struct inventory_availability *stock = world_availability(
+            reference->world, reference->plan->stock, candidate->item->sku_hash);
         if (!stock->sellable ||
             (plan->filter != NULL && !plan->filter(plan->filter_context, stock->sku)) ||
             reference_full(reference, shown, count, stock->sku)) {
@@ -840,7 +829,8 @@ static void reference_given(struct reference *reference, struct buffer *out)
     for (unsigned behind = 0; behind < 2; behind++) {
         for (uint32_t i = 0; i < reference->count; i++) {
             uint64_t hash = reference->all[i].item->sku_hash;
-            if (reference_stock(reference, hash)->sellable != (behind > 0)) {
+            if (world_availability(reference->world, reference->plan->stock, hash)
+                    ->sellable != (behind > 0)) {
                 shown[count] = reference->all[i];
                 shown[count++].sellable = behind == 0;
             }

@@ -738,3 +738,17 @@ uint32_t flow_reasons(const struct recommend_flow *flow, enum recommend_reason_k
     }
     return count;
 }
+
+struct inventory_availability *
+world_availability(struct world *world, enum recommend_stock mode, uint64_t hash)
+{
+    unsigned sku = world_sku_of(world, hash);
+    struct inventory_availability *stock = arena_zalloc(&world->arena, sizeof *stock);
+    if (sku < world->sku_count) {
+        stock->found = true;
+        stock->sku = &world->sku[sku];
+        stock->sellable = world->sku[sku].state == SKU_STATE_ACTIVE &&
+                          (world->stock[sku] > 0 || mode == RECOMMEND_STOCK_NONE);
+    }
+    return stock;
+}

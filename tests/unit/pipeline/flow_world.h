@@ -134,4 +134,8 @@ bool flow_shows(const struct recommend_flow *flow, uint64_t hash);
 /* How many reasons of the kind its items have. */
 uint32_t flow_reasons(const struct recommend_flow *flow, enum recommend_reason_kind kind);
 
+/* A plain look at one SKU, for the reference. */
+struct inventory_availability *
+world_availability(struct world *world, enum recommend_stock mode, uint64_t hash);
+
 #endif

@@ -260,7 +260,7 @@ TEST(placement, each_is_found_by_its_name_and_ends_with_the_popular)
     static const char *const names[] = {
         "for-you", "session",   "also-bought", "bought-together",
         "similar", "buy-again", "trending",    "recently-viewed",
-        "new",     "upsell"};
+        "new",     "upsell",    "search"};
     EXPECT_EQ(PLACEMENTS, sizeof names / sizeof *names);
     for (int i = 0; i < PLACEMENTS; i++) {
         const struct placement *placement = placement_find(slice_from_string(names[i]));
@@ -277,7 +277,7 @@ TEST(placement, each_is_found_by_its_name_and_ends_with_the_popular)
             EXPECT(source->tier < BLEND_TIERS);
             EXPECT(source->weight >= 1 && source->weight <= BLEND_WEIGHT_MAX);
             EXPECT(recommend_source_text(source->source)[0] != '\0');
-            EXPECT(recommend_source_needs(source->source) <= RECOMMEND_NEEDS_HISTORY);
+            EXPECT(recommend_source_needs(source->source) <= RECOMMEND_NEEDS_QUERY);
         }
         EXPECT_EQ(recommend_source_needs(last->source), RECOMMEND_NEEDS_NOTHING);
     }

@@ -326,6 +326,8 @@ static void search_skus(struct shard_world *world, struct world_call *call,
     uint32_t token_count = about.answer.tokens[0].token_count;
     for (uint32_t i = 0; i < token_count; i++) {
         tokens[i] = about.answer.tokens[0].tokens[i];
+        token_count =
+            tokens[i] == CONTENT_TOKEN_SKUS ? i : token_count; /* words follow */
     }
     world_call_close(&about);
     search = (struct recommend_sku_search){
@@ -407,6 +409,7 @@ TEST(sources, brand_product_options_and_the_path_of_categories_are_tokens_too)
         struct inventory_sku *sku = &command.sku_upsert.sku;
         sku->brand = slice_from_string(i == 0 ? "Acme" : "Other");
         sku->product_id = slice_from_string("P");
+        sku->name = slice_from_string("");
         sku->categories = i == 2 ? gifts : home;
         sku->category_count = 2;
         sku->options = &size;

@@ -11,8 +11,14 @@ static const struct command rows[] = {
     {"sku get", "SKU...", 1, COMMAND_ARGUMENTS_MAX, "show one or more SKUs", NULL, "  souk sku get MUG-RED\n",
      {OPTION_MAX_STALENESS},
      RPC_WITH(cli_sku_get, "CatalogService/GetSku", "sku", &sku_view, .arguments = {{"sku_id"}})},
-    {"sku list", "", 0, 0, "list all SKUs", NULL, "  souk sku list --limit 20\n  souk sku list -o jsonl > skus.jsonl\n",
-     {OPTION_LIMIT, OPTION_MAX_STALENESS},
+    {"sku list", "", 0, 0, "list all SKUs, or those that match",
+     "--query and --filter are those of souk rec, but the list is not ranked and includes SKUs that are\n"
+     "out of stock or not active.\n",
+     "  souk sku list --limit 20\n  souk sku list --query 'red mug' --filter 'price < 10'\n  souk sku list -o jsonl > skus.jsonl\n",
+     {{"query", "WORDS", "only SKUs with these words; the last may be a prefix", BIND("query")},
+      {"language", "LANGUAGE", "of --query, such as german or none (the node's query_language)", BIND("query_language")},
+      {"filter", "FILTER", "only SKUs that match", BIND("filter")},
+      OPTION_LIMIT, OPTION_MAX_STALENESS},
      RPC_LIST("CatalogService/ListSkus", "skus", &sku_view)},
     {"sku put", "SKU [NAME=VALUE...]", 1, 65, "create a SKU or update the given fields",
      "NAME=VALUE sets an attribute. Fields that are not given keep their values. Attributes are\n"

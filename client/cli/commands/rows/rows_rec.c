@@ -12,7 +12,7 @@ static const struct command rows[] = {
      "PLACEMENT is for-you (a blend; the default for only a customer or visitor), session (what\n"
      "followed in similar sessions; the default otherwise), also-bought, bought-together, similar or\n"
      "upsell (for the --seed items), buy-again or recently-viewed (for the customer), trending, new,\n"
-     "or a placement of the merchandising document.\n"
+     "search (the default with --query), or a placement of the merchandising document.\n"
      "If a placement finds too few items, fallbacks fill the list and are labelled.\n"
      "\n"
      "FILTER example: price < 20 AND (attributes.colour = \"red\" OR brand = acme) AND NOT name:mug\n"
@@ -22,6 +22,7 @@ static const struct command rows[] = {
      "  souk rec C-00017                                  for this customer\n"
      "  souk rec --session MUG-RED,TEA-GREEN --count 5    after these clicks\n"
      "  souk rec --placement also-bought --seed MUG-RED   on a product page\n"
+     "  souk rec C-00017 --query 'green tea'              search, ranked for this customer\n"
      "  souk rec --placement trending --filter 'price < 10' --diversity brand:2\n"
      "  souk rec C-00017 --explain                        with sources, seeds and stages\n"
      "  souk rec explain ANSWER                           explain an earlier response by its id\n"
@@ -31,6 +32,8 @@ static const struct command rows[] = {
       {"visitor", "VISITOR", "anonymous visitor id, such as a cookie", BIND("visitor_id")},
       {"session", "SKU,SKU...", "the session so far, oldest first, up to " REC_TEXT(REC_IDS_MAX), BIND("session_items", bind_ids, 1, REC_IDS_MAX)},
       {"seed", "SKU,SKU...", "context items (ids, aliases or GTINs), such as a product page, up to " REC_TEXT(REC_SEEDS_MAX), BIND("seeds", bind_ids, 1, REC_SEEDS_MAX)},
+      {"query", "WORDS", "only items with these words; the last may be a prefix", BIND("query")},
+      {"language", "LANGUAGE", "of --query, such as german or none (the node's query_language)", BIND("query_language")},
       {"filter", "FILTER", "only items that match", BIND("filter")},
       {"diversity", "FIELD:N", "at most N items of one brand, category, product_id, options.NAME or attribute", BIND("diversity", bind_diversity)},
       {"count", "N", "items, 1 to " REC_TEXT(REC_ITEMS_MAX) " (10)", BIND("count", bind_number, 1, REC_ITEMS_MAX)},

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/pipeline/words.h"
+
+#include <math.h>
+
+#define DAY_MS INT64_C(86400000)
+
+enum {
+    HALF_SESSIONS = 8, /* with so many, words count half */
+    ESTABLISHED_SESSIONS = 64,
+    SEED_REACH = 2000,
+    /* An adaptive placement searches in every answer, so it looks at few SKUs. */
+    ADAPTIVE_REACH = 400,
+    ADAPTIVE_COUNT = 32,
+};
+
+static int64_t sessions_of(const struct stage_env *env, uint64_t sku_hash)
+{
+    return degree_table_items(env->tables->degrees[RECOMMEND_DEGREES_SESSIONS], sku_hash);
+}
+
+static double scarcity(int64_t sessions)
+{
+    double ratio = (double)sessions / HALF_SESSIONS;
+    return 1 / (1 + ratio * ratio);
+}
+
+void words_query(const struct stage_tokens *tokens, const struct stage_env *env,
+                 uint32_t count, struct content_query *out_query)
+{
+    const struct recommend_plan *plan = env->plan;
+    const struct degree_table *degrees = env->tables->degrees[RECOMMEND_DEGREES_TOKENS];
+    bool adaptive = plan->placement->adaptive;
+    bool beside_behaviour = (tokens->tier->sources & SOURCES_OF_CUSTOMER_SHARDS) != 0;
+    uint32_t weights[RECOMMEND_FLOW_SEEDS_MAX];
+    *out_query = (struct content_query){
+        .count = adaptive ? ADAPTIVE_COUNT : count,
+        .reach = stage_min(plan->content_reach, adaptive ? ADAPTIVE_REACH : SEED_REACH),
+        .bucket_count = SHARD_MAP_VIRTUAL_BUCKETS,
+        .buckets = UINT64_MAX,
+        .from_ms = adaptive && plan->arrivals.days > 0
+                       ? env->wall_ms - plan->arrivals.days * DAY_MS
+                       : 0};
+    seeds_weigh(tokens->seeds, plan->walk.decay_percent, weights);
+    for (uint32_t i = 0; i < tokens->count; i++) {
+        const struct recommend_tokens *words = &tokens->words_of_seed[i];
+        uint64_t seed = tokens->seeds->hashes[i];
+        if (words->token_count > 0 && (adaptive || !beside_behaviour ||
+                                       sessions_of(env, seed) < ESTABLISHED_SESSIONS)) {
+            out_query->seeds[out_query->seed_count++] =
+                (struct content_seed){.sku_hash = seed,
+                                      .tokens = words->tokens,
+                                      .token_count = words->token_count,
+                                      .weight = weights[i]};
+        }
+    }
+    if (degrees != NULL) {
+        content_query_bound(out_query, degrees);
+    }
+}
+
+void words_rescore(const struct content_query *query, const struct stage_env *env,
+                   struct recommend_ranked *list)
+{
+    uint32_t sum = 0, heaviest = 1, kept = 0;
+    for (uint32_t s = 0; s < query->seed_count; s++) {
+        sum += query->seeds[s].weight;
+        heaviest = query->seeds[s].weight > heaviest ? query->seeds[s].weight : heaviest;
+    }
+    for (uint32_t i = 0; i < list->item_count; i++) {
+        struct recommend_ranked_item item = list->items[i];
+        int64_t sessions =
+            env->plan->placement->adaptive ? sessions_of(env, item.sku_hash) : 0;
+        if (sessions >= ESTABLISHED_SESSIONS) {
+            continue;
+        }
+        item.score *= scarcity(sessions) * sum / heaviest;
+        for (uint32_t r = 0; r < item.reason_count; r++) {
+            item.reasons[r].kind = RECOMMEND_REASON_SIMILAR_WORDS;
+        }
+        uint32_t at = kept++;
+        for (; at > 0 && list->items[at - 1].score < item.score; at--) {
+            list->items[at] = list->items[at - 1];
+        }
+        list->items[at] = item;
+    }
+    list->item_count = kept;
+}
+
+double words_factor(const struct content_query *query, const struct stage_env *env,
+                    const struct recommend_ranked *list)
+{
+    double scarcest = env->plan->placement->adaptive ? 1 : 0;
+    for (uint32_t s = 0; s < query->seed_count; s++) {
+        scarcest = fmax(scarcest, scarcity(sessions_of(env, query->seeds[s].sku_hash)));
+    }
+    return list->item_count > 0 && list->items[0].score > 0
+               ? scarcest * fmin(list->items[0].score, 1)
+               : 1;
+}

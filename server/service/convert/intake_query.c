@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/convert/intake_query.h"
+
+#include "server/service/service_state.h"
+#include "shard/base/feature_level.h"
+
+enum status intake_query(const struct service *service, const char *text,
+                         const char *language, struct arena *arena,
+                         struct intake_query *out, struct problem *problem)
+{
+    *out = (struct intake_query){0};
+    if (language[0] != '\0') {
+        TRY(word_language_check("query_language", language, problem));
+    }
+    if (text[0] == '\0') {
+        return STATUS_OK;
+    }
+    TRY(service_require_level(service, FEATURE_LEVEL_3, "query", problem));
+    struct word_query *parsed = arena_alloc(arena, sizeof *parsed);
+    out->parsed = parsed;
+    out->packed = word_query_pack(
+        language[0] != '\0' ? language : service->settings->query_language, text, arena);
+    if (parsed == NULL || out->packed.size == 0) {
+        return problem_set(problem, STATUS_TOO_LARGE, "query", "%s",
+                           status_text(STATUS_TOO_LARGE));
+    }
+    return word_query_parse(out->packed, parsed, problem);
+}

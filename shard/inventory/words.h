@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The words of a text and of a SKU, and queries for them.
+ *
+ * Text is normalized (Unicode NFKC with case folding), and Latin and Greek letters lose their
+ * accents. A word is a run of letters or of digits. Scripts without spaces give each pair of
+ * neighbouring characters instead.
+ *
+ * Indexes hold unstemmed words. A query carries its own language and finds the words that have its
+ * stems, so no node needs to know the shop's language in advance, and all shards use the same one.
+ *
+ * Pure; any thread.
+ */
+#ifndef SOUK_SHARD_INVENTORY_WORDS_H
+#define SOUK_SHARD_INVENTORY_WORDS_H
+
+#include "shard/base/arena.h"
+#include "shard/inventory/types.h"
+
+struct sb_stemmer;
+
+enum {
+    WORD_BYTES_MAX = 48, /* a longer word is cut */
+    WORDS_OF_SKU_MAX = 1024,
+    WORD_QUERY_BYTES_MAX = 256,
+    WORD_QUERY_WORDS_MAX = 32,
+    WORD_LANGUAGE_BYTES_MAX = 16,
+};
+
+enum word_kind {
+    WORD_LETTERS, /* has a stem and prefixes */
+    WORD_NUMBER,
+    WORD_UNSPACED, /* two characters of a script without spaces, or one that stands alone */
+    WORD_CHARACTER, /* one of several such characters; only a query for it alone finds it */
+};
+
+struct word {
+    struct slice text; /* valid during the visit */
+    enum word_kind kind;
+    bool ends_text;
+};
+
+typedef void word_visit(void *context, const struct word *word);
+void words_split(struct slice text, word_visit *visit, void *context);
+/* The bytes of the first two characters; 0 if there is only one. */
+size_t word_head_size(struct slice word);
+
+enum word_field {
+    WORD_FIELD_NAME,
+    WORD_FIELD_LABEL, /* the brand, a category or an option */
+    WORD_FIELD_ATTRIBUTE,
+};
+
+/* Visits the first WORDS_OF_SKU_MAX words, field by field. Values that are URLs are skipped. */
+typedef void sku_word_visit(void *context, enum word_field field,
+                            const struct word *word);
+void sku_words_each(const struct inventory_sku *sku, sku_word_visit *visit,
+                    void *context);
+
+/* --- Stems ----------------------------------------------------------------------------- */
+
+/* A Snowball stemmer that is made on first use. It belongs to one thread. */
+struct word_stemmer {
+    const char *language; /* one that word_language_check accepts */
+    struct sb_stemmer *snowball;
+};
+
+/* Valid until the next call. */
+struct slice word_stem(struct word_stemmer *stemmer, struct slice word);
+void word_stemmer_close(struct word_stemmer *stemmer);
+/* A Snowball language by name or ISO 639 code, or "none". INVALID. */
+MUST_USE enum status word_language_check(const char *field, const char *language,
+                                         struct problem *problem);
+
+/* --- Queries --------------------------------------------------------------------------- */
+
+struct query_word {
+    uint8_t text[WORD_BYTES_MAX];
+    uint8_t stem[WORD_BYTES_MAX];
+    uint8_t size;
+    uint8_t stem_size;
+    uint8_t
+        root_size; /* every match begins with so many of its bytes; 0: only it matches */
+    bool is_prefix;
+};
+
+/* A SKU matches if it has every word. The last one may be a prefix, unless a separator follows it.
+ * A query without words matches nothing. */
+struct word_query {
+    char language[WORD_LANGUAGE_BYTES_MAX + 1];
+    struct query_word words[WORD_QUERY_WORDS_MAX];
+    uint32_t count;
+};
+
+/* The form in which a query travels: "LANGUAGE:TEXT". Empty past the arena's limit. */
+struct slice word_query_pack(const char *language, const char *text, struct arena *arena);
+/* INVALID, with the field "query". */
+MUST_USE enum status word_query_parse(struct slice packed, struct word_query *out_query,
+                                      struct problem *problem);
+
+enum word_match {
+    WORD_MATCH_NONE,
+    WORD_MATCH_PREFIX,
+    WORD_MATCH_WHOLE, /* the same word or stem */
+};
+
+enum word_match query_word_match(const struct query_word *wanted, struct slice word,
+                                 struct word_stemmer *stemmer);
+bool word_query_matches(const struct word_query *query, const struct inventory_sku *sku);
+
+#endif

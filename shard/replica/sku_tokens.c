@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/replica/sku_tokens.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "shard/base/feature_level.h"
+
+enum {
+    /* A SKU's attributes and options, its path of categories, product and brand. */
+    SKU_TOKENS_MAX = INVENTORY_ATTRIBUTES_MAX + INVENTORY_OPTIONS_MAX +
+                     INVENTORY_CATEGORY_DEPTH_MAX + 2,
+    SKU_NUMBER_BYTES = 24,
+    SKU_WORD_TOKENS_MAX = 24,
+    SKU_WORD_DIGITS_MAX =
+        4, /* a longer number is a code, which says nothing about likeness */
+};
+
+struct token_list {
+    uint64_t tokens[SKU_TOKENS_MAX];
+    uint32_t count;
+};
+
+/* --- Attributes ------------------------------------------------------------------------ */
+
+/* A stored row may hold more than a command can bring: what is beyond is left out. */
+static void sku_token_add(struct token_list *list, uint64_t token)
+{
+    if (list->count < SKU_TOKENS_MAX) {
+        list->tokens[list->count++] = token;
+    }
+}
+
+static void sku_attribute_tokens(struct token_list *list,
+                                 const struct inventory_attribute *attributes,
+                                 uint32_t attribute_count)
+{
+    for (uint32_t i = 0; i < attribute_count; i++) {
+        const struct inventory_attribute *attribute = &attributes[i];
+        struct slice value = attribute->text;
+        char number[SKU_NUMBER_BYTES];
+        if (attribute->kind != INVENTORY_ATTRIBUTE_TEXT) {
+            snprintf(number, sizeof number, "%" PRId64, attribute->number);
+            value = slice_from_string(number);
+        }
+        sku_token_add(list, content_token(attribute->name, value));
+    }
+}
+
+/* A category counts with all above it: "Home > Mugs" is another than "Gifts > Mugs". */
+static void sku_category_tokens(struct token_list *list, const struct inventory_sku *sku)
+{
+    uint64_t above = 0;
+    for (uint32_t i = 0; i < sku->category_count; i++) {
+        above = content_token(slice_of(&above, sizeof above), sku->categories[i]);
+        sku_token_add(list, above);
+    }
+}
+
+static void sku_attributes(struct token_list *list, const struct inventory_sku *sku)
+{
+    list->count = 0;
+    sku_category_tokens(list, sku);
+    sku_attribute_tokens(list, sku->attributes, sku->attribute_count);
+    sku_attribute_tokens(list, sku->options, sku->option_count);
+    if (sku->product_id.size > 0) {
+        sku_token_add(list, content_token(slice_from_string("product"), sku->product_id));
+    }
+    if (sku->brand.size > 0) {
+        sku_token_add(list, content_token(slice_from_string("brand"), sku->brand));
+    }
+}
+
+/* --- Words ----------------------------------------------------------------------------- */
+
+struct word_collector {
+    struct word_stemmer *stemmer;
+    struct token_list *list;
+};
+
+static void sku_word_add(void *context, const struct word *word)
+{
+    struct word_collector *collector = context;
+    struct token_list *list = collector->list;
+    if (list->count == SKU_WORD_TOKENS_MAX || word->kind == WORD_CHARACTER ||
+        (word->kind == WORD_NUMBER && word->text.size > SKU_WORD_DIGITS_MAX)) {
+        return;
+    }
+    /* No attribute has an empty name. */
+    uint64_t token = content_token(slice_from_string(""),
+                                   word->kind == WORD_LETTERS
+                                       ? word_stem(collector->stemmer, word->text)
+                                       : word->text);
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (list->tokens[i] == token) {
+            return;
+        }
+    }
+    sku_token_add(list, token);
+}
+
+/* The name comes first. An attribute without a space is a token of `content` already. */
+static void sku_words(struct word_collector *collector, const struct inventory_sku *sku)
+{
+    collector->list->count = 0;
+    words_split(sku->name, sku_word_add, collector);
+    for (uint32_t i = 0;
+         i < sku->attribute_count && collector->list->count < SKU_WORD_TOKENS_MAX; i++) {
+        struct slice text = sku->attributes[i].text;
+        if (text.size > 0 && memchr(text.data, ' ', text.size) != NULL) {
+            words_split(text, sku_word_add, collector);
+        }
+    }
+}
+
+/* --- The indexes ----------------------------------------------------------------------- */
+
+/* Token counts are summed over nodes, so the stemmer cannot be a node's setting. The English one also
+ * joins the plurals in -s of other languages, and leaves most of their words alone. */
+void sku_tokens_init(struct sku_tokens *tokens)
+{
+    *tokens = (struct sku_tokens){.indexes.attributes = content_new(),
+                                  .stemmer.language = "english"};
+    tokens->indexes.words = content_new_beside(tokens->indexes.attributes);
+}
+
+void sku_tokens_close(struct sku_tokens *tokens)
+{
+    content_free(tokens->indexes.words);
+    content_free(tokens->indexes.attributes);
+    word_stemmer_close(&tokens->stemmer);
+}
+
+void sku_tokens_put(struct sku_tokens *tokens, uint64_t sku_hash,
+                    const struct inventory_sku *sku)
+{
+    struct token_list list;
+    sku_attributes(&list, sku);
+    content_put(tokens->indexes.attributes, sku_hash, list.tokens, list.count);
+    sku_words(&(struct word_collector){&tokens->stemmer, &list}, sku);
+    if (list.count == 0) {
+        content_remove(tokens->indexes.words, sku_hash);
+        return;
+    }
+    content_put(tokens->indexes.words, sku_hash, list.tokens, list.count);
+    content_date(tokens->indexes.words, sku_hash, inventory_sku_arrival_ms(sku));
+}
+
+void sku_tokens_remove(struct sku_tokens *tokens, uint64_t sku_hash)
+{
+    content_remove(tokens->indexes.attributes, sku_hash);
+    content_remove(tokens->indexes.words, sku_hash);
+}
+
+/* Copies: the answer leaves this thread. */
+enum status sku_tokens_read(const struct sku_tokens *tokens,
+                            const struct replica_read *read)
+{
+    const struct replica_tokens_query *query = &read->query->tokens;
+    if (query->sku_hash_count > REPLICA_TOKENS_SKUS_MAX) {
+        return STATUS_INVALID;
+    }
+    struct recommend_tokens *all =
+        arena_zalloc(read->arena, ((size_t)query->sku_hash_count + 1) * sizeof *all);
+    if (all == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (uint32_t i = 0; i < query->sku_hash_count; i++) {
+        uint32_t count = 0, word_count = 0;
+        const uint64_t *attributes =
+            content_tokens(tokens->indexes.attributes, query->sku_hashes[i], &count);
+        const uint64_t *words =
+            read->feature_level >= FEATURE_LEVEL_3
+                ? content_tokens(tokens->indexes.words, query->sku_hashes[i], &word_count)
+                : NULL;
+        uint32_t total = count + (words != NULL ? 1 + word_count : 0);
+        if (total == 0) {
+            continue;
+        }
+        uint64_t *copy = arena_alloc(read->arena, total * sizeof *copy);
+        if (copy == NULL) {
+            return STATUS_TOO_LARGE;
+        }
+        for (uint32_t n = 0; n < count; n++) {
+            copy[n] = attributes[n];
+        }
+        if (words != NULL) {
+            copy[count] = CONTENT_TOKEN_SKUS;
+            memcpy(copy + count + 1, words, word_count * sizeof *copy);
+        }
+        all[i] = (struct recommend_tokens){copy, total};
+    }
+    read->answer->tokens = all;
+    return STATUS_OK;
+}
+
+uint64_t sku_tokens_bytes(const struct sku_tokens *tokens)
+{
+    return content_memory_bytes(tokens->indexes.attributes) +
+           content_memory_bytes(tokens->indexes.words);
+}

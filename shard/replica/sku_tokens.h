@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a SKU shard tells its content indexes (shard/recommend/content.h) about each ACTIVE SKU. */
+#ifndef SOUK_SHARD_REPLICA_SKU_TOKENS_H
+#define SOUK_SHARD_REPLICA_SKU_TOKENS_H
+
+#include "shard/inventory/words.h"
+#include "shard/replica/work.h"
+
+struct sku_tokens {
+    struct content_indexes indexes;
+    struct word_stemmer stemmer;
+};
+
+void sku_tokens_init(struct sku_tokens *tokens);
+void sku_tokens_close(struct sku_tokens *tokens);
+void sku_tokens_put(struct sku_tokens *tokens, uint64_t sku_hash,
+                    const struct inventory_sku *sku);
+void sku_tokens_remove(struct sku_tokens *tokens, uint64_t sku_hash);
+/* Serves REPLICA_QUERY_TOKENS. INVALID, TOO_LARGE. */
+MUST_USE enum status sku_tokens_read(const struct sku_tokens *tokens,
+                                     const struct replica_read *read);
+uint64_t sku_tokens_bytes(const struct sku_tokens *tokens);
+
+#endif

@@ -1,0 +1,173 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The cases of search.sh."""
+import time
+
+from buyers import split
+from nodes import given, purchases, refusal, run, until
+from prices import Cluster
+
+DAY_S = 86400
+OLD = {"seconds": int(time.time()) - 400 * DAY_S}
+BUY_AGAIN, NEW, SIMILAR_WORDS, MATCHES_QUERY = 5, 9, 16, 17
+BAGS = 1500  # more than are ranked at once
+UNTRACKED = {"tracking": "SKU_TRACKING_UNTRACKED"}
+
+
+def sku(sku_id, name, price=5, **fields):
+    return {"sku_id": sku_id, "name": name, "price": {"currency": "EUR", "units": price}, "release_time": OLD,
+            **UNTRACKED, **fields}
+
+
+def shown(node, **fields):
+    answer = node.Recommend(**fields)
+    assert answer.coverage.fraction == 1, answer.coverage
+    return [item.sku_id for item in answer.items]
+
+
+def listed(node, token="", **fields):
+    found = []
+    while True:
+        page = node.ListSkus(page_token=token, **fields)
+        found += [each.sku_id for each in page.skus]
+        if not (token := page.next_page_token):
+            return sorted(found)
+
+
+def buy(cluster, customer, *skus):
+    cluster.RecordEvents(events=purchases(customer, skus))
+
+
+def fill(cluster):
+    about = [{"name": "about", "text": "A stand for cakes"}]
+    skus = [sku("TIER3", "REGENCY CAKESTAND 3 TIER", 12), sku("PLAIN", "Plain white cakestand"),
+            sku("CUP", "REGENCY TEACUP AND SAUCER"), sku("DOME", "Glass dome", attributes=about),
+            sku("GONE", "Cakestand", tracking="SKU_TRACKING_TRACKED"),
+            sku("DRAFT", "Cakestand", state="SKU_STATE_DRAFT"), sku("HOUSE", "Haus"), sku("BOWL", "緑茶碗"),
+            *(sku(f"SHIRT-{size}", f"Linen shirt {size}", product_id="SHIRT") for size in "SML"),
+            sku("TOWEL", "Long striped linen towel"), sku("ODD", "Very odd little jumbo carrier bags", 99),
+            *(sku(f"BAG{n}", "Jumbo bag", brand=f"b{n % 3}") for n in range(BAGS))]
+    stream = cluster.nodes[0].StreamCatalog()
+    stream.ask("opened", open={"source_id": "erp"})
+    for first in range(0, len(skus), 500):
+        updates = [{"sku": each} for each in skus[first:first + 500]]
+        assert stream.ask("ack", batch={"first_sequence": first + 1, "updates": updates}).applied == len(updates)
+    stream.outgoing.put(None)
+    for number in range(5):
+        buy(cluster, f"c{number}", "BAG7")
+    buy(cluster, "ann", "PLAIN", "ODD")
+    buy(cluster, "ben", "TIER3")
+    buy(cluster, "cleo", "TIER3")
+
+
+def a_search_shows_only_matches_in_stock(cluster):
+    for node in cluster.nodes:
+        until(lambda node=node: shown(node, query="cakest") == ["TIER3", "PLAIN"])
+        assert shown(node, query="cake") == ["TIER3", "PLAIN", "DOME"]
+        assert shown(node, query="cake ") == ["DOME"]
+        assert shown(node, query="regency CAKESTANDS") == ["TIER3"]
+        assert shown(node, query="cakestand", filter="price < 10") == ["PLAIN"]
+        assert "GONE" in shown(node, query="cakestand", stock={"mode": "STOCK_MODE_NONE"})
+        assert shown(node, query="unicorn") == shown(node, query="!") == []
+        assert shown(node, query="茶") == ["BOWL"]
+        assert shown(node, query="Häusern") == [] and shown(node, query="Häusern", query_language="de") == ["HOUSE"]
+        assert sorted(shown(node, query="cakestand", placement="trending")) == ["PLAIN", "TIER3"]
+        assert shown(node, query="linen", count=2)[1] == "TOWEL"
+        assert listed(node, query="cakestand") == ["DRAFT", "GONE", "PLAIN", "TIER3"]
+        assert listed(node, filter="price > 10") == ["ODD", "TIER3"]
+    node = cluster.nodes[0]
+    for bad in {"placement": "search"}, {"query": "a " * 33}, {"query": "a", "query_language": "elvish"}:
+        assert refusal(node.Recommend, **bad) == "INVALID_ARGUMENT"
+    assert refusal(node.Recommend, query="bag", stock={"location_ids": ["nowhere"]}) == "NOT_FOUND"
+    assert refusal(node.ListSkus, filter="price <") == "INVALID_ARGUMENT"
+    token = node.ListSkus(query="bag", page_size=1).next_page_token
+    assert refusal(node.ListSkus, query="jumbo", page_token=token) == "INVALID_ARGUMENT"
+
+
+def evidence_orders_matches_with_consent(cluster):
+    node = cluster.nodes[1]
+    items = node.Recommend(query="cakestand", customer_id="ann").items
+    assert [item.sku_id for item in items] == ["PLAIN", "TIER3"]
+    assert [reason.kind for reason in items[0].reasons][:2] == [MATCHES_QUERY, BUY_AGAIN]
+    assert shown(node, query="cakestand", customer_id="ann", no_personalization=True) == ["TIER3", "PLAIN"]
+    assert shown(node, query="bag")[0] == "BAG7"
+    buy(cluster, "dora", "ODD")
+    assert "ODD" in shown(node, query="bag", customer_id="dora", count=2)
+    assert "ODD" in shown(node, query="bag", seeds=["PLAIN"], count=2)
+    cluster.UpsertCustomer(customer={"customer_id": "dora", "consent": {"personalization_withdrawn": True}})
+    assert shown(node, query="bag", customer_id="dora") == shown(node, query="bag")
+
+
+def a_broad_search_is_full_whatever_else_restricts_it(cluster):
+    node = cluster.nodes[2]
+    assert len(set(shown(node, query="jumbo", count=200))) == 200
+    assert len(shown(node, query="jumbo", diversity={"attribute": "brand", "group_items_max": 1})) == 4
+    cluster.UpsertSku(sku=sku("RARE", "The one and only jumbo bag", brand="zz"))
+    assert shown(node, query="jumbo", filter='brand > "c"') == ["RARE"]
+
+
+def rules_act_only_on_matches(cluster):
+    node = cluster.nodes[0]
+    rules = [{"name": "cup", "items": "sku_id = CUP", "pin": 1},
+             {"name": "zz", "placements": ["search"], "items": "brand = zz", "pin": 2}]
+    cluster.ApplyMerchandising(spec={"rules": rules})
+    until(lambda: shown(node, query="bag", count=2) == ["BAG7", "RARE"])
+    assert shown(node, query="regency") == ["CUP", "TIER3"]
+    cluster.ApplyMerchandising(spec={"placements": [{"name": "search", "extends": "for-you"}]})
+    until(lambda: refusal(node.Recommend, placement="search") is None)
+    assert sorted(shown(node, query="regency")) == ["CUP", "TIER3"]
+    cluster.ApplyMerchandising(spec={})
+    for each in cluster.nodes:
+        until(lambda each=each: refusal(each.Recommend, placement="search"))
+
+
+def a_new_sku_finds_its_like_and_their_buyers(cluster):
+    fresh = sku("TIER2", "REGENCY CAKESTAND 2 TIER", 8)
+    del fresh["release_time"]
+    cluster.UpsertSku(sku=fresh)
+    for node in cluster.nodes:
+        until(lambda node=node: shown(node, placement="similar", seeds=["TIER2"])[0] == "TIER3")
+        reason = node.Recommend(placement="similar", seeds=["TIER2"]).items[0].reasons[0]
+        assert (reason.kind, reason.related_sku_id, reason.evidence_count) == (SIMILAR_WORDS, "TIER2", 3)
+        assert shown(node, placement="upsell", seeds=["TIER2"]) == ["TIER3"]
+        assert shown(node, placement="similar", seeds=["TIER2"], filter='name:"SAUCER"') == ["CUP"]
+        items = node.Recommend(placement="for-you", customer_id="ben", exclude_purchased=True).items
+        assert [item.sku_id for item in items if item.reasons[0].kind == SIMILAR_WORDS] == ["TIER2"]
+        assert items[0].sku_id == "TIER2"
+
+
+def new_follows_release_times(cluster):
+    def arrivals(**fields):
+        items = cluster.nodes[1].Recommend(placement="new", **fields).items
+        return [item.sku_id for item in items if item.reasons[0].kind == NEW]
+
+    now = int(time.time())
+    for name, release in ("WEEK", now - 7 * DAY_S), ("SOON", now + 3), ("DAY", now - DAY_S), ("LATER", now + DAY_S):
+        cluster.UpsertSku(sku=sku(name, "Lamp", brand="lamps", release_time={"seconds": release}))
+    cluster.UpsertSku(sku={"sku_id": "DAY", "name": "Lamp", "brand": "lamps"})
+    until(lambda: arrivals() == ["SOON", "TIER2", "DAY", "WEEK"])
+    assert time.time() >= now + 3
+    assert arrivals(filter="brand = lamps") == ["SOON", "DAY", "WEEK"]
+
+
+def results_are_the_same_after_a_split(cluster):
+    node = cluster.nodes[0]
+    requests = [{"query": "bag", "count": 50, "customer_id": "ann"}, {"query": "ju"},
+                {"placement": "similar", "seeds": ["TIER2"]}]
+    before = [shown(node, **each) for each in requests]
+    page = node.ListSkus(query="bag", page_size=10)
+    split(node, 1)
+    until(lambda: [[item.sku_id for item in cluster.Recommend(**each).items] for each in requests] == before)
+    rest = listed(cluster, page.next_page_token, query="bag")
+    assert len({*rest, *(each.sku_id for each in page.skus)}) == len(rest) + 10 == BAGS + 2
+
+
+if __name__ == "__main__":
+    everybody = Cluster(given())
+    fill(everybody)
+    run(a_search_shows_only_matches_in_stock, everybody)
+    run(evidence_orders_matches_with_consent, everybody)
+    run(a_broad_search_is_full_whatever_else_restricts_it, everybody)
+    run(rules_act_only_on_matches, everybody)
+    run(a_new_sku_finds_its_like_and_their_buyers, everybody)
+    run(new_follows_release_times, everybody)
+    run(results_are_the_same_after_a_split, everybody)
