@@ -14,6 +14,7 @@ import baselines
 import invoices
 import sets
 import split
+import together
 from lib import Case, Peer, Sample, Unavailable
 
 TITLE = "quality of recommendations on public sets (quality SET; --help)"
@@ -133,7 +134,11 @@ class Quality:
         return split.ask_histories(test, had), train, []
 
     def prepare(self):
-        if self.set.kind == sets.INVOICES:
+        if self.set.together:
+            train, options = self.folder / "head.csv", []
+            label = "validation" if self.given.validation else ""
+            asked, trained = together.write_head(self.training_file(), train, bool(label))
+        elif self.set.kind == sets.INVOICES:
             train, options = self.folder / "head.csv", []
             label = "validation" if self.given.validation else ""
             cut = invoices.VALIDATION_FROM if label else invoices.TEST_FROM
@@ -149,7 +154,8 @@ class Quality:
         questions = self.folder / "questions.tsv"
         split.write_questions(asked, questions)
         self.work = Work(train, options + self.set.options, questions, asked,
-                         baselines.Baselines(trained), label)
+                         (together.Counting if self.set.together else baselines.Baselines)(trained),
+                         label)
 
     def split(self):
         """Questions, the training file, its --hold-out option if any, and the label."""
@@ -288,6 +294,9 @@ class Quality:
         least = self.set.bars.get(label) if own else None
         bar = f"ours >= {least:g}" if least else ""
         beats = "ratio >= 1" if by_date and label in self.set.measures else bar
+        if self.set.together:
+            return Case(name, "", run, [peer(POPULARITY, beats), peer("co-occurrence", beats)],
+                        optional=optional)
         return Case(name, "", run, [peer(POPULARITY, bar), peer(FREQUENCY, beats)],
                     optional=optional)
 

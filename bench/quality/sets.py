@@ -30,6 +30,7 @@ class Set:
     tuned: dict = dataclasses.field(default_factory=dict)  # settings of the node
     options: list = dataclasses.field(default_factory=list)  # of souk import
     attributes: str = ""
+    together: bool = False  # basket completion (together.py); it is imported as invoices
     seeds: int = 1  # fresh nodes, each with hash seeds of its own; the worst counts
 
 
@@ -54,6 +55,10 @@ ALL = [
                "buy_again_popular_percent": 0}),
     Set("online-retail", INVOICES, "online_retail/online_retail.csv.xz", BASKET_MEASURES,
         placement="for-you", count=10),
+    Set("completejourney", INVOICES, "completejourney/transactions_sample.csv.xz", {"HR@10": "hr"},
+        placement="bought-together", count=10, exclude_seen=True, together=True),
+    Set("online-retail-together", INVOICES, "online_retail/online_retail.csv.xz", {"HR@10": "hr"},
+        placement="bought-together", count=10, exclude_seen=True, together=True),
     Set("gowalla", HISTORIES, "gowalla/train.txt.xz", {"recall@20": "recall", "NDCG@20": "ndcg"},
         placement="for-you", exclude_history=True,
         tuned={"placements": "for-you=walk:1/popular:1", "walk_seeds": 64,

@@ -6,6 +6,7 @@
 #include "shard/recommend/adapt.h"
 #include "shard/recommend/blend.h"
 #include "shard/recommend/habits.h"
+#include "shard/recommend/shrink.h"
 
 #define SOURCES_DAY_MS ((int64_t)24 * 60 * 60 * 1000)
 
@@ -185,6 +186,25 @@ static enum status rank_trending(const struct sources_input *in, bool popular,
                                             : STATUS_OK;
 }
 
+static enum status rank_together(const struct sources_input *in,
+                                 const struct recommend_rank_options *options,
+                                 struct recommend_ranked *out)
+{
+    const struct degree_table *customers = degrees(in, RECOMMEND_DEGREES_CUSTOMERS);
+    struct recommend_ranked popular = {0};
+    TRY(rank_walk(in, true, options, out));
+    if (!in->env->plan->placement->shrinks || !shrink_is_due(out, customers)) {
+        return STATUS_OK;
+    }
+    struct recommend_rank_options longer = *options;
+    longer.count = options->count > SHRINK_LIST_MIN ? options->count : SHRINK_LIST_MIN;
+    if (out->item_count == options->count && longer.count > options->count) {
+        TRY(rank_walk(in, true, &longer, out));
+    }
+    TRY(rank_trending(in, true, &longer, &popular));
+    return shrink_towards(&popular, customers, options, in->arena, out);
+}
+
 int64_t sources_arrivals_from_ms(const struct stage_env *env)
 {
     uint32_t days = env->plan->arrivals.days;
@@ -221,8 +241,9 @@ static enum status rank_source(const struct sources_input *in,
     case RECOMMEND_SOURCE_NEIGHBOURS:
         return rank_neighbours(in, options, out);
     case RECOMMEND_SOURCE_WALK:
+        return rank_walk(in, false, options, out);
     case RECOMMEND_SOURCE_WALK_THEN:
-        return rank_walk(in, source == RECOMMEND_SOURCE_WALK_THEN, options, out);
+        return rank_together(in, options, out);
     case RECOMMEND_SOURCE_CONTENT:
     case RECOMMEND_SOURCE_WORDS:
         return rank_content(in, source == RECOMMEND_SOURCE_WORDS, options, out);

@@ -50,6 +50,7 @@ enum {
     PLACEMENT_EXCLUDE_CURRENT = 1, /* not the newest click or seed */
     PLACEMENT_EXCLUDE_SEEN = 2,    /* none of the clicks or seeds */
     PLACEMENT_ADAPTIVE = 4,        /* in the table below: sets `adaptive` */
+    PLACEMENT_SHRINKS = 16,        /* likewise `shrinks` */
 };
 
 /* X(NAME, "name in calls", exclusion switches, sources: { source, weight, tier }...) */
@@ -68,7 +69,7 @@ enum {
       {RECOMMEND_SOURCE_WALK, 1, 0}, {RECOMMEND_SOURCE_NEIGHBOURS, 1, 1},                \
       {RECOMMEND_SOURCE_CONTENT, 1, 2}, {RECOMMEND_SOURCE_WORDS, 1, 2},                  \
       {RECOMMEND_SOURCE_POPULAR, 1, 3})                                                  \
-    X(BOUGHT_TOGETHER, "bought-together", PLACEMENT_EXCLUDE_SEEN,                        \
+    X(BOUGHT_TOGETHER, "bought-together", PLACEMENT_EXCLUDE_SEEN | PLACEMENT_SHRINKS,    \
       {RECOMMEND_SOURCE_WALK_THEN, 1, 0}, {RECOMMEND_SOURCE_WALK, 1, 1},                 \
       {RECOMMEND_SOURCE_NEIGHBOURS, 1, 2}, {RECOMMEND_SOURCE_POPULAR, 1, 3})             \
     X(SIMILAR,         "similar",         PLACEMENT_EXCLUDE_SEEN,                        \
@@ -118,6 +119,7 @@ struct placement {
     enum placement_name base; /* the built-in one that it is, or extends */
     uint32_t exclusions;
     bool adaptive; /* weights are scaled by the shop's habits and the request: adapt.h */
+    bool shrinks;  /* weak evidence of WALK_THEN gives way to popularity: shrink.h */
     struct placement_source sources[PLACEMENT_SOURCES_MAX]; /* tiers ascending */
     uint32_t source_count;
 };

@@ -4,6 +4,7 @@
 #include "shard/recommend/adapt.h"
 #include "shard/recommend/blend.h"
 #include "shard/recommend/habits.h"
+#include "shard/recommend/shrink.h"
 
 enum {
     REFERENCE_MOST = 4000,
@@ -569,6 +570,18 @@ static void list_late(struct reference *reference, bool popular, uint32_t count,
     }
 }
 
+static void list_shrink(struct reference *reference, uint32_t count,
+                        struct recommend_ranked *out)
+{
+    const struct recommend_rank_options options = {.count = count};
+    struct recommend_ranked popular = {0};
+    list_walk(reference, true, 1000, out);
+    list_late(reference, true, 1000, &popular);
+    EXPECT_OK(shrink_towards(
+        &popular, reference->world->tables.degrees[RECOMMEND_DEGREES_CUSTOMERS], &options,
+        &reference->world->arena, out));
+}
+
 static void reference_list(struct reference *reference, enum recommend_source source,
                            uint32_t cut, bool whole, struct recommend_ranked *out)
 {
@@ -580,6 +593,9 @@ static void reference_list(struct reference *reference, enum recommend_source so
     case RECOMMEND_SOURCE_WALK:
     case RECOMMEND_SOURCE_WALK_THEN:
         list_walk(reference, source == RECOMMEND_SOURCE_WALK_THEN, count, out);
+        if (source == RECOMMEND_SOURCE_WALK_THEN && reference->plan->placement->shrinks) {
+            list_shrink(reference, count, out);
+        }
         break;
     case RECOMMEND_SOURCE_CONTENT:
         list_content(reference, cut, count, out);
