@@ -8,7 +8,7 @@
 enum {
     HALF_SESSIONS = 8, /* with so many, words count half */
     ESTABLISHED_SESSIONS = 64,
-    SEED_REACH = 2000,
+    SEED_REACH = 1000,
     /* An adaptive placement searches in every answer, so it looks at few SKUs. */
     ADAPTIVE_REACH = 400,
     ADAPTIVE_COUNT = 32,

@@ -27,6 +27,7 @@ enum {
     CONTENT_SEEDS_MAX = RECOMMEND_REASONS_MAX,
     CONTENT_WEIGHT_MAX = 1000,
     CONTENT_SIM_BITS = 30,
+    CONTENT_ALIKE_PERCENT = 25,
     CONTENT_QUERY_VERSION = 1,
     /* A token that more SKUs have is weighed, but brings no candidates. */
     CONTENT_TOKEN_REACH_MAX = 1000000,
@@ -81,7 +82,9 @@ struct content_query {
     uint64_t buckets;      /* SKUs of these are asked for */
     /* Searches these SKUs alone, whatever the reach; NULL: all. Not encoded. */
     const struct sku_set *within;
-    int64_t from_ms; /* unless 0, SKUs with an earlier date are left out. Not encoded. */
+    /* Unless 0, only SKUs of this date or later are found, and only if they share tokens that make
+     * up CONTENT_ALIKE_PERCENT of a seed's |s|^2. Few do, so few are scored. Not encoded. */
+    int64_t from_ms;
     struct slicing *slicing; /* the shard's own; NULL: the search does not pause */
 };
 /* Lowers the query's reach until the tokens within it bring about `reach` candidates in all,

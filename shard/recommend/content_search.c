@@ -271,10 +271,34 @@ static bool match_below(const struct content_search *search,
     return sum * slack < least * sqrt((double)match->norm);
 }
 
-static bool sku_wanted(const struct content_query *query, const struct content_sku *sku)
+/* It looks up no weight of the SKU's other tokens, which is most of the cost of scoring. */
+static bool sku_alike(const struct content_search *search, const struct content_sku *sku)
 {
+    uint64_t dots[CONTENT_SEEDS_MAX] = {0};
+    for (uint32_t i = 0; i < sku->token_count; i++) {
+        uint64_t token = sku->tokens[i];
+        for (uint32_t left = search->seed_filter[token % SEED_FILTER_SIZE]; left != 0;
+             left &= left - 1) {
+            int s = __builtin_ctz(left);
+            const struct content_seed *seed = &search->query->seeds[s];
+            for (uint32_t n = 0; n < seed->token_count; n++) {
+                dots[s] += seed->tokens[n] == token ? search->seed_squares[s][n] : 0;
+            }
+            if (dots[s] > 0 &&
+                dots[s] * 100 >= search->seed_norms[s] * CONTENT_ALIKE_PERCENT) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool sku_wanted(const struct content_search *search, const struct content_sku *sku)
+{
+    const struct content_query *query = search->query;
     uint64_t sku_hash = sku->sku_hash;
-    if (query->from_ms != 0 && sku->arrival_ms < query->from_ms) {
+    if (query->from_ms != 0 &&
+        (sku->arrival_ms < query->from_ms || !sku_alike(search, sku))) {
         return false;
     }
     for (uint32_t s = 0; s < query->seed_count; s++) {
@@ -345,8 +369,7 @@ static uint32_t content_candidates(const struct content_index *index,
             for (size_t n = 0; n < token->count; n++) {
                 const struct content_sku *sku = token->entries[n].sku;
                 uint8_t bit = (uint8_t)(1u << (sku->number & 7));
-                if ((marks[sku->number >> 3] & bit) == 0 &&
-                    sku_wanted(search->query, sku)) {
+                if ((marks[sku->number >> 3] & bit) == 0 && sku_wanted(search, sku)) {
                     marks[sku->number >> 3] |= bit;
                     out_hashes[count++] = sku->sku_hash;
                 }
@@ -460,7 +483,7 @@ enum status content_search(const struct content_index *index,
         }
         const struct content_sku *sku =
             content_sku_find(index, scan.candidates[scan.next]);
-        if (sku != NULL && (query->within == NULL || sku_wanted(query, sku))) {
+        if (sku != NULL && (query->within == NULL || sku_wanted(&search, sku))) {
             content_score(&search, sku, &scan);
         }
     }

@@ -124,6 +124,7 @@ def a_new_sku_finds_its_like_and_their_buyers(cluster):
     fresh = sku("TIER2", "REGENCY CAKESTAND 2 TIER", 8)
     del fresh["release_time"]
     cluster.UpsertSku(sku=fresh)
+    cluster.UpsertSku(sku={"sku_id": "UNLIKE", "name": "Regency mirror", **UNTRACKED})
     for node in cluster.nodes:
         until(lambda node=node: shown(node, placement="similar", seeds=["TIER2"])[0] == "TIER3")
         reason = node.Recommend(placement="similar", seeds=["TIER2"]).items[0].reasons[0]
@@ -144,7 +145,7 @@ def new_follows_release_times(cluster):
     for name, release in ("WEEK", now - 7 * DAY_S), ("SOON", now + 3), ("DAY", now - DAY_S), ("LATER", now + DAY_S):
         cluster.UpsertSku(sku=sku(name, "Lamp", brand="lamps", release_time={"seconds": release}))
     cluster.UpsertSku(sku={"sku_id": "DAY", "name": "Lamp", "brand": "lamps"})
-    until(lambda: arrivals() == ["SOON", "TIER2", "DAY", "WEEK"])
+    until(lambda: arrivals() == ["SOON", "UNLIKE", "TIER2", "DAY", "WEEK"])
     assert time.time() >= now + 3
     assert arrivals(filter="brand = lamps") == ["SOON", "DAY", "WEEK"]
 
