@@ -94,9 +94,9 @@ MUST_USE enum status inventory_eligible(const struct inventory *inventory,
                                         struct arena *arena,
                                         struct eligibility_slice *out);
 
-/* `relevance` is 1 to ELIGIBILITY_RELEVANCE_MAX, and depends only on the SKU and the words. */
-typedef void eligibility_match_visit(void *context, uint64_t sku_hash,
-                                     uint32_t relevance);
+/* Gets some of the matches. A relevance is 1 to ELIGIBILITY_RELEVANCE_MAX, and depends only on the SKU and the words. */
+typedef void eligibility_match_visit(void *context, const uint64_t *sku_hashes,
+                                     const uint32_t *relevances, uint32_t count);
 /* Visits all SKUs that match the query's words and that the bitmaps select, in no order. It reads no
  * rows, so some may not be eligible. `out` gets no hashes. Errors as above. */
 MUST_USE enum status inventory_match(const struct inventory *inventory,

@@ -82,6 +82,7 @@ struct query_word {
     uint8_t
         root_size; /* every match begins with so many of its bytes; 0: only it matches */
     bool is_prefix;
+    bool is_short; /* as a prefix it matches only in names, or it would match most SKUs */
 };
 
 /* A SKU matches if it has every word. The last one may be a prefix, unless a separator follows it.

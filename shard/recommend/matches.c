@@ -2,76 +2,102 @@
 #include "shard/recommend/matches.h"
 
 #include <stdlib.h>
+#include <string.h>
 
-#include "shard/recommend/best.h"
+#include "shard/base/hash.h"
 #include "shard/recommend/shared.h"
 
 enum {
-    SLOTS_PER_FAVOURED = 4,
+    SLOTS_PER_FAVOURED = 2,
+    FILTER_BITS = 1 << 16,
+    RELEVANCE_BITS = 21,
+    SESSIONS_BITS = 16,
+    COARSE_RELEVANCE_BITS = 8,
 };
 
-/* Collects twice its limit and then keeps the better half, which is cheaper than a heap. */
+/* A higher key is better. Its top bits are the score, and the rest favour a low hash. */
+struct keyed {
+    uint64_t key;
+    uint64_t sku_hash;
+};
+
+/* Collects twice its limit and then keeps the better half. Most matches tie, which makes a heap slow. */
 struct best_buffer {
-    struct best_item *items;
-    struct best_item *spare;
+    struct keyed *items;
     uint32_t count;
     uint32_t limit;
-    struct best_item worst; /* of those that the last cut kept */
+    uint64_t floor; /* the lowest key that the last cut kept */
 };
 
 struct match_picker {
     uint64_t *slots; /* the favoured, by open addressing; 0 is free */
     uint64_t slot_mask;
+    uint64_t filter[FILTER_BITS / 64]; /* by their low bits */
     struct best_buffer favoured;
     struct best_buffer others;
 };
 
+static inline struct keyed keyed_of(uint64_t score, unsigned score_bits,
+                                    uint64_t sku_hash)
+{
+    return (struct keyed){score << (64 - score_bits) | ~sku_hash >> score_bits, sku_hash};
+}
+
+static uint32_t keyed_relevance(const struct keyed *item)
+{
+    return (uint32_t)(item->key >> (64 - RELEVANCE_BITS));
+}
+
 static bool buffer_open(struct best_buffer *buffer, uint32_t limit, struct arena *arena)
 {
     *buffer = (struct best_buffer){
-        .limit = limit,
-        .items = arena_alloc(arena, 2 * sizeof(struct best_item) * limit),
-        .spare = arena_alloc(arena, 2 * sizeof(struct best_item) * limit),
-        .worst = {.score = -1}};
-    return buffer->items != NULL && buffer->spare != NULL;
+        .limit = limit, .items = arena_alloc(arena, 2 * sizeof(struct keyed) * limit)};
+    return buffer->items != NULL;
 }
 
-static inline bool item_before(const struct best_item *a, const struct best_item *b)
-{
-    return a->score > b->score || (a->score >= b->score && a->sku_hash < b->sku_hash);
-}
-
+/* Quickselect, with a partition that does not branch. What is dropped stays behind what is kept. */
 static void buffer_cut(struct best_buffer *buffer)
 {
-    struct best_item *kept = buffer->spare;
+    struct keyed *items = buffer->items;
+    uint32_t last = buffer->limit - 1;
     if (buffer->count <= buffer->limit) {
         return;
     }
-    best_pick(buffer->items, buffer->count, kept, buffer->limit);
-    buffer->spare = buffer->items;
-    buffer->items = kept;
-    buffer->count = buffer->limit;
-    buffer->worst = kept[0];
-    for (uint32_t i = 1; i < buffer->count; i++) {
-        buffer->worst = item_before(&buffer->worst, &kept[i]) ? kept[i] : buffer->worst;
+    for (uint32_t low = 0, high = buffer->count - 1; low < high;) {
+        uint32_t chosen =
+                     low + (uint32_t)(hash_mix(items[low].key + high) % (high - low + 1)),
+                 at = low;
+        const struct keyed pivot = items[chosen];
+        items[chosen] = items[high];
+        for (uint32_t i = low; i < high; i++) {
+            const struct keyed item = items[i];
+            items[i] = items[at];
+            items[at] = item;
+            at += item.key > pivot.key;
+        }
+        items[high] = items[at];
+        items[at] = pivot;
+        low = at <= last ? at + 1 : low;
+        high = at >= last ? (at > 0 ? at - 1 : 0) : high;
     }
+    buffer->count = buffer->limit;
+    buffer->floor = items[last].key;
 }
 
-static inline void buffer_offer(struct best_buffer *buffer, struct best_item item)
+static inline void buffer_offer(struct best_buffer *buffer, struct keyed item)
 {
-    if (item_before(&item, &buffer->worst)) {
-        buffer->items[buffer->count++] = item;
-        if (buffer->count == 2 * buffer->limit) {
-            buffer_cut(buffer);
-        }
+    buffer->items[buffer->count] = item;
+    buffer->count += item.key > buffer->floor;
+    if (buffer->count == 2 * buffer->limit) {
+        buffer_cut(buffer);
     }
 }
 
 /* --- Picking --------------------------------------------------------------------------- */
 
-static inline uint64_t *picker_slot(const struct match_picker *picker, uint64_t sku_hash)
+static uint64_t *picker_slot(const struct match_picker *picker, uint64_t sku_hash)
 {
-    uint64_t at = sku_hash & picker->slot_mask;
+    uint64_t at = sku_hash / FILTER_BITS & picker->slot_mask;
     while (picker->slots[at] != 0 && picker->slots[at] != sku_hash) {
         at = (at + 1) & picker->slot_mask;
     }
@@ -81,7 +107,7 @@ static inline uint64_t *picker_slot(const struct match_picker *picker, uint64_t 
 struct match_picker *match_picker_new(const uint64_t *favoured, uint32_t count,
                                       struct arena *arena)
 {
-    struct match_picker *picker = arena_alloc(arena, sizeof *picker);
+    struct match_picker *picker = arena_zalloc(arena, sizeof *picker);
     uint64_t size = 1;
     while (size < (uint64_t)count * SLOTS_PER_FAVOURED) {
         size *= 2;
@@ -95,31 +121,35 @@ struct match_picker *match_picker_new(const uint64_t *favoured, uint32_t count,
     picker->slot_mask = size - 1;
     for (uint32_t i = 0; picker->slots != NULL && i < count; i++) {
         *picker_slot(picker, favoured[i]) = favoured[i];
+        picker->filter[favoured[i] % FILTER_BITS / 64] |= UINT64_C(1) << favoured[i] % 64;
     }
     return picker->slots != NULL ? picker : NULL;
 }
 
-static inline void picker_add(struct match_picker *picker, bool favoured,
-                              uint64_t sku_hash, uint32_t relevance)
+void match_picker_offer(void *picker, const uint64_t *hashes, const uint32_t *relevances,
+                        uint32_t count)
 {
-    buffer_offer(favoured ? &picker->favoured : &picker->others,
-                 (struct best_item){relevance, sku_hash, relevance});
-}
-
-void match_picker_offer(void *picker, uint64_t sku_hash, uint32_t relevance)
-{
-    picker_add(picker, *picker_slot(picker, sku_hash) != 0, sku_hash, relevance);
+    struct match_picker *self = picker;
+    for (uint32_t i = 0; i < count; i++) {
+        uint64_t hash = hashes[i];
+        const struct keyed item = keyed_of(relevances[i], RELEVANCE_BITS, hash);
+        if ((self->filter[hash % FILTER_BITS / 64] >> hash % 64 & 1) != 0 &&
+            *picker_slot(self, hash) != 0) {
+            buffer_offer(&self->favoured, item);
+        } else {
+            buffer_offer(&self->others, item);
+        }
+    }
 }
 
 void match_picker_merge(struct match_picker *picker, const struct match_list *list)
 {
     for (uint32_t i = 0; i < list->count; i++) {
-        picker_add(picker, i < list->favoured_count, list->hashes[i],
-                   list->relevances[i]);
+        buffer_offer(i < list->favoured_count ? &picker->favoured : &picker->others,
+                     keyed_of(list->relevances[i], RELEVANCE_BITS, list->hashes[i]));
     }
 }
 
-/* An item's row is its relevance. */
 static enum status list_join(const struct best_buffer *first,
                              const struct best_buffer *second, struct arena *arena,
                              struct match_list *out_list)
@@ -131,10 +161,10 @@ static enum status list_join(const struct best_buffer *first,
         return STATUS_TOO_LARGE;
     }
     for (uint32_t i = 0; i < count; i++) {
-        const struct best_item *item =
+        const struct keyed *item =
             i < first->count ? &first->items[i] : &second->items[i - first->count];
         hashes[i] = item->sku_hash;
-        relevances[i] = item->row;
+        relevances[i] = keyed_relevance(item);
     }
     *out_list = (struct match_list){hashes, relevances, count, first->count};
     return STATUS_OK;
@@ -156,51 +186,67 @@ static int hash_compare(const void *left, const void *right)
     return (a > b) - (a < b);
 }
 
-/* Leaves the `part` most relevant in `others`. Of the rest, `popular` gets those with most sessions. */
-static void pool_divide(struct best_buffer *others, const struct degree_table *sessions,
-                        struct best_buffer *popular)
+static int keyed_compare(const void *left, const void *right)
 {
+    const struct keyed *a = left, *b = right;
+    return (a->key < b->key) - (a->key > b->key);
+}
+
+/* Appends to `all` the most relevant of `others`, and as many of the rest with most sessions. In
+ * `popular`, an item's place in `others` stands for its hash. */
+static void pool_take(struct best_buffer *others, const struct degree_table *sessions,
+                      struct best_buffer *popular, struct best_buffer *all)
+{
+    const int64_t sessions_max = (1 << SESSIONS_BITS) - 1;
     uint32_t count = others->count;
     others->limit = popular->limit;
     buffer_cut(others);
-    for (uint32_t i = 0; count > others->count && i < count; i++) {
-        degree_table_prefetch(sessions, others->spare[i].sku_hash);
+    for (uint32_t i = 0; i < others->count; i++) {
+        all->items[all->count++] = others->items[i];
     }
-    for (uint32_t i = 0; count > others->count && i < count; i++) {
-        struct best_item item = others->spare[i];
-        if (item_before(&others->worst, &item)) {
-            int64_t held = degree_table_items(sessions, item.sku_hash);
-            item.score += held > 0 ? (double)held * UINT32_MAX : 0;
-            buffer_offer(popular, item);
-        }
+    for (uint32_t i = others->count; i < count; i++) {
+        degree_table_prefetch(sessions, others->items[i].sku_hash);
+    }
+    for (uint32_t i = others->count; i < count; i++) {
+        const struct keyed *item = &others->items[i];
+        int64_t held = degree_table_items(sessions, item->sku_hash);
+        uint64_t score = (uint64_t)(held < 0              ? 0
+                                    : held < sessions_max ? held
+                                                          : sessions_max);
+        score =
+            score << COARSE_RELEVANCE_BITS | item->key >> (64 - COARSE_RELEVANCE_BITS);
+        buffer_offer(popular,
+                     (struct keyed){keyed_of(score, SESSIONS_BITS + COARSE_RELEVANCE_BITS,
+                                             item->sku_hash)
+                                        .key,
+                                    i});
     }
     buffer_cut(popular);
+    for (uint32_t i = 0; i < popular->count; i++) {
+        all->items[all->count++] = others->items[popular->items[i].sku_hash];
+    }
 }
 
 enum status match_picker_pool(struct match_picker *picker,
                               const struct degree_table *sessions, uint32_t part,
                               struct arena *arena, struct match_pool *out_pool)
 {
-    struct best_buffer popular, all = {0};
+    struct best_buffer popular;
     buffer_cut(&picker->favoured);
     buffer_cut(&picker->others);
-    size_t room = (size_t)picker->favoured.count + picker->others.count;
+    size_t room = picker->favoured.count + 2 * (size_t)part;
     uint64_t *hashes = arena_alloc(arena, room * sizeof *hashes);
-    all.items = arena_alloc(arena, room * sizeof *all.items);
+    struct best_buffer all = {.items = arena_alloc(arena, room * sizeof *all.items),
+                              .count = picker->favoured.count};
     if (!buffer_open(&popular, part, arena) || hashes == NULL || all.items == NULL) {
         return STATUS_TOO_LARGE;
     }
-    pool_divide(&picker->others, sessions, &popular);
-    const struct best_buffer *parts[] = {&picker->favoured, &picker->others, &popular};
-    for (size_t p = 0; p < sizeof parts / sizeof parts[0]; p++) {
-        for (uint32_t i = 0; i < parts[p]->count; i++) {
-            const struct best_item *item = &parts[p]->items[i];
-            hashes[all.count] = item->sku_hash;
-            all.items[all.count++] =
-                (struct best_item){item->row, item->sku_hash, item->row};
-        }
+    memcpy(all.items, picker->favoured.items, all.count * sizeof *all.items);
+    pool_take(&picker->others, sessions, &popular, &all);
+    for (uint32_t i = 0; i < all.count; i++) {
+        hashes[i] = all.items[i].sku_hash;
     }
-    qsort(all.items, all.count, sizeof *all.items, best_compare);
+    qsort(all.items, all.count, sizeof *all.items, keyed_compare);
     qsort(hashes, all.count, sizeof *hashes, hash_compare);
     out_pool->skus = (struct sku_set){hashes, all.count};
     return list_join(&(struct best_buffer){0}, &all, arena, &out_pool->list);
@@ -230,6 +276,14 @@ enum status match_pool_rank(const struct match_pool *pool, uint32_t relevance_ma
 
 /* --- What evidence favours ------------------------------------------------------------- */
 
+/* The bits of a float that is not negative are in its order. */
+static void vote_offer(struct best_buffer *buffer, float vote, uint64_t sku_hash)
+{
+    uint32_t bits;
+    memcpy(&bits, &vote, sizeof bits);
+    buffer_offer(buffer, keyed_of(bits, 32, sku_hash));
+}
+
 static void favoured_append(struct best_buffer *buffer, uint64_t *hashes, uint32_t *count)
 {
     buffer_cut(buffer);
@@ -249,12 +303,12 @@ enum status matches_favoured_by_votes(const struct recommend_partial *neighbours
         return STATUS_TOO_LARGE;
     }
     for (uint32_t row = 0; row < neighbours->item_count; row++) {
-        struct best_item item = {.sku_hash = neighbours->items[row]};
+        float vote = 0;
         for (uint32_t i = 0; i < neighbours->related; i++) {
             int64_t part = neighbours->parts[(size_t)row * neighbours->related + i];
-            item.score += part > 0 ? (double)part : 0;
+            vote += part > 0 ? (float)part : 0;
         }
-        buffer_offer(&best, item);
+        vote_offer(&best, vote, neighbours->items[row]);
     }
     favoured_append(&best, out_hashes, out_count);
     if (!buffer_open(&best, most - *out_count, arena)) {
@@ -263,8 +317,7 @@ enum status matches_favoured_by_votes(const struct recommend_partial *neighbours
     for (uint32_t s = 0; s < walk->seed_count; s++) {
         for (uint32_t i = 0; i < walk->seeds[s].count; i++) {
             const struct walk_vote *vote = &walk->seeds[s].votes[i];
-            buffer_offer(&best, (struct best_item){(double)vote->sum / (s + 1),
-                                                   vote->sku_hash, 0});
+            vote_offer(&best, (float)vote->sum / (float)(s + 1), vote->sku_hash);
         }
     }
     favoured_append(&best, out_hashes, out_count);

@@ -33,8 +33,9 @@ struct match_picker;
 /* `favoured` may have repeats. NULL past the arena's limit. */
 struct match_picker *match_picker_new(const uint64_t *favoured, uint32_t count,
                                       struct arena *arena);
-/* `picker` is a struct match_picker. Each SKU is offered once. */
-void match_picker_offer(void *picker, uint64_t sku_hash, uint32_t relevance);
+/* `picker` is a struct match_picker. Each SKU is offered once, with a relevance of 1 to 2^20. */
+void match_picker_offer(void *picker, const uint64_t *hashes, const uint32_t *relevances,
+                        uint32_t count);
 void match_picker_merge(struct match_picker *picker, const struct match_list *list);
 /* TOO_LARGE. */
 MUST_USE enum status match_picker_finish(struct match_picker *picker, struct arena *arena,

@@ -14,6 +14,7 @@
 enum {
     VOCABULARY_BUCKETS = 1024,
     NUMBERS_BATCH = 256,
+    NAME_WORDS_MAX = 63,
     NAME_SHARE_PARTS =
         4, /* one part of a relevance is the share of the name that the query covers */
 };
@@ -56,10 +57,8 @@ struct word_index {
     struct vocabulary_bucket *buckets; /* NULL before the first word */
     uint64_t word_bytes;
     /* By SKU number, so that a search reads no rows. */
-    struct word_sku {
-        uint64_t hash;
-        uint32_t name_words;
-    } * skus;
+    uint64_t *hashes;
+    uint8_t *name_words; /* at most NAME_WORDS_MAX */
     size_t sku_capacity;
 };
 
@@ -84,13 +83,14 @@ void word_index_free(struct word_index *index)
     }
     map_close(&index->words);
     free(index->buckets);
-    free(index->skus);
+    free(index->hashes);
+    free(index->name_words);
     free(index);
 }
 
 uint64_t word_index_bytes(const struct word_index *index)
 {
-    return index->word_bytes + index->sku_capacity * sizeof *index->skus +
+    return index->word_bytes + index->sku_capacity * (sizeof *index->hashes + 1) +
            (index->buckets != NULL ? VOCABULARY_BUCKETS * sizeof *index->buckets : 0);
 }
 
@@ -182,7 +182,9 @@ static void word_change_visit(void *context, enum word_field field,
         sku_term_text(in_name ? index->name_term : index->other_term, word->text);
     if (change->adds) {
         term_sets_add(index->term_sets, term, change->number);
-        index->skus[change->number].name_words += in_name && word->kind != WORD_CHARACTER;
+        uint8_t *words = &index->name_words[change->number];
+        *words = (uint8_t)(*words + (in_name && word->kind != WORD_CHARACTER &&
+                                     *words < NAME_WORDS_MAX));
     } else {
         term_sets_remove(index->term_sets, term, change->number);
     }
@@ -194,9 +196,13 @@ static void word_change_visit(void *context, enum word_field field,
 void word_index_add(struct word_index *index, uint32_t number, uint64_t sku_hash,
                     const struct inventory_sku *sku)
 {
-    memory_reserve((void **)&index->skus, &index->sku_capacity, (size_t)number + 1,
-                   sizeof *index->skus);
-    index->skus[number] = (struct word_sku){.hash = sku_hash};
+    if (number >= index->sku_capacity) {
+        memory_reserve((void **)&index->hashes, &index->sku_capacity, (size_t)number + 1,
+                       sizeof *index->hashes);
+        index->name_words = memory_realloc(index->name_words, index->sku_capacity);
+    }
+    index->hashes[number] = sku_hash;
+    index->name_words[number] = 0;
     sku_words_each(sku, word_change_visit, &(struct word_change){index, number, true});
 }
 
@@ -215,10 +221,10 @@ struct word_hits {
 
 /* A prefix can stand for thousands of words, so they are counted only in the end. */
 static void hits_unite(const struct word_index *index, struct slice word,
-                       enum word_match match, struct word_hits *hits)
+                       enum word_match match, bool names_only, struct word_hits *hits)
 {
     const uint64_t fields[] = {index->name_term, index->other_term};
-    for (unsigned i = 0; i < 2; i++) {
+    for (unsigned i = 0; i < (names_only ? 1 : 2); i++) {
         const struct term_set *set =
             term_sets_find(index->term_sets, sku_term_text(fields[i], word));
         roaring_bitmap_t *into =
@@ -242,7 +248,7 @@ static void hits_find(const struct word_index *index, const struct query_word *w
         ASSERT(out->skus[hit] != NULL);
     }
     if (wanted->root_size == 0) {
-        hits_unite(index, text, WORD_MATCH_WHOLE, out);
+        hits_unite(index, text, WORD_MATCH_WHOLE, false, out);
     } else if (index->buckets != NULL) {
         const struct vocabulary_bucket *bucket = bucket_of(index, text);
         uint64_t root = start_of(text.data, wanted->root_size),
@@ -255,7 +261,8 @@ static void hits_find(const struct word_index *index, const struct query_word *w
                 slice_of(bucket->entries[i].word->text, bucket->entries[i].word->size);
             enum word_match match = query_word_match(wanted, word, stemmer);
             if (match != WORD_MATCH_NONE) {
-                hits_unite(index, word, match, out);
+                hits_unite(index, word, match,
+                           match == WORD_MATCH_PREFIX && wanted->is_short, out);
             }
         }
     }
@@ -273,21 +280,28 @@ static void hits_restrict(struct word_hits *hits, roaring_bitmap_t *skus)
     }
     roaring_bitmap_clear(skus);
     for (unsigned hit = 0; hit < HITS; hit++) {
-        roaring_bitmap_or_inplace(skus, hits->skus[hit]);
+        roaring_bitmap_lazy_or_inplace(skus, hits->skus[hit], true);
     }
+    roaring_bitmap_repair_after_lazy(skus);
+}
+
+/* The caller frees them. An iterator is several times slower. */
+static uint32_t *numbers_of(const roaring_bitmap_t *skus, size_t *out_count)
+{
+    *out_count = (size_t)roaring_bitmap_get_cardinality(skus);
+    uint32_t *numbers = memory_alloc((*out_count + 1) * sizeof *numbers);
+    roaring_bitmap_to_uint32_array(skus, numbers);
+    return numbers;
 }
 
 static void points_add(const roaring_bitmap_t *skus, uint8_t points, uint8_t *sums)
 {
-    uint32_t numbers[NUMBERS_BATCH], count;
-    roaring_uint32_iterator_t iterator;
-    roaring_init_iterator(skus, &iterator);
-    while ((count = roaring_read_uint32_iterator(&iterator, numbers, NUMBERS_BATCH)) >
-           0) {
-        for (uint32_t i = 0; i < count; i++) {
-            sums[numbers[i]] = (uint8_t)(sums[numbers[i]] + points);
-        }
+    size_t count = 0;
+    uint32_t *numbers = numbers_of(skus, &count);
+    for (size_t i = 0; i < count; i++) {
+        sums[numbers[i]] = (uint8_t)(sums[numbers[i]] + points);
     }
+    free(numbers);
 }
 
 /* The relevance is the share of the possible points, and up to a quarter less for a long name. */
@@ -295,21 +309,27 @@ static void matches_visit(const struct word_index *index, const roaring_bitmap_t
                           const uint8_t *sums, uint32_t words,
                           eligibility_match_visit *visit, void *context)
 {
-    uint32_t numbers[NUMBERS_BATCH], count;
     uint32_t unit =
         ELIGIBILITY_RELEVANCE_MAX / (NAME_SHARE_PARTS * hit_points[HIT_NAME] * words);
-    roaring_uint32_iterator_t iterator;
-    roaring_init_iterator(skus, &iterator);
-    while ((count = roaring_read_uint32_iterator(&iterator, numbers, NUMBERS_BATCH)) >
-           0) {
-        for (uint32_t i = 0; i < count; i++) {
-            const struct word_sku *sku = &index->skus[numbers[i]];
-            uint32_t part = sums[numbers[i]] * unit;
-            uint32_t length = sku->name_words > words ? sku->name_words : words;
-            visit(context, sku->hash,
-                  (NAME_SHARE_PARTS - 1) * part + part * words / length);
-        }
+    uint32_t per_point[NAME_WORDS_MAX + 1], relevances[NUMBERS_BATCH];
+    uint64_t hashes[NUMBERS_BATCH];
+    size_t total = 0;
+    uint32_t *numbers = numbers_of(skus, &total);
+    for (uint32_t length = 0; length <= NAME_WORDS_MAX; length++) {
+        per_point[length] = (NAME_SHARE_PARTS - 1) * unit +
+                            unit * words / (length > words ? length : words);
     }
+    for (size_t first = 0; first < total; first += NUMBERS_BATCH) {
+        uint32_t count =
+            total - first < NUMBERS_BATCH ? (uint32_t)(total - first) : NUMBERS_BATCH;
+        for (uint32_t i = 0; i < count; i++) {
+            uint32_t number = numbers[first + i];
+            hashes[i] = index->hashes[number];
+            relevances[i] = sums[number] * per_point[index->name_words[number]];
+        }
+        visit(context, hashes, relevances, count);
+    }
+    free(numbers);
 }
 
 void word_index_search(const struct word_index *index, const struct word_query *query,

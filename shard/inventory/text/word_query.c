@@ -97,6 +97,7 @@ static void query_add(void *context, const struct word *word)
         out->stem_size = (uint8_t)stem.size;
         out->root_size = (uint8_t)root_size(word->text, stem);
         out->is_prefix = word->ends_text;
+        out->is_short = word_head_size(word->text) == word->text.size;
     }
 }
 
@@ -140,7 +141,9 @@ enum word_match query_word_match(const struct query_word *wanted, struct slice w
         memcmp(word.data, wanted->text, wanted->root_size) != 0) {
         return WORD_MATCH_NONE;
     }
-    if (slice_equal(word_stem(stemmer, word),
+    /* No ending is much longer than its stem, and stemming every word with a short prefix is slow. */
+    if (word.size <= 2 * (size_t)wanted->size + 1 &&
+        slice_equal(word_stem(stemmer, word),
                     slice_of(wanted->stem, wanted->stem_size))) {
         return WORD_MATCH_WHOLE;
     }
@@ -159,10 +162,12 @@ struct sku_matcher {
 static void matcher_visit(void *context, enum word_field field, const struct word *word)
 {
     struct sku_matcher *matcher = context;
-    (void)field;
     for (uint64_t left = matcher->missing; left != 0; left &= left - 1) {
-        if (query_word_match(&matcher->query->words[__builtin_ctzll(left)], word->text,
-                             &matcher->stemmer) != WORD_MATCH_NONE) {
+        const struct query_word *wanted = &matcher->query->words[__builtin_ctzll(left)];
+        enum word_match match = query_word_match(wanted, word->text, &matcher->stemmer);
+        if (match == WORD_MATCH_WHOLE ||
+            (match == WORD_MATCH_PREFIX &&
+             (field == WORD_FIELD_NAME || !wanted->is_short))) {
             matcher->missing &= ~(left & -left);
         }
     }

@@ -89,6 +89,17 @@ TEST(words, a_query_matches_stems_and_a_last_prefix)
     }
 }
 
+TEST(words, a_prefix_of_two_letters_matches_only_in_names)
+{
+    const struct inventory_sku sku = {.name = S("Sencha"), .brand = S("Teahouse")};
+    struct word_query query;
+    struct problem problem;
+    EXPECT_OK(word_query_parse(S("en:te"), &query, &problem));
+    EXPECT(!word_query_matches(&query, &sku));
+    EXPECT_OK(word_query_parse(S("en:tea"), &query, &problem));
+    EXPECT(word_query_matches(&query, &sku));
+}
+
 TEST(words, a_bad_query_is_refused)
 {
     char text[2 * WORD_QUERY_BYTES_MAX];
@@ -152,10 +163,13 @@ static void random_change(struct world *world, struct rng *rng)
     (void)world_apply(world, command);
 }
 
-static void sum_hash(void *context, uint64_t sku_hash, uint32_t relevance)
+static void sum_hash(void *context, const uint64_t *hashes, const uint32_t *relevances,
+                     uint32_t count)
 {
-    EXPECT(relevance >= 1 && relevance <= ELIGIBILITY_RELEVANCE_MAX);
-    *(uint64_t *)context += sku_hash;
+    for (uint32_t i = 0; i < count; i++) {
+        EXPECT(relevances[i] >= 1 && relevances[i] <= ELIGIBILITY_RELEVANCE_MAX);
+        *(uint64_t *)context += hashes[i];
+    }
 }
 
 /* Returns how many SKUs match. */
@@ -215,11 +229,14 @@ struct relevances {
     uint32_t values[SKUS];
 };
 
-static void note_relevance(void *context, uint64_t sku_hash, uint32_t relevance)
+static void note_relevance(void *context, const uint64_t *hashes,
+                           const uint32_t *relevances, uint32_t count)
 {
     struct relevances *all = context;
-    for (unsigned i = 0; i < SKUS; i++) {
-        all->values[i] = all->hashes[i] == sku_hash ? relevance : all->values[i];
+    for (uint32_t n = 0; n < count; n++) {
+        for (unsigned i = 0; i < SKUS; i++) {
+            all->values[i] = all->hashes[i] == hashes[n] ? relevances[n] : all->values[i];
+        }
     }
 }
 

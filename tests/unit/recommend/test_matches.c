@@ -9,7 +9,8 @@ enum {
     MATCHES = 9000,
     FAVOURED = 600,
     PART = 50,
-    SELLER = 4006, /* among the most relevant, but not favoured */
+    STEP = 1 << 15, /* of relevance */
+    SELLER = 4006,  /* among the most relevant, but not favoured */
 };
 
 static uint64_t match_hash(uint32_t number)
@@ -19,7 +20,9 @@ static uint64_t match_hash(uint32_t number)
 
 static uint32_t relevance_of(uint32_t number)
 {
-    return number < FAVOURED ? 1 + number % 2 : number == SELLER ? 19 : 3 + number % 18;
+    return STEP * (number < FAVOURED  ? 1 + number % 2
+                   : number == SELLER ? 19
+                                      : 3 + number % 18);
 }
 
 static struct match_pool pool_of(unsigned shards, const struct degree_table *sessions,
@@ -35,7 +38,8 @@ static struct match_pool pool_of(unsigned shards, const struct degree_table *ses
         struct match_picker *own = match_picker_new(favoured, FAVOURED, arena);
         struct match_list list;
         for (uint32_t i = shard; i < MATCHES; i += shards) {
-            match_picker_offer(own, match_hash(i), relevance_of(i));
+            match_picker_offer(own, &(uint64_t){match_hash(i)},
+                               &(uint32_t){relevance_of(i)}, 1);
         }
         EXPECT_OK(match_picker_finish(own, arena, &list));
         match_picker_merge(all, &list);
@@ -61,7 +65,7 @@ TEST(matches,
     for (uint32_t i = 1; i < FAVOURED; i += 2) {
         EXPECT(sku_set_has(&one.skus, match_hash(i)));
     }
-    EXPECT_EQ(one.list.relevances[2 * PART - 2], 20);
+    EXPECT_EQ(one.list.relevances[2 * PART - 2], (int64_t)20 * STEP);
     for (unsigned shards = 2; shards < 20; shards += 5) {
         const struct match_pool many = pool_of(shards, sessions, &arena);
         EXPECT_EQ(many.list.count, one.list.count);
