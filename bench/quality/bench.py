@@ -22,8 +22,9 @@ ROUNDS = 1  # unless --rounds says more: each round is a fresh node
 
 SEED = 1
 TINY_THEMES, TINY_ITEMS, TINY_SESSIONS = 20, 12, 600
-IMPORT_S, EVALUATE_S = 900, 1800
-POPULARITY, FREQUENCY = "popularity", "personal frequency"
+IMPORT_S, TRAIN_S, EVALUATE_S = 900, 1800, 1800
+RANKER_CPU_RATIO_MAX = 1.35
+POPULARITY, FREQUENCY, HAND_SET = "popularity", "personal frequency", "hand-set weights"
 INVOICES_CPU_US_MAX = 2000
 
 
@@ -149,13 +150,15 @@ class Quality:
         if self.set.attributes and not self.given.train:
             options = options + ["--attributes", str(self.file(self.set.attributes))]
         asked = list(asked)
+        known = (together.Counting if self.set.together else baselines.Baselines)(trained)
+        if self.set.exclude_purchased:
+            asked = [question for question in map(known.unseen, asked) if question[3]]
         if self.given.queries and self.given.queries < len(asked):
             asked = random.Random(SEED).sample(asked, self.given.queries)
         questions = self.folder / "questions.tsv"
         split.write_questions(asked, questions)
         self.work = Work(train, options + self.set.options, questions, asked,
-                         (together.Counting if self.set.together else baselines.Baselines)(trained),
-                         label)
+                         known, label)
 
     def split(self):
         """Questions, the training file, its --hold-out option if any, and the label."""
@@ -191,10 +194,27 @@ class Quality:
             process.wait(60)
 
     def ask(self, process, address, number):
+        """First with the hand-set weights, then as the node ranks once it has trained."""
+        souk = [self.context.build / "bin" / "souk", "--address", address, "-o", "json"]
+        self.context.run_json([*souk, "rec", "ranker", "off"])
         seen, _ = self.context.run_json(
-            [self.context.build / "bin" / "souk", "--address", address, "-o", "json", "import",
-             self.set.kind, self.work.train, *self.work.options,
+            [*souk, "import", self.set.kind, self.work.train, *self.work.options,
              "--rejects", self.folder / "rejects.csv"], timeout_s=IMPORT_S)
+        found = hand_set = self.measure(process, address)
+        if self.learns():
+            before_s = self.context.cpu_s([process.pid])
+            self.context.run_json([*souk, "rec", "train", "--wait"], timeout_s=TRAIN_S)
+            training_s = self.context.cpu_s([process.pid]) - before_s
+            self.context.run_json([*souk, "rec", "ranker", "on"])
+            found = self.measure(process, address) | {"training_cpu_s": training_s}
+        found = found | {"rows_per_s": seen["rows_per_s"], HAND_SET: hand_set}
+        self.context.say(f"{self.name}, node {number}: {found}")
+        return found
+
+    def learns(self):
+        return (self.given.placement or self.set.placement) in ("session", "for-you")
+
+    def measure(self, process, address):
         before_s = self.context.cpu_s([process.pid])
         command = [self.context.build / "bin" / "bench_evaluate", "--address", address,
                    "--placement", self.given.placement or self.set.placement,
@@ -203,14 +223,13 @@ class Quality:
                    self.work.questions]
         command += ["--exclude-current"] if self.set.exclude_current else []
         command += ["--exclude-seen"] if self.set.exclude_seen else []
+        command += ["--exclude-purchased"] if self.set.exclude_purchased else []
         command += ["--places", self.given.places] if self.given.places else []
         found, _ = self.context.run_json(command, timeout_s=EVALUATE_S)
         used_s = self.context.cpu_s([process.pid]) - before_s
         found["cpu_us"] = used_s * 1e6 / len(self.work.asked)
         lines = (self.folder / "answers.txt").read_text(encoding="utf-8").splitlines()
         found.update(self.discovery([line.split() for line in lines]))
-        found["rows_per_s"] = seen["rows_per_s"]
-        self.context.say(f"{self.name}, node {number}: {found}")
         return found
 
     def judge(self, asked, answers):
@@ -241,6 +260,7 @@ class Quality:
             for question in self.work.asked:
                 _, session, excluded, _ = question
                 current = session[-1:] if self.set.exclude_current else []
+                excluded = excluded + (known.seen(question) if self.set.exclude_purchased else [])
                 omitted = excluded + (session if self.set.exclude_seen else current)
                 answers.append(baselines.first(rank(question), omitted, self.set.count))
             self.baselines[name] = self.judge(self.work.asked, answers) | self.discovery(answers)
@@ -281,6 +301,10 @@ class Quality:
         def peer(name, bar):
             return Peer(name, lambda _seconds: Sample(self.baseline(name)[key]), bar=bar)
 
+        def hand_set(bar):
+            return [Peer(HAND_SET, lambda _seconds: Sample(self.round(0)[0][HAND_SET][key]),
+                         bar=bar)] if self.learns() else []
+
         own = not (self.given.train or self.given.validation)
         by_date = self.set.kind == sets.INVOICES
         tested = self.set.test or self.set.hold_out or by_date
@@ -289,7 +313,8 @@ class Quality:
         worst = f", worst of {self.set.seeds} seeds" if self.set.seeds > 1 else ""
         name, optional = f"{self.name} {label}{kind}{worst}", self.set.name != "tiny"
         if key == "cpu_us":
-            return Case(name, "us", run, optional=optional,
+            return Case(name, "us", run, hand_set(f"ratio <= {RANKER_CPU_RATIO_MAX}" if optional else ""),
+                        optional=optional,
                         bar=f"ours <= {INVOICES_CPU_US_MAX}" if by_date else "")
         least = self.set.bars.get(label) if own else None
         bar = f"ours >= {least:g}" if least else ""
@@ -297,7 +322,9 @@ class Quality:
         if self.set.together:
             return Case(name, "", run, [peer(POPULARITY, beats), peer("co-occurrence", beats)],
                         optional=optional)
-        return Case(name, "", run, [peer(POPULARITY, bar), peer(FREQUENCY, beats)],
+        gain = self.set.gains.get(label, sets.GAIN_MIN) if label in self.set.measures else None
+        return Case(name, "", run, [peer(POPULARITY, bar), peer(FREQUENCY, beats),
+                                    *hand_set(f"ratio >= {gain:g}" if gain else "")],
                     optional=optional)
 
     def cases(self):

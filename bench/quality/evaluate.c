@@ -36,6 +36,7 @@ struct options {
     enum souk_stock_mode stock;
     bool exclude_current;
     bool exclude_seen;
+    bool exclude_purchased;
 };
 
 struct evaluation {
@@ -129,7 +130,11 @@ static void evaluate_ask(struct evaluation *evaluation, struct asked *asked)
     pthread_mutex_lock(&evaluation->mutex);
     evaluation->open++;
     pthread_mutex_unlock(&evaluation->mutex);
-    souk_recommend_start(evaluation->client, &request, &call, evaluate_done, asked);
+    const struct souk_recommend_with_flags_request flagged = {
+        .request = request,
+        .flags = options->exclude_purchased ? SOUK_RECOMMEND_EXCLUDE_PURCHASED : 0};
+    souk_recommend_with_flags_start(evaluation->client, &flagged, &call, evaluate_done,
+                                    asked);
 }
 
 static bool evaluate_run(struct evaluation *evaluation)
@@ -291,6 +296,7 @@ static bool options_read(struct options *options, int argc, char *argv[])
                                           {"stock", required_argument, NULL, 's'},
                                           {"exclude-current", no_argument, NULL, 'c'},
                                           {"exclude-seen", no_argument, NULL, 'e'},
+                                          {"exclude-purchased", no_argument, NULL, 'b'},
                                           {NULL, 0, NULL, 0}};
     bool fine = true;
     int name;
@@ -306,6 +312,7 @@ static bool options_read(struct options *options, int argc, char *argv[])
         options->places = name == 'f' ? optarg : options->places;
         options->exclude_current = options->exclude_current || name == 'c';
         options->exclude_seen = options->exclude_seen || name == 'e';
+        options->exclude_purchased = options->exclude_purchased || name == 'b';
         fine =
             name != '?' &&
             (name != 'k' || number_in(optarg, EVALUATE_COUNT_MAX, &options->count)) &&
@@ -324,7 +331,8 @@ int main(int argc, char *argv[])
     if (!options_read(&evaluation.options, argc, argv)) {
         fprintf(stderr, "bench_evaluate [--address A] [--placement P] [--count K] "
                         "[--window N] [--stock none|indexed|verified]\n"
-                        "    [--exclude-current] [--exclude-seen] [--places FILE] "
+                        "    [--exclude-current] [--exclude-seen] [--exclude-purchased] "
+                        "[--places FILE] "
                         "[--answers FILE | --judge FILE] QUERIES\n");
         return 2;
     }

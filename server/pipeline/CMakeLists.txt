@@ -4,4 +4,5 @@ souk_sources(sources)
 souk_library(souk_pipeline
   SOURCES ${sources}
   PUBLIC souk_base souk_coordinator souk_customer souk_inventory souk_merchandising souk_recommend
-         souk_replica)
+         souk_ranker souk_replica
+  PRIVATE m)

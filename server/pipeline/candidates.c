@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/pipeline/candidates.h"
 
+#include "server/pipeline/rerank.h"
+
 static bool candidates_has(const struct stage_candidates *self, uint64_t sku_hash)
 {
     return hash_index_find(&self->index, sku_hash, NULL);
@@ -54,7 +56,7 @@ static enum status candidates_blend(struct stage_candidates *self,
                        : self->tier->score_max;
     arena_init_scratch(&scratch, arena, NULL, 0);
     in->arena = in->tier.widened ? &scratch : arena;
-    enum status status = sources_blend(in, &self->sources, &ranked);
+    enum status status = rerank_blend(in, &self->sources, &ranked);
     for (uint32_t i = 0; status == STATUS_OK && i < ranked.item_count; i++) {
         struct recommend_ranked_item *item = &ranked.items[i];
         if (self->given.count == 0 ||

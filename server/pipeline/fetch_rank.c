@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/pipeline/fetch_rank.h"
 
+#include "server/pipeline/rerank.h"
+
 enum {
     CHOSEN_BASE = 64, /* the first pass takes at most this many, and twice the count */
     CHOSEN_MAX = 512,
@@ -36,7 +38,7 @@ static enum status rank_by_sources(const struct stage_candidates *candidates,
     in.arena = arena;
     in.tier.widened = true;
     in.tier.within = within;
-    return sources_blend(&in, &unused, out_ranked);
+    return rerank_blend(&in, &unused, out_ranked);
 }
 
 static enum status rank_by_popularity(const struct stage_candidates *candidates,

@@ -14,6 +14,7 @@
 #include "shard/base/hash.h"
 #include "shard/inventory/query.h"
 #include "shard/merchandising/condition.h"
+#include "shard/ranker/ranker.h"
 #include "shard/recommend/sources.h"
 #include "shard/recommend/trending.h"
 
@@ -102,6 +103,7 @@ struct recommend_plan {
     const struct placement *placement;
     const char *placement_name;                /* as requested */
     const struct merchandising *merchandising; /* NULL: there is no document */
+    const struct ranker *ranker;               /* NULL: the hand-set weights rank */
     struct visit_context context;
     const struct recommend_page_part *page; /* NULL: the request is not for a page */
     bool seeds_from_cart;

@@ -75,6 +75,8 @@ static void query_neighbours(struct stage_search *self, const struct stage_env *
         .exclude_customer = plan->has_actor && !self->history->read,
         .customer = context_actor(plan),
         .positional = options->positional,
+        .directed =
+            options->positional && plan->ranker != NULL && plan->placement->learned,
     };
     if ((self->sources & SOURCE_BIT(NEIGHBOURS)) == 0) {
         return;
@@ -227,7 +229,8 @@ static uint32_t customer_usable(const struct recommend_customer_found *found,
     if ((sources & SOURCE_BIT(NEIGHBOURS)) != 0) {
         struct recommend_items items;
         recommend_query_items(&query->neighbours, &items);
-        if (found->neighbours.related != items.count ||
+        if (found->neighbours.related !=
+                recommend_query_columns(&query->neighbours, &items) ||
             found->neighbours.bucket_count != query->neighbours.bucket_count) {
             sources &= ~SOURCE_BIT(NEIGHBOURS);
         }

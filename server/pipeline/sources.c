@@ -340,17 +340,17 @@ static void lists_adapt(const struct sources_input *in, struct blend_list *lists
 }
 
 enum status sources_blend(const struct sources_input *in, struct sources_output *out,
-                          struct recommend_ranked *out_ranked)
+                          struct sources_lists *out_lists)
 {
     const struct recommend_plan *plan = in->env->plan;
     const struct tier *tier = &in->tier;
-    struct recommend_ranked ranked[PLACEMENT_SOURCES_MAX] = {0};
+    uint32_t length = tier_list_length(tier, plan, SOURCES_LIST_BASE);
     struct blend_list lists[PLACEMENT_SOURCES_MAX];
     uint32_t indexes[PLACEMENT_SOURCES_MAX];
     const struct recommend_rank_options options = {
-        .count = tier->widened && tier->within == NULL
-                     ? RECOMMEND_COUNT_MAX
-                     : tier_list_length(tier, plan, SOURCES_LIST_BASE),
+        .count = tier->widened && tier->within == NULL ? RECOMMEND_COUNT_MAX
+                 : length > in->length_min             ? length
+                                                       : in->length_min,
         .within = tier->within == NULL && (tier->sources & SOURCE_BIT(QUERY)) != 0
                       ? &in->matches->skus
                       : tier->within,
@@ -359,12 +359,13 @@ enum status sources_blend(const struct sources_input *in, struct sources_output 
         .excluded_sorted = true};
     const struct recommend_rank_options blend = {.count = options.count};
     size_t count = 0;
+    *out_lists = (struct sources_lists){0};
     out->content_truncated = can_rank_within(plan) && tokens_truncated(in);
     out->truncated = out->content_truncated;
     for (uint32_t i = 0; i < plan->placement->source_count; i++) {
         const struct placement_source *source = &plan->placement->sources[i];
         struct recommend_source_report *report = &out->reports[i];
-        struct recommend_ranked *list = &ranked[count];
+        struct recommend_ranked *list = &out_lists->of_source[source->source];
         if (!tier_has(tier, source)) {
             continue;
         }
@@ -385,8 +386,8 @@ enum status sources_blend(const struct sources_input *in, struct sources_output 
     if (plan->placement->adaptive) {
         lists_adapt(in, lists, indexes, count, out);
     }
-    TRY(recommend_blend(lists, count, &blend, in->arena, out_ranked));
+    TRY(recommend_blend(lists, count, &blend, in->arena, &out_lists->blend));
     out->truncated |= (!tier->widened || can_rank_within(plan)) &&
-                      out_ranked->item_count == options.count;
+                      out_lists->blend.item_count == options.count;
     return STATUS_OK;
 }

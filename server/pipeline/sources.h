@@ -24,18 +24,27 @@ struct sources_input {
     const struct hash_index *given;
     struct tier tier;
     struct hash_list excluded; /* sorted */
+    uint32_t length_min;       /* of the lists */
 };
+
+struct rerank_pool;
 
 struct sources_output {
     struct recommend_source_report reports[PLACEMENT_SOURCES_MAX];
-    bool truncated;         /* longer lists would have more items */
-    bool content_truncated; /* the shards have more similar SKUs than they sent */
+    const struct rerank_pool *pool; /* the first that the ranker scored; or NULL */
+    bool truncated;                 /* longer lists would have more items */
+    bool content_truncated;         /* the shards have more similar SKUs than they sent */
+};
+
+struct sources_lists {
+    struct recommend_ranked blend;
+    struct recommend_ranked of_source[RECOMMEND_SOURCES]; /* empty if it did not run */
 };
 
 /* TOO_LARGE, QUANTITY_OVERFLOW. */
 MUST_USE enum status sources_blend(const struct sources_input *in,
                                    struct sources_output *out,
-                                   struct recommend_ranked *out_ranked);
+                                   struct sources_lists *out_lists);
 /* What TRENDING or POPULAR counts: at the request's places, or everywhere. */
 struct trending_query sources_trending_query(const struct stage_env *env, bool local,
                                              bool popular);

@@ -11,22 +11,6 @@ static enum status tokens_start(void *stage, struct stage_env *env)
     return stage_ask_owners(env, RECOMMEND_TOKENS, self->seeds->hashes, self->count, 0);
 }
 
-static void tokens_keep(struct stage_tokens *self, uint32_t seed,
-                        struct recommend_tokens all)
-{
-    uint32_t count = 0;
-    while (count < all.token_count && all.tokens[count] != CONTENT_TOKEN_SKUS) {
-        count++;
-    }
-    if (count <= CONTENT_TOKENS_MAX) {
-        self->of_seed[seed] = (struct recommend_tokens){all.tokens, count};
-    }
-    if (count < all.token_count && all.token_count - count - 1 <= CONTENT_TOKENS_MAX) {
-        self->words_of_seed[seed] = (struct recommend_tokens){
-            all.tokens + count + 1, all.token_count - count - 1};
-    }
-}
-
 static enum status tokens_reply(void *stage, struct stage_env *env,
                                 const struct recommend_ask *ask,
                                 const struct recommend_reply *reply,
@@ -42,7 +26,8 @@ static enum status tokens_reply(void *stage, struct stage_env *env,
         return STATUS_OK;
     }
     for (uint32_t i = 0; i < ask->sku_hash_count; i++) {
-        tokens_keep(self, ask->indexes[i], reply->tokens[i]);
+        recommend_tokens_split(reply->tokens[i], &self->of_seed[ask->indexes[i]],
+                               &self->words_of_seed[ask->indexes[i]]);
     }
     return STATUS_OK;
 }

@@ -190,6 +190,7 @@ void runtime_listen_to_splits(struct runtime *runtime,
                               struct runtime_split_listener *listener);
 /* What is left of the memory budget. Any thread. */
 void runtime_note_free_memory(struct runtime *runtime, uint64_t bytes);
+uint64_t runtime_free_memory(const struct runtime *runtime);
 /* May a shard be paused by a split, here or on a node that is slower? Any thread. */
 bool runtime_near_split(struct runtime *runtime);
 /* On a loop, at each tick: begins to replace one of its shards that `directory` has retired.

@@ -304,6 +304,11 @@ void runtime_note_free_memory(struct runtime *runtime, uint64_t bytes)
     atomic_store(&runtime->free_bytes, bytes);
 }
 
+uint64_t runtime_free_memory(const struct runtime *runtime)
+{
+    return atomic_load(&runtime->free_bytes);
+}
+
 bool runtime_near_split(struct runtime *runtime)
 {
     if (atomic_load(&runtime->splitting)) {

@@ -53,6 +53,7 @@ struct service {
     struct demand_source *demand;
     struct trigger_scanners *trigger_scanners;
     struct merchandising_holder *merchandising;
+    struct ranker_holder *ranker;
     struct shard_call_desk desk;
     struct hedge *hedges; /* one for each loop, which owns it */
     unsigned hedge_count;

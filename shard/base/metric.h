@@ -48,6 +48,9 @@
     X(ACTORS_EVICTED,       COUNTER,   "souk_evidence_evicted_total",     "Actors that this node's replicas have evicted from the recommendation evidence for lack of memory") \
     X(BUYERS_EVICTED,       COUNTER,   "souk_evidence_evicted_buyers_total", "Those of souk_evidence_evicted_total that had bought something") \
     X(ACTORS_RESTORED,      COUNTER,   "souk_evidence_restored_total",    "Evicted actors that a rebuild has brought back into this node's replicas") \
+    X(RANKER_RUN,           GAUGE,     "souk_ranker_model_run",           "The training run of the learned models that this node has; 0: it has none, or the ranker is off") \
+    X(RANKER_FAILURES,      COUNTER,   "souk_ranker_failures_total",      "Training runs of the ranker that failed on this node") \
+    X(MEMORY_TRAINING,      GAUGE,     "souk_memory_training_bytes",      "Memory that a training run of the ranker may take, in bytes") \
     X(EVENT_ID_WINDOW,      GAUGE,     "souk_event_id_window_seconds",    "Time for which a repeated event id is a duplicate, on the shard where it is shortest; 604800 unless memory is short") \
     X(REQUEST_WINDOW,       GAUGE,     "souk_request_id_window_seconds",  "Length of the idempotency window on the shard where it is shortest; 86400 unless memory is short") \
     X(EXPIRED_WINDOW,       GAUGE,     "souk_expired_hold_window_seconds", "Time for which an expired hold can be committed late, on the shard where it is shortest; 86400 unless memory is short") \

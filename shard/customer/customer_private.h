@@ -197,6 +197,7 @@ struct customer_shard {
     struct customer_action *actions; /* scratch of derive */
     size_t action_capacity;
     uint64_t index;
+    uint64_t withdrawal_index; /* replay.h; no part of the state */
     uint32_t feature_level;
     int64_t log_ms;
     int64_t event_floor_ms;
@@ -360,6 +361,10 @@ MUST_USE enum status customer_row_actions(const struct customer_row *row,
 MUST_USE enum status customer_row_actions_add_older(const struct customer_row *row,
                                                     struct arena *arena,
                                                     struct customer_actions *actions);
+
+/* read_all.c: the row after `last`, in an order that outlasts changes; NULL: there is none. */
+const struct customer_row *customer_behind(const struct customer_shard *shard,
+                                           struct hash128 last);
 
 /* erase.c */
 /* Erases one actor's profile and events, and adds them to `erased`. */

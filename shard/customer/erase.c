@@ -74,6 +74,7 @@ void customer_erase_history(struct customer_shard *shard, struct hash128 actor,
                             struct customer_erasure *erased)
 {
     struct customer_row *row = customer_find(shard, actor);
+    shard->withdrawal_index = shard->index;
     if (shard->feature_level >= FEATURE_LEVEL_3 && customer_has_cold(shard)) {
         eviction_fence(shard);
         eviction_mark(shard, actor, NULL);

@@ -99,6 +99,10 @@ void persona_refresh_row(struct customer_shard *shard, struct customer_row *row)
     uint8_t withdrawn = consent_of(shard, row->id, row, node);
     bool was_evidence = customer_is_evidence(row),
          is_copy = node != NULL && node->is_copy;
+    if ((withdrawn & PERSONA_NO_EVIDENCE) != 0 && !row->evidence_withdrawn &&
+        (row->event_count > 0 || row->person != NULL || customer_has_cold(shard))) {
+        shard->withdrawal_index = shard->index;
+    }
     row->personalization_withdrawn = (withdrawn & PERSONA_NO_PERSONALIZATION) != 0;
     row->evidence_withdrawn = (withdrawn & PERSONA_NO_EVIDENCE) != 0;
     row->counts_elsewhere = is_copy || (node != NULL && node->copy_complete);
@@ -195,6 +199,9 @@ static struct persona_node *node_set(struct customer_shard *shard, struct hash12
     if (row != NULL) {
         persona_refresh_row(shard, row);
         person_copy_changed(shard, row, &before, node);
+    } else if (customer_has_cold(shard) &&
+               (node->withdrawn & ~before.withdrawn & PERSONA_NO_EVIDENCE) != 0) {
+        shard->withdrawal_index = shard->index; /* the actor may have been evicted */
     }
     return node;
 }

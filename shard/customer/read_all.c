@@ -51,8 +51,8 @@ static const struct map_node *actor_after(const struct map *map, size_t offset,
     return NULL;
 }
 
-static const struct customer_row *customer_behind(const struct customer_shard *shard,
-                                                  struct hash128 last)
+const struct customer_row *customer_behind(const struct customer_shard *shard,
+                                           struct hash128 last)
 {
     return (const void *)actor_after(&shard->customers, offsetof(struct customer_row, id),
                                      last);

@@ -17,8 +17,9 @@ void recommend_query_encode(const struct recommend_query *query, struct buffer *
 {
     uint32_t count =
         query->click_count < query->clicks_max ? query->click_count : query->clicks_max;
-    encode_u8(out, query->positional ? RECOMMEND_QUERY_VERSION_POSITIONAL
-                                     : RECOMMEND_QUERY_VERSION);
+    encode_u8(out, query->directed     ? RECOMMEND_QUERY_VERSION_DIRECTED
+                   : query->positional ? RECOMMEND_QUERY_VERSION_POSITIONAL
+                                       : RECOMMEND_QUERY_VERSION);
     encode_varint(out, query->clicks_max);
     encode_varint(out, query->candidates);
     encode_varint(out, query->neighbours);
@@ -41,10 +42,11 @@ enum status recommend_query_decode(struct slice bytes, struct arena *arena,
     struct recommend_query query = {0};
     reader_init(&reader, bytes);
     uint8_t version = read_u8(&reader);
-    if (version > RECOMMEND_QUERY_VERSION_POSITIONAL) {
+    if (version > RECOMMEND_QUERY_VERSION_DIRECTED) {
         return STATUS_VERSION;
     }
-    query.positional = version == RECOMMEND_QUERY_VERSION_POSITIONAL;
+    query.positional = version >= RECOMMEND_QUERY_VERSION_POSITIONAL;
+    query.directed = version == RECOMMEND_QUERY_VERSION_DIRECTED;
     query.clicks_max = shared_read_small(&reader, RECOMMEND_CLICKS_MAX);
     query.candidates = shared_read_small(&reader, RECOMMEND_SESSIONS_MAX);
     query.neighbours = shared_read_small(&reader, RECOMMEND_SESSIONS_MAX);
@@ -134,7 +136,7 @@ enum status recommend_partial_decode(struct slice bytes, struct arena *arena,
     partial.version = read_varint(&reader);
     partial.bucket_count = shared_read_small(&reader, EVIDENCE_BUCKETS_MAX);
     partial.buckets = read_le64(&reader);
-    partial.related = shared_read_small(&reader, RECOMMEND_CLICKS_MAX);
+    partial.related = shared_read_small(&reader, RECOMMEND_CLICKS_MAX + 1);
     partial.neighbours = read_varint(&reader);
     partial.item_count = shared_read_small(&reader, RECOMMEND_PARTIAL_ITEMS_MAX);
     if (version != RECOMMEND_PARTIAL_VERSION || reader.failed ||

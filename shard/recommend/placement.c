@@ -11,14 +11,15 @@
 
 static const struct placement placements[] = {
 #define PLACEMENT_ROW(id, text, switches, ...)                                           \
-    [PLACEMENT_##                                                                        \
-        id] = {.name = text,                                                             \
-               .base = PLACEMENT_##id,                                                   \
-               .exclusions = (switches) & ~(PLACEMENT_ADAPTIVE | PLACEMENT_SHRINKS),     \
-               .shrinks = ((switches)&PLACEMENT_SHRINKS) != 0,                           \
-               .adaptive = ((switches)&PLACEMENT_ADAPTIVE) != 0,                         \
-               .sources = {__VA_ARGS__},                                                 \
-               .source_count = PLACEMENT_SOURCE_COUNT(__VA_ARGS__)},
+    [PLACEMENT_##id] = {                                                                 \
+        .name = text,                                                                    \
+        .base = PLACEMENT_##id,                                                          \
+        .exclusions = (switches) & (PLACEMENT_EXCLUDE_CURRENT | PLACEMENT_EXCLUDE_SEEN), \
+        .shrinks = ((switches)&PLACEMENT_SHRINKS) != 0,                                  \
+        .adaptive = ((switches)&PLACEMENT_ADAPTIVE) != 0,                                \
+        .learned = ((switches)&PLACEMENT_LEARNED) != 0,                                  \
+        .sources = {__VA_ARGS__},                                                        \
+        .source_count = PLACEMENT_SOURCE_COUNT(__VA_ARGS__)},
     PLACEMENT_TABLE(PLACEMENT_ROW)
 #undef PLACEMENT_ROW
 };

@@ -50,18 +50,20 @@ enum {
     PLACEMENT_EXCLUDE_CURRENT = 1, /* not the newest click or seed */
     PLACEMENT_EXCLUDE_SEEN = 2,    /* none of the clicks or seeds */
     PLACEMENT_ADAPTIVE = 4,        /* in the table below: sets `adaptive` */
+    PLACEMENT_LEARNED = 8,         /* likewise `learned` */
     PLACEMENT_SHRINKS = 16,        /* likewise `shrinks` */
 };
 
 /* X(NAME, "name in calls", exclusion switches, sources: { source, weight, tier }...) */
 /* clang-format off */
 #define PLACEMENT_TABLE(X)                                                               \
-    X(FOR_YOU,         "for-you",        PLACEMENT_EXCLUDE_CURRENT | PLACEMENT_ADAPTIVE, \
+    X(FOR_YOU,         "for-you",        PLACEMENT_EXCLUDE_CURRENT | PLACEMENT_ADAPTIVE | \
+                                         PLACEMENT_LEARNED,                              \
       {RECOMMEND_SOURCE_WALK, 4, 0}, {RECOMMEND_SOURCE_WALK_THEN, 6, 0},                 \
       {RECOMMEND_SOURCE_NEIGHBOURS, 8, 0}, {RECOMMEND_SOURCE_BUY_AGAIN, 1, 0},           \
       {RECOMMEND_SOURCE_CONTENT, 3, 0}, {RECOMMEND_SOURCE_WORDS, 6, 0},                  \
       {RECOMMEND_SOURCE_TRENDING, 1, 1}, {RECOMMEND_SOURCE_POPULAR, 1, 2})               \
-    X(SESSION,         "session",         0,                                             \
+    X(SESSION,         "session",         PLACEMENT_LEARNED,                             \
       {RECOMMEND_SOURCE_NEIGHBOURS, 1, 0}, {RECOMMEND_SOURCE_WALK, 1, 1},                \
       {RECOMMEND_SOURCE_CONTENT, 1, 2}, {RECOMMEND_SOURCE_WORDS, 1, 2},                  \
       {RECOMMEND_SOURCE_POPULAR, 1, 3})                                                  \
@@ -120,6 +122,7 @@ struct placement {
     uint32_t exclusions;
     bool adaptive; /* weights are scaled by the shop's habits and the request: adapt.h */
     bool shrinks;  /* weak evidence of WALK_THEN gives way to popularity: shrink.h */
+    bool learned;  /* a learned ranker may reorder its first tier */
     struct placement_source sources[PLACEMENT_SOURCES_MAX]; /* tiers ascending */
     uint32_t source_count;
 };

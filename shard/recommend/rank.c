@@ -167,10 +167,10 @@ static void rank_explain(const struct ranking *ranking,
     if (scored->row == ROW_NONE) {
         return;
     }
-    for (uint32_t q = 0; q < merged->related; q++) {
+    for (uint32_t q = 0; q < ranking->items.count; q++) {
         total += (double)merged->parts[first + q] * ranking->scales[q];
     }
-    for (uint32_t q = 0; q < merged->related && total > 0; q++) {
+    for (uint32_t q = 0; q < ranking->items.count && total > 0; q++) {
         /* That an item is seen with itself is no news: then sessions like this one are. */
         bool itself = ranking->items.sku_hash[q] == scored->sku_hash;
         if (merged->evidence[first + q] > 0) {
@@ -194,7 +194,7 @@ static bool row_total(const struct ranking *ranking,
     size_t first = (size_t)row * merged->related;
     int64_t exact = 0;
     double total = 0;
-    for (uint32_t q = 0; q < merged->related; q++) {
+    for (uint32_t q = 0; q < ranking->items.count; q++) {
         if (__builtin_add_overflow(exact, merged->parts[first + q], &exact)) {
             return false;
         }
@@ -329,8 +329,8 @@ enum status recommend_rank(const struct recommend_partial *merged,
                               .discount = query->positional ? popularity_discount : 0,
                               .log_total = log((double)(total > 0 ? total : 1))};
     recommend_query_items(query, &ranking.items);
-    if (merged->related != ranking.items.count || options->count < 1 ||
-        options->count > RECOMMEND_COUNT_MAX) {
+    if (merged->related != recommend_query_columns(query, &ranking.items) ||
+        options->count < 1 || options->count > RECOMMEND_COUNT_MAX) {
         return STATUS_INVALID;
     }
     for (uint32_t q = 0; q < RECOMMEND_CLICKS_MAX; q++) {

@@ -370,7 +370,8 @@ enum status recommend_search_shares(struct recommend_share *shares, size_t count
     ASSERT(count > 0 && count <= EVIDENCE_BUCKETS_MAX);
     TRY(recommend_query_check(query));
     recommend_query_items(query, &items);
-    struct recommend_partial partial = {.bucket_count = v, .related = items.count};
+    struct recommend_partial partial = {
+        .bucket_count = v, .related = recommend_query_columns(query, &items)};
     for (size_t s = 0; s < count; s++) {
         const struct evidence *evidence = shares[s].view->evidence;
         uint64_t buckets = shares[s].buckets & query->buckets;

@@ -49,6 +49,7 @@ enum {
     RECOMMEND_SESSIONS_MAX = 100000, /* m and k */
     RECOMMEND_QUERY_VERSION = 1,
     RECOMMEND_QUERY_VERSION_POSITIONAL = 2, /* the same layout; needs FEATURE_LEVEL_2 */
+    RECOMMEND_QUERY_VERSION_DIRECTED = 3,   /* likewise, and FEATURE_LEVEL_3 */
     RECOMMEND_PARTIAL_VERSION = 1,
     RECOMMEND_PARTIAL_ITEMS_MAX = 1 << 20,
 };
@@ -64,6 +65,9 @@ struct recommend_query {
     uint64_t exclude_session; /* session_hash of the asker's own session; 0 none */
     bool exclude_customer;    /* leave out all sessions of `customer` */
     bool positional;
+    /* Of a positional query: the partial has one more column, whose evidence counts the actors who
+     * went from the newest click straight to the item. Its parts are 0. */
+    bool directed;
     struct hash128 customer;
 };
 
@@ -76,6 +80,12 @@ struct recommend_items {
 };
 void recommend_query_items(const struct recommend_query *query,
                            struct recommend_items *out_items);
+/* The columns of its partials. */
+static inline uint32_t recommend_query_columns(const struct recommend_query *query,
+                                               const struct recommend_items *items)
+{
+    return items->count + query->directed;
+}
 /* OK, or INVALID: numbers out of bounds. No clicks is fine: the answer is empty. */
 MUST_USE enum status recommend_query_check(const struct recommend_query *query);
 void recommend_query_encode(const struct recommend_query *query, struct buffer *out);
@@ -93,7 +103,7 @@ struct recommend_partial {
     uint64_t version;      /* applied index of the shard; the caller sets it */
     uint32_t bucket_count; /* V */
     uint64_t buckets;      /* whose sums are inside */
-    uint32_t related;      /* u; 0 .. RECOMMEND_CLICKS_MAX */
+    uint32_t related;      /* columns; 0 .. RECOMMEND_CLICKS_MAX + 1 */
     uint64_t neighbours;   /* sessions that voted */
     uint32_t item_count;
     uint64_t *items;

@@ -90,7 +90,8 @@ static bool sums_init(struct sums *sums, const struct search *searches, size_t c
     }
     *sums = (struct sums){.table_mask = (uint32_t)(size - 1),
                           .by_hash = count > 1,
-                          .related = searches->items->count};
+                          .related =
+                              recommend_query_columns(searches->query, searches->items)};
     size_t cells = (size_t)rows * sums->related;
     sums->table = arena_zalloc(scratch, (size_t)size * sizeof *sums->table);
     sums->keys = arena_alloc(scratch, (size_t)rows * sizeof *sums->keys);
@@ -167,8 +168,15 @@ static void sums_add(struct sums *sums, struct search *search,
                                 : distance_factor(marks[n] & SESSION_MARK_AGE,
                                                   marks[anchor] & SESSION_MARK_AGE);
         }
+        if (search->query->directed && newest == 0 &&
+            (marks[n] & SESSION_MARK_AGE) + 1 == (marks[anchor] & SESSION_MARK_AGE)) {
+            voting |= 1u << search->items->count;
+        }
         if (actor != NEIGHBOUR_NONE) {
             voting = voter_claim(&sums->voters[row], actor, voting);
+        }
+        if (voting >> search->items->count != 0) {
+            cells[search->items->count]++;
         }
         for (uint32_t mask = neighbour->mask; mask != 0; mask &= mask - 1) {
             uint32_t q = (uint32_t)__builtin_ctz(mask);
@@ -237,8 +245,8 @@ static bool sums_unpack(const struct sums *sums, const struct search *search,
                                                         (uint32_t)sums->keys[row])
                                               ->sku_hash;
         for (uint32_t q = 0; q < sums->related; q++, cell++) {
-            out->parts[cell] =
-                (int64_t)((sums->cells[cell] >> COUNT_BITS) * search->items->weight[q]);
+            uint32_t weight = q < search->items->count ? search->items->weight[q] : 0;
+            out->parts[cell] = (int64_t)((sums->cells[cell] >> COUNT_BITS) * weight);
             out->evidence[cell] = (uint32_t)sums->cells[cell] & ((1u << COUNT_BITS) - 1);
         }
     }

@@ -182,3 +182,21 @@ enum status recommend_sku_found_merge(const struct recommend_sku_found *const *f
     out->sources = search->sources;
     return STATUS_OK;
 }
+
+void recommend_tokens_split(struct recommend_tokens all,
+                            struct recommend_tokens *out_attributes,
+                            struct recommend_tokens *out_words)
+{
+    uint32_t count = 0;
+    while (count < all.token_count && all.tokens[count] != CONTENT_TOKEN_SKUS) {
+        count++;
+    }
+    *out_attributes = *out_words = (struct recommend_tokens){0};
+    if (count <= CONTENT_TOKENS_MAX) {
+        *out_attributes = (struct recommend_tokens){all.tokens, count};
+    }
+    if (count < all.token_count && all.token_count - count - 1 <= CONTENT_TOKENS_MAX) {
+        *out_words = (struct recommend_tokens){all.tokens + count + 1,
+                                               all.token_count - count - 1};
+    }
+}

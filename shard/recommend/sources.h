@@ -83,6 +83,11 @@ struct recommend_tokens {
     uint32_t token_count;
 };
 
+/* Separates the two kinds. A list that is too long becomes empty. */
+void recommend_tokens_split(struct recommend_tokens all,
+                            struct recommend_tokens *out_attributes,
+                            struct recommend_tokens *out_words);
+
 /* The degree vectors of a node: what each counts, and whose it is. */
 enum recommend_degrees {
     RECOMMEND_DEGREES_SESSIONS,  /* sessions per item; evidence of customer shards */

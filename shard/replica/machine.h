@@ -15,6 +15,7 @@
 #include "shard/inventory/inventory.h"
 #include "shard/recommend/degrees.h"
 #include "shard/replica/command.h"
+#include "shard/replica/document_row.h"
 #include "shard/replica/entry.h"
 #include "shard/replica/replica.h"
 
@@ -104,8 +105,8 @@ const struct inventory *machine_sku_state(const struct machine *machine);
 struct machine *machine_customer_new(const struct replica_options *options);
 struct machine *machine_directory_new(const struct replica_options *options);
 const struct directory *machine_directory_state(const struct machine *machine);
-const struct merchandising_row *
-machine_directory_merchandising(const struct machine *machine);
+const struct document_row *machine_directory_document(const struct machine *machine,
+                                                      enum document document);
 const struct token_keys *machine_directory_token_keys(const struct machine *machine);
 
 #endif

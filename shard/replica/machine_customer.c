@@ -1,18 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * A customer shard: profiles, events and sessions of shard/customer, and what
- * shard/recommend keeps of them: evidence of the sessions, and the histories. The parts
- * know nothing of each other; the sink here is all that joins them.
- */
+/* A customer shard: the profiles, events and sessions of shard/customer, and their indexes. */
 #include <stdlib.h>
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
-#include "shard/base/mutant.h"
 #include "shard/customer/persona_context.h"
-#include "shard/recommend/evidence.h"
-#include "shard/recommend/histories.h"
+#include "shard/replica/customer_indexes.h"
 #include "shard/replica/facts_message.h"
 #include "shard/replica/impressions_message.h"
 #include "shard/replica/machine.h"
@@ -25,25 +19,21 @@
 #include "shard/replica/report_page.h"
 #include "shard/replica/review_page.h"
 #include "shard/replica/timeline_message.h"
+#include "shard/replica/training_message.h"
 #include "shard/replica/trigger_message.h"
 
 struct machine_customer {
     struct machine machine;
     struct customer_shard *shard;
-    struct evidence *evidence;
-    struct histories *histories;
+    struct customer_indexes indexes;
     struct facts_cache *facts; /* no part of the state */
     uint64_t buckets;          /* virtual buckets that the range holds */
     uint64_t index;            /* of the newest entry begun, or loaded */
+    uint64_t loaded_index;
     struct shard_allowance allowance;
     uint64_t trimmed_from_bytes; /* of evidence, when the last trim was planned */
     size_t step_bytes;           /* of one eviction or step of a rebuild */
     bool capped;                 /* level 1 */
-    /* Scratch of what histories are told. */
-    struct histories_action *actions;
-    size_t action_capacity;
-    struct evidence_place *places; /* of what evidence is told */
-    size_t place_capacity;
     /* For replica_take_erased; no part of the state. */
     struct hash128 erased[REPLICA_ERASED_MAX];
     uint32_t erased_count;
@@ -62,9 +52,6 @@ enum {
     INDEX_HISTORY_POSTING_BYTES = 48,
     STEP_BYTES_MAX = 64 * 1024,
     LIMIT_STEP_SESSIONS = 64, /* per bucket, that one entry lists or unlists */
-    KINDS_PURCHASES = 1 << CUSTOMER_EVENT_PURCHASE,
-    KINDS_INTENTS =
-        KINDS_PURCHASES | 1 << CUSTOMER_EVENT_CART_ADD | 1 << CUSTOMER_EVENT_WISHLIST,
 };
 
 _Static_assert(SESSION_PERIOD_MS == DEGREE_PERIOD_MS, "an actor counts once per period");
@@ -79,103 +66,18 @@ static const struct machine_customer *customer_of_const(const struct machine *ma
     return (const struct machine_customer *)(const void *)machine; /* first member */
 }
 
-static void evidence_session_put(void *context, const struct customer_session *session)
-{
-    struct evidence_session copy = {
-        .session_hash = session->session_hash,
-        .customer = session->customer,
-        .end_ms = session->end_ms,
-        .items = session->items,
-        .item_count = session->item_count,
-        .ages = session->ages,
-        .repeats = session->repeats,
-        .place_repeats = session->place_repeats,
-    };
-    struct machine_customer *machine = context;
-    memory_reserve((void **)&machine->places, &machine->place_capacity,
-                   session->place_count, sizeof *machine->places);
-    for (uint32_t i = 0; i < session->place_count; i++) {
-        machine->places[i] = (struct evidence_place){session->places[i].place,
-                                                     session->places[i].sku_hash};
-    }
-    copy.places = machine->places;
-    copy.place_count = session->place_count;
-    evidence_put(machine->evidence, &copy);
-}
-
-static void evidence_session_remove(void *context, struct hash128 customer,
-                                    uint64_t session_hash)
-{
-    (void)customer;
-    const struct machine_customer *machine = context;
-    if (!MUTANT(erase_incomplete)) {
-        evidence_remove(machine->evidence, session_hash);
-    }
-}
-
-static void evidence_sessions_limit(void *context, uint32_t sessions_max)
-{
-    const struct machine_customer *machine = context;
-    evidence_limit_set(machine->evidence, sessions_max);
-}
-
-static void histories_history_put(void *context, struct hash128 customer,
-                                  const struct customer_action *actions,
-                                  uint32_t action_count)
-{
-    struct machine_customer *machine = context;
-    memory_reserve((void **)&machine->actions, &machine->action_capacity, action_count,
-                   sizeof *machine->actions);
-    for (uint32_t i = 0; i < action_count; i++) {
-        machine->actions[i] = (struct histories_action){.sku_hash = actions[i].sku_hash,
-                                                        .at_ms = actions[i].at_ms,
-                                                        .quantity = actions[i].quantity,
-                                                        .kind = actions[i].kind};
-    }
-    histories_put(machine->histories, customer, machine->actions, action_count);
-}
-
-static void histories_history_left_out(void *context, struct hash128 customer,
-                                       const struct customer_left_out *items,
-                                       uint32_t item_count)
-{
-    struct machine_customer *machine = context;
-    struct histories_left_out *copies =
-        memory_alloc((item_count + 1) * sizeof *copies); /* of few customers */
-    for (uint32_t i = 0; i < item_count; i++) {
-        copies[i] = (struct histories_left_out){items[i].sku_hash, items[i].kinds};
-    }
-    histories_left_out(machine->histories, customer, copies, item_count);
-    free(copies);
-}
-
-static void histories_habits_change(void *context, const struct customer_habits *before,
-                                    const struct customer_habits *after)
-{
-    const struct machine_customer *machine = context;
-    histories_habit_move(machine->histories, HABIT_REPEATS,
-                         habit_share_bin(before->repeats, before->purchases),
-                         habit_share_bin(after->repeats, after->purchases));
-    histories_habit_move(machine->histories, HABIT_REVISITS,
-                         habit_share_bin(before->revisits, before->moves),
-                         habit_share_bin(after->revisits, after->moves));
-}
-
 static void customer_machine_free(struct machine *machine)
 {
     struct machine_customer *customer = customer_of(machine);
     customer_free(customer->shard);
-    evidence_free(customer->evidence);
-    histories_free(customer->histories);
+    customer_indexes_close(&customer->indexes);
     facts_cache_free(customer->facts);
-    free(customer->actions);
-    free(customer->places);
     free(customer);
 }
 
 static enum status customer_machine_load(struct machine *machine, uint64_t index)
 {
-    customer_of(machine)->index = index;
+    customer_of(machine)->index = customer_of(machine)->loaded_index = index;
     return customer_load(customer_of(machine)->shard);
 }
 
@@ -258,8 +160,10 @@ static void customer_machine_end(struct machine *machine)
 /* What of the indexes leaves with their actors. */
 static uint64_t customer_machine_index_bytes(const struct machine_customer *customer)
 {
-    const struct evidence_counters sessions = evidence_counters(customer->evidence);
-    const struct histories_counters histories = histories_counters(customer->histories);
+    const struct evidence_counters sessions =
+        evidence_counters(customer->indexes.evidence);
+    const struct histories_counters histories =
+        histories_counters(customer->indexes.histories);
     return (sessions.sessions + sessions.waiting) * INDEX_SESSION_BYTES +
            sessions.postings * INDEX_POSTING_BYTES +
            histories.customers * INDEX_HISTORY_BYTES +
@@ -285,7 +189,7 @@ static bool customer_machine_plan_limits(const struct machine_customer *customer
         return false;
     }
     trim->limits.sessions_max = evidence_limit_step(
-        customer->evidence, trim->limits.sessions_max, LIMIT_STEP_SESSIONS);
+        customer->indexes.evidence, trim->limits.sessions_max, LIMIT_STEP_SESSIONS);
     return true;
 }
 
@@ -432,38 +336,7 @@ static struct evidence *customer_machine_evidence(const struct machine *machine,
 {
     const struct machine_customer *customer = customer_of_const(machine);
     search->buckets &= customer->buckets;
-    return customer->evidence;
-}
-
-/* Buckets outside the shard are left out: nobody here can speak for them. */
-static enum status customer_machine_search(const struct machine_customer *customer,
-                                           const struct recommend_customer_search *search,
-                                           struct arena *arena,
-                                           struct recommend_customer_found *out)
-{
-    uint64_t version = customer->index;
-    if (search->sources & 1u << RECOMMEND_SOURCE_NEIGHBOURS) {
-        struct recommend_query query = search->neighbours;
-        query.buckets &= customer->buckets;
-        TRY(recommend_search(customer->evidence, &query, arena, &out->neighbours));
-        out->neighbours.version = version;
-        out->sources |= 1u << RECOMMEND_SOURCE_NEIGHBOURS;
-    }
-    if (search->sources & 1u << RECOMMEND_SOURCE_WALK) {
-        struct walk_query query = search->walk;
-        query.buckets &= customer->buckets;
-        TRY(walk_search(customer->histories, &query, arena, &out->walk));
-        out->walk.version = version;
-        out->sources |= 1u << RECOMMEND_SOURCE_WALK;
-    }
-    if (search->sources & 1u << RECOMMEND_SOURCE_WALK_THEN) {
-        struct walk_query query = search->walk_then;
-        query.buckets &= customer->buckets;
-        TRY(walk_search(customer->histories, &query, arena, &out->walk_then));
-        out->walk_then.version = version;
-        out->sources |= 1u << RECOMMEND_SOURCE_WALK_THEN;
-    }
-    return STATUS_OK;
+    return customer->indexes.evidence;
 }
 
 static enum status customer_machine_context(const struct machine_customer *customer,
@@ -501,7 +374,7 @@ static enum status customer_machine_together(const struct machine_customer *cust
     if (query->pair_count > TOGETHER_PAIRS_MAX) {
         return STATUS_INVALID;
     }
-    TRY(together_count(customer->evidence, customer->histories, query,
+    TRY(together_count(customer->indexes.evidence, customer->indexes.histories, query,
                        replica_read_slicing(read), read->arena, &read->answer->counts));
     read->answer->count_count = query->pair_count;
     return STATUS_OK;
@@ -540,6 +413,11 @@ static enum status customer_machine_message(const struct machine_customer *custo
         return persona_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_REBUILD_STATUS:
         return rebuild_status_serve(customer->shard, arena, out);
+    case REPLICA_METHOD_TRAINING_SUMMARY:
+        return training_summary_serve(customer->shard, customer->loaded_index, arena,
+                                      out);
+    case REPLICA_METHOD_TRAINING_PAGE:
+        return training_page_serve(customer->shard, query->request, arena, out);
     case REPLICA_METHOD_FACTS:
         return facts_serve(customer->shard, customer->facts, query->request, result);
     default:
@@ -582,10 +460,11 @@ static void customer_machine_read(const struct machine *machine,
     case REPLICA_QUERY_SEARCH:
         found = arena_zalloc(arena, sizeof *found);
         out->customer_found = found;
-        out->status =
-            found == NULL
-                ? STATUS_TOO_LARGE
-                : customer_machine_search(customer, query->customer_search, arena, found);
+        out->status = found == NULL
+                          ? STATUS_TOO_LARGE
+                          : customer_indexes_search(
+                                &customer->indexes, query->customer_search,
+                                customer->buckets, customer->index, arena, found);
         break;
     case REPLICA_QUERY_TOGETHER:
         out->status = customer_machine_together(customer, read);
@@ -614,22 +493,8 @@ static bool customer_machine_take_degrees(struct machine *machine,
                                           struct degree_delta *out_delta)
 {
     struct machine_customer *customer = customer_of(machine);
-    uint64_t version = customer->index;
-    if (kind == RECOMMEND_DEGREES_SESSIONS &&
-        evidence_degrees_changed(customer->evidence)) {
-        evidence_take_degrees(customer->evidence, version, out_delta);
-        return true;
-    }
-    if (kind == RECOMMEND_DEGREES_PLACES && evidence_places_changed(customer->evidence)) {
-        evidence_take_places(customer->evidence, version, out_delta);
-        return true;
-    }
-    if (kind == RECOMMEND_DEGREES_CUSTOMERS &&
-        histories_degrees_changed(customer->histories)) {
-        histories_take_degrees(customer->histories, version, out_delta);
-        return true;
-    }
-    return false;
+    return customer_indexes_take_degrees(&customer->indexes, kind, customer->index,
+                                         out_delta);
 }
 
 static void customer_machine_collect(struct machine *machine, struct store_batch *batch)
@@ -651,8 +516,8 @@ static uint64_t customer_machine_digest(const struct machine *machine)
 {
     const struct machine_customer *customer = customer_of_const(machine);
     uint64_t digest = customer_digest(customer->shard);
-    digest = hash_mix(digest) ^ evidence_digest(customer->evidence);
-    return hash_mix(digest) ^ histories_digest(customer->histories);
+    digest = hash_mix(digest) ^ evidence_digest(customer->indexes.evidence);
+    return hash_mix(digest) ^ histories_digest(customer->indexes.histories);
 }
 
 static void customer_machine_counters(const struct machine *machine,
@@ -660,9 +525,10 @@ static void customer_machine_counters(const struct machine *machine,
 {
     const struct machine_customer *customer = customer_of_const(machine);
     out_status->customer = customer_counters(customer->shard);
-    out_status->evidence = evidence_counters(customer->evidence);
-    out_status->evidence_bytes = out_status->evidence.memory_bytes +
-                                 histories_counters(customer->histories).memory_bytes;
+    out_status->evidence = evidence_counters(customer->indexes.evidence);
+    out_status->evidence_bytes =
+        out_status->evidence.memory_bytes +
+        histories_counters(customer->indexes.histories).memory_bytes;
     out_status->customer.memory_bytes += out_status->evidence_bytes;
     const struct customer_usage usage = customer_usage(customer->shard);
     uint64_t index_bytes = customer_machine_index_bytes(customer);
@@ -743,15 +609,6 @@ static const struct machine_ops customer_ops = {
     .counters = customer_machine_counters,
 };
 
-/* The setting walk_kinds: which actions make two customers alike. */
-static uint32_t customer_machine_kinds(const struct settings *settings)
-{
-    if (strcmp(settings->walk_kinds, "all") == 0) {
-        return HISTORIES_KINDS_ALL;
-    }
-    return strcmp(settings->walk_kinds, "intents") == 0 ? KINDS_INTENTS : KINDS_PURCHASES;
-}
-
 struct machine *machine_customer_new(const struct replica_options *options)
 {
     struct machine_customer *customer = memory_zalloc(sizeof *customer);
@@ -765,15 +622,6 @@ struct machine *machine_customer_new(const struct replica_options *options)
     customer->allowance =
         allowances_least(&(const struct allowances){0}, 0,
                          (uint64_t)options->settings->request_id_memory_max_bytes);
-    customer->evidence = evidence_new(&(const struct evidence_options){
-        .bucket_count = bucket_count,
-        .bucket_sessions_max = (uint32_t)options->settings->bucket_sessions_max,
-    });
-    customer->histories = histories_new(&(const struct histories_options){
-        .bucket_count = bucket_count,
-        .kinds = customer_machine_kinds(options->settings),
-        .kept_max_bytes = (uint64_t)options->settings->walk_kept_max_bytes,
-    });
     struct customer_range range = {
         .first = options->range.start,
         .last = options->range.end - 1, /* an end of 0 is 2^64 */
@@ -788,15 +636,9 @@ struct machine *machine_customer_new(const struct replica_options *options)
         .session_items_max = (uint32_t)options->settings->session_items_max,
         .sessions_max = (uint32_t)options->settings->bucket_sessions_max,
     };
-    struct customer_sink sink = {
-        .context = customer,
-        .session_put = evidence_session_put,
-        .session_remove = evidence_session_remove,
-        .history_put = histories_history_put,
-        .history_left_out = histories_history_left_out,
-        .sessions_limit = evidence_sessions_limit,
-        .habits_change = histories_habits_change,
-    };
+    const struct customer_sink sink =
+        customer_indexes_init(&customer->indexes, options->settings,
+                              (uint64_t)options->settings->walk_kept_max_bytes);
     customer->shard = customer_new(&shard, &sink);
     return &customer->machine;
 }

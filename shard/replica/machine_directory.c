@@ -6,8 +6,8 @@
 #include "shard/base/memory.h"
 #include "shard/placement/directory.h"
 #include "shard/replica/cluster_limits.h"
+#include "shard/replica/document_row.h"
 #include "shard/replica/machine.h"
-#include "shard/replica/merchandising_row.h"
 #include "shard/replica/token_keys.h"
 
 enum {
@@ -23,7 +23,7 @@ struct machine_directory {
     bool dirty;
     struct cluster_limits limits;
     bool limits_dirty;
-    struct merchandising_row merchandising;
+    struct document_row documents[DOCUMENTS];
     struct token_keys token_keys;
     bool token_keys_dirty;
 };
@@ -120,7 +120,7 @@ static void directory_token_keys_collect(struct machine_directory *directory,
 static bool directory_row_command(const struct command_peek *peek)
 {
     return peek->kind == CLUSTER_LIMITS_COMMAND_KIND ||
-           peek->kind == MERCHANDISING_COMMAND_KIND ||
+           document_of_command(peek->kind) != DOCUMENTS ||
            peek->kind == TOKEN_KEYS_COMMAND_KIND;
 }
 
@@ -134,16 +134,19 @@ static bool directory_rows_apply(struct machine_directory *directory, struct sli
     }
     out->kind = REPLICA_DIRECTORY;
     out->directory = (struct directory_outcome){0};
+    enum document document = document_of_command(peek.kind);
     if (peek.kind == TOKEN_KEYS_COMMAND_KIND) {
         /* At any level: finalizing adds the first key just before it raises this group. */
         out->status = token_keys_apply(&directory->token_keys, peek.payload, decode);
         out->directory.replica_id = directory->token_keys.signing_id;
         directory->token_keys_dirty |= out->status == STATUS_OK;
-    } else if (directory->feature_level < FEATURE_LEVEL_2) {
+    } else if (directory->feature_level < (document != DOCUMENTS
+                                               ? document_feature_level(document)
+                                               : FEATURE_LEVEL_2)) {
         out->status = STATUS_VERSION;
-    } else if (peek.kind == MERCHANDISING_COMMAND_KIND) {
+    } else if (document != DOCUMENTS) {
         out->status =
-            merchandising_row_apply(&directory->merchandising, peek.payload, decode);
+            document_row_apply(&directory->documents[document], peek.payload, decode);
     } else {
         out->status = cluster_limits_apply(&directory->limits, peek.payload, decode);
         directory->limits_dirty = directory->limits_dirty || out->status == STATUS_OK;
@@ -155,7 +158,9 @@ static bool directory_rows_apply(struct machine_directory *directory, struct sli
 static void directory_machine_free(struct machine *machine)
 {
     directory_close(&directory_of(machine)->directory);
-    merchandising_row_close(&directory_of(machine)->merchandising);
+    for (unsigned i = 0; i < DOCUMENTS; i++) {
+        document_row_close(&directory_of(machine)->documents[i]);
+    }
     free(directory_of(machine));
 }
 
@@ -166,7 +171,9 @@ static enum status directory_machine_load(struct machine *machine, uint64_t inde
     (void)index;
     TRY(directory_limits_load(directory));
     TRY(directory_token_keys_load(directory));
-    TRY(merchandising_row_load(&directory->merchandising, directory->store));
+    for (unsigned i = 0; i < DOCUMENTS; i++) {
+        TRY(document_row_load(&directory->documents[i], directory->store));
+    }
     buffer_init(&key);
     buffer_init(&value);
     replica_membership_key(&key);
@@ -281,8 +288,9 @@ static void directory_machine_read(const struct machine *machine,
         return;
     }
     if (read->query->kind == REPLICA_QUERY_MESSAGE &&
-        read->query->message.method == REPLICA_METHOD_MERCHANDISING) {
-        merchandising_row_read(&directory->merchandising, read);
+        document_of_method(read->query->message.method) != DOCUMENTS) {
+        document_row_read(
+            &directory->documents[document_of_method(read->query->message.method)], read);
         return;
     }
     if (read->query->kind != REPLICA_QUERY_DIRECTORY) {
@@ -313,7 +321,9 @@ static void directory_machine_collect(struct machine *machine, struct store_batc
     struct buffer key, value;
     directory_limits_collect(directory, batch);
     directory_token_keys_collect(directory, batch);
-    merchandising_row_collect(&directory->merchandising, batch);
+    for (unsigned i = 0; i < DOCUMENTS; i++) {
+        document_row_collect(&directory->documents[i], batch);
+    }
     if (!directory->dirty) {
         return;
     }
@@ -348,8 +358,10 @@ static uint64_t directory_machine_digest(const struct machine *machine)
     for (uint64_t i = 0; i < CLUSTER_LIMIT_COUNT; i++) {
         digest += (uint64_t)directory->limits.values[i] * hash_mix(i + 1);
     }
-    return digest + merchandising_row_digest(&directory->merchandising) +
-           token_keys_digest(&directory->token_keys);
+    for (unsigned i = 0; i < DOCUMENTS; i++) {
+        digest += document_row_digest(&directory->documents[i]);
+    }
+    return digest + token_keys_digest(&directory->token_keys);
 }
 
 static void directory_machine_counters(const struct machine *machine,
@@ -384,6 +396,9 @@ struct machine *machine_directory_new(const struct replica_options *options)
     directory->machine.ops = &directory_ops;
     directory->store = options->store;
     directory_init(&directory->directory);
+    for (unsigned i = 0; i < DOCUMENTS; i++) {
+        directory->documents[i].document = i;
+    }
     return &directory->machine;
 }
 
@@ -392,10 +407,10 @@ const struct directory *machine_directory_state(const struct machine *machine)
     return &directory_of_const(machine)->directory;
 }
 
-const struct merchandising_row *
-machine_directory_merchandising(const struct machine *machine)
+const struct document_row *machine_directory_document(const struct machine *machine,
+                                                      enum document document)
 {
-    return &directory_of_const(machine)->merchandising;
+    return &directory_of_const(machine)->documents[document];
 }
 
 const struct token_keys *machine_directory_token_keys(const struct machine *machine)

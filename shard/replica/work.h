@@ -96,7 +96,10 @@ enum replica_method {
     REPLICA_METHOD_ALLOWANCE = 60,    /* data shards; allowance.h */
     REPLICA_METHOD_LIMITS = 61,       /* the metadata group; cluster_limits.h */
     REPLICA_METHOD_REBUILD_STATUS = 65,   /* customer shards; rebuild_message.h */
-    REPLICA_METHOD_MERCHANDISING = 80,    /* the metadata group; merchandising_row.h */
+    REPLICA_METHOD_MERCHANDISING = 80,    /* the metadata group; document_row.h */
+    REPLICA_METHOD_RANKER = 82,           /* likewise */
+    REPLICA_METHOD_TRAINING_SUMMARY = 83, /* customer shards; training_message.h */
+    REPLICA_METHOD_TRAINING_PAGE = 84,    /* likewise */
     REPLICA_METHOD_IMPRESSIONS = 81,      /* customer shards; impressions_message.h */
     REPLICA_METHOD_REPORT = 110,          /* customer shards; report_page.h */
     REPLICA_METHOD_REVIEW_SKUS = 115,     /* SKU shards; review_page.h */

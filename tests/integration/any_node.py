@@ -460,6 +460,15 @@ def an_order_is_its_buyers_purchase(node):
     node.EraseCustomer(customer_id="uma")
 
 
+def the_ranker_is_trained_and_switched(node):
+    wanted = node.TrainRanker().run
+    until(lambda: node.GetRanker().last_training.run >= wanted)
+    assert [each.outcome for each in node.GetRanker().last_training.evaluations] == [3] * 3  # too little history
+    for enabled in (False, True):
+        node.SetRankerEnabled(enabled=enabled)
+        assert node.GetRanker().enabled == enabled
+
+
 def no_method_was_left_out():
     assert called == set(METHODS), set(METHODS) - called
 
@@ -482,6 +491,7 @@ def main():
     run(segments_and_triggers_follow_a_cart, third)
     run(an_experiment_is_reported, third)
     run(preferences_filter_and_boost, third)
+    run(the_ranker_is_trained_and_switched, third)
     run(linked_visitors_and_sub_profiles_follow_their_customer, third)
     run(streams_and_watches_outlive_their_leaders, third, first.pid)
     run(no_method_was_left_out)

@@ -197,6 +197,27 @@ static void rec_print_rules(FILE *out, const json_t *why)
     }
 }
 
+static void rec_print_features(FILE *out, const json_t *response)
+{
+    const json_t *items = json_object_get(response, "items");
+    if (field_number(response, "model_run") == 0) {
+        return;
+    }
+    fprintf(out, "ranker      learned in run %lld; strongest features:\n",
+            (long long)field_number(response, "model_run"));
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_t *names =
+            json_object_get(json_array_get(items, i), "strongest_features");
+        for (size_t n = 0; n < json_array_size(names); n++) {
+            if (n == 0) {
+                fprintf(out, "%13zu ", i + 1);
+            }
+            fprintf(out, "%s%s", json_string_value(json_array_get(names, n)),
+                    n + 1 < json_array_size(names) ? ", " : "\n");
+        }
+    }
+}
+
 /* Prints an explanation under a table, or as the last of JSON Lines. */
 static void rec_print_why(struct cli *cli, json_t *why, json_t *response)
 {
@@ -218,6 +239,7 @@ static void rec_print_why(struct cli *cli, json_t *why, json_t *response)
     rec_dropped_words(why, words);
     fprintf(out, "left out    %s\n", words);
     rec_print_rules(out, why);
+    rec_print_features(out, response);
     if (rec_coverage(why) < 1) {
         fprintf(out, "heard       %.1f%% of the key space\n", rec_coverage(why) * 100);
     }

@@ -25,5 +25,8 @@ void rec_word_items(struct cli *cli, json_t *items, const json_t *why);
 void rec_print_items(struct cli *cli, json_t *shown, const json_t *why, bool ranked);
 enum command_exit cli_rec(struct cli *cli);
 enum command_exit cli_rec_rebuild(struct cli *cli);
+enum command_exit cli_rec_train(struct cli *cli);
+enum command_exit cli_rec_evaluate(struct cli *cli);
+enum command_exit cli_rec_ranker(struct cli *cli);
 
 #endif

@@ -94,6 +94,7 @@ static const struct view item_view = {
         {"stock", format_stock, .view = &item_stock_view},
         {"reasons", format_because, "because"},
         {"reasons", view_list_always, .view = &reason_view},
+        {"strongest_features", view_value},
         {"offer", view_optional, .view = &price_view}),
 };
 
@@ -230,6 +231,7 @@ const struct view derivation_view = {
         {"placement", view_value},
         {"personal", view_enum, .text = "ANSWER_PERSONAL_"},
         {"consent_used", view_always},
+        {"model_run", view_value},
         {"seeds", view_list_always, .view = &seed_view},
         {"sources", view_list_always, .view = &answer_source_view},
         {"dropped", view_object, .view = &dropped_view},

@@ -29,6 +29,7 @@ void trigger_service_register(struct service *service, struct rpc_server *server
 void merchandising_service_register(struct service *service, struct rpc_server *server);
 void console_service_register(struct service *service, struct rpc_server *server);
 void route_service_register(struct service *service, struct rpc_server *server);
+void ranker_service_register(struct service *service, struct rpc_server *server);
 void evidence_service_register(struct service *service, struct rpc_server *server);
 void limit_service_register(struct service *service, struct rpc_server *server);
 void shard_service_register(struct service *service, struct rpc_server *server);

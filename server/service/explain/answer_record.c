@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "server/pipeline/rerank.h"
 #include "server/service/convert/reply_coverage.h"
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
@@ -27,6 +28,8 @@ struct answer_item {
     char *name;
     bool has_stock;
     bool by_leader;
+    uint8_t feature_count;
+    uint8_t features[FOREST_STRONGEST];
     int64_t available;
     struct replica_stamp stamp;
     struct inventory_money price;
@@ -45,6 +48,7 @@ struct answer_record {
     struct rule_effects rules;
     enum recommend_personal personal;
     bool consent_used;
+    uint64_t model_run;
     uint64_t own_session;
     uint32_t walk_window;
     struct recommend_source_report sources[PLACEMENT_SOURCES_MAX];
@@ -182,6 +186,8 @@ static void answer_take_facts(struct answer_record *record, struct answer_block 
     record->wall_ms = flow->env.wall_ms;
     record->placement = *flow->plan.placement;
     record->personal = flow->answer.personal;
+    record->model_run =
+        flow->candidates.sources.pool != NULL ? flow->plan.ranker->run : 0;
     record->own_session = flow->history.session_hash;
     record->walk_window = flow->plan.walk.window;
     record->consent_used =
@@ -232,6 +238,9 @@ struct answer_head *answer_record_new(const struct recommend_flow *flow,
     for (size_t i = 0; i < item_count; i++) {
         answer_take_item(&block, &record->items[i], items[i],
                          flow->answer.items[i].left_out);
+        record->items[i].feature_count = (uint8_t)rerank_strongest(
+            flow->candidates.sources.pool, flow->answer.items[i].item->sku_hash,
+            record->items[i].features);
     }
     for (size_t i = 0; i < item_count; i++) {
         answer_take_texts(&block, &record->items[i], items[i]);
@@ -394,6 +403,11 @@ static Souk__V1__RecommendedItem *answer_tell_item(const struct answer_item *ite
     out->score = item->score;
     out->price = reply_money(reply, &item->price);
     answer_tell_reasons(item, totals, reply, out);
+    out->strongest_features = reply_alloc(reply, FOREST_STRONGEST * sizeof(char *));
+    for (uint32_t i = 0; i < item->feature_count && !reply->failed; i++) {
+        out->strongest_features[out->n_strongest_features++] =
+            reply_text(reply, slice_from_string(feature_name(item->features[i])));
+    }
     if (item->has_stock) {
         out->stock = reply_alloc(reply, sizeof *out->stock);
     }
@@ -435,6 +449,7 @@ void answer_record_explain(const struct answer_head *head, const uint64_t *total
     out->answer_id = reply_text(reply, slice_of(id, UUID_TEXT_BYTES));
     out->answer_time = reply_time(reply, record->wall_ms);
     out->placement = reply_text(reply, slice_from_string(record->placement.name));
+    out->model_run = record->model_run;
     out->merchandising_version = record->rules.version;
     out->rules = rule_effects_reply(&record->rules, reply, &out->n_rules);
     answer_tell_sources(record, reply, out);

@@ -11,7 +11,7 @@
 #include "shard/base/memory.h"
 #include "shard/merchandising/rule_cache.h"
 #include "shard/merchandising/segment.h"
-#include "shard/replica/merchandising_row.h"
+#include "shard/replica/document_row.h"
 
 struct merchandising_holder {
     struct runtime *runtime;
@@ -31,15 +31,14 @@ struct merchandising_holder {
 };
 
 static enum status holder_compile(const struct merchandising_holder *holder,
-                                  const struct merchandising_row *row,
+                                  const struct document_row *row,
                                   const struct merchandising **out_document,
                                   struct problem *problem)
 {
-    struct merchandising_stored stored;
+    struct document_stored stored;
     struct arena arena;
     arena_init(&arena, NULL, 0, 0);
-    enum status status =
-        merchandising_row_decode(buffer_slice(&row->bytes), &arena, &stored);
+    enum status status = document_row_decode(buffer_slice(&row->bytes), &arena, &stored);
     ASSERT(status == STATUS_OK); /* as when it was applied or loaded */
     const struct merchandising_source source = {
         .version = stored.version,
@@ -60,8 +59,8 @@ static void holder_moved(struct runtime_watcher *watcher, struct moment now)
         CONTAINER_OF(watcher, struct merchandising_holder, watcher);
     const struct replica *replica =
         host_replica(runtime_host(holder->runtime, holder->loop), DIRECTORY_SHARD_ID);
-    const struct merchandising_row *row =
-        replica != NULL ? merchandising_row_of(replica) : NULL;
+    const struct document_row *row =
+        replica != NULL ? document_row_of(replica, DOCUMENT_MERCHANDISING) : NULL;
     const struct merchandising *document;
     struct problem problem;
     (void)now;

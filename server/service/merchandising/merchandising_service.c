@@ -10,7 +10,7 @@
 #include "server/service/merchandising/holder.h"
 #include "shard/base/memory.h"
 #include "shard/merchandising/triggers.h"
-#include "shard/replica/merchandising_row.h"
+#include "shard/replica/document_row.h"
 #include "shard/replica/message.h"
 
 enum {
@@ -22,9 +22,9 @@ struct document_call {
     struct edge edge;
     const Souk__V1__ApplyMerchandisingRequest *apply; /* NULL: GetMerchandising */
     struct shard_request request;
-    struct merchandising_stored current;
+    struct document_stored current;
     Souk__V1__MerchandisingSpec *current_spec;
-    struct merchandising_stored wanted;
+    struct document_stored wanted;
     struct confirm confirm;
     unsigned attempts;
 };
@@ -111,8 +111,9 @@ static void apply_compare(struct document_call *call)
         apply_reply(call, version, changed);
     } else {
         shard_request_init(&call->request, &call->edge, to_metadata());
-        call->request.status = merchandising_row_command(
-            &call->wanted, call->edge.arena, shard_request_commands(&call->request, 1));
+        call->request.status =
+            document_row_command(DOCUMENT_MERCHANDISING, &call->wanted, call->edge.arena,
+                                 shard_request_commands(&call->request, 1));
         shard_request_send(&call->request, apply_decided);
     }
 }
@@ -121,8 +122,8 @@ static enum status document_decode(struct document_call *call)
 {
     ProtobufCMessage *spec;
     TRY(call->request.status);
-    TRY(merchandising_row_decode(call->request.answer.response, call->edge.arena,
-                                 &call->current));
+    TRY(document_row_decode(call->request.answer.response, call->edge.arena,
+                            &call->current));
     TRY(message_unpack(&souk__v1__merchandising_spec__descriptor, call->current.spec,
                        call->edge.arena, &spec));
     call->current_spec = (void *)spec;
@@ -164,7 +165,7 @@ static void document_read(struct document_call *call)
 static enum status apply_encode(struct document_call *call, struct problem *problem)
 {
     const Souk__V1__MerchandisingSpec *spec = call->apply->spec;
-    struct merchandising_stored *wanted = &call->wanted;
+    struct document_stored *wanted = &call->wanted;
     struct buffer zone = {0};
     if (spec == NULL) {
         return problem_set(problem, STATUS_INVALID, "spec", "spec: is required");

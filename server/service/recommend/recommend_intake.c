@@ -8,6 +8,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/intake_query.h"
+#include "server/service/convert/source_options.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/merchandising/request_context.h"
 #include "shard/base/feature_level.h"
@@ -362,42 +363,6 @@ static enum status recommend_diversity(struct recommend_run *run,
 
 /* --- The plan ---------------------------------------------------------------------- */
 
-static uint32_t recommend_decay(int64_t percent)
-{
-    return (uint32_t)(percent * PERSONAL_DECAY_ONE / 100);
-}
-
-/* What the node's settings say of the sources. */
-static void recommend_options(struct recommend_plan *plan, const struct service *service)
-{
-    const struct settings *settings = service->settings;
-    plan->bucket_count = plan->map->virtual_buckets;
-    plan->neighbours = (struct recommend_neighbours_options){
-        .candidates = (uint32_t)settings->neighbours_candidates,
-        .neighbours = (uint32_t)settings->neighbours_kept,
-        .clicks_max = (uint32_t)settings->neighbours_clicks,
-        .positional = service_cluster_level(service) >= FEATURE_LEVEL_2};
-    plan->walk = (struct recommend_walk_options){
-        .customers = (uint32_t)settings->walk_customers,
-        .nearest = (uint32_t)settings->walk_nearest,
-        .power_quarters = (uint32_t)settings->walk_power_quarters,
-        .power_hundredths = (uint32_t)settings->walk_power_hundredths,
-        .window = (uint32_t)settings->walk_then_window,
-        .seeds_max = (uint32_t)settings->walk_seeds,
-        .decay_percent = (uint32_t)settings->walk_seed_decay_percent,
-        .then_decay_percent = (uint32_t)settings->walk_then_seed_decay_percent,
-        .budget = (uint32_t)settings->walk_budget};
-    plan->buy_again.basket_ms = settings->buy_again_basket_hours * 60 * 60 * 1000;
-    plan->buy_again.group_baskets = (uint32_t)settings->buy_again_group;
-    plan->buy_again.within_decay = recommend_decay(settings->buy_again_within_percent);
-    plan->buy_again.across_decay = recommend_decay(settings->buy_again_across_percent);
-    plan->buy_again.due_percent = (uint32_t)settings->buy_again_due_percent;
-    plan->buy_again.popular_percent = (uint32_t)settings->buy_again_popular_percent;
-    plan->content_reach = (uint32_t)settings->content_reach;
-    plan->arrivals.days = (uint32_t)settings->arrivals_days;
-    plan->arrivals.explored_percent = (uint32_t)settings->arrivals_explored_percent;
-}
-
 /* Who sees which of the new items: others for everybody and every day, the same for one
  * caller on one day. */
 static void recommend_chance(struct recommend_plan *plan)
@@ -466,7 +431,7 @@ enum status recommend_intake(struct recommend_run *run,
     struct recommend_plan *plan = &run->plan;
     struct recommend_hash_list cart;
     recommend_plan_init(plan, service->map);
-    recommend_options(plan, service);
+    source_options_set(plan, service);
     TRY(recommend_placement(
         run, request->placement,
         request->query[0] != '\0' ? PLACEMENT_SEARCH : PLACEMENT_SESSION, problem));
@@ -571,7 +536,7 @@ enum status recommend_intake_rank(struct recommend_run *run,
         .read = request->read,
         .context = request->context};
     recommend_plan_init(&run->plan, service->map);
-    recommend_options(&run->plan, service);
+    source_options_set(&run->plan, service);
     TRY(recommend_placement(run, request->placement, PLACEMENT_FOR_YOU, problem));
     if (request->actor_case == SOUK__V1__RANK_ITEMS_REQUEST__ACTOR_CUSTOMER_ID) {
         TRY(recommend_actor(run, "customer_id", request->customer_id,

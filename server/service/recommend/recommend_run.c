@@ -7,6 +7,7 @@
 #include "server/pipeline/recommend_call.h"
 #include "server/service/call/service_private.h"
 #include "server/service/merchandising/holder.h"
+#include "server/service/ranker/ranker_holder.h"
 #include "server/service/recommend/recommend_price.h"
 #include "shard/base/assert.h"
 #include "shard/base/metric.h"
@@ -36,6 +37,7 @@ static void recommend_run_leave(struct recommend_run *run)
     arena_close(&run->job_arena);
     free(run->record);
     merchandising_unpin(run->plan.merchandising);
+    ranker_unpin(run->plan.ranker);
     run->leave(run);
 }
 
@@ -534,6 +536,7 @@ static void recommend_run_begin(struct runtime_task *task, struct moment now)
     if (run->plan.merchandising == NULL) {
         run->plan.merchandising = merchandising_pin(run->edge.service->merchandising);
     }
+    run->plan.ranker = ranker_pin(run->edge.service->ranker, now.wall_ms);
     arena_init(&run->job_arena, NULL, 0, RECOMMEND_ANSWER_BYTES_MAX);
     arena_charge(&run->job_arena, run->edge.arena->request);
     recommend_flow_start(&run->flow, &run->plan, &tables, run->edge.arena, now);

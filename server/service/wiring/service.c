@@ -21,6 +21,7 @@
 #include "server/service/forecast/demand_loader.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/merchandising/label_loader.h"
+#include "server/service/ranker/ranker_holder.h"
 #include "server/service/token.h"
 #include "server/service/trigger/trigger_scanner.h"
 #include "shard/base/log.h"
@@ -83,6 +84,7 @@ struct service *service_new(const struct service_options *options)
         service->runtime, options->placements, service->labels, service->demand);
     service->desk = (struct shard_call_desk){service_desk_serve, service};
     service->trigger_scanners = trigger_scanners_start(service);
+    service->ranker = ranker_holder_start(service);
     return service;
 }
 
@@ -105,6 +107,7 @@ void service_stop(struct service *service)
 {
     if (service != NULL) {
         erasures_stop(service_newest(service)->erasures);
+        ranker_holder_stop(service->ranker);
         merchandising_holder_stop(service->merchandising);
         token_signer_stop(service->signer);
     }
@@ -120,6 +123,7 @@ void service_free(struct service *service)
             free(newer);
         }
         service_close_own(service);
+        ranker_holder_free(service->ranker);
         merchandising_holder_free(service->merchandising);
         token_signer_free(service->signer);
         label_loader_free(service->labels);
@@ -177,6 +181,7 @@ void service_register(struct service *service, struct rpc_server *server)
     backup_service_register(service, server);
     purge_service_register(service, server);
     evidence_service_register(service, server);
+    ranker_service_register(service, server);
     import_service_register(service, server);
     cluster_service_register(service, server);
 }

@@ -2,7 +2,7 @@
 #include "shard/merchandising/placements.h"
 #include "shard/merchandising/targeting.h"
 #include "shard/replica/command.h"
-#include "shard/replica/merchandising_row.h"
+#include "shard/replica/document_row.h"
 #include "tests/lib/test.h"
 #include "tests/unit/merchandising/document_json.h"
 
@@ -126,48 +126,48 @@ TEST(schedule, a_night_belongs_to_the_day_on_which_it_begins)
     }
 }
 
-TEST(merchandising_row, has_golden_bytes_for_the_times_of_triggers)
+TEST(document_row, has_golden_bytes_for_the_times_of_triggers)
 {
     static const uint8_t golden[] = {1, 0xd2, 5, 7, 8, 1, 34, 3, 0, 0, 9};
-    struct merchandising_stored stored = {.version = 1,
-                                          .trigger_since_ms[TRIGGER_BACK_IN_STOCK] = 9};
+    struct document_stored stored = {.version = 1,
+                                     .trigger_since_ms[TRIGGER_BACK_IN_STOCK] = 9};
     struct arena arena;
     struct slice bytes;
     arena_init(&arena, NULL, 0, 0);
-    EXPECT_OK(merchandising_row_command(&stored, &arena, &bytes));
+    EXPECT_OK(document_row_command(DOCUMENT_MERCHANDISING, &stored, &arena, &bytes));
     EXPECT(slice_equal(bytes, slice_of(golden, sizeof golden)));
-    EXPECT_OK(merchandising_row_decode(slice_of(golden + 4, 7), &arena, &stored));
+    EXPECT_OK(document_row_decode(slice_of(golden + 4, 7), &arena, &stored));
     EXPECT_EQ(stored.trigger_since_ms[TRIGGER_BACK_IN_STOCK], 9);
     arena_close(&arena);
 }
 
-TEST(merchandising_row, takes_only_the_next_version_and_has_golden_bytes)
+TEST(document_row, takes_only_the_next_version_and_has_golden_bytes)
 {
     static const uint8_t golden[] = {1, 0xd2, 5, 9, 8, 1, 18, 2, 'a', 'b', 26, 1, 'z'};
-    struct merchandising_stored stored = {
+    struct document_stored stored = {
         1, slice_from_string("ab"), slice_from_string("z"), {0}};
-    struct merchandising_row row = {0};
+    struct document_row row = {0};
     struct command_peek peek;
     struct arena arena;
     struct slice bytes;
     arena_init(&arena, NULL, 0, 0);
-    EXPECT_OK(merchandising_row_command(&stored, &arena, &bytes));
+    EXPECT_OK(document_row_command(DOCUMENT_MERCHANDISING, &stored, &arena, &bytes));
     EXPECT(slice_equal(bytes, slice_of(golden, sizeof golden)));
     EXPECT_OK(command_peek(bytes, &peek));
-    EXPECT_EQ(peek.kind, MERCHANDISING_COMMAND_KIND);
-    EXPECT_OK(merchandising_row_apply(&row, peek.payload, &arena));
-    EXPECT_OK(merchandising_row_apply(&row, peek.payload, &arena));
+    EXPECT_EQ(document_of_command(peek.kind), DOCUMENT_MERCHANDISING);
+    EXPECT_OK(document_row_apply(&row, peek.payload, &arena));
+    EXPECT_OK(document_row_apply(&row, peek.payload, &arena));
     EXPECT(
         slice_equal(buffer_slice(&row.bytes), slice_of(golden + 4, sizeof golden - 4)));
     stored.spec = slice_from_string("other");
     for (stored.version = 3; stored.version-- > 1;) {
         stored.zone_file.size = stored.version - 1;
-        EXPECT_OK(merchandising_row_command(&stored, &arena, &bytes));
+        EXPECT_OK(document_row_command(DOCUMENT_MERCHANDISING, &stored, &arena, &bytes));
         EXPECT_OK(command_peek(bytes, &peek));
-        EXPECT_STATUS(merchandising_row_apply(&row, peek.payload, &arena),
+        EXPECT_STATUS(document_row_apply(&row, peek.payload, &arena),
                       stored.version == 2 ? STATUS_OK : STATUS_ETAG_MISMATCH);
     }
     EXPECT_EQ(row.version, 2);
-    merchandising_row_close(&row);
+    document_row_close(&row);
     arena_close(&arena);
 }

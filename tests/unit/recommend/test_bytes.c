@@ -37,7 +37,13 @@ TEST(bytes, a_query_is_the_golden_one_and_returns)
     recommend_query_encode(&query, &bytes);
     golden_expect("golden/recommend/query_positional.bin", buffer_slice(&bytes));
     EXPECT_OK(recommend_query_decode(buffer_slice(&bytes), &arena, &back));
-    EXPECT(back.positional);
+    EXPECT(back.positional && !back.directed);
+    query.directed = true;
+    buffer_clear(&bytes);
+    recommend_query_encode(&query, &bytes);
+    golden_expect("golden/recommend/query_directed.bin", buffer_slice(&bytes));
+    EXPECT_OK(recommend_query_decode(buffer_slice(&bytes), &arena, &back));
+    EXPECT(back.positional && back.directed);
     bytes.data[0]++;
     EXPECT_STATUS(recommend_query_decode(buffer_slice(&bytes), &arena, &back),
                   STATUS_VERSION);

@@ -98,6 +98,23 @@ static const struct command rows[] = {
      "  souk rec rebuild\n  souk rec rebuild --status\n",
      {{"status", NULL, "only show what is evicted, and how far a rebuild is"},
       {"timeout", "DURATION", "stop waiting after this long and exit 1 (1h; with --status, do not wait)"}}, cli_rec_rebuild},
+    {"rec train", "", 0, 0, "train the learned ranker now",
+     "The cluster also trains by itself. A run replays the recorded events in the background, and its\n"
+     "models replace the current ranking of session and for-you only if they beat it on the newest\n"
+     "history. For a customer whose id is 'train', use souk rec --customer train.\n",
+     "  souk rec train --wait\n",
+     {{"wait", NULL, "show progress until the run ends, then print its comparison"},
+      {"timeout", "DURATION", "wait, but exit 1 after this long (1h)"}}, cli_rec_train},
+    {"rec evaluate", "", 0, 0, "compare the learned ranker with the hand-set weights and popularity",
+     "Prints what the last training run measured on the newest history, which it had held out. PREVIOUS\n"
+     "is the model that was in use then. The table has NDCG@10; JSON also has hit rates. To measure\n"
+     "again, use souk rec train --wait.\n",
+     "  souk rec evaluate\n  souk rec evaluate -o json | jq '.evaluations[].trained'\n",
+     {{NULL, NULL, NULL}}, cli_rec_evaluate},
+    {"rec ranker", "[on|off]", 0, 1, "show the learned ranker, or switch it on or off",
+     "While it is off, the hand-set weights rank on all nodes and the cluster does not train by itself.\n",
+     "  souk rec ranker\n  souk rec ranker off\n",
+     {{NULL, NULL, NULL}}, cli_rec_ranker},
 };
 /* clang-format on */
 

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* souk.v1.RankerService: each RPC reads or changes the ranker's document. */
+#include "proto/souk/v1/ranker.grpc-c.h"
+#include "server/service/call/confirm.h"
+#include "server/service/call/service_private.h"
+#include "server/service/ranker/ranker_state.h"
+#include "shard/base/memory.h"
+#include "shard/replica/message.h"
+
+struct ranker_call {
+    struct edge edge;
+    struct ranker_change change;
+    struct confirm confirm;
+    bool enabled;
+};
+
+static struct ranker_call *call_of(struct ranker_change *change)
+{
+    return CONTAINER_OF(change, struct ranker_call, change);
+}
+
+static void call_start(struct service *service, struct rpc_call *rpc,
+                       const struct ranker_change *change, bool enabled)
+{
+    struct problem problem;
+    struct ranker_call *call = EDGE_NEW(call, service, rpc);
+    if (call == NULL) {
+        return;
+    }
+    if (service_require_level(service, FEATURE_LEVEL_3, "the learned ranker", &problem) !=
+        STATUS_OK) {
+        edge_fail(&call->edge, &problem);
+        return;
+    }
+    call->change = (struct ranker_change){
+        .edge = &call->edge, .edit = change->edit, .done = change->done, .user = call};
+    call->enabled = enabled;
+    ranker_change_start(&call->change);
+}
+
+/* A run that has begun may have missed the latest events, so the next one is asked for. */
+static bool train_edit(ranker_state *state, void *user)
+{
+    bool waiting = state->wanted > state->started;
+    (void)user;
+    state->wanted = state->started + 1;
+    return !waiting;
+}
+
+static void train_reply(struct ranker_change *change)
+{
+    Souk__V1__TrainRankerResponse response = SOUK__V1__TRAIN_RANKER_RESPONSE__INIT;
+    if (!edge_failed(&call_of(change)->edge, change->status)) {
+        response.run = change->state->wanted;
+        souk__v1__ranker_service__train_ranker__reply(change->edge->rpc, &response);
+    }
+}
+
+static void ranker_train(struct rpc_call *rpc,
+                         const Souk__V1__TrainRankerRequest *request, void *context)
+{
+    (void)request;
+    call_start(context, rpc,
+               &(const struct ranker_change){.edit = train_edit, .done = train_reply},
+               false);
+}
+
+static void get_reply(struct ranker_change *change)
+{
+    Souk__V1__GetRankerResponse response = SOUK__V1__GET_RANKER_RESPONSE__INIT;
+    Souk__V1__RankerTask tasks[RANKER_TASKS];
+    struct edge *edge = &call_of(change)->edge;
+    struct reply reply = {.arena = edge->arena};
+    const ranker_state *state = change->state;
+    ProtobufCMessage *last;
+    if (edge_failed(edge, change->status) ||
+        edge_failed(edge, message_unpack(&souk__v1__ranker_training__descriptor,
+                                         slice_of(state->last_training.data,
+                                                  state->last_training.len),
+                                         edge->arena, &last))) {
+        return;
+    }
+    bool ranks = !state->disabled && service_now().wall_ms < state->expire_ms;
+    for (unsigned task = 0; ranks && task < RANKER_TASKS; task++) {
+        if (state->forests[task].len > 0) {
+            tasks[response.n_tasks++] = (Souk__V1__RankerTask)(task + 1);
+        }
+    }
+    if (response.n_tasks > 0) {
+        response.tasks = tasks;
+        response.model_run = state->model_run;
+        response.expire_time = reply_time(&reply, state->expire_ms);
+    }
+    response.enabled = !state->disabled;
+    response.training = state->wanted > state->finished;
+    response.training_percent = state->percent;
+    response.last_training = state->finished > 0 ? (void *)last : NULL;
+    souk__v1__ranker_service__get_ranker__reply(edge->rpc, &response);
+}
+
+static void ranker_get(struct rpc_call *rpc, const Souk__V1__GetRankerRequest *request,
+                       void *context)
+{
+    (void)request;
+    call_start(context, rpc, &(const struct ranker_change){.done = get_reply}, false);
+}
+
+static bool enable_edit(ranker_state *state, void *user)
+{
+    state->disabled = !((const struct ranker_call *)user)->enabled;
+    return true;
+}
+
+static void enable_reply(struct confirm *confirm)
+{
+    struct ranker_call *call = CONTAINER_OF(confirm, struct ranker_call, confirm);
+    Souk__V1__SetRankerEnabledResponse response =
+        SOUK__V1__SET_RANKER_ENABLED_RESPONSE__INIT;
+    response.enabled = call->enabled;
+    souk__v1__ranker_service__set_ranker_enabled__reply(call->edge.rpc, &response);
+}
+
+static void enable_confirm(struct ranker_change *change)
+{
+    struct ranker_call *call = call_of(change);
+    if (!edge_failed(&call->edge, change->status)) {
+        call->confirm = (struct confirm){.edge = &call->edge,
+                                         .shard_id = DIRECTORY_SHARD_ID,
+                                         .index = change->log_index,
+                                         .done = enable_reply};
+        confirm_start(&call->confirm);
+    }
+}
+
+static void ranker_enable(struct rpc_call *rpc,
+                          const Souk__V1__SetRankerEnabledRequest *request, void *context)
+{
+    call_start(context, rpc,
+               &(const struct ranker_change){.edit = enable_edit, .done = enable_confirm},
+               request->enabled);
+}
+
+void ranker_service_register(struct service *service, struct rpc_server *server)
+{
+    static const struct souk__v1__ranker_service__handlers handlers = {
+        .train_ranker = ranker_train,
+        .get_ranker = ranker_get,
+        .set_ranker_enabled = ranker_enable};
+    souk__v1__ranker_service__register(server, &handlers, service);
+}

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A page is a list of actors: le64 high, le64 low, varint n, and n events. An event is u8 kind, with
+ * bit 7 set if le64 session follows, le64 SKU, zigzag time since the one before, varint quantity.
+ */
+#include "shard/customer/replay.h"
+
+#include "shard/base/encode.h"
+#include "shard/customer/customer_private.h"
+
+enum {
+    PAGE_ROWS_MAX = 2048,
+    PAGE_BYTES = 128 * 1024,
+    NEW_SESSION = 0x80,
+};
+
+struct replay_summary customer_replay_summary(const struct customer_shard *shard)
+{
+    struct replay_summary summary = {.recorded = shard->events + shard->events_erased,
+                                     .events = shard->memory_events,
+                                     .actors = shard->actors,
+                                     .withdrawal_index = shard->withdrawal_index};
+    customer_rules(shard, &summary.rules);
+    return summary;
+}
+
+static void actor_encode(struct hash128 id, const struct customer_row *history,
+                         struct buffer *out)
+{
+    struct session_event last = {0};
+    encode_le64(out, id.high);
+    encode_le64(out, id.low);
+    encode_varint(out, history->event_kept);
+    for (uint32_t i = 0; i < history->event_kept; i++) {
+        const struct session_event *event = &history->events[i];
+        bool new_session = event->explicit_hash != last.explicit_hash;
+        encode_u8(out, (uint8_t)(event->kind | (new_session ? NEW_SESSION : 0)));
+        if (new_session) {
+            encode_le64(out, event->explicit_hash);
+        }
+        encode_le64(out, event->sku_hash);
+        encode_zigzag(out, event->occurred_ms - last.occurred_ms);
+        encode_varint(out, event->quantity);
+        last = *event;
+    }
+}
+
+bool customer_replay_page(const struct customer_shard *shard, uint64_t hash_max,
+                          struct hash128 *after, struct buffer *out)
+{
+    for (unsigned seen = 0; seen < PAGE_ROWS_MAX && out->size < PAGE_BYTES; seen++) {
+        const struct customer_row *row = customer_behind(shard, *after);
+        if (row == NULL) {
+            return false;
+        }
+        *after = row->id;
+        if (customer_hash(row->id) <= hash_max && customer_is_evidence(row) &&
+            customer_history_row(row)->event_kept > 0) {
+            actor_encode(row->id, customer_history_row(row), out);
+        }
+    }
+    return true;
+}
+
+enum status replay_actor_read(struct slice *page, struct arena *arena,
+                              struct replay_actor *out_actor)
+{
+    struct session_event event = {0};
+    struct reader reader;
+    reader_init(&reader, *page);
+    out_actor->id.high = read_le64(&reader);
+    out_actor->id.low = read_le64(&reader);
+    uint64_t count = read_varint(&reader);
+    if (count == 0 || count > CUSTOMER_EVIDENCE_EVENTS_MAX) {
+        return STATUS_CHECKSUM;
+    }
+    struct session_event *events = arena_alloc(arena, count * sizeof *events);
+    if (events == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (; event.ordinal < count; event.ordinal++) {
+        uint8_t kind = read_u8(&reader);
+        event.kind = kind & (NEW_SESSION - 1);
+        event.explicit_hash =
+            kind & NEW_SESSION ? read_le64(&reader) : event.explicit_hash;
+        event.sku_hash = read_le64(&reader);
+        event.occurred_ms =
+            (int64_t)((uint64_t)event.occurred_ms + (uint64_t)read_zigzag(&reader));
+        event.quantity = (uint32_t)read_varint(&reader);
+        events[event.ordinal] = event;
+    }
+    out_actor->events = events;
+    out_actor->event_count = (uint32_t)count;
+    *page =
+        slice_of(page->data + page->size - reader_left(&reader), reader_left(&reader));
+    return reader.failed ? STATUS_CHECKSUM : STATUS_OK;
+}
+
+static bool parts_equal(const struct session_part *a, const struct session_part *b)
+{
+    return a->session_hash == b->session_hash && a->click_count == b->click_count &&
+           a->end_ms == b->end_ms;
+}
+
+/* Sessions come in the order of their first clicks, so new events leave a prefix of them alone. */
+static void replay_sessions(struct replay *replay, const struct replay_actor *actor)
+{
+    const struct session_cut *before = &replay->before, *after = &replay->after;
+    const struct customer_sink *sink = &replay->sink;
+    uint32_t same = 0;
+    while (same < before->session_count && same < after->session_count &&
+           parts_equal(&before->sessions[same], &after->sessions[same])) {
+        same++;
+    }
+    for (uint32_t i = same; i < before->session_count; i++) {
+        sink->session_remove(sink->context, actor->id, before->sessions[i].session_hash);
+    }
+    tally_begin(&replay->tally, after);
+    for (uint32_t i = 0; i < after->session_count; i++) {
+        struct customer_session session = {
+            .session_hash = after->sessions[i].session_hash,
+            .customer = actor->id,
+            .end_ms = after->sessions[i].end_ms,
+            .items = replay->items,
+            .item_count = session_cut_items(after, i, actor->events, replay->items)};
+        if (session.item_count <= replay->rules.items_max) {
+            (void)tally_session(&replay->tally, after, i, actor->events, &session);
+            if (i >= same) {
+                sink->session_put(sink->context, &session);
+            }
+        }
+    }
+}
+
+void replay_advance(struct replay *replay, const struct replay_actor *actor,
+                    uint32_t told, uint32_t count)
+{
+    const struct customer_sink *sink = &replay->sink;
+    session_cut_make(&replay->before, actor->id, actor->events, told, &replay->rules);
+    session_cut_make(&replay->after, actor->id, actor->events, count, &replay->rules);
+    const struct customer_habits habits[] = {
+        tally_habits(&replay->tally, &replay->before, actor->events),
+        tally_habits(&replay->tally, &replay->after, actor->events)};
+    sink->habits_change(sink->context, &habits[0], &habits[1]);
+    sink->history_put(
+        sink->context, actor->id, replay->actions,
+        session_cut_actions(&replay->after, actor->events, count, replay->actions));
+    replay_sessions(replay, actor);
+}
+
+void replay_close(struct replay *replay)
+{
+    session_cut_close(&replay->before);
+    session_cut_close(&replay->after);
+    tally_close(&replay->tally);
+}

@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# presets: release
+# targets: soukd souk
+# timeout: 120
+# parallel: yes
+# The ranker's document of format 3: its switch, its last comparison, and models that are renewed.
+#     folder_3_ranker.sh BUILD --write    writes folder_3_ranker/
+format=3_ranker
+# shellcheck source=tests/golden/format.bash
+. "$(dirname "$0")/format.bash"
+
+# The fourth click of each visit returns to its first.
+fill() {
+  awk 'BEGIN { for (i = 0; i < 600; i++) { a = i * 7 % 41; print a, a + 1 + i % 2, a + 3, a, a + 1 } }' \
+    > "$folder/sessions.txt"
+  souk import sessions "$folder/sessions.txt"
+  souk rec train --wait
+  souk rec ranker off
+}
+
+has_model() { [ "$(souk rec ranker -o json | jq -r '.tasks[0]')" = session ]; }
+
+look() {
+  souk rec evaluate -o json | jq -c '.run, .events, (.evaluations[] | [.task, .outcome, .trees, .trained])'
+  souk rec ranker -o json | jq -c '[.enabled, .tasks]'
+  souk rec ranker on > /dev/null
+  await "the models to be renewed" 30 has_model
+  souk rec --session 7,8,10 --count 1 --explain -o json | jq -c '[.items[].sku_id, .why.model_run]'
+  souk rec ranker off > /dev/null
+}
+
+if [ "${2:-}" = --write ]; then write_format; else check_format; fi
