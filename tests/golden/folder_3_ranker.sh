@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # targets: soukd souk
-# timeout: 120
-# parallel: yes
-# The ranker's document of format 3: its switch, its last comparison, and models that are renewed.
+# timeout: 300
+# The ranker's document of format 3: its switch, its last comparison, and its models. Expired ones are
+# renewed or, since a restart may hide an erasure, replaced.
 #     folder_3_ranker.sh BUILD --write    writes folder_3_ranker/
 format=3_ranker
 # shellcheck source=tests/golden/format.bash
@@ -25,8 +25,8 @@ look() {
   souk rec evaluate -o json | jq -c '.run, .events, (.evaluations[] | [.task, .outcome, .trees, .trained])'
   souk rec ranker -o json | jq -c '[.enabled, .tasks]'
   souk rec ranker on > /dev/null
-  await "the models to be renewed" 30 has_model
-  souk rec --session 7,8,10 --count 1 --explain -o json | jq -c '[.items[].sku_id, .why.model_run]'
+  await "the models to be renewed or replaced" 100 has_model
+  souk rec --session 7,8,10 --count 1 --explain -o json | jq -c '[.items[].sku_id, .why.model_run > 0]'
   souk rec ranker off > /dev/null
 }
 
