@@ -450,7 +450,7 @@ def test_an_answer_is_explained(world):
     same((why.answer_id, why.answer_time, why.placement, why.coverage.fraction),
          (answer.answer_id, answer.answer_time, "also-bought", 1.0))
     same([(source.source, source.tier) for source in why.sources],
-         [("walk", 0), ("neighbours", 1), ("content", 2), ("popular", 3)])
+         [("walk", 0), ("neighbours", 1), ("content", 2), ("words", 2), ("popular", 3)])
     walk = why.sources[0]
     same((walk.asked, walk.candidates), (True, 2))
     same(why.dropped.not_sellable, 1)
