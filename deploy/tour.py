@@ -339,8 +339,9 @@ class Tour:
         """A purchase affects the next recommendation, with no training step"""
         sku = f"TOUR-LAMP-{os.getpid()}-{int(time.time())}"
         place = self.souk.ask("location", "list")["locations"][0]["location_id"]
-        self.souk.ask("sku", "put", sku, "--name", "A lamp that is new today", "--price",
-                      "39.90 EUR")
+        # A name that shared a word with an earlier tour's lamp would get it recommended at once.
+        name = "Lamp" + "".join("abcdefghij"[int(digit)] for digit in sku if digit.isdigit())
+        self.souk.ask("sku", "put", sku, "--name", name, "--price", "39.90 EUR")
         self.souk.ask("stock", "adjust", sku, place, "+5", "--reason", "receipt")
         asked = ("--session", self.seed, "--count", 200)
         before = [item["sku_id"] for item in self.recommended(*asked)]
