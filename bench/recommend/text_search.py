@@ -68,6 +68,8 @@ def cases(context: Context, short: bool) -> list[Case]:
                 "a word of 0.3%": ["--query", words[500]],
                 "a word and a prefix": ["--query", f"{words[1]} {words[2][:3]}"],
                 "a prefix of two letters": ["--query", words[0][:2]],
+                "a prefix of one letter": ["--query", words[0][:1]],
+                "a part of an id": ["--query", "123"],
                 "a word and a price range": ["--query", words[0], "--filter", "price < 20"]}
     made = [Case(f"search, {name}", "us of CPU", measure(store, "--placement", "search", *arguments),
                  bar=SEARCH_BAR) for name, arguments in searches.items()]

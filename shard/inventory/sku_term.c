@@ -138,6 +138,9 @@ uint64_t sku_term_of(uint64_t seed, const struct inventory_sku *sku,
     case SKU_TERM_NAME_TRIGRAM:
     case SKU_TERM_NAME_WORD:
     case SKU_TERM_OTHER_WORD:
+    case SKU_TERM_NAME_HEAD:
+    case SKU_TERM_WORD_SEAM:
+    case SKU_TERM_ID:
         break;
     }
     return 0;

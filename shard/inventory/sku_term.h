@@ -32,6 +32,9 @@ enum sku_term_field {
     SKU_TERM_STOCK_BAND = 24, /* sku_index.h; its value is the number of the band */
     SKU_TERM_NAME_WORD = 30,  /* word_index.h */
     SKU_TERM_OTHER_WORD = 31,
+    SKU_TERM_NAME_HEAD = 32,
+    SKU_TERM_WORD_SEAM = 33,
+    SKU_TERM_ID = 34,
 };
 
 enum {

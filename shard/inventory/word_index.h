@@ -2,6 +2,7 @@
 /*
  * The part of the SKU index (sku_index.h) that finds words: a bitmap of SKU numbers per word, in names
  * and elsewhere, and a vocabulary from which a query takes the words with its stems and its prefix.
+ * A bounded number of further bitmaps finds short prefixes, split words and ids.
  *
  * Private to shard/inventory. Owner: the loop that owns the shard.
  */

@@ -105,6 +105,7 @@ void sku_index_forget(struct sku_index *index, const struct sku_row *row)
     enum status status =
         rows_sku_decode(slice_of(row->document, row->document_size), &scratch, &sku);
     ASSERT(status == STATUS_OK); /* it was decoded or encoded when it was put */
+    sku.sku_id = row->node.id;
     index_visit(index, row, &sku, posting_remove);
     if (sku.state == SKU_STATE_ACTIVE) {
         word_index_remove(index->words, row->indexed.number, &sku);
@@ -134,7 +135,9 @@ void sku_index_put(struct sku_index *index, struct sku_row *row,
     }
     index_visit(index, row, sku, posting_add);
     if (sku->state == SKU_STATE_ACTIVE) {
-        word_index_add(index->words, row->indexed.number, row->node.hash, sku);
+        struct inventory_sku with_id = *sku;
+        with_id.sku_id = row->node.id;
+        word_index_add(index->words, row->indexed.number, row->node.hash, &with_id);
     }
 }
 

@@ -1,21 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Normalizes text and splits it into words. */
+/* Splits text into words. */
 #include <stdlib.h>
 #include <string.h>
 #include <utf8proc.h>
 
-#include "shard/base/assert.h"
-#include "shard/base/memory.h"
+#include "shard/base/hash.h"
+#include "shard/inventory/text/word_fold.h"
 #include "shard/inventory/words.h"
 
 enum {
     ASCII_END = 0x80,
-    ACCENTS_FIRST = 0x300,
-    ACCENTS_LAST = 0x36f,
-    CYRILLIC_FIRST = 0x400, /* from here on, a mark makes another letter */
-    RIGHT_QUOTE = 0x2019,
     CHARACTER_BYTES_MAX = 4,
-    DECOMPOSED_MAX = 32, /* code points of one character; Unicode has up to 18 */
 };
 
 enum character_class {
@@ -71,12 +66,17 @@ struct splitter {
     bool cut;        /* the run no longer fits */
     bool paired;     /* an unspaced run has had two characters; `bytes` is the last */
     bool apostrophe; /* one joins the run to a word before it */
+    bool spaced;     /* white space has come since the last word */
 };
 
-static void splitter_emit(const struct splitter *self, size_t size, enum word_kind kind,
+static void splitter_emit(struct splitter *self, size_t size, enum word_kind kind,
                           bool last)
 {
-    self->visit(self->context, &(struct word){slice_of(self->bytes, size), kind, last});
+    self->visit(self->context, &(struct word){.text = slice_of(self->bytes, size),
+                                              .kind = kind,
+                                              .ends_text = last,
+                                              .after_space = self->spaced});
+    self->spaced = false;
 }
 
 /* The s of "men's" is no word. */
@@ -94,18 +94,18 @@ static void splitter_end_run(struct splitter *self, bool last)
     self->cut = self->paired = false;
 }
 
-static void splitter_add(struct splitter *self, int32_t code)
+static void splitter_add(struct splitter *self, int32_t code, enum character_class class)
 {
-    enum character_class class = class_of(code);
     if (class != self->class) {
         splitter_end_run(self, false);
         self->apostrophe = class == CLASS_SEPARATOR
-                               ? code == '\'' || code == RIGHT_QUOTE
+                               ? code == '\''
                                : self->apostrophe && self->class == CLASS_SEPARATOR;
         self->class = class;
     } else if (class == CLASS_SEPARATOR) {
         self->apostrophe = false;
     }
+    self->spaced |= code <= ' ';
     if (class == CLASS_SEPARATOR || self->cut) {
         return;
     }
@@ -126,82 +126,111 @@ static void splitter_add(struct splitter *self, int32_t code)
     }
 }
 
-/* Symbols become spaces first, or the sign for a trade mark would add "tm" to its word. So do bytes
- * that are no UTF-8. */
-static void splitter_add_unicode(struct splitter *self, struct slice text)
+static bool digit_at(struct slice text, size_t at)
 {
-    int32_t *codes = NULL;
-    size_t count = 0, capacity = 0;
-    for (size_t at = 0; at < text.size;) {
-        int32_t code = ' ', parts[DECOMPOSED_MAX];
-        int boundary = 0;
-        utf8proc_ssize_t size =
-            utf8proc_iterate(text.data + at, (utf8proc_ssize_t)(text.size - at), &code);
-        at += size > 0 ? (size_t)size : 1;
-        code = size > 0 && utf8proc_category(code) != UTF8PROC_CATEGORY_SO ? code : ' ';
-        utf8proc_ssize_t part_count = utf8proc_decompose_char(
-            code, parts, DECOMPOSED_MAX,
-            UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_IGNORE,
-            &boundary);
-        ASSERT(part_count <= DECOMPOSED_MAX);
-        memory_reserve((void **)&codes, &capacity, count + DECOMPOSED_MAX, sizeof *codes);
-        for (utf8proc_ssize_t i = 0; i < part_count; i++) {
-            bool accent = parts[i] >= ACCENTS_FIRST && parts[i] <= ACCENTS_LAST &&
-                          (count == 0 || codes[count - 1] < CYRILLIC_FIRST);
-            codes[count] = parts[i];
-            count += !accent;
-        }
+    return at < text.size && text.data[at] >= '0' && text.data[at] <= '9';
+}
+
+/* Whether one of the marks is at `at`, between two digits. */
+static bool mark_at(struct slice text, size_t at, const char *marks)
+{
+    return digit_at(text, at - 1) && digit_at(text, at + 1) && text.data[at] != '\0' &&
+           strchr(marks, text.data[at]) != NULL;
+}
+
+/* A point or a comma is inside a number, and so is a slash between single digits. In a list such as
+ * 38,40,42 or 1.5/2.5, the outer marks are not. */
+static bool inside_number(struct slice text, size_t at)
+{
+    uint8_t mark = text.data[at];
+    const char *inner = mark == '.' ? "." : mark == ',' ? ".," : ".,/";
+    size_t before = at, after = at;
+    if (!mark_at(text, at, inner)) {
+        return false;
     }
-    utf8proc_ssize_t composed = utf8proc_normalize_utf32(
-        codes, (utf8proc_ssize_t)count, UTF8PROC_COMPOSE | UTF8PROC_STABLE);
-    for (utf8proc_ssize_t i = 0; codes != NULL && i < composed; i++) {
-        splitter_add(self, codes[i]);
+    while (digit_at(text, --before)) {
     }
-    free(codes);
+    while (digit_at(text, ++after)) {
+    }
+    return !mark_at(text, before, inner) && !mark_at(text, after, inner) &&
+           (mark != '/' || (at - before == 2 && after - at == 2));
 }
 
 void words_split(struct slice text, word_visit *visit, void *context)
 {
     struct splitter splitter = {.visit = visit, .context = context};
-    uint8_t bits = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        bits |= text.data[i];
-    }
-    if (bits >= ASCII_END) {
-        splitter_add_unicode(&splitter, text);
-    }
-    for (size_t i = 0; bits < ASCII_END && i < text.size; i++) {
-        int32_t code = text.data[i];
-        splitter_add(&splitter, code >= 'A' && code <= 'Z' ? code - 'A' + 'a' : code);
+    uint8_t *folded = word_fold(&text);
+    for (size_t at = 0, size; at < text.size; at += size) {
+        int32_t code = text.data[at];
+        size = 1;
+        if (code >= ASCII_END) {
+            size = (size_t)utf8proc_iterate(text.data + at,
+                                            (utf8proc_ssize_t)(text.size - at), &code);
+        }
+        code = code >= 'A' && code <= 'Z' ? code - 'A' + 'a' : code;
+        enum character_class class = class_of(code);
+        if (class == CLASS_SEPARATOR && splitter.class == CLASS_DIGIT &&
+            inside_number(text, at)) {
+            class = CLASS_DIGIT;
+            code = code == ',' ? '.' : code;
+        }
+        splitter_add(&splitter, code, class);
     }
     splitter_end_run(&splitter, true);
+    free(folded);
+}
+
+size_t word_initial_size(struct slice word)
+{
+    size_t size = word.size > 0;
+    while (size < word.size && (word.data[size] & 0xc0) == 0x80) {
+        size++;
+    }
+    return size;
 }
 
 size_t word_head_size(struct slice word)
 {
-    size_t size = 0, characters = 0;
-    for (; size < word.size; size++) {
-        if ((word.data[size] & 0xc0) != 0x80 && characters++ == 2) {
-            break;
-        }
-    }
-    return characters >= 2 ? size : 0;
+    size_t first = word_initial_size(word);
+    return first < word.size
+               ? first + word_initial_size(slice_of(word.data + first, word.size - first))
+               : 0;
 }
 
 /* --- The words of a SKU ---------------------------------------------------------------- */
+
+static uint32_t seam_of(uint64_t left_hash, struct slice right)
+{
+    return 1 +
+           (uint32_t)(hash64(slice_of(right.data, word_initial_size(right)), left_hash) %
+                      WORD_SEAMS);
+}
+
+uint32_t word_seam(bool in_name, struct slice left, struct slice right)
+{
+    return seam_of(hash64(left, in_name), right);
+}
 
 struct sku_walk {
     sku_word_visit *visit;
     void *context;
     enum word_field field;
     uint32_t count;
+    uint64_t left_hash; /* of the word before, if it is of letters; else 0 */
 };
 
 static void sku_walk_word(void *context, const struct word *word)
 {
     struct sku_walk *walk = context;
+    struct word own = *word;
+    bool letters = word->kind == WORD_LETTERS;
+    if (letters && walk->left_hash != 0 &&
+        (walk->field != WORD_FIELD_ATTRIBUTE || !word->after_space)) {
+        own.seam = seam_of(walk->left_hash, word->text);
+    }
+    walk->left_hash = letters ? hash64(word->text, walk->field == WORD_FIELD_NAME) : 0;
     if (walk->count++ < WORDS_OF_SKU_MAX) {
-        walk->visit(walk->context, walk->field, word);
+        walk->visit(walk->context, walk->field, &own);
     }
 }
 
@@ -214,6 +243,7 @@ static bool is_url(struct slice text)
 static void sku_walk_text(struct sku_walk *walk, enum word_field field, struct slice text)
 {
     walk->field = field;
+    walk->left_hash = 0;
     if (walk->count < WORDS_OF_SKU_MAX && !is_url(text)) {
         words_split(text, sku_walk_word, walk);
     }

@@ -37,6 +37,13 @@ TEST(words, are_folded_and_split)
         {"abcdefghijabcdefghijabcdefghijabcdefghijabcdefghij k",
          "abcdefghijabcdefghijabcdefghijabcdefghijabcdefgh|k|"},
         {" -- ", ""},
+        {"Łódź SØREN Œuvre Æble Đakovo Kırmızı İzmir Þór ǿ",
+         "lodz|soren|oeuvre|aeble|dakovo|kirmizi|izmir|thor|o|"},
+        {"Ёлка моло\u0301ко чай їжак ѓ", "елка|молоко|чай|їжак|ѓ|"},
+        {"\u05e9\u05b8\u05c1\u05dd \u0634\u064e\u0640\u0627\u064a",
+         "\u05e9\u05dd|\u0634\u0627\u064a|"},
+        {"1.5L 1,5 No.5 5. 3/4 ½ 38/40", "1.5|l|1.5|no|5|5|3/4|1/2|38|40|"},
+        {"38,40,42 1.5/2.5 1.5,2.5 1.2.3 1-2", "38|40|42|1.5|2.5|1.5|2.5|1|2|3|1|2|"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct buffer joined = {0};
@@ -68,7 +75,27 @@ TEST(words, a_query_matches_stems_and_a_last_prefix)
         {"english:red ca", "Red cakestand", true},
         {"english:red ca ", "Red cakestand", false},
         {"english:ca red", "Red cakestand", false},
-        {"english:red c", "Red cakestand", false},
+        {"english:red c", "Red cakestand", true},
+        {"english:red c ", "Red cakestand", false},
+        {"english:red m", "Red cakestand", false},
+        {"GERMAN:H\u00e4user ", "Haus", true},
+        {"english:1.5", "Soundbar 5.1", false},
+        {"english:5 l", "Bottle 1.5 l", false},
+        {"english:1,5l", "Bottle 1.5 l", true},
+        {"english:tshirt", "T-shirt", true},
+        {"english:tshirts ", "Red T Shirt", true},
+        {"english:tsh", "T-shirt", true},
+        {"english:t-shirt", "Tshirts", true},
+        {"english:usbc cable", "Cable USB-C", true},
+        {"english:usb-c cable", "Cable USBC", true},
+        {"english:cake stand", "CAKESTAND", true},
+        {"english:cake st", "CAKESTAND", true},
+        {"english:cakestand", "CAKE STAND", true},
+        {"english:stand cake", "CAKESTAND", false},
+        {"english:carpet", "Pet seat for a car", false},
+        {"english:tops", "Top", true},
+        {"none:tops", "Top secret", false},
+        {"english:shirt s ", "Shirt M", false},
         {"english:red mug", "Red cakestand", false},
         {"english:12", "Pack of 120", false},
         {"english:\u8336", "\u7dd1\u8336\u7897", true},
@@ -100,6 +127,40 @@ TEST(words, a_prefix_of_two_letters_matches_only_in_names)
     EXPECT(word_query_matches(&query, &sku));
 }
 
+TEST(words, a_query_matches_an_id_from_any_of_its_parts)
+{
+    static const struct {
+        const char *query, *id;
+        enum word_match match;
+    } cases[] = {
+        {"mug-red", "MUG-RED", WORD_MATCH_WHOLE},
+        {"MUGRED ", "MUG-RED", WORD_MATCH_WHOLE},
+        {"7", "7", WORD_MATCH_WHOLE},
+        {"mug-r", "MUG-RED", WORD_MATCH_PREFIX},
+        {"red ", "MUG-RED", WORD_MATCH_PREFIX},
+        {"8512", "85123A", WORD_MATCH_PREFIX},
+        {"85123 ", "85123A", WORD_MATCH_PREFIX},
+        {"123", "SKU-000123", WORD_MATCH_PREFIX},
+        {"100 ", "100-200", WORD_MATCH_PREFIX},
+        {"200", "100.200", WORD_MATCH_PREFIX},
+        {"8512 ", "85123A", WORD_MATCH_NONE},
+        {"85", "85123A", WORD_MATCH_NONE},
+        {"red", "SHREDDER", WORD_MATCH_NONE},
+        {"1.5", "15", WORD_MATCH_NONE},
+        {"-", "-", WORD_MATCH_NONE},
+        {"01a2b4", "01a2b420-ff76-78e3-8000-40e10fb87a5b", WORD_MATCH_PREFIX},
+        {"8000", "01a2b420-ff76-78e3-8000-40e10fb87a5b", WORD_MATCH_NONE},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct word_id query, id;
+        word_id_of(S(cases[i].query), &query);
+        word_id_of(S(cases[i].id), &id);
+        if (word_id_match(&query, &id) != cases[i].match) {
+            test_fail(__FILE__, __LINE__, "'%s' on '%s'", cases[i].query, cases[i].id);
+        }
+    }
+}
+
 TEST(words, a_bad_query_is_refused)
 {
     char text[2 * WORD_QUERY_BYTES_MAX];
@@ -122,6 +183,14 @@ static const char *random_text(struct rng *rng, const char *start,
     static const char *const words[] = {"tea",
                                         "teas",
                                         "teapot",
+                                        "pot",
+                                        "tea-pots",
+                                        "p",
+                                        "tet",
+                                        "1.5",
+                                        "tea-3",
+                                        "300",
+                                        "\u0447",
                                         "te",
                                         "t",
                                         "Battery",
@@ -147,7 +216,14 @@ static const char *random_text(struct rng *rng, const char *start,
 static void random_change(struct world *world, struct rng *rng)
 {
     char id[TEXT_BYTES], name[TEXT_BYTES], text[TEXT_BYTES];
-    (void)snprintf(id, sizeof id, "S%u", (unsigned)rng_below(rng, SKUS));
+    static const char *const ids[][2] = {{"", ""},
+                                         {"TEA-", ""},
+                                         {"00", "0-pot"},
+                                         {"3.", ".te"},
+                                         {"teapots-of-the-extraordinary-batteries-", ""}};
+    unsigned number = (unsigned)rng_below(rng, SKUS);
+    (void)snprintf(id, sizeof id, "%s%u%s", ids[number % 5][0], number,
+                   ids[number % 5][1]);
     const struct inventory_attribute attribute = {S("about"), INVENTORY_ATTRIBUTE_TEXT,
                                                   S(random_text(rng, "", text)), 0};
     struct inventory_command command = world_sku_command(id);
@@ -211,7 +287,7 @@ TEST(words, the_index_finds_what_a_look_at_every_sku_finds)
     struct rng rng = {1};
     uint32_t found = 0;
     world_open(&world);
-    for (unsigned step = 0; step < 600; step++) {
+    for (unsigned step = 0; step < 2000; step++) {
         char text[TEXT_BYTES];
         random_change(&world, &rng);
         if (step % 100 == 99) {
@@ -220,7 +296,7 @@ TEST(words, the_index_finds_what_a_look_at_every_sku_finds)
         found += expect_as_one_by_one(
             &world, S(random_text(&rng, step % 4 == 0 ? "none:" : "en:", text)));
     }
-    EXPECT(found > 600);
+    EXPECT(found > 2000);
     world_close(&world);
 }
 
@@ -242,9 +318,14 @@ static void note_relevance(void *context, const uint64_t *hashes,
 
 TEST(words, names_are_more_relevant_than_other_fields_and_words_than_prefixes)
 {
-    static const char *const ranked[][3] = {
-        {"A", "Tea", ""},       {"B", "Green teas", "Tea"},  {"C", "Teapot", ""},
-        {"D", "Sencha", "Tea"}, {"E", "Sencha", "Teahouse"}, {"F", "Mug", ""}};
+    static const char *const ranked[][3] = {{"TEA", "A long name without it", ""},
+                                            {"A", "Tea", ""},
+                                            {"B", "Green teas", "Tea"},
+                                            {"C", "Teapot", ""},
+                                            {"D", "Sencha", "Tea"},
+                                            {"E", "Sencha", "Teahouse"},
+                                            {"TEA-2", "Sencha leaves", ""},
+                                            {"F", "Mug", ""}};
     const struct eligibility_query query = {.limit = 1, .words = S("en:tea")};
     const size_t count = sizeof ranked / sizeof ranked[0];
     struct relevances all = {0};
