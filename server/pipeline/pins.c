@@ -58,11 +58,15 @@ static enum status reference_check(const struct stage_pins *self,
     struct stock_item *read = arena_copy(env->arena, out_item->read, sizeof *read);
     uint32_t queued;
     TRY(stage_allocated(read));
-    if (hash_index_find(&self->candidates->index, read->sku_hash, &queued)) {
+    bool known = hash_index_find(&self->candidates->index, read->sku_hash, &queued);
+    if (known) {
         read->candidate = self->candidates->queue[queued];
     } else {
         const struct recommend_ranked_item item = {.sku_hash = read->sku_hash};
         read->candidate.item = arena_copy(env->arena, &item, sizeof item);
+    }
+    if (self->verdicts->upsell->only_similar && (!known || read->candidate.fallback)) {
+        out_item->cause = DROP_FILTERED;
     }
     out_item->read = read;
     return stage_allocated(read->candidate.item);

@@ -300,7 +300,8 @@ static enum status next_after_tier(struct recommend_flow *flow)
     uint32_t size = batch_size(flow), queued = queued_count(flow),
              missing = missing_count(flow);
     uint32_t tier = flow->tier.end;
-    bool more = !flow->candidates.sources.truncated && !eligible_exhausted(flow);
+    bool more = !flow->candidates.sources.truncated && !flow->upsell.only_similar &&
+                !eligible_exhausted(flow);
     /* The batch waits for the next tier if it is certainly too small, or if that costs no round. */
     if (more && tier < tier_count(flow->plan.placement) &&
         (queued < missing || (queued < size && (usable_sources(flow, tier, tier + 1) &
@@ -321,11 +322,20 @@ static enum status next_after_tier(struct recommend_flow *flow)
     return queued_count(flow) > 0 ? check_batch(flow, size) : last_resort(flow);
 }
 
+/* The next tier may have begun before the seed was read. */
+static bool upsell_exhausted(const struct recommend_flow *flow)
+{
+    return flow->upsell.impossible ||
+           (flow->upsell.only_similar && flow->tier.first > 0 &&
+            (queued_count(flow) == 0 ||
+             flow->candidates.queue[checked_count(flow)].fallback));
+}
+
 static enum status next_for_placement(struct recommend_flow *flow)
 {
     bool late = budget_spent(&flow->budget) || flow->stock.batch_count >= BATCHES_MAX;
     bool truncated = flow->candidates.sources.truncated;
-    if (missing_count(flow) == 0 || late || flow->upsell.impossible) {
+    if (missing_count(flow) == 0 || late || upsell_exhausted(flow)) {
         return finish(flow, late);
     }
     if (truncated && !stage_pushes_down(&flow->plan) &&

@@ -57,9 +57,10 @@ static enum status upsell_start(void *stage, struct stage_env *env)
         UPSELL_PRICE_RATIO * nanos % NANOS);
     buffer_append_slice(&text, slice_from_string(prices));
     append_quoted(&text, slice_from_string(seed->price.currency));
-    if (seed->category_count > 0) {
+    self->only_similar = seed->category_count == 0;
+    for (uint32_t i = 0; i < seed->category_count; i++) {
         buffer_append_slice(&text, slice_from_string(" AND category = "));
-        append_quoted(&text, seed->categories[seed->category_count - 1]);
+        append_quoted(&text, seed->categories[i]);
     }
     self->text = arena_slice(env->arena, buffer_slice(&text));
     buffer_close(&text);
@@ -70,3 +71,9 @@ static enum status upsell_start(void *stage, struct stage_env *env)
 }
 
 const struct stage_ops stage_upsell_ops = {.start = upsell_start};
+
+bool upsell_admits(const struct stage_upsell *upsell, const struct stock_item *item)
+{
+    return !upsell->impossible && !(upsell->only_similar && item->candidate.fallback) &&
+           filter_match(upsell->filter, item->sku);
+}

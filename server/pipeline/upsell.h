@@ -12,7 +12,11 @@ struct stage_upsell {
 
     const struct filter *filter; /* NULL: none */
     struct slice text;
-    bool impossible; /* no seed has a price, so nothing is an upsell */
+    bool impossible;   /* no seed has a price, so nothing is an upsell */
+    bool only_similar; /* the seed has no category, so no fallback is like it */
 };
+
+/* Of a SKU that was read. A reference is not tested for similarity, since it has no candidate. */
+bool upsell_admits(const struct stage_upsell *upsell, const struct stock_item *item);
 
 #endif

@@ -16,9 +16,7 @@ static enum drop_cause ineligibility(const struct stage_upsell *upsell,
     if (!item->sellable) {
         return DROP_NOT_SELLABLE;
     }
-    return match->passes && !upsell->impossible && filter_match(upsell->filter, item->sku)
-               ? DROP_NONE
-               : DROP_FILTERED;
+    return match->passes && upsell_admits(upsell, item) ? DROP_NONE : DROP_FILTERED;
 }
 
 /* Pins that match stay in the verdict, and caps that are not reached leave it. */

@@ -200,6 +200,28 @@ TEST(recommend_rules, an_upsell_costs_more_but_at_most_twice_as_much_in_one_cate
     shop_close(&shop);
 }
 
+TEST(recommend_rules, an_upsell_keeps_to_the_whole_category_and_binds_pins)
+{
+    const struct slice men[] = {slice_from_string("Men"), slice_from_string("Shoes")},
+                       women[] = {slice_from_string("Women"), men[1]};
+    static const int64_t prices[] = {10, 15, 15, 30};
+    struct shop shop;
+    shop_open(&shop, 3);
+    shop.plan.placement = placement_at(PLACEMENT_UPSELL);
+    shop.plan.seeds = &shop.world.hashes[shop.order[0]];
+    shop.plan.seed_count = 1;
+    for (unsigned i = 0; i < 4; i++) {
+        struct inventory_sku *sku = &shop.world.sku[shop.order[i]];
+        sku->price = (struct inventory_money){"EUR", prices[i], 0};
+        sku->categories = i == 2 ? women : men;
+        sku->category_count = 2;
+    }
+    shop_rules(&shop, "{'name': 'p', 'pin': 1, 'items': 'sku_id = %s OR sku_id = %s'}",
+               id_at(&shop, 2), id_at(&shop, 3));
+    EXPECT_STRING(shop_ask(&shop), "1");
+    shop_close(&shop);
+}
+
 /* 1,000 rules of 36 tests each. The first three act. */
 static void shop_costly_rules(struct shop *shop)
 {
