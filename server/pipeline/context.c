@@ -79,8 +79,9 @@ static enum recommend_actions actions_wanted(const struct stage_env *env)
 int64_t context_cap_window_ms(const struct recommend_plan *plan)
 {
     const struct merchandising *document = plan->merchandising;
-    return document != NULL && document->rules != NULL ? document->rules->cap_window_ms
-                                                       : 0;
+    return document != NULL && document->rules != NULL && !plan->is_search
+               ? document->rules->cap_window_ms
+               : 0;
 }
 
 /* `member` is NULL for the actor. */

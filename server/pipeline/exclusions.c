@@ -41,10 +41,11 @@ static enum status exclusions_start(void *stage, struct stage_env *env)
 {
     struct stage_exclusions *self = stage;
     const struct recommend_plan *plan = env->plan;
-    const struct hash_list lists[] = {{plan->excluded, plan->excluded_count},
-                                      stage_page_skus(plan),
-                                      self->history->dismissed,
-                                      self->history->purchased};
+    const struct hash_list lists[] = {
+        {plan->excluded, plan->is_search ? 0 : plan->excluded_count},
+        stage_page_skus(plan),
+        self->history->dismissed,
+        self->history->purchased};
     uint32_t placement = plan->placement->exclusions;
     uint64_t *hashes = exclusions_alloc(self, env);
     TRY(stage_allocated(hashes));

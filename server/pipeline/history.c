@@ -24,6 +24,13 @@ static bool history_needed(const struct recommend_plan *plan)
            context_needs(plan, RECOMMEND_NEEDS_HISTORY);
 }
 
+static struct hash_list dismissed_of(const struct recommend_plan *plan,
+                                     const struct customer_context *customer)
+{
+    return (struct hash_list){customer->dismissed,
+                              plan->is_search ? 0 : customer->dismissed_count};
+}
+
 static enum status take_purchased(struct stage_history *self, struct arena *arena,
                                   const struct customer_actions *actions)
 {
@@ -71,7 +78,7 @@ static enum status take_customer(struct stage_history *self, const struct stage_
         self->personal = RECOMMEND_PERSONAL_WITHDRAWN;
         return STATUS_OK;
     }
-    self->dismissed = (struct hash_list){customer->dismissed, customer->dismissed_count};
+    self->dismissed = dismissed_of(plan, customer);
     if (plan->exclude_purchased && actions != NULL) {
         TRY(take_purchased(self, env->arena, actions));
     }
@@ -105,16 +112,15 @@ static enum status take_customer(struct stage_history *self, const struct stage_
 }
 
 /* Only what leaves items out. */
-static enum status take_stale(struct stage_history *self, struct arena *arena)
+static enum status take_stale(struct stage_history *self, const struct stage_env *env)
 {
     const struct stage_fallback *stale = self->fallback;
     if (stale->customer == NULL || stale->customer->personalization_withdrawn) {
         return STATUS_OK;
     }
-    self->dismissed =
-        (struct hash_list){stale->customer->dismissed, stale->customer->dismissed_count};
+    self->dismissed = dismissed_of(env->plan, stale->customer);
     self->impressions = stale->impressions;
-    return stale->actions != NULL ? take_purchased(self, arena, stale->actions)
+    return stale->actions != NULL ? take_purchased(self, env->arena, stale->actions)
                                   : STATUS_OK;
 }
 
@@ -212,7 +218,7 @@ static enum status history_start(void *stage, struct stage_env *env)
     } else if (plan->has_actor) {
         self->personal = RECOMMEND_PERSONAL_LATE;
         self->missing_shards = UINT64_C(1) << context_shard(plan, plan->actor);
-        TRY(take_stale(self, env->arena));
+        TRY(take_stale(self, env));
     } else {
         self->personal = RECOMMEND_PERSONAL_ANONYMOUS;
         self->clicks = (struct hash_list){plan->session_items, plan->session_item_count};

@@ -150,6 +150,8 @@ struct recommend_plan {
     struct slice filter_text; /* the same, for the SKU shards */
     struct slice
         query; /* packed words (shard/inventory/words.h) that `filter` also tests; or empty */
+    bool
+        is_search; /* the shopper typed the query: the cart, dismissals and caps hide nothing */
     bool filter_narrows; /* their index may find few matches: probe before searching */
     enum recommend_diversity diversity; /* SKUs of one value of it are a group */
     struct slice diversity_attribute;   /* which attribute or option */

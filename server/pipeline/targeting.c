@@ -7,14 +7,14 @@
 static bool rule_fits(const struct stage_history *history,
                       const struct recommend_plan *plan, const struct rule *rule)
 {
+    if (rule->action == RULE_CAP) {
+        return (!plan->only_exclusions || stage_fills_slots(plan)) && !plan->is_search &&
+               (history->consents || history->impressions.count > 0);
+    }
     if (plan->only_exclusions) {
         return rule->action == RULE_EXCLUDE;
     }
-    if (rule->action == RULE_PIN) {
-        return rule->position <= plan->count;
-    }
-    return rule->action != RULE_CAP || history->consents ||
-           history->impressions.count > 0;
+    return rule->action != RULE_PIN || rule->position <= plan->count;
 }
 
 /* Whether it matches for some shopper. */

@@ -120,6 +120,40 @@ def rules_act_only_on_matches(cluster):
         until(lambda each=each: refusal(each.Recommend, placement="search"))
 
 
+def a_search_finds_ids_and_other_spellings(cluster):
+    for node in cluster.nodes:
+        assert shown(node, query="tier3") == listed(node, query="TIER3") == ["TIER3"]
+        assert shown(node, query="shirt-m") == ["SHIRT-M"] and shown(node, query="bag149")[0] == "BAG149"
+        assert listed(node, query="draf") == ["DRAFT"]
+        assert shown(node, query="regency cake stand") == shown(node, query="regency c") == ["TIER3"]
+        assert shown(node, query="glassdome") == ["DOME"]
+        assert shown(node, query="Häusern", query_language="German") == ["HOUSE"]
+    assert refusal(cluster.nodes[0].RankItems, placement="search", sku_ids=["CUP"]) == "INVALID_ARGUMENT"
+
+
+def a_search_shows_what_recommendations_hide(cluster):
+    node = cluster.nodes[0]
+    cluster.ApplyMerchandising(spec={"rules": [{"name": "c", "cap": {"impressions": 1, "window": {"seconds": 600}}}]})
+    buy(cluster, "RETURN", "DOME")
+    for kind in "DISMISS", "RETURN", "IMPRESSION":
+        cluster.RecordEvents(events=[{"event_id": kind, "kind": f"EVENT_KIND_{kind}", "customer_id": kind,
+                                      "sku_id": "DOME"}])
+    for fields in {"cart": ["DOME"]}, *({"customer_id": kind} for kind in ("DISMISS", "RETURN", "IMPRESSION")):
+        until(lambda fields=fields: shown(node, query="dome", placement="trending", **fields) == [])
+        assert shown(node, query="dome", **fields) == ["DOME"], fields
+    cluster.ApplyMerchandising(spec={})
+
+
+def an_upsell_without_a_category_shows_only_similar_skus(cluster):
+    node = cluster.nodes[0]
+    for each in sku("VASE", "Tall vase", 30), sku("VASE2", "Tall crystal vase", 50), sku("DRILL", "Drill", 40):
+        cluster.UpsertSku(sku=each)
+    for items in "sku_id = NONE", "sku_id = DRILL", "name = Drill":
+        cluster.ApplyMerchandising(spec={"rules": [{"name": "p", "items": items, "pin": 1}]})
+        assert shown(node, placement="upsell", seeds=["VASE"]) == ["VASE2"], items
+    cluster.ApplyMerchandising(spec={})
+
+
 def a_new_sku_finds_its_like_and_their_buyers(cluster):
     fresh = sku("TIER2", "REGENCY CAKESTAND 2 TIER", 8)
     del fresh["release_time"]
@@ -169,6 +203,9 @@ if __name__ == "__main__":
     run(evidence_orders_matches_with_consent, everybody)
     run(a_broad_search_is_full_whatever_else_restricts_it, everybody)
     run(rules_act_only_on_matches, everybody)
+    run(a_search_finds_ids_and_other_spellings, everybody)
+    run(a_search_shows_what_recommendations_hide, everybody)
+    run(an_upsell_without_a_category_shows_only_similar_skus, everybody)
     run(a_new_sku_finds_its_like_and_their_buyers, everybody)
     run(new_follows_release_times, everybody)
     run(results_are_the_same_after_a_split, everybody)

@@ -19,7 +19,9 @@ souk_at 2 rec ann --query 'cakes' > "$folder/rec.txt" 2>&1
 grep -q 'matches the query; you bought it' "$folder/rec.txt" || fail "rec --query: $(cat "$folder/rec.txt")"
 [ "$(souk_at 2 sku list --query 'Häusern' --language german --filter 'price > 1' -o json | jq -c '[.skus[].sku_id]')" = '["HOUSE"]' ] ||
   fail "sku list --query"
-echo "ok - souk rec and souk sku list search"
+[ "$(souk_at 2 page --placements trending:1,search --query 'Häusern' --language German --seed HOUSE -o json |
+  jq -c '[.placements[].items | length], .placements[1].items[0].sku_id' | tr -d '\n')" = '[1,1]"HOUSE"' ] || fail "page --query"
+echo "ok - souk rec, souk sku list and souk page search"
 
 releases_at() { souk_at "$1" sku list -o json | jq -c '.skus[] | select(.release_time) | [.sku_id, .release_time]' | sort; }
 souk_at 1 sku put HOUSE --release 2020-02-03 > /dev/null

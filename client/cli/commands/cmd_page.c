@@ -51,7 +51,18 @@ bool bind_page_placements(const struct binding_input *input)
     return binding_set(input, placements);
 }
 
-/* As in souk rec, the item at hand is left out. */
+/* The placement that gets the query. */
+static json_t *page_searched(const json_t *placements)
+{
+    for (size_t i = 0; i < json_array_size(placements); i++) {
+        if (field_is(json_array_get(placements, i), "placement", "search")) {
+            return json_array_get(placements, i);
+        }
+    }
+    return json_array_get(placements, 0);
+}
+
+/* As in souk rec, the item at hand is left out, except in a search. */
 bool page_check(struct cli *cli, json_t *request)
 {
     const json_t *placements = json_object_get(request, "placements");
@@ -60,9 +71,22 @@ bool page_check(struct cli *cli, json_t *request)
         cli_usage(cli, "give --placements, --content or both");
         return false;
     }
+    const char *query = cli_option(cli, "query"), *language = cli_option(cli, "language");
+    json_t *searched = query != NULL ? page_searched(placements) : NULL;
+    if (searched == NULL && (query != NULL || language != NULL)) {
+        cli_usage(cli, "%s",
+                  query != NULL ? "--query needs --placements, such as search:20"
+                                : "--language needs --query");
+        return false;
+    }
+    if (searched != NULL) {
+        output_text(searched, "query", query);
+        output_text(searched, "query_language", language != NULL ? language : "");
+    }
     for (size_t i = 0; at_hand && i < json_array_size(placements); i++) {
-        json_object_set_new(json_array_get(placements, i), "exclude_current",
-                            json_true());
+        json_t *placement = json_array_get(placements, i);
+        json_object_set_new(placement, "exclude_current",
+                            json_boolean(placement != searched));
     }
     return rec_check_actor(cli, request);
 }

@@ -303,6 +303,9 @@ static enum status recommend_query_text(struct recommend_run *run,
     plan->filter = recommend_wanted_match;
     plan->filter_context = arena_copy(run->edge.arena, &wanted, sizeof wanted);
     plan->filter_narrows = !searches;
+    /* A document may define `search` with other sources. */
+    plan->is_search = searches || strcmp(plan->placement_name,
+                                         placement_at(PLACEMENT_SEARCH)->name) == 0;
     return plan->filter_context != NULL ? STATUS_OK : recommend_memory("query", problem);
 }
 
@@ -538,6 +541,13 @@ enum status recommend_intake_rank(struct recommend_run *run,
     recommend_plan_init(&run->plan, service->map);
     source_options_set(&run->plan, service);
     TRY(recommend_placement(run, request->placement, PLACEMENT_FOR_YOU, problem));
+    if (context_needs(&run->plan, RECOMMEND_NEEDS_QUERY)) {
+        return problem_set(
+            problem, STATUS_INVALID, "placement",
+            "placement: '%.64s' needs a query, and a ranking has none; rank by "
+            "another placement, such as for-you",
+            run->plan.placement_name);
+    }
     if (request->actor_case == SOUK__V1__RANK_ITEMS_REQUEST__ACTOR_CUSTOMER_ID) {
         TRY(recommend_actor(run, "customer_id", request->customer_id,
                             SERVICE_ACTOR_CUSTOMER, problem));

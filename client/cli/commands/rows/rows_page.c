@@ -12,6 +12,7 @@ static const struct command rows[] = {
      "souk call RecommendPage.\n",
      "  souk page C-00017 --placements for-you:8,trending:4 --content hero\n"
      "  souk page --visitor cookie-88 --seed MUG-RED --placements bought-together:3,similar:6\n"
+     "  souk page C-00017 --query 'green tea' --placements search:20,for-you:4\n"
      "  souk page C-00017 --content mail-top,mail-bottom -o json\n",
      {{"placements", "PLACEMENT[:N],...", "up to 20 placements, each with its number of items (10)", BIND("placements", bind_page_placements)},
       {"content", "SLOT,...", "up to 20 content slots of the merchandising document", BIND("content_slots", bind_ids, 1, PAGE_PARTS_MAX)},
@@ -20,6 +21,8 @@ static const struct command rows[] = {
       {"profile", "PROFILE", "use the history and preferences of this sub-profile of the customer", BIND("profile_id")},
       {"session", "SKU,SKU...", "the session so far, oldest first, up to " REC_TEXT(REC_IDS_MAX), BIND("session_items", bind_ids, 1, REC_IDS_MAX)},
       {"seed", "SKU,SKU...", "context items, such as a product page, up to " REC_TEXT(REC_SEEDS_MAX), BIND("seeds", bind_ids, 1, REC_SEEDS_MAX)},
+      {"query", "WORDS", "search words, for the placement search or else the first one"},
+      {"language", "LANGUAGE", "of --query, such as german or none (the node's query_language)"},
       {"cart", "SKU,SKU...", "SKUs to exclude; the seeds of bought-together if there are no others", BIND("cart", bind_ids, 1, REC_IDS_MAX)},
       {"location", "LOCATION,...", "require stock at these locations and prefer their trends (all)", BIND("stock.location_ids", bind_ids, 1, REC_IDS_MAX)},
       {"stock", "MODE", "verified (default), indexed, none", BIND("stock.mode", bind_enum, .prefix = "STOCK_MODE_", .words = "verified, indexed or none")},
