@@ -11,15 +11,31 @@ uint64_t products_term(const struct recommend_plan *plan, const struct inventory
                : 0;
 }
 
+bool products_excludes(const struct stage_products *products,
+                       const struct recommend_plan *plan, const struct inventory_sku *sku)
+{
+    uint64_t product = products_term(plan, sku);
+    return product != 0 &&
+           (hash_list_has_sorted(products->excluded, product) ||
+            (products->parents.count > 0 &&
+             hash_list_has_sorted(products->parents,
+                                  hash64(sku->product_id, plan->map->hash_seed))));
+}
+
 static void products_publish(struct stage_products *self)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < self->exclusions->skus.count; i++) {
+    const struct hash_list skus = self->exclusions->skus,
+                           dismissed = self->exclusions->history->dismissed;
+    uint32_t count = 0, parents = 0;
+    for (uint32_t i = 0; i < skus.count; i++) {
         if (self->of_excluded[i] != 0) {
             self->sorted[count++] = self->of_excluded[i];
+        } else if (hash_list_has(dismissed, skus.hashes[i])) {
+            self->sorted[skus.count - ++parents] = skus.hashes[i];
         }
     }
     self->excluded = hash_list_sort(self->sorted, count);
+    self->parents = hash_list_sort(self->sorted + skus.count - parents, parents);
     self->version++;
 }
 
@@ -55,8 +71,9 @@ static enum status products_start(void *stage, struct stage_env *env)
     struct stage_products *self = stage;
     const struct recommend_plan *plan = env->plan;
     const struct hash_list excluded = self->exclusions->skus;
-    if (env->late || plan->given_count > 0 || self->of_excluded != NULL ||
-        excluded.count == 0 || !products_in_batch(self->stock, plan)) {
+    if (env->late || (plan->given_count > 0 && !stage_fills_slots(plan)) ||
+        self->of_excluded != NULL || excluded.count == 0 ||
+        !products_in_batch(self->stock, plan)) {
         return STATUS_OK;
     }
     TRY(STAGE_NEW_ZEROED(env, self->of_excluded, 2 * (size_t)excluded.count));

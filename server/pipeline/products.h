@@ -12,7 +12,9 @@ struct stage_products {
     const struct stage_stock *stock;
 
     struct hash_list excluded; /* product terms, sorted */
-    uint32_t version;          /* grows with every change of them */
+    struct hash_list
+        parents;      /* dismissed ids that have no product and may name one, sorted */
+    uint32_t version; /* grows with every change of them */
 
     uint64_t *of_excluded; /* one term per excluded SKU, or 0; NULL until needed */
     uint64_t *sorted;
@@ -21,6 +23,10 @@ struct stage_products {
 
 /* The term of the SKU's product (shard/inventory/sku_term.h); 0 if it has none or `sku` is NULL. */
 uint64_t products_term(const struct recommend_plan *plan,
+                       const struct inventory_sku *sku);
+/* Whether the SKU's product is excluded. */
+bool products_excludes(const struct stage_products *products,
+                       const struct recommend_plan *plan,
                        const struct inventory_sku *sku);
 /* Whether an item of the current batch that may be shown has a product. */
 bool products_in_batch(const struct stage_stock *stock,

@@ -101,7 +101,7 @@ enum drop_cause shortlist_check(const struct shortlist *list,
         return item->cause;
     }
     uint64_t product = products_term(plan, item->read->sku);
-    if (product != 0 && (hash_list_has_sorted(products->excluded, product) ||
+    if (product != 0 && (products_excludes(products, plan, item->read->sku) ||
                          page_shows(plan, product))) {
         return DROP_EXCLUDED;
     }

@@ -4,32 +4,57 @@
 #include "shard/merchandising/document.h"
 #include "shard/merchandising/segment.h"
 
-/* NULL if its owner did not reply. */
+/* NULL if there is no such SKU, or if its owner did not reply. */
 static const struct stock_item *slots_featured(const struct stage_slots *self,
                                                uint64_t sku_hash)
 {
     const struct stock_batch *batch = &self->stock->first;
     for (uint32_t i = batch->reference_count; i < batch->count; i++) {
         if (batch->items[i].sku_hash == sku_hash) {
-            return batch->items[i].stock != NULL ? &batch->items[i] : NULL;
+            return batch->items[i].sku != NULL ? &batch->items[i] : NULL;
         }
     }
     return NULL;
 }
 
-/* Unlike the match stage, this also tests a SKU that is sold out. Only exclude rules are selected. */
-static bool featured_is_hidden(const struct stage_slots *self,
-                               const struct stock_item *item)
+/* Whether an earlier slot features the SKU or its product. */
+static bool featured_before(const struct stage_slots *self,
+                            const struct recommend_plan *plan,
+                            const struct stock_item *item)
+{
+    uint64_t product = plan->separate_variants ? 0 : products_term(plan, item->sku);
+    for (uint32_t i = 0; i < self->count; i++) {
+        const struct stock_item *earlier = self->results[i].featured;
+        if (earlier == item || (earlier != NULL && product != 0 &&
+                                products_term(plan, earlier->sku) == product)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Unlike the match stage, this also tests a SKU that is sold out. Only exclude rules and caps are selected. */
+static bool rules_hide(const struct stage_slots *self, const struct stage_env *env,
+                       const struct stock_item *item)
 {
     const struct stage_targeting *targeting = self->targeting;
     struct visit visit = targeting->visit;
     uint16_t matched[RULES_MAX];
+    if (targeting->rules == NULL) {
+        return false;
+    }
     visit_set_item(&visit, item->sku, item->stock->available);
-    return hash_list_has(self->history->dismissed, item->sku_hash) ||
-           !preferences_allow(targeting->preferences, item->sku) ||
-           (targeting->rules != NULL &&
-            rules_match(targeting->rules, &targeting->selected, &visit, item->sku,
-                        matched) > 0);
+    uint32_t count =
+        rules_match(targeting->rules, &targeting->selected, &visit, item->sku, matched);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct rule *rule = &targeting->rules->entries[matched[i]];
+        if (rule->action == RULE_EXCLUDE ||
+            impressions_since(self->impressions, env->plan, item,
+                              env->wall_ms - rule->window_ms) >= rule->impressions) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool choice_applies(const struct stage_slots *self, const struct stage_env *env,
@@ -49,7 +74,16 @@ static bool choice_applies(const struct stage_slots *self, const struct stage_en
     if (item == NULL || (choice->require_stock && !item->stock->sellable)) {
         return false;
     }
-    if (item->sku != NULL && featured_is_hidden(self, item)) {
+    if (featured_before(self, env->plan, item)) {
+        return false;
+    }
+    if (hash_list_has_sorted(self->exclusions->skus, item->sku_hash) ||
+        products_excludes(self->products, env->plan, item->sku)) {
+        result->personal |= self->history->consents && self->history->dismissed.count > 0;
+        return false;
+    }
+    if (!preferences_allow(self->targeting->preferences, item->sku) ||
+        rules_hide(self, env, item)) {
         result->personal |= self->history->consents;
         return false;
     }

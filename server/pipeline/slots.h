@@ -4,7 +4,7 @@
 #define SOUK_SERVER_PIPELINE_SLOTS_H
 
 #include "server/pipeline/experiment.h"
-#include "server/pipeline/stock.h"
+#include "server/pipeline/impressions.h"
 #include "shard/merchandising/content_slots.h"
 
 struct slot_result {
@@ -17,7 +17,10 @@ struct slot_result {
 struct stage_slots {
     const struct stage_history *history;
     const struct stage_targeting *targeting;
+    const struct stage_exclusions *exclusions;
     const struct stage_stock *stock;
+    const struct stage_products *products;
+    const struct stage_impressions *impressions;
 
     struct slot_result *results; /* one per slot of the plan */
     uint32_t count;              /* so far */

@@ -60,7 +60,8 @@ enum stage_group {
     X(eligible,    ON_DEMAND, ELIGIBLE,  IN(tier) IN(candidates) IN(pushdown)) \
     X(fetch,       ON_DEMAND, ELIGIBLE,  IN(candidates) IN(pins) IN(pushdown)) \
     X(catalogue,   ON_DEMAND, CATALOGUE, IN(selection) IN(pushdown)) \
-    X(slots,       ON_DEMAND, RANK,      IN(history) IN(targeting) IN(stock)) \
+    X(slots,       ON_DEMAND, RANK,      IN(history) IN(targeting) IN(exclusions) \
+                                         IN(stock) IN(products) IN(impressions)) \
     X(answer,      ON_DEMAND, DONE,      IN(history) IN(enrollment) IN(seeds) \
                                          IN(targeting) IN(exclusions) IN(candidates) \
                                          IN(pins) IN(selection) IN(eligible))

@@ -107,7 +107,7 @@ static double item_reach(struct stage_verdicts *self, const struct recommend_pla
     struct checked_item *item = &self->items[index];
     uint64_t product = products_term(plan, item->read->sku);
     double position = HUGE_VAL;
-    if (product != 0 && hash_list_has_sorted(self->products->excluded, product)) {
+    if (products_excludes(self->products, plan, item->read->sku)) {
         return position;
     }
     item->product = plan->separate_variants ? 0 : product;

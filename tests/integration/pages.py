@@ -88,6 +88,30 @@ def content_follows_the_shopper_the_context_and_the_stock():
     assert hero().name == hero(stock={"mode": "STOCK_MODE_NONE"}).name == "default"
 
 
+def content_features_only_what_a_placement_could_show():
+    def slot(name, *skus):
+        return {"name": name, "content": [{"name": sku.lower(), "featured_sku_id": sku} for sku in skus]}
+
+    def featured(**fields):
+        return [each.featured_sku_id for each in THIRD.RecommendPage(content_slots=["top", "low"], **fields).content]
+
+    FIRST.ApplyMerchandising(spec={
+        "content_slots": [slot("top", "NO-SUCH", "SHIRT-A", "C1"), slot("low", "SHIRT-A", "SHIRT-B", "C1", "C2")],
+        "rules": [{"name": "c", "cap": {"impressions": 2, "window": {"seconds": 600}}}]})
+    assert featured() == ["SHIRT-A", "C1"]
+    assert featured(separate_variants=True) == ["SHIRT-A", "SHIRT-B"]
+    assert featured(cart=["SHIRT-C"]) == ["C1", "C2"] and featured(cart=["C1"]) == ["SHIRT-A", "C2"]
+    assert featured(cart=["SHIRT-A"], separate_variants=True) == ["C1", "SHIRT-B"]
+    for dismissed in "SHIRT-D", "SHIRT":
+        record("DISMISS", visitor_id=dismissed, sku_id=dismissed)
+        assert featured(visitor_id=dismissed) == featured(visitor_id=dismissed, separate_variants=True) == ["C1", "C2"]
+        assert not ids(FIRST.Recommend(placement="trending", visitor_id=dismissed, filter="product_id = SHIRT"))
+    for sku in "SHIRT-A", "SHIRT-E":
+        assert featured(visitor_id="tired") == ["SHIRT-A", "C1"]
+        record("IMPRESSION", visitor_id="tired", sku_id=sku)
+    assert featured(visitor_id="tired") == ["C1", "C2"]
+
+
 def content_is_tested_and_reported_like_a_placement():
     FIRST.ApplyMerchandising(spec={
         "content_slots": [{"name": "hero", "content": [{"name": "bold"}, {"name": "plain"}]}],
@@ -123,5 +147,6 @@ def bad_requests_are_refused():
 set_up()
 for case in (rules_fetch_their_matches_on_every_node, a_shirt_in_five_sizes_is_shown_as_often_as_its_cap,
              a_page_has_no_product_twice, content_follows_the_shopper_the_context_and_the_stock,
-             content_is_tested_and_reported_like_a_placement, bad_requests_are_refused):
+             content_features_only_what_a_placement_could_show, content_is_tested_and_reported_like_a_placement,
+             bad_requests_are_refused):
     run(case)

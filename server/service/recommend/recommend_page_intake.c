@@ -128,7 +128,7 @@ static enum status slot_intake(struct page_call *call, size_t index,
     return STATUS_OK;
 }
 
-/* Gives the part the featured SKUs to read, under the exclude rules for all placements. */
+/* Gives the part the featured SKUs to read, under the exclude rules and caps for all placements. */
 static enum status slots_intake(struct page_call *call, struct page_part *part,
                                 struct problem *problem)
 {
