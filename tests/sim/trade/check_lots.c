@@ -55,6 +55,18 @@ static const char *serials_follow(const struct trade_step *step)
     return NULL;
 }
 
+static int64_t apart(const int64_t *buckets)
+{
+    return buckets[STOCK_BUCKET_DAMAGED] + buckets[STOCK_BUCKET_QUALITY_CONTROL];
+}
+
+static bool lot_is_sellable(const struct trade_step *step, unsigned number)
+{
+    const struct trade_lot *lot = &step->level->lots[number];
+    return lot->on_hand > apart(step->before) ||
+           (lot->sellable > 0 && step->level->lots_vague_index == 0);
+}
+
 static const char *lots_shipment(const struct trade_step *step, unsigned lot)
 {
     int64_t units =
@@ -70,8 +82,7 @@ static const char *lots_shipment(const struct trade_step *step, unsigned lot)
     for (unsigned earlier = 1;
          step->sku == TRADE_SKU_LOTS && earlier < (lot != 0 ? lot : TRADE_LOTS);
          earlier++) {
-        if (step->level->lots[earlier].sellable > 0 &&
-            step->level->lots_vague_index == 0) {
+        if (lot_is_sellable(step, earlier)) {
             return "it leaves a lot that expires earlier";
         }
     }
@@ -93,6 +104,17 @@ static void lots_resume(const struct trade_step *step)
     }
 }
 
+/* A late write-off may take back a guess whole and make it anew, units that are set apart
+ * included. Its corrections move only on_hand, so they do not show which of a lot's units those are. */
+static bool step_guesses_anew(const struct trade_step *step)
+{
+    const struct inventory_command *command =
+        step->call != NULL ? &step->call->command : NULL;
+    return step->movement->reason == STOCK_REASON_CORRECTION && apart(step->after) > 0 &&
+           command != NULL && command->kind == INVENTORY_STOCK_ADJUST &&
+           command->stock_adjust.occurred_ms != 0 && command->stock_adjust.delta < 0;
+}
+
 const char *lots_step(const struct trade_step *step, bool ships_from_stock)
 {
     unsigned number = world_number(step->movement->trace.lot);
@@ -102,6 +124,9 @@ const char *lots_step(const struct trade_step *step, bool ships_from_stock)
     lot->on_hand +=
         step->after[STOCK_BUCKET_ON_HAND] - step->before[STOCK_BUCKET_ON_HAND];
     lot->sellable += sellable(step->after) - sellable(step->before);
+    if (step_guesses_anew(step)) {
+        lot->sellable = 0;
+    }
     if (fault == NULL && lot->on_hand < 0) {
         fault = "it takes more units than the lot has";
     }

@@ -115,7 +115,8 @@ struct trade_fact {
 };
 
 struct trade_lot {
-    int64_t on_hand, sellable;
+    int64_t on_hand;
+    int64_t sellable; /* at least */
 };
 
 struct trade_level {
