@@ -17,7 +17,7 @@
  * the promotion gets a limit later, quotes therefore know to add up the stripes, and they sign what
  * is left of the limit.
  *
- * A reopened order may give its use back after it has been archived. The archive is on disk, and after a split
+ * An order may be reopened after its use has been archived. The archive is on disk, and after a split
  * it may be another shard's, so the state is not acknowledged until the row is back (redemption_recall.c):
  *
  *     STATE -> SEARCH, shard by shard --> FOUND -> DROP -> ABSENT -> ACK
@@ -147,6 +147,8 @@ void hold_price_allow_stripes(struct inventory *inventory, const struct hold_row
                               uint64_t key);
 /* Level 3. An order that is back from the ledger gets those shares again. */
 void hold_price_revive(struct inventory *inventory, struct hold_row *hold);
+/* Tells the promotions of an order that has become COMMITTED again. */
+void hold_price_reopened(struct inventory *inventory, struct hold_row *hold);
 bool hold_price_promoted(const struct hold_row *hold);
 /* Whether the share is a promotion's, and the hold has units that it discounts. */
 bool hold_price_uses(const struct inventory *inventory, const struct hold_row *hold,

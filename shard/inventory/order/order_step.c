@@ -197,6 +197,7 @@ static void step_reopen(struct inventory *inventory, struct hold_row *hold)
     hold->state = HOLD_STATE_COMMITTED;
     hold->owner->open_count++;
     inventory->holds_open++;
+    hold_price_reopened(inventory, hold);
 }
 
 static void step_announce(struct inventory *inventory, struct hold_row *hold,

@@ -121,6 +121,37 @@ void hold_price_revive(struct inventory *inventory, struct hold_row *hold)
     free(first_lines);
 }
 
+static bool share_of_promotion(const struct inventory *inventory,
+                               const struct hold_row *hold,
+                               const struct hold_share *share)
+{
+    struct price_reader reader;
+    struct price_item item;
+    for (prices_open(&reader, hold->prices); prices_next(&reader, &item);) {
+        if (item_of(inventory, &item, share->sku_hash)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The shards of its SKUs learn all that they need from the step. */
+void hold_price_reopened(struct inventory *inventory, struct hold_row *hold)
+{
+    if (!hold_price_promoted(hold)) {
+        return;
+    }
+    struct hold_home *home = hold->home;
+    hold_home_changed(inventory, hold);
+    for (uint32_t i = 0; i < home->share_count; i++) {
+        struct hold_share *share = &home->shares[i];
+        if (share->acked + 1 == home->version &&
+            !share_of_promotion(inventory, hold, share)) {
+            share->acked = home->version;
+        }
+    }
+}
+
 /* The item's units that the hold has, or has shipped. Those beyond the quoted quantity came later, by a
  * merge or an edit, and have no frozen price. From feature level 3 on they are the first to be cancelled,
  * whichever line the cancellation took them from. */

@@ -19,18 +19,15 @@ static void recall_send(struct inventory *inventory,
     hold_mail_put(inventory, INVENTORY_HOLD_STATE, to_hash, &message);
 }
 
-/* Whether an old order gives its use back. One from the ledger has no request time. Half the period
+/* Whether an old order has changed. One from the ledger has no request time. Half the period
  * leaves room for any skew. */
 static bool recall_may_be_needed(const struct inventory *inventory,
                                  const struct inventory_hold_message *message)
 {
-    struct price_reader reader;
-    struct price_item item;
-    prices_open(&reader, message->prices);
     bool order = message->state == HOLD_STATE_COMMITTED ||
                  message->state == HOLD_STATE_FULFILLED ||
                  message->state == HOLD_STATE_CANCELLED;
-    return state_level_3(inventory) && order && !prices_next(&reader, &item) &&
+    return state_level_3(inventory) && order &&
            message->request_ms <= inventory->log_ms - REDEMPTION_FINAL_MS / 2;
 }
 

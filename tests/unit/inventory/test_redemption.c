@@ -479,12 +479,57 @@ TEST(redemption, archived_uses_count_against_limits)
     shop_close(shop);
 }
 
-static void reopen(struct shop *shop, struct inventory_hold_id id)
+static struct inventory_command reopen_command(struct shop *shop,
+                                               struct inventory_hold_id id)
 {
     struct inventory_command undo = shop_order_command(shop, id, "unship A:1");
     undo.order.copy = arena_slice(&shop->shards.arena,
                                   shop_get(shop, INVENTORY_QUERY_ORDER, id)->order_copy);
-    EXPECT_OK(shop_ask(shop, undo));
+    return undo;
+}
+
+static void reopen(struct shop *shop, struct inventory_hold_id id)
+{
+    EXPECT_OK(shop_ask(shop, reopen_command(shop, id)));
+}
+
+static void expect_use(struct shop *shop, struct inventory_hold_id id,
+                       enum hold_state state, bool given_back)
+{
+    struct redemption *found;
+    EXPECT_EQ(listed(shop, (struct redemption_query){.hold_id = id}, &found), 1);
+    EXPECT_EQ(found[0].state, state);
+    EXPECT_EQ(found[0].given_back, given_back);
+}
+
+TEST(redemption, a_use_follows_its_reopened_order)
+{
+    const struct deal once = {.buyer = 1, .per_customer = 1};
+    for (unsigned round = 0; round < 4; round++) {
+        struct shop *shop = level_3_open(round % 2 == 0 ? 1 : 4);
+        const struct inventory_hold_id id = ship(shop, "C:1 A:1", once, "");
+        if (round >= 2) {
+            archive(shop);
+        }
+        reopen(shop, id);
+        expect_use(shop, id, HOLD_STATE_COMMITTED, false);
+        EXPECT_STATUS(shop_ask(shop, priced(shop, "A:1", once)),
+                      STATUS_PROMOTION_EXHAUSTED);
+        EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, id));
+        expect_use(shop, id, HOLD_STATE_FULFILLED, false);
+        reopen(shop, id);
+        EXPECT_OK(shop_change(shop, INVENTORY_HOLD_CANCEL, id));
+        expect_use(shop, id, HOLD_STATE_CANCELLED, true);
+
+        const struct inventory_hold_id next = ship(shop, "A:1", once, "");
+        reopen(shop, next);
+        EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, next));
+        EXPECT_OK(shop_order(shop, next, "return A:1"));
+        expect_use(shop, next, HOLD_STATE_FULFILLED, false);
+        EXPECT_EQ(uses(shop, "first", 1).by_buyer, 1);
+        EXPECT_EQ(shards_unsettled(&shop->shards), 0);
+        shop_close(shop);
+    }
 }
 
 TEST(redemption, an_archived_use_is_given_back_once)
@@ -553,7 +598,8 @@ TEST(redemption, archived_uses_are_given_back_despite_splits_lost_messages_and_r
             EXPECT_EQ(uses(shop, "first", 1).total, 3 - i);
             EXPECT_EQ(uses(shop, "first", 1).by_buyer, 3 - i);
         }
-        reopen(shop, ids[3]);
+        struct inventory_command undo = reopen_command(shop, ids[3]);
+        EXPECT_OK(shards_apply(&shop->shards, &undo)->status);
         struct inventory_command cancel =
             world_change_command(INVENTORY_HOLD_CANCEL, ids[3]);
         EXPECT_OK(shards_apply(&shop->shards, &cancel)->status);
@@ -745,7 +791,8 @@ static void put_recall(FILE *out)
     (void)ship(shop, "A:1", (struct deal){8, 9, 0}, "");
     archive(shop);
     split_below_first(shop);
-    reopen(shop, id);
+    struct inventory_command undo = reopen_command(shop, id);
+    EXPECT_OK(shards_apply(shards, &undo)->status);
     struct inventory_command cancel = world_change_command(INVENTORY_HOLD_CANCEL, id);
     EXPECT_OK(shards_apply(shards, &cancel)->status);
     for (shards_pull(shards); shards->parcel_count > 0; shards_pull(shards)) {
