@@ -136,6 +136,7 @@ struct part_row {
     bool allow_backorder;  /* false at feature level 1 */
     uint64_t unreported;   /* number of a report that the home has not confirmed */
     uint8_t report;
+    bool reporting; /* it is among parts_reporting */
     uint64_t version;
     int64_t create_ms;
     int64_t expire_ms;

@@ -286,6 +286,7 @@ struct inventory {
     struct map parts;
     struct map part_requests;
     uint64_t parts_undecided; /* TENTATIVE */
+    uint64_t parts_reporting; /* with backorders that their home has not confirmed */
     struct map prepared;      /* steps, as a participant */
     struct redemptions redemptions;
     struct refusals refusals;

@@ -73,7 +73,10 @@ void hold_ask_plan(struct inventory *inventory, struct part_row *part)
 {
     heap_remove(&inventory->asks, &part->ask);
     part->asked = 0;
-    if (part->unreported != 0 && part->state != HOLD_STATE_TENTATIVE) {
+    inventory->parts_reporting -= part->reporting;
+    part->reporting = part->unreported != 0 && part->state != HOLD_STATE_TENTATIVE;
+    inventory->parts_reporting += part->reporting;
+    if (part->reporting) {
         part->ask_ms = 0; /* the question carries the report */
         heap_push(&inventory->asks, &part->ask);
         return;

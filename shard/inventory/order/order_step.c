@@ -179,6 +179,12 @@ static void step_count(struct hold_line_row *line,
     }
 }
 
+static bool step_reopens(const struct order_step *step)
+{
+    return step->hold->end_ms != 0 && step->item_count > 0 &&
+           step->items[0].action == ORDER_UNSHIP;
+}
+
 /* An order that has ended is COMMITTED again. Its lines now count what its state implied. */
 static void step_reopen(struct inventory *inventory, struct hold_row *hold)
 {
@@ -236,8 +242,7 @@ static void step_announce(struct inventory *inventory, struct hold_row *hold,
 static void step_apply(struct inventory *inventory, const struct order_step *step)
 {
     struct hold_row *hold = step->hold;
-    if (hold->end_ms != 0 && step->item_count > 0 &&
-        step->items[0].action == ORDER_UNSHIP) {
+    if (step_reopens(step)) {
         step_reopen(inventory, hold);
     }
     step_append_lines(inventory, step);
@@ -288,6 +293,12 @@ void order_step_begin(struct inventory *inventory, struct order_step *step,
     step->phase = ORDER_PHASE_PREPARE;
     step->ask = hold_home_asker(inventory, inventory->apply.kind);
     step_choose_peers(inventory, step, arena);
+    /* Only the state CANCELLED frees the units on other shards. A step with participants waits for that. */
+    if (step->peer_count == 0 && step_reopens(step) &&
+        hold->state == HOLD_STATE_CANCELLED && !hold_home_acked(hold)) {
+        outcome_refuse(out, STATUS_STOCK_CONTENDED, INVENTORY_FIELD_HOLD_ID);
+        return;
+    }
     step_keep(inventory, hold, step->peer_count > 0);
     order_items_hold(inventory, step, STOCK_REASON_HOLD);
     if (step->peer_count == 0) {

@@ -418,7 +418,7 @@ static void read_counters(const struct inventory *inventory,
         .holds_expired = inventory->holds_expired,
         .holds_unsettled = inventory->outbox.count + inventory->parts_undecided +
                            inventory->steps.count + inventory->prepared.count +
-                           inventory->sales.outbox.count,
+                           inventory->sales.outbox.count + inventory->parts_reporting,
         .movements = inventory->movement_count,
         .requests = inventory->requests.count,
         .request_bytes = inventory->request_bytes,

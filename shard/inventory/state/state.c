@@ -727,6 +727,7 @@ void state_part_link(struct inventory *inventory, struct part_row *part)
 void state_part_forget(struct inventory *inventory, struct part_row *part)
 {
     heap_remove(&inventory->asks, &part->ask);
+    inventory->parts_reporting -= part->reporting;
     map_remove(&inventory->parts, &part->node);
     map_remove(&inventory->part_requests, &part->request_node);
     if (part->sku->parts != NULL) {

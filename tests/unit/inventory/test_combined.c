@@ -250,3 +250,36 @@ SHOP_TEST(a_reopened_order_does_not_take_a_promotion_again)
     EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, id));
     EXPECT_EQ(uses(shop), 1);
 }
+
+TEST(combined, undoing_a_shipment_waits_until_all_shards_have_cancelled)
+{
+    struct shop *shop = shop_open_at(SHOP_SKUS, FEATURE_LEVEL_3);
+    shop_set(shop, "A@L1", 5);
+    shop_set(shop, "B@L1", 5);
+    const struct inventory_hold_id id = shop_sell(shop, "A:2 B:2");
+    EXPECT_OK(shop_order(shop, id, "ship A:1"));
+    EXPECT_OK(shards_change(&shop->shards, INVENTORY_HOLD_CANCEL, id)->status);
+    const enum status early = shop_order(shop, id, "unship A:1");
+    EXPECT_LEVEL("B@L1", "5/0/0");
+    EXPECT_STATUS(early, STATUS_STOCK_CONTENDED);
+    EXPECT_OK(shop_order(shop, id, "unship A:1"));
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, id));
+    EXPECT_LEVEL("A@L1", "4/0/0");
+    EXPECT_LEVEL("B@L1", "5/0/0");
+    shop_close(shop);
+}
+
+TEST(combined, a_served_backorder_is_unsettled_until_its_order_knows)
+{
+    struct shop *shop = shop_open_at(SHOP_SKUS, FEATURE_LEVEL_3);
+    shop_set(shop, "A@L1", 5);
+    shop_allow_backorder(shop, "B@L1", 5);
+    const struct inventory_hold_id id = shop_sell(shop, "A:1 B:2");
+    struct inventory_command receipt = shop_adjust_command(shop, "B@L1", 1);
+    EXPECT_OK(shards_apply(&shop->shards, &receipt)->status);
+    EXPECT_EQ(shards_unsettled(&shop->shards), 1);
+    shards_carry(&shop->shards);
+    EXPECT_EQ(shards_unsettled(&shop->shards), 0);
+    EXPECT_HOLD(id, "committed A:1@L1 B:2@L1 backordered=1");
+    shop_close(shop);
+}
