@@ -378,17 +378,25 @@ void import_job_skip(struct import_job *job, const char *reason)
     job->skips[i].count++;
 }
 
+static void import_job_count_bad(struct import_job *job)
+{
+    job->bad++;
+    if (job->stream != NULL) {
+        import_job_pass(job)->bad++;
+    }
+}
+
 void import_job_reject(struct import_job *job, uint64_t line, const char *reason,
                        const char *message)
 {
-    job->bad++;
+    import_job_count_bad(job);
     rejects_add(&job->rejects, line, reason, message, NULL);
 }
 
 void import_job_reject_row(struct import_job *job, const struct row *row,
                            const char *reason)
 {
-    job->bad++;
+    import_job_count_bad(job);
     buffer_clear(&job->text);
     table_write_row(row->source, &job->text);
     rejects_add(&job->rejects, row->line, reason, row->message,
@@ -401,12 +409,13 @@ static json_t *import_job_passes(const struct import_job *job)
     for (size_t i = 0; i < job->pass_count; i++) {
         json_t *pass = json_object();
         output_text(pass, "pass", job->passes[i].name);
-        output_number(pass, "rows", (int64_t)job->passes[i].rows);
+        output_number(pass, "rows", (int64_t)(job->passes[i].rows + job->passes[i].bad));
         output_number(pass, "applied", (int64_t)job->passes[i].applied);
         output_number(pass, "duplicates",
                       (int64_t)(job->passes[i].duplicates - job->passes[i].erased));
         output_number(pass, "erased", (int64_t)job->passes[i].erased);
-        output_number(pass, "refused", (int64_t)job->passes[i].refused);
+        output_number(pass, "refused",
+                      (int64_t)(job->passes[i].refused + job->passes[i].bad));
         json_object_set_new(pass, "derived", json_boolean(job->passes[i].derived));
         json_array_append_new(passes, pass);
     }

@@ -39,6 +39,7 @@ struct import_pass {
     uint64_t erased; /* these two as in ImportAck */
     uint64_t consent_granted;
     uint64_t refused;
+    uint64_t bad; /* refused unsent, so not among `rows` */
     bool derived; /* rows that the file implies, not its own */
 };
 

@@ -271,6 +271,19 @@ static bool import_catalog_kind(struct row *row, enum souk_import_kind *out)
     return true;
 }
 
+/* Whether a cell other than the id is filled. */
+static bool import_has_value(struct row *row)
+{
+    bool filled = row->option_count > 0;
+    for (size_t i = 1; row->schema->fields[i].name != NULL; i++) {
+        filled = filled || row_value(row, row->schema->fields[i].name) != NULL;
+    }
+    for (size_t i = 0; i < row->attribute_count; i++) {
+        filled = filled || row->attributes[i].text[0] != '\0';
+    }
+    return filled;
+}
+
 static bool import_catalog_row(struct import_rules *rules, struct row *row,
                                struct souk_import_row *out)
 {
@@ -299,8 +312,10 @@ static bool import_catalog_row(struct import_rules *rules, struct row *row,
         return true;
     }
     if (out->update_mask_count <= 1 ||
-        (row_has_column(row, "name") && sku->price.currency[0] == '\0')) {
-        return row_bad(row, "name", "is missing");
+        (row_has_column(row, "name") && !import_has_value(row))) {
+        return row_bad(row, "name",
+                       "is missing; give it to create the SKU, or another field to "
+                       "update it");
     }
     row->wide = true; /* the etag needs the same feature level */
     sku->etag = "*";

@@ -55,6 +55,19 @@ def test_a_price_list_creates_no_sku_and_an_earlier_one_can_be_applied_again(wor
         same((after.name, after.price.units, after.price.currency), ("Mug", 2, "CHF"))
 
 
+def test_a_row_without_a_name_updates_its_sku_and_every_rejected_row_is_counted(world):
+    server, sku = world.shared, world.name("sku")
+    bring(world, "catalog", f"sku_id,name\n{sku},Mug\n")
+    for brand, text in (("One", f"sku_id,brand\n{sku},One\n"), ("Two", f"sku_id,name,brand\n{sku},,Two\n")):
+        bring(world, "catalog", text)
+        same((stored(server, sku).name, stored(server, sku).brand), ("Mug", brand))
+    for text in (f"sku_id\n{sku}\n", f"sku_id,name,brand\n{sku},,\n"):
+        done, said, _ = bring(world, "catalog", text, code=1)
+        assert "another field to update it" in said, said
+        same([(each["rows"], each["refused"]) for each in done["passes"]], [(1, 1)])
+    same(stored(server, sku).brand, "Two")
+
+
 def test_an_ambiguous_file_changes_nothing_until_an_option_settles_it(world):
     server, plain, sku = world.shared, world.name("sku"), world.name("sku")
     _, said, file = bring(world, "catalog", f"sku;name;price;currency\n{plain};A;5;eur\n{sku};B;1.299;eur\n", code=1)
