@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Layer 1: profiles, events and sessions over shard/storage's seams.
 souk_library(souk_customer
-  SOURCES apply.c command.c derive.c erase.c erased.c event_ids.c eviction.c flush.c history_walk.c impressions.c
+  SOURCES apply.c census.c command.c derive.c erase.c erased.c event_ids.c eviction.c flush.c history_walk.c impressions.c
           lasting.c left_out.c limits.c link_owner.c link_sender.c link_visitor.c memory.c orders.c
           order_notes.c orders_table.c outbox.c peek.c person.c persona_apply.c persona_context.c
           persona_records.c persona_row.c persona_summary.c profile.c

@@ -67,6 +67,15 @@ struct lasting {
     struct session_event events[];
 };
 
+/* census.c; of this replica alone. */
+struct census {
+    uint64_t absent; /* actors with stored events and no row */
+    bool due;        /* it may be too high */
+    bool under_way;
+    uint64_t next_hash;
+    uint64_t found; /* below it */
+};
+
 struct customer_row {
     struct map_node node;
     struct hash128 id;
@@ -88,8 +97,9 @@ struct customer_row {
     bool counts_elsewhere; /* a copy, or an actor that has a complete one */
     bool is_copy;
     bool person_stale;
-    uint8_t value; /* enum customer_value; like the next, no part of the state */
-    bool whole;    /* the store is known to have no events before the run */
+    bool has_events; /* its own, in memory or evicted; no part of the state */
+    uint8_t value;   /* enum customer_value; like the next, no part of the state */
+    bool whole;      /* the store is known to have no events before the run */
     uint64_t etag;
     /* The run: the actor's events since it last left memory, after those that were restored. */
     uint64_t event_count;
@@ -180,6 +190,7 @@ struct customer_shard {
         struct buffer key; /* where it resumes; empty: no pass is under way */
         int64_t before_ms; /* of the last pass begun */
     } purge;               /* of this replica alone */
+    struct census census;
     struct list dirty_requests;
     struct list flying; /* blocks collected and not known to be stored, in that order */
     struct event_ids ids;
@@ -396,6 +407,13 @@ static inline uint64_t customer_cold_epoch(const struct customer_shard *shard)
 {
     return (uint64_t)shard->trimmed.evidence_before_ms + shard->trimmed.ordinal_base;
 }
+
+/* census.c */
+void census_leave(struct census *census, struct hash128 actor);
+void census_return(struct census *census, struct hash128 actor);
+/* An absent actor may have returned, or lost its events. */
+void census_doubt(struct census *census);
+void census_continue(struct customer_shard *shard);
 
 /* purge.c: deletes some of the blocks that are past their retention. */
 void customer_purge(struct customer_shard *shard, struct store_batch *batch);

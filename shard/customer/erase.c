@@ -21,6 +21,7 @@ void customer_erase_stored(struct customer_shard *shard, struct hash128 customer
     struct erased_row *erased = memory_zalloc(sizeof *erased);
     erased->id = customer;
     list_append(&shard->erased, &erased->list);
+    census_doubt(&shard->census);
     shard->dirty_bytes += ERASED_BYTES_ABOUT;
 }
 
@@ -63,7 +64,7 @@ void customer_erase_row(struct customer_shard *shard, struct customer_row *row)
     row->profile = NULL;
     row->profile_size = 0;
     row->profile_dirty = false;
-    row->stored = false;
+    row->stored = row->has_events = false;
     row->profile_withdrawn = 0;
     row->etag = 0;
     row->told = told;

@@ -147,6 +147,7 @@ void customer_collect(struct customer_shard *shard, struct store_batch *batch)
     ASSERT(!shard->open);
     buffer_init(&collect.key);
     buffer_init(&collect.value);
+    census_continue(shard);
     customer_purge(shard, batch);
     collect_erased(&collect);
     collect_marks(&collect);

@@ -47,6 +47,7 @@ struct customer_row *customer_find_or_add(struct customer_shard *shard,
         row = customer_row_new(customer);
         map_insert(&shard->customers, &row->node, customer.low);
         persona_refresh_row(shard, row);
+        census_doubt(&shard->census);
     }
     return row;
 }
@@ -91,6 +92,9 @@ void customer_row_clear(struct customer_row *row)
 
 void customer_row_drop(struct customer_shard *shard, struct customer_row *row)
 {
+    if (row->has_events) {
+        census_leave(&shard->census, row->id);
+    }
     shard->copy_rows -= row->is_copy;
     map_remove(&shard->customers, &row->node);
     list_remove(&row->touched);
@@ -107,6 +111,7 @@ bool customer_run_add(struct customer_shard *shard, struct customer_row *row,
         row->last_ms = event->log_ms;
     }
     shard->actors += row->event_count++ == 0;
+    row->has_events = event->event.origin != CUSTOMER_ORIGIN_COPY;
     bool kept = customer_index_event(shard, row, &event->event, ordinal);
     eviction_rank(shard, row, &event->event);
     return kept;

@@ -89,6 +89,7 @@ void customer_purge(struct customer_shard *shard, struct store_batch *batch)
             count = copy ? 0 : count < shard->events ? count : shard->events;
             shard->events -= count;
             shard->events_erased += count;
+            census_doubt(&shard->census);
         }
         store_cursor_next(cursor);
     }

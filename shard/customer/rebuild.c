@@ -108,6 +108,7 @@ static void restore_piece(struct customer_shard *shard, struct customer_row *row
 static void restore_actor(struct customer_shard *shard,
                           const struct customer_piece *pieces, uint32_t count)
 {
+    bool absent = customer_find(shard, pieces[0].actor) == NULL;
     struct customer_row *row = customer_find_or_add(shard, pieces[0].actor);
     struct left_out later = {0};
     if (row->left_out != NULL) {
@@ -124,6 +125,9 @@ static void restore_actor(struct customer_shard *shard,
         restore_piece(shard, row, &pieces[i], &later);
     }
     free(later.items);
+    if (absent && row->has_events) {
+        census_return(&shard->census, row->id);
+    }
     row->from_ordinal = pieces[0].ordinal;
     row->whole = pieces[0].oldest;
     row->stored = true;

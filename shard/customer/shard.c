@@ -62,6 +62,8 @@ struct load {
     struct customer_shard *shard;
     struct customer_row *run; /* whose events were read last; NULL: nobody's */
     struct hash128 cold;      /* the last actor with evicted events */
+    struct hash128 counted;   /* the last of `actors` */
+    uint64_t actors;          /* with events of their own */
     struct load_mark {
         struct hash128 actor;
         struct row_mark mark;
@@ -189,6 +191,19 @@ static enum status load_event(struct load *load, struct customer_row *row,
     return STATUS_OK;
 }
 
+static void load_count(struct load *load, struct hash128 customer)
+{
+    load->shard->events++;
+    if (!persona_same(load->counted, customer)) {
+        struct customer_row *row = customer_find(load->shard, customer);
+        if (row != NULL) {
+            row->has_events = true;
+        }
+        load->counted = customer;
+        load->actors++;
+    }
+}
+
 static enum status load_events(struct load *load, struct hash128 customer,
                                uint64_t ordinal, struct slice value)
 {
@@ -200,7 +215,9 @@ static enum status load_events(struct load *load, struct hash128 customer,
     TRY(mark == NULL ? load_join_run(load, customer, ordinal) : STATUS_OK);
     TRY(row_events_open(&reader, value));
     for (; (status = row_events_next(&reader, &event)) == STATUS_OK; ordinal++) {
-        load->shard->events += event.event.origin != CUSTOMER_ORIGIN_COPY;
+        if (event.event.origin != CUSTOMER_ORIGIN_COPY) {
+            load_count(load, customer);
+        }
         if (mark != NULL && ordinal < mark->from_ordinal) {
             load->cold = customer;
             continue;
@@ -395,8 +412,11 @@ enum status customer_load(struct customer_shard *shard)
             if (customer_row_empty(row)) {
                 customer_row_drop(shard,
                                   row); /* of a customer whose copies had left memory */
+            } else {
+                load.actors -= row->has_events;
             }
         }
+        shard->census = (struct census){.absent = load.actors};
     }
     free(load.ids);
     free(load.marks);
@@ -409,7 +429,7 @@ enum status customer_load(struct customer_shard *shard)
 struct customer_counters customer_counters(const struct customer_shard *shard)
 {
     return (struct customer_counters){
-        .customers = shard->customers.count - shard->copy_rows,
+        .customers = shard->customers.count - shard->copy_rows + shard->census.absent,
         .profiles = shard->profiles,
         .events = shard->events,
         .events_erased = shard->events_erased,

@@ -202,8 +202,36 @@ TEST(eviction, a_crawler_displaces_neither_buyers_nor_shoppers)
     EXPECT_EQ(actions_in_memory(&world, CRAWLER), 0);
     EXPECT_EQ(actions_in_memory(&world, CRAWLER + 999), 1);
     EXPECT(world_event(&world, &bought).duplicate);
-    EXPECT_EQ(customer_counters(world.shard).customers,
-              customer_usage(world.shard).actors);
+    EXPECT(customer_usage(world.shard).actors < 152);
+    world_close(&world);
+}
+
+TEST(eviction, evicted_actors_still_count_as_customers)
+{
+    enum {
+        VISITORS = 3000, /* more rows than one flush counts */
+        ALL = 50 + VISITORS
+    };
+    struct world world;
+    open_at(&world, FEATURE_LEVEL_3);
+    add_buyers(&world, 50);
+    const uint64_t bytes = 2 * used(&world);
+    crawl(&world, VISITORS, bytes);
+    EXPECT(customer_usage(world.shard).actors < ALL / 4);
+    EXPECT_EQ(customer_counters(world.shard).customers, ALL);
+    reload(&world);
+    EXPECT_EQ(customer_counters(world.shard).customers, ALL);
+
+    record(&world, CRAWLER, CUSTOMER_EVENT_VIEW, 1);
+    struct customer_command erase = request(&world, CUSTOMER_ERASE, CRAWLER + 1);
+    EXPECT_OK(world_apply(&world, &erase).status);
+    for (unsigned flush = 0; flush < 3; flush++) {
+        world_flush(&world);
+    }
+    EXPECT_EQ(customer_counters(world.shard).customers, ALL - 1);
+    settle(&world, PLENTY);
+    EXPECT_EQ(customer_usage(world.shard).actors, ALL - 1);
+    EXPECT_EQ(customer_counters(world.shard).customers, ALL - 1);
     world_close(&world);
 }
 

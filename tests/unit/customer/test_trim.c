@@ -162,7 +162,7 @@ TEST(trim, the_longest_idle_actor_leaves_the_evidence_and_stays_in_exports)
     EXPECT_EQ(actions.action_count, 2);
     EXPECT_EQ(exported(&world, 2), 1);
     reload(&world);
-    EXPECT_EQ(customer_counters(world.shard).customers, 3);
+    EXPECT_EQ(customer_counters(world.shard).customers, 4);
     EXPECT_EQ(listed(&world), 5);
     world_close(&world);
 }
