@@ -302,7 +302,7 @@ static void governor_divide(struct governor *governor)
     }
     uint64_t count_bytes = runtime_degrees_bytes(governor->options.runtime);
     metric_gauge_set(METRIC_MEMORY_ITEM_COUNTS, (int64_t)count_bytes);
-    total->fixed_bytes += count_bytes;
+    total->fixed_bytes += count_bytes + runtime_copies_bytes(governor->options.runtime);
     metric_gauge_set(METRIC_MEMORY_FIXED, (int64_t)total->fixed_bytes);
     metric_gauge_set(METRIC_MEMORY_EVIDENCE, (int64_t)total->evidence_bytes);
     metric_gauge_set(METRIC_MEMORY_REQUESTS, (int64_t)total->request_bytes);

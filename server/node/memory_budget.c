@@ -95,7 +95,7 @@ enum status memory_budget_find(struct settings *settings, struct problem *proble
     budget_lower(&settings->apply_queue_max_bytes, standard.apply_queue_max_bytes, part);
     budget_lower(&settings->proposal_queue_max_bytes, standard.proposal_queue_max_bytes,
                  part);
-    budget.store_cache_bytes = part;
+    budget.store_cache_bytes = budget.copy_bytes = part;
     budget.store_write_buffer_bytes =
         least_of(part / STORE_WRITE_BUFFERS, STORE_WRITE_BUFFER_BYTES_MAX);
     *out_budget = budget;

@@ -29,7 +29,8 @@ enum {
 
 struct memory_budget {
     uint64_t bytes;
-    const char *source; /* static text, for the log */
+    const char *source;  /* static text, for the log */
+    uint64_t copy_bytes; /* of the demand table, and of the labels */
     size_t store_cache_bytes;
     size_t store_write_buffer_bytes;
 };

@@ -369,6 +369,7 @@ static void node_make_service(struct node *node)
                                       .placements = &node->placements,
                                       .runtime = node->runtime,
                                       .node_id = identity->node_id,
+                                      .copy_bytes_max = node->budget.copy_bytes,
                                       .pseudonym_mask = identity->pseudonym_mask,
                                       .secrets = identity->secrets,
                                       .start_ms = system_clock_wall_ms(),

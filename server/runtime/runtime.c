@@ -368,3 +368,14 @@ void runtime_unwatch(struct runtime_watcher *watcher)
         list_remove(&watcher->link);
     }
 }
+
+void runtime_charge_copy(struct runtime *runtime, uint64_t *charged, uint64_t bytes)
+{
+    atomic_fetch_add(&runtime->copies_bytes, bytes - *charged);
+    *charged = bytes;
+}
+
+uint64_t runtime_copies_bytes(const struct runtime *runtime)
+{
+    return atomic_load(&runtime->copies_bytes);
+}

@@ -191,6 +191,10 @@ void runtime_listen_to_splits(struct runtime *runtime,
 /* What is left of the memory budget. Any thread. */
 void runtime_note_free_memory(struct runtime *runtime, uint64_t bytes);
 uint64_t runtime_free_memory(const struct runtime *runtime);
+/* A table that the node copies from all shards counts as fixed memory. `charged` is its last size.
+ * Any thread. */
+void runtime_charge_copy(struct runtime *runtime, uint64_t *charged, uint64_t bytes);
+uint64_t runtime_copies_bytes(const struct runtime *runtime);
 /* May a shard be paused by a split, here or on a node that is slower? Any thread. */
 bool runtime_near_split(struct runtime *runtime);
 /* On a loop, at each tick: begins to replace one of its shards that `directory` has retired.

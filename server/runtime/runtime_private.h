@@ -48,8 +48,9 @@ struct runtime {
     _Atomic(struct runtime_split_listener *) split_listener;
     _Atomic(bool) splitting;
     _Atomic(uint64_t) free_bytes; /* of the memory budget */
-    _Atomic(uint64_t) split_us;   /* when the last split ended here; 0: none has */
-    struct runtime_split *split;  /* of the loop that set `splitting` */
+    _Atomic(uint64_t) copies_bytes;
+    _Atomic(uint64_t) split_us;  /* when the last split ended here; 0: none has */
+    struct runtime_split *split; /* of the loop that set `splitting` */
     struct log_writer log_writer;
     struct apply_writer apply_writer;
     struct search_pool search_pool;

@@ -46,6 +46,7 @@ struct service_options {
     struct cluster_secrets secrets;
     uint64_t node_id;
     int64_t start_ms;
+    uint64_t copy_bytes_max; /* of one table that is copied from all shards */
     /* What ClusterService says of this node; asked on rpc workers. */
     bool (*ready)(void *user);
     /* Opens the peer port, so that the store may become a cluster, and says where it is. */

@@ -18,6 +18,7 @@ struct plentiful {
 };
 
 struct demand_table {
+    uint64_t bytes_max;
     struct demand_sku *skus;
     size_t sku_count;
     size_t sku_capacity;
@@ -28,9 +29,11 @@ struct demand_table {
     uint32_t plenty_count;
 };
 
-struct demand_table *demand_table_new(void)
+struct demand_table *demand_table_new(uint64_t bytes_max)
 {
-    return memory_zalloc(sizeof(struct demand_table));
+    struct demand_table *table = memory_zalloc(sizeof *table);
+    table->bytes_max = bytes_max;
+    return table;
 }
 
 void demand_table_free(struct demand_table *table)
@@ -40,6 +43,14 @@ void demand_table_free(struct demand_table *table)
         free(table->levels);
         free(table);
     }
+}
+
+/* Spare capacity is never written, so it is not resident. */
+uint64_t demand_table_bytes(const struct demand_table *table)
+{
+    return table != NULL ? sizeof *table + table->sku_count * sizeof *table->skus +
+                               table->level_count * sizeof *table->levels
+                         : 0;
 }
 
 static int plentiful_compare(const void *left, const void *right)
@@ -62,11 +73,16 @@ void demand_table_finish(struct demand_table *table)
     }
 }
 
-void demand_table_add(struct demand_table *table, uint64_t sku_hash, int64_t available,
+bool demand_table_add(struct demand_table *table, uint64_t sku_hash, int64_t available,
                       const struct demand_level *levels, uint16_t count)
 {
-    if (count == 0 || table->level_count + count > DEMAND_TABLE_LEVELS_MAX) {
-        return;
+    if (count == 0) {
+        return true;
+    }
+    if (demand_table_bytes(table) + sizeof *table->skus + count * sizeof *levels >
+            table->bytes_max ||
+        table->level_count + count > UINT32_MAX) {
+        return false;
     }
     memory_reserve((void **)&table->skus, &table->sku_capacity, table->sku_count + 1,
                    sizeof *table->skus);
@@ -82,6 +98,7 @@ void demand_table_add(struct demand_table *table, uint64_t sku_hash, int64_t ava
     int64_t daily = demand_table_daily(table, sku_hash, (struct demand_places){0});
     table->plenty[table->plenty_count++] =
         (struct plentiful){sku_hash, item_facts_cover(available, daily).units, available};
+    return true;
 }
 
 /* Both kinds of element begin with their hash. */

@@ -12,8 +12,6 @@
 #include "shard/inventory/query/item_facts.h"
 
 enum {
-    DEMAND_TABLE_LEVELS_MAX =
-        1 << 21, /* 24 bytes each; further SKUs have no known demand */
     DEMAND_TABLE_PLENTY_MAX = 1000,
     DEMAND_NO_SUPPLIER = UINT16_MAX,
 };
@@ -37,10 +35,12 @@ static inline uint64_t demand_place(struct slice location_id)
 }
 
 struct demand_table;
-struct demand_table *demand_table_new(void);
-void demand_table_free(struct demand_table *table); /* NULL is fine */
-/* SKUs come in ascending order of their hashes. `available` is at all locations. */
-void demand_table_add(struct demand_table *table, uint64_t sku_hash, int64_t available,
+struct demand_table *demand_table_new(uint64_t bytes_max);
+void demand_table_free(struct demand_table *table);            /* NULL is fine */
+uint64_t demand_table_bytes(const struct demand_table *table); /* NULL: 0 */
+/* SKUs come in ascending order of their hashes. `available` is at all locations. False: there is no
+ * room, so the SKU has no known demand. */
+bool demand_table_add(struct demand_table *table, uint64_t sku_hash, int64_t available,
                       const struct demand_level *levels, uint16_t count);
 /* After the last SKU. */
 void demand_table_finish(struct demand_table *table);

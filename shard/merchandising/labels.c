@@ -28,14 +28,16 @@ struct labelled_sku {
 };
 
 struct labels {
+    uint64_t bytes_max;
     struct arena arena;
     struct map skus;
     struct map names;
 };
 
-struct labels *labels_new(void)
+struct labels *labels_new(uint64_t bytes_max)
 {
     struct labels *labels = memory_zalloc(sizeof *labels);
+    labels->bytes_max = bytes_max;
     arena_init(&labels->arena, NULL, 0, 0);
     return labels;
 }
@@ -48,6 +50,15 @@ void labels_free(struct labels *labels)
         arena_close(&labels->arena);
         free(labels);
     }
+}
+
+/* A map has up to two slots for each entry. */
+uint64_t labels_bytes(const struct labels *labels)
+{
+    return labels != NULL
+               ? sizeof *labels + labels->arena.used_bytes +
+                     (labels->skus.count + labels->names.count) * 2 * sizeof(void *)
+               : 0;
 }
 
 static bool label_any(const struct map_node *node, const void *key)
@@ -88,17 +99,21 @@ static const struct label *labels_intern(struct labels *labels, enum label_kind 
     return found;
 }
 
-void labels_add(struct labels *labels, const struct inventory_sku *sku)
+bool labels_add(struct labels *labels, const struct inventory_sku *sku)
 {
     if ((sku->brand.size == 0 && sku->category_count == 0) ||
         labels_find(&labels->skus, LABEL_SKU, sku->sku_id) != NULL) {
-        return;
+        return true;
+    }
+    if (labels_bytes(labels) >= labels->bytes_max) {
+        return false;
     }
     struct labelled_sku *entry = arena_alloc(&labels->arena, sizeof *entry);
     entry->brand = labels_intern(labels, LABEL_BRAND, &sku->brand, 1);
     entry->category =
         labels_intern(labels, LABEL_CATEGORY, sku->categories, sku->category_count);
     map_insert(&labels->skus, &entry->node, hash64(sku->sku_id, LABEL_SKU));
+    return true;
 }
 
 enum status labels_favourites(const struct labels *labels, const struct facts *facts,

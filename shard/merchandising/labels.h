@@ -17,9 +17,11 @@ struct favourites {
 };
 
 struct labels;
-struct labels *labels_new(void);
-void labels_free(struct labels *labels); /* NULL is fine */
-void labels_add(struct labels *labels, const struct inventory_sku *sku);
+struct labels *labels_new(uint64_t bytes_max);
+void labels_free(struct labels *labels);            /* NULL is fine */
+uint64_t labels_bytes(const struct labels *labels); /* NULL: 0 */
+/* False: there is no room, so the SKU is nobody's favourite. */
+bool labels_add(struct labels *labels, const struct inventory_sku *sku);
 /* The result lives in the arena. TOO_LARGE. */
 MUST_USE enum status labels_favourites(const struct labels *labels,
                                        const struct facts *facts, struct arena *arena,

@@ -51,3 +51,26 @@ node_stop 1
 node_up 1 --admin-listen "$loopback" --shard-loops 4 --name holder
 check 1 "a node that has loaded its shards"
 check 2 "a standby that has received all counts again"
+
+# The word index is smaller than the margin of `fits`, so only its growth is compared.
+import_names() { # WORDS: so many for each SKU, which no other has
+  seq 50000 | awk -v words="$1" 'BEGIN { print "sku_id,name" }
+    { printf "sku-%d,Item", $1; for (i = 0; i < words; i++) printf " %c%cq%d", 97 + i, 97 + $1 % 26, $1; print "" }' \
+    > "$folder/names.csv"
+  souk_at 3 import catalog "$folder/names.csv" > /dev/null 2> "$folder/import.err" ||
+    fail "the import of names: $(tail -3 "$folder/import.err")"
+  node_stop 3 # a restart frees the import's buffers
+  node_up 3 --admin-listen "$loopback"
+  await "node 3 to measure its shards" 30 accounts_for_skus
+}
+accounts_for_skus() { [ "$(gauges 3 fixed)" -gt $((50000 * 100)) ]; }
+node_stop 1
+node_stop 2
+node_up 3 --admin-listen "$loopback"
+import_names 0
+resident_before=$(resident 3) accounted_before=$(accounted 3)
+import_names 10
+grown=$(($(resident 3) - resident_before)) charged=$(($(accounted 3) - accounted_before))
+echo "# 500,000 words: $((grown >> 20)) MiB more resident, $((charged >> 20)) more accounted"
+[ $grown -lt $((charged * 5 / 4 + (16 << 20))) ] || fail "the word index is not accounted for"
+echo "ok - the word index is accounted for"

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cases of steering.sh."""
+import os
 import time
+import urllib.request
 import uuid
 
 from nodes import given, purchases, refusal, run, until
@@ -60,6 +62,19 @@ def rules_fetch_by_margin_and_cover():
     pin("stock.days_of_cover < 7")
     assert first_pinned(SECOND) is None and first_pinned(SECOND, stock={"location_ids": ["shop"]}) == "BOTH"
     assert refusal(FIRST.Recommend, filter="margin > 1") == "INVALID_ARGUMENT"
+
+
+def fixed_bytes():
+    with urllib.request.urlopen(os.environ["METRICS"]) as page:
+        return next(int(line.split()[1]) for line in page if line.startswith(b"souk_memory_fixed_bytes "))
+
+
+def the_demand_table_counts_against_the_budget_while_it_is_used():
+    table_bytes = 40000  # even an empty one has more
+    time.sleep(2)
+    used = fixed_bytes()
+    pin("margin = 8")
+    until(lambda: fixed_bytes() < used - table_bytes)
 
 
 def customer(name, skus, age=30, **consent):
@@ -126,5 +141,6 @@ def splits_change_nothing():
 
 
 set_up()
-for case in (rules_fetch_by_margin_and_cover, likely_buyers_consent_and_want_the_sku, splits_change_nothing):
+for case in (rules_fetch_by_margin_and_cover, the_demand_table_counts_against_the_budget_while_it_is_used,
+             likely_buyers_consent_and_want_the_sku, splits_change_nothing):
     run(case)

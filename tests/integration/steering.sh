@@ -8,6 +8,8 @@
 # shellcheck source=tests/integration/python.bash
 . "$(dirname "$0")/python.bash"
 cluster_begin "$1"
-node_flags() { echo --customer-shards 2 --sku-shards 3; }
+node_flags() { echo --customer-shards 2 --sku-shards 3 --admin-listen "$loopback"; }
 cluster_form
+export METRICS
+METRICS=http://$loopback:$(port 1 admin)/metrics
 python_with steering.py 1 2 3

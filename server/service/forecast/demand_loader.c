@@ -10,6 +10,7 @@
 #include "server/service/forecast/forecast_read.h"
 #include "server/service/service_state.h"
 #include "shard/base/assert.h"
+#include "shard/base/log.h"
 #include "shard/base/memory.h"
 
 #define PAUSE_MAX_US (UINT64_C(3600) * 1000 * 1000)
@@ -36,7 +37,10 @@ struct demand_loader {
     uint64_t due_us;
     uint64_t began_us;
     struct demand_table *next; /* outlasts a failure, after which the pass resumes */
-    uint64_t cursor;           /* the hash of the next SKU */
+    uint64_t charged_bytes;    /* of both tables */
+    uint64_t left_out;         /* SKUs for which `next` had no room */
+    bool warned;
+    uint64_t cursor; /* the hash of the next SKU */
     struct forecast_plan plan;
     struct supply supply;
     struct arena arena;
@@ -59,6 +63,24 @@ static void loader_replace(struct demand_loader *loader, struct demand_table *ta
     demand_table_free(old);
 }
 
+static void loader_charge(struct demand_loader *loader)
+{
+    runtime_charge_copy(loader->edge.service->runtime, &loader->charged_bytes,
+                        demand_table_bytes(loader->current) +
+                            demand_table_bytes(loader->next));
+}
+
+static void loader_warn(struct demand_loader *loader)
+{
+    if (loader->left_out > 0 && !loader->warned) {
+        log_event(LOG_WARN,
+                  "the demand table is full, so some SKUs have no days of cover; raise "
+                  "memory_budget_bytes",
+                  LOG_U64("skus", loader->left_out));
+    }
+    loader->warned = loader->left_out > 0;
+}
+
 static void loader_end(struct demand_loader *loader, bool complete)
 {
     uint64_t now_us = service_now().monotonic_us;
@@ -69,7 +91,9 @@ static void loader_end(struct demand_loader *loader, bool complete)
         demand_table_finish(loader->next);
         loader_replace(loader, loader->next);
         loader->next = NULL;
+        loader_warn(loader);
     }
+    loader_charge(loader);
     arena_reset(&loader->sku_arena);
     arena_reset(&loader->page_arena);
     arena_reset(&loader->arena);
@@ -138,7 +162,9 @@ static void loader_add_sku(struct demand_loader *loader)
     for (uint16_t i = 0; i < count; i++) {
         levels[i].supplier = nearest_supplier(&loader->supply, ids, count, i);
     }
-    demand_table_add(loader->next, loader->cursor, available, levels, count);
+    loader->left_out +=
+        !demand_table_add(loader->next, loader->cursor, available, levels, count);
+    loader_charge(loader);
 }
 
 /* --- The pass -------------------------------------------------------------------------- */
@@ -254,8 +280,8 @@ static void loader_begin(struct demand_loader *loader, uint64_t now_us)
 {
     atomic_store(&loader->busy, true);
     if (loader->next == NULL) {
-        loader->next = demand_table_new();
-        loader->cursor = 0;
+        loader->next = demand_table_new(loader->edge.service->options.copy_bytes_max);
+        loader->cursor = loader->left_out = 0;
     }
     loader->began_us = now_us;
     loader->supply = (struct supply){0};
@@ -278,6 +304,7 @@ static void loader_fire(struct runtime_timer *timer, struct moment now)
         demand_table_free(loader->next);
         loader->next = NULL;
         loader->due_us = 0;
+        loader_charge(loader);
     } else if (now.monotonic_us >= loader->due_us) {
         loader_begin(loader, now.monotonic_us);
     }

@@ -7,6 +7,7 @@
 #include "server/service/call/shard_request.h"
 #include "server/service/service_state.h"
 #include "shard/base/buffer.h"
+#include "shard/base/log.h"
 #include "shard/base/memory.h"
 
 #define WANTED_US (UINT64_C(10) * 60 * 1000 * 1000)
@@ -35,6 +36,9 @@ struct label_loader {
     uint64_t due_us;
     const struct shard_map *map;
     struct labels *next;
+    uint64_t charged_bytes; /* of both */
+    uint64_t left_out;      /* SKUs for which `next` had no room */
+    bool warned;
     unsigned shard;
     struct buffer page_token;
     struct arena arena;
@@ -50,6 +54,23 @@ static void loader_replace(struct label_loader *loader, struct labels *labels)
     labels_free(old);
 }
 
+static void loader_charge(struct label_loader *loader)
+{
+    runtime_charge_copy(loader->edge.service->runtime, &loader->charged_bytes,
+                        labels_bytes(loader->current) + labels_bytes(loader->next));
+}
+
+static void loader_warn(struct label_loader *loader)
+{
+    if (loader->left_out > 0 && !loader->warned) {
+        log_event(LOG_WARN,
+                  "the table of brands and categories is full, so favourites leave out "
+                  "some SKUs; raise memory_budget_bytes",
+                  LOG_U64("skus", loader->left_out));
+    }
+    loader->warned = loader->left_out > 0;
+}
+
 /* A listing that fails leaves the older labels in place. */
 static void loader_end(struct label_loader *loader, bool complete)
 {
@@ -59,10 +80,12 @@ static void loader_end(struct label_loader *loader, bool complete)
     loader->due_us = now_us + (pause_us < PAUSE_MAX_US ? pause_us : PAUSE_MAX_US);
     if (complete) {
         loader_replace(loader, loader->next);
+        loader_warn(loader);
     } else {
         labels_free(loader->next);
     }
     loader->next = NULL;
+    loader_charge(loader);
     atomic_store(&loader->busy, false);
 }
 
@@ -75,8 +98,9 @@ static void loader_answered(struct shard_request *call)
     buffer_clear(&loader->page_token);
     if (call->status == STATUS_OK) {
         for (uint32_t i = 0; i < page->sku_count; i++) {
-            labels_add(loader->next, &page->skus[i]);
+            loader->left_out += !labels_add(loader->next, &page->skus[i]);
         }
+        loader_charge(loader);
         buffer_append_slice(&loader->page_token, page->next_page_token);
         loader->shard += page->next_page_token.size == 0;
     }
@@ -115,11 +139,13 @@ static void loader_fire(struct runtime_timer *timer, struct moment now)
         now.monotonic_us >= atomic_load(&loader->wanted_until_us)) {
         loader_replace(loader, NULL);
         loader->due_us = 0;
+        loader_charge(loader);
     } else if (now.monotonic_us >= loader->due_us) {
         atomic_store(&loader->busy, true);
         loader->began_us = now.monotonic_us;
         loader->map = shard_map_newest(loader->edge.service->map);
-        loader->next = labels_new();
+        loader->next = labels_new(loader->edge.service->options.copy_bytes_max);
+        loader->left_out = 0;
         loader->shard = 0;
         buffer_clear(&loader->page_token);
         loader_read(loader);

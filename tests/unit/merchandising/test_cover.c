@@ -58,7 +58,7 @@ TEST(demand_table, counts_each_location_once)
         {1, 70, DEMAND_NO_SUPPLIER}, {2, 20, 0}, {3, 40, 0}, {4, 5, DEMAND_NO_SUPPLIER}};
     static const uint64_t places[] = {1, 2, 3, 9};
     uint64_t plenty[DEMAND_TABLE_PLENTY_MAX];
-    struct demand_table *table = demand_table_new();
+    struct demand_table *table = demand_table_new(UINT64_MAX);
     for (uint64_t sku = 1; sku <= 3000; sku++) {
         demand_table_add(table, sku, sku == 7 ? 1 : 0, levels, 4);
     }
@@ -72,6 +72,24 @@ TEST(demand_table, counts_each_location_once)
               ITEM_DEMAND_UNKNOWN);
     EXPECT_EQ(demand_table_plenty(table, plenty), DEMAND_TABLE_PLENTY_MAX);
     EXPECT_EQ(plenty[0], 7);
+    demand_table_free(table);
+}
+
+TEST(demand_table, stays_within_its_bytes)
+{
+    static const struct demand_level level = {1, 70, DEMAND_NO_SUPPLIER};
+    const uint64_t bytes_max = 100000;
+    struct demand_table *table = demand_table_new(bytes_max);
+    const uint64_t empty_bytes = demand_table_bytes(table);
+    uint64_t added = 0;
+    while (added < bytes_max && demand_table_add(table, added + 1, 0, &level, 1)) {
+        added++;
+    }
+    EXPECT_EQ(added, (bytes_max - empty_bytes) / 40);
+    EXPECT_EQ(demand_table_bytes(table), empty_bytes + added * 40);
+    EXPECT_EQ(demand_table_daily(table, added, (struct demand_places){0}), 70);
+    EXPECT_EQ(demand_table_daily(table, added + 1, (struct demand_places){0}),
+              ITEM_DEMAND_UNKNOWN);
     demand_table_free(table);
 }
 

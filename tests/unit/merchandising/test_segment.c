@@ -139,7 +139,7 @@ TEST(segment, favourites_add_up_the_purchases_of_their_skus)
                                           {"CHAI", "Leaf", "Chai"},
                                           {"GONE", "", ""}};
     static const uint32_t purchases[] = {3, 2, 2, 9};
-    struct labels *labels = labels_new();
+    struct labels *labels = labels_new(UINT64_MAX);
     struct favourite bought[4];
     struct favourites found;
     struct arena arena;
@@ -215,4 +215,19 @@ TEST(segment, triggers_have_defaults_and_ranges)
            document->triggers->rules.cap.count == 3 && document->level_3_field == NULL);
     EXPECT_EQ(segments_wants(document), 0);
     merchandising_unpin(document);
+}
+
+TEST(segment, labels_stay_within_their_bytes)
+{
+    const uint64_t bytes_max = 100000;
+    struct labels *labels = labels_new(bytes_max);
+    uint64_t number = 0;
+    const struct inventory_sku sku = {.sku_id = slice_of(&number, sizeof number),
+                                      .brand = slice_from_string("Leaf")};
+    while (number < bytes_max && labels_add(labels, &sku)) {
+        number++;
+    }
+    EXPECT(number > bytes_max / 64 && number < bytes_max / 32);
+    EXPECT(labels_bytes(labels) < bytes_max + 64);
+    labels_free(labels);
 }
