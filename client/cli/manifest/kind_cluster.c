@@ -204,7 +204,8 @@ static void wait_note(struct wait *wait, const json_t *placement, uint64_t now_u
         number_of(placement, "steps_remaining"), size_of(placement, "changing_shard_ids"),
         field_text(placement, "waiting_for"));
     wait->answered_us = now_us;
-    if (!field_flag(placement, "reached") && strcmp(line, wait->shown) != 0 &&
+    /* Empty once it is reached, and from a node that has not learnt of the manifest. */
+    if (!field_is(placement, "waiting_for", "") && strcmp(line, wait->shown) != 0 &&
         now_us - wait->shown_us >= WAIT_LINE_US) {
         (void)fprintf(stderr, "%4.0f s  %s\n", (double)(now_us - wait->start_us) / 1e6,
                       line);
@@ -297,7 +298,7 @@ static enum command_exit cluster_wait(struct cli *cli, json_t *result, int64_t t
                 cli,
                 "timed out waiting for %s; the manifest stays applied, and "
                 "souk status shows the progress",
-                answered && !field_flag(placement, "reached")
+                !field_is(placement, "waiting_for", "")
                     ? field_text(placement, "waiting_for")
                     : "a node to answer");
         }
