@@ -384,6 +384,12 @@ struct build_info cluster_build_of(struct cluster *cluster, uint64_t node_id)
     return peers_build_of(cluster->peers, node_id);
 }
 
+void cluster_name_of(struct cluster *cluster, uint64_t node_id,
+                     char out[static SPEC_LABEL_BYTES_MAX + 1])
+{
+    peers_name_of(cluster->peers, node_id, out);
+}
+
 int64_t cluster_clock_error_ms(struct cluster *cluster)
 {
     return peers_clock_error_ms(cluster->peers);

@@ -82,6 +82,8 @@ bool cluster_is_creating(const struct cluster *cluster);
 void cluster_directory(struct cluster *cluster, struct directory *out);
 /* As the functions of peers.h. */
 struct build_info cluster_build_of(struct cluster *cluster, uint64_t node_id);
+void cluster_name_of(struct cluster *cluster, uint64_t node_id,
+                     char out[static SPEC_LABEL_BYTES_MAX + 1]);
 /* As peers_clock_error_ms. */
 int64_t cluster_clock_error_ms(struct cluster *cluster);
 bool cluster_connected(struct cluster *cluster, uint64_t node_id);

@@ -352,6 +352,14 @@ static struct build_info node_build_of(void *user, uint64_t node_id)
     return cluster_build_of(node->cluster, node_id);
 }
 
+static struct node_label node_label_of(void *user, uint64_t node_id)
+{
+    const struct node *node = user;
+    struct node_label label;
+    cluster_name_of(node->cluster, node_id, label.text);
+    return label;
+}
+
 static void node_inspect(void *user, struct service_node_state *out_state)
 {
     const struct node *node = user;
@@ -378,6 +386,7 @@ static void node_make_service(struct node *node)
                                       .connected = node_is_connected,
                                       .inspect = node_inspect,
                                       .build_of = node_build_of,
+                                      .label_of = node_label_of,
                                       .user = node};
     memcpy(options.cluster_id, identity->cluster_id, sizeof options.cluster_id);
     node->service = service_new(&options);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The two paths to each node, direct and through a relay: ticks them, and carries out detour.h. */
+#include <stdio.h>
+
 #include "server/peer/peers_private.h"
 #include "server/runtime/system_clock.h"
 #include "shard/base/log.h"
@@ -55,6 +57,20 @@ struct build_info peers_build_of(struct peers *peers, uint64_t node_id)
         link != NULL ? link_build(link_current(link)) : (struct build_info){0};
     pthread_rwlock_unlock(&peers->lock);
     return build;
+}
+
+void peers_name_of(struct peers *peers, uint64_t node_id,
+                   char out[static SPEC_LABEL_BYTES_MAX + 1])
+{
+    pthread_rwlock_rdlock(&peers->lock);
+    const struct directory_node *node = directory_find_node(&peers->directory, node_id);
+    if (node != NULL && node->name[0] != '\0') {
+        memcpy(out, node->name, sizeof node->name);
+    } else {
+        (void)snprintf(out, SPEC_LABEL_BYTES_MAX + 1, "%llu",
+                       (unsigned long long)node_id);
+    }
+    pthread_rwlock_unlock(&peers->lock);
 }
 
 int64_t peers_clock_error_ms(struct peers *peers)

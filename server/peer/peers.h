@@ -104,6 +104,9 @@ bool peers_connected(struct peers *peers, uint64_t node_id);
 bool peers_reaches(struct peers *peers, uint64_t node_id);
 /* What the node ran when it was last connected; empty if it has not been. */
 struct build_info peers_build_of(struct peers *peers, uint64_t node_id);
+/* Its name or, without one, its decimal id. Any thread. */
+void peers_name_of(struct peers *peers, uint64_t node_id,
+                   char out[static SPEC_LABEL_BYTES_MAX + 1]);
 /* How far this node's clock is ahead of the majority's (peer_clock.h). Any thread. */
 int64_t peers_clock_error_ms(struct peers *peers);
 /* The members without a working direct connection in both directions; returns their number. */

@@ -36,6 +36,11 @@ struct service_node_state {
     size_t unreachable_count;
 };
 
+/* What messages call a node: its name or, without one, its decimal id. */
+struct node_label {
+    char text[SPEC_LABEL_BYTES_MAX + 1];
+};
+
 struct service_options {
     const struct settings *settings; /* all of these outlive the service */
     const struct shard_map *map;
@@ -55,6 +60,7 @@ struct service_options {
     /* Another node, or this one. */
     bool (*connected)(void *user, uint64_t node_id);
     struct build_info (*build_of)(void *user, uint64_t node_id);
+    struct node_label (*label_of)(void *user, uint64_t node_id);
     void (*inspect)(void *user, struct service_node_state *out_state); /* on loops */
     void *user;
 };

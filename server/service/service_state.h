@@ -100,4 +100,10 @@ void service_seal(const struct service *service, uint64_t hash, uint8_t *bytes,
 uint64_t service_nonce(void);
 struct moment service_now(void);
 
+static inline struct node_label service_node_label(const struct service *service,
+                                                   uint64_t node_id)
+{
+    return service->options.label_of(service->options.user, node_id);
+}
+
 #endif

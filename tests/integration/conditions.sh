@@ -72,6 +72,10 @@ case_standby() {
   sleep 1 # a promotion would follow within a tick
   node_stop 2
   stays_ready
+  souk_at 1 status > "$folder/out" 2>&1 || true
+  for text in 'node n2: NO_RESPONSE' 'node n1: PEER_UNREACHABLE: .* node n2 '; do
+    grep -q "warning: $text" "$folder/out" || fail "nodes are not named: $(cat "$folder/out")"
+  done
   node_up 2 --name n2
   await "the standby to be a learner" 20 metadata_voters 1 "[1]"
   echo "ok - a standby does not vote, and its stop leaves the one listed node ready"

@@ -99,15 +99,20 @@ static bool status_apply_conditions(const json_t *conditions, json_t *nodes)
     return failing;
 }
 
-static void status_print_conditions(struct cli *cli, const json_t *conditions)
+static void status_print_conditions(struct cli *cli, const json_t *conditions,
+                                    const json_t *nodes)
 {
     json_t *condition;
     size_t i;
     json_array_foreach(conditions, i, condition)
     {
-        fprintf(cli->output.data, "%s%s: node %lld: %s: %s\n", i == 0 ? "\n" : "",
+        long long node_id = field_number(condition, "node_id");
+        const char *name = field_text(field_find(nodes, "node_id", node_id), "name");
+        char number[sizeof "-9223372036854775808"];
+        (void)snprintf(number, sizeof number, "%lld", node_id);
+        fprintf(cli->output.data, "%s%s: node %s: %s: %s\n", i == 0 ? "\n" : "",
                 json_is_true(json_object_get(condition, "failing")) ? "error" : "warning",
-                (long long)json_integer_value(json_object_get(condition, "node_id")),
+                name[0] != '\0' ? name : number,
                 json_string_value(json_object_get(condition, "reason")),
                 json_string_value(json_object_get(condition, "message")));
     }
@@ -207,7 +212,7 @@ enum command_exit cli_status_show(struct cli *cli, json_t *cluster,
         output_object(&cli->output, object);
         status_tables(cli, json_incref(nodes), json_incref(shards));
         status_manifest(cli, placement, short_count);
-        status_print_conditions(cli, conditions);
+        status_print_conditions(cli, conditions, nodes);
     } else {
         json_object_set(object, "conditions", conditions);
         if (placement != NULL) {

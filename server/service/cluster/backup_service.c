@@ -249,9 +249,10 @@ static void backup_page_read(struct shard_request *request)
         struct problem problem;
         problem_set(
             &problem, STATUS_NOT_FOUND, "page_token",
-            "node %llu no longer has shard %llu pinned: it restarted, the replica moved, "
+            "node %s no longer has shard %llu pinned: it restarted, the replica moved, "
             "or the backup was read too slowly; start a new backup",
-            (unsigned long long)call->at_node, (unsigned long long)call->shard_id);
+            service_node_label(reading->edge.service, call->at_node).text,
+            (unsigned long long)call->shard_id);
         edge_fail(&reading->edge, &problem);
         return;
     }

@@ -334,9 +334,9 @@ static void transfer_asked(struct shard_request *request)
     if (transfer_is_silent(request->answer.replica, replica_id)) {
         struct problem problem;
         problem_set(&problem, STATUS_NOT_FOUND, "node_id",
-                    "the shard's leader hears nothing of node %llu; souk cluster status "
+                    "the shard's leader hears nothing of node %s; souk cluster status "
                     "shows who is silent",
-                    (unsigned long long)change->node_id);
+                    service_node_label(change->edge.service, change->node_id).text);
         edge_fail(&change->edge, &problem);
         return;
     }

@@ -184,9 +184,9 @@ static enum status conditions_of_node(const struct conditions_desk *desk)
     conditions_of_clocks(&list);
     for (size_t i = 0; i < state.unreachable_count; i++) {
         conditions_add(&list, "PEER_UNREACHABLE", false,
-                       "no direct connection with node %llu in both directions; if that "
+                       "no direct connection with node %s in both directions; if that "
                        "node runs, check the network between their peer ports",
-                       (unsigned long long)state.unreachable_ids[i]);
+                       service_node_label(desk->service, state.unreachable_ids[i]).text);
     }
     if (state.peer_tls_warning != NULL) {
         conditions_add(&list, "PLAINTEXT_PEERS", false, "%s", state.peer_tls_warning);

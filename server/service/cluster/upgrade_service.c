@@ -69,8 +69,8 @@ static void upgrade_reply(struct upgrade *upgrade)
 static void upgrade_refuse(struct upgrade *upgrade, uint64_t node_id, bool silent)
 {
     struct problem problem;
-    problem_set(&problem, STATUS_UPGRADE_PENDING, "", "node %llu %s, then finalize again",
-                (unsigned long long)node_id,
+    problem_set(&problem, STATUS_UPGRADE_PENDING, "", "node %s %s, then finalize again",
+                service_node_label(upgrade->edge.service, node_id).text,
                 silent ? "does not respond; start it or remove it"
                        : "runs an earlier release; upgrade it");
     edge_fail(&upgrade->edge, &problem);

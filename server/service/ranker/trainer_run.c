@@ -164,12 +164,13 @@ static void report_task(const struct run *run, enum ranker_task task, struct rep
 
 static char *report_failure(const struct run *run, struct reply *reply)
 {
+    const struct service *service = run->options.service;
     char text[256];
     if (run->status == STATUS_MEMORY_FULL) {
         snprintf(text, sizeof text,
-                 "node %llu has too little free memory to train; raise its "
+                 "node %s has too little free memory to train; raise its "
                  "memory_budget_bytes until %d MiB are free",
-                 (unsigned long long)run->options.service->options.node_id,
+                 service_node_label(service, service->options.node_id).text,
                  2 * RUN_BYTES_MIN >> 20);
     } else {
         snprintf(text, sizeof text, "%s; check souk status, then train again",

@@ -22,8 +22,9 @@ static void explain_refuse(struct explain *explain)
         problem_set(&problem, call->status, "answer_id", "%.*s", (int)call->reply.size,
                     (const char *)call->reply.data);
     } else {
-        problem_set(&problem, call->status, "", "only node %llu knows this answer: %s",
-                    (unsigned long long)call->at_node, status_text(call->status));
+        problem_set(&problem, call->status, "", "only node %s knows this answer: %s",
+                    service_node_label(explain->edge.service, call->at_node).text,
+                    status_text(call->status));
     }
     edge_fail(&explain->edge, &problem);
 }
