@@ -124,6 +124,12 @@ def test_case_41_ten_thousand_connections_that_say_nothing_and_leave_do_no_harm(
         sku_id, before = server.sku("a", 5), files()
         crowd = [socket.create_connection(("127.0.0.1", server.ports["client"]),
                                           timeout=CALL_SECONDS) for _ in range(count)]
+        # A connection is made before the server accepts it. Only their leaving is measured.
+        deadline = time.monotonic() + CALL_SECONDS
+        while files() < before + count - 10:
+            assert time.monotonic() < deadline, f"only {files()} files are open"
+            time.sleep(0.05)
+        same(server.level(sku_id).on_hand, 5)
         begun = processor_s()
         for peer in crowd:
             peer.close()
@@ -135,7 +141,7 @@ def test_case_41_ten_thousand_connections_that_say_nothing_and_leave_do_no_harm(
             assert time.monotonic() < deadline, f"{files()} files are open still"
             time.sleep(0.05)
         # Of its own work, since others use this machine too.
-        assert processor_s() - begun < 6, f"{processor_s() - begun} s of processor"
+        assert processor_s() - begun < 3, f"{processor_s() - begun} s of processor"
 
 
 def test_an_unknown_method_is_unimplemented(world):
