@@ -28,7 +28,7 @@ WIRE_KNOWS(inventory_source_failure, 40);
 WIRE_KNOWS(inventory_product, 104);
 WIRE_KNOWS(inventory_axis, 32);
 WIRE_KNOWS(inventory_check, 72);
-WIRE_KNOWS(inventory_check_line, 24);
+WIRE_KNOWS(inventory_check_line, 32);
 WIRE_KNOWS(inventory_count_totals, 80);
 WIRE_KNOWS(inventory_leg, 160);
 WIRE_KNOWS(inventory_movements_wanted, 64);
@@ -347,9 +347,12 @@ static void wire_count_totals(struct wire *wire, struct inventory_count_totals *
 /* As many as there are SKUs in the question; a question without any has no lines. */
 static void wire_check_lines(struct wire *wire, struct inventory_query *query)
 {
-    bool has = query->check_lines != NULL;
+    bool has = query->check_lines != NULL, dated = false;
     uint32_t count = query->sku_count;
-    wire_bool(wire, &has);
+    for (uint32_t i = 0; has && wire_writes(wire) && i < count; i++) {
+        dated = dated || query->check_lines[i].not_before_ms != 0;
+    }
+    dated = wire_bool_extended(wire, &has, dated);
     if (!has) {
         return;
     }
@@ -362,6 +365,9 @@ static void wire_check_lines(struct wire *wire, struct inventory_query *query)
     for (uint32_t i = 0; i < count; i++) {
         wire_i64(wire, &lines[i].quantity);
         wire_slice(wire, &lines[i].location_id);
+        if (dated) {
+            wire_i64(wire, &lines[i].not_before_ms);
+        }
     }
     query->check_lines = lines;
 }
@@ -369,7 +375,8 @@ static void wire_check_lines(struct wire *wire, struct inventory_query *query)
 static void wire_check(struct wire *wire, struct inventory_check *check)
 {
     wire_status(wire, &check->status);
-    if (wire_bool_extended(wire, &check->missing_location, check->backordered > 0)) {
+    if (wire_bool_extended(wire, &check->missing_location,
+                           check->backordered > 0 || check->promise_ms != 0)) {
         wire_i64(wire, &check->backordered);
         wire_i64(wire, &check->promise_ms);
     }

@@ -21,7 +21,7 @@ enum {
 /* Where a delivery's units get their lots. */
 struct delivery_origin {
     bool transfer;    /* they had them before it was made */
-    struct slice lot; /* then its packing list (packing_list.h); empty: not known */
+    struct slice lot; /* then its packing list (packing_list.h) */
 };
 
 struct delivery_listed {
@@ -57,5 +57,18 @@ MUST_USE enum status inventory_deliveries(const struct inventory *inventory,
 int64_t inventory_hold_promise(const struct inventory *inventory,
                                struct inventory_hold_id id, struct slice sku_id,
                                struct slice location_id, int64_t now_ms);
+
+/* A hold's line that ships together with others, as the parts of a kit do. */
+struct delivery_part {
+    struct inventory_hold_id hold_id;
+    struct slice sku_id;
+    struct slice location_id;
+    int64_t ready; /* its open units if none of them waits; else 0 */
+    int64_t not_before_ms;
+};
+
+/* The first time from `not_before_ms` on at which it has all its units, unexpired; 0: none is known. */
+int64_t inventory_part_promise(const struct inventory *inventory,
+                               const struct delivery_part *part, int64_t now_ms);
 
 #endif

@@ -96,6 +96,9 @@ wide delivery_preorder_limit(const struct level_row *level, struct slice channel
 /* When a new line of so many units, which are not all in stock, could ship; 0: not known. */
 int64_t delivery_promise(const struct level_row *level, struct slice channel, wide units,
                          int64_t now_ms);
+/* The same for a line that ships no earlier than `not_before_ms`, and may be in stock. */
+int64_t delivery_promise_from(const struct level_row *level, struct slice channel,
+                              wide units, int64_t now_ms, int64_t not_before_ms);
 /* Is the first of two promises the better one? */
 static inline bool delivery_sooner(int64_t promise_ms, int64_t than_ms)
 {

@@ -83,6 +83,8 @@ struct inventory_demand {
 struct inventory_check_line {
     int64_t quantity;         /* above 0 */
     struct slice location_id; /* empty: from anywhere that counts */
+    /* Level 3. It ships no earlier, as the part of a kit, and so gets a date even if in stock. */
+    int64_t not_before_ms;
 };
 
 /* Which movements of the ledger are wanted, beside those of a location. */

@@ -50,9 +50,17 @@ enum status promises_serve(const struct inventory *inventory, struct slice reque
     const PB(HoldPromises) *asked = (const void *)message;
     for (size_t i = 0; i < asked->n_lines; i++) {
         PB(PromiseLine) *line = asked->lines[i];
-        line->promise_ms = inventory_hold_promise(
-            inventory, (struct inventory_hold_id){asked->hold_anchor, asked->hold_unique},
-            mapping_slice(line->sku_id), mapping_slice(line->location_id), now_ms);
+        const struct delivery_part part = {
+            .hold_id = {asked->hold_anchor, asked->hold_unique},
+            .sku_id = mapping_slice(line->sku_id),
+            .location_id = mapping_slice(line->location_id),
+            .ready = line->ready,
+            .not_before_ms = line->not_before_ms};
+        line->promise_ms =
+            part.not_before_ms != 0
+                ? inventory_part_promise(inventory, &part, now_ms)
+                : inventory_hold_promise(inventory, part.hold_id, part.sku_id,
+                                         part.location_id, now_ms);
     }
     return message_pack(message, arena, out_response);
 }

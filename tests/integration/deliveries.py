@@ -73,6 +73,30 @@ def a_kit_has_the_date_of_its_last_part(cluster):
         assert (result.backordered, result.promise_time.seconds) == (1, seconds), result
 
 
+def a_kit_has_no_date_at_which_a_part_has_expired(cluster):
+    def dates():
+        kit = lines(["BREAKFAST"])
+        checked = {node.CheckAvailability(lines=kit, allow_preorder=True).results[0].promise_time.seconds
+                   for node in cluster.nodes}
+        hold_id = cluster.CreateHold(lines=kit, allow_preorder=True).hold.hold_id
+        held = {promises(node, hold_id)[0] for node in cluster.nodes}
+        cluster.ReleaseHold(hold_id=hold_id)
+        return checked | held
+
+    cluster.UpsertSku(sku={"sku_id": "EGG", "lot_tracking": "LOT_TRACKING_LOTS"})
+    cluster.UpsertSku(sku={"sku_id": "CUP"})
+    parts = [{"sku_id": sku, "quantity": 1} for sku in ("EGG", "CUP")]
+    cluster.UpsertSku(sku={"sku_id": "BREAKFAST", "kit": {"parts": parts}})
+    cluster.AdjustStock(adjustment={"sku_id": "EGG", "location_id": "a", "quantity": 1, "lot": "x",
+                                    "expire_time": {"seconds": SOON + 1}})
+    expect(cluster, "PO-7", "CUP", 1, SOON)
+    assert dates() == {SOON}
+    expect(cluster, "PO-7", "CUP", 1, LATER)
+    assert dates() == {0}
+    expect(cluster, "PO-7", "EGG", 1, LATER + 60)
+    assert dates() == {LATER + 60}
+
+
 def a_delivery_becomes_overdue_on_an_idle_shard(cluster):
     expect(cluster, "PO-4", "TAG", 1, int(time.time()) + 2)
     until(lambda: cluster.ListDeliveries(sku_id="TAG").deliveries[0].overdue)
@@ -104,6 +128,7 @@ if __name__ == "__main__":
     run(every_node_gives_the_dates_of_lines_on_every_shard, everybody)
     run(a_list_and_a_receipt_continue_across_a_split, everybody)
     run(a_kit_has_the_date_of_its_last_part, everybody)
+    run(a_kit_has_no_date_at_which_a_part_has_expired, everybody)
     run(a_delivery_becomes_overdue_on_an_idle_shard, everybody)
     run(a_distant_delivery_does_not_suppress_a_reorder, everybody)
     run(deliveries_survive_their_leader, everybody)

@@ -125,7 +125,8 @@ static enum mixed_expectation create_check(struct mixed *mixed,
                                            const struct inventory_hold_create *create)
 {
     const struct inventory_hold_line *line = &create->lines[0];
-    const struct inventory_check_line wanted = {line->quantity, line->location_id};
+    const struct inventory_check_line wanted = {.quantity = line->quantity,
+                                                .location_id = line->location_id};
     const struct inventory_answer *answer = world_read(
         mixed_world(mixed, mixed_sku_of(line->sku_id)),
         (struct inventory_query){.kind = INVENTORY_QUERY_CHECK,

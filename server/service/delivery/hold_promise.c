@@ -5,7 +5,9 @@
 
 #include "proto/souk/internal/v1/delivery.pb-c.h"
 #include "proto/souk/v1/hold.grpc-c.h"
+#include "server/service/call/kit_date.h"
 #include "server/service/call/service_private.h"
+#include "shard/inventory/kit.h"
 
 enum {
     /* A hold stays readable while the shard of one of its lines is down. */
@@ -16,7 +18,9 @@ struct promises {
     struct scatter scatter;
     struct edge_one *one;
     Souk__V1__GetHoldResponse response;
-    Souk__V1__HoldLine **lines; /* the backordered ones */
+    uint32_t *asked;        /* the lines of this round */
+    struct kit_date *dates; /* by line; NULL if the caller does not see all of them */
+    unsigned rounds;
     uint64_t deadline_us;
 };
 
@@ -24,6 +28,19 @@ static void promises_send(struct edge_one *one, const Souk__V1__GetHoldResponse 
 {
     edge_trailers(&one->edge, &one->call.stamp, 1, false);
     souk__v1__hold_service__get_hold__reply(one->edge.rpc, response);
+}
+
+/* The date of the kit that the line is a part of, or NULL. */
+static struct kit_date *promises_kit(const struct promises *promises, size_t line)
+{
+    const struct inventory_hold *hold = &promises->one->answer.inventory.holds[0];
+    size_t kit = (size_t)hold->lines[line].kit_role - KIT_ROLE_PART;
+    return promises->dates != NULL && kit < line ? &promises->dates[kit] : NULL;
+}
+
+static int64_t line_open(const Souk__V1__HoldLine *line)
+{
+    return line->granted - line->shipped - line->cancelled;
 }
 
 static enum status promises_fill(struct shard_request *part, void *user)
@@ -41,8 +58,12 @@ static enum status promises_fill(struct shard_request *part, void *user)
         return STATUS_TOO_LARGE;
     }
     for (size_t i = 0; i < asked.n_lines; i++) {
-        const Souk__V1__HoldLine *line = promises->lines[part->items[i]];
+        const uint32_t index = promises->asked[part->items[i]];
+        const Souk__V1__HoldLine *line = promises->response.hold->lines[index];
+        const struct kit_date *kit = promises_kit(promises, index);
         souk__internal__v1__promise_line__init(asked.lines[i]);
+        asked.lines[i]->not_before_ms = kit != NULL ? kit->asked_ms : 0;
+        asked.lines[i]->ready = line->backordered == 0 ? line_open(line) : 0;
         asked.lines[i]->sku_id =
             (ProtobufCBinaryData){strlen(line->sku_id), (uint8_t *)line->sku_id};
         asked.lines[i]->location_id = (ProtobufCBinaryData){strlen(line->location_id),
@@ -54,26 +75,71 @@ static enum status promises_fill(struct shard_request *part, void *user)
     return STATUS_OK;
 }
 
-static void promises_answered(struct scatter *scatter)
-{
-    const struct promises *promises = CONTAINER_OF(scatter, struct promises, scatter);
-    struct reply reply = {.arena = scatter->arena};
-    for (unsigned p = 0; p < scatter->part_count; p++) {
-        const struct shard_request *part = scatter->parts[p];
-        const Souk__Internal__V1__HoldPromises *told = part->response;
-        for (size_t i = 0;
-             part->status == STATUS_OK && i < told->n_lines && i < part->item_count;
-             i++) {
-            promises->lines[part->items[i]]->promise_time =
-                reply_time(&reply, told->lines[i]->promise_ms);
-        }
-    }
-    promises_send(promises->one, &promises->response);
-}
-
 static bool promise_wanted(const Souk__V1__HoldLine *line)
 {
     return line->backordered > 0 && line->location_id[0] != '\0';
+}
+
+static void promises_answered(struct scatter *scatter);
+
+/* First of the lines that wait, and then of the parts of kits that may have a date. */
+static void promises_ask(struct promises *promises)
+{
+    const Souk__V1__Hold *hold = promises->response.hold;
+    uint64_t *keys = arena_alloc(promises->scatter.arena, hold->n_lines * sizeof *keys);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < hold->n_lines; i++) {
+        const Souk__V1__HoldLine *line = hold->lines[i];
+        const struct kit_date *kit = promises_kit(promises, i);
+        if (promises->rounds == 0
+                ? promise_wanted(line)
+                : kit != NULL && kit->asked_ms != 0 && !kit->none &&
+                      line->location_id[0] != '\0' && line_open(line) > 0) {
+            keys[count] = hash64(slice_from_string(line->sku_id),
+                                 promises->one->edge.service->map->hash_seed);
+            promises->asked[count++] = i;
+        }
+    }
+    (void)scatter_group(&promises->scatter, SHARD_MAP_SKU, keys, count, promises_fill,
+                        promises);
+    scatter_run(&promises->scatter, promises_answered);
+}
+
+static void promises_answered(struct scatter *scatter)
+{
+    struct promises *promises = CONTAINER_OF(scatter, struct promises, scatter);
+    const Souk__V1__Hold *hold = promises->response.hold;
+    struct reply reply = {.arena = scatter->arena};
+    bool again = false;
+    for (unsigned p = 0; p < scatter->part_count; p++) {
+        const struct shard_request *part = scatter->parts[p];
+        const Souk__Internal__V1__HoldPromises *told = part->response;
+        for (size_t i = 0; i < part->item_count; i++) {
+            const uint32_t index = promises->asked[part->items[i]];
+            struct kit_date *kit = promises_kit(promises, index);
+            int64_t promise_ms = part->status == STATUS_OK && i < told->n_lines
+                                     ? told->lines[i]->promise_ms
+                                     : 0;
+            if (promises->rounds == 0) {
+                hold->lines[index]->promise_time = reply_time(&reply, promise_ms);
+            }
+            if (kit != NULL) {
+                kit_date_add(kit, promise_ms);
+            }
+        }
+    }
+    for (size_t i = 0; promises->dates != NULL && i < hold->n_lines; i++) {
+        if (promises->dates[i].last_ms != 0) {
+            hold->lines[i]->promise_time =
+                reply_time(&reply, kit_date_agreed(&promises->dates[i]));
+            again = kit_date_advance(&promises->dates[i]) || again;
+        }
+    }
+    if (again && ++promises->rounds < KIT_DATE_ROUNDS_MAX) {
+        promises_ask(promises);
+    } else {
+        promises_send(promises->one, &promises->response);
+    }
 }
 
 void hold_promise_reply(struct edge_one *one, const Souk__V1__GetHoldResponse *response)
@@ -102,16 +168,9 @@ void hold_promise_reply(struct edge_one *one, const Souk__V1__GetHoldResponse *r
         .deadline_us = now_us + (half_us < PROMISE_WAIT_US ? half_us : PROMISE_WAIT_US)};
     scatter_init(&promises->scatter, &one->edge);
     struct arena *arena = promises->scatter.arena;
-    uint64_t *keys = arena_alloc(arena, count * sizeof *keys);
-    promises->lines = (Souk__V1__HoldLine **)arena_alloc(arena, count * sizeof(void *));
-    for (size_t i = 0, at = 0; i < hold->n_lines; i++) {
-        if (promise_wanted(hold->lines[i])) {
-            keys[at] = hash64(slice_from_string(hold->lines[i]->sku_id),
-                              service->map->hash_seed);
-            promises->lines[at++] = hold->lines[i];
-        }
+    promises->asked = arena_alloc(arena, hold->n_lines * sizeof *promises->asked);
+    if (hold->n_lines == one->answer.inventory.holds[0].line_count) {
+        promises->dates = arena_zalloc(arena, hold->n_lines * sizeof *promises->dates);
     }
-    (void)scatter_group(&promises->scatter, SHARD_MAP_SKU, keys, count, promises_fill,
-                        promises);
-    scatter_run(&promises->scatter, promises_answered);
+    promises_ask(promises);
 }

@@ -40,23 +40,20 @@ static void fold_least(int64_t *kits, int64_t units, int64_t per_kit)
     }
 }
 
-/* A kit waits for its last part, and has no date if a part that it waits for has none. */
-static void fold_promise(const Souk__V1__AvailabilityResult *part, int64_t per_kit,
-                         Souk__V1__AvailabilityResult *kit)
+/* A kit waits while any part does. */
+static void fold_waiting(const Souk__V1__AvailabilityResult *part, int64_t per_kit,
+                         Souk__V1__AvailabilityResult *kit, struct kit_date *date)
 {
-    if (part->backordered == 0) {
-        return;
+    const Google__Protobuf__Timestamp *time = part->promise_time;
+    if (part->backordered > 0 || date->asked_ms != 0) {
+        kit_date_add(date,
+                     time != NULL ? time->seconds * 1000 + time->nanos / 1000000 : 0);
     }
-    const Google__Protobuf__Timestamp *time = part->promise_time,
-                                      *last = kit->promise_time;
-    int64_t kits = (part->backordered - 1) / per_kit + 1;
-    if (kit->backordered == 0 || time == NULL ||
-        (last != NULL && (time->seconds != last->seconds ? time->seconds > last->seconds
-                                                         : time->nanos > last->nanos))) {
-        kit->promise_time = part->promise_time;
+    if (part->backordered > 0) {
+        int64_t kits = (part->backordered - 1) / per_kit + 1;
+        kits = kits < kit->requested ? kits : kit->requested;
+        kit->backordered = kits > kit->backordered ? kits : kit->backordered;
     }
-    kits = kits < kit->requested ? kits : kit->requested;
-    kit->backordered = kits > kit->backordered ? kits : kit->backordered;
 }
 
 /* The first part that fails decides the status, and the message names it. */
@@ -100,9 +97,21 @@ void check_kits_refuse_inner(const struct slice *inner, size_t count, struct rep
     }
 }
 
-void check_kits_fold(const struct slice *kits, size_t count, struct reply *reply,
-                     Souk__V1__CheckAvailabilityResponse *response)
+void check_kits_date(const struct slice *kits, const struct kit_date *dates, size_t count,
+                     struct inventory_check_line *lines)
 {
+    for (size_t i = 0, at = count; i < count; i++) {
+        struct slice parts = kits[i];
+        for (struct kit_part part; kit_next(&parts, &part); at++) {
+            lines[at].not_before_ms = dates[i].asked_ms;
+        }
+    }
+}
+
+bool check_kits_fold(const struct slice *kits, struct kit_date *dates, size_t count,
+                     struct reply *reply, Souk__V1__CheckAvailabilityResponse *response)
+{
+    bool again = false;
     for (size_t i = 0, at = count; i < count && !reply->failed; i++) {
         Souk__V1__AvailabilityResult *kit = response->results[i];
         struct slice parts = kits[i];
@@ -111,7 +120,7 @@ void check_kits_fold(const struct slice *kits, size_t count, struct reply *reply
         for (struct kit_part part; kit_next(&parts, &part); at++) {
             const Souk__V1__AvailabilityResult *result = response->results[at];
             fold_status(reply, i, part.sku_id, result->status, kit);
-            fold_promise(result, part.quantity, kit);
+            fold_waiting(result, part.quantity, kit, &dates[i]);
             fold_least(&kit->available, result->available, part.quantity);
             if (result->available == INT64_MAX) {
                 continue; /* untracked */
@@ -123,6 +132,11 @@ void check_kits_fold(const struct slice *kits, size_t count, struct reply *reply
                                    : (char *)(uintptr_t)protobuf_c_empty_string;
             first = false;
         }
+        if (kits[i].size > 0 && kit->backordered > 0) {
+            kit->promise_time = reply_time(reply, kit_date_agreed(&dates[i]));
+            again = kit_date_advance(&dates[i]) || again;
+        }
     }
     response->n_results = count;
+    return again;
 }

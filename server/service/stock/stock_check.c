@@ -19,7 +19,7 @@ enum {
 /* What each line wants, in the order of the request. */
 static enum status check_lines_take(struct edge_many *many,
                                     const Souk__V1__CheckAvailabilityRequest *request,
-                                    const struct inventory_check_line **out_lines,
+                                    struct inventory_check_line **out_lines,
                                     char ***out_sku_ids, struct problem *problem)
 {
     size_t count = request->n_lines;
@@ -163,13 +163,15 @@ struct checked_kits {
     const struct slice *kits;
     size_t count;
     const struct slice *inner; /* of every line of the expanded request; NULL: not read */
+    struct kit_date *dates;
+    unsigned rounds;
 };
 
 static void check_ask(struct edge_many *many);
 
 static void check_reply(struct edge_many *many)
 {
-    const struct checked_kits *checked = many->user;
+    struct checked_kits *checked = many->user;
     struct reply reply = {.arena = many->edge.arena};
     Souk__V1__CheckAvailabilityResponse response =
         SOUK__V1__CHECK_AVAILABILITY_RESPONSE__INIT;
@@ -177,7 +179,12 @@ static void check_reply(struct edge_many *many)
         check_fill(many, &reply, &response);
         if (checked != NULL) {
             check_kits_refuse_inner(checked->inner, checked->count, &reply, &response);
-            check_kits_fold(checked->kits, checked->count, &reply, &response);
+            if (check_kits_fold(checked->kits, checked->dates, checked->count, &reply,
+                                &response) &&
+                ++checked->rounds < KIT_DATE_ROUNDS_MAX) {
+                check_ask(many);
+                return;
+            }
         }
         if (edge_many_fits(many, &reply, &response.base)) {
             edge_many_trailers(many);
@@ -203,7 +210,11 @@ static void check_got_kits(void *user, enum status status, const struct slice *k
         check_reply(many);
         return;
     }
-    const struct checked_kits checked = {.kits = kits, .count = request->n_lines};
+    const struct checked_kits checked = {
+        .kits = kits,
+        .count = request->n_lines,
+        .dates =
+            arena_zalloc(many->scatter.arena, request->n_lines * sizeof *checked.dates)};
     many->user = arena_copy(many->scatter.arena, &checked, sizeof checked);
     many->request = expanded;
     check_ask(many);
@@ -241,9 +252,15 @@ static void check_ask(struct edge_many *many)
     const Souk__V1__CheckAvailabilityRequest *request = many->request;
     struct inventory_query asked = {.kind = INVENTORY_QUERY_CHECK};
     struct problem problem;
+    const struct checked_kits *checked = many->user;
+    struct inventory_check_line *lines = NULL;
     char **sku_ids = NULL;
-    if (check_lines_take(many, request, &asked.check_lines, &sku_ids, &problem) !=
-            STATUS_OK ||
+    enum status status = check_lines_take(many, request, &lines, &sku_ids, &problem);
+    if (status == STATUS_OK && checked != NULL) {
+        check_kits_date(checked->kits, checked->dates, checked->count, lines);
+    }
+    asked.check_lines = lines;
+    if (status != STATUS_OK ||
         check_question_take(&many->edge, request, &asked, &problem) != STATUS_OK ||
         edge_many_by_sku(many, "lines", sku_ids, request->n_lines, &asked, &problem) !=
             STATUS_OK) {

@@ -39,42 +39,124 @@ static wide promise_lacking(wide balance)
     return balance < 0 ? -balance : 0;
 }
 
+/* A level's deliveries as they arrive. Both the dates and the limit of preorders come from it. */
+struct arrivals {
+    const struct level_row *level;
+    struct slice channel;
+    struct delivery_span due; /* not overdue, and still to come */
+    struct outlook outlook;
+    int64_t at_ms;
+    wide expired;
+    wide gained; /* what has arrived, less the deficit and what has expired */
+};
+
+static struct arrivals arrivals_open(const struct level_row *level, struct slice channel,
+                                     int64_t now_ms, const struct delivery_part *part)
+{
+    struct arrivals arrivals = {.level = level,
+                                .channel = channel,
+                                .due = delivery_span(level->location->inventory, level),
+                                .at_ms = promise_now(level, now_ms),
+                                .gained = -promise_deficit(level)};
+    while (arrivals.due.count > 0 &&
+           arrivals.due.rows[0]->view.expected_ms < arrivals.at_ms) {
+        arrivals.due =
+            (struct delivery_span){arrivals.due.rows + 1, arrivals.due.count - 1};
+    }
+    if (arrivals.due.count > 0 || part != NULL) {
+        arrivals.outlook = outlook_open(level, arrivals.due, arrivals.at_ms, part);
+    }
+    return arrivals;
+}
+
+/* What the channel's waiting and new lines can have had by now. */
+static wide arrivals_balance(const struct arrivals *arrivals)
+{
+    return allot_balance_after(
+        arrivals->level, arrivals->channel,
+        promise_usable(arrivals->level, arrivals->channel, arrivals->gained));
+}
+
+static void arrivals_wait(struct arrivals *arrivals, int64_t until_ms)
+{
+    wide expired = outlook_expire(&arrivals->outlook, until_ms);
+    arrivals->at_ms = until_ms;
+    arrivals->expired += expired;
+    arrivals->gained -= expired;
+}
+
+/* Receives the deliveries of the next time. False: none is due by `until_ms`. */
+static bool arrivals_next(struct arrivals *arrivals, int64_t until_ms)
+{
+    struct delivery_span *due = &arrivals->due;
+    if (due->count == 0 || due->rows[0]->view.expected_ms > until_ms) {
+        return false;
+    }
+    arrivals_wait(arrivals, due->rows[0]->view.expected_ms);
+    for (; due->count > 0 && due->rows[0]->view.expected_ms == arrivals->at_ms;
+         due->rows++, due->count--) {
+        arrivals->gained += delivery_open(due->rows[0]);
+    }
+    if (arrivals->gained > 0) {
+        outlook_serve(&arrivals->outlook, arrivals_balance(arrivals), arrivals->at_ms);
+    }
+    return true;
+}
+
 /* When the channel can have so many units. */
 static int64_t promise_time(const struct level_row *level, struct slice channel,
                             wide needed, int64_t now_ms)
 {
-    const struct delivery_span span = delivery_span(level->location->inventory, level);
-    struct outlook outlook = outlook_open(level, span, promise_now(level, now_ms));
-    wide arrived = -promise_deficit(level);
-    int64_t promise_ms = 0;
-    for (size_t i = 0; i < span.count && promise_ms == 0; i++) {
-        const int64_t at_ms = span.rows[i]->view.expected_ms;
-        if (at_ms < promise_now(level, now_ms)) {
-            continue;
-        }
-        arrived += delivery_open(span.rows[i]) - outlook_expire(&outlook, at_ms);
-        if (arrived > 0) {
-            wide units = allot_balance_after(level, channel,
-                                             promise_usable(level, channel, arrived));
-            promise_ms = units >= needed ? at_ms : 0;
-            outlook_serve(&outlook, units, at_ms);
-        }
+    struct arrivals arrivals = arrivals_open(level, channel, now_ms, NULL);
+    bool covered = false;
+    while (!covered && arrivals_next(&arrivals, INT64_MAX)) {
+        covered = arrivals.gained > 0 && arrivals_balance(&arrivals) >= needed;
     }
-    outlook_close(&outlook);
-    return promise_ms;
+    outlook_close(&arrivals.outlook);
+    return covered ? arrivals.at_ms : 0;
+}
+
+/* Later lines that have shipped meanwhile are ahead of the part. One that has its units can also use the
+ * safety stock. */
+static bool part_covered(const struct arrivals *arrivals,
+                         const struct delivery_part *part, wide needed)
+{
+    wide served = arrivals->outlook.served;
+    return part->ready > 0
+               ? arrivals->expired == 0 ||
+                     level_unpromised(arrivals->level) + arrivals->gained >= served
+               : arrivals_balance(arrivals) >= (needed > served ? needed : served);
+}
+
+/* The same from the part's time on. */
+static int64_t part_time(const struct level_row *level, struct slice channel, wide needed,
+                         int64_t now_ms, const struct delivery_part *part)
+{
+    struct arrivals arrivals = arrivals_open(level, channel, now_ms, part);
+    while (arrivals_next(&arrivals, part->not_before_ms)) {
+    }
+    arrivals_wait(&arrivals, part->not_before_ms);
+    bool covered = part_covered(&arrivals, part, needed);
+    while (!covered && arrivals_next(&arrivals, INT64_MAX)) {
+        covered = part_covered(&arrivals, part, needed);
+    }
+    outlook_close(&arrivals.outlook);
+    return covered ? arrivals.at_ms : 0;
 }
 
 wide delivery_preorder_limit(const struct level_row *level, struct slice channel,
                              int64_t now_ms)
 {
-    wide dated =
-        delivery_units(level->location->inventory, level, promise_now(level, now_ms));
-    /* level_supply has taken off what the level itself lacks, but not what allotments do. */
-    wide usable = promise_usable(level, channel, dated - promise_deficit(level));
-    wide in_stock = allot_balance(level, channel);
-    wide limit = allot_balance_after(level, channel, usable) -
-                 (in_stock > 0 ? in_stock : 0) + promise_lacking(level_free(level));
-    return dated > 0 && limit > 0 ? limit * (MUTANT(preorder_oversold) ? 4 : 1) : 0;
+    struct arrivals arrivals = arrivals_open(level, channel, now_ms, NULL);
+    wide in_stock = allot_balance(level, channel), most = 0;
+    while (arrivals_next(&arrivals, INT64_MAX)) {
+        /* level_supply has taken off what the level itself lacks, but not what allotments do. */
+        wide limit = arrivals_balance(&arrivals) - (in_stock > 0 ? in_stock : 0) +
+                     promise_lacking(level_free(level));
+        most = limit > most ? limit : most;
+    }
+    outlook_close(&arrivals.outlook);
+    return most * (MUTANT(preorder_oversold) ? 4 : 1);
 }
 
 int64_t delivery_promise(const struct level_row *level, struct slice channel, wide units,
@@ -83,43 +165,83 @@ int64_t delivery_promise(const struct level_row *level, struct slice channel, wi
     return promise_time(level, channel, units + level_waiting(level), now_ms);
 }
 
+int64_t delivery_promise_from(const struct level_row *level, struct slice channel,
+                              wide units, int64_t now_ms, int64_t not_before_ms)
+{
+    /* Other channels' backorders are not ahead of a line that is in stock. */
+    wide ahead = allot_available(level, channel) >= units ? 0 : level_waiting(level);
+    return part_time(level, channel, units + ahead, now_ms,
+                     &(struct delivery_part){.not_before_ms = not_before_ms});
+}
+
 static uint64_t last_place(const struct backorder *line)
 {
     return line->places[line->place_count - 1].sequence;
+}
+
+/* The hold's last line in the queue, and the units that wait up to it. NULL: it does not wait. */
+static const struct backorder *promise_place(const struct level_row *level,
+                                             struct inventory_hold_id id,
+                                             wide *out_needed)
+{
+    const struct backorder *last = NULL;
+    if (level->orders == NULL) {
+        return NULL;
+    }
+    const struct heap *queue = &level->orders->queue;
+    for (size_t i = 0; i < queue->count; i++) {
+        const struct backorder *line =
+            CONTAINER_OF(queue->nodes[i], const struct backorder, queue);
+        if (order_id_equal(outlook_hold_of(line), id) &&
+            (last == NULL || last_place(line) > last_place(last))) {
+            last = line;
+        }
+    }
+    *out_needed = 0;
+    for (size_t i = 0; last != NULL && i < queue->count; i++) {
+        const struct backorder *line =
+            CONTAINER_OF(queue->nodes[i], const struct backorder, queue);
+        for (uint32_t k = 0;
+             k < line->place_count && line->places[k].sequence <= last_place(last); k++) {
+            *out_needed += backorder_waiting_at(line, k);
+        }
+    }
+    return last;
+}
+
+static const struct level_row *promise_level(const struct inventory *inventory,
+                                             struct slice sku_id,
+                                             struct slice location_id)
+{
+    const struct sku_row *sku = state_sku_find(inventory, sku_id);
+    return sku != NULL ? state_level_find(sku, location_id) : NULL;
 }
 
 int64_t inventory_hold_promise(const struct inventory *inventory,
                                struct inventory_hold_id id, struct slice sku_id,
                                struct slice location_id, int64_t now_ms)
 {
-    const struct sku_row *sku = state_sku_find(inventory, sku_id);
-    const struct level_row *level =
-        sku != NULL ? state_level_find(sku, location_id) : NULL;
-    if (level == NULL || level->orders == NULL ||
-        delivery_span(inventory, level).count == 0) {
-        return 0;
-    }
-    const struct heap *queue = &level->orders->queue;
-    const struct backorder *last = NULL;
-    for (size_t i = 0; i < queue->count; i++) {
-        const struct backorder *line =
-            CONTAINER_OF(queue->nodes[i], const struct backorder, queue);
-        if (order_id_equal(line->part != NULL ? line->part->id : line->hold->id, id) &&
-            (last == NULL || last_place(line) > last_place(last))) {
-            last = line;
-        }
-    }
-    if (last == NULL) {
-        return 0;
-    }
+    const struct level_row *level = promise_level(inventory, sku_id, location_id);
     wide needed = 0;
-    for (size_t i = 0; i < queue->count; i++) {
-        const struct backorder *line =
-            CONTAINER_OF(queue->nodes[i], const struct backorder, queue);
-        for (uint32_t k = 0;
-             k < line->place_count && line->places[k].sequence <= last_place(last); k++) {
-            needed += backorder_waiting_at(line, k);
-        }
+    const struct backorder *last =
+        level != NULL && delivery_span(inventory, level).count > 0
+            ? promise_place(level, id, &needed)
+            : NULL;
+    return last != NULL ? promise_time(level, backorder_channel(last), needed, now_ms)
+                        : 0;
+}
+
+int64_t inventory_part_promise(const struct inventory *inventory,
+                               const struct delivery_part *part, int64_t now_ms)
+{
+    const struct level_row *level =
+        promise_level(inventory, part->sku_id, part->location_id);
+    wide needed = 0;
+    if (level != NULL && part->ready > 0) {
+        return part_time(level, slice_of(NULL, 0), 0, now_ms, part);
     }
-    return promise_time(level, backorder_channel(last), needed, now_ms);
+    const struct backorder *last =
+        level != NULL ? promise_place(level, part->hold_id, &needed) : NULL;
+    return last != NULL ? part_time(level, backorder_channel(last), needed, now_ms, part)
+                        : 0;
 }

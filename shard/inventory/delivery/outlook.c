@@ -72,7 +72,8 @@ static void outlook_add_batches(struct outlook *outlook, const struct level_row 
 }
 
 /* Returns the units of lines that wait for nothing. */
-static wide outlook_add_turns(struct outlook *outlook, const struct level_row *level)
+static wide outlook_add_turns(struct outlook *outlook, const struct level_row *level,
+                              const struct delivery_part *part)
 {
     wide ready =
         (wide)level->buckets[STOCK_BUCKET_HELD] + level->buckets[STOCK_BUCKET_COMMITTED];
@@ -80,16 +81,20 @@ static wide outlook_add_turns(struct outlook *outlook, const struct level_row *l
         const struct backorder *line =
             CONTAINER_OF(level->orders->queue.nodes[i], const struct backorder, queue);
         int64_t units = backorder_line_units(line);
+        /* While a waiting cart is replaced, any line may be that cart's. */
+        bool stays =
+            level->orders->lent_waiting > 0 ||
+            (part != NULL && order_id_equal(outlook_hold_of(line), part->hold_id));
         memory_reserve((void **)&outlook->turns, &outlook->turn_capacity,
                        outlook->turn_count + line->place_count, sizeof *outlook->turns);
         for (uint32_t k = 0; k < line->place_count; k++) {
             outlook->turns[outlook->turn_count++] =
                 (struct turn){line->places[k].sequence, backorder_waiting_at(line, k),
-                              k + 1 == line->place_count ? units : 0};
+                              k + 1 == line->place_count && !stays ? units : 0};
         }
         ready -= units;
     }
-    return ready;
+    return ready - (part != NULL ? part->ready : 0);
 }
 
 static void outlook_ship(struct outlook *outlook, wide units, int64_t at_ms)
@@ -105,14 +110,14 @@ static void outlook_ship(struct outlook *outlook, wide units, int64_t at_ms)
 }
 
 struct outlook outlook_open(const struct level_row *level, struct delivery_span span,
-                            int64_t now_ms)
+                            int64_t now_ms, const struct delivery_part *part)
 {
     struct outlook outlook = {0};
-    if (level->sku->lots != SKU_LOTS_NONE && span.count > 0) {
+    if (level->sku->lots != SKU_LOTS_NONE) {
         outlook_add_batches(&outlook, level, span, now_ms);
     }
     if (outlook.batch_count > 0) {
-        wide ready = outlook_add_turns(&outlook, level);
+        wide ready = outlook_add_turns(&outlook, level, part);
         qsort(outlook.batches, outlook.batch_count, sizeof(struct batch), batch_order);
         if (outlook.turn_count > 0) {
             qsort(outlook.turns, outlook.turn_count, sizeof(struct turn), turn_order);

@@ -20,9 +20,15 @@ struct outlook {
     wide served; /* waiting units of the turns before that */
 };
 
-/* Leaves out the deliveries that are overdue at `now_ms`. */
+static inline struct inventory_hold_id outlook_hold_of(const struct backorder *line)
+{
+    return line->part != NULL ? line->part->id : line->hold->id;
+}
+
+/* Leaves out the deliveries that are overdue at `now_ms`. The hold of `part`, which may be NULL, does not
+ * ship. */
 struct outlook outlook_open(const struct level_row *level, struct delivery_span span,
-                            int64_t now_ms);
+                            int64_t now_ms, const struct delivery_part *part);
 void outlook_close(struct outlook *outlook);
 /* Returns the units that have expired since the last call, of those that have arrived. */
 wide outlook_expire(struct outlook *outlook, int64_t at_ms);

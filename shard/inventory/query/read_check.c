@@ -29,6 +29,7 @@ struct check_plan {
     struct check_group *groups;
     uint32_t group_count;
     uint32_t *line_groups;
+    bool has_parts; /* lines with not_before_ms */
     /* These two alone keep their content from one slice to the next. */
     struct inventory_check *checks;
     bool *shown;
@@ -104,6 +105,64 @@ static void check_promise(const struct check_plan *plan, struct check_group *gro
                                 : group->promise_ms;
     }
     group->backordered = stock < group->requested ? group->requested - stock : 0;
+}
+
+/* Whether the locations of a line that would be split still have its units at that time. */
+static bool check_split_lasts(const struct check_plan *plan,
+                              const struct check_group *group, int64_t at_ms)
+{
+    const struct inventory_query *query = plan->query;
+    wide left = group->requested;
+    for (uint32_t i = 0; left > 0 && i < group->sku->level_count; i++) {
+        const struct level_row *level = group->sku->levels[i];
+        wide room =
+            check_counts(query, group, level) ? check_room(plan, group, level, false) : 0;
+        room = room < left ? room : left;
+        if (room > 0 && delivery_promise_from(level, query->demand.channel,
+                                              room + check_claimed(group, level),
+                                              query->now_ms, at_ms) == at_ms) {
+            left -= room;
+        }
+    }
+    return left == 0;
+}
+
+/* The date of a kit's part, at the same locations as in check_promise. */
+static int64_t check_promise_from(const struct check_plan *plan,
+                                  const struct check_group *group, int64_t not_before_ms)
+{
+    const struct inventory_query *query = plan->query;
+    bool fits = group->status == STATUS_OK;
+    int64_t first_ms = 0;
+    if (group->sku == NULL || group->sku->untracked) {
+        return fits ? not_before_ms : 0;
+    }
+    if (fits && group->room < group->requested) {
+        return check_split_lasts(plan, group, not_before_ms) ? not_before_ms : 0;
+    }
+    for (uint32_t i = 0; i < group->sku->level_count; i++) {
+        const struct level_row *level = group->sku->levels[i];
+        if (check_counts(query, group, level) && (!fits || level == group->level)) {
+            int64_t promise_ms =
+                delivery_promise_from(level, query->demand.channel,
+                                      group->requested + check_claimed(group, level),
+                                      query->now_ms, not_before_ms);
+            first_ms = delivery_sooner(promise_ms, first_ms) ? promise_ms : first_ms;
+        }
+    }
+    return first_ms;
+}
+
+/* Before later groups claim their units. */
+static void check_date_parts(struct check_plan *plan, uint32_t group)
+{
+    for (uint32_t i = 0; plan->has_parts && i < plan->query->sku_count; i++) {
+        int64_t not_before_ms = plan->query->check_lines[i].not_before_ms;
+        if (plan->line_groups[i] == group && not_before_ms != 0) {
+            plan->checks[i].promise_ms =
+                check_promise_from(plan, &plan->groups[group], not_before_ms);
+        }
+    }
 }
 
 /* Keeps the INVENTORY_SPLIT_MAX largest rooms. */
@@ -197,6 +256,7 @@ static void check_gather(struct check_plan *plan)
         }
         plan->line_groups[i] = check_group_get(plan, sku, location, status);
         plan->groups[plan->line_groups[i]].requested += line->quantity;
+        plan->has_parts = plan->has_parts || line->not_before_ms != 0;
     }
 }
 
@@ -212,7 +272,9 @@ static void check_show(const struct check_plan *plan, uint32_t line, struct aren
     out->requested = level_clip(group->requested);
     out->available = level_clip(group->available);
     out->backordered = level_clip(group->backordered);
-    out->promise_ms = group->promise_ms;
+    if (plan->query->check_lines[line].not_before_ms == 0) {
+        out->promise_ms = group->promise_ms;
+    }
     out->distance_m = -1;
     if (group->level == NULL) {
         return;
@@ -235,6 +297,7 @@ static uint64_t check_decide_sku(struct check_plan *plan, uint32_t first)
             struct check_group *group = &plan->groups[i];
             if (group->sku == sku && (group->location == NULL) == anywhere) {
                 check_decide(plan, group);
+                check_date_parts(plan, i);
                 group->decided = true;
                 levels += sku != NULL ? sku->level_count : 0;
             }
@@ -264,6 +327,7 @@ enum status read_check(const struct inventory *inventory,
     plan.inventory = inventory;
     plan.query = query;
     plan.group_count = 0;
+    plan.has_parts = false;
     check_gather(&plan);
     for (uint32_t i = 0; i < query->sku_count; i++) {
         const struct check_group *group = &plan.groups[plan.line_groups[i]];

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Promise dates and preorders where lots expire. */
+#include "shard/inventory/delivery.h"
+#include "tests/unit/inventory/lot_shop.h"
+
+static void expect_delivery(struct shop *shop, const char *reference, const char *level,
+                            int64_t quantity, int64_t hours)
+{
+    struct inventory_command put =
+        shop_delivery_command(shop, INVENTORY_DELIVERY_PUT, reference, level, quantity,
+                              WORLD_START_MS + hours * HOUR_MS);
+    put.delivery_change.already_incoming = true;
+    EXPECT_OK(shop_ask(shop, put));
+}
+
+/* In hours after the start; 0: there is no date. */
+static int64_t promise(struct shop *shop, struct inventory_hold_id id,
+                       const char *location)
+{
+    int64_t promise_ms = inventory_hold_promise(shop_world(shop, 'B')->inventory, id,
+                                                shop_sku(shop, 'B'), S(location), 0);
+    return promise_ms != 0 ? (promise_ms - WORLD_START_MS) / HOUR_MS : 0;
+}
+
+SHOP_TEST(a_promise_does_not_count_units_that_expire_before_it)
+{
+    stock(shop);
+    shop_allow_backorder(shop, "B@L1", 100);
+    const struct inventory_hold_id id = shop_sell(shop, "A:1 B:11");
+    expect_delivery(shop, "P1", "B@L1", 2, 3);
+    EXPECT_EQ(promise(shop, id, "L1"), 0);
+    expect_delivery(shop, "P2", "B@L1", 3, 4);
+    EXPECT_EQ(promise(shop, id, "L1"), 4);
+    shards_later(&shop->shards, 2 * HOUR_MS);
+    world_tick(shop_world(shop, 'B'));
+    shards_carry(&shop->shards);
+    EXPECT_HOLD(id, "committed A:1@L1 B:11@L1 backordered=5");
+    EXPECT_EQ(promise(shop, id, "L1"), 4);
+}
+
+SHOP_TEST(a_promise_does_not_replace_units_that_ship_before_they_expire)
+{
+    stock(shop);
+    shop_allow_backorder(shop, "B@L1", 100);
+    (void)shop_sell(shop, "A:1 B:3");
+    const struct inventory_hold_id first = shop_sell(shop, "A:1 B:8");
+    const struct inventory_hold_id second = shop_sell(shop, "A:1 B:4");
+    expect_delivery(shop, "P1", "B@L1", 2, 3);
+    expect_delivery(shop, "P2", "B@L1", 4, 20);
+    EXPECT_EQ(promise(shop, first, "L1"), 3);
+    EXPECT_EQ(promise(shop, second, "L1"), 20);
+}
+
+SHOP_TEST(a_promise_does_not_count_a_transfer_that_expires_on_its_way)
+{
+    stock(shop);
+    EXPECT_OK(MOVE("", "B@L1", SOUND, "L2", INCOMING, 4));
+    shop_allow_backorder(shop, "B@L2", 100);
+    const struct inventory_hold_id id = shop_sell(shop, "A:1 B:2@L2");
+    expect_delivery(shop, "T1", "B@L2", 4, 3);
+    expect_delivery(shop, "P1", "B@L2", 1, 5);
+    EXPECT_EQ(promise(shop, id, "L2"), 5);
+}
+
+static enum status preorder(struct shop *shop, const char *lines)
+{
+    struct inventory_command command = shop_hold_command(shop, lines);
+    command.hold_create.allow_backorder = command.hold_create.allow_preorder = true;
+    return shop_ask(shop, command);
+}
+
+SHOP_TEST(a_preorder_gets_no_units_that_expire_before_its_date)
+{
+    stock(shop);
+    expect_delivery(shop, "P1", "B@L1", 4, 3);
+    EXPECT_STATUS(preorder(shop, "B:11"), STATUS_INSUFFICIENT_STOCK);
+    EXPECT_EQ(shop->outcome.shortages[0].available, 10);
+    EXPECT_OK(preorder(shop, "B:10"));
+    EXPECT_EQ(promise(shop, shop->outcome.hold.hold_id, "L1"), 3);
+    EXPECT_STATUS(preorder(shop, "B:1"), STATUS_INSUFFICIENT_STOCK);
+}
+
+SHOP_TEST(a_preorder_gets_no_units_of_a_transfer_that_expire_on_its_way)
+{
+    stock(shop);
+    EXPECT_OK(MOVE("", "B@L1", SOUND, "L2", INCOMING, 4));
+    expect_delivery(shop, "T1", "B@L2", 4, 3);
+    EXPECT_STATUS(preorder(shop, "B:2@L2"), STATUS_INSUFFICIENT_STOCK);
+    shards_later(&shop->shards, 2 * HOUR_MS + 1);
+    EXPECT_STATUS(preorder(shop, "B:2@L2"), STATUS_INSUFFICIENT_STOCK);
+    EXPECT_OK(preorder(shop, "B:1@L2"));
+}
+
+/* As promise, for a part that ships no earlier than so many hours after the start. */
+static int64_t part_promise(struct shop *shop, struct inventory_hold_id id, int64_t ready,
+                            int64_t hours)
+{
+    const struct delivery_part part = {id, shop_sku(shop, 'B'), S("L1"), ready,
+                                       WORLD_START_MS + hours * HOUR_MS};
+    int64_t promise_ms =
+        inventory_part_promise(shop_world(shop, 'B')->inventory, &part, 0);
+    return promise_ms != 0 ? (promise_ms - WORLD_START_MS) / HOUR_MS : 0;
+}
+
+SHOP_TEST(a_part_that_waits_for_another_needs_units_that_last)
+{
+    stock(shop);
+    const struct inventory_hold_id ready = shop_sell(shop, "A:1 B:7");
+    EXPECT_EQ(part_promise(shop, ready, 7, 1), 1);
+    EXPECT_EQ(part_promise(shop, ready, 7, 3), 0);
+    expect_delivery(shop, "P1", "B@L1", 1, 5);
+    EXPECT_EQ(part_promise(shop, ready, 7, 3), 5);
+    EXPECT_EQ(part_promise(shop, ready, 7, 9), 0);
+    EXPECT_OK(shop_order(shop, ready, "cancel B:7"));
+    expect_delivery(shop, "P1", "B@L1", 1, 1);
+    expect_delivery(shop, "P2", "B@L1", 3, 6);
+    EXPECT_OK(preorder(shop, "B:10"));
+    const struct inventory_hold_id waiting = shop->outcome.hold.hold_id;
+    EXPECT_EQ(promise(shop, waiting, "L1"), 1);
+    EXPECT_EQ(part_promise(shop, waiting, 0, 4), 6);
+}
