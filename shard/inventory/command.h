@@ -249,15 +249,15 @@ struct inventory_delivery_change {
     struct slice sku_id;
     struct slice location_id;
     struct slice reference;
-    int64_t quantity;      /* PUT: 0 keeps it; RECEIVE: 0 is all that is open */
-    int64_t expected_ms;   /* PUT: 0 keeps it */
-    int64_t received;      /* PUT of an import: 0 keeps it */
-    bool already_incoming; /* PUT */
-    bool imported;         /* PUT: it is a transfer only if the next says so */
-    bool transfer;         /* PUT of an import; `trace.lot` is its packing list */
-    int64_t occurred_ms;   /* receipts, as are the next two */
-    struct inventory_trace trace;
-    int64_t expire_ms;
+    int64_t quantity;             /* PUT: 0 keeps it; RECEIVE: 0 is all that is open */
+    int64_t expected_ms;          /* PUT: 0 keeps it */
+    int64_t received;             /* PUT of an import: 0 keeps it */
+    bool already_incoming;        /* PUT */
+    bool imported;                /* PUT: it is a transfer only if the next says so */
+    bool transfer;                /* PUT of an import; `trace.lot` is its packing list */
+    int64_t occurred_ms;          /* receipts */
+    struct inventory_trace trace; /* the units that are received, added or removed */
+    int64_t expire_ms;            /* receipts */
 };
 
 /* Level 3. How many of a level's units are in a lot, or which one has a serial number. */

@@ -70,7 +70,7 @@
       check_merge, command_put_order, order_merge) \
     /* Level 3. Expected deliveries; those about a whole reference go to every shard. */ \
     X(INVENTORY_DELIVERY_PUT, 110, delivery_change, delivery_put, CLIENT, ID(sku_id), \
-      check_delivery, command_put_delivery, delivery_put) \
+      check_delivery_put, command_put_delivery, delivery_put) \
     X(INVENTORY_DELIVERY_RECEIVE, 111, delivery_change, delivery_receive, CLIENT, ID(sku_id), \
       check_delivery, command_put_delivery, delivery_end) \
     X(INVENTORY_DELIVERY_CANCEL, 112, delivery_change, delivery_cancel, CLIENT, ID(sku_id), \

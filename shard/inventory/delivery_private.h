@@ -9,6 +9,7 @@
 #include "shard/inventory/delivery.h"
 #include "shard/inventory/table.h"
 
+struct level_change;
 struct level_row;
 
 struct delivery_reference {
@@ -85,9 +86,10 @@ void delivery_end(struct inventory *inventory,
 void delivery_end_all(struct inventory *inventory,
                       const struct inventory_delivery_change *command,
                       struct arena *arena, struct inventory_outcome *out);
-/* Before `incoming` falls to this value: what it no longer covers counts as received. */
-void delivery_follow(struct inventory *inventory, struct level_row *level,
-                     int64_t incoming);
+/* Before another change takes so many units out of `incoming`: chooses them, and appends them to the
+ * packing list `taken`. Those of deliveries count as received. */
+void delivery_follow(struct inventory *inventory, struct level_row *level, int64_t units,
+                     const struct level_change *change, struct buffer *taken);
 
 /* --- delivery_promise.c -------------------------------------------------------------------- */
 /* By how much preorders through the channel may exceed the backorder limit. */

@@ -74,19 +74,6 @@ int64_t lots_included(const struct inventory *inventory, const struct level_row 
 int64_t lots_included_adjustment(const struct inventory *inventory,
                                  const struct level_row *level, int64_t occurred_ms,
                                  int64_t delta);
-/* The level's incoming units that have a lot or a serial number. `level` may be NULL. */
-wide lots_named_incoming(const struct inventory *inventory,
-                         const struct level_row *level);
-
-/* --- lot_incoming.c --------------------------------------------------------------------------- */
-enum lots_unlisted {
-    LOTS_UNLISTED_NAMED,   /* with a lot or a serial number, first to expire first */
-    LOTS_UNLISTED_BY_LOT,  /* with a lot, and without listing their serial numbers */
-    LOTS_UNLISTED_UNNAMED, /* with neither */
-};
-/* Appends up to so many incoming units that no delivery has to a packing list. Returns their number. */
-int64_t lots_list_unlisted(const struct level_row *level, int64_t units,
-                           enum lots_unlisted which, struct buffer *list);
 
 /* --- lot_check.c: before a change that names units. False: refused in `out`. ------------------- */
 bool lots_check_adjust(struct inventory *inventory, struct sku_row *sku,

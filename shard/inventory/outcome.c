@@ -80,6 +80,27 @@ static const struct {
     {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_DELIVERY,
      "a level has at most 256 open deliveries, and a reference 10,000 in one shard; "
      "receive or cancel some"},
+    {STATUS_EXCEEDS_ORDER, INVENTORY_FIELD_DELIVERY_LOT,
+     "the delivery does not bring so many units of this lot; ListDeliveries shows its "
+     "lots in transfer_lot"},
+    {STATUS_EXCEEDS_ORDER, INVENTORY_FIELD_DELIVERY_SERIALS,
+     "the delivery does not bring one of these serial numbers; ListDeliveries shows "
+     "its own in transfer_lot"},
+    {STATUS_INSUFFICIENT_STOCK, INVENTORY_FIELD_DELIVERY_LOT,
+     "too few units of this lot are incoming and in no delivery; ListLots and "
+     "ListDeliveries show them"},
+    {STATUS_INSUFFICIENT_STOCK, INVENTORY_FIELD_DELIVERY_SERIALS,
+     "a serial number is not incoming in this lot, or is in a delivery already; "
+     "ListLots and ListDeliveries show them"},
+    {STATUS_INVALID, INVENTORY_FIELD_DELIVERY_LOT,
+     "lot names the units that a lower quantity removes, or that already_incoming "
+     "adds; name a purchase's lot when you receive it"},
+    {STATUS_INVALID, INVENTORY_FIELD_DELIVERY_SERIALS,
+     "give one serial number for each unit that a lower quantity removes, or that "
+     "already_incoming adds"},
+    {STATUS_INSUFFICIENT_STOCK, INVENTORY_FIELD_TRANSFER_LOT,
+     "these units are not incoming, or are in another delivery; import the stock and "
+     "the lots first"},
     {STATUS_QUOTA, INVENTORY_FIELD_OWNER,
      "the owner's open holds have reached owner_holds_max "
      "(unowned_holds_max without an owner); fulfil or release some"},

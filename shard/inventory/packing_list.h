@@ -36,12 +36,8 @@ bool packing_next(struct packing_reader *reader, struct packing_item *out_item);
 bool packing_valid(struct slice list);
 /* Nothing, if the item has no units. */
 void packing_append(struct buffer *list, const struct packing_item *item);
-/* Appends the items of a list of so many units. Returns the units of those items. */
-int64_t packing_extend(struct buffer *list, struct slice items, int64_t units);
-/* The form to store: a name alone if possible. A list above `bytes_max` loses its last items. */
+/* The form to store of a list of so many units: a name alone if possible. A list above `bytes_max`
+ * loses its serial numbers, and then its last items. */
 void packing_finish(struct buffer *list, int64_t units, size_t bytes_max);
-/* Of a list of `total` units, moves `units` to `taken`: those that the trace names, else the first. */
-void packing_take(struct buffer *list, int64_t total, int64_t units,
-                  const struct inventory_trace *trace, struct buffer *taken);
 
 #endif

@@ -51,10 +51,11 @@ struct level_change {
     int64_t expire_ms; /* of the lot, if it is new */
     /* lots_included, at the level and at the destination of a move. */
     int64_t included[2];
-    bool writes_off;           /* an adjustment that lowers on_hand, and is included */
-    bool on_hand_stays;        /* as of inventory_order */
-    bool transfer;             /* what leaves `incoming` has its lots already */
-    struct slice packing_list; /* these, if they are known */
+    bool writes_off;    /* an adjustment that lowers on_hand, and is included */
+    bool on_hand_stays; /* as of inventory_order */
+    bool transfer;      /* of incoming units in no delivery, it prefers those with lots */
+    struct slice
+        packing_list; /* what leaves `incoming`, if it is off its delivery already */
 };
 /* Appends the movement to the ledger, as the SKU's next. */
 void level_note(struct inventory *inventory, struct sku_row *sku,

@@ -99,3 +99,12 @@ struct slice inventory_serial_next(struct slice *serials)
                    : slice_of(NULL, 0);
     return serial;
 }
+
+int64_t inventory_serial_count(struct slice serials)
+{
+    int64_t count = 0;
+    for (; serials.size > 0; count++) {
+        (void)inventory_serial_next(&serials);
+    }
+    return count;
+}

@@ -358,6 +358,7 @@ static inline bool inventory_trace_given(const struct inventory_trace *trace)
 
 /* Removes the first serial number from the list and returns it; empty at the end. */
 struct slice inventory_serial_next(struct slice *serials);
+int64_t inventory_serial_count(struct slice serials);
 
 struct inventory_shortage {
     uint32_t line;     /* the first line of this SKU and location; 0 for AdjustStock */

@@ -16,5 +16,5 @@ souk_test(test_order_model
 souk_test(test_mixed_model
   SOURCES test_mixed_model.c mixed_allocation.c mixed_books.c mixed_deliveries.c mixed_lots.c
           mixed_orders.c mixed_search.c mixed_stock.c mixed_view.c shrink.c tell_command.c
-          timeline_model.c
+          test_transfer_model.c timeline_model.c transfer_model.c
   LINKS souk_test_inventory)

@@ -38,6 +38,7 @@ void mixed_deliver(struct mixed *mixed, struct mixed_request *request)
         change->quantity = 1 + mixed_pick(mixed, 8);
         change->expected_ms = mixed->shop->shards.now_ms + MIXED_TTL_MS +
                               MIXED_WAIT_MS * mixed_pick(mixed, 3);
+        change->already_incoming = mixed_one_in(mixed, 2);
     } else if (kind == 1) {
         request->command =
             delivery_command(mixed, INVENTORY_DELIVERY_CANCEL, level, reference);
@@ -81,6 +82,7 @@ void mixed_record_delivery(struct mixed *mixed, const struct inventory_command *
         for (int i = 0; i < MIXED_DELIVERIES; i++) {
             lacking += mixed->after.levels[level].deliveries[i].open;
         }
+        more = change->already_incoming && more > 0 ? 0 : more;
         mixed_record_change(mixed, level, STOCK_BUCKET_INCOMING,
                             more > lacking ? more : lacking, 0);
     }

@@ -2,6 +2,7 @@
 /* In runs with lots, B is kept by lot and C by serial number. Lots x and y expire during the run. */
 #include "shard/inventory/lot.h"
 #include "tests/model/mixed_model.h"
+#include "tests/model/transfer_model.h"
 
 enum {
     SERIAL_SKU = 2,
@@ -253,6 +254,7 @@ void mixed_check_lots(struct mixed *mixed)
 {
     for (int level = FIRST_LEVEL; mixed->lots && level < MIXED_LEVELS; level++) {
         check_level(mixed, level);
+        (void)transfer_look(mixed->shop, mixed_level_name(level));
     }
     for (int sku = 1; mixed->lots && sku < MIXED_SKUS; sku++) {
         for (int lot = 0; lot < MIXED_LOTS - 1; lot++) {

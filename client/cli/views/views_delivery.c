@@ -2,6 +2,14 @@
 /* The views of expected deliveries. */
 #include "client/cli/views/views.h"
 
+/* A call for a whole reference returns no delivery. */
+static void format_delivery(const struct view_cell *cell)
+{
+    if (cell->value != NULL) {
+        view_inline(cell);
+    }
+}
+
 /* clang-format off */
 const struct view delivery_view = {
     VIEW_FIELDS(
@@ -32,7 +40,7 @@ const struct view delivery_end_view = {
     VIEW_FIELDS(
         {"deliveries", view_always},
         {"units", view_always},
-        {"delivery", view_inline, .view = &delivery_view},
+        {"delivery", format_delivery, .view = &delivery_view},
         {"level", view_omit},
         {"stamps", view_omit}),
 };

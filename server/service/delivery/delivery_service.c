@@ -37,8 +37,8 @@ struct delivery_request {
     const char *sku_id;
     const char *location_id;
     const char *reference;
-    const Google__Protobuf__Timestamp *expected_time;
     const Souk__V1__ReceiveDeliveryRequest *receipt; /* NULL: another request */
+    const Souk__V1__UpsertDeliveryRequest *put;      /* likewise */
 };
 
 #define DELIVERY_REQUEST(request, ...)                                                   \
@@ -54,6 +54,7 @@ static enum status delivery_take(struct edge *edge,
 {
     struct inventory_delivery_change *change = &out->delivery_change;
     const Souk__V1__ReceiveDeliveryRequest *receipt = request->receipt;
+    const Souk__V1__UpsertDeliveryRequest *put = request->put;
     TRY(service_require_level(edge->service, FEATURE_LEVEL_3, "DeliveryService",
                               problem));
     TRY(edge_identity(edge, request->request_id, request->request_time, &out->identity,
@@ -63,8 +64,12 @@ static enum status delivery_take(struct edge *edge,
                           problem));
     TRY(check_text("reference", request->reference, INVENTORY_REFERENCE_BYTES_MAX,
                    &change->reference, problem));
-    if (request->expected_time != NULL) {
-        TRY(check_time("expected_time", request->expected_time, &change->expected_ms,
+    if (put != NULL) {
+        TRY(intake_trace(put->lot, put->serials, put->n_serials, edge->arena,
+                         &change->trace, problem));
+    }
+    if (put != NULL && put->expected_time != NULL) {
+        TRY(check_time("expected_time", put->expected_time, &change->expected_ms,
                        problem));
         change->expected_ms -= change->expected_ms == 0; /* refused, as any before 1970 */
     }
@@ -212,7 +217,7 @@ static void delivery_all(struct rpc_call *rpc, struct service *service,
 static void delivery_upsert(struct rpc_call *rpc,
                             const Souk__V1__UpsertDeliveryRequest *request, void *context)
 {
-    delivery_one(rpc, context, DELIVERY_REQUEST(request, request->expected_time, NULL),
+    delivery_one(rpc, context, DELIVERY_REQUEST(request, NULL, request),
                  (struct inventory_command){
                      .kind = INVENTORY_DELIVERY_PUT,
                      .delivery_change = {.quantity = request->quantity,
@@ -225,7 +230,7 @@ static void delivery_receive(struct rpc_call *rpc,
 {
     bool all = request->sku_id[0] == '\0';
     (all ? delivery_all : delivery_one)(
-        rpc, context, DELIVERY_REQUEST(request, NULL, request),
+        rpc, context, DELIVERY_REQUEST(request, request, NULL),
         (struct inventory_command){.kind = all ? INVENTORY_DELIVERY_RECEIVE_ALL
                                                : INVENTORY_DELIVERY_RECEIVE,
                                    .delivery_change.quantity = request->quantity});

@@ -671,9 +671,13 @@ const char *check_field_path(enum inventory_field field)
         return "sku.tracking";
     case INVENTORY_FIELD_LOT:
     case INVENTORY_FIELD_LOT_LABEL:
+    case INVENTORY_FIELD_DELIVERY_LOT:
         return "lot";
     case INVENTORY_FIELD_SERIALS:
+    case INVENTORY_FIELD_DELIVERY_SERIALS:
         return "serials";
+    case INVENTORY_FIELD_TRANSFER_LOT:
+        return "transfer_lot";
     case INVENTORY_FIELD_LOT_EXPIRY:
         return "expire_time";
     case INVENTORY_FIELD_LOT_TRACKING:

@@ -28,8 +28,8 @@ static bool check_delivery_fields(const struct inventory_delivery_change *comman
     return check_level_3("reference", fault);
 }
 
-bool check_delivery(const struct inventory_delivery_change *command,
-                    struct check_fault *fault)
+static bool check_delivery_of(const struct inventory_delivery_change *command,
+                              int64_t serial_count, struct check_fault *fault)
 {
     if (!identifier_valid(command->sku_id)) {
         return check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku_id", "not an id");
@@ -48,8 +48,22 @@ bool check_delivery(const struct inventory_delivery_change *command,
                     "32 KiB"));
     }
     return check_delivery_fields(command, fault) &&
-           check_trace(&command->trace, command->quantity, fault) &&
+           check_trace(&command->trace, serial_count, fault) &&
            check_expiry(command->expire_ms, command->trace.lot, true, fault);
+}
+
+bool check_delivery(const struct inventory_delivery_change *command,
+                    struct check_fault *fault)
+{
+    return check_delivery_of(command, command->quantity, fault);
+}
+
+/* Its serial numbers are those of the change in quantity, which depends on the state. */
+bool check_delivery_put(const struct inventory_delivery_change *command,
+                        struct check_fault *fault)
+{
+    return check_delivery_of(command, inventory_serial_count(command->trace.serials),
+                             fault);
 }
 
 bool check_delivery_all(const struct inventory_delivery_change *command,

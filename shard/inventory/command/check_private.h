@@ -25,6 +25,8 @@ bool check_merge(const struct inventory_order *command, struct check_fault *faul
 bool check_step(const struct inventory_hold_message *message, struct check_fault *fault);
 
 /* check_delivery.c */
+bool check_delivery_put(const struct inventory_delivery_change *command,
+                        struct check_fault *fault);
 bool check_delivery(const struct inventory_delivery_change *command,
                     struct check_fault *fault);
 bool check_delivery_all(const struct inventory_delivery_change *command,

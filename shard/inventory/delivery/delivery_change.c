@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Creating, changing, receiving and cancelling deliveries. Each changes the delivery first and then
- * the level, so that delivery_follow finds nothing to do. */
+/* Creating, changing, receiving and cancelling deliveries. Each changes the delivery first, and then
+ * the level with the list of the units that have left it. */
 #include <stdlib.h>
 
 #include "shard/base/mutant.h"
+#include "shard/inventory/incoming.h"
 #include "shard/inventory/inventory_private.h"
-#include "shard/inventory/packing_list.h"
 
 static void delivery_show(const struct stock_target *target,
                           struct inventory_delivery view, struct arena *arena,
@@ -52,85 +52,76 @@ static wide delivery_incoming_delta(const struct inventory *inventory,
     return delta > uncovered ? delta : uncovered;
 }
 
-/* Stores the delivery with fewer open units, and frees the row. Appends the units that left to `taken`. */
-static void delivery_reduce(struct inventory *inventory, const struct delivery_row *row,
-                            struct inventory_delivery view,
-                            const struct inventory_trace *trace, struct buffer *taken)
+static void delivery_refuse_named(enum status status, const struct inventory_trace *trace,
+                                  struct inventory_outcome *out)
 {
-    int64_t open = view.quantity - view.received;
-    struct buffer list = {0};
-    buffer_append_slice(&list, row->origin.lot);
-    packing_take(&list, delivery_open(row), delivery_open(row) - open, trace, taken);
-    packing_finish(&list, open, DELIVERY_LIST_BYTES_MAX);
-    delivery_store(inventory, row->level, row->reference->node.id, view,
-                   (struct delivery_origin){row->origin.transfer, buffer_slice(&list)});
-    buffer_close(&list);
+    outcome_refuse(out, status,
+                   trace->serials.size > 0 ? INVENTORY_FIELD_DELIVERY_SERIALS
+                                           : INVENTORY_FIELD_DELIVERY_LOT);
 }
 
-/* Incoming units that have a lot or a serial number, beyond those that transfers expect. */
-static wide delivery_unexpected(const struct inventory *inventory,
-                                const struct level_row *level)
+/* Gives the share so many more units, or takes them if negative. False: refused in `out`. */
+static bool delivery_resize(struct incoming *incoming, struct incoming_share *share,
+                            int64_t more, const struct inventory_delivery_change *command,
+                            struct inventory_outcome *out)
 {
-    const struct delivery_span span = delivery_span(inventory, level);
-    wide units = lots_named_incoming(inventory, level);
-    for (size_t i = 0; i < span.count; i++) {
-        const struct delivery_row *row = span.rows[i];
-        struct packing_reader reader = packing_open(row->origin.lot, delivery_open(row));
-        units -= row->origin.transfer ? delivery_open(row) : 0;
-        for (struct packing_item item; packing_next(&reader, &item);) {
-            units += item.lot.size == 0 && item.serial.size == 0 ? item.units : 0;
-        }
-    }
-    return units;
-}
-
-/* Lists up to so many unexpected units: by serial number if that fits. Returns their number. */
-static int64_t delivery_list_units(const struct level_row *level, int64_t units,
-                                   struct buffer *list)
-{
-    wide unexpected = delivery_unexpected(level->location->inventory, level);
-    size_t before = list->size;
-    if (unexpected <= 0) {
-        return 0;
-    }
-    units = unexpected < units ? (int64_t)unexpected : units;
-    int64_t listed = lots_list_unlisted(level, units, LOTS_UNLISTED_NAMED, list);
-    if (list->size > DELIVERY_LIST_BYTES_MAX) {
-        list->size = before;
-        (void)lots_list_unlisted(level, units, LOTS_UNLISTED_BY_LOT, list);
-    }
-    return listed;
-}
-
-/* Stores a delivery that is new, is imported, or has no fewer open units than `row`. It is a transfer if
- * it gets units that have their lots already. */
-static void delivery_extend(struct inventory *inventory, struct level_row *level,
-                            const struct delivery_row *row,
-                            struct inventory_delivery view,
-                            const struct inventory_delivery_change *command)
-{
-    int64_t open = view.quantity - view.received;
-    int64_t had = row != NULL ? delivery_open(row) : 0;
-    bool transfer = command->transfer || (row != NULL && row->origin.transfer);
-    struct buffer list = {0};
+    const struct incoming_ask ask = {
+        .units = llabs(more), .trace = command->trace, .share = share};
     if (command->transfer) {
-        (void)packing_extend(&list, command->trace.lot, open);
-    } else {
-        int64_t unnamed = transfer ? open - had : open;
-        if (row != NULL) {
-            (void)packing_extend(&list, row->origin.lot, had);
+        if (!incoming_replace(incoming, share, command->trace.lot)) {
+            outcome_refuse(out, STATUS_INSUFFICIENT_STOCK, INVENTORY_FIELD_TRANSFER_LOT);
         }
-        if (command->already_incoming && !command->imported && open > had) {
-            int64_t listed = delivery_list_units(level, open - had, &list);
-            transfer = transfer || listed > 0;
-            unnamed -= listed;
-        }
-        packing_append(&list, &(struct packing_item){.units = transfer ? unnamed : 0});
+    } else if ((ask.trace.lot.size > 0 && incoming->plain != NULL) ||
+               (ask.trace.serials.size > 0 && incoming->book == NULL)) {
+        outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_LOT_TRACKING);
+    } else if (inventory_trace_given(&ask.trace) &&
+               (more == 0 || (more > 0 && !command->already_incoming) ||
+                (ask.trace.serials.size > 0 &&
+                 inventory_serial_count(ask.trace.serials) != ask.units))) {
+        delivery_refuse_named(STATUS_INVALID, &ask.trace, out);
+    } else if (more < 0 && !incoming_take_own(incoming, &ask)) {
+        delivery_refuse_named(STATUS_EXCEEDS_ORDER, &ask.trace, out);
+    } else if (more > 0 && command->already_incoming &&
+               !incoming_give(incoming, &ask, !command->imported)) {
+        delivery_refuse_named(STATUS_INSUFFICIENT_STOCK, &ask.trace, out);
     }
-    packing_finish(&list, open, DELIVERY_LIST_BYTES_MAX);
-    delivery_store(inventory, level, command->reference, view,
-                   (struct delivery_origin){transfer, buffer_slice(&list)});
-    buffer_close(&list);
+    return out->status == STATUS_OK;
+}
+
+/* Stores the delivery, and gives the level these buckets. False: refused in `out`. */
+static bool delivery_write(struct inventory *inventory, struct stock_target *target,
+                           const struct inventory_delivery_change *command,
+                           struct inventory_delivery view,
+                           const int64_t buckets[STOCK_BUCKET_COUNT],
+                           struct inventory_outcome *out)
+{
+    struct incoming incoming;
+    struct buffer taken = {0};
+    incoming_open(&incoming, inventory, target->sku, target->level, &taken);
+    struct incoming_share *share = incoming_share_get(&incoming, command->reference);
+    int64_t more = view.quantity - view.received - incoming_share_open(share);
+    share->view = view;
+    share->changed = true;
+    bool fits = delivery_resize(&incoming, share, more, command, out);
+    if (fits) {
+        stock_level_make(inventory, target);
+        if (command->transfer && more < 0) {
+            incoming_take(&incoming, &(struct incoming_ask){.units = -more}, true);
+        }
+        incoming_store(&incoming, target->level);
+    }
+    incoming_close(&incoming);
+    if (fits) {
+        struct level_change change = {.reason = STOCK_REASON_CORRECTION,
+                                      .reference = command->reference,
+                                      .packing_list = buffer_slice(&taken)};
+        if (more < 0 && !command->transfer) {
+            change.trace = command->trace;
+        }
+        level_write(inventory, target->level, buckets, &change);
+    }
+    buffer_close(&taken);
+    return fits;
 }
 
 void delivery_put(struct inventory *inventory,
@@ -171,21 +162,11 @@ void delivery_put(struct inventory *inventory,
         return;
     }
     buckets[STOCK_BUCKET_INCOMING] = (int64_t)incoming;
-    out->created = row == NULL;
-    stock_level_make(inventory, &target);
-    struct buffer taken = {0};
-    if (row != NULL && !command->transfer &&
-        view.quantity - view.received < delivery_open(row)) {
-        delivery_reduce(inventory, row, view, &(struct inventory_trace){0}, &taken);
-    } else {
-        delivery_extend(inventory, target.level, row, view, command);
+    bool created = row == NULL;
+    if (delivery_write(inventory, &target, command, view, buckets, out)) {
+        out->created = created;
+        delivery_show(&target, view, arena, out);
     }
-    level_write(inventory, target.level, buckets,
-                &(struct level_change){.reason = STOCK_REASON_CORRECTION,
-                                       .reference = command->reference,
-                                       .packing_list = buffer_slice(&taken)});
-    buffer_close(&taken);
-    delivery_show(&target, view, arena, out);
 }
 
 /* --- Receiving and cancelling -------------------------------------------------------------- */
@@ -210,40 +191,62 @@ static bool delivery_fits(const struct inventory *inventory,
     return out->status == STATUS_OK;
 }
 
-/* Frees the row. Returns what has become of the delivery. */
-static struct inventory_delivery
-delivery_take(struct inventory *inventory, const struct delivery_row *row, int64_t units,
-              const struct inventory_delivery_change *command)
+/* Takes the units off the delivery, and frees the row. False: it lacks those that the command names. */
+static bool delivery_unload(struct inventory *inventory, const struct delivery_row *row,
+                            struct inventory_delivery view,
+                            const struct inventory_trace *trace, struct buffer *taken)
+{
+    struct incoming incoming;
+    incoming_open(&incoming, inventory, row->level->sku, row->level, taken);
+    const struct incoming_ask ask = {
+        .units = delivery_open(row) - (view.quantity - view.received),
+        .trace = *trace,
+        .share = incoming_share_find(&incoming, row->reference->node.id),
+        .labels = true};
+    bool fits = incoming_take_own(&incoming, &ask);
+    if (fits) {
+        ask.share->view = view;
+        incoming_store(&incoming, row->level);
+    }
+    incoming_close(&incoming);
+    return fits;
+}
+
+/* Frees the row, and tells what has become of the delivery. False: as for delivery_unload. */
+static bool delivery_take(struct inventory *inventory, const struct delivery_row *row,
+                          int64_t units, const struct inventory_delivery_change *command,
+                          struct inventory_delivery *view)
 {
     bool receives = delivery_receives(inventory);
     struct buffer taken = {0};
-    struct level_change change = {
-        .reason = receives ? STOCK_REASON_RECEIPT : STOCK_REASON_CORRECTION,
-        .reference = command->reference,
-        .occurred_ms = command->occurred_ms,
-        .trace = command->trace,
-        .expire_ms = command->expire_ms,
-        .included = {receives ? lots_included(inventory, row->level, command->occurred_ms,
-                                              units)
-                              : 0},
-        .transfer = row->origin.transfer};
-    struct inventory_delivery view = row->view;
     struct level_row *level = row->level;
     int64_t buckets[STOCK_BUCKET_COUNT];
     memcpy(buckets, level->buckets, sizeof buckets);
     buckets[STOCK_BUCKET_INCOMING] -= units;
+    *view = row->view;
     if (receives) {
         buckets[STOCK_BUCKET_ON_HAND] += units;
-        view.received += units;
+        view->received += units;
     } else {
-        view.quantity -= units;
+        view->quantity -= units;
     }
-    delivery_reduce(inventory, row, view, &command->trace, &taken);
-    change.packing_list = buffer_slice(&taken);
-    level_write(inventory, level, buckets, &change);
+    bool fits = delivery_unload(inventory, row, *view, &command->trace, &taken);
+    if (fits) {
+        const struct level_change change = {
+            .reason = receives ? STOCK_REASON_RECEIPT : STOCK_REASON_CORRECTION,
+            .reference = command->reference,
+            .occurred_ms = command->occurred_ms,
+            .trace = command->trace,
+            .expire_ms = command->expire_ms,
+            .included = {receives ? lots_included(inventory, level, command->occurred_ms,
+                                                  units)
+                                  : 0},
+            .packing_list = buffer_slice(&taken)};
+        level_write(inventory, level, buckets, &change);
+        lots_expire_sku(inventory, level->sku);
+    }
     buffer_close(&taken);
-    lots_expire_sku(inventory, level->sku);
-    return view;
+    return fits;
 }
 
 void delivery_end(struct inventory *inventory,
@@ -261,10 +264,16 @@ void delivery_end(struct inventory *inventory,
         return;
     }
     int64_t units = command->quantity != 0 ? command->quantity : delivery_open(row);
-    if (delivery_fits(inventory, row, units, out) &&
-        lots_check_receipt(inventory, target.sku, command, units, out)) {
-        delivery_show(&target, delivery_take(inventory, row, units, command), arena, out);
+    struct inventory_delivery view;
+    if (!delivery_fits(inventory, row, units, out) ||
+        !lots_check_receipt(inventory, target.sku, command, units, out)) {
+        return;
+    }
+    if (delivery_take(inventory, row, units, command, &view)) {
+        delivery_show(&target, view, arena, out);
         out->delivery_units = units;
+    } else {
+        delivery_refuse_named(STATUS_EXCEEDS_ORDER, &command->trace, out);
     }
 }
 
@@ -304,29 +313,33 @@ void delivery_end_all(struct inventory *inventory,
     qsort((void *)rows, count, sizeof(void *), delivery_order);
     for (size_t i = 0; i < count && out->has_count; i++) {
         int64_t units = delivery_open(rows[i]);
+        struct inventory_delivery view;
         hold_expire_sku(inventory, rows[i]->level->sku);
-        (void)delivery_take(inventory, rows[i], units, command);
+        (void)delivery_take(inventory, rows[i], units, command, &view); /* names none */
         out->count.lines++;
         out->count.found = level_clip((wide)out->count.found + units);
     }
     free((void *)rows);
 }
 
-void delivery_follow(struct inventory *inventory, struct level_row *level,
-                     int64_t incoming)
+void delivery_follow(struct inventory *inventory, struct level_row *level, int64_t units,
+                     const struct level_change *change, struct buffer *taken)
 {
-    wide excess = MUTANT(delivery_outlasts_incoming)
-                      ? 0
-                      : delivery_units(inventory, level, 0) - incoming;
-    while (excess > 0) {
-        const struct delivery_row *first = delivery_span(inventory, level).rows[0];
-        struct inventory_delivery view = first->view;
-        int64_t units =
-            excess < delivery_open(first) ? (int64_t)excess : delivery_open(first);
-        view.received += units;
-        excess -= units;
-        struct buffer taken = {0};
-        delivery_reduce(inventory, first, view, &(struct inventory_trace){0}, &taken);
-        buffer_close(&taken);
+    struct incoming incoming;
+    incoming_open(&incoming, inventory, level->sku, level, taken);
+    incoming_take(
+        &incoming,
+        &(struct incoming_ask){.units = units,
+                               .trace = change->trace,
+                               .share = incoming_share_find(&incoming, change->reference),
+                               .labels = true},
+        change->transfer);
+    for (size_t i = 0; i < incoming.share_count; i++) {
+        struct incoming_share *share = &incoming.shares[i];
+        share->view.received = share->view.quantity - share->units;
     }
+    if (!MUTANT(delivery_outlasts_incoming)) {
+        incoming_store(&incoming, level);
+    }
+    incoming_close(&incoming);
 }

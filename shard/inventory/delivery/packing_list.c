@@ -123,17 +123,40 @@ void packing_append(struct buffer *list, const struct packing_item *item)
     }
 }
 
-int64_t packing_extend(struct buffer *list, struct slice items, int64_t units)
+/* Joins neighbouring items of one lot that have no serial number. */
+static void packing_join(struct buffer *list, int64_t units, bool keep_serials)
 {
-    struct packing_reader reader = packing_open(items, units);
+    struct packing_reader reader = packing_open(buffer_slice(list), units);
+    struct buffer joined = {0}, lot = {0};
+    int64_t blanks = 0;
     for (struct packing_item item; packing_next(&reader, &item);) {
-        packing_append(list, &item);
+        bool blank = !keep_serials || item.serial.size == 0;
+        if (!blank || !slice_equal(item.lot, buffer_slice(&lot))) {
+            packing_append(&joined, &(struct packing_item){.lot = buffer_slice(&lot),
+                                                           .units = blanks});
+            blanks = 0;
+            buffer_clear(&lot);
+            buffer_append_slice(&lot, item.lot);
+        }
+        if (blank) {
+            blanks += item.units;
+        } else {
+            packing_append(&joined, &item);
+        }
     }
-    return units - reader.units;
+    packing_append(&joined,
+                   &(struct packing_item){.lot = buffer_slice(&lot), .units = blanks});
+    buffer_close(&lot);
+    buffer_close(list);
+    *list = joined;
 }
 
 void packing_finish(struct buffer *list, int64_t units, size_t bytes_max)
 {
+    packing_join(list, units, true);
+    if (list->size > bytes_max) {
+        packing_join(list, units, false);
+    }
     struct packing_reader reader = packing_open(buffer_slice(list), units);
     struct packing_item item;
     if (packing_next(&reader, &item) && item.units == units && item.lot.size > 0 &&
@@ -145,56 +168,5 @@ void packing_finish(struct buffer *list, int64_t units, size_t bytes_max)
         for (list->size = bytes_max; list->size > 0 && list->data[list->size] != ' ';) {
             list->size--;
         }
-    }
-}
-
-/* The order in which a change takes the items. */
-enum match {
-    MATCH_SERIAL,
-    MATCH_LOT,
-    MATCH_UNNAMED, /* they get the change's lot */
-    MATCH_BLANK,   /* they get the change's serial numbers */
-    MATCH_NONE,
-};
-
-static enum match item_match(const struct packing_item *item,
-                             const struct inventory_trace *trace)
-{
-    for (struct slice serials = trace->serials;
-         item->serial.size > 0 && serials.size > 0;) {
-        if (slice_equal(inventory_serial_next(&serials), item->serial)) {
-            return MATCH_SERIAL;
-        }
-    }
-    if (trace->serials.size > 0 && item->serial.size > 0) {
-        return MATCH_NONE;
-    }
-    if (trace->lot.size > 0 && slice_equal(item->lot, trace->lot)) {
-        return MATCH_LOT;
-    }
-    if (trace->lot.size > 0 && item->lot.size == 0) {
-        return MATCH_UNNAMED;
-    }
-    return trace->serials.size > 0 ? MATCH_BLANK : MATCH_NONE;
-}
-
-void packing_take(struct buffer *list, int64_t total, int64_t units,
-                  const struct inventory_trace *trace, struct buffer *taken)
-{
-    for (enum match pass = MATCH_SERIAL; pass <= MATCH_NONE && units > 0; pass++) {
-        struct packing_reader reader = packing_open(buffer_slice(list), total);
-        struct buffer left = {0};
-        for (struct packing_item item; packing_next(&reader, &item);) {
-            struct packing_item part = item;
-            part.units = units == 0 || item_match(&item, trace) != pass ? 0
-                         : item.units < units                           ? item.units
-                                                                        : units;
-            item.units -= part.units;
-            units -= part.units;
-            packing_append(taken, &part);
-            packing_append(&left, &item);
-        }
-        buffer_close(list);
-        *list = left;
     }
 }

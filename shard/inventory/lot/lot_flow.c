@@ -2,7 +2,6 @@
 /* Chooses the units of one flow, and moves them: those that the change names, then those that expire first. */
 #include "shard/base/mutant.h"
 #include "shard/inventory/lot/lot_run.h"
-#include "shard/inventory/packing_list.h"
 
 /* A lot that the change names, or the unnamed one. */
 static struct lot *run_lot(struct lot_run *run, struct lot_place *place)
@@ -60,37 +59,14 @@ static bool flow_from_stock(const struct lot_flow *flow)
 /* Units may get their lot and serial number when they come on hand. */
 static bool flow_labels(const struct lot_flow *flow)
 {
-    return !flow_from_stock(flow) || flow->from.condition == STOCK_BUCKET_INCOMING;
+    return !flow_from_stock(flow);
 }
 
-static bool flow_from_incoming(const struct lot_flow *flow)
-{
-    return flow_from_stock(flow) && flow->from.condition == STOCK_BUCKET_INCOMING;
-}
-
-/* The lot of the next unit that the packing list has without a serial number. */
-static struct lot *flow_listed_blank(struct lot_run *run, const struct lot_flow *flow)
-{
-    struct packing_reader reader = packing_open(run->change->packing_list, INT64_MAX);
-    int64_t before = run->listed_blanks++;
-    for (struct packing_item item; packing_next(&reader, &item);) {
-        if (item.serial.size == 0 && (before -= item.units) < 0) {
-            return lot_find(flow->from.place, item.lot);
-        }
-    }
-    return NULL;
-}
-
-/* The lot with an anonymous unit that can get a new serial number. */
+/* Of units that come from outside or from an order, the lot with an anonymous one that can get a new
+ * serial number. */
 static struct lot *flow_blank(struct lot_run *run, const struct lot_flow *flow)
 {
     const struct lot_place *place = flow->from.place;
-    struct lot *listed = flow_from_incoming(flow) && run->change->trace.lot.size == 0
-                             ? flow_listed_blank(run, flow)
-                             : NULL;
-    if (lot_anonymous(listed, flow->from.condition) > 0) {
-        return listed;
-    }
     const struct slice names[] = {run->change->trace.lot, slice_of(NULL, 0)};
     for (size_t i = 0; i < 2; i++) {
         struct lot *lot = lot_find(place, names[i]);
@@ -127,10 +103,7 @@ static void flow_take_serials(struct lot_run *run, struct lot_flow *flow)
             run->told[i] ? NULL : lot_serial_find(run->inventory, run->book, serial);
         int64_t before = flow->units;
         if (row == NULL && !run->told[i] && flow_labels(flow)) {
-            struct lot *blank = flow_blank(run, flow);
-            if (blank != NULL || !flow_from_stock(flow)) {
-                lot_flow_move(run, flow, blank, 1, serial, true);
-            }
+            lot_flow_move(run, flow, flow_blank(run, flow), 1, serial, true);
         } else if (row != NULL && row->lot->place == flow->from.place &&
                    row->condition == flow->from.condition) {
             lot_flow_move(run, flow, row->lot, 1, serial, flow_labels(flow));
@@ -197,45 +170,35 @@ void lot_flow_take_any(struct lot_run *run, struct lot_flow *flow, bool first_pa
     }
 }
 
-/* Takes the listed units that are still incoming. If the change names a lot, only those of that lot and
- * those without one. */
-static void flow_take_list(struct lot_run *run, struct lot_flow *flow, struct slice list)
+/* The change's serial number for a listed unit: its own, or for one without any the next that is new. */
+static struct slice flow_listed_serial(struct lot_run *run, struct slice listed)
 {
-    const struct slice name = run->change->trace.lot;
-    struct packing_reader reader = packing_open(list, INT64_MAX);
-    for (struct packing_item item; flow->units > 0 && packing_next(&reader, &item);) {
-        if (name.size > 0 && item.lot.size > 0 && !slice_equal(name, item.lot)) {
-            continue;
-        }
-        if (item.serial.size == 0) {
-            lot_flow_take_lot(run, flow, lot_find(flow->from.place, item.lot), item.units,
-                              true);
-            continue;
-        }
-        const struct lot_serial *row =
-            lot_serial_find(run->inventory, run->book, item.serial);
-        if (row != NULL && row->lot->place == flow->from.place &&
-            row->condition == STOCK_BUCKET_INCOMING) {
-            lot_flow_move(run, flow, row->lot, 1, row->node.id, true);
+    struct slice serials = run->change->trace.serials;
+    for (size_t i = 0;
+         run_has_serials(run) && serials.size > 0 && i < INVENTORY_SERIALS_MAX; i++) {
+        const struct slice serial = inventory_serial_next(&serials);
+        if (!run->told[i] && (listed.size > 0 ? slice_equal(serial, listed)
+                                              : lot_serial_find(run->inventory, run->book,
+                                                                serial) == NULL)) {
+            run->told[i] = true;
+            return serial;
         }
     }
+    return listed;
 }
 
-/* A delivery's own units, then those of no delivery. Of these, a transfer prefers the ones that have their
- * lots, and any other change the ones that do not. */
-static void flow_take_incoming(struct lot_run *run, struct lot_flow *flow)
+/* What leaves `incoming` has been chosen together with the deliveries (incoming.h). */
+static void flow_take_listed(struct lot_run *run, struct lot_flow *flow)
 {
-    const bool named = run->change->trace.lot.size > 0;
-    flow_take_list(run, flow, run->change->packing_list);
-    for (int pass = 0; pass < 2 && flow->units > 0 && !named; pass++) {
-        struct buffer list = {0};
-        (void)lots_list_unlisted(flow->from.place->level, flow->units,
-                                 run->change->transfer == (pass == 0)
-                                     ? LOTS_UNLISTED_NAMED
-                                     : LOTS_UNLISTED_UNNAMED,
-                                 &list);
-        flow_take_list(run, flow, buffer_slice(&list));
-        buffer_close(&list);
+    struct packing_item *item = &run->listed;
+    while (flow->units > 0 && (item->units > 0 || packing_next(&run->list, item))) {
+        const struct slice serial = flow_listed_serial(run, item->serial);
+        int64_t units = serial.size > 0             ? 1
+                        : item->units < flow->units ? item->units
+                                                    : flow->units;
+        item->units -= units;
+        lot_flow_move(run, flow, lot_find(flow->from.place, item->lot), units, serial,
+                      true);
     }
 }
 
@@ -243,16 +206,16 @@ void lot_flow_run(struct lot_run *run, struct lot_flow flow)
 {
     const struct slice name = run->change->trace.lot;
     struct lot_place *from = flow.from.place;
+    if (flow_from_stock(&flow) && flow.from.condition == STOCK_BUCKET_INCOMING) {
+        flow_take_listed(run, &flow);
+    }
     if (run_has_serials(run)) {
         flow_take_serials(run, &flow);
-    }
-    if (flow_from_incoming(&flow)) {
-        flow_take_incoming(run, &flow);
     }
     for (int pass = 0; pass < 2 && name.size > 0; pass++) {
         lot_flow_take_lot(run, &flow, lot_find(from, name), INT64_MAX, pass == 0);
     }
-    if (flow_labels(&flow) && (name.size > 0 || flow_from_stock(&flow))) {
+    if (flow_labels(&flow) && name.size > 0) {
         lot_flow_take_lot(run, &flow, lot_find(from, slice_of(NULL, 0)), INT64_MAX, true);
     }
     if (flow_from_stock(&flow) || name.size == 0) {

@@ -244,7 +244,8 @@ void lots_follow(struct inventory *inventory, struct level_row *level,
                           .change = change,
                           .whole = *movement,
                           .piece = *movement,
-                          .piece_lot = change->trace.lot};
+                          .piece_lot = change->trace.lot,
+                          .list = packing_open(change->packing_list, INT64_MAX)};
     struct lot_place *order = run_order(&run);
     memcpy(run.piece.after, movement->before, sizeof movement->before);
     memcpy(run.piece.to.after, movement->to.before, sizeof movement->before);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A row of an import gives a lot or a serial number to units that are in stock. No bucket changes: units
  * pass between the lot and the unnamed one. */
+#include "shard/inventory/incoming.h"
 #include "shard/inventory/lot/lot_private.h"
 
 struct label_plan {
@@ -138,6 +139,7 @@ void lots_label(struct inventory *inventory, const struct inventory_lot_label *c
     if (lot_check_arrival(inventory, plan.book, command->location_id, name,
                           command->expire_ms, out) &&
         plan_fits(inventory, &plan, out) && plan_apply(inventory, &plan, name)) {
+        incoming_relist(inventory, target.level);
         level_write(inventory, target.level, target.level->buckets,
                     &(struct level_change){.reason = STOCK_REASON_IMPORT,
                                            .trace = command->trace,

@@ -43,7 +43,8 @@ struct lot {
     struct slice name; /* empty: the unnamed lot */
     int64_t expire_ms; /* 0: never */
     int64_t units[LOT_CONDITIONS_END];
-    int64_t listed;       /* scratch of lot_incoming.c; else 0 */
+    /* While a struct incoming is open, the units that it has claimed; else 0. */
+    int64_t claimed_blanks, claimed_serials;
     struct heap *serials; /* of each condition, by name; NULL until there is one */
 };
 
@@ -52,7 +53,7 @@ struct lot_serial {
     struct heap_node in_lot;
     struct lot *lot;
     enum stock_bucket condition;
-    bool listed; /* scratch of lot_incoming.c; else false */
+    uint32_t claim; /* while a struct incoming is open, 1 + its index there; else 0 */
 };
 
 /* Units that steps have named: a serial number, or some of a place's lot. */

@@ -4,6 +4,7 @@
 #define SOUK_SHARD_INVENTORY_LOT_LOT_RUN_H
 
 #include "shard/inventory/lot/lot_private.h"
+#include "shard/inventory/packing_list.h"
 
 /* Without a place, units come from outside or vanish. */
 struct lot_end {
@@ -31,7 +32,8 @@ struct lot_run {
     int64_t piece_units;
     struct slice piece_lot; /* of a lot that stays until the run ends */
     struct buffer piece_serials;
-    int64_t listed_blanks; /* units of the packing list that got a serial number */
+    struct packing_reader list; /* the change's */
+    struct packing_item listed; /* what is left of its present item */
     bool correcting; /* the pieces make or undo a guess, and are no part of the change */
 };
 

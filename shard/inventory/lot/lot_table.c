@@ -395,17 +395,6 @@ static void book_free(struct inventory *inventory, struct lot_book *book, bool e
     free(book);
 }
 
-wide lots_named_incoming(const struct inventory *inventory, const struct level_row *level)
-{
-    if (level == NULL || level->sku->lots == SKU_LOTS_NONE) {
-        return 0;
-    }
-    const struct lot_place *place = lot_place_find(
-        inventory, lot_book(inventory, level->sku), level->location->node.id);
-    return level->buckets[STOCK_BUCKET_INCOMING] -
-           lot_anonymous(lot_find(place, slice_of(NULL, 0)), STOCK_BUCKET_INCOMING);
-}
-
 static bool book_has_names_in_stock(const struct inventory *inventory,
                                     const struct lot_book *book)
 {

@@ -170,22 +170,32 @@ void level_note(struct inventory *inventory, struct sku_row *sku,
     sku->movement_sequence = movement->sequence;
 }
 
-static void level_record(struct inventory *inventory, struct level_row *level,
-                         struct level_row *to, struct inventory_movement *movement,
-                         const struct level_change *change)
+static void level_record_lots(struct inventory *inventory, struct level_row *level,
+                              struct level_row *to, struct inventory_movement *movement,
+                              const struct level_change *change)
 {
-    /* Deliveries first, so that the lots of those that count as received are the ones to leave. */
-    if (movement->after[STOCK_BUCKET_INCOMING] < level->buckets[STOCK_BUCKET_INCOMING]) {
-        delivery_follow(inventory, level, movement->after[STOCK_BUCKET_INCOMING]);
-    }
-    if (to != NULL &&
-        movement->to.after[STOCK_BUCKET_INCOMING] < to->buckets[STOCK_BUCKET_INCOMING]) {
-        delivery_follow(inventory, to, movement->to.after[STOCK_BUCKET_INCOMING]);
-    }
     if (level->sku->lots != SKU_LOTS_NONE) {
         lots_follow(inventory, level, to, movement, change);
     } else {
         level_note(inventory, level->sku, movement);
+    }
+}
+
+static void level_record(struct inventory *inventory, struct level_row *level,
+                         struct level_row *to, struct inventory_movement *movement,
+                         const struct level_change *change)
+{
+    int64_t fall =
+        level->buckets[STOCK_BUCKET_INCOMING] - movement->after[STOCK_BUCKET_INCOMING];
+    if (fall > 0 && change->packing_list.size == 0) {
+        struct level_change listed = *change;
+        struct buffer taken = {0};
+        delivery_follow(inventory, level, fall, change, &taken);
+        listed.packing_list = buffer_slice(&taken);
+        level_record_lots(inventory, level, to, movement, &listed);
+        buffer_close(&taken);
+    } else {
+        level_record_lots(inventory, level, to, movement, change);
     }
 }
 

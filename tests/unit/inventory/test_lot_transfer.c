@@ -107,13 +107,19 @@ static struct inventory_command put_command(struct shop *shop, const char *refer
     return put;
 }
 
-static void arrive(struct shop *shop, const char *reference, const char *level,
-                   int64_t quantity, const char *units)
+static enum status receipt(struct shop *shop, const char *reference, const char *level,
+                           int64_t quantity, const char *units)
 {
     struct inventory_command command = shop_delivery_command(
         shop, INVENTORY_DELIVERY_RECEIVE, reference, level, quantity, 0);
     command.delivery_change.trace = trace(shop, units);
-    EXPECT_OK(shop_ask(shop, command));
+    return shop_ask(shop, command);
+}
+
+static void arrive(struct shop *shop, const char *reference, const char *level,
+                   int64_t quantity, const char *units)
+{
+    EXPECT_OK(receipt(shop, reference, level, quantity, units));
 }
 
 /* Of the SKU's delivery at this place in the list. */
@@ -207,4 +213,164 @@ SHOP_TEST(an_import_gives_each_delivery_the_lots_that_it_had)
     arrive(shop, "purchase", "B@L2", 0, "");
     arrive(shop, "T1", "B@L2", 0, "");
     EXPECT_LOTS('B', "y@L2=1i2 x@L2=2i3 @L2=1");
+}
+
+/* "T1=x T2=y:1 :2", in the order of the list. */
+static struct slice deliveries(struct shop *shop, char sku)
+{
+    static char text[256];
+    struct delivery_page page;
+    size_t size = 0;
+    EXPECT_OK(
+        inventory_deliveries(shop_world(shop, sku)->inventory,
+                             &(struct delivery_query){.sku_id = shop_sku(shop, sku)},
+                             &shop->shards.arena, &page));
+    for (const struct delivery_listed *one = page.found; one < page.found + page.count;
+         one++) {
+        size += (size_t)snprintf(text + size, sizeof text - size, "%s%.2s=%.*s",
+                                 size > 0 ? " " : "", one->reference.data,
+                                 (int)one->origin.lot.size, one->origin.lot.data);
+    }
+    return slice_of(text, size);
+}
+
+#define EXPECT_DELIVERIES(sku, text) EXPECT_SLICE(deliveries(shop, sku), S(text))
+
+static enum status put(struct shop *shop, const char *reference, const char *level,
+                       int64_t quantity, const char *units)
+{
+    struct inventory_command command = put_command(shop, reference, level, quantity);
+    command.delivery_change.trace = trace(shop, units);
+    return shop_ask(shop, command);
+}
+
+static void purchase(struct shop *shop, const char *level, int64_t quantity)
+{
+    struct inventory_command command = put_command(shop, "PO", level, quantity);
+    command.delivery_change.already_incoming = false;
+    EXPECT_OK(shop_ask(shop, command));
+}
+
+SHOP_TEST(a_named_lot_that_leaves_incoming_leaves_the_transfer_that_carries_it)
+{
+    send_two_transfers(shop);
+    EXPECT_OK(MOVE("x", "B@L2", INCOMING, "L2", SOUND, 2));
+    EXPECT(shards_split(&shop->shards, shop->skus[1]));
+    EXPECT_OK(MOVE("x", "B@L2", INCOMING, "L2", INSPECTED, 1));
+    EXPECT_OK(MOVE("a b", "B@L2", INCOMING, "L1", SOUND, 2));
+    EXPECT_DELIVERIES('B', "T1=y T2=x:2 :1");
+    arrive(shop, "T1", "B@L2", 3, "");
+    EXPECT_LOTS('B', "a b@L1=2 y@L2=3 x@L2=3q1i2 @L2=0i1");
+}
+
+SHOP_TEST(a_move_with_a_reference_turns_that_delivery_back)
+{
+    send_two_transfers(shop);
+    struct inventory_command back = move_command(shop, "B@L2", INCOMING, "L1", SOUND, 8);
+    back.stock_move.reference = S("T2");
+    EXPECT_OK(shop_ask(shop, back));
+    EXPECT_DELIVERIES('B', "T1=y");
+    EXPECT_LOTS('B', "a b@L1=2 x@L1=5 @L1=1 y@L2=0i3");
+    EXPECT_OK(put(shop, "T1", "A@L2", 2, ""));
+    EXPECT_OK(put(shop, "T2", "A@L2", 8, ""));
+    back.stock_move.sku_id = shop_sku(shop, 'A');
+    EXPECT_OK(shop_ask(shop, back));
+    EXPECT_DELIVERIES('A', "T1=");
+}
+
+SHOP_TEST(a_serial_number_is_lost_or_received_only_from_its_own_transfer)
+{
+    stock(shop);
+    EXPECT_OK(MOVE("", "C@L1", SOUND, "L2", INCOMING, 3));
+    EXPECT_OK(put(shop, "T1", "C@L2", 1, ":s2"));
+    EXPECT_REFUSED(put(shop, "T2", "C@L2", 1, ":s2"), INSUFFICIENT_STOCK,
+                   DELIVERY_SERIALS);
+    EXPECT_REFUSED(put(shop, "T2", "C@L2", 2, ":s1"), INVALID, DELIVERY_SERIALS);
+    EXPECT_OK(put(shop, "T2", "C@L2", 2, ""));
+    purchase(shop, "C@L2", 1);
+    EXPECT_REFUSED(receipt(shop, "T1", "C@L2", 1, ":s3"), EXCEEDS_ORDER,
+                   DELIVERY_SERIALS);
+    EXPECT_REFUSED(receipt(shop, "T1", "C@L2", 1, ":s9"), EXCEEDS_ORDER,
+                   DELIVERY_SERIALS);
+    EXPECT_REFUSED(receipt(shop, "PO", "C@L2", 1, ":s3"), EXCEEDS_ORDER,
+                   DELIVERY_SERIALS);
+    struct inventory_command loss = shop_adjust_command(shop, "C@L2", -1);
+    loss.stock_adjust.bucket = STOCK_BUCKET_INCOMING;
+    loss.stock_adjust.trace = trace(shop, ":s3");
+    EXPECT_OK(shop_ask(shop, loss));
+    EXPECT_DELIVERIES('C', "PO= T1=z#s2 T2=z#s1");
+    arrive(shop, "PO", "C@L2", 1, "z:s9");
+    EXPECT_LOTS('C', "z@L2=1i2:s1:s2:s9");
+}
+
+SHOP_TEST(a_receipt_names_only_the_units_of_its_own_delivery)
+{
+    send_two_transfers(shop);
+    purchase(shop, "B@L2", 2);
+    EXPECT_REFUSED(receipt(shop, "T1", "B@L2", 1, "x"), EXCEEDS_ORDER, DELIVERY_LOT);
+    arrive(shop, "PO", "B@L2", 2, "y");
+    EXPECT_DELIVERIES('B', "T1=y T2=a%20b:2 x:5 :1");
+    EXPECT_LOTS('B', "y@L2=2i3 a b@L2=0i2 x@L2=0i5 @L2=0i1");
+}
+
+SHOP_TEST(a_put_names_the_lot_that_it_adds_or_removes)
+{
+    stock(shop);
+    EXPECT_OK(MOVE("", "B@L1", SOUND, "L2", INCOMING, 8));
+    EXPECT_REFUSED(put(shop, "T1", "B@L2", 6, "x"), INSUFFICIENT_STOCK, DELIVERY_LOT);
+    EXPECT_OK(put(shop, "T1", "B@L2", 2, "x"));
+    EXPECT_OK(put(shop, "T2", "B@L2", 6, ""));
+    EXPECT_DELIVERIES('B', "T1=x T2=y:3 x:3");
+    EXPECT_REFUSED(put(shop, "T2", "B@L2", 6, "x"), INVALID, DELIVERY_LOT);
+    EXPECT_REFUSED(put(shop, "T2", "B@L2", 2, "x"), EXCEEDS_ORDER, DELIVERY_LOT);
+    EXPECT_REFUSED(put(shop, "T2", "A@L2", 2, "x"), INVALID, LOT_TRACKING);
+    EXPECT_OK(put(shop, "T2", "B@L2", 4, "x"));
+    EXPECT_DELIVERIES('B', "T1=x T2=y:3 x:1");
+    EXPECT_LOTS('B', "@L1=1 y@L2=0i3 x@L2=0i3");
+}
+
+SHOP_TEST(an_import_cannot_give_a_transfer_the_units_of_another)
+{
+    send_two_transfers(shop);
+    struct inventory_command row = put_command(shop, "T1", "B@L2", 3);
+    row.delivery_change.imported = row.delivery_change.transfer = true;
+    row.delivery_change.trace.lot = S("x");
+    EXPECT_REFUSED(shop_ask(shop, row), INSUFFICIENT_STOCK, TRANSFER_LOT);
+    row.delivery_change.trace.lot = S("y");
+    EXPECT_OK(shop_ask(shop, row));
+    row.delivery_change.quantity = 1;
+    EXPECT_OK(shop_ask(shop, row));
+    EXPECT_DELIVERIES('B', "T1=y T2=a%20b:2 x:5 :1");
+    EXPECT_LOTS('B', "y@L2=0i1 a b@L2=0i2 x@L2=0i5 @L2=0i1");
+}
+
+SHOP_TEST(a_transfer_with_too_many_serial_numbers_to_list_spares_those_of_others)
+{
+    enum {
+        COUNT = 400,
+        BYTES = 100
+    };
+    static char names[COUNT][BYTES];
+    stock(shop);
+    for (int i = 0; i < COUNT; i++) {
+        snprintf(names[i], BYTES, "t%0*d", BYTES - 2, i);
+    }
+    struct inventory_command many = shop_adjust_command(shop, "C@L2", COUNT);
+    many.stock_adjust.bucket = STOCK_BUCKET_INCOMING;
+    many.stock_adjust.trace =
+        (struct inventory_trace){S("z"), slice_of(names, sizeof names)};
+    EXPECT_OK(shop_ask(shop, many));
+    EXPECT_OK(put(shop, "T1", "C@L2", COUNT, ""));
+    EXPECT_OK(MOVE("", "C@L1", SOUND, "L2", INCOMING, 2));
+    EXPECT_OK(put(shop, "T2", "C@L2", 2, ":s1,s2"));
+    EXPECT_DELIVERIES('C', "T1=z T2=z#s1 z#s2");
+    EXPECT_REFUSED(receipt(shop, "T1", "C@L2", 1, ":s1"), EXCEEDS_ORDER,
+                   DELIVERY_SERIALS);
+    struct inventory_command one =
+        shop_delivery_command(shop, INVENTORY_DELIVERY_RECEIVE, "T1", "C@L2", 1, 0);
+    one.delivery_change.trace.serials = slice_of(names[7], BYTES);
+    EXPECT_OK(shop_ask(shop, one));
+    arrive(shop, "T1", "C@L2", 0, "");
+    arrive(shop, "T2", "C@L2", 0, "");
+    EXPECT_SLICE(moved(shop, 'C', 0).trace.serials, slice_of("s1\0s2", sizeof "s1\0s2"));
 }

@@ -17,12 +17,13 @@ static const struct command rows[] = {
      "  souk delivery receive PO-771\n",
      {{NULL, NULL, NULL}}, NULL},
     {"delivery put", "REFERENCE SKU LOCATION [QUANTITY]", 3, 4, "create a delivery, or change its quantity or time",
-     "A new delivery needs QUANTITY and --expected. QUANTITY includes the units received so far.\n",
+     "A new delivery needs QUANTITY and --expected. QUANTITY includes the units received so far.\n"
+     "--lot and --serials name the units that a lower QUANTITY removes, or that --already-incoming adds.\n",
      "  souk delivery put PO-771 MUG-RED berlin 40 --expected 2027-03-01\n"
      "  souk delivery put PO-771 MUG-RED berlin --expected 2027-03-08      it is delayed\n",
      {{"expected", "TIME", "the time by which the units will be on hand, in UTC", BIND("expected_time", bind_time)},
       {"already-incoming", NULL, "the units are in incoming already, as after a transfer", BIND("already_incoming", bind_switch)},
-      OPTION_REQUEST_ID},
+      OPTIONS_TRACE(""), OPTION_REQUEST_ID},
      RPC("DeliveryService/UpsertDelivery", NULL, &delivery_put_view, DELIVERY_ARGUMENTS)},
     {"delivery receive", "REFERENCE [SKU LOCATION [QUANTITY]]", 1, 4, "move delivered units from incoming to on_hand",
      "Without QUANTITY, receives all open units of the delivery. Without SKU, those of the whole reference.\n",
@@ -30,7 +31,8 @@ static const struct command rows[] = {
      {OPTION_AT, OPTION_OCCURRED(""), OPTIONS_TRACE(""), OPTION_EXPIRES(""), OPTION_REQUEST_ID},
      RPC("DeliveryService/ReceiveDelivery", NULL, &delivery_end_view, DELIVERY_ARGUMENTS)},
     {"delivery cancel", "REFERENCE [SKU LOCATION]", 1, 3, "remove the open units of a delivery from incoming",
-     "Without SKU, cancels the whole reference. Holds that wait for the units keep waiting.\n",
+     "Without SKU, cancels the whole reference. Holds that wait for the units keep waiting.\n"
+     "The units of a transfer are written off; souk stock move --reference takes them back instead.\n",
      "  souk delivery cancel PO-771 MUG-RED berlin\n  souk delivery cancel PO-771\n",
      {OPTION_AT, OPTION_REQUEST_ID},
      RPC("DeliveryService/CancelDelivery", NULL, &delivery_end_view,

@@ -157,7 +157,7 @@ static const struct command rows[] = {
      "\n"
      "An export is not a backup: it has no holds, ledger history or visitor ids. To copy the rest into\n"
      "an empty node, use this order:\n"
-     "  kinds='locations products catalog kits identifiers stock allotments deliveries lots customers events'\n"
+     "  kinds='locations products catalog kits identifiers stock allotments lots deliveries customers events'\n"
      "  for kind in $kinds; do souk export $kind $kind.csv; done\n"
      "  for kind in $kinds; do souk --address NEW import $kind $kind.csv; done\n",
      NULL, {{NULL, NULL, NULL}}, NULL},
