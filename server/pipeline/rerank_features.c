@@ -73,7 +73,7 @@ static double latest_sessions(const struct degree_row *row, int64_t period)
 
 /* Counts are shares of a total, so that they mean the same in a sample and in a shop that grows. */
 static void item_features(const struct stage_env *env, const struct item_counts *counts,
-                          struct rerank_pool *pool)
+                          struct rerank_pool *pool, double *out_trends)
 {
     const struct degree_table *buyers = env->tables->degrees[RECOMMEND_DEGREES_CUSTOMERS];
     double total =
@@ -94,7 +94,8 @@ static void item_features(const struct stage_env *env, const struct item_counts 
         set(pool, FEATURE_RECENT, row, 1000 * scaled / total);
         set(pool, FEATURE_LATEST, row,
             1000 * latest[row] * sessions_sum / latest_sum / total);
-        set(pool, FEATURE_TREND, row, (scaled + 4) / (sessions + 4));
+        out_trends[row] = (scaled + 4) / (sessions + 4);
+        set(pool, FEATURE_TREND, row, out_trends[row]);
         if (pool->task != RANKER_SESSION) {
             double customers = (double)degree_table_items(buyers, pool->hashes[row]);
             set(pool, FEATURE_REPEAT_RATE, row,
@@ -163,6 +164,46 @@ static void blend_features(const struct recommend_ranked *blend, struct rerank_p
         set(pool, FEATURE_BLEND_SCORE, row,
             best > 0 ? (blend->items[row].score - band) / best : 0);
     }
+}
+
+static void set_relative(struct rerank_pool *pool, enum feature feature,
+                         const double *values)
+{
+    double best = 0;
+    for (uint32_t row = 0; row < pool->rows.count; row++) {
+        best = values[row] > best ? values[row] : best;
+    }
+    for (uint32_t row = 0; best > 0 && row < pool->rows.count; row++) {
+        set(pool, feature, row, values[row] / best);
+    }
+}
+
+/* The walk's list ends before most of the popular candidates, so these features read its votes. A
+ * vote's mean weight tells how long its customers' histories are, and affinity discounts long ones
+ * more than the walk does. Trees learn a product slowly, so those with the trend are given. */
+static void vote_features(const struct walk_partial *walk, const double *trends,
+                          struct rerank_pool *pool)
+{
+    const double unit = ldexp(1, -WALK_WEIGHT_BITS);
+    double sums[FOREST_ROWS_MAX] = {0}, affinities[FOREST_ROWS_MAX] = {0};
+    for (uint32_t seed = 0; seed < walk->seed_count; seed++) {
+        for (uint32_t row = 0; row < pool->rows.count; row++) {
+            const struct walk_vote *vote =
+                walk_votes_find(&walk->seeds[seed], pool->hashes[row]);
+            if (vote != NULL) {
+                double sum = (double)vote->sum * unit, mean = sum / vote->evidence;
+                sums[row] += sum;
+                affinities[row] += sum * mean * mean * mean;
+            }
+        }
+    }
+    set_relative(pool, FEATURE_AFFINITY, affinities);
+    for (uint32_t row = 0; row < pool->rows.count; row++) {
+        sums[row] *= trends[row];
+        affinities[row] *= trends[row];
+    }
+    set_relative(pool, FEATURE_WALK_TREND, sums);
+    set_relative(pool, FEATURE_AFFINITY_TREND, affinities);
 }
 
 /* Column 0 of the votes is the last click's. The one after the clicks counts what came right after
@@ -286,7 +327,8 @@ static void history_features(const struct stage_history *history, int64_t basket
 void rerank_features(const struct sources_input *in, const struct sources_lists *lists,
                      const struct item_counts *counts, struct rerank_pool *pool)
 {
-    item_features(in->env, counts, pool);
+    double trends[FOREST_ROWS_MAX];
+    item_features(in->env, counts, pool, trends);
     blend_features(&lists->blend, pool);
     for (size_t i = 0; i < sizeof source_features / sizeof source_features[0]; i++) {
         list_features(&source_features[i], &lists->of_source[source_features[i].source],
@@ -301,5 +343,6 @@ void rerank_features(const struct sources_input *in, const struct sources_lists 
     click_features(in->seeds, pool);
     if (pool->task != RANKER_SESSION) {
         history_features(in->history, in->env->plan->buy_again.basket_ms, pool);
+        vote_features(&in->scores->walk, trends, pool);
     }
 }

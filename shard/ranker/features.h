@@ -51,7 +51,10 @@
     X(LAST_SESSIONS, NULL)                                                               \
     X(HISTORY_ORDERS, NULL)                                                              \
     X(HISTORY_LENGTH, NULL)                                                              \
-    X(HISTORY_REPEATS, NULL)
+    X(HISTORY_REPEATS, NULL)                                                             \
+    X(AFFINITY, "also-bought")                                                           \
+    X(AFFINITY_TREND, "also-bought-and-rising")                                          \
+    X(WALK_TREND, "also-bought-and-rising")
 
 enum feature {
 #define FEATURE_ENUM(name, text) FEATURE_##name,

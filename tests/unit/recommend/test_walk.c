@@ -355,6 +355,21 @@ TEST(walk, a_sum_that_leaves_64_bits_is_refused_and_a_hedged_answer_counts_once)
     arena_close(&arena);
 }
 
+TEST(walk, a_vote_is_found_by_its_item_in_a_list_of_any_length)
+{
+    struct walk_vote all[9];
+    for (uint32_t count = 0; count <= 9; count++) {
+        const struct walk_votes votes = {count > 0 ? all : NULL, count};
+        for (uint32_t i = 0; i < count; i++) {
+            all[i] = (struct walk_vote){.sku_hash = 2 * i + 1};
+        }
+        for (uint64_t item = 0; item <= 20; item++) {
+            bool voted = item % 2 == 1 && item / 2 < count;
+            EXPECT(walk_votes_find(&votes, item) == (voted ? &all[item / 2] : NULL));
+        }
+    }
+}
+
 TEST(walk, refuses_a_query_out_of_bounds)
 {
     const uint64_t seeds[] = {1, 2, 1};
