@@ -222,11 +222,12 @@ uint32_t rerank_pool_max(enum ranker_task task)
     return task == RANKER_SESSION ? POOL_SESSION + POOL_CLICKED : FOREST_ROWS_MAX;
 }
 
-uint32_t rerank_strongest(const struct rerank_pool *pool, uint64_t sku_hash,
-                          uint8_t out_features[static FOREST_STRONGEST])
+bool rerank_row(const struct rerank_pool *pool, uint64_t sku_hash, struct forest_row *out)
 {
     uint32_t row;
-    return pool != NULL && hash_index_find(&pool->index, sku_hash, &row)
-               ? forest_strongest(pool->forest, &pool->rows, row, out_features)
-               : 0;
+    if (pool == NULL || !hash_index_find(&pool->index, sku_hash, &row)) {
+        return false;
+    }
+    *out = forest_row_of(&pool->rows, (uint8_t)row);
+    return true;
 }

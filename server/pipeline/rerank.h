@@ -12,8 +12,8 @@ MUST_USE enum status rerank_blend(const struct sources_input *in,
                                   struct sources_output *out,
                                   struct recommend_ranked *out_ranked);
 uint32_t rerank_pool_max(enum ranker_task task);
-/* As forest_strongest; 0 if there is no pool, or the SKU is not in it. */
-uint32_t rerank_strongest(const struct rerank_pool *pool, uint64_t sku_hash,
-                          uint8_t out_features[static FOREST_STRONGEST]);
+/* False if there is no pool, or the SKU is not in it. */
+bool rerank_row(const struct rerank_pool *pool, uint64_t sku_hash,
+                struct forest_row *out);
 
 #endif

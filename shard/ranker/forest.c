@@ -98,22 +98,27 @@ static void tree_credit(const struct tree *tree, const uint8_t bins[static FEATU
     }
 }
 
-uint32_t forest_strongest(const struct forest *forest, const struct feature_rows *rows,
-                          uint32_t row, uint8_t out_features[static FOREST_STRONGEST])
+struct forest_row forest_row_of(const struct feature_rows *rows, uint8_t number)
+{
+    struct forest_row row = {.number = number};
+    for (unsigned f = 0; f < FEATURES; f++) {
+        row.bins[f] = feature_column(rows, f)[number];
+    }
+    return row;
+}
+
+uint32_t forest_strongest(const struct forest *forest, const struct forest_row *row,
+                          uint8_t out_features[static FOREST_STRONGEST])
 {
     enum {
         TYPICAL_ROW = 20
     };
-    uint8_t bins[FEATURES];
     int32_t credits[FEATURES] = {0};
     uint32_t count = 0;
-    for (unsigned f = 0; f < FEATURES; f++) {
-        bins[f] = feature_column(rows, f)[row];
-    }
     credits[FEATURE_BLEND_RANK] =
-        (forest_prior(row) - forest_prior(TYPICAL_ROW)) * SHARE_ONE / 8;
+        (forest_prior(row->number) - forest_prior(TYPICAL_ROW)) * SHARE_ONE / 8;
     for (uint32_t t = 0; t < forest->tree_count; t++) {
-        tree_credit(&forest->trees[t], bins, credits);
+        tree_credit(&forest->trees[t], row->bins, credits);
     }
     while (count < FOREST_STRONGEST) {
         unsigned best = FEATURES;

@@ -35,6 +35,12 @@ struct forest {
     struct tree trees[FOREST_TREES_MAX];
 };
 
+/* One row, kept so that it can be explained later. */
+struct forest_row {
+    uint8_t number;
+    uint8_t bins[FEATURES];
+};
+
 /* `out_leaves` has room for the rows, rounded up to FEATURE_LANES. */
 void tree_leaves(const struct tree *tree, const struct feature_rows *rows,
                  uint8_t *out_leaves);
@@ -45,10 +51,11 @@ void forest_score(const struct forest *forest, const struct feature_rows *rows,
                   int32_t *out_scores);
 /* Row numbers by descending score; equal ones keep their order. */
 void forest_order(const int32_t *scores, uint32_t count, uint8_t *out_rows);
+struct forest_row forest_row_of(const struct feature_rows *rows, uint8_t number);
 /* The features that raise the row's score most above a typical candidate's, strongest first and
  * each name once. Returns how many. */
-uint32_t forest_strongest(const struct forest *forest, const struct feature_rows *rows,
-                          uint32_t row, uint8_t out_features[static FOREST_STRONGEST]);
+uint32_t forest_strongest(const struct forest *forest, const struct forest_row *row,
+                          uint8_t out_features[static FOREST_STRONGEST]);
 
 void forest_encode(const struct forest *forest, struct buffer *out);
 /* CHECKSUM; VERSION if a newer release wrote it. */

@@ -7,6 +7,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/explain/answer_memory.h"
 #include "server/service/explain/answer_record.h"
+#include "server/service/ranker/ranker_holder.h"
 #include "shard/base/memory.h"
 #include "shard/base/working_memory.h"
 
@@ -106,7 +107,10 @@ static void desk_tell(struct desk *desk, const struct answer_head *head)
         desk_end(desk, STATUS_OVERLOADED);
         return;
     }
-    answer_record_explain(head, desk->totals, &reply, &response);
+    const struct ranker *ranker =
+        ranker_pin(desk->service->ranker, service_now().wall_ms);
+    answer_record_explain(head, desk->totals, ranker, &reply, &response);
+    ranker_unpin(ranker);
     if (!reply.failed) {
         bytes = reply_alloc(&reply, protobuf_c_message_get_packed_size(&response.base));
     }

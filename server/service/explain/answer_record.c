@@ -28,8 +28,8 @@ struct answer_item {
     char *name;
     bool has_stock;
     bool by_leader;
-    uint8_t feature_count;
-    uint8_t features[FOREST_STRONGEST];
+    bool ranked; /* by a model, from `row` */
+    struct forest_row row;
     int64_t available;
     struct replica_stamp stamp;
     struct inventory_money price;
@@ -49,6 +49,7 @@ struct answer_record {
     enum recommend_personal personal;
     bool consent_used;
     uint64_t model_run;
+    enum ranker_task model_task;
     uint64_t own_session;
     uint32_t walk_window;
     struct recommend_source_report sources[PLACEMENT_SOURCES_MAX];
@@ -186,8 +187,10 @@ static void answer_take_facts(struct answer_record *record, struct answer_block 
     record->wall_ms = flow->env.wall_ms;
     record->placement = *flow->plan.placement;
     record->personal = flow->answer.personal;
-    record->model_run =
-        flow->candidates.sources.pool != NULL ? flow->plan.ranker->run : 0;
+    if (flow->candidates.sources.pool != NULL) {
+        record->model_run = flow->plan.ranker->run;
+        record->model_task = flow->candidates.sources.pool->task;
+    }
     record->own_session = flow->history.session_hash;
     record->walk_window = flow->plan.walk.window;
     record->consent_used =
@@ -238,9 +241,9 @@ struct answer_head *answer_record_new(const struct recommend_flow *flow,
     for (size_t i = 0; i < item_count; i++) {
         answer_take_item(&block, &record->items[i], items[i],
                          flow->answer.items[i].left_out);
-        record->items[i].feature_count = (uint8_t)rerank_strongest(
-            flow->candidates.sources.pool, flow->answer.items[i].item->sku_hash,
-            record->items[i].features);
+        record->items[i].ranked =
+            rerank_row(flow->candidates.sources.pool,
+                       flow->answer.items[i].item->sku_hash, &record->items[i].row);
     }
     for (size_t i = 0; i < item_count; i++) {
         answer_take_texts(&block, &record->items[i], items[i]);
@@ -387,10 +390,22 @@ static void answer_tell_reasons(const struct answer_item *item,
     }
 }
 
-static Souk__V1__RecommendedItem *answer_tell_item(const struct answer_item *item,
-                                                   uint32_t rank,
-                                                   struct answer_totals *totals,
-                                                   struct reply *reply)
+static void answer_tell_features(const struct forest *forest,
+                                 const struct forest_row *row, struct reply *reply,
+                                 Souk__V1__RecommendedItem *out)
+{
+    uint8_t features[FOREST_STRONGEST];
+    uint32_t count = forest_strongest(forest, row, features);
+    out->strongest_features = reply_alloc(reply, FOREST_STRONGEST * sizeof(char *));
+    for (uint32_t i = 0; i < count && !reply->failed; i++) {
+        out->strongest_features[out->n_strongest_features++] =
+            reply_text(reply, slice_from_string(feature_name(features[i])));
+    }
+}
+
+static Souk__V1__RecommendedItem *
+answer_tell_item(const struct answer_item *item, const struct forest *forest,
+                 uint32_t rank, struct answer_totals *totals, struct reply *reply)
 {
     Souk__V1__RecommendedItem *out = reply_alloc(reply, sizeof *out);
     if (out == NULL) {
@@ -403,10 +418,8 @@ static Souk__V1__RecommendedItem *answer_tell_item(const struct answer_item *ite
     out->score = item->score;
     out->price = reply_money(reply, &item->price);
     answer_tell_reasons(item, totals, reply, out);
-    out->strongest_features = reply_alloc(reply, FOREST_STRONGEST * sizeof(char *));
-    for (uint32_t i = 0; i < item->feature_count && !reply->failed; i++) {
-        out->strongest_features[out->n_strongest_features++] =
-            reply_text(reply, slice_from_string(feature_name(item->features[i])));
+    if (item->ranked && forest != NULL) {
+        answer_tell_features(forest, &item->row, reply, out);
     }
     if (item->has_stock) {
         out->stock = reply_alloc(reply, sizeof *out->stock);
@@ -438,10 +451,14 @@ static void answer_tell_dropped(const struct answer_record *record, struct reply
 }
 
 void answer_record_explain(const struct answer_head *head, const uint64_t *totals,
-                           struct reply *reply, Souk__V1__ExplainAnswerResponse *out)
+                           const struct ranker *ranker, struct reply *reply,
+                           Souk__V1__ExplainAnswerResponse *out)
 {
     const struct answer_record *record =
         CONTAINER_OF(head, const struct answer_record, head);
+    const struct forest *forest = ranker != NULL && ranker->run == record->model_run
+                                      ? ranker->forests[record->model_task]
+                                      : NULL;
     struct answer_totals left = {totals, totals != NULL ? TOGETHER_PAIRS_MAX : 0};
     struct coverage coverage = record->coverage;
     char id[UUID_TEXT_BYTES + 1];
@@ -459,7 +476,7 @@ void answer_record_explain(const struct answer_head *head, const uint64_t *total
     out->items = reply_alloc(reply, (record->item_count + 1) * sizeof *out->items);
     for (size_t i = 0; i < record->item_count && !reply->failed; i++) {
         out->items[out->n_items++] =
-            answer_tell_item(&record->items[i], (uint32_t)i + 1, &left, reply);
+            answer_tell_item(&record->items[i], forest, (uint32_t)i + 1, &left, reply);
     }
     out->coverage = recommend_reply_coverage(reply, &coverage, false, record->wall_ms);
     out->consent_used =

@@ -27,9 +27,10 @@ struct answer_head *answer_record_new(const struct recommend_flow *flow,
 bool answer_record_together(const struct answer_head *head, uint64_t hash_seed,
                             struct arena *arena, struct together_query *out_query);
 /* The same as a message in the reply's arena; texts are borrowed from the record. `map` is
- * that of the flow; `totals` answer answer_record_together, or are NULL. */
+ * that of the flow; `totals` answer answer_record_together, or are NULL. Items get their strongest
+ * features if `ranker`, which may be NULL, is still the one that ranked them. */
 void answer_record_explain(const struct answer_head *head, const uint64_t *totals,
-                           struct reply *reply,
+                           const struct ranker *ranker, struct reply *reply,
                            Souk__V1__ExplainAnswerResponse *out_answer);
 
 #endif

@@ -152,7 +152,8 @@ TEST(boost, it_finds_the_feature_that_decides_and_names_it)
     EXPECT(result.first.ndcg > 0.75 && result.second.ndcg < 0.3);
     bins_draw(bins, sizeof bins, &(struct rng){3});
     feature_column(&rows, FEATURE_TREND)[ROWS - 1] = UINT8_MAX;
-    EXPECT(forest_strongest(forest, &rows, ROWS - 1, strongest) > 0);
+    const struct forest_row row = forest_row_of(&rows, ROWS - 1);
+    EXPECT(forest_strongest(forest, &row, strongest) > 0);
     EXPECT_STRING(feature_name(strongest[0]), "trend");
     free(forest);
 }
