@@ -24,6 +24,12 @@ static const struct task_row {
     [RANKER_DISCOVERY] = {PLACEMENT_FOR_YOU, 8000},
 };
 
+/* The examples of all tasks are kept together, but one task is boosted at a time. */
+_Static_assert((FEATURES * RANKER_TASKS + DATASET_ROW_BYTES - FEATURES) *
+                       FOREST_ROWS_MAX * TRAINING_EXAMPLES_MIN <=
+                   TRAINING_EXAMPLE_BYTES_MIN,
+               "the fewest examples fit");
+
 struct run {
     const struct training_options *options;
     struct training_result *results;
@@ -47,6 +53,7 @@ static void run_plan(struct run *run, const struct sample *sample)
             run->options->placements->placements[task_rows[task].placement].learned;
         uint64_t fitting = run->options->example_bytes / RANKER_TASKS /
                            DATASET_ROW_BYTES / rerank_pool_max(task);
+        fitting = fitting > TRAINING_EXAMPLES_MIN ? fitting : TRAINING_EXAMPLES_MIN;
         limits[task] = !learned ? 0
                        : fitting < task_rows[task].examples_max
                            ? (uint32_t)fitting

@@ -8,6 +8,7 @@
 
 enum {
     TRAINING_EXAMPLES_MIN = 1000, /* of a task, the held-out ones included */
+    TRAINING_EXAMPLE_BYTES_MIN = 30 << 20,
 };
 
 struct training_options {
@@ -16,7 +17,7 @@ struct training_options {
     const struct recommend_plan *plan; /* has the options of the sources */
     const struct placement_table *placements;
     const struct ranker *current; /* the models that a new one has to beat */
-    uint64_t example_bytes;       /* the memory for examples */
+    uint64_t example_bytes;       /* for examples; at least TRAINING_EXAMPLE_BYTES_MIN */
     /* Called every few milliseconds with the share that is done. False cancels the run. */
     bool (*proceed)(void *context, double done);
     void *context;

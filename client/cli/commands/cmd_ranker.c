@@ -46,6 +46,13 @@ static enum command_exit evaluation_show(struct cli *cli, json_t *response)
                 ? ""
                 : "\nthe ranker is switched off; use it with souk rec ranker on");
     }
+    double fraction = json_number_value(json_object_get(last, "sample_fraction"));
+    if (result == COMMAND_OK && cli->output.format == OUTPUT_TABLE && fraction < 1) {
+        (void)fprintf(stderr,
+                      "they are a sample of %.2g%% of all actors; a run takes half of "
+                      "the free memory budget, up to 1 GiB\n",
+                      100 * fraction);
+    }
     json_decref(response);
     return result;
 }

@@ -18,7 +18,7 @@
 
 enum {
     /* A run takes up to half of what is left of the memory budget, within these bounds. */
-    RUN_BYTES_MIN = 40 << 20,
+    RUN_BYTES_MIN = TRAINING_EXAMPLE_BYTES_MIN / 3 * 5,
     RUN_BYTES_MAX = 1 << 30,
     PROGRESS_MS = 3000,
     FAILURE_REST_MS =

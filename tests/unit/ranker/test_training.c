@@ -123,6 +123,16 @@ TEST(training, a_small_shop_gets_no_model_and_a_run_can_be_cancelled)
     shop_close(shop);
 }
 
+TEST(training, the_least_memory_holds_enough_examples)
+{
+    struct shop *shop = shop_open(560);
+    placement_table_init(&shop->placements);
+    shop->options.example_bytes = TRAINING_EXAMPLE_BYTES_MIN;
+    EXPECT_OK(training_run(&shop->sample, &shop->options, shop->results));
+    EXPECT(shop->results[RANKER_FOR_YOU].outcome <= TRAINING_NOT_BETTER);
+    shop_close(shop);
+}
+
 TEST(training, histories_that_are_sorted_by_item_are_recognized)
 {
     for (unsigned sorted = 0; sorted < 2; sorted++) {
