@@ -4,28 +4,21 @@
 #include <pthread.h>
 #include <stdlib.h>
 
-#include "server/runtime/runtime.h"
+#include "server/runtime/document_watch.h"
 #include "server/service/merchandising/label_loader.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 #include "shard/merchandising/rule_cache.h"
 #include "shard/merchandising/segment.h"
-#include "shard/replica/document_row.h"
 
 struct merchandising_holder {
-    struct runtime *runtime;
+    struct document_watch watch;
     const struct placement_table *built_in;
     struct label_loader *labels;
     struct demand_source *demand;
-    unsigned loop;
-    struct runtime_task start;
-    struct runtime_task stop;
-    struct runtime_watcher watcher;
-    uint64_t version; /* the last one that was seen */
     struct rule_cache
-        *rule_caches; /* one per loop; untouched memory while there are no rules */
-    _Atomic(bool) stopped;
+        *rule_caches;     /* one per loop; untouched memory while there are no rules */
     pthread_mutex_t lock; /* held from reading `current` until its reference is counted */
     _Atomic(const struct merchandising *) current;
 };
@@ -53,21 +46,12 @@ static enum status holder_compile(const struct merchandising_holder *holder,
     return status;
 }
 
-static void holder_moved(struct runtime_watcher *watcher, struct moment now)
+static void holder_changed(struct document_watch *watch, const struct document_row *row)
 {
     struct merchandising_holder *holder =
-        CONTAINER_OF(watcher, struct merchandising_holder, watcher);
-    const struct replica *replica =
-        host_replica(runtime_host(holder->runtime, holder->loop), DIRECTORY_SHARD_ID);
-    const struct document_row *row =
-        replica != NULL ? document_row_of(replica, DOCUMENT_MERCHANDISING) : NULL;
+        CONTAINER_OF(watch, struct merchandising_holder, watch);
     const struct merchandising *document;
     struct problem problem;
-    (void)now;
-    if (row == NULL || row->version <= holder->version) {
-        return;
-    }
-    holder->version = row->version;
     if (holder_compile(holder, row, &document, &problem) != STATUS_OK) {
         log_event(LOG_ERROR, "this node cannot use the merchandising document",
                   LOG_U64("version", row->version), LOG_STRING("why", problem.message));
@@ -84,48 +68,27 @@ static void holder_moved(struct runtime_watcher *watcher, struct moment now)
               LOG_U64("version", row->version));
 }
 
-static void holder_watch(struct runtime_task *task, struct moment now)
-{
-    struct merchandising_holder *holder =
-        CONTAINER_OF(task, struct merchandising_holder, start);
-    runtime_watch(holder->runtime, holder->loop, &holder->watcher);
-    holder_moved(&holder->watcher, now);
-}
-
-static void holder_unwatch(struct runtime_task *task, struct moment now)
-{
-    (void)now;
-    runtime_unwatch(&CONTAINER_OF(task, struct merchandising_holder, stop)->watcher);
-}
-
 struct merchandising_holder *
 merchandising_holder_start(struct runtime *runtime,
                            const struct placement_table *built_in,
                            struct label_loader *labels, struct demand_source *demand)
 {
     struct merchandising_holder *holder = memory_zalloc(sizeof *holder);
-    bool hosted = runtime_loop_of(runtime, DIRECTORY_SHARD_ID, &holder->loop);
-    ASSERT(hosted);
-    holder->runtime = runtime;
     holder->built_in = built_in;
     holder->rule_caches =
         memory_zalloc(runtime_loop_count(runtime) * sizeof *holder->rule_caches);
     holder->labels = labels;
     holder->demand = demand;
-    holder->start.run = holder_watch;
-    holder->stop.run = holder_unwatch;
-    holder->watcher.shard_id = DIRECTORY_SHARD_ID;
-    holder->watcher.moved = holder_moved;
+    holder->watch.document = DOCUMENT_MERCHANDISING;
+    holder->watch.changed = holder_changed;
     pthread_mutex_init(&holder->lock, NULL);
-    runtime_post(runtime, holder->loop, &holder->start);
+    document_watch_start(&holder->watch, runtime);
     return holder;
 }
 
 void merchandising_holder_stop(struct merchandising_holder *holder)
 {
-    if (!atomic_exchange(&holder->stopped, true)) {
-        runtime_post(holder->runtime, holder->loop, &holder->stop);
-    }
+    (void)document_watch_stop(&holder->watch);
 }
 
 void merchandising_holder_free(struct merchandising_holder *holder)

@@ -4,14 +4,13 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "server/runtime/document_watch.h"
 #include "server/service/ranker/ranker_state.h"
 #include "server/service/ranker/trainer.h"
 #include "server/service/service_state.h"
-#include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
-#include "shard/replica/document_row.h"
 
 struct held_models {
     struct ranker_models models;
@@ -19,14 +18,8 @@ struct held_models {
 };
 
 struct ranker_holder {
-    struct runtime *runtime;
+    struct document_watch watch;
     struct trainer *trainer;
-    unsigned loop;
-    struct runtime_task start;
-    struct runtime_task stop;
-    struct runtime_watcher watcher;
-    uint64_t version; /* the last one that was seen */
-    _Atomic(bool) stopped;
     pthread_mutex_t lock;        /* of `current` */
     struct held_models *current; /* NULL: none */
     _Atomic(int64_t) expire_ms;  /* of `current`; 0 if there is none */
@@ -66,20 +59,11 @@ static void holder_replace(struct ranker_holder *holder, struct held_models *hel
                      held != NULL ? (int64_t)held->models.ranker.run : 0);
 }
 
-static void holder_moved(struct runtime_watcher *watcher, struct moment now)
+static void holder_changed(struct document_watch *watch, const struct document_row *row)
 {
-    struct ranker_holder *holder = CONTAINER_OF(watcher, struct ranker_holder, watcher);
-    const struct replica *replica =
-        host_replica(runtime_host(holder->runtime, holder->loop), DIRECTORY_SHARD_ID);
-    const struct document_row *row =
-        replica != NULL ? document_row_of(replica, DOCUMENT_RANKER) : NULL;
+    struct ranker_holder *holder = CONTAINER_OF(watch, struct ranker_holder, watch);
     struct held_models *held = NULL;
     int64_t expire_ms = 0;
-    (void)now;
-    if (row == NULL || row->version <= holder->version) {
-        return;
-    }
-    holder->version = row->version;
     enum status status = holder_decode(row, &held, &expire_ms);
     if (status != STATUS_OK) {
         log_event(LOG_ERROR, "this node cannot use the learned ranker",
@@ -89,40 +73,21 @@ static void holder_moved(struct runtime_watcher *watcher, struct moment now)
     trainer_wake(holder->trainer);
 }
 
-static void holder_watch(struct runtime_task *task, struct moment now)
-{
-    struct ranker_holder *holder = CONTAINER_OF(task, struct ranker_holder, start);
-    runtime_watch(holder->runtime, holder->loop, &holder->watcher);
-    holder_moved(&holder->watcher, now);
-}
-
-static void holder_unwatch(struct runtime_task *task, struct moment now)
-{
-    (void)now;
-    runtime_unwatch(&CONTAINER_OF(task, struct ranker_holder, stop)->watcher);
-}
-
 struct ranker_holder *ranker_holder_start(struct service *service)
 {
     struct ranker_holder *holder = memory_zalloc(sizeof *holder);
-    bool hosted = runtime_loop_of(service->runtime, DIRECTORY_SHARD_ID, &holder->loop);
-    ASSERT(hosted);
-    holder->runtime = service->runtime;
-    holder->start.run = holder_watch;
-    holder->stop.run = holder_unwatch;
-    holder->watcher.shard_id = DIRECTORY_SHARD_ID;
-    holder->watcher.moved = holder_moved;
+    holder->watch.document = DOCUMENT_RANKER;
+    holder->watch.changed = holder_changed;
     pthread_mutex_init(&holder->lock, NULL);
     holder->trainer = trainer_start(service);
-    runtime_post(holder->runtime, holder->loop, &holder->start);
+    document_watch_start(&holder->watch, service->runtime);
     return holder;
 }
 
 void ranker_holder_stop(struct ranker_holder *holder)
 {
-    if (!atomic_exchange(&holder->stopped, true)) {
+    if (document_watch_stop(&holder->watch)) {
         trainer_stop(holder->trainer);
-        runtime_post(holder->runtime, holder->loop, &holder->stop);
     }
 }
 
