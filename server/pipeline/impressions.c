@@ -29,10 +29,15 @@ uint32_t impressions_since(const struct stage_impressions *impressions,
 {
     uint32_t own =
         list_count_since(impressions->history->impressions, item->sku_hash, after_ms);
-    uint32_t product = impressions->of_products.count > 0
-                           ? list_count_since(impressions->of_products,
-                                              products_term(plan, item->sku), after_ms)
-                           : 0;
+    uint64_t term =
+        impressions->of_products.count > 0 ? products_term(plan, item->sku) : 0;
+    if (term == 0) {
+        return own;
+    }
+    uint32_t product =
+        list_count_since(impressions->of_products, term, after_ms) +
+        list_count_since(impressions->of_products,
+                         hash64(item->sku->product_id, plan->map->hash_seed), after_ms);
     return own > product ? own : product;
 }
 
@@ -88,9 +93,8 @@ static enum status impressions_resume(void *stage, struct stage_env *env)
             break;
         }
         uint64_t product = self->lookup.found[sku].product;
-        if (product != 0) {
-            items[count++] = (struct customer_impression){product, all.items[i].at_ms};
-        }
+        items[count++] = (struct customer_impression){
+            product != 0 ? product : all.items[i].sku_hash, all.items[i].at_ms};
     }
     qsort(items, count, sizeof *items, impression_compare);
     self->of_products = (struct impression_list){items, count};

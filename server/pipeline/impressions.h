@@ -11,8 +11,9 @@ struct stage_impressions {
     const struct stage_targeting *targeting;
     const struct stage_stock *stock;
 
-    struct impression_list
-        of_products;          /* with a product's term in place of the SKU hash */
+    /* With a product's term in place of the SKU hash. An id without a product may name one, and
+     * keeps its hash. */
+    struct impression_list of_products;
     struct sku_lookup lookup; /* each SKU once, ascending */
 };
 

@@ -585,6 +585,30 @@ TEST(recommend_rules, a_preference_fetches_its_best_match)
     shop_close(&shop);
 }
 
+TEST(recommend_rules, a_cap_counts_impressions_that_name_the_product)
+{
+    struct shop shop;
+    shop_open_far(&shop, 3);
+    const struct slice shirt = slice_from_string("shirt");
+    for (unsigned i = 0; i < 5; i++) {
+        shop.world.sku[shop.order[i]].product_id = shirt;
+    }
+    uint64_t ids[] = {hash64(shirt, shop.world.map.hash_seed),
+                      shop.world.hashes[shop.order[3]]};
+    (void)hash_list_sort(ids, 2);
+    struct customer_impression seen[] = {{ids[0], WORLD_NOW_MS}, {ids[1], WORLD_NOW_MS}};
+    shop.plan.has_actor = true;
+    shop.world.context = (struct customer_context){.known = true};
+    shop.world.impressions = (struct impression_list){seen, 2};
+    shop_rules(&shop, "{'name': 'c', 'cap': {'impressions': 2, 'window': '3600s'}}");
+    EXPECT_STRING(shop_ask(&shop), "5 6 7 8");
+    for (unsigned i = 0; i < 2; i++) {
+        shop.world.impressions = (struct impression_list){&seen[i], 1};
+        EXPECT_STRING(shop_ask(&shop), "0 5 6 7");
+    }
+    shop_close(&shop);
+}
+
 /* Places 0 to 4 are sizes of one shirt. */
 TEST(recommend_rules, a_cap_counts_the_impressions_of_all_variants)
 {
