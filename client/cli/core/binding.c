@@ -93,11 +93,13 @@ bool bind_time(const struct binding_input *input)
     int64_t time_ms = 0;
     if (!text_time_ms(input->text, &time_ms)) {
         cli_usage(input->cli,
-                  "--%s is UTC like 2026-11-30 or 2026-11-30T08:26:00Z, not '%s'",
+                  "--%s is UTC like 2026-11-30 or 2026-11-30T08:26:00Z, from 1970 on, "
+                  "not '%s'",
                   input->option, input->text);
         return false;
     }
-    output_time(input->message, input->key, time_ms);
+    /* 0 would mean that the option was not given. */
+    output_time(input->message, input->key, time_ms + (time_ms == 0));
     return true;
 }
 
