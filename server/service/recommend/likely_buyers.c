@@ -87,7 +87,7 @@ static void relation_finish(struct recommend_run *run)
         buyers_fail(call, &call->problem);
     } else {
         affinity_prepare(target);
-        likely_buyers_scan(call);
+        likely_buyers_read_variants(call);
     }
 }
 
@@ -210,6 +210,7 @@ void likely_buyers_find(struct rpc_call *rpc,
     souk__v1__find_likely_buyers_response__init(&call->response);
     call->done = buyers_reply;
     call->step_arena = arena_child(call->edge.arena, 0);
+    call->token_arena = arena_child(call->edge.arena, 0);
     call->target = (struct affinity_target){
         .hash_seed = seed,
         .sku_hash = hash64(call->sku_id, seed),

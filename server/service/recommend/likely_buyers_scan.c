@@ -19,10 +19,43 @@ enum {
 };
 
 static void scan_answered(struct shard_request *asked);
+static void scan_begin(struct buyers_call *call);
 
 static bool buyers_time_is_up(const struct buyers_call *call, uint64_t end_us)
 {
     return service_now().monotonic_us >= end_us || rpc_call_cancelled(call->edge.rpc);
+}
+
+/* Each page begins a walk from the last token, so that it sees the newest shards. */
+bool likely_buyers_page(struct buyers_call *call, enum page_list list,
+                        enum shard_map_table table, uint32_t page_size,
+                        struct list_ask *out_ask)
+{
+    const struct list_question question = {.query.list = list,
+                                           .page_size = page_size,
+                                           .table = table,
+                                           .page_token = call->token};
+    struct problem problem;
+    arena_reset(call->step_arena);
+    enum status status =
+        list_walk_begin(&call->walk, shard_map_newest(call->edge.service->map), &question,
+                        call->step_arena, &problem);
+    if (status != STATUS_OK || !list_walk_next(&call->walk, out_ask)) {
+        call->done(call, status != STATUS_OK ? status : STATUS_BAD_TOKEN);
+        return false;
+    }
+    call->range = out_ask->range;
+    shard_request_init(&call->asked, &call->edge, to_shard(call->range->shard_id));
+    call->asked.arena = call->step_arena;
+    return true;
+}
+
+void likely_buyers_page_answered(struct buyers_call *call, uint32_t count,
+                                 struct slice next_token)
+{
+    list_walk_answered(&call->walk, count, next_token);
+    arena_reset(call->token_arena);
+    call->token = arena_string(call->token_arena, list_walk_token(&call->walk));
 }
 
 /* --- The checks ------------------------------------------------------------------------ */
@@ -43,19 +76,32 @@ static enum status check_preferences(const struct buyers_call *call,
     return STATUS_OK;
 }
 
+/* A customer whose score has fallen since an earlier scan is found again. */
+static bool check_is_repeated(const struct buyers_call *call)
+{
+    const char *customer_id = call->buyers[call->checked].customer_id;
+    for (uint32_t i = 0; call->previous.score > 0 && i < call->passed; i++) {
+        if (strcmp(call->buyers[i].customer_id, customer_id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Also leaves out whoever was erased, or withdrew personalization, during the scan. */
 static enum status check_take(struct buyers_call *call)
 {
     const struct customer_context *context = &call->asked.answer.context;
     const struct customer_actions *actions = &call->asked.answer.actions;
     bool passes =
-        context->known && !context->personalization_withdrawn &&
-        !hash_list_has((struct hash_list){context->dismissed, context->dismissed_count},
-                       call->target.sku_hash);
+        context->known && !context->personalization_withdrawn && !check_is_repeated(call);
+    for (uint32_t i = 0; i < context->dismissed_count; i++) {
+        passes &= !hash_list_has_sorted(call->variants, context->dismissed[i]);
+    }
     for (uint32_t i = 0; call->request->exclude_purchased && i < actions->action_count;
          i++) {
         passes &= actions->actions[i].kind != CUSTOMER_EVENT_PURCHASE ||
-                  actions->actions[i].sku_hash != call->target.sku_hash;
+                  !hash_list_has_sorted(call->variants, actions->actions[i].sku_hash);
     }
     TRY(context->persona.size > 0 ? check_preferences(call, context, &passes)
                                   : STATUS_OK);
@@ -66,13 +112,20 @@ static enum status check_take(struct buyers_call *call)
 
 static void check_next(struct buyers_call *call)
 {
-    if (call->checked == call->buyer_count || call->passed == call->count) {
+    bool exhausted = call->checked == call->buyer_count;
+    bool trimmed = call->score_min > 0;
+    if (call->passed == call->count || (exhausted && !trimmed)) {
         call->done(call, STATUS_OK);
         return;
     }
-    if (buyers_time_is_up(call, call->check_end_us)) {
+    if (buyers_time_is_up(call, exhausted ? call->scan_end_us : call->check_end_us)) {
         call->response.coverage *= (double)call->passed / call->count;
         call->done(call, STATUS_OK);
+        return;
+    }
+    if (exhausted) {
+        call->previous = call->buyers[call->checked - 1];
+        scan_begin(call);
         return;
     }
     struct hash128 actor =
@@ -104,10 +157,11 @@ static int buyer_compare(const void *left, const void *right)
 
 static void scan_trim(struct buyers_call *call)
 {
-    qsort(call->buyers, call->buyer_count, sizeof *call->buyers, buyer_compare);
-    if (call->buyer_count > call->kept_max) {
-        call->buyer_count = call->kept_max;
-        call->score_min = call->buyers[call->kept_max - 1].score;
+    uint32_t found = call->buyer_count - call->passed;
+    qsort(call->buyers + call->passed, found, sizeof *call->buyers, buyer_compare);
+    if (found > call->kept_max) {
+        call->buyer_count = call->passed + call->kept_max;
+        call->score_min = call->buyers[call->buyer_count - 1].score;
     }
 }
 
@@ -155,13 +209,15 @@ static enum status scan_add(struct buyers_call *call, const struct facts *facts)
                   !(affinity.bought && call->request->exclude_purchased);
     TRY(admits ? scan_admits(call, facts, &admits) : STATUS_OK);
     if (admits) {
-        struct buyer *buyer = &call->buyers[call->buyer_count++];
+        struct buyer *buyer = &call->buyers[call->buyer_count];
         buyer->score = affinity.score;
         buyer->reason = affinity.reason;
         id_copy(buyer->customer_id, facts->profile.customer_id);
         id_copy(buyer->related_sku_id, affinity.related_sku_id);
+        call->buyer_count +=
+            call->previous.score <= 0 || buyer_compare(buyer, &call->previous) > 0;
     }
-    if (call->buyer_count == 2 * call->kept_max) {
+    if (call->buyer_count == call->passed + 2 * call->kept_max) {
         scan_trim(call);
     }
     return STATUS_OK;
@@ -174,54 +230,53 @@ static enum status scan_take(struct buyers_call *call)
     TRY(facts_page_unpack(call->asked.answer.response, call->step_arena, &page));
     for (uint32_t i = 0; i < page.count; i++) {
         if (page.facts[i].profile.marketing_granted) {
-            call->response.consenting_customers++;
+            call->response.consenting_customers += call->previous.score <= 0;
             TRY(scan_add(call, &page.facts[i]));
         }
     }
     /* A shard lists its customers by the rank of their lower half. */
     double part = page.complete ? 1 : (double)map_rank(page.last.low) / 0x1p64;
-    list_walk_answered(&call->walk, page.count,
-                       slice_of(&page.last, page.complete ? 0 : sizeof page.last));
-    arena_reset(call->token_arena);
-    call->token = arena_string(call->token_arena, list_walk_token(&call->walk));
+    likely_buyers_page_answered(
+        call, page.count, slice_of(&page.last, page.complete ? 0 : sizeof page.last));
     call->response.coverage = call->walk.done ? 1
                                               : (double)call->range->start / 0x1p64 +
                                                     part * shard_range_share(call->range);
     return STATUS_OK;
 }
 
-/* Each page begins a walk from the last token, so that it sees the newest shards. */
-static void scan_next(struct buyers_call *call)
+static void scan_ask(struct buyers_call *call)
 {
-    const struct list_question question = {.query.list = PAGE_LIST_SEGMENT_MEMBERS,
-                                           .page_size = PAGE_CUSTOMERS,
-                                           .table = SHARD_MAP_CUSTOMER,
-                                           .page_token = call->token};
-    struct problem problem;
     struct list_ask ask;
-    if (call->walk.done || buyers_time_is_up(call, call->scan_end_us)) {
-        scan_trim(call);
-        check_next(call);
+    if (!likely_buyers_page(call, PAGE_LIST_SEGMENT_MEMBERS, SHARD_MAP_CUSTOMER,
+                            PAGE_CUSTOMERS, &ask)) {
         return;
     }
-    arena_reset(call->step_arena);
-    enum status status =
-        list_walk_begin(&call->walk, shard_map_newest(call->edge.service->map), &question,
-                        call->step_arena, &problem);
-    if (status != STATUS_OK || !list_walk_next(&call->walk, &ask)) {
-        call->done(call, status != STATUS_OK ? status : STATUS_BAD_TOKEN);
-        return;
-    }
-    call->range = ask.range;
     call->query.customer = (struct hash128){0};
     if (ask.page_token.size == sizeof call->query.customer) {
         memcpy(&call->query.customer, ask.page_token.data, sizeof call->query.customer);
     }
-    shard_request_init(&call->asked, &call->edge, to_shard(ask.range->shard_id));
-    call->asked.arena = call->step_arena;
     call->asked.status = facts_page_request_pack(&call->query, ask.page_size,
                                                  call->step_arena, &call->asked.query);
     shard_request_send(&call->asked, scan_answered);
+}
+
+static void scan_begin(struct buyers_call *call)
+{
+    call->token = NULL;
+    call->score_min = 0;
+    call->response.coverage = 0;
+    call->buyer_count = call->checked = call->passed;
+    scan_ask(call);
+}
+
+static void scan_next(struct buyers_call *call)
+{
+    if (call->walk.done || buyers_time_is_up(call, call->scan_end_us)) {
+        scan_trim(call);
+        check_next(call);
+    } else {
+        scan_ask(call);
+    }
 }
 
 static void scan_step(void *user)
@@ -255,13 +310,12 @@ void likely_buyers_scan(struct buyers_call *call)
                            : 0;
     call->scan_end_us = now.monotonic_us + left_us / 100 * SCAN_PERCENT;
     call->check_end_us = now.monotonic_us + left_us / 100 * CHECK_PERCENT;
-    call->token_arena = arena_child(call->edge.arena, 0);
     call->kept_max = call->count + call->count / 2 + SPARES;
     call->buyers = arena_alloc(arena_child(call->edge.arena, 0),
-                               sizeof *call->buyers * 2 * call->kept_max);
+                               sizeof *call->buyers * (call->count + 2 * call->kept_max));
     call->query =
         (struct facts_query){.now_ms = now.wall_ms,
                              .wants = AFFINITY_WANTS | segments_wants(call->document),
                              .calendar = merchandising_calendar(call->document)};
-    scan_next(call);
+    scan_begin(call);
 }

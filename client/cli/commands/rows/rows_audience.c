@@ -26,7 +26,7 @@ static const struct command rows[] = {
      "longer --deadline.\n",
      "  souk audience MUG-RED --count 500 -o csv\n  souk audience MUG-RED --exclude-purchased --segment regulars\n",
      {{"count", "N", "customers, 1 to 5000 (100)", BIND("count", bind_number, 1, 5000)},
-      {"exclude-purchased", NULL, "leave out those who have bought the SKU", BIND("exclude_purchased", bind_switch)},
+      {"exclude-purchased", NULL, "leave out those who have bought the SKU or another variant", BIND("exclude_purchased", bind_switch)},
       {"segment", "SEGMENT", "only members of this segment", BIND("segment")}},
      RPC("RecommendService/FindLikelyBuyers", NULL, &likely_buyers_view, .arguments = {{"sku_id"}}, .show = audience_show)},
 };
