@@ -48,6 +48,7 @@
     X(ACTORS_EVICTED,       COUNTER,   "souk_evidence_evicted_total",     "Actors that this node's replicas have evicted from the recommendation evidence for lack of memory") \
     X(BUYERS_EVICTED,       COUNTER,   "souk_evidence_evicted_buyers_total", "Those of souk_evidence_evicted_total that had bought something") \
     X(ACTORS_RESTORED,      COUNTER,   "souk_evidence_restored_total",    "Evicted actors that a rebuild has brought back into this node's replicas") \
+    X(DEMAND_PENDING,       GAUGE,     "souk_demand_forecast_pending",    "1 while the merchandising document uses days of cover and this node has not yet forecast the catalogue, else 0") \
     X(RANKER_RUN,           GAUGE,     "souk_ranker_model_run",           "The training run of the learned models that this node has; 0: it has none, or the ranker is off") \
     X(RANKER_FAILURES,      COUNTER,   "souk_ranker_failures_total",      "Training runs of the ranker that failed on this node") \
     X(MEMORY_TRAINING,      GAUGE,     "souk_memory_training_bytes",      "Memory that a training run of the ranker may take, in bytes") \
