@@ -29,6 +29,13 @@ souk_at 1 sku put TIER3 --release 2020-02-03 > /dev/null
 souk_at 1 sku put TIER3 --release '' > /dev/null
 releases_at 1 > "$folder/releases.txt"
 { grep -q '"HOUSE","2020-02-03T' "$folder/releases.txt" && ! grep -q TIER3 "$folder/releases.txt"; } || fail "sku put --release"
+souk_at 1 sku put EPOCH1 --release 1970-01-01 > /dev/null
+printf 'sku_id,name,release_time\nEPOCH2,Old,1970-01-01\n' > "$folder/epoch.csv"
+souk_at 1 import catalog "$folder/epoch.csv" > /dev/null 2>&1
+releases_at 1 > "$folder/releases.txt"
+[ "$(grep -c '"EPOCH.","1970-01-01T' "$folder/releases.txt")" = 2 ] || fail "a release at the epoch: $(cat "$folder/releases.txt")"
+souk_at 1 page --content none > "$folder/page.txt" 2>&1 && fail "an unknown content slot"
+grep -q 'try: souk merchandising get' "$folder/page.txt" || fail "an unknown content slot: $(cat "$folder/page.txt")"
 node_up 4
 { souk_at 1 export catalog "$folder/catalog.csv" && souk_at 4 import catalog "$folder/catalog.csv"; } \
   > "$folder/copy.out" 2>&1 || fail "copying the catalogue: $(cat "$folder/copy.out")"

@@ -225,6 +225,15 @@ static bool import_identifier_row(struct import_rules *rules, struct row *row,
            row_id(row, "sku_id", true, &out->record.identifier.sku_id);
 }
 
+/* Shops write the epoch for "long ago", but 0 would mean none, and so make the SKU new. */
+static bool import_release(struct row *row, struct souk_sku *sku)
+{
+    bool read = row_time(row, "release_time", &sku->create_time_ms);
+    sku->create_time_ms +=
+        sku->create_time_ms == 0 && row_value(row, "release_time") != NULL;
+    return read;
+}
+
 static bool import_catalog_more(struct import_rules *rules, struct row *row,
                                 struct souk_sku *sku)
 {
@@ -244,8 +253,7 @@ static bool import_catalog_more(struct import_rules *rules, struct row *row,
     }
     return row_id(row, "product_id", false, &sku->product_id) &&
            import_price(rules, row, "cost", "cost_currency", &sku->cost) &&
-           row_text(row, "unit", &sku->unit) &&
-           row_time(row, "release_time", &sku->create_time_ms) &&
+           row_text(row, "unit", &sku->unit) && import_release(row, sku) &&
            import_ids(row, "gtins", &sku->gtins, &sku->gtin_count) &&
            import_ids(row, "aliases", &sku->aliases, &sku->alias_count) &&
            import_options(row, sku) && import_embedding(row, sku);
