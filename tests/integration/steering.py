@@ -64,9 +64,28 @@ def rules_fetch_by_margin_and_cover():
     assert refusal(FIRST.Recommend, filter="margin > 1") == "INVALID_ARGUMENT"
 
 
-def fixed_bytes():
+def metric(name):
     with urllib.request.urlopen(os.environ["METRICS"]) as page:
-        return next(int(line.split()[1]) for line in page if line.startswith(b"souk_memory_fixed_bytes "))
+        return next(int(line.split()[1]) for line in page if line.startswith(f"{name} ".encode()))
+
+
+def fixed_bytes():
+    return metric("souk_memory_fixed_bytes")
+
+
+def first_pass_is_seen():
+    """It is short, so a slow machine may miss it."""
+    pin("margin = 8")
+    time.sleep(0.5)
+    pin("stock.days_of_cover > 1000")
+    return any(metric("souk_demand_forecast_pending") or time.sleep(0.02) for _ in range(50))
+
+
+def a_node_says_that_it_has_no_forecast_yet():
+    assert metric("souk_demand_forecast_pending") == 0
+    until(first_pass_is_seen)
+    until(lambda: metric("souk_demand_forecast_pending") == 0)
+    assert first_pinned(FIRST) == "DEAD"
 
 
 def the_demand_table_counts_against_the_budget_while_it_is_used():
@@ -84,8 +103,8 @@ def customer(name, skus, age=30, **consent):
         FIRST.RecordEvents(events=purchases(name, skus))
 
 
-def record(kind, **fields):
-    FIRST.RecordEvents(events=[{"event_id": uuid.uuid4().hex, "kind": f"EVENT_KIND_{kind}", "sku_id": "RICH", **fields}])
+def record(kind, sku="RICH", **fields):
+    FIRST.RecordEvents(events=[{"event_id": uuid.uuid4().hex, "kind": f"EVENT_KIND_{kind}", "sku_id": sku, **fields}])
 
 
 def buyers(node, **fields):
@@ -127,6 +146,44 @@ def likely_buyers_consent_and_want_the_sku():
     assert refusal(FIRST.FindLikelyBuyers, sku_id="RICH", count=5001) == "INVALID_ARGUMENT"
 
 
+SHIRT = 'shirt "a\\b"'
+
+
+def shirt_buyers(node, **fields):
+    found = node.FindLikelyBuyers(sku_id="SHIRT-L", **fields)
+    assert found.coverage == 1
+    return sorted(each.customer_id for each in found.buyers)
+
+
+def likely_buyers_want_the_product():
+    for size in ("S", "M", "L"):
+        FIRST.UpsertSku(sku={"sku_id": f"SHIRT-{size}", "product_id": SHIRT})
+    for name in ("keen", "no-variant", "no-product", "returned", "owner"):
+        customer(name, [])
+        record("WISHLIST", "SHIRT-L", customer_id=name)
+    record("DISMISS", "SHIRT-S", customer_id="no-variant")
+    record("DISMISS", SHIRT, customer_id="no-product")
+    for name in ("returned", "owner"):
+        record("PURCHASE", "SHIRT-M", customer_id=name)
+    time.sleep(0.01)
+    record("RETURN", "SHIRT-M", customer_id="returned")
+    FIRST.UpsertSku(sku={"sku_id": "SHIRT-S", "product_id": SHIRT, "state": "SKU_STATE_RETIRED"})
+    assert shirt_buyers(SECOND) == ["keen", "owner"], shirt_buyers(SECOND)
+    assert shirt_buyers(THIRD, exclude_purchased=True) == ["keen"]
+
+
+def likely_buyers_are_found_behind_many_who_refuse():
+    for number in range(120):
+        customer(f"picky{number}", [])
+        record("CART_ADD", "SHIRT-L", customer_id=f"picky{number}")
+        if number != 0:
+            FIRST.SetPreference(customer_id=f"picky{number}", preference={
+                "name": "size", "effect": "PREFERENCE_EFFECT_ONLY", "filter": "sku_id = SHIRT-M"})
+    assert shirt_buyers(SECOND, count=3) == ["keen", "owner", "picky0"], shirt_buyers(SECOND, count=3)
+    assert shirt_buyers(SECOND, count=4) == ["keen", "owner", "picky0"]
+    assert len({FIRST.FindLikelyBuyers(sku_id="SHIRT-L", count=count).consenting_customers for count in (3, 500)}) == 1
+
+
 def splits_change_nothing():
     for table in (common_pb2.SHARD_TABLE_CUSTOMER, common_pb2.SHARD_TABLE_SKU):
         shard = next(each for each in FIRST.GetCluster().shards if each.table == table)
@@ -136,11 +193,14 @@ def splits_change_nothing():
         until(lambda node=node: refusal(node.FindLikelyBuyers, sku_id="RICH") is None)
         found = buyers(node)
         assert found == LIKELY, found
+        assert shirt_buyers(node) == ["keen", "owner", "picky0"]
     pin("stock.days_of_cover > 1000")
     until(lambda: [first_pinned(node) for node in NODES] == ["DEAD"] * 3)
 
 
 set_up()
-for case in (rules_fetch_by_margin_and_cover, the_demand_table_counts_against_the_budget_while_it_is_used,
-             likely_buyers_consent_and_want_the_sku, splits_change_nothing):
+for case in (a_node_says_that_it_has_no_forecast_yet, rules_fetch_by_margin_and_cover,
+             the_demand_table_counts_against_the_budget_while_it_is_used,
+             likely_buyers_consent_and_want_the_sku, likely_buyers_want_the_product,
+             likely_buyers_are_found_behind_many_who_refuse, splits_change_nothing):
     run(case)

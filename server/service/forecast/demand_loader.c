@@ -12,6 +12,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
+#include "shard/base/metric.h"
 
 #define PAUSE_MAX_US (UINT64_C(3600) * 1000 * 1000)
 #define DAILY_MAX    1e18
@@ -21,6 +22,7 @@ enum {
     PAUSE_MIN_US = 1000 * 1000,
     PAUSE_FACTOR = 50,
     STEP_DEADLINE_US = 10 * 1000 * 1000,
+    STALENESS_US = 1000 * 1000,
     IDLE_DAYS_MIN =
         7, /* with fewer days without a sale, demand is unknown rather than none */
 };
@@ -180,7 +182,11 @@ static void loader_answered(struct shard_request *request)
 static void loader_prepare(struct demand_loader *loader, struct arena *arena)
 {
     arena_reset(arena);
-    loader->edge.deadline_us = service_now().monotonic_us + STEP_DEADLINE_US;
+    uint64_t now_us = service_now().monotonic_us;
+    loader->edge.deadline_us = now_us + STEP_DEADLINE_US;
+    /* The nearest replica serves, so a SKU costs no round trip and the leaders nothing. */
+    loader->edge.fresh =
+        (struct call_freshness){.since_us = now_us, .staleness_us = STALENESS_US};
     shard_request_init(&loader->request, &loader->edge,
                        to_key(SHARD_MAP_SKU, loader->cursor));
     loader->request.arena = arena;
@@ -286,6 +292,7 @@ static void loader_begin(struct demand_loader *loader, uint64_t now_us)
     loader->began_us = now_us;
     loader->supply = (struct supply){0};
     loader->edge.deadline_us = now_us + STEP_DEADLINE_US;
+    loader->edge.fresh = (struct call_freshness){0};
     forecast_read_init(&loader->read, &loader->edge);
     forecast_read_supply(&loader->read, loader->cursor, &loader->supply,
                          loader_got_supply);
@@ -299,6 +306,8 @@ static void loader_fire(struct runtime_timer *timer, struct moment now)
     if (atomic_load(&loader->busy)) {
         return;
     }
+    metric_gauge_set(METRIC_DEMAND_PENDING,
+                     atomic_load(&loader->source.wanted) && loader->current == NULL);
     if (!atomic_load(&loader->source.wanted)) {
         loader_replace(loader, NULL);
         demand_table_free(loader->next);
