@@ -129,8 +129,8 @@ static const struct {
      "the lot has expired, so its units cannot become sellable; take them out of "
      "on_hand"},
     {STATUS_EXCEEDS_ORDER, INVENTORY_FIELD_LOT,
-     "the order did not ship so many units of this lot, or they are back; "
-     "ListMovements shows what it shipped"},
+     "the order did not ship so many units of this lot from this location, or they are "
+     "back; ListMovements shows what it shipped, and a line can name its location"},
     {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LOT,
      "a level has at most 1,000 lots; take old ones out first"},
     {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_SERIALS,
@@ -142,8 +142,8 @@ static const struct {
      "a serial number is in stock already or has shipped; use MoveStock or "
      "ReturnHold for it"},
     {STATUS_EXCEEDS_ORDER, INVENTORY_FIELD_SERIALS,
-     "a serial number did not ship with this order, or is back; ListMovements finds "
-     "its order"},
+     "a serial number did not ship with this order from this location, or is back; "
+     "ListMovements finds its order, and a line can name its location"},
     {STATUS_NOT_FOUND, INVENTORY_FIELD_DONOR, "from_hold_id: no such hold"},
     {STATUS_INVALID, INVENTORY_FIELD_DONOR,
      "from_hold_id: the two holds have different channels"},

@@ -48,7 +48,8 @@ struct level_change {
     int64_t occurred_ms;   /* 0: undated */
     uint32_t values; /* buckets (1u << bucket) that level_history_value has recorded */
     struct inventory_trace trace;
-    int64_t expire_ms; /* of the lot, if it is new */
+    int64_t expire_ms;         /* of the lot, if it is new */
+    struct slice shipped_from; /* the location, for a return or an undone shipment */
     /* lots_included, at the level and at the destination of a move. */
     int64_t included[2];
     bool writes_off;    /* an adjustment that lowers on_hand, and is included */

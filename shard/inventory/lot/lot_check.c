@@ -6,7 +6,7 @@
 #include "shard/inventory/lot/lot_private.h"
 
 enum {
-    PIN_KEY_BYTES = 2 + INVENTORY_ID_BYTES_MAX + INVENTORY_REFERENCE_BYTES_MAX,
+    PIN_KEY_BYTES = 2 + LOT_ORDER_ID_BYTES + INVENTORY_REFERENCE_BYTES_MAX,
     ON_HAND_ANY = 1u << STOCK_BUCKET_ON_HAND | 1u << STOCK_BUCKET_DAMAGED |
                   1u << STOCK_BUCKET_QUALITY_CONTROL,
 };
@@ -381,7 +381,8 @@ static struct slice item_source(const struct order_step *step,
                                 const struct inventory_order_item *item,
                                 uint8_t bytes[LOT_ORDER_ID_BYTES])
 {
-    return item_ships(item) ? item->location_id : lot_order_id(step->hold_id, bytes);
+    return item_ships(item) ? item->location_id
+                            : lot_order_id(step->hold_id, item->location_id, bytes);
 }
 
 /* The units have left, and another write may have taken them off their lot. */

@@ -158,7 +158,11 @@ static struct lot_place *run_order(struct lot_run *run)
 {
     const struct level_change *change = run->change;
     uint8_t bytes[LOT_ORDER_ID_BYTES];
-    const struct slice id = lot_order_id(change->hold_id, bytes);
+    const struct slice id =
+        lot_order_id(change->hold_id,
+                     change->reason == STOCK_REASON_FULFIL ? run->whole.location_id
+                                                           : change->shipped_from,
+                     bytes);
     if (!order_id_given(change->hold_id)) {
         return NULL;
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A SKU's book has places, a place has lots, and a lot has units in four conditions. A place is a level or
- * an order: shipping moves units to the order's place, and a return moves them back. Each level may
+ * A SKU's book has places, a place has lots, and a lot has units in four conditions. A place is a level, or what
+ * an order has shipped from one: shipping moves units there, and a return moves them back. Each level may
  * have a further place, for what absolute values have guessed to be gone.
  *
  * A condition is named by its bucket. ON_HAND stands for the sound units.
@@ -13,7 +13,8 @@
 
 enum {
     LOT_CONDITIONS_END = STOCK_BUCKET_INCOMING + 1,
-    LOT_ORDER_ID_BYTES = 17,
+    LOT_ORDER_PREFIX_BYTES = 17,
+    LOT_ORDER_ID_BYTES = LOT_ORDER_PREFIX_BYTES + INVENTORY_ID_BYTES_MAX,
     LOT_GUESSED_TAG = 1, /* before the location's id, in that of the guessed place */
 };
 
@@ -69,8 +70,9 @@ void lot_conditions(const int64_t buckets[STOCK_BUCKET_COUNT],
                     int64_t out[LOT_CONDITIONS_END]);
 /* The SKU has opted in. */
 struct lot_book *lot_book(const struct inventory *inventory, const struct sku_row *sku);
-/* A NUL, which no location's id has, and the hold's id. */
-struct slice lot_order_id(struct inventory_hold_id id, uint8_t out[LOT_ORDER_ID_BYTES]);
+/* A NUL, which no location's id has, the hold's id, and that of the location which shipped. */
+struct slice lot_order_id(struct inventory_hold_id id, struct slice location_id,
+                          uint8_t out[LOT_ORDER_ID_BYTES]);
 struct lot_place *lot_place_find(const struct inventory *inventory,
                                  const struct lot_book *book, struct slice id);
 struct lot_place *lot_place_get(struct inventory *inventory, struct lot_book *book,

@@ -98,7 +98,7 @@ static enum status place_load(struct inventory *inventory, struct lot_book *book
     TRY(reader_finish(reader));
     lot_place_schedule(inventory, place);
     if (place->level == NULL) {
-        bool of_order = id.size == LOT_ORDER_ID_BYTES && id.data[0] == 0;
+        bool of_order = id.size >= LOT_ORDER_PREFIX_BYTES && id.data[0] == 0;
         return of_order || id.data[0] == LOT_GUESSED_TAG ? STATUS_OK : STATUS_CHECKSUM;
     }
     lot_conditions(place->level->buckets, expected);

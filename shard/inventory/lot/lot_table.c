@@ -215,12 +215,15 @@ static void lot_free(struct inventory *inventory, struct lot *lot, bool erase)
 
 /* --- Places ---------------------------------------------------------------------------------- */
 
-struct slice lot_order_id(struct inventory_hold_id id, uint8_t out[LOT_ORDER_ID_BYTES])
+struct slice lot_order_id(struct inventory_hold_id id, struct slice location_id,
+                          uint8_t out[LOT_ORDER_ID_BYTES])
 {
+    ASSERT(location_id.size <= INVENTORY_ID_BYTES_MAX);
     out[0] = 0;
     store_be64(out + 1, id.anchor);
     store_be64(out + 1 + sizeof id.anchor, id.unique);
-    return slice_of(out, LOT_ORDER_ID_BYTES);
+    (void)name_behind(out + LOT_ORDER_PREFIX_BYTES, location_id);
+    return slice_of(out, LOT_ORDER_PREFIX_BYTES + location_id.size);
 }
 
 struct lot_place *lot_place_find(const struct inventory *inventory,

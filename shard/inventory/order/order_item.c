@@ -324,6 +324,7 @@ static void item_return(struct inventory *inventory, const struct order_step *st
         .reference = step->reference,
         .hold_id = step->hold_id,
         .trace = item->trace,
+        .shipped_from = item->location_id,
         .included = {lots_included(inventory, rows.level, item->occurred_ms,
                                    item->quantity)},
         .keeps_allotments = true};

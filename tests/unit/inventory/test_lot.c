@@ -81,6 +81,34 @@ SHOP_TEST(an_expired_lot_is_unsellable_and_can_be_written_off)
     EXPECT_LOTS('B', "x@L1=5d5 @L1=1");
 }
 
+SHOP_TEST(each_location_gets_back_the_lots_that_it_shipped)
+{
+    stock(shop);
+    EXPECT_OK(adjust(shop, "B@L2", 3, "w", 1));
+    const struct inventory_hold_id id = shop_sell(shop, "A:1 B:3@L1 B:3@L2");
+    EXPECT_OK(shop_order(shop, id, "ship B:6"));
+    shop->reloads = true;
+    EXPECT_OK(shop_order(shop, id, "unship B:1@L1"));
+    EXPECT_OK(shop_order(shop, id, "return B:1@L1"));
+    EXPECT_LOTS('B', "y@L1=2 x@L1=5 @L1=1");
+    EXPECT_REFUSED(order(shop, id, "return B:1@L1", "w"), EXCEEDS_ORDER, LOT);
+    EXPECT_OK(shop_order(shop, id, "unship B:4"));
+    EXPECT_LOTS('B', "y@L1=3 x@L1=5 @L1=1 w@L2=3");
+}
+
+SHOP_TEST(a_serial_comes_back_only_on_the_line_that_shipped_it)
+{
+    stock(shop);
+    EXPECT_OK(adjust(shop, "C@L2", 1, "z:s4", 0));
+    const struct inventory_hold_id id = shop_sell(shop, "A:1 C:1@L1 C:1@L2");
+    EXPECT_OK(shop_order(shop, id, "ship C:2"));
+    EXPECT_REFUSED(order(shop, id, "unship C:1@L1", ":s4"), EXCEEDS_ORDER, SERIALS);
+    EXPECT_OK(shop_order(shop, id, "lost C:1@L1"));
+    EXPECT_REFUSED(order(shop, id, "return C:1", ":s1"), EXCEEDS_ORDER, SERIALS);
+    EXPECT_OK(order(shop, id, "return C:1@L2", ":s4"));
+    EXPECT_LOTS('C', "z@L1=2:s2:s3 z@L2=1:s4");
+}
+
 SHOP_TEST(a_serial_ships_once_and_returns_only_from_its_order)
 {
     stock(shop);
