@@ -181,7 +181,7 @@ void inventory_outcome_problem(const struct inventory_outcome *outcome,
                     " %s",
                     shortage->requested, shortage->available,
                     outcome->status == STATUS_EXCEEDS_ORDER
-                        ? "open; raise its quantity first"
+                        ? "open; take fewer, or raise its quantity first"
                         : "received already, which its quantity includes");
     } else if (outcome->status == STATUS_EXCEEDS_ORDER) {
         problem_set(out_problem, outcome->status, path,

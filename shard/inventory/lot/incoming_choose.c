@@ -241,6 +241,13 @@ bool incoming_take_own(struct incoming *incoming, const struct incoming_ask *ask
     if (!choose_named_serials(&choice, ask, ask->share, false)) {
         return false;
     }
+    /* A quantity that was put too high has added units without names. */
+    if (!ask->labels && !inventory_trace_given(&ask->trace)) {
+        choice.lot = &UNNAMED;
+        choice.anonymous = true;
+        choose_from(&choice, ask->share);
+        choice.anonymous = false;
+    }
     choose_own(&choice, ask);
     return choice.units == 0;
 }

@@ -142,6 +142,27 @@ static int64_t move_included(const struct inventory *inventory,
                                              level->buckets[STOCK_BUCKET_ON_HAND]);
 }
 
+/* What is turned back or sent on under a delivery's reference is that delivery's. False: refused in `out`. */
+static bool move_fits_delivery(const struct inventory *inventory,
+                               const struct inventory_stock_move *command,
+                               const struct level_row *level,
+                               struct inventory_outcome *out)
+{
+    if (command->bucket != STOCK_BUCKET_INCOMING ||
+        slice_equal(command->location_id, command->to_location_id) ||
+        state_takes_as_fact(inventory, command->occurred_ms)) {
+        return true;
+    }
+    const struct delivery_row *row = delivery_find(inventory, level, command->reference);
+    if (row == NULL || command->quantity <= delivery_open(row)) {
+        return true;
+    }
+    outcome_refuse(out, STATUS_EXCEEDS_ORDER, INVENTORY_FIELD_DELIVERY_QUANTITY);
+    out->shortages[out->shortage_count++] = (struct inventory_shortage){
+        .requested = command->quantity, .available = delivery_open(row)};
+    return false;
+}
+
 void stock_move(struct inventory *inventory, const struct inventory_stock_move *command,
                 struct arena *arena, struct inventory_outcome *out)
 {
@@ -156,6 +177,7 @@ void stock_move(struct inventory *inventory, const struct inventory_stock_move *
     bool same = slice_equal(command->location_id, command->to_location_id);
     int64_t room;
     if (!move_find(inventory, command, &source, &target, out) ||
+        !move_fits_delivery(inventory, command, source.level, out) ||
         !lots_check_move(inventory, source.sku, command, out)) {
         return;
     }

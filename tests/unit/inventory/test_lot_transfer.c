@@ -164,7 +164,9 @@ SHOP_TEST(a_transfer_that_is_named_reduced_or_cancelled_leaves_the_others_alone)
     arrive(shop, "T2", "B@L2", 4, "x");
     EXPECT_SLICE(packing_list(shop, 'B', 1), S("a%20b:2 x:1 :1"));
     EXPECT_OK(shop_ask(shop, put_command(shop, "T2", "B@L2", 7)));
-    EXPECT_LOTS('B', "y@L2=0i3 a b@L2=0i1 x@L2=4i1 @L2=0i1");
+    EXPECT_LOTS('B', "y@L2=0i3 a b@L2=0i2 x@L2=4i1");
+    EXPECT_OK(shop_ask(shop, put_command(shop, "T2", "B@L2", 6)));
+    EXPECT_LOTS('B', "y@L2=0i3 a b@L2=0i1 x@L2=4i1");
     EXPECT_OK(shop_ask(shop, shop_delivery_command(shop, INVENTORY_DELIVERY_CANCEL, "T2",
                                                    "B@L2", 0, 0)));
     EXPECT_LOTS('B', "y@L2=0i3 x@L2=4");
@@ -373,4 +375,28 @@ SHOP_TEST(a_transfer_with_too_many_serial_numbers_to_list_spares_those_of_others
     arrive(shop, "T1", "C@L2", 0, "");
     arrive(shop, "T2", "C@L2", 0, "");
     EXPECT_SLICE(moved(shop, 'C', 0).trace.serials, slice_of("s1\0s2", sizeof "s1\0s2"));
+}
+
+SHOP_TEST(turning_a_transfer_back_takes_no_units_of_another)
+{
+    stock(shop);
+    EXPECT_OK(MOVE("x", "B@L1", SOUND, "L2", INCOMING, 2));
+    EXPECT_OK(shop_ask(shop, put_command(shop, "T1", "B@L2", 2)));
+    EXPECT_OK(MOVE("y", "B@L1", SOUND, "L2", INCOMING, 3));
+    EXPECT_OK(shop_ask(shop, put_command(shop, "T2", "B@L2", 3)));
+    struct inventory_command back = move_command(shop, "B@L2", INCOMING, "L1", SOUND, 3);
+    back.stock_move.reference = S("T1");
+    EXPECT_REFUSED(move(shop, back, ""), EXCEEDS_ORDER, DELIVERY_QUANTITY);
+    back.stock_move.quantity = 2;
+    EXPECT_OK(move(shop, back, ""));
+    EXPECT_LOTS('B', "x@L1=5 @L1=1 y@L2=0i3");
+}
+
+SHOP_TEST(correcting_the_quantity_of_a_transfer_keeps_its_lots)
+{
+    stock(shop);
+    EXPECT_OK(MOVE("x", "B@L1", SOUND, "L2", INCOMING, 5));
+    EXPECT_OK(shop_ask(shop, put_command(shop, "T1", "B@L2", 6)));
+    EXPECT_OK(shop_ask(shop, put_command(shop, "T1", "B@L2", 5)));
+    EXPECT_LOTS('B', "y@L1=3 @L1=1 x@L2=0i5");
 }
