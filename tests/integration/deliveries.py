@@ -97,6 +97,14 @@ def a_kit_has_no_date_at_which_a_part_has_expired(cluster):
     assert dates() == {LATER + 60}
 
 
+def a_receipt_without_a_quantity_takes_its_serial_numbers(cluster):
+    cluster.UpsertSku(sku={"sku_id": "PHONE", "lot_tracking": "LOT_TRACKING_SERIALS"})
+    expect(cluster, "PO-8", "PHONE", 3, SOON)
+    for serials in ["s1", "s2"], ["s3"]:
+        received = cluster.ReceiveDelivery(reference="PO-8", sku_id="PHONE", location_id="a", serials=serials)
+        assert received.units == len(serials), received
+
+
 def a_delivery_becomes_overdue_on_an_idle_shard(cluster):
     expect(cluster, "PO-4", "TAG", 1, int(time.time()) + 2)
     until(lambda: cluster.ListDeliveries(sku_id="TAG").deliveries[0].overdue)
@@ -129,6 +137,7 @@ if __name__ == "__main__":
     run(a_list_and_a_receipt_continue_across_a_split, everybody)
     run(a_kit_has_the_date_of_its_last_part, everybody)
     run(a_kit_has_no_date_at_which_a_part_has_expired, everybody)
+    run(a_receipt_without_a_quantity_takes_its_serial_numbers, everybody)
     run(a_delivery_becomes_overdue_on_an_idle_shard, everybody)
     run(a_distant_delivery_does_not_suppress_a_reorder, everybody)
     run(deliveries_survive_their_leader, everybody)

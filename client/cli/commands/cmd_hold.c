@@ -123,7 +123,7 @@ bool hold_check_lines(struct cli *cli, json_t *request)
     json_t *lines = json_object_get(request, "lines");
     if ((cli_switch(cli, "lot") || cli_switch(cli, "serials")) &&
         json_array_size(lines) != 1) {
-        cli_usage(cli, "--lot and --serials need exactly one line");
+        cli_usage(cli, "--lot and --serials need exactly one line: list it as SKU:QTY");
         return false;
     }
     for (size_t i = 0; i < json_array_size(lines); i++) {

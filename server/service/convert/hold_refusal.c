@@ -114,6 +114,12 @@ static bool moves_to_named(const struct inventory_order *order, uint32_t line)
                      order->items[line].to_location_id.size > 0;
 }
 
+static bool unships(const struct inventory_order *order)
+{
+    return order->all == ORDER_UNSHIP ||
+           (order->item_count > 0 && order->items[0].action == ORDER_UNSHIP);
+}
+
 void hold_refusal_explain(const struct inventory_command *command,
                           const struct inventory_outcome *outcome,
                           struct problem *problem)
@@ -135,6 +141,11 @@ void hold_refusal_explain(const struct inventory_command *command,
     } else if (is_short && shortage->line < line_count(command) &&
                reserved_line(command, shortage->line).kit_role == KIT_ROLE_KIT) {
         explain_short_kit(command, shortage, &bare, problem);
+    } else if (order && outcome->status == STATUS_NOT_FOUND &&
+               outcome->field == INVENTORY_FIELD_SKU_ID && unships(&command->order)) {
+        problem_set(problem, bare.status, bare.field,
+                    "the shipment cannot be undone, because a SKU of it has since been "
+                    "deleted, or become untracked or a kit; list the other lines");
     } else if (outcome->line >= line_count(command)) {
         return;
     } else if (outcome->status == STATUS_INVALID &&

@@ -82,6 +82,9 @@ static enum status delivery_take(struct edge *edge,
                           problem));
         TRY(intake_trace(receipt->lot, receipt->serials, receipt->n_serials, edge->arena,
                          &change->trace, problem));
+        if (change->quantity == 0 && change->sku_id.size > 0) {
+            change->quantity = (int64_t)receipt->n_serials;
+        }
     }
     return service_check_command(edge->service, out, problem);
 }

@@ -26,7 +26,8 @@ static const struct command rows[] = {
       OPTIONS_TRACE(""), OPTION_REQUEST_ID},
      RPC("DeliveryService/UpsertDelivery", NULL, &delivery_put_view, DELIVERY_ARGUMENTS)},
     {"delivery receive", "REFERENCE [SKU LOCATION [QUANTITY]]", 1, 4, "move delivered units from incoming to on_hand",
-     "Without QUANTITY, receives all open units of the delivery. Without SKU, those of the whole reference.\n",
+     "Without QUANTITY, receives the units that --serials names, or else all open units of the delivery.\n"
+     "Without SKU, receives those of the whole reference.\n",
      "  souk delivery receive PO-771 MUG-RED berlin 10\n  souk delivery receive PO-771 --location berlin\n",
      {OPTION_AT, OPTION_OCCURRED(""), OPTIONS_TRACE(""), OPTION_EXPIRES(""), OPTION_REQUEST_ID},
      RPC("DeliveryService/ReceiveDelivery", NULL, &delivery_end_view, DELIVERY_ARGUMENTS)},
