@@ -535,6 +535,7 @@ struct inventory_hold_message {
     bool allow_preorder;    /* level 3; PREPARE, ORDER_STEP */
     bool striped;           /* level 3; VOTE of a promotion: its stripes may be used */
     struct inventory_recall recall; /* level 3; STATE with `prices` */
+    int64_t ready_ms, lapse_ms; /* level 3; VOTE of a preorder: its struct kit_window */
 };
 
 /* What waiting reads touch, and what the shard's memory needs. Due holds on the SKUs and

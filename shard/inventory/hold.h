@@ -71,6 +71,12 @@ struct hold_share {
     uint64_t heard;      /* the newest report of its backorders */
 };
 
+/* When the units of a preorder are there and have not expired; of a kit, those of all its parts. */
+struct kit_window {
+    int64_t ready_ms; /* 0: in stock; INT64_MAX: a backorder without a date */
+    int64_t lapse_ms; /* from then on they are short for good; 0: they last */
+};
+
 /* The holds whose place another takes once it is decided; their anchor is its own. */
 struct hold_replaced {
     uint64_t sequence; /* of the one that takes it, among all holds of the home */
@@ -104,11 +110,14 @@ struct hold_home {
     struct slice preferred;
     struct hold_waiter ask; /* the request that made it */
     struct hold_waiter *waiters;
-    uint32_t waiter_count;
     struct inventory_shortage *shortages; /* reported in this round of FULFIL */
+    uint32_t waiter_count;
     uint32_t shortage_count;
     struct hold_replaced *replaced; /* while TENTATIVE; NULL: none */
     struct hold_lapsed *lapsed;     /* while it is taken again; NULL: it is not */
+    /* Of each line that is a kit, while a preorder is TENTATIVE; NULL: it has none. */
+    struct kit_window *windows;
+    uint32_t window_count;
     uint32_t share_count;
     struct hold_share shares[];
 };
@@ -134,21 +143,22 @@ struct part_row {
     bool fulfilled;        /* its units have left; the final version is still to come */
     bool again;            /* of a hold that had expired */
     bool allow_backorder;  /* false at feature level 1 */
-    uint64_t unreported;   /* number of a report that the home has not confirmed */
     uint8_t report;
-    bool reporting; /* it is among parts_reporting */
+    bool reporting;           /* it is among parts_reporting */
+    uint32_t asked;           /* so often, for the pause before the next time */
+    uint64_t unreported;      /* number of a report that the home has not confirmed */
+    struct kit_window window; /* while TENTATIVE, for its vote */
     uint64_t version;
     int64_t create_ms;
     int64_t expire_ms;
     int64_t ask_ms;
-    uint32_t asked; /* so often, for the pause before the next time */
     struct hash128 request_id;
     int64_t request_ms;
     uint32_t attempt;
+    uint32_t line_count;
     struct hold_replaced *replaced; /* as of hold_home */
     struct part_row *borrower;      /* that would take its place; not stored */
-    uint32_t line_count;
-    struct slice reference; /* behind the lines, and so is the channel */
+    struct slice reference;         /* behind the lines, and so is the channel */
     struct slice channel;
     struct part_line *lines; /* first_lines, until it grows */
     struct part_line first_lines[];
@@ -326,7 +336,20 @@ struct hold_placed { /* where a line of the command goes */
     int64_t granted;
     uint32_t origin; /* the command's line */
     bool remote;
+    struct kit_window window; /* of a preorder that is not split */
 };
+/* hold_window.c. Before the units are granted. */
+struct kit_window kit_window_of(const struct level_row *level, struct slice channel,
+                                int64_t units);
+/* For each line of the command that is a kit, the window of its parts on this shard. NULL: it is no
+ * preorder of a kit. The caller frees it. */
+struct kit_window *kit_windows_new(const struct inventory_hold_create *command,
+                                   const struct hold_placed *placed);
+/* Narrows those of the home by the vote of a part. */
+void kit_windows_hear(struct hold_row *hold, const struct inventory_hold_message *vote);
+/* `windows` may be NULL. False: a part lapses before its kit is complete; refused in `out`. */
+bool kit_windows_open(const struct kit_window *windows, uint32_t count,
+                      struct inventory_outcome *out);
 /* One for each line of the command, then the further pieces of split lines. */
 static inline uint32_t hold_placed_count(const struct hold_placed *placed)
 {

@@ -68,6 +68,9 @@ static const struct {
      "a part of the kit does not exist; CheckAvailability names it"},
     {STATUS_SKU_NOT_ACTIVE, INVENTORY_FIELD_KIT,
      "a part of the kit is not active; CheckAvailability names it"},
+    {STATUS_INSUFFICIENT_STOCK, INVENTORY_FIELD_KIT,
+     "a part of the kit expires before another arrives, and no delivery replaces it; "
+     "CheckAvailability names it"},
     {STATUS_INVALID, INVENTORY_FIELD_KIT,
      "a kit cannot contain a kit, be held with best effort, or have a lot or serial "
      "numbers; name its parts for those"},

@@ -87,12 +87,17 @@ def a_kit_has_no_date_at_which_a_part_has_expired(cluster):
     cluster.UpsertSku(sku={"sku_id": "CUP"})
     parts = [{"sku_id": sku, "quantity": 1} for sku in ("EGG", "CUP")]
     cluster.UpsertSku(sku={"sku_id": "BREAKFAST", "kit": {"parts": parts}})
-    cluster.AdjustStock(adjustment={"sku_id": "EGG", "location_id": "a", "quantity": 1, "lot": "x",
+    cluster.AdjustStock(adjustment={"sku_id": "EGG", "location_id": "a", "quantity": 2, "lot": "x",
                                     "expire_time": {"seconds": SOON + 1}})
-    expect(cluster, "PO-7", "CUP", 1, SOON)
+    expect(cluster, "PO-7", "CUP", 2, SOON)
     assert dates() == {SOON}
-    expect(cluster, "PO-7", "CUP", 1, LATER)
-    assert dates() == {0}
+    earlier = cluster.CreateHold(lines=lines(["BREAKFAST"]), allow_preorder=True).hold.hold_id
+    expect(cluster, "PO-7", "CUP", 2, LATER)
+    checked = cluster.nodes[0].CheckAvailability(lines=lines(["BREAKFAST"]), allow_preorder=True)
+    assert (checked.all_available, checked.results[0].failed_part_id) == (False, "EGG"), checked
+    assert refusal(cluster.CreateHold, lines=lines(["BREAKFAST"]), allow_preorder=True) == "FAILED_PRECONDITION"
+    assert promises(cluster.nodes[0], earlier)[0] == 0
+    cluster.ReleaseHold(hold_id=earlier)
     expect(cluster, "PO-7", "EGG", 1, LATER + 60)
     assert dates() == {LATER + 60}
 

@@ -80,6 +80,20 @@ static void fold_status(struct reply *reply, size_t line, struct slice part_id,
     kit->status->field = reply_text(reply, slice_from_string(field));
 }
 
+/* A preorder is refused if a part has no units from the date of the others on. */
+static void fold_lapsed(struct reply *reply, Souk__V1__AvailabilityResult *part,
+                        Souk__V1__CheckAvailabilityResponse *response)
+{
+    struct problem problem;
+    if (part->promise_time == NULL && (part->status == NULL || part->status->code == 0)) {
+        problem_set(
+            &problem, STATUS_INSUFFICIENT_STOCK, "",
+            "it expires before another part arrives, and no delivery replaces it");
+        part->status = reply_item_status(reply, &problem);
+        response->all_available = false;
+    }
+}
+
 void check_kits_refuse_inner(const struct slice *inner, size_t count, struct reply *reply,
                              Souk__V1__CheckAvailabilityResponse *response)
 {
@@ -109,7 +123,8 @@ void check_kits_date(const struct slice *kits, const struct kit_date *dates, siz
 }
 
 bool check_kits_fold(const struct slice *kits, struct kit_date *dates, size_t count,
-                     struct reply *reply, Souk__V1__CheckAvailabilityResponse *response)
+                     bool preorder, struct reply *reply,
+                     Souk__V1__CheckAvailabilityResponse *response)
 {
     bool again = false;
     for (size_t i = 0, at = count; i < count && !reply->failed; i++) {
@@ -119,6 +134,9 @@ bool check_kits_fold(const struct slice *kits, struct kit_date *dates, size_t co
         bool first = true;
         for (struct kit_part part; kit_next(&parts, &part); at++) {
             const Souk__V1__AvailabilityResult *result = response->results[at];
+            if (preorder && dates[i].asked_ms != 0) {
+                fold_lapsed(reply, response->results[at], response);
+            }
             fold_status(reply, i, part.sku_id, result->status, kit);
             fold_waiting(result, part.quantity, kit, &dates[i]);
             fold_least(&kit->available, result->available, part.quantity);

@@ -21,6 +21,7 @@ void check_kits_date(const struct slice *kits, const struct kit_date *dates, siz
 /* Turns the response to the expanded request into that of its first `count` lines. True: a kit's date
  * needs another round. */
 bool check_kits_fold(const struct slice *kits, struct kit_date *dates, size_t count,
-                     struct reply *reply, Souk__V1__CheckAvailabilityResponse *response);
+                     bool preorder, struct reply *reply,
+                     Souk__V1__CheckAvailabilityResponse *response);
 
 #endif

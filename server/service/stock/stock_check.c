@@ -171,6 +171,7 @@ static void check_ask(struct edge_many *many);
 
 static void check_reply(struct edge_many *many)
 {
+    const Souk__V1__CheckAvailabilityRequest *request = many->request;
     struct checked_kits *checked = many->user;
     struct reply reply = {.arena = many->edge.arena};
     Souk__V1__CheckAvailabilityResponse response =
@@ -179,8 +180,8 @@ static void check_reply(struct edge_many *many)
         check_fill(many, &reply, &response);
         if (checked != NULL) {
             check_kits_refuse_inner(checked->inner, checked->count, &reply, &response);
-            if (check_kits_fold(checked->kits, checked->dates, checked->count, &reply,
-                                &response) &&
+            if (check_kits_fold(checked->kits, checked->dates, checked->count,
+                                request->allow_preorder, &reply, &response) &&
                 ++checked->rounds < KIT_DATE_ROUNDS_MAX) {
                 check_ask(many);
                 return;

@@ -7,6 +7,8 @@
  * everything is decided. Lines of other shards make the hold TENTATIVE (hold_home.c); what
  * their shards place of it is placed here, too (hold_part.c).
  */
+#include <stdlib.h>
+
 #include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
 
@@ -18,6 +20,7 @@ struct hold_group {
     int64_t granted;
     struct hold_piece *pieces; /* of granted, while it is dealt out to lines */
     struct hold_piece only;    /* unless it is split */
+    struct kit_window window;
     uint32_t first_line;
     bool contended; /* it would fit but for units that are not decided yet */
 };
@@ -334,6 +337,9 @@ static void hold_group_decide(const struct inventory *inventory,
     if (group->level != NULL) {
         group->level->claim += group->granted;
     }
+    if (command->allow_preorder && group->granted > 0) {
+        group->window = kit_window_of(group->level, command->channel, group->granted);
+    }
     group->only = (struct hold_piece){group->level, group->granted};
 }
 
@@ -434,6 +440,7 @@ static struct hold_placed *hold_deal(const struct inventory_hold_create *command
         }
         struct hold_group *group = &plan->groups[plan->line_groups[i]];
         placed[i].sku = group->sku;
+        placed[i].window = group->window;
         while (left > 0 && group->granted > 0) {
             struct hold_piece *piece = group->pieces;
             int64_t units = left < piece->units ? left : piece->units;
@@ -538,6 +545,8 @@ static struct hold_row *hold_build(struct inventory *inventory,
     hold->state = spans ? HOLD_STATE_TENTATIVE : HOLD_STATE_HELD;
     if (spans) {
         hold_home_begin(inventory, hold, command);
+        hold->home->windows = kit_windows_new(command, placed);
+        hold->home->window_count = hold->home->windows != NULL ? command->line_count : 0;
         hold_replace_begin(inventory, hold, command);
     } else {
         hold_replace_now(inventory, command);
@@ -548,6 +557,21 @@ static struct hold_row *hold_build(struct inventory *inventory,
     }
     hold_dirty(inventory, hold);
     return hold;
+}
+
+/* With lines on other shards, the home decides that once they have voted. False: refused in `out`. */
+static bool hold_kits_may(const struct inventory_hold_create *command,
+                          const struct hold_placed *placed, struct inventory_outcome *out)
+{
+    for (uint32_t i = 0; command->allow_preorder && i < command->line_count; i++) {
+        if (placed[i].remote) {
+            return true;
+        }
+    }
+    struct kit_window *windows = kit_windows_new(command, placed);
+    bool open = kit_windows_open(windows, command->line_count, out);
+    free(windows);
+    return open;
 }
 
 void hold_create(struct inventory *inventory, const struct inventory_hold_create *command,
@@ -586,6 +610,9 @@ void hold_create(struct inventory *inventory, const struct inventory_hold_create
     if (placed == NULL) {
         refusals_count_hold(inventory, command, out);
         kit_blame_lines(command->lines, command->line_count, out);
+        return;
+    }
+    if (!hold_kits_may(command, placed, out)) {
         return;
     }
     hold = hold_build(inventory, command, placed, (int64_t)expire_ms);

@@ -41,6 +41,7 @@ void hold_home_free(struct hold_home *home)
         free(home->shortages);
         free(home->replaced);
         free(home->lapsed);
+        free(home->windows);
         free((void *)(uintptr_t)home->preferred.data);
         free(home);
     }
@@ -268,6 +269,9 @@ static void home_undecided_no_more(struct hold_row *hold)
 {
     free((void *)(uintptr_t)hold->home->preferred.data);
     hold->home->preferred = slice_of(NULL, 0);
+    free(hold->home->windows);
+    hold->home->windows = NULL;
+    hold->home->window_count = 0;
     for (uint32_t i = 0; i < hold->line_count; i++) {
         if (!hold->lines[i].remote && hold->lines[i].level != NULL) {
             hold->lines[i].level->tentative -= hold_line_taken(hold, i);
@@ -391,11 +395,14 @@ static void home_nothing(struct inventory *inventory, struct hold_row *hold)
 
 static void home_decide(struct inventory *inventory, struct hold_row *hold)
 {
+    struct inventory_outcome why = {.status = STATUS_OK};
     bool any = false;
     for (uint32_t i = 0; i < hold->line_count; i++) {
         any = any || hold->lines[i].granted > 0;
     }
-    if (any) {
+    if (!kit_windows_open(hold->home->windows, hold->home->window_count, &why)) {
+        hold_home_abort(inventory, hold, &why);
+    } else if (any) {
         home_hold(inventory, hold);
     } else {
         home_nothing(inventory, hold);
@@ -453,6 +460,7 @@ static void home_vote(struct inventory *inventory, struct hold_row *hold,
     }
     share->voted = true;
     share->report = (uint8_t)message->report;
+    kit_windows_hear(hold, message);
     hold_home_place(inventory, hold, share, message);
     backorder_hear(inventory, hold, message);
     hold_dirty(inventory, hold);

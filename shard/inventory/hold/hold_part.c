@@ -79,6 +79,7 @@ static void part_decided(struct inventory *inventory, struct part_row *part)
         return;
     }
     inventory->parts_undecided--;
+    part->window = (struct kit_window){0};
     for (uint32_t i = 0; i < part->line_count; i++) {
         part->lines[i].level->tentative -= part_line_taken(part, i);
     }
@@ -246,6 +247,14 @@ static void part_vote(struct inventory *inventory,
         .untracked = message->untracked,
         .shortage_count = outcome->shortage_count,
     };
+    const struct part_row *part =
+        message->allow_preorder
+            ? state_part_find(inventory, message->hold_id, message->sku_hash)
+            : NULL;
+    if (part != NULL) {
+        vote.ready_ms = part->window.ready_ms;
+        vote.lapse_ms = part->window.lapse_ms;
+    }
     hold_mail_put(inventory, INVENTORY_HOLD_VOTE, message->hold_id.anchor, &vote);
 }
 
@@ -393,8 +402,12 @@ static void part_build(struct inventory *inventory,
     part->request_ms = message->request_ms;
     part->attempt = message->attempt;
     part->allow_backorder = message->allow_backorder && state_level_2(inventory);
+    part->window = placed[0].window;
     count = 0;
     for (uint32_t i = 0; i < placed_count; i++) {
+        if (placed[i].level != placed[0].level) { /* a vote has one window */
+            part->window = (struct kit_window){0};
+        }
         if (placed[i].granted > 0) {
             part->lines[count++] =
                 (struct part_line){.level = placed[i].level,

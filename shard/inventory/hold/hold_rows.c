@@ -15,13 +15,14 @@ enum {
     HOME_REPLACES = 8, /* what it replaces stands behind the shares */
     HOME_LAPSED = 16,  /* and what it had before it expired behind that */
     HOME_BEST_EFFORT = 32,
-    HOME_NEAR = 64, /* where lines come from, behind all that */
-    HOME_FLAGS = 127,
+    HOME_NEAR = 64,     /* where lines come from, behind all that */
+    HOME_WINDOWS = 128, /* level 3; behind that */
     PART_FULFILLED = 1,
     PART_REPLACES = 2, /* likewise, behind the lines */
     PART_AGAIN = 4,
-    PART_ORDER = 8, /* what feature level 2 adds comes last */
-    PART_FLAGS = 15,
+    PART_ORDER = 8,   /* what feature level 2 adds comes next */
+    PART_WINDOW = 16, /* level 3; last */
+    PART_FLAGS = 31,
     ROWS_WAITERS_MAX = 64,
 };
 
@@ -82,6 +83,23 @@ static void put_replaced(struct buffer *out, const struct hold_replaced *replace
     }
 }
 
+static void put_window(struct buffer *out, struct kit_window window)
+{
+    encode_zigzag(out, window.ready_ms);
+    encode_zigzag(out, window.lapse_ms);
+}
+
+static struct kit_window get_window(struct reader *reader)
+{
+    int64_t ready_ms = read_zigzag(reader);
+    return (struct kit_window){ready_ms, read_zigzag(reader)};
+}
+
+static bool window_given(struct kit_window window)
+{
+    return window.ready_ms != 0 || window.lapse_ms != 0;
+}
+
 void rows_home_encode(struct buffer *out, const struct hold_home *home)
 {
     encode_varint(out, home->version);
@@ -91,6 +109,7 @@ void rows_home_encode(struct buffer *out, const struct hold_home *home)
                              (home->replaced != NULL ? HOME_REPLACES : 0) |
                              (home->lapsed != NULL ? HOME_LAPSED : 0) |
                              (geo_known(home->near) ? HOME_NEAR : 0) |
+                             (home->window_count > 0 ? HOME_WINDOWS : 0) |
                              (home->best_effort ? HOME_BEST_EFFORT : 0)));
     encode_zigzag(out, home->due_ms);
     rows_waiter_encode(out, &home->ask);
@@ -117,6 +136,12 @@ void rows_home_encode(struct buffer *out, const struct hold_home *home)
     if (geo_known(home->near)) {
         encode_zigzag(out, home->near.latitude_e7);
         encode_zigzag(out, home->near.longitude_e7);
+    }
+    if (home->window_count > 0) {
+        encode_varint(out, home->window_count);
+    }
+    for (uint32_t i = 0; i < home->window_count; i++) {
+        put_window(out, home->windows[i]);
     }
 }
 
@@ -221,6 +246,20 @@ static struct geo_point get_near(struct reader *reader)
     return near;
 }
 
+static void get_windows(struct reader *reader, struct hold_home *home,
+                        uint32_t line_count)
+{
+    home->window_count = get_count(reader, line_count);
+    if (home->window_count == 0) {
+        reader_fail(reader);
+        return;
+    }
+    home->windows = memory_alloc(home->window_count * sizeof *home->windows);
+    for (uint32_t i = 0; i < home->window_count; i++) {
+        home->windows[i] = get_window(reader);
+    }
+}
+
 struct hold_home *rows_home_decode(struct reader *reader, uint32_t line_count)
 {
     struct hold_home head = {.version = read_varint(reader)};
@@ -248,7 +287,10 @@ struct hold_home *rows_home_decode(struct reader *reader, uint32_t line_count)
     if (flags & HOME_NEAR) {
         home->near = get_near(reader);
     }
-    if (reader->failed || flags & ~HOME_FLAGS || home->share_count == 0) {
+    if (flags & HOME_WINDOWS) {
+        get_windows(reader, home, line_count);
+    }
+    if (reader->failed || home->share_count == 0) {
         reader_fail(reader);
         hold_home_free(home);
         return NULL;
@@ -268,6 +310,7 @@ void rows_part_encode(struct buffer *out, const struct part_row *part)
     encode_u8(out, (uint8_t)((part->fulfilled ? PART_FULFILLED : 0) |
                              (part->replaced != NULL ? PART_REPLACES : 0) |
                              (part->again ? PART_AGAIN : 0) |
+                             (window_given(part->window) ? PART_WINDOW : 0) |
                              (order.size > 0 ? PART_ORDER : 0)));
     encode_u8(out, part->report);
     encode_varint(out, part->version);
@@ -292,6 +335,9 @@ void rows_part_encode(struct buffer *out, const struct part_row *part)
     }
     if (order.size > 0) {
         encode_bytes(out, buffer_slice(&order));
+    }
+    if (window_given(part->window)) {
+        put_window(out, part->window);
     }
     buffer_close(&order);
 }
@@ -382,8 +428,10 @@ enum status rows_part_decode(struct slice value, struct arena *arena,
         head.replaced = get_replaced(&reader, stored.line_count);
     }
     stored.order = flags & PART_ORDER ? read_bytes(&reader) : slice_of(NULL, 0);
+    head.window = flags & PART_WINDOW ? get_window(&reader) : head.window;
     if (reader_finish(&reader) != STATUS_OK ||
-        (flags >= PART_ORDER && stored.order.size == 0) ||
+        (flags & PART_ORDER && stored.order.size == 0) ||
+        (flags & PART_WINDOW && !window_given(head.window)) ||
         !part_borrows_soundly(&stored, head.replaced) ||
         (head.replaced != NULL && head.state != HOLD_STATE_TENTATIVE) ||
         (head.state != HOLD_STATE_HELD && head.state != HOLD_STATE_COMMITTED &&

@@ -119,3 +119,91 @@ SHOP_TEST(a_part_that_waits_for_another_needs_units_that_last)
     EXPECT_EQ(promise(shop, waiting, "L1"), 1);
     EXPECT_EQ(part_promise(shop, waiting, 0, 4), 6);
 }
+
+/* D is three of B, which are good for two hours, and one of A, which is sold out. */
+static void stock_kit(struct shop *shop, int64_t hours)
+{
+    EXPECT_OK(keep_by(shop, 'B', SKU_LOTS_LOTS));
+    EXPECT_OK(adjust(shop, "B@L1", 6, "y", 2));
+    EXPECT_OK(shop_kit(shop, 'D', "B:3 A:1"));
+    expect_delivery(shop, "P1", "A@L1", 5, hours);
+}
+
+static struct inventory_command kit_command(struct shop *shop, const char *lines)
+{
+    struct inventory_command command = shop_expand(shop, shop_hold_command(shop, lines));
+    command.hold_create.allow_backorder = command.hold_create.allow_preorder = true;
+    return command;
+}
+
+SHOP_TEST(a_kit_is_no_preorder_if_a_part_expires_before_another_arrives)
+{
+    static const char *const carts[] = {"D:1", "C:1 D:1", "A:1 D:1", "B:1 D:1"};
+    stock_kit(shop, 2);
+    shop_set(shop, "C@L1", 5);
+    for (size_t i = 0; i < sizeof carts / sizeof carts[0]; i++) {
+        EXPECT_REFUSED(shop_ask(shop, kit_command(shop, carts[i])), INSUFFICIENT_STOCK,
+                       KIT);
+        EXPECT_EQ(shop->outcome.line, i > 0);
+        EXPECT_LEVEL("B@L1", "6/0/0");
+        EXPECT_LEVEL("A@L1", "0/0/0");
+    }
+    const struct inventory_command refused = shop->last;
+    expect_delivery(shop, "P2", "B@L1", 3, 5);
+    EXPECT_REFUSED(shop_ask(shop, refused), INSUFFICIENT_STOCK, KIT);
+    EXPECT(shop->outcome.replayed);
+    EXPECT_OK(shop_ask(shop, kit_command(shop, "D:1")));
+    EXPECT_OK(preorder(shop, "A:1 B:1"));
+}
+
+SHOP_TEST(a_kit_that_has_lost_its_date_can_be_retried_and_kept_but_not_raised)
+{
+    stock_kit(shop, 1);
+    EXPECT_OK(shop_ask(shop, kit_command(shop, "D:1")));
+    const struct inventory_command granted = shop->last;
+    struct inventory_hold_id id = shop->outcome.hold.hold_id;
+    expect_delivery(shop, "P1", "A@L1", 5, 3);
+    EXPECT_OK(shop_ask(shop, granted));
+    for (int grows = 0; grows < 2; grows++) {
+        struct inventory_command cart = kit_command(shop, grows ? "D:2" : "D:1");
+        cart.hold_create.replaces = &id;
+        cart.hold_create.replace_count = 1;
+        EXPECT_STATUS(shop_ask(shop, cart),
+                      grows ? STATUS_INSUFFICIENT_STOCK : STATUS_OK);
+        id = grows ? id : shop->outcome.hold.hold_id;
+    }
+    EXPECT_LEVEL("B@L1", "6/3/0");
+}
+
+SHOP_TEST(a_kit_whose_part_is_a_backorder_without_a_date_is_granted)
+{
+    stock_kit(shop, 3);
+    shop_allow_backorder(shop, "C@L1", 5);
+    EXPECT_OK(shop_kit(shop, 'D', "B:3 A:1 C:1"));
+    EXPECT_OK(shop_ask(shop, kit_command(shop, "D:1")));
+}
+
+SHOP_TEST(a_kit_is_refused_whichever_vote_is_lost_in_a_restart)
+{
+    struct shards *shards = &shop->shards;
+    stock_kit(shop, 3);
+    shop_set(shop, "C@L1", 5);
+    for (unsigned delivered = 1; delivered < 6; delivered++) {
+        struct inventory_command command = kit_command(shop, "C:1 D:1");
+        (void)shards_apply(shards, &command);
+        for (unsigned i = 0; i < delivered; i++) {
+            shards_pull(shards);
+            if (shards->parcel_count > 0) {
+                shards_deliver(shards, 0);
+                shards_drop(shards, 0);
+            }
+        }
+        for (unsigned i = 0; i < shards->count; i++) {
+            shards_die(shards, i);
+        }
+        shards_carry(shards);
+        EXPECT_STATUS(shards_outcome(shards, &command)->outcome->status,
+                      STATUS_INSUFFICIENT_STOCK);
+        EXPECT_LEVEL("B@L1", "6/0/0");
+    }
+}

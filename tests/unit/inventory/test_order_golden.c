@@ -126,6 +126,24 @@ static void life_dated(FILE *out, struct shop *shop)
     ask_halfway(out, shop, command);
 }
 
+static void life_of_a_kit_preorder(FILE *out, struct shop *shop)
+{
+    struct inventory_command command = world_sku_command(shop->skus[1]);
+    command.sku_upsert.sku.lots = SKU_LOTS_LOTS;
+    command.sku_upsert.update_mask = SKU_FIELD_LOTS;
+    EXPECT_OK(shop_ask(shop, command));
+    command = shop_adjust_command(shop, "B@L1", 1);
+    command.stock_adjust.trace.lot = S("x");
+    command.stock_adjust.expire_ms = WORLD_START_MS + 9000000;
+    EXPECT_OK(shop_ask(shop, command));
+    EXPECT_OK(shop_ask(shop, shop_delivery_command(shop, INVENTORY_DELIVERY_PUT, "PO-1",
+                                                   "A@L1", 1, WORLD_START_MS + 5000000)));
+    EXPECT_OK(shop_kit(shop, 'C', "A:1 B:1"));
+    command = shop_expand(shop, shop_hold_command(shop, "C:1"));
+    command.hold_create.allow_backorder = command.hold_create.allow_preorder = true;
+    ask_halfway(out, shop, command);
+}
+
 static void life_of_delivery(FILE *out, struct shop *shop)
 {
     const int64_t expected_ms = WORLD_START_MS + 5000000;
@@ -282,6 +300,12 @@ TEST(order_golden, level_3_is_logged_sent_and_stored_as_it_always_was)
 TEST(order_golden, kits_are_logged_sent_and_stored_as_they_always_were)
 {
     expect_golden("golden/inventory/kits_3.txt", FEATURE_LEVEL_3, life_of_kit);
+}
+
+TEST(order_golden, the_windows_of_a_kit_preorder_keep_their_bytes)
+{
+    expect_golden("golden/inventory/kit_windows_3.txt", FEATURE_LEVEL_3,
+                  life_of_a_kit_preorder);
 }
 
 TEST(order_golden, lots_are_logged_and_stored_as_they_always_were)
