@@ -65,6 +65,9 @@ TEST(next_step, names_the_list_of_what_is_missing)
                "souk sku put A makes one") != NULL);
     EXPECT_STRING(after("segment members gold", SOUK_NOT_FOUND, "NOT_FOUND", "segment"),
                   "souk merchandising get");
+    EXPECT_STRING(
+        after("page ann --content hero", SOUK_NOT_FOUND, "NOT_FOUND", "content_slots[0]"),
+        "souk merchandising get");
 }
 
 TEST(next_step, names_what_was_asked_for_and_not_what_it_stands_beside)
