@@ -225,6 +225,44 @@ uint32_t split_count_left(const struct directory *directory, const struct layout
     return count == 0 && layout->splitting_id != 0 ? 1 : count;
 }
 
+/* Takes the split of one shard of `directory`, a copy, straight to its commit. */
+static enum status split_assume(struct directory *directory, uint64_t shard_id,
+                                uint32_t buckets)
+{
+    struct layout *layout = &directory->layout;
+    struct split_command command = {
+        .phase = SPLIT_COMMIT, .cut = layout_cut(layout_find(layout, shard_id), buckets)};
+    struct split_survey survey;
+    split_survey_begin(directory, shard_id, 0, &survey);
+    for (uint32_t i = 0; i < survey.count; i++) {
+        command.replica_ids[command.replica_count++] = survey.reports[i].replica_id;
+    }
+    layout->operation++;
+    layout->splitting_id = shard_id;
+    return split_commit(directory, &command);
+}
+
+size_t split_preview(const struct directory *directory, const struct layout *layout,
+                     uint32_t buckets, size_t limit, uint64_t *out_shard_ids)
+{
+    struct directory copy;
+    size_t count = 0;
+    directory_init(&copy);
+    directory_copy(&copy, directory);
+    layout_copy(&copy.layout, layout);
+    for (; count <= limit; count++) {
+        uint64_t shard_id = split_wanted(&copy, &copy.layout, buckets);
+        if (shard_id == 0 || split_assume(&copy, shard_id, buckets) != STATUS_OK) {
+            break;
+        }
+        if (count < limit) {
+            out_shard_ids[count] = shard_id;
+        }
+    }
+    directory_close(&copy);
+    return count;
+}
+
 void split_survey_begin(const struct directory *directory, uint64_t shard_id,
                         uint64_t node_id, struct split_survey *out_survey)
 {

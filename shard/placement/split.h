@@ -58,6 +58,11 @@ uint64_t split_wanted(const struct directory *directory, const struct layout *la
 uint32_t split_count_left(const struct directory *directory, const struct layout *layout,
                           uint32_t buckets);
 
+/* Writes the shards that would be split, in order and by the present sizes, to `out_shard_ids`.
+ * Returns their number, or limit + 1 if there are more. */
+size_t split_preview(const struct directory *directory, const struct layout *layout,
+                     uint32_t buckets, size_t limit, uint64_t *out_shard_ids);
+
 /* What one replica of the parent said. */
 struct split_report {
     uint64_t replica_id;

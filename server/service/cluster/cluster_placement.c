@@ -27,6 +27,7 @@ struct placement_report {
     /* The first shard of each kind; 0: none. */
     uint64_t leaderless_shard_id;
     uint64_t misled_shard_id;
+    uint64_t converting_shard_id; /* its split is committed, and its halves are loading */
     const Souk__V1__NodePlacement *refusing; /* the first whose refusal blocks the spec */
 };
 
@@ -108,6 +109,10 @@ static void report_shard(struct placement_report *report, unsigned index)
                            !plan_readers_converged(directory, &group))) {
         response->changing_shard_ids[response->n_changing_shard_ids++] = group.shard_id;
     }
+    if (layout_children(&directory->layout, group.shard_id) != NULL &&
+        report->converting_shard_id == 0) {
+        report->converting_shard_id = group.shard_id;
+    }
     if (leader == NULL && report->leaderless_shard_id == 0) {
         report->leaderless_shard_id = group.shard_id;
     }
@@ -171,7 +176,10 @@ static void report_waiting(const struct placement_report *report,
     struct topology topology;
     topology_init(&topology, directory);
     out[0] = '\0';
-    if (report->leaderless_shard_id != 0 || group.member_count == 0) {
+    if (report->converting_shard_id != 0) {
+        what = "the split of";
+        shard_id = report->converting_shard_id;
+    } else if (report->leaderless_shard_id != 0 || group.member_count == 0) {
         what = "a leader of";
         shard_id = report->leaderless_shard_id != 0 ? report->leaderless_shard_id
                                                     : (uint64_t)DIRECTORY_SHARD_ID;

@@ -7,10 +7,12 @@
 
 #include <stdio.h>
 
+#include "server/coordinator/shard_layout.h"
 #include "server/service/call/edge.h"
 #include "server/service/call/service_private.h"
 #include "shard/base/feature_level.h"
 #include "shard/placement/plan.h"
+#include "shard/placement/split.h"
 #include "shard/replica/command.h"
 
 enum {
@@ -204,6 +206,38 @@ static void apply_add_step(void *context, const struct directory *directory,
     apply->response.steps[apply->response.n_steps++] = step;
 }
 
+/* Returns true if there are more than `limit`. */
+static bool apply_add_splits(struct spec_apply *apply, const struct directory *directory,
+                             size_t limit)
+{
+    const struct shard_map *map = apply->edge.service->map;
+    struct reply *reply = &apply->reply;
+    struct layout first = {0};
+    uint64_t *shard_ids = reply_alloc(reply, (limit + 1) * sizeof *shard_ids);
+    if (reply->failed) {
+        return false;
+    }
+    if (directory->layout.revision == 0) {
+        shard_layout_of_map(map, &first);
+    }
+    size_t count = split_preview(
+        directory, directory->layout.revision > 0 ? &directory->layout : &first,
+        map->virtual_buckets, limit, shard_ids);
+    layout_close(&first);
+    for (size_t i = 0; i < count && i < limit; i++) {
+        Souk__V1__PlacementStep *step = reply_alloc(reply, sizeof *step);
+        if (reply->failed) {
+            break;
+        }
+        souk__v1__placement_step__init(step);
+        step->action = reply_text(reply, slice_from_string("split_shard"));
+        step->reason = reply_text(reply, slice_from_string("shards"));
+        step->shard_id = shard_ids[i];
+        apply->response.steps[apply->response.n_steps++] = step;
+    }
+    return count > limit;
+}
+
 /* --- The call -------------------------------------------------------------------------- */
 
 static void apply_propose(struct spec_apply *apply,
@@ -277,7 +311,7 @@ static enum status apply_preview(struct spec_apply *apply, struct directory *dir
     response->changed = directory->generation != generation;
     response->spec = cluster_reply_spec(reply, directory);
     response->missing_nodes = reply_alloc(reply, SPEC_NODES_MAX * sizeof(char *));
-    response->steps = reply_alloc(reply, (limit + 1) * sizeof(void *));
+    response->steps = reply_alloc(reply, (2 * limit + 1) * sizeof(void *));
     for (uint32_t i = 0; i < apply->spec.node_count && !reply->failed; i++) {
         char *name = apply->spec.nodes[i].name;
         if (directory_find_name(directory, name) == NULL && !apply->spec.nodes[i].drain) {
@@ -288,6 +322,7 @@ static enum status apply_preview(struct spec_apply *apply, struct directory *dir
     if (!response->more_steps) {
         apply_add_refusals(apply, directory);
     }
+    response->more_steps |= apply_add_splits(apply, directory, limit);
     return reply->failed ? problem_set(problem, STATUS_TOO_LARGE, "",
                                        "the list of steps does not fit into a response")
                          : STATUS_OK;

@@ -210,6 +210,30 @@ TEST(plan_sizes, the_largest_shard_above_the_limit_is_split_and_its_halves_are_n
     model_free(model);
 }
 
+TEST(plan_sizes, a_preview_lists_the_splits_of_halves_too)
+{
+    struct model *model = model_sized(10000, 100, 1);
+    struct directory *directory = &model->directory;
+    struct layout layout = {0};
+    uint64_t ids[4] = {0};
+    for (uint64_t id = 1; id <= 9; id++) {
+        layout_add(&layout,
+                   &(struct layout_shard){
+                       .shard_id = id, .table = id == 9 ? LAYOUT_CUSTOMER : LAYOUT_SKU});
+    }
+    model_set_size(model, 3, 400, 0);
+    model_set_size(model, 9, 700, 0);
+    EXPECT_EQ(split_preview(directory, &layout, 64, 4, ids), 0);
+    directory->spec.shard_max_bytes = 256 << 20;
+    EXPECT_EQ(split_preview(directory, &layout, 64, 2, ids), 3);
+    EXPECT_EQ(ids[2], 0);
+    EXPECT_EQ(split_preview(directory, &layout, 64, 4, ids), 4);
+    EXPECT(ids[0] == 9 && ids[1] == 3 && ids[2] == 10 && ids[3] == 11);
+    EXPECT_EQ(split_count_left(directory, &layout, 64), 4);
+    layout_close(&layout);
+    model_free(model);
+}
+
 TEST(plan_sizes, sixty_four_nodes_get_even_shares)
 {
     struct model *model = model_new(32, 16, 1);
