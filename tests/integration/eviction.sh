@@ -28,6 +28,7 @@ python_with eviction.py 2
 actors=$(< "$COUNT_FILE")
 souk_at 1 rec rebuild > /dev/null || fail "souk rec rebuild"
 evidence_is 1 "evicted and actors < $actors and not status['rebuilding']" || fail "a rebuild without room"
+[[ $(souk_at 1 status) = *"evicted from memory on 1 of 1 customer shards: buyers too"* ]] || fail "the status hides it"
 echo "ok - a rebuild without room ends, and says that buyers are left out"
 
 budget=2147483648
@@ -48,6 +49,7 @@ node_up "$leader"
 await "a split" 120 souk_at "$other" shard split 5 > /dev/null
 await "all but the erased buyer to be back" 120 \
   evidence_is "$other" "actors == $actors and not evicted and not status['rebuilding']"
+[[ $(souk_at "$other" status) != *evicted* ]] || fail "the status still reports eviction"
 echo "ok - a larger budget brings everybody back, except who was erased"
 settled=${settled/== 6/== 7} # shards
 await_settled 1 "1, 2, 3"

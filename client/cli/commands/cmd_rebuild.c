@@ -10,6 +10,7 @@
 enum {
     REBUILD_TIMEOUT_MS = 3600 * 1000,
     REBUILD_POLL_NS = 250 * 1000 * 1000,
+    EVICTION_DEADLINE_MS = 1000,
 };
 
 /* The plural of an ActorValue; empty for none. */
@@ -60,6 +61,36 @@ static bool rebuild_left_out(const json_t *shards)
         any = any || value_text(json_array_get(shards, i), "evicted")[0] != '\0';
     }
     return any;
+}
+
+void rec_print_eviction(struct cli *cli)
+{
+    json_t *response = NULL;
+    size_t evicting = 0, rebuilding = 0;
+    bool buyers = false;
+    if (cli_rpc_within(cli, "EvidenceService/GetEvidenceStatus", EVICTION_DEADLINE_MS,
+                       json_object(), &response) != COMMAND_OK) {
+        souk_error_clear(&cli->error); /* an earlier feature level, or a shard is down */
+    }
+    const json_t *shards = json_object_get(response, "shards");
+    for (size_t i = 0; i < json_array_size(shards); i++) {
+        const json_t *shard = json_array_get(shards, i);
+        evicting += value_text(shard, "evicted")[0] != '\0';
+        rebuilding += json_is_true(json_object_get(shard, "rebuilding"));
+        buyers = buyers || strcmp(value_text(shard, "evicted"), "buyers") == 0;
+    }
+    if (evicting > 0) {
+        (void)fprintf(cli->output.data,
+                      "\nevicted from memory on %zu of %zu customer shards: %s; "
+                      "see souk rec rebuild --status\n",
+                      evicting, json_array_size(shards),
+                      buyers ? "buyers too" : "no buyers");
+    }
+    if (rebuilding > 0) {
+        (void)fprintf(cli->output.data, "customer shards that are rebuilding: %zu\n",
+                      rebuilding);
+    }
+    json_decref(response);
 }
 
 /* Asks until no shard is rebuilding or the time is over. */

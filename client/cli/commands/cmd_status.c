@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/cli/commands/rec.h"
 #include "client/cli/commands/rpc_command.h"
 #include "client/cli/core/completion.h"
 #include "client/cli/core/help.h"
@@ -212,6 +213,9 @@ enum command_exit cli_status_show(struct cli *cli, json_t *cluster,
         output_object(&cli->output, object);
         status_tables(cli, json_incref(nodes), json_incref(shards));
         status_manifest(cli, placement, short_count);
+        if (unled == 0) {
+            rec_print_eviction(cli);
+        }
         status_print_conditions(cli, conditions, nodes);
     } else {
         json_object_set(object, "conditions", conditions);

@@ -23,6 +23,8 @@ rpc_command_show rec_show_explanation;
 void rec_word_items(struct cli *cli, json_t *items, const json_t *why);
 /* Words and prints the items of a response. */
 void rec_print_items(struct cli *cli, json_t *shown, const json_t *why, bool ranked);
+/* For souk status: a line on evicted actors, and one on rebuilds, if there are any. */
+void rec_print_eviction(struct cli *cli);
 enum command_exit cli_rec(struct cli *cli);
 enum command_exit cli_rec_rebuild(struct cli *cli);
 enum command_exit cli_rec_train(struct cli *cli);
