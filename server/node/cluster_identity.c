@@ -170,11 +170,15 @@ static enum status identity_refuse_duplicate(const struct cluster *cluster,
                                              const char *witness, struct problem *problem)
 {
     const char *dir = folder_path(cluster->folder);
+    const struct directory_node *node =
+        directory_find_node(&cluster->directory, cluster->identity.node_id);
+    char id[sizeof "18446744073709551615"];
+    (void)snprintf(id, sizeof id, "%llu", (unsigned long long)cluster->identity.node_id);
     problem_set(
         problem, STATUS_ALREADY_EXISTS, "dir",
-        "node %llu is already running, as %.80s reports, so this data directory is a "
+        "node %s is already running, as %.80s reports, so this data directory is a "
         "copy. To add a node, start it on an empty directory",
-        (unsigned long long)cluster->identity.node_id, witness);
+        node != NULL && node->name[0] != '\0' ? node->name : id, witness);
     enum status status =
         file_system_replace(file_system_posix(), dir, IDENTITY_DUPLICATE_NAME,
                             slice_from_string(problem->message));

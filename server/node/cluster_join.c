@@ -123,7 +123,8 @@ enum status cluster_join_through(struct cluster *cluster, const char *address,
            sizeof identity.peer_address);
     cluster->identity = identity;
     cluster->joined = true;
-    log_event(LOG_INFO, "joined a cluster", LOG_U64("node", identity.node_id));
+    log_event(LOG_INFO, "joined a cluster", LOG_U64("node", identity.node_id),
+              LOG_STRING("name", settings->name));
     return STATUS_OK;
 }
 

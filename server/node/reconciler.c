@@ -118,7 +118,14 @@ static void reconciler_survey(struct reconciler *reconciler,
     }
 }
 
-static void reconciler_log(const struct reconciler *reconciler)
+static const char *reconciler_name(const struct directory *directory, uint64_t node_id)
+{
+    const struct directory_node *node = directory_find_node(directory, node_id);
+    return node != NULL ? node->name : "";
+}
+
+static void reconciler_log(const struct reconciler *reconciler,
+                           const struct directory *directory)
 {
     for (size_t i = 0; i < reconciler->proposal.call.decided_count; i++) {
         const struct directory_step *step = &reconciler->steps.commands[i].step;
@@ -126,13 +133,15 @@ static void reconciler_log(const struct reconciler *reconciler)
         if (status == STATUS_ETAG_MISMATCH) {
             continue; /* the directory changed first; the step is planned again */
         }
-        log_event(status != STATUS_OK || step->action == DIRECTORY_ACTION_MARK_DEAD
-                      ? LOG_WARN
-                      : LOG_INFO,
-                  "placement step", LOG_STRING("action", plan_action_name(step->action)),
-                  LOG_STRING("reason", plan_reason_name(reconciler->steps.reasons[i])),
-                  LOG_U64("shard", step->shard_id), LOG_U64("node", step->node_id),
-                  LOG_U64("from_node", step->from_node_id), LOG_STATUS(status));
+        log_event(
+            status != STATUS_OK || step->action == DIRECTORY_ACTION_MARK_DEAD ? LOG_WARN
+                                                                              : LOG_INFO,
+            "placement step", LOG_STRING("action", plan_action_name(step->action)),
+            LOG_STRING("reason", plan_reason_name(reconciler->steps.reasons[i])),
+            LOG_U64("shard", step->shard_id), LOG_U64("node", step->node_id),
+            LOG_U64("from_node", step->from_node_id), LOG_STATUS(status),
+            LOG_STRING("name", reconciler_name(directory, step->node_id)),
+            LOG_STRING("from_name", reconciler_name(directory, step->from_node_id)));
     }
 }
 
@@ -167,7 +176,7 @@ void reconciler_tick(struct reconciler *reconciler, struct moment now,
         reconciler_survey(reconciler, &reconciler->surveys[i], now, plans, directory);
     }
     if (reconciler_receive(&reconciler->proposal)) {
-        reconciler_log(reconciler);
+        reconciler_log(reconciler, directory);
     }
     if (plans && !reconciler->proposal.sent) {
         reconciler_propose(reconciler, now, directory);

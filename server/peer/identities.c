@@ -42,10 +42,12 @@ enum status peers_admit(struct peers *peers, struct presence_process process,
     if (admitted) {
         return STATUS_OK;
     }
+    char name[SPEC_LABEL_BYTES_MAX + 1];
+    peers_name_of(peers, process.node_id, name);
     return problem_set(problem, STATUS_ALREADY_EXISTS, "from_node_id",
-                       "another process is connected as node %llu; never start a copy of "
+                       "another process is connected as node %s; never start a copy of "
                        "a member's data directory",
-                       (unsigned long long)process.node_id);
+                       name);
 }
 
 bool peers_heard(struct peers *peers, struct presence_process process, bool relayed)

@@ -167,6 +167,20 @@ struct peer_link *link_current(struct peer_link *link)
     return detour != NULL ? detour : link;
 }
 
+void link_set_name(struct peer_link *link, const char *name)
+{
+    link_lock(link);
+    (void)snprintf(link->name, sizeof link->name, "%s", name);
+    link_unlock(link);
+}
+
+void link_name(struct peer_link *link, char out[static SPEC_LABEL_BYTES_MAX + 1])
+{
+    link_lock(link);
+    memcpy(out, link->name, sizeof link->name);
+    link_unlock(link);
+}
+
 void link_set_address(struct peer_link *link, const char *address)
 {
     link_lock(link);

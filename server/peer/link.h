@@ -63,6 +63,9 @@ void link_free(struct peer_link *link);
  * opens nothing any more. Not on the client's thread. */
 void link_close(struct peer_link *link);
 uint64_t link_node_id(const struct peer_link *link);
+/* What the log calls the node. */
+void link_set_name(struct peer_link *link, const char *name);
+void link_name(struct peer_link *link, char out[static SPEC_LABEL_BYTES_MAX + 1]);
 /* Where the node is reached from now on. */
 void link_set_address(struct peer_link *link, const char *address);
 void link_address(struct peer_link *link,

@@ -30,6 +30,7 @@ struct peer_link {
     pthread_mutex_t lock;
     pthread_cond_t ended;
     char address[DIRECTORY_ADDRESS_BYTES_MAX + 1];
+    char name[SPEC_LABEL_BYTES_MAX + 1]; /* for the log; may be empty */
     bool stale; /* the channel is to be replaced, once it has no streams */
     bool closing;
     bool told_connected;

@@ -31,7 +31,7 @@ static void link_tell_connected(struct peer_link *link)
     }
     metric_gauge_add(METRIC_PEERS_CONNECTED, connected ? 1 : -1);
     log_event(LOG_INFO, connected ? "connected to a node" : "lost a node",
-              LOG_U64("node", link->options.node_id),
+              LOG_U64("node", link->options.node_id), LOG_STRING("name", link->name),
               LOG_STRING("address", link->address));
 }
 
@@ -120,7 +120,7 @@ static void link_tell_refused(struct peer_link *link, const struct rpc_status *s
     if (refused && !link->told_refused && !link->closing) {
         link->told_refused = true;
         log_event(LOG_WARN, "a node refuses this one",
-                  LOG_U64("node", link->options.node_id),
+                  LOG_U64("node", link->options.node_id), LOG_STRING("name", link->name),
                   LOG_STRING("address", link->address), LOG_STATUS(status->status),
                   LOG_STRING("why", status->message != NULL ? status->message : ""));
     }

@@ -119,11 +119,13 @@ static void paths_steer(struct peers *peers, size_t at, struct detour_view view,
     view.relay_failed = relayed.failed;
     struct detour_step step = detour_next(&detour->state, &view, now_us);
     if (detour->state.diverted != was_diverted) {
+        char name[SPEC_LABEL_BYTES_MAX + 1];
+        link_name(direct, name);
         link_divert(direct, was_diverted ? NULL : detour->link);
         log_event(was_diverted ? LOG_INFO : LOG_WARN,
                   was_diverted ? "traffic to a node is no longer relayed"
                                : "a node is unreachable; relaying through another",
-                  LOG_U64("node", link_node_id(direct)),
+                  LOG_U64("node", link_node_id(direct)), LOG_STRING("name", name),
                   LOG_U64("relay", was_diverted ? 0 : detour->state.relay_node_id));
     }
     if (step.redirect) {

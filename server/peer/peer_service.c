@@ -257,6 +257,22 @@ static void talk_open(struct rpc_stream *stream, void *context)
     window_updates_delay(stream);
 }
 
+/* While a node is down or starting, the others keep trying, also for a relay to it. */
+static void talk_log_refusal(struct peers *peers, const struct peers_greeting *greeting,
+                             const struct problem *problem)
+{
+    char name[SPEC_LABEL_BYTES_MAX + 1] = "";
+    if (atomic_load(&peers->open) &&
+        peers_same_cluster(&peers->identity, greeting->cluster_id)) {
+        peers_name_of(peers, greeting->from_node_id, name);
+    }
+    log_event(greeting->relayed || problem->status == STATUS_DRAINING ? LOG_DEBUG
+                                                                      : LOG_INFO,
+              "a node was refused", LOG_U64("node", greeting->from_node_id),
+              LOG_STRING("name", name), LOG_STRING("address", greeting->peer_address),
+              LOG_STATUS(problem->status), LOG_STRING("why", problem->message));
+}
+
 static void talk_greet(struct talk *talk, const PB(TalkRequest) * message)
 {
     PB(TalkResponse) response = SOUK__INTERNAL__V1__TALK_RESPONSE__INIT;
@@ -287,10 +303,7 @@ static void talk_greet(struct talk *talk, const PB(TalkRequest) * message)
         .relayed = hello->relay_node_id != 0,
     };
     if (peers_check_greeting(talk->peers, &greeting, &problem) != STATUS_OK) {
-        /* While a node is down, the others keep asking for a relay to it. */
-        log_event(greeting.relayed ? LOG_DEBUG : LOG_INFO, "a node was refused",
-                  LOG_U64("node", greeting.from_node_id), LOG_STATUS(problem.status),
-                  LOG_STRING("why", problem.message));
+        talk_log_refusal(talk->peers, &greeting, &problem);
         talk_refuse(talk, &problem);
         return;
     }

@@ -191,7 +191,13 @@ static void peers_follow_directory(struct peers *peers)
         }
     }
     for (size_t i = 0; i < peers->link_count; i++) {
-        bool stays = peers_node_stays(peers, link_node_id(peers->links[i]));
+        uint64_t node_id = link_node_id(peers->links[i]);
+        const struct directory_node *node = directory_find_node(directory, node_id);
+        bool stays = peers_node_stays(peers, node_id);
+        if (node != NULL) {
+            link_set_name(peers->links[i], node->name);
+            link_set_name(peers->detours[i].link, node->name);
+        }
         if (!stays) {
             link_set_address(peers->links[i], ""); /* cut, and not opened again */
         }
@@ -488,10 +494,11 @@ enum status peers_check_greeting(struct peers *peers,
                            "souk cluster status");
     }
     if (greeting->to_node_id != identity->node_id) {
+        char wanted[SPEC_LABEL_BYTES_MAX + 1], own[SPEC_LABEL_BYTES_MAX + 1];
+        peers_name_of(peers, greeting->to_node_id, wanted);
+        peers_name_of(peers, identity->node_id, own);
         return problem_set(problem, STATUS_UNREACHABLE, "to_node_id",
-                           "node %llu is looked for, and this is node %llu",
-                           (unsigned long long)greeting->to_node_id,
-                           (unsigned long long)identity->node_id);
+                           "node %s is looked for, and this is node %s", wanted, own);
     }
     if (greeting->settings_digest != identity->settings_digest) {
         return problem_set(

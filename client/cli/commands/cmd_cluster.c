@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "client/cli/commands/node_names.h"
 #include "shard/base/feature_level.h"
 
 static bool number_is_valid(struct cli *cli, const char *what, const char *text)
@@ -44,6 +45,21 @@ static json_t *with_arguments(const struct cli *cli, json_t *shown)
     }
     json_object_update(object, shown);
     return object;
+}
+
+static void add_node_name(json_t *object, const json_t *nodes, long long node_id)
+{
+    const char *name = node_names_find(nodes, node_id);
+    if (name != NULL) {
+        output_text(object, "node_name", name);
+    }
+}
+
+static void name_replicas(struct cli *cli, json_t *replicas)
+{
+    json_t *nodes = node_names_fetch(cli);
+    node_names_add(cli, nodes, replicas);
+    json_decref(nodes);
 }
 
 enum command_exit cluster_show_init(struct cli *cli, json_t *shown,
@@ -105,10 +121,10 @@ static const char *removal_risk(const json_t *shard, int64_t node_id)
 
 /* `shard_id` 0 stands for all shards. Returns COMMAND_OK if the removal may go ahead. */
 static enum command_exit removal_confirm(struct cli *cli, long long shard_id,
-                                         long long node_id)
+                                         long long node_id, const char *label)
 {
     json_t *cluster = NULL;
-    char warning[192] = "";
+    char warning[256] = "";
     enum command_exit result =
         cli_rpc(cli, "ClusterService/GetCluster", json_object(), &cluster);
     const json_t *shards = json_object_get(cluster, "shards");
@@ -116,8 +132,8 @@ static enum command_exit removal_confirm(struct cli *cli, long long shard_id,
         const char *risk = removal_risk(json_array_get(shards, i), node_id);
         long long id = field_number(json_array_get(shards, i), "shard_id");
         if (risk != NULL && (shard_id == 0 || shard_id == id)) {
-            snprintf(warning, sizeof warning, "node %lld works, and shard %lld %s",
-                     node_id, id, risk);
+            snprintf(warning, sizeof warning, "node %s works, and shard %lld %s", label,
+                     id, risk);
         }
     }
     json_decref(cluster);
@@ -134,28 +150,58 @@ static enum command_exit removal_confirm(struct cli *cli, long long shard_id,
                : cli_problem(cli, "nothing was removed");
 }
 
-enum command_exit cli_cluster_remove(struct cli *cli)
+/* `nodes` were read before the removal, which takes the name away. */
+static enum command_exit removal_send_node(struct cli *cli, const json_t *nodes)
+{
+    json_t *response = NULL;
+    json_t *request =
+        json_pack("{s:o}", "node_id", json_sprintf("%llu", number_at(cli, 0)));
+    enum command_exit result =
+        cli_rpc(cli, cli->line.command->rpc->method, request, &response);
+    if (result == COMMAND_OK) {
+        json_t *object = with_arguments(cli, response);
+        add_node_name(object, nodes, number_at(cli, 0));
+        output_object(&cli->output, object);
+    }
+    json_decref(response);
+    return result;
+}
+
+static enum command_exit removal_run(struct cli *cli)
 {
     json_t *request = json_object();
     size_t last = cli->line.argument_count - 1;
     enum command_exit result = rpc_command_bind(cli, cli->line.command->rpc, request);
     json_decref(request);
-    if (result == COMMAND_OK && !cli_switch(cli, "yes")) {
-        result =
-            removal_confirm(cli, last > 0 ? number_at(cli, 0) : 0, number_at(cli, last));
+    if (result != COMMAND_OK) {
+        return result;
     }
-    return result == COMMAND_OK ? rpc_command_main(cli) : result;
+    json_t *nodes = node_names_fetch(cli);
+    const char *name = node_names_find(nodes, number_at(cli, last));
+    if (!cli_switch(cli, "yes")) {
+        result =
+            removal_confirm(cli, last > 0 ? number_at(cli, 0) : 0, number_at(cli, last),
+                            name != NULL ? name : cli_argument(cli, last));
+    }
+    if (result == COMMAND_OK) {
+        result = last > 0 ? rpc_command_main(cli) : removal_send_node(cli, nodes);
+    }
+    json_decref(nodes);
+    return result;
 }
 
-enum command_exit cluster_show_removed(struct cli *cli, json_t *shown,
-                                       const json_t *response)
+enum command_exit cli_cluster_remove(struct cli *cli)
 {
-    (void)response;
-    output_object(&cli->output, with_arguments(cli, shown));
-    return COMMAND_OK;
+    return node_names_run(cli, removal_run);
 }
 
 /* --- Shards --------------------------------------------------------------------------- */
+
+enum command_exit cli_shard_change(struct cli *cli)
+{
+    return cli->line.argument_count > 1 ? node_names_run(cli, rpc_command_main)
+                                        : rpc_command_main(cli);
+}
 
 enum command_exit shard_show_change(struct cli *cli, json_t *shown,
                                     const json_t *response)
@@ -195,6 +241,7 @@ enum command_exit shard_show_verified(struct cli *cli, json_t *shown,
                                       const json_t *response)
 {
     json_t *object = with_arguments(cli, shown);
+    name_replicas(cli, json_object_get(object, "replicas"));
     view_print_member(&cli->output, &replica_digest_view, "replicas", object);
     json_decref(object);
     shard_tell_verdict(json_object_get(shown, "replicas"), field_flag(response, "agree"));
@@ -245,7 +292,11 @@ enum command_exit shard_show_status(struct cli *cli, json_t *shown,
                     : field_is(replica, "role", "learner") ? "learner"
                                                            : "follower");
         json_object_del(replica, "leader");
+        if (cli->output.format == OUTPUT_TABLE && replica_lag_is_unknown(replica)) {
+            output_text(replica, "lag", "?");
+        }
     }
+    name_replicas(cli, replicas);
     output_rows(&cli->output, "replicas", columns, json_incref(replicas),
                 with_keys(shard, keys));
     if (!field_flag(shard, "from_leader")) {
@@ -266,7 +317,11 @@ enum command_exit node_show(struct cli *cli, json_t *shown, const json_t *respon
                            "for good: souk cluster remove-node %lld",
                            node_id, cli->address, number_at(cli, 0));
     }
-    json_t *object = json_pack("{s:I,s:s}", "node_id", node_id, "address", cli->address);
+    json_t *object = json_pack("{s:I}", "node_id", node_id);
+    json_t *nodes = node_names_fetch(cli);
+    add_node_name(object, nodes, node_id);
+    json_decref(nodes);
+    output_text(object, "address", cli->address);
     json_object_update(object, shown);
     json_object_del(object, "metrics");
     if (cli->output.format == OUTPUT_TABLE) {
@@ -295,7 +350,7 @@ static enum command_exit node_ask(struct cli *cli, const char *address)
     return result;
 }
 
-enum command_exit cli_node(struct cli *cli)
+static enum command_exit node_run(struct cli *cli)
 {
     json_t *cluster = NULL;
     enum command_exit result =
@@ -314,4 +369,9 @@ enum command_exit cli_node(struct cli *cli)
     }
     json_decref(cluster);
     return result;
+}
+
+enum command_exit cli_node(struct cli *cli)
+{
+    return node_names_run(cli, node_run);
 }

@@ -10,7 +10,6 @@ binding_reader bind_cluster_number;
 
 rpc_command_show cluster_show_finalized;
 rpc_command_show cluster_show_init;
-rpc_command_show cluster_show_removed;
 rpc_command_show node_show;
 rpc_command_show shard_show_change;
 rpc_command_show shard_show_status;
@@ -19,6 +18,7 @@ rpc_command_check shard_check_status;
 
 /* Removes a node or a replica, after a confirmation if that is risky. */
 enum command_exit cli_cluster_remove(struct cli *cli);
+enum command_exit cli_shard_change(struct cli *cli);
 enum command_exit cli_node(struct cli *cli);
 
 #endif

@@ -45,4 +45,7 @@ extern const struct view answer_view, ranking_view, explanation_view, derivation
 /* views_ranker.c */
 extern const struct view ranker_view, ranker_training_view, ranker_evaluation_view;
 
+/* It has confirmed no entry to this leader, so its lag is just the leader's log index. */
+bool replica_lag_is_unknown(const json_t *replica);
+
 #endif

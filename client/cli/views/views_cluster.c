@@ -50,15 +50,24 @@ static void format_evidence(const struct view_cell *cell)
     }
 }
 
+bool replica_lag_is_unknown(const json_t *replica)
+{
+    return field_number(replica, "lag") > 0 &&
+           field_number(replica, "durable_index") == 0;
+}
+
 /* The lag of the slowest replica. */
 static void format_lag(const struct view_cell *cell)
 {
     int64_t lag = 0;
+    bool unknown = false;
     for (size_t i = 0; i < json_array_size(cell->value); i++) {
         int64_t one = field_number(json_array_get(cell->value, i), "lag");
         lag = one > lag ? one : lag;
+        unknown = unknown || replica_lag_is_unknown(json_array_get(cell->value, i));
     }
-    view_set(cell, json_integer(lag));
+    view_set(cell, unknown && cell->output->format == OUTPUT_TABLE ? json_string("?")
+                                                                   : json_integer(lag));
 }
 
 /* "1 2 3(learns)". */

@@ -48,6 +48,7 @@ static void change_refuse(struct cluster_change *change, enum status status)
 {
     const struct directory_command *command = &change->command;
     unsigned long long node = command->node_id, shard = command->shard_id;
+    const struct node_label label = service_node_label(change->edge.service, node);
     struct problem problem;
     problem_set(&problem, status, "", "%s", status_text(status));
     switch ((int)status) {
@@ -63,20 +64,22 @@ static void change_refuse(struct cluster_change *change, enum status status)
                         node);
         } else {
             problem_set(&problem, status, "node_id",
-                        "no node %llu, or no replica of shard %llu there; souk cluster "
+                        "no node %s, or no replica of shard %llu there; souk cluster "
                         "status lists them",
-                        node, shard);
+                        label.text, shard);
         }
         break;
     case STATUS_INVALID:
         if (shard == DIRECTORY_SHARD_ID) {
             problem_set(&problem, status, "shard_id",
                         "every node has a replica of the directory; to take it from node "
-                        "%llu: souk cluster remove-node %llu",
-                        node, node);
+                        "%s: souk cluster remove-node %s",
+                        label.text, label.text);
         } else {
-            problem_set(&problem, status, "node_id",
-                        "a shard would be left with no replica; add one elsewhere first");
+            problem_set(
+                &problem, status, "node_id",
+                "node %s has the only replica of a shard; add one elsewhere first",
+                label.text);
         }
         break;
     default:

@@ -48,8 +48,8 @@ static const struct command rows[] = {
      {{"port", "N", "local port; 0 picks a free one (0)"}}, cli_console},
 
     {"node", "NODE", 1, 1, "show the metrics of one node",
-     "Queries the node directly, at the address shown by souk cluster status. A histogram is shown as\n"
-     "its count and mean.\n",
+     "NODE is a name or an id. Queries the node directly, at the address shown by souk cluster status.\n"
+     "A histogram is shown as its count and mean.\n",
      "  souk node 2\n  souk node 2 -o json | jq '.metrics[] | select(.name == \"souk_replica_lag_entries\")'\n",
      {{NULL, NULL, NULL}},
      RPC_WITH(cli_node, "ClusterService/GetNodeActivity", NULL, &node_activity_view, .show = node_show)},
@@ -98,14 +98,16 @@ static const struct command rows[] = {
      "  souk cluster rotate-secret\n", {{NULL, NULL, NULL}},
      RPC("SecretService/RotateSecret")},
     {"cluster status", "", 0, 0, "show nodes and each shard's leader and followers",
-     "Same as souk status. LAG is the number of log entries by which the slowest replica is behind.\n",
+     "Same as souk status. LAG is the number of log entries by which the slowest replica is behind,\n"
+     "or ? while a replica has confirmed none to the leader.\n",
      "  souk cluster status\n  souk cluster status -o json | jq '.shards[].replicas'\n", {{NULL, NULL, NULL}},
      RPC("ClusterService/GetCluster", NULL, &cluster_view, .show = cli_status_show)},
     {"cluster remove-node", "NODE", 1, 1, "remove a node and its replicas permanently",
-     "Its replicas leave once the others form a quorum without them. To replace a node that lost its\n"
-     "data directory, join a new node with an empty directory, then remove the old one.\n",
-     "  souk cluster remove-node 3\n", {{"yes", NULL, "skip the confirmation, even if one replica or no majority would remain"}},
-     RPC_WITH(cli_cluster_remove, "ClusterService/RemoveNode", .arguments = {NODE}, .show = cluster_show_removed)},
+     "NODE is a name or an id. Its replicas leave once the others form a quorum without them. To\n"
+     "replace a node that lost its data directory, join a new node with an empty directory. Under the\n"
+     "same --name it takes the old one's place; otherwise remove the old one.\n",
+     "  souk cluster remove-node n3\n  souk cluster remove-node 3\n", {{"yes", NULL, "skip the confirmation, even if one replica or no majority would remain"}},
+     RPC_WITH(cli_cluster_remove, "ClusterService/RemoveNode", .arguments = {NODE})},
 
     {"backup", "", 0, 0, "create and verify backups", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"backup create", "DIR|-", 1, 1, "back up the running cluster to a directory or to standard output",
@@ -156,14 +158,14 @@ static const struct command rows[] = {
      "  souk shard status 1\n", {{NULL, NULL, NULL}},
      RPC("ClusterService/GetCluster", NULL, &cluster_view, .check = shard_check_status, .show = shard_show_status)},
     {"shard transfer", "SHARD [NODE]", 1, 2, "transfer a shard's leadership to another node",
-     "Without NODE, picks the most up-to-date replica.\n",
+     "NODE is a name or an id. Without it, picks the most up-to-date replica.\n",
      "  souk shard transfer 1 2\n", {{NULL, NULL, NULL}},
-     RPC("ClusterService/TransferLeader", .arguments = {SHARD, NODE}, .show = shard_show_change)},
+     RPC_WITH(cli_shard_change, "ClusterService/TransferLeader", .arguments = {SHARD, NODE}, .show = shard_show_change)},
     {"shard add-replica", "SHARD NODE", 2, 2, "add a replica of a shard on a node",
      "The replica starts as a learner and becomes a voter once it has caught up. Follow its progress\n"
      "with souk cluster status.\n",
      "  souk shard add-replica 1 3\n", {{NULL, NULL, NULL}},
-     RPC("ClusterService/AddReplica", NULL, &replica_change_view, .arguments = {SHARD, NODE}, .show = shard_show_change)},
+     RPC_WITH(cli_shard_change, "ClusterService/AddReplica", NULL, &replica_change_view, .arguments = {SHARD, NODE}, .show = shard_show_change)},
     {"shard remove-replica", "SHARD NODE", 2, 2, "remove a shard's replica from a node",
      "The replica serves until the others form a quorum without it. The node then deletes its data and\n"
      "forwards requests. A node without a replica of a customer shard lacks that shard's popularity\n"
