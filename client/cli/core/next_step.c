@@ -165,6 +165,8 @@ static const char *next_when_missing(const char *path, const char *field)
            : next_field_is(field, "segment")        ? "souk merchandising get"
            : strstr(field, "content_slots") != NULL ? "souk merchandising get"
            : next_field_is(field, "placement")      ? "souk rec --help   lists placements"
+           : next_path_begins(path, "delivery ") && next_field_is(field, "reference")
+               ? "souk delivery list"
            : next_field_is(field, "answer_id")
                ? "souk rec ... --explain   explains an answer as it is given"
            : next_path_begins(path, "hold ") && !next_field_is(field, "sku_id")

@@ -63,6 +63,8 @@ TEST(next_step, names_the_list_of_what_is_missing)
     EXPECT(
         strstr(after("hold create A:1", SOUK_NOT_FOUND, "NOT_FOUND", "lines[0].sku_id"),
                "souk sku put A makes one") != NULL);
+    EXPECT_STRING(after("delivery receive PO", SOUK_NOT_FOUND, "NOT_FOUND", "reference"),
+                  "souk delivery list");
     EXPECT_STRING(after("segment members gold", SOUK_NOT_FOUND, "NOT_FOUND", "segment"),
                   "souk merchandising get");
     EXPECT_STRING(
