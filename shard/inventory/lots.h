@@ -75,6 +75,14 @@ int64_t lots_included_adjustment(const struct inventory *inventory,
                                  const struct level_row *level, int64_t occurred_ms,
                                  int64_t delta);
 
+/* --- lot_early.c: units that leave `incoming` before they are reported to be there -------------- */
+/* That of `incoming`; 0 for a SKU without lots. */
+int64_t lots_deficit(const struct level_row *level);
+/* After a write, with the deficit from before it. `to` is where a move has put the units. */
+void lots_follow_deficit(struct inventory *inventory, const struct level_row *level,
+                         const struct level_row *to, const struct level_change *change,
+                         int64_t before);
+
 /* --- lot_check.c: before a change that names units. False: refused in `out`. ------------------- */
 bool lots_check_adjust(struct inventory *inventory, struct sku_row *sku,
                        const struct inventory_stock_adjust *command,

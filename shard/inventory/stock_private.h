@@ -38,6 +38,7 @@ wide level_preorder_supply(const struct level_row *level, struct slice channel,
  * taken off. */
 wide level_room(const struct level_row *level, struct slice channel,
                 bool allow_backorder);
+struct lot_swap;
 struct level_change {
     enum stock_reason reason;
     struct slice reference;
@@ -52,9 +53,12 @@ struct level_change {
     struct slice shipped_from; /* the location, for a return or an undone shipment */
     /* lots_included, at the level and at the destination of a move. */
     int64_t included[2];
-    bool writes_off;    /* an adjustment that lowers on_hand, and is included */
-    bool on_hand_stays; /* as of inventory_order */
-    bool transfer;      /* of incoming units in no delivery, it prefers those with lots */
+    int64_t repaid; /* of lots_deficit, where the units arrive; set by the write */
+    const struct lot_swap *swap; /* all that the write does; may be NULL */
+    enum stock_bucket to_bucket; /* of a move; else 0 */
+    bool writes_off;             /* an adjustment that lowers on_hand, and is included */
+    bool on_hand_stays;          /* as of inventory_order */
+    bool transfer; /* of incoming units in no delivery, it prefers those with lots */
     struct slice
         packing_list; /* what leaves `incoming`, if it is off its delivery already */
 };

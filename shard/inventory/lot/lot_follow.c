@@ -212,11 +212,15 @@ static void run_write(struct lot_run *run, struct lot_place *order, bool ships)
         run_begin(run, run->places[0]->level, ships);
     run->whole.after[STOCK_BUCKET_ON_HAND] += surplus[0];
     run->whole.to.after[STOCK_BUCKET_ON_HAND] += surplus[1];
+    /* Units that pay off a deficit are incoming until lots_follow_deficit takes them. */
+    int64_t *arrived = run->places[1] != NULL ? run->whole.to.after : run->whole.after;
+    arrived[STOCK_BUCKET_INCOMING] += run->change->repaid;
     ends_add(run->places[0], run->whole.before, run->whole.after, &sources, &sinks);
     if (run->places[1] != NULL) {
         ends_add(run->places[1], run->whole.to.before, run->whole.to.after, &sources,
                  &sinks);
     }
+    arrived[STOCK_BUCKET_INCOMING] -= run->change->repaid;
     run_flows(run, &sources, &sinks, (struct lot_end){order, STOCK_BUCKET_ON_HAND, 0});
     if (ships) {
         run_ship_deducted(run, order,
@@ -237,7 +241,8 @@ void lots_follow(struct inventory *inventory, struct level_row *level,
                  const struct level_change *change)
 {
     bool ships = change->reason == STOCK_REASON_FULFIL && order_id_given(change->hold_id);
-    if (!ships && to == NULL && change->included[0] == 0 &&
+    if (!ships && to == NULL && change->included[0] == 0 && change->repaid == 0 &&
+        change->swap == NULL &&
         memcmp(movement->before, movement->after, LOT_CONDITIONS_END * sizeof(int64_t)) ==
             0) {
         level_note(inventory, level->sku, movement);
@@ -256,7 +261,9 @@ void lots_follow(struct inventory *inventory, struct level_row *level,
     run.places[0] = lot_place_get(inventory, run.book, level->location->node.id);
     run.places[1] =
         to != NULL ? lot_place_get(inventory, run.book, to->location->node.id) : NULL;
-    if (change->writes_off && lot_guess_is_deep(inventory, level)) {
+    if (change->swap != NULL) {
+        lot_early_swap(&run, change->swap);
+    } else if (change->writes_off && lot_guess_is_deep(inventory, level)) {
         run_write_off_late(&run, lot_guessed_find(inventory, level));
         memcpy(run.piece.after, movement->after, sizeof movement->after);
     } else {

@@ -2,7 +2,8 @@
 /*
  * A SKU's book has places, a place has lots, and a lot has units in four conditions. A place is a level, or what
  * an order has shipped from one: shipping moves units there, and a return moves them back. Each level may
- * have a further place, for what absolute values have guessed to be gone.
+ * have two further places: for what absolute values have guessed to be gone, and for what has left `incoming`
+ * too early (lot_early.c).
  *
  * A condition is named by its bucket. ON_HAND stands for the sound units.
  */
@@ -16,6 +17,7 @@ enum {
     LOT_ORDER_PREFIX_BYTES = 17,
     LOT_ORDER_ID_BYTES = LOT_ORDER_PREFIX_BYTES + INVENTORY_ID_BYTES_MAX,
     LOT_GUESSED_TAG = 1, /* before the location's id, in that of the guessed place */
+    LOT_EARLY_TAG = 2,
 };
 
 struct lot_book {
@@ -31,7 +33,7 @@ struct lot_place {
     struct list dirty;
     struct heap_node shipped;
     struct lot_book *book;
-    struct level_row *level; /* NULL: an order, or guessed */
+    struct level_row *level; /* NULL: an order, guessed or early */
     int64_t ship_ms;         /* an order's last shipment; the first guess */
     struct lot **lots;       /* by lot_compare */
     size_t count;
@@ -77,6 +79,9 @@ struct lot_place *lot_place_find(const struct inventory *inventory,
                                  const struct lot_book *book, struct slice id);
 struct lot_place *lot_place_get(struct inventory *inventory, struct lot_book *book,
                                 struct slice id);
+/* Of one of the level's further places. */
+struct slice lot_tagged_id(uint8_t tag, const struct level_row *level,
+                           uint8_t out[1 + INVENTORY_ID_BYTES_MAX]);
 /* NULL: it has none, or none that is recent. */
 struct lot_place *lot_guessed_find(const struct inventory *inventory,
                                    const struct level_row *level);

@@ -99,7 +99,8 @@ static enum status place_load(struct inventory *inventory, struct lot_book *book
     lot_place_schedule(inventory, place);
     if (place->level == NULL) {
         bool of_order = id.size >= LOT_ORDER_PREFIX_BYTES && id.data[0] == 0;
-        return of_order || id.data[0] == LOT_GUESSED_TAG ? STATUS_OK : STATUS_CHECKSUM;
+        bool tagged = id.data[0] == LOT_GUESSED_TAG || id.data[0] == LOT_EARLY_TAG;
+        return of_order || tagged ? STATUS_OK : STATUS_CHECKSUM;
     }
     lot_conditions(place->level->buckets, expected);
     for (unsigned c = 1; c < LOT_CONDITIONS_END; c++) {

@@ -61,6 +61,16 @@ void lot_flow_take_lot(struct lot_run *run, struct lot_flow *flow, struct lot *l
 void lot_flow_take_any(struct lot_run *run, struct lot_flow *flow, bool first_pass);
 void lot_flow_run(struct lot_run *run, struct lot_flow flow);
 
+/* --- lot_early.c ------------------------------------------------------------------------------ */
+/* Incoming units of `lot`, at any level, replace as many placeholders at the level that is written. */
+struct lot_swap {
+    struct lot *lot;
+    struct lot *placeholders;
+    enum stock_bucket condition; /* of those */
+    int64_t units;
+};
+void lot_early_swap(struct lot_run *run, const struct lot_swap *swap);
+
 /* --- lot_guess.c ------------------------------------------------------------------------------ */
 /* Gives the level back what values took: the units that the change names, then the last that they took. */
 void lot_guess_undo(struct lot_run *run, struct lot_place *guessed, int64_t units);

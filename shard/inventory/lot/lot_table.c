@@ -266,11 +266,11 @@ static void place_free(struct inventory *inventory, struct lot_place *place, boo
     free(place);
 }
 
-static struct slice guessed_id(const struct level_row *level,
-                               uint8_t out[1 + INVENTORY_ID_BYTES_MAX])
+struct slice lot_tagged_id(uint8_t tag, const struct level_row *level,
+                           uint8_t out[1 + INVENTORY_ID_BYTES_MAX])
 {
     const struct slice location_id = level->location->node.id;
-    out[0] = LOT_GUESSED_TAG;
+    out[0] = tag;
     memcpy(out + 1, location_id.data, location_id.size);
     return slice_of(out, 1 + location_id.size);
 }
@@ -279,8 +279,9 @@ struct lot_place *lot_guessed_find(const struct inventory *inventory,
                                    const struct level_row *level)
 {
     uint8_t bytes[1 + INVENTORY_ID_BYTES_MAX];
-    struct lot_place *place = lot_place_find(inventory, lot_book(inventory, level->sku),
-                                             guessed_id(level, bytes));
+    struct lot_place *place =
+        lot_place_find(inventory, lot_book(inventory, level->sku),
+                       lot_tagged_id(LOT_GUESSED_TAG, level, bytes));
     return place != NULL && inventory->log_ms - LEVEL_HISTORY_KEEP_MS < place->ship_ms
                ? place
                : NULL;
@@ -291,14 +292,15 @@ struct lot_place *lot_guessed_get(struct inventory *inventory,
 {
     uint8_t bytes[1 + INVENTORY_ID_BYTES_MAX];
     struct lot_book *book = lot_book(inventory, level->sku);
-    struct lot_place *place = lot_place_find(inventory, book, guessed_id(level, bytes));
+    struct lot_place *place =
+        lot_place_find(inventory, book, lot_tagged_id(LOT_GUESSED_TAG, level, bytes));
     if (place != NULL && inventory->log_ms - GUESSED_JOIN_MS < place->ship_ms) {
         return place;
     }
     if (place != NULL) {
         place_free(inventory, place, true);
     }
-    place = lot_place_get(inventory, book, guessed_id(level, bytes));
+    place = lot_place_get(inventory, book, lot_tagged_id(LOT_GUESSED_TAG, level, bytes));
     place->ship_ms = inventory->log_ms;
     return place;
 }

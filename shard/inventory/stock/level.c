@@ -183,20 +183,24 @@ static void level_record_lots(struct inventory *inventory, struct level_row *lev
 
 static void level_record(struct inventory *inventory, struct level_row *level,
                          struct level_row *to, struct inventory_movement *movement,
-                         const struct level_change *change)
+                         const struct level_change *change, int64_t repaid)
 {
     int64_t fall =
         level->buckets[STOCK_BUCKET_INCOMING] - movement->after[STOCK_BUCKET_INCOMING];
-    if (fall > 0 && change->packing_list.size == 0) {
-        struct level_change listed = *change;
-        struct buffer taken = {0};
-        delivery_follow(inventory, level, fall, change, &taken);
-        listed.packing_list = buffer_slice(&taken);
-        level_record_lots(inventory, level, to, movement, &listed);
-        buffer_close(&taken);
-    } else {
+    bool unlisted = fall > 0 && change->packing_list.size == 0;
+    if (!unlisted && repaid <= 0) {
         level_record_lots(inventory, level, to, movement, change);
+        return;
     }
+    struct level_change whole = *change;
+    struct buffer taken = {0};
+    whole.repaid = repaid > 0 ? repaid : 0;
+    if (unlisted) {
+        delivery_follow(inventory, level, fall, change, &taken);
+        whole.packing_list = buffer_slice(&taken);
+    }
+    level_record_lots(inventory, level, to, movement, &whole);
+    buffer_close(&taken);
 }
 
 /* Tells the level's backorders of a change that is about to happen. */
@@ -248,7 +252,9 @@ void level_write(struct inventory *inventory, struct level_row *level,
     movement = level_movement(inventory, level, change);
     memcpy(movement.before, level->buckets, sizeof movement.before);
     memcpy(movement.after, buckets, sizeof movement.after);
-    if (level->sku->lots != SKU_LOTS_NONE) {
+    bool has_lots = level->sku->lots != SKU_LOTS_NONE;
+    int64_t deficit = has_lots ? lots_deficit(level) : 0;
+    if (has_lots) {
         lots_widen(inventory, level, movement.after, change);
     }
     /* A change of only the deficit is in the ledger too, with its reference and its lot. */
@@ -257,12 +263,16 @@ void level_write(struct inventory *inventory, struct level_row *level,
         memcmp(level->buckets, movement.after, sizeof level->buckets) == 0) {
         return;
     }
-    level_record(inventory, level, NULL, &movement, change);
+    level_record(inventory, level, NULL, &movement, change,
+                 has_lots ? deficit - lots_deficit(level) : 0);
     if (level->allotments != NULL && level_change_by_hold(change)) {
         allot_follow(level, movement.after, change->channel);
     }
     level_remember(inventory, level, movement.after, change);
     level_become(inventory, level, movement.after, &movement);
+    if (has_lots) {
+        lots_follow_deficit(inventory, level, level, change, deficit);
+    }
 }
 
 void level_write_pair(struct inventory *inventory, const struct level_target *from,
@@ -276,13 +286,17 @@ void level_write_pair(struct inventory *inventory, const struct level_target *fr
     movement.to.location_id = to->level->location->node.id;
     memcpy(movement.to.before, to->level->buckets, sizeof movement.to.before);
     memcpy(movement.to.after, to->buckets, sizeof movement.to.after);
+    const int64_t deficits[] = {lots_deficit(from->level), lots_deficit(to->level)};
     (void)level_date_changes(inventory, from->level, movement.after, change);
     (void)level_date_changes(inventory, to->level, movement.to.after, change);
-    level_record(inventory, from->level, to->level, &movement, change);
+    level_record(inventory, from->level, to->level, &movement, change,
+                 deficits[1] - lots_deficit(to->level));
     level_remember(inventory, from->level, movement.after, change);
     level_remember(inventory, to->level, movement.to.after, change);
     level_become(inventory, from->level, movement.after, &movement);
     level_become(inventory, to->level, movement.to.after, &movement);
+    lots_follow_deficit(inventory, from->level, to->level, change, deficits[0]);
+    lots_follow_deficit(inventory, to->level, to->level, change, deficits[1]);
 }
 
 int64_t level_occurred_ms(const struct level_row *level, uint64_t source)

@@ -173,6 +173,7 @@ void stock_move(struct inventory *inventory, const struct inventory_stock_move *
                                   .trace = command->trace,
                                   .expire_ms = command->expire_ms,
                                   .occurred_ms = command->occurred_ms,
+                                  .to_bucket = command->to_bucket,
                                   .transfer = true};
     bool same = slice_equal(command->location_id, command->to_location_id);
     int64_t room;
