@@ -62,6 +62,10 @@ static const struct {
     {STATUS_SKU_IN_USE, INVENTORY_FIELD_KIT,
      "a SKU with stock or open holds cannot become a kit; bring its levels to 0 "
      "first"},
+    {STATUS_SKU_UNTRACKED, INVENTORY_FIELD_LINES,
+     "a SKU has become untracked or a kit since it shipped, so no stock can take its "
+     "units back; make it a tracked SKU again, return them as lost, or list the other "
+     "lines"},
     {STATUS_SKU_UNTRACKED, INVENTORY_FIELD_KIT,
      "a kit has no stock of its own; change that of its parts"},
     {STATUS_NOT_FOUND, INVENTORY_FIELD_KIT,

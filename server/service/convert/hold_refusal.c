@@ -145,7 +145,7 @@ void hold_refusal_explain(const struct inventory_command *command,
                outcome->field == INVENTORY_FIELD_SKU_ID && unships(&command->order)) {
         problem_set(problem, bare.status, bare.field,
                     "the shipment cannot be undone, because a SKU of it has since been "
-                    "deleted, or become untracked or a kit; list the other lines");
+                    "deleted; list the other lines");
     } else if (outcome->line >= line_count(command)) {
         return;
     } else if (outcome->status == STATUS_INVALID &&

@@ -132,8 +132,10 @@ static bool item_check_return(const struct inventory *inventory,
                               struct inventory_outcome *out)
 {
     const struct item_rows rows = item_rows(inventory, item);
-    if (rows.sku == NULL ||
-        (item->action == ORDER_RESTORE && (rows.level == NULL || rows.sku->untracked))) {
+    if (rows.sku != NULL && rows.sku->untracked && state_level_3(inventory)) {
+        return item_refuse(item, STATUS_SKU_UNTRACKED, INVENTORY_FIELD_LINES, out);
+    }
+    if (rows.sku == NULL || (item->action == ORDER_RESTORE && rows.level == NULL)) {
         return item_refuse(item, STATUS_NOT_FOUND, INVENTORY_FIELD_SKU_ID, out);
     }
     if (state_location_find(inventory, item_location(item)) == NULL) {

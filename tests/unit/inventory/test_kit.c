@@ -143,3 +143,29 @@ SHOP_TEST(a_kit_waits_while_a_part_does)
     EXPECT_EQ(shop->outcome.shortages[0].available, 4);
     EXPECT_OK(shop_order(shop, id, "ship D:4"));
 }
+
+SHOP_TEST(units_of_a_sku_that_has_lost_its_stock_come_back_only_as_lost)
+{
+    static const char *const back[] = {"return B:1 A:1", "damaged A:1", "unship B:1 A:1"};
+    struct inventory_command tracking = world_sku_command(shop->skus[0]);
+    tracking.sku_upsert.update_mask = SKU_FIELD_TRACKING;
+    stock(shop);
+    const struct inventory_hold_id id = sold(shop, "B:1 A:10");
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, id));
+    for (int kit = 1; kit >= 0; kit--) {
+        tracking.sku_upsert.sku.tracking = SKU_TRACKING_UNTRACKED;
+        EXPECT_OK(kit ? shop_kit(shop, 'A', "C:1") : shop_ask(shop, tracking));
+        for (size_t i = 0; i < sizeof back / sizeof back[0]; i++) {
+            EXPECT_STATUS(shop_order(shop, id, back[i]), STATUS_SKU_UNTRACKED);
+            EXPECT_EQ(shop->outcome.field, INVENTORY_FIELD_LINES);
+        }
+        EXPECT_OK(shop_order(shop, id, "lost A:1"));
+        tracking.sku_upsert.sku.tracking = SKU_TRACKING_TRACKED;
+        EXPECT_OK(kit ? shop_kit(shop, 'A', "") : shop_ask(shop, tracking));
+    }
+    EXPECT_HOLD(id, "fulfilled B:1@L1 shipped=1 A:10@L1 shipped=10 returned=2");
+    EXPECT_LEVEL("B@L1", "8/0/0");
+    EXPECT_OK(shop_order(shop, id, "return A:1"));
+    EXPECT_OK(shop_order(shop, id, "unship A:2"));
+    EXPECT_LEVEL("A@L1", "3/0/2");
+}
