@@ -71,6 +71,8 @@ struct hold_share {
     uint64_t heard;      /* the newest report of its backorders */
 };
 
+struct order_step;
+
 /* When the units of a preorder are there and have not expired; of a kit, those of all its parts. */
 struct kit_window {
     int64_t ready_ms; /* 0: in stock; INT64_MAX: a backorder without a date */
@@ -350,6 +352,12 @@ void kit_windows_hear(struct hold_row *hold, const struct inventory_hold_message
 /* `windows` may be NULL. False: a part lapses before its kit is complete; refused in `out`. */
 bool kit_windows_open(const struct kit_window *windows, uint32_t count,
                       struct inventory_outcome *out);
+/* The same for a step that adds kits. Its `windows` are those of the parts, and are set as it is checked. */
+bool kit_step_has_window(const struct order_step *step, uint32_t item);
+void kit_step_vote(const struct order_step *step, struct inventory_hold_message *vote);
+void kit_step_hear(const struct inventory *inventory, struct order_step *step,
+                   const struct inventory_hold_message *vote);
+bool kit_step_open(const struct order_step *step, struct inventory_outcome *out);
 /* One for each line of the command, then the further pieces of split lines. */
 static inline uint32_t hold_placed_count(const struct hold_placed *placed)
 {

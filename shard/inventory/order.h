@@ -85,6 +85,8 @@ struct level_orders {
     wide vacated_units; /* that did not wait */
 };
 
+struct kit_window;
+
 struct order_peer {
     uint64_t key;
     bool replied; /* to the present phase */
@@ -102,6 +104,7 @@ struct order_step {
     struct geo_point near;
     struct inventory_order_item *items;
     uint32_t item_count;
+    struct kit_window *windows; /* of each item; NULL: none adds a part of a preorder */
     int64_t
         occurred_ms; /* for the items that are being made, as is the next; not stored */
     bool on_hand_stays;

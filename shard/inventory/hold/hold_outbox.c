@@ -189,6 +189,7 @@ static void parcel_reply(const struct inventory *inventory,
     if (step != NULL && message->phase == ORDER_PHASE_PREPARE) {
         message->items = step->items;
         message->item_count = step->item_count;
+        kit_step_vote(step, message);
         sale_tell_buyer(inventory, step->donor, message);
     }
 }

@@ -92,3 +92,60 @@ bool kit_windows_open(const struct kit_window *windows, uint32_t count,
     }
     return true;
 }
+
+/* --- Edits ----------------------------------------------------------------------------------- */
+
+bool kit_step_has_window(const struct order_step *step, uint32_t item)
+{
+    /* A move adds lines too, but allows no backorder. */
+    return step->allow_preorder && step->allow_backorder &&
+           step->items[item].action == ORDER_ADD &&
+           step->items[item].kit_role >= KIT_ROLE_PART;
+}
+
+void kit_step_vote(const struct order_step *step, struct inventory_hold_message *vote)
+{
+    const struct kit_window *window = NULL;
+    for (uint32_t i = 0; step->windows != NULL && i < step->item_count; i++) {
+        if (!kit_step_has_window(step, i)) {
+            continue;
+        }
+        if (window != NULL && memcmp(window, &step->windows[i], sizeof *window) != 0) {
+            return; /* a vote has one window */
+        }
+        window = &step->windows[i];
+    }
+    if (window != NULL) {
+        vote->ready_ms = window->ready_ms;
+        vote->lapse_ms = window->lapse_ms;
+    }
+}
+
+void kit_step_hear(const struct inventory *inventory, struct order_step *step,
+                   const struct inventory_hold_message *vote)
+{
+    for (uint32_t i = 0; step->windows != NULL && i < step->item_count; i++) {
+        if (kit_step_has_window(step, i) &&
+            state_hash(inventory, step->items[i].sku_id) == vote->sku_hash) {
+            step->windows[i] = (struct kit_window){vote->ready_ms, vote->lapse_ms};
+        }
+    }
+}
+
+bool kit_step_open(const struct order_step *step, struct inventory_outcome *out)
+{
+    for (uint32_t i = 0; step->windows != NULL && i < step->item_count; i++) {
+        const struct inventory_order_item *kit = &step->items[i];
+        struct kit_window window = {0};
+        for (uint32_t k = i; kit->kit_role == KIT_ROLE_KIT && k < step->item_count; k++) {
+            if (step->items[k].kit_role == KIT_ROLE_PART + kit->line) {
+                window_narrow(&window, step->windows[k]);
+            }
+        }
+        if (!kit_windows_open(&window, 1, out)) {
+            out->line = kit->asked;
+            return false;
+        }
+    }
+    return true;
+}

@@ -98,6 +98,10 @@ static bool items_check_added(struct inventory *inventory, struct order_step *st
     ASSERT(lines != NULL && places != NULL);
     for (uint32_t i = 0; i < step->item_count; i++) {
         const struct inventory_order_item *item = &step->items[i];
+        if (step->windows == NULL && kit_step_has_window(step, i)) {
+            step->windows = arena_zalloc(arena, step->item_count * sizeof *step->windows);
+            ASSERT(step->windows != NULL);
+        }
         if (item->action == ORDER_ADD && item_here(inventory, item)) {
             places[create.line_count] = i;
             lines[create.line_count++] = (struct inventory_hold_line){
@@ -123,6 +127,9 @@ static bool items_check_added(struct inventory *inventory, struct order_step *st
         step->items[places[i]].location_id = placed[i].level != NULL
                                                  ? placed[i].level->location->node.id
                                                  : slice_of(NULL, 0);
+        if (step->windows != NULL && kit_step_has_window(step, places[i])) {
+            step->windows[places[i]] = placed[i].window;
+        }
     }
     return true;
 }

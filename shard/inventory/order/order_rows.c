@@ -14,6 +14,7 @@ enum {
     ORDER_PREORDER = 4,
     STEP_BACKORDER = 1,
     STEP_PREORDER = 2,
+    STEP_WINDOWS = 4, /* each item is followed by `zigzag ready_ms, zigzag lapse_ms` */
 };
 
 static int64_t get_number(struct reader *reader, int64_t most)
@@ -93,12 +94,17 @@ void order_step_encode(struct buffer *out, const struct order_step *step)
     encode_bytes(out, step->reference);
     encode_bytes(out, step->channel);
     encode_u8(out, (step->allow_backorder ? STEP_BACKORDER : 0) |
-                       (step->allow_preorder ? STEP_PREORDER : 0));
+                       (step->allow_preorder ? STEP_PREORDER : 0) |
+                       (step->windows != NULL ? STEP_WINDOWS : 0));
     encode_le32(out, (uint32_t)step->near.latitude_e7);
     encode_le32(out, (uint32_t)step->near.longitude_e7);
     encode_varint(out, step->item_count);
     for (uint32_t i = 0; i < step->item_count; i++) {
         put_item(out, &step->items[i]);
+        if (step->windows != NULL) {
+            encode_zigzag(out, step->windows[i].ready_ms);
+            encode_zigzag(out, step->windows[i].lapse_ms);
+        }
     }
     encode_u8(out, (uint8_t)step->phase); /* 0 at a participant */
     if (step->phase == 0) {
@@ -143,7 +149,7 @@ struct order_step *order_step_decode(struct slice bytes)
     }
     step->reference = read_bytes(&reader);
     step->channel = read_bytes(&reader);
-    uint32_t flags = get_u32(&reader, STEP_BACKORDER | STEP_PREORDER);
+    uint32_t flags = get_u32(&reader, STEP_BACKORDER | STEP_PREORDER | STEP_WINDOWS);
     step->allow_backorder = flags & STEP_BACKORDER;
     step->allow_preorder = flags & STEP_PREORDER;
     step->near.latitude_e7 = (int32_t)read_le32(&reader);
@@ -151,8 +157,16 @@ struct order_step *order_step_decode(struct slice bytes)
     step->item_count = get_u32(&reader, reader_left(&reader));
     step->items =
         arena_zalloc(&step->arena, (step->item_count + 1) * sizeof *step->items);
+    if (flags & STEP_WINDOWS) {
+        step->windows =
+            arena_zalloc(&step->arena, (step->item_count + 1) * sizeof *step->windows);
+    }
     for (uint32_t i = 0; i < step->item_count; i++) {
         get_item(&reader, &step->items[i]);
+        if (step->windows != NULL) {
+            step->windows[i].ready_ms = read_zigzag(&reader);
+            step->windows[i].lapse_ms = read_zigzag(&reader);
+        }
     }
     step->phase = (enum order_phase)get_u32(&reader, ORDER_PHASE_RELEASE);
     if (step->phase != 0) {

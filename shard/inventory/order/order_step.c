@@ -299,6 +299,9 @@ void order_step_begin(struct inventory *inventory, struct order_step *step,
         outcome_refuse(out, STATUS_STOCK_CONTENDED, INVENTORY_FIELD_HOLD_ID);
         return;
     }
+    if (step->peer_count == 0 && !kit_step_open(step, out)) {
+        return;
+    }
     step_keep(inventory, hold, step->peer_count > 0);
     order_items_hold(inventory, step, STOCK_REASON_HOLD);
     if (step->peer_count == 0) {
@@ -432,6 +435,10 @@ static void step_vote(struct inventory *inventory, struct order_step *step,
     kit_blame(&outcome);
     if (outcome.status == STATUS_OK && !step_merges(step)) {
         step_take_locations(step, message);
+        kit_step_hear(inventory, step, message);
+        if (last) {
+            (void)kit_step_open(step, &outcome);
+        }
     } else if (outcome.status == STATUS_OK && !step_take_donor(step, message)) {
         outcome_refuse(&outcome, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LINES);
     } else if (outcome.status == STATUS_OK) {

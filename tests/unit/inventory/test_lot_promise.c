@@ -207,3 +207,63 @@ SHOP_TEST(a_kit_is_refused_whichever_vote_is_lost_in_a_restart)
         EXPECT_LEVEL("B@L1", "6/0/0");
     }
 }
+
+static struct inventory_hold_id kit_order(struct shop *shop, const char *lines)
+{
+    EXPECT_OK(shop_ask(shop, kit_command(shop, lines)));
+    const struct inventory_hold_id id = shop->outcome.hold.hold_id;
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, id));
+    return id;
+}
+
+static struct inventory_command kit_edit(struct shop *shop, struct inventory_hold_id id,
+                                         const char *items)
+{
+    return shop_expand(shop, shop_order_command(shop, id, items));
+}
+
+SHOP_TEST(an_edit_adds_no_kit_whose_part_expires_before_another_arrives)
+{
+    static const char *const orders[] = {"C:1", "A:1", "B:1"}; /* each another home */
+    struct inventory_hold_id id = {0};
+    stock_kit(shop, 2);
+    shop_set(shop, "C@L1", 9);
+    for (size_t i = 0; i < sizeof orders / sizeof orders[0]; i++) {
+        id = kit_order(shop, orders[i]);
+        EXPECT_REFUSED(shop_ask(shop, kit_edit(shop, id, "add C:1 D:1")),
+                       INSUFFICIENT_STOCK, KIT);
+        EXPECT_EQ(shop->outcome.line, 1);
+        EXPECT_LEVEL("C@L1", "9/0/1");
+    }
+    EXPECT_HOLD(id, "committed B:1@L1");
+    EXPECT_LEVEL("B@L1", "6/0/1");
+    EXPECT_OK(shop_ask(shop, kit_edit(shop, id, "add A:1 B:1")));
+    expect_delivery(shop, "P2", "B@L1", 5, 5);
+    EXPECT_OK(shop_ask(shop, kit_edit(shop, id, "add D:1")));
+}
+
+SHOP_TEST(an_edit_is_refused_whichever_vote_is_lost_in_a_restart)
+{
+    struct shards *shards = &shop->shards;
+    stock_kit(shop, 3);
+    shop_set(shop, "C@L1", 5);
+    const struct inventory_hold_id id = kit_order(shop, "C:1");
+    for (unsigned delivered = 1; delivered < 8; delivered++) {
+        struct inventory_command command = kit_edit(shop, id, "add D:1");
+        (void)shards_apply(shards, &command);
+        for (unsigned i = 0; i < delivered; i++) {
+            shards_pull(shards);
+            if (shards->parcel_count > 0) {
+                shards_deliver(shards, 0);
+                shards_drop(shards, 0);
+            }
+        }
+        for (unsigned i = 0; i < shards->count; i++) {
+            shards_die(shards, i);
+        }
+        shards_carry(shards);
+        EXPECT_STATUS(shards_outcome(shards, &command)->outcome->status,
+                      STATUS_INSUFFICIENT_STOCK);
+        EXPECT_LEVEL("B@L1", "6/0/0");
+    }
+}

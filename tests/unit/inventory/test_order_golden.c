@@ -126,7 +126,7 @@ static void life_dated(FILE *out, struct shop *shop)
     ask_halfway(out, shop, command);
 }
 
-static void life_of_a_kit_preorder(FILE *out, struct shop *shop)
+static void stock_kit_preorder(struct shop *shop)
 {
     struct inventory_command command = world_sku_command(shop->skus[1]);
     command.sku_upsert.sku.lots = SKU_LOTS_LOTS;
@@ -139,9 +139,44 @@ static void life_of_a_kit_preorder(FILE *out, struct shop *shop)
     EXPECT_OK(shop_ask(shop, shop_delivery_command(shop, INVENTORY_DELIVERY_PUT, "PO-1",
                                                    "A@L1", 1, WORLD_START_MS + 5000000)));
     EXPECT_OK(shop_kit(shop, 'C', "A:1 B:1"));
-    command = shop_expand(shop, shop_hold_command(shop, "C:1"));
+}
+
+static void life_of_a_kit_preorder(FILE *out, struct shop *shop)
+{
+    stock_kit_preorder(shop);
+    struct inventory_command command = shop_expand(shop, shop_hold_command(shop, "C:1"));
     command.hold_create.allow_backorder = command.hold_create.allow_preorder = true;
     ask_halfway(out, shop, command);
+}
+
+static void life_of_a_kit_edit(FILE *out, struct shop *shop)
+{
+    stock_kit_preorder(shop);
+    shop_set(shop, "D@L1", 1);
+    struct inventory_command command = shop_hold_command(shop, "D:1");
+    command.hold_create.allow_backorder = command.hold_create.allow_preorder = true;
+    EXPECT_OK(shop_ask(shop, command));
+    const struct inventory_hold_id id = shop->outcome.hold.hold_id;
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, id));
+    ask_halfway(out, shop, shop_expand(shop, shop_order_command(shop, id, "add C:1")));
+}
+
+static void life_of_an_early_receipt(FILE *out, struct shop *shop)
+{
+    struct inventory_command command = world_sku_command(shop->skus[1]);
+    command.sku_upsert.sku.lots = SKU_LOTS_LOTS;
+    command.sku_upsert.update_mask = SKU_FIELD_LOTS;
+    EXPECT_OK(shop_ask(shop, command));
+    ask(out, shop,
+        (struct inventory_command){.kind = INVENTORY_STOCK_MOVE,
+                                   .stock_move = {.sku_id = shop_sku(shop, 'B'),
+                                                  .location_id = S("L1"),
+                                                  .bucket = STOCK_BUCKET_INCOMING,
+                                                  .to_location_id = S("L1"),
+                                                  .to_bucket = STOCK_BUCKET_ON_HAND,
+                                                  .quantity = 2,
+                                                  .trace.lot = S("x"),
+                                                  .occurred_ms = WORLD_START_MS - 1000}});
 }
 
 static void life_of_delivery(FILE *out, struct shop *shop)
@@ -306,6 +341,17 @@ TEST(order_golden, the_windows_of_a_kit_preorder_keep_their_bytes)
 {
     expect_golden("golden/inventory/kit_windows_3.txt", FEATURE_LEVEL_3,
                   life_of_a_kit_preorder);
+}
+
+TEST(order_golden, the_windows_of_an_edit_keep_their_bytes)
+{
+    expect_golden("golden/inventory/kit_edit_3.txt", FEATURE_LEVEL_3, life_of_a_kit_edit);
+}
+
+TEST(order_golden, an_early_receipt_keeps_its_bytes)
+{
+    expect_golden("golden/inventory/early_receipt_3.txt", FEATURE_LEVEL_3,
+                  life_of_an_early_receipt);
 }
 
 TEST(order_golden, lots_are_logged_and_stored_as_they_always_were)
