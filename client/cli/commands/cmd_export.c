@@ -1,20 +1,51 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* souk export: lists, page by page, as files that import takes again. */
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "client/cli/export/export_kinds.h"
 #include "client/cli/reader/notation.h"
+
+/* A name that promises a format which is not written. */
+static bool export_ending_refused(struct cli *cli, const char *ending)
+{
+    static const char *const formats[] = {
+        ".parquet", ".orc", ".avro", ".arrow", ".feather", ".xlsx",   ".xls", ".ods",
+        ".json",    ".tsv", ".xml",  ".yaml",  ".yml",     ".sqlite", ".db",  NULL};
+    static const char *const compressed[] = {".gz",  ".xz",  ".zst", ".bz2",
+                                             ".lz4", ".zip", NULL};
+    for (size_t i = 0; formats[i] != NULL; i++) {
+        if (strcasecmp(ending, formats[i]) == 0) {
+            cli_usage(cli,
+                      "an export is CSV or JSON Lines, not %s; name the file .csv or "
+                      ".jsonl, or give --format",
+                      formats[i]);
+            return true;
+        }
+    }
+    for (size_t i = 0; compressed[i] != NULL; i++) {
+        if (strcasecmp(ending, compressed[i]) == 0) {
+            cli_usage(cli,
+                      "an export is not compressed; export to - and pipe it through a "
+                      "program that writes %s",
+                      compressed[i]);
+            return true;
+        }
+    }
+    return false;
+}
 
 static bool export_format_wanted(struct export_job *job, const char *path)
 {
     const char *name = cli_option(job->cli, "format");
     const char *dot = path != NULL ? strrchr(path, '.') : NULL;
     if (name == NULL) {
+        const char *ending = dot != NULL ? dot : "";
         bool lines =
-            dot != NULL && (strcmp(dot, ".jsonl") == 0 || strcmp(dot, ".ndjson") == 0);
+            strcasecmp(ending, ".jsonl") == 0 || strcasecmp(ending, ".ndjson") == 0;
         job->format = lines ? EXPORT_JSONL : EXPORT_CSV;
-        return true;
+        return !export_ending_refused(job->cli, ending);
     }
     if (strcmp(name, "csv") != 0 && strcmp(name, "jsonl") != 0) {
         cli_usage(job->cli, "--format is csv or jsonl, not '%s'", name);
@@ -63,7 +94,7 @@ static bool export_pages(struct export_job *job)
     }
     while (fine && !job->file.ended && !cli_interrupted()) {
         fine = job->kind->page(job);
-        progress_update(&job->progress, job->file.rows, progress_now_us());
+        progress_update(&job->progress, job->file.rows + job->skipped, progress_now_us());
     }
     return fine;
 }
@@ -134,7 +165,7 @@ static enum command_exit export_run(struct export_job *job)
     if (!fine || !job->file.ended) {
         return export_stopped(job, fine);
     }
-    progress_end(&job->progress, job->file.rows, progress_now_us());
+    progress_end(&job->progress, job->file.rows + job->skipped, progress_now_us());
     if (export_file_complete(&job->file, &job->problem) != STATUS_OK) {
         return cli_problem(job->cli, "%s", job->problem.message);
     }

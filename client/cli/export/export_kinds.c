@@ -15,15 +15,27 @@
 static void export_put(struct export_job *job, json_t *row)
 {
     export_row(job->file.out, job->format, job->kind->columns, row);
+    job->page_rows++;
+}
+
+/* For lists that the server does not filter by time. Counts the rows that are skipped. */
+static bool export_skips(struct export_job *job, int64_t time_ms)
+{
+    int64_t since_ms = job->movements.start_time_ms,
+            until_ms = job->movements.end_time_ms;
+    bool skips =
+        (since_ms != 0 && time_ms < since_ms) || (until_ms != 0 && time_ms >= until_ms);
+    job->skipped += skips;
+    return skips;
 }
 
 /* Frees the reply. */
-static bool export_paged(struct export_job *job, uint64_t rows,
-                         const struct souk_stamp *stamps, size_t stamp_count,
-                         const char *next_token, void *reply)
+static bool export_paged(struct export_job *job, const struct souk_stamp *stamps,
+                         size_t stamp_count, const char *next_token, void *reply)
 {
-    enum status status = export_file_page(&job->file, rows, stamps, stamp_count,
+    enum status status = export_file_page(&job->file, job->page_rows, stamps, stamp_count,
                                           next_token, &job->problem);
+    job->page_rows = 0;
     souk_reply_free(reply);
     return status == STATUS_OK;
 }
@@ -47,8 +59,8 @@ static bool export_locations(struct export_job *job)
         output_text(row, "supplied_by", routing.supplied_by);
         export_put(job, row);
     }
-    return export_paged(job, reply->location_count, reply->stamps, reply->stamp_count,
-                        reply->next_page_token, reply);
+    return export_paged(job, reply->stamps, reply->stamp_count, reply->next_page_token,
+                        reply);
 }
 
 static bool export_products(struct export_job *job)
@@ -61,10 +73,12 @@ static bool export_products(struct export_job *job)
         return false;
     }
     for (size_t i = 0; i < reply->product_count; i++) {
-        export_put(job, export_product(&reply->products[i]));
+        if (!export_skips(job, reply->products[i].update_time_ms)) {
+            export_put(job, export_product(&reply->products[i]));
+        }
     }
-    return export_paged(job, reply->product_count, reply->stamps, reply->stamp_count,
-                        reply->next_page_token, reply);
+    return export_paged(job, reply->stamps, reply->stamp_count, reply->next_page_token,
+                        reply);
 }
 
 static bool export_identifiers(struct export_job *job)
@@ -79,8 +93,8 @@ static bool export_identifiers(struct export_job *job)
     for (size_t i = 0; i < reply->identifier_count; i++) {
         export_put(job, export_identifier(&reply->identifiers[i]));
     }
-    return export_paged(job, reply->identifier_count, reply->stamps, reply->stamp_count,
-                        reply->next_page_token, reply);
+    return export_paged(job, reply->stamps, reply->stamp_count, reply->next_page_token,
+                        reply);
 }
 
 static bool export_catalog(struct export_job *job)
@@ -93,6 +107,9 @@ static bool export_catalog(struct export_job *job)
         return false;
     }
     for (size_t i = 0; i < reply->sku_count; i++) {
+        if (export_skips(job, reply->skus[i].update_time_ms)) {
+            continue;
+        }
         json_t *row = export_sku(&reply->skus[i]);
         if (souk_sku_list_untracked(reply, i)) {
             output_text(row, "stock_tracking", "untracked");
@@ -107,8 +124,8 @@ static bool export_catalog(struct export_job *job)
         }
         export_put(job, row);
     }
-    return export_paged(job, reply->sku_count, reply->stamps, reply->stamp_count,
-                        reply->next_page_token, reply);
+    return export_paged(job, reply->stamps, reply->stamp_count, reply->next_page_token,
+                        reply);
 }
 
 /* One page of a list that libsouk has no structs for. Takes the request. */
@@ -138,9 +155,8 @@ static bool export_json_page(struct export_job *job, const char *method, json_t 
         (void)text_time_ms(field_text(json_array_get(listed, i), "log_time"),
                            &stamps[i].log_time_ms);
     }
-    fine =
-        fine && export_paged(job, json_array_size(rows), stamps, json_array_size(listed),
-                             field_text(response, "next_page_token"), NULL);
+    fine = fine && export_paged(job, stamps, json_array_size(listed),
+                                field_text(response, "next_page_token"), NULL);
     free(stamps);
     json_decref(rows);
     json_decref(response);
@@ -171,7 +187,6 @@ static bool export_orders(struct export_job *job)
 /* Levels, or what is allotted of them. */
 static bool export_levels(struct export_job *job, bool allotments)
 {
-    uint64_t rows = 0;
     const struct souk_stock_list_request request = {.page_size = CLI_PAGE_ROWS,
                                                     .page_token = job->file.token};
     struct souk_stock_list_reply *reply = NULL;
@@ -181,17 +196,16 @@ static bool export_levels(struct export_job *job, bool allotments)
     }
     for (size_t i = 0; i < reply->level_count; i++) {
         const struct souk_stock_level *level = &reply->levels[i];
-        for (size_t a = 0; allotments && a < level->allotment_count; a++, rows++) {
+        for (size_t a = 0; allotments && a < level->allotment_count; a++) {
             export_put(job, export_allotment(level, &level->allotments[a]));
         }
-        if (!allotments) {
+        if (!allotments && !export_skips(job, level->update_time_ms)) {
             export_put(job, export_level(level));
             job->promised += level->held + level->committed > 0;
-            rows++;
         }
     }
-    return export_paged(job, rows, reply->stamps, reply->stamp_count,
-                        reply->next_page_token, reply);
+    return export_paged(job, reply->stamps, reply->stamp_count, reply->next_page_token,
+                        reply);
 }
 
 static bool export_stock(struct export_job *job)
@@ -205,7 +219,7 @@ static bool export_allotments(struct export_job *job)
 }
 
 /* As export_paged, for a response in JSON. */
-static bool export_json_paged(struct export_job *job, uint64_t rows, json_t *page,
+static bool export_json_paged(struct export_job *job, json_t *page,
                               const char *next_token)
 {
     const json_t *seen = json_object_get(page, "stamps");
@@ -217,7 +231,7 @@ static bool export_json_paged(struct export_job *job, uint64_t rows, json_t *pag
         stamps[i].log_index = (uint64_t)field_number(stamp, "log_index");
         (void)text_time_ms(field_text(stamp, "log_time"), &stamps[i].log_time_ms);
     }
-    bool noted = export_paged(job, rows, stamps, json_array_size(seen), next_token, NULL);
+    bool noted = export_paged(job, stamps, json_array_size(seen), next_token, NULL);
     free(stamps);
     json_decref(page);
     return noted;
@@ -239,8 +253,7 @@ static bool export_deliveries(struct export_job *job)
         json_object_del(row, "overdue");
         export_put(job, json_incref(row));
     }
-    return export_json_paged(job, json_array_size(rows), page,
-                             field_text(page, "next_page_token"));
+    return export_json_paged(job, page, field_text(page, "next_page_token"));
 }
 
 /* All named lots, and then all serial numbers, whose tokens have a prefix. */
@@ -250,7 +263,6 @@ static bool export_lots(struct export_job *job)
     bool serials = strncmp(job->file.token, prefix, strlen(prefix)) == 0;
     char token[EXPORT_TOKEN_BYTES];
     json_t *page = NULL;
-    uint64_t count = 0;
     if (cli_rpc_try(job->cli, "LotService/ListLots",
                     json_pack("{s:i,s:b,s:s}", "page_size", CLI_PAGE_ROWS, "serials",
                               serials, "page_token",
@@ -263,13 +275,12 @@ static bool export_lots(struct export_job *job)
         json_t *row = json_array_get(rows, i);
         if (serials || field_text(row, "lot")[0] != '\0') {
             export_put(job, json_incref(row));
-            count++;
         }
     }
     const char *next = field_text(page, "next_page_token");
     bool serials_next = next[0] != '\0' ? serials : !serials;
     snprintf(token, sizeof token, "%s%s", serials_next ? prefix : "", next);
-    return export_json_paged(job, count, page, token);
+    return export_json_paged(job, page, token);
 }
 
 /* Whether the call failed for the feature level. The export then goes on without personas. */
@@ -298,10 +309,11 @@ static bool export_profiles(struct export_job *job)
         return false;
     }
     for (size_t i = 0; i < reply->customer_count; i++) {
-        export_put(job, export_customer(&reply->customers[i]));
+        if (!export_skips(job, reply->customers[i].update_time_ms)) {
+            export_put(job, export_customer(&reply->customers[i]));
+        }
     }
-    return export_paged(job, reply->customer_count, &reply->stamp, 1,
-                        reply->next_page_token, reply);
+    return export_paged(job, &reply->stamp, 1, reply->next_page_token, reply);
 }
 
 static bool export_customers(struct export_job *job)
@@ -325,8 +337,13 @@ static bool export_customers(struct export_job *job)
         if (json_array_size(persona) > 0) {
             json_object_set(row, "souk_persona", persona);
         }
+        /* Links and preferences have no time of change. */
+        if (json_array_size(persona) > 0 ||
+            !export_skips(job, reply->customers[i].update_time_ms)) {
+            export_put(job, json_incref(row));
+        }
         json_decref(persona);
-        export_put(job, row);
+        json_decref(row);
     }
     for (size_t i = next; i < reply->record_count; i++) {
         /* An id in the row's own column would give the customer a profile in the copy. */
@@ -337,8 +354,7 @@ static bool export_customers(struct export_job *job)
         export_put(job,
                    json_pack("{s:s,s:[o]}", "customer_id", "", "souk_persona", element));
     }
-    return export_paged(job, reply->customer_count + reply->record_count - next,
-                        &reply->stamp, 1, reply->next_page_token, reply);
+    return export_paged(job, &reply->stamp, 1, reply->next_page_token, reply);
 }
 
 static bool export_events(struct export_job *job)
@@ -358,6 +374,9 @@ static bool export_events(struct export_job *job)
     }
     for (size_t i = 0; i < reply->event_count; i++) {
         const char *visitor_id = reply->events[i].visitor_id;
+        if (export_skips(job, reply->events[i].occurred_time_ms)) {
+            continue;
+        }
         job->anonymous +=
             visitor_id != NULL && strncmp(visitor_id, "anon:", strlen("anon:")) == 0;
         json_t *row = export_event(&reply->events[i]);
@@ -366,14 +385,13 @@ static bool export_events(struct export_job *job)
         output_text(row, "hold_id", souk_event_list_hold_id(reply, i));
         export_put(job, row);
     }
-    return export_paged(job, reply->event_count, reply->stamps, reply->stamp_count,
-                        reply->next_page_token, reply);
+    return export_paged(job, reply->stamps, reply->stamp_count, reply->next_page_token,
+                        reply);
 }
 
 static bool export_ledger(struct export_job *job)
 {
     struct souk_movement_list_reply *reply = NULL;
-    uint64_t rows = 0;
     job->movements.page_size = CLI_PAGE_ROWS;
     job->movements.page_token = job->file.token;
     if (souk_movement_list(job->cli->client, &job->movements, NULL, &reply,
@@ -383,14 +401,12 @@ static bool export_ledger(struct export_job *job)
     for (size_t i = 0; i < reply->movement_count; i++) {
         const struct souk_movement *movement = &reply->movements[i];
         export_put(job, export_movement(movement, false));
-        rows++;
         if (movement->to_location_id[0] != '\0') {
             export_put(job, export_movement(movement, true));
-            rows++;
         }
     }
-    return export_paged(job, rows, reply->stamps, reply->stamp_count,
-                        reply->next_page_token, reply);
+    return export_paged(job, reply->stamps, reply->stamp_count, reply->next_page_token,
+                        reply);
 }
 
 /* --- Kinds ------------------------------------------------------------------------------ */

@@ -27,9 +27,11 @@ struct export_job {
     struct export_file file;
     struct problem problem; /* of the file */
     struct progress progress;
-    struct souk_movement_list_request movements; /* ledger, orders: what is wanted */
-    int64_t promised;                            /* units of levels that holds have */
-    uint64_t anonymous;                          /* events whose actor has no profile */
+    struct souk_movement_list_request movements; /* the filters; times are 0 if absent */
+    uint64_t skipped;   /* rows outside those times, in this run */
+    uint64_t page_rows; /* written since the last page was noted */
+    int64_t promised;   /* units of levels that holds have */
+    uint64_t anonymous; /* events whose actor has no profile */
     bool below_level_3;
 };
 

@@ -2,6 +2,10 @@
 /* The import and export commands. */
 #include "client/cli/commands/rows/rows.h"
 
+#define EXPORT_SINCE                                                                     \
+    {                                                                                    \
+        "since", "TIME", "only rows that changed at this time or later"                  \
+    }
 #define EXPORT_OPTIONS                                                                   \
     {"format", "FORMAT", "csv or jsonl (jsonl if FILE ends in .jsonl, else csv)"},       \
     {                                                                                    \
@@ -164,7 +168,7 @@ static const struct command rows[] = {
     {"export locations", "FILE|-", 1, 1, "export all locations", NULL,
      "  souk export locations locations.csv\n", {EXPORT_OPTIONS}, cli_export},
     {"export products", "FILE|-", 1, 1, "export all products with their axes", NULL,
-     "  souk export products products.csv\n", {EXPORT_OPTIONS}, cli_export},
+     "  souk export products products.csv\n", {EXPORT_SINCE, EXPORT_OPTIONS}, cli_export},
     {"export kits", "FILE|-", 1, 1, "export the parts of all kits", NULL, "  souk export kits kits.csv\n", {EXPORT_OPTIONS}, cli_export},
     {"export identifiers", "FILE|-", 1, 1, "export every alias and GTIN ever assigned",
      "Includes retired identifiers and those of deleted SKUs, so that they stay reserved in a copy.\n",
@@ -178,19 +182,20 @@ static const struct command rows[] = {
      "  souk export lots lots.csv\n", {EXPORT_OPTIONS}, cli_export},
     {"export catalog", "FILE|-", 1, 1, "export all SKUs",
      "attributes and options are JSON objects, in CSV too.\n",
-     "  souk export catalog catalog.csv\n  souk export catalog - --format jsonl | jq .sku_id\n", {EXPORT_OPTIONS}, cli_export},
+     "  souk export catalog catalog.csv\n  souk export catalog - --format jsonl | jq .sku_id\n", {EXPORT_SINCE, EXPORT_OPTIONS}, cli_export},
     {"export stock", "FILE|-", 1, 1, "export all stock levels",
      "Holds are not exported. The held and committed columns are informational; import ignores them.\n",
-     "  souk export stock stock.csv\n  souk export stock - | xz > stock.csv.xz\n", {EXPORT_OPTIONS}, cli_export},
+     "  souk export stock stock.csv\n  souk export stock - | xz > stock.csv.xz\n", {EXPORT_SINCE, EXPORT_OPTIONS}, cli_export},
     {"export customers", "FILE|-", 1, 1, "export all customer profiles with their consent",
      "The column souk_persona has links, sub-profiles, preferences, merged accounts and visitors' consent.\n"
      "Import this file before the events, so that withdrawn consent stays withdrawn. The file contains\n"
      "personal data, and a later erasure does not remove it.\n",
-     "  souk export customers customers.csv\n", {EXPORT_OPTIONS}, cli_export},
+     "  souk export customers customers.csv\n", {EXPORT_SINCE, EXPORT_OPTIONS}, cli_export},
     {"export events", "FILE|-", 1, 1, "export all customer events",
      "Visitors and customers of whom there are only events appear as anon:... because their ids are not stored\n"
      "in clear text. The file contains personal data, and a later erasure does not remove it.\n",
-     "  souk export events events.jsonl\n", {EXPORT_OPTIONS}, cli_export},
+     "  souk export events events.jsonl\n  souk export events november.csv --since 2026-11-01 --until 2026-12-01\n",
+     {{"since", "TIME", "that occurred at this time or later"}, {"until", "TIME", "that occurred before this time"}, EXPORT_OPTIONS}, cli_export},
     {"export orders", "FILE|-", 1, 1, "export the orders, one row per line",
      "Open and ended orders, as souk hold find lists them. An order that ends during the export may be\n"
      "there twice, and its later rows are right. Prices are those that a quote froze.\n",
