@@ -44,13 +44,13 @@ enum command_exit cli_hold_watch(struct cli *cli)
         .hold_ids = cli->line.arguments,
         .hold_id_count = cli->line.argument_count,
         .owner = cli_option(cli, "owner"),
-        .resume_token = cli_option(cli, "token"),
         .changes_only = cli_switch(cli, "changes-only"),
     };
     struct watch_view view = {.cli = cli, .title = watch_title, .line = watch_line};
     enum command_exit result = COMMAND_USAGE;
     if (cli_option_duration(cli, "outage", &request.outage_max_ms) &&
         watch_view_open(&view)) {
+        request.resume_token = view.start;
         result =
             watch_view_end(&view, souk_hold_watch(cli->client, &request, watch_part,
                                                   watch_view_pause, &view, &cli->error));

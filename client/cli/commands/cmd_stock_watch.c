@@ -177,7 +177,6 @@ static bool watch_options(struct cli *cli, struct souk_stock_watch_request *requ
     request->sku_id_count = cli->line.argument_count;
     request->location_ids = locations->items;
     request->location_id_count = locations->count;
-    request->resume_token = cli_option(cli, "token");
     request->changes_only = cli_switch(cli, "changes-only");
     return cli_option_number(cli, "low-stock", INT64_MIN, INT64_MAX,
                              &request->low_stock) &&
@@ -212,6 +211,7 @@ enum command_exit cli_stock_watch(struct cli *cli)
     struct cli_list locations = {.count = 0};
     enum command_exit result = COMMAND_USAGE;
     if (watch_options(cli, &request, &locations) && watch_view_open(&view)) {
+        request.resume_token = view.start;
         watch_say_missing(cli);
         result =
             watch_view_end(&view, souk_stock_watch(cli->client, &request, watch_part,

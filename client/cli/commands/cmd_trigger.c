@@ -99,7 +99,7 @@ static enum souk_code trigger_follow(struct trigger_view *triggers)
     const struct buffer *token = &triggers->view.token;
     json_t *fields =
         json_pack("{s:s?,s:b}", "resume_token",
-                  token->size > 0 ? (const char *)token->data : cli_option(cli, "token"),
+                  token->size > 0 ? (const char *)token->data : triggers->view.start,
                   "changes_only", cli_switch(cli, "changes-only"));
     if (cli_switch(cli, "include-holdout")) {
         json_object_set_new(fields, "include_holdout", json_true());

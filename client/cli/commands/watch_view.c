@@ -5,13 +5,29 @@
 
 #include "client/cli/commands/rpc_command.h"
 
+static bool watch_view_find_start(struct watch_view *view)
+{
+    const char *path = cli_option(view->cli, "token-file");
+    struct problem problem;
+    if (path != NULL &&
+        token_file_open(&view->file, path, &view->stored, &problem) != STATUS_OK) {
+        cli_usage(view->cli, "--token-file: %s", problem.message);
+        return false;
+    }
+    view->start = cli_option(view->cli, "token");
+    if (view->start == NULL && view->stored.size > 0) {
+        view->start = (const char *)view->stored.data;
+    }
+    return true;
+}
+
 bool watch_view_open(struct watch_view *view)
 {
     buffer_init(&view->token);
     buffer_init(&view->written);
     view->left = INT64_MAX;
     if (!cli_option_number(view->cli, "limit", 1, INT64_MAX, &view->left) ||
-        cli_client(view->cli) == NULL) {
+        !watch_view_find_start(view) || cli_client(view->cli) == NULL) {
         return false;
     }
     cli_catch_interrupts();
@@ -24,6 +40,7 @@ void watch_view_close(struct watch_view *view)
     json_decref(view->events);
     buffer_close(&view->token);
     buffer_close(&view->written);
+    buffer_close(&view->stored);
 }
 
 void watch_view_show(struct watch_view *view, json_t *event)
@@ -56,6 +73,14 @@ static void token_set(struct buffer *token, const char *text)
     buffer_append(token, text, strlen(text) + 1);
 }
 
+/* False once a save has failed. */
+static bool watch_view_save(struct watch_view *view, const char *token, bool last)
+{
+    return view->file_problem.status == STATUS_OK &&
+           (token[0] == '\0' ||
+            token_file_save(&view->file, token, last, &view->file_problem) == STATUS_OK);
+}
+
 bool watch_view_part(struct watch_view *view, size_t change_count,
                      const char *resume_token)
 {
@@ -69,6 +94,10 @@ bool watch_view_part(struct watch_view *view, size_t change_count,
             token_set(&view->written, resume_token);
         }
         view->limit_reached = view->left <= 0;
+        if (json_array_size(view->events) == 0 &&
+            !watch_view_save(view, resume_token, false)) {
+            return false;
+        }
     }
     return !view->limit_reached && !cli_interrupted();
 }
@@ -108,6 +137,17 @@ static void watch_view_again(const struct watch_view *view, const char *before,
     fputc('\n', stderr);
 }
 
+static void watch_view_say_resume(const struct watch_view *view, const char *token)
+{
+    if (view->file.path[0] == '\0' || view->file_problem.status != STATUS_OK) {
+        watch_view_again(view, "go on from here with: ", token);
+    } else {
+        fprintf(stderr, "the token is in %s; to resume, run the command again%s\n",
+                cli_option(view->cli, "token-file"),
+                cli_option(view->cli, "token") != NULL ? " without --token" : "");
+    }
+}
+
 /* `token`, or else the one that the watch started from, or "". */
 static const char *token_or_given(const struct buffer *token, const char *given)
 {
@@ -116,12 +156,13 @@ static const char *token_or_given(const struct buffer *token, const char *given)
 
 static enum command_exit watch_view_unwritten(struct watch_view *view)
 {
-    const char *token = token_or_given(&view->written, cli_option(view->cli, "token"));
+    const char *token = token_or_given(&view->written, view->start);
     enum command_exit result = cli_output_failed(view->cli);
+    (void)watch_view_save(view, token, true);
     fputs("  the output may end with an incomplete line; remove it before appending\n",
           stderr);
     if (token[0] != '\0') {
-        watch_view_again(view, "go on from here with: ", token);
+        watch_view_say_resume(view, token);
     } else {
         fputs("  there is no token yet; run the same command again\n", stderr);
     }
@@ -132,8 +173,7 @@ enum command_exit watch_view_end(struct watch_view *view, enum souk_code code)
 {
     struct cli *cli = view->cli;
     bool ended = code == SOUK_CANCELLED && (cli_interrupted() || view->limit_reached);
-    const char *token =
-        token_or_given(&view->token, ended ? cli_option(cli, "token") : NULL);
+    const char *token = token_or_given(&view->token, ended ? view->start : NULL);
     const char *oldest = souk_error_metadata(&cli->error, "oldest_token");
     if (view->events != NULL && (ended || json_array_size(view->events) > 0)) {
         json_t *extra = json_object();
@@ -143,8 +183,12 @@ enum command_exit watch_view_end(struct watch_view *view, enum souk_code code)
     if (!output_flush(&cli->output)) {
         return watch_view_unwritten(view);
     }
+    bool saved = watch_view_save(view, token, true);
     if (token[0] != '\0') {
-        watch_view_again(view, "go on from here with: ", token);
+        watch_view_say_resume(view, token);
+    }
+    if (!saved) {
+        return cli_problem(cli, "--token-file: %s", view->file_problem.message);
     }
     if (ended) {
         return COMMAND_OK;

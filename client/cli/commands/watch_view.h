@@ -12,6 +12,7 @@
 #ifndef SOUK_CLIENT_CLI_WATCH_VIEW_H
 #define SOUK_CLIENT_CLI_WATCH_VIEW_H
 
+#include "client/cli/commands/token_file.h"
 #include "client/cli/core/cli_rpc.h"
 #include "shard/base/buffer.h"
 
@@ -23,7 +24,11 @@ struct watch_view {
     json_t *events;      /* of -o json, which are written at the end */
     struct buffer token; /* after the last message that was shown */
     struct buffer
-        written; /* the token after the last message that was written completely */
+        written;       /* the token after the last message that was written completely */
+    const char *start; /* the token of --token, or else of --token-file; or NULL */
+    struct buffer stored;
+    struct token_file file;
+    struct problem file_problem; /* its status is OK until a save fails */
     bool limit_reached;
     bool titled;
 };

@@ -8,9 +8,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "client/cli/core/file_replace.h"
 #include "client/cli/core/output.h"
 #include "client/cli/core/progress.h"
 #include "client/cli/core/text.h"
+#include "shard/base/assert.h"
 
 /* --- Names ------------------------------------------------------------------------------ */
 
@@ -66,24 +68,14 @@ json_t *export_file_summary(const struct export_file *file)
     return summary;
 }
 
-/* In one step, so that a crash leaves the old one or the new one. */
 static enum status export_write_json(const char *path, const json_t *value,
                                      struct problem *problem)
 {
-    char fresh[PATH_MAX + 32];
-    FILE *out;
-    bool written;
-    snprintf(fresh, sizeof fresh, "%s.new", path);
-    out = fopen(fresh, "we");
-    if (out == NULL) {
-        return export_failed(fresh, problem);
-    }
-    written = json_dumpf(value, out, JSON_INDENT(2)) == 0 && fputc('\n', out) != EOF &&
-              fflush(out) == 0 && fsync(fileno(out)) == 0;
-    if (fclose(out) != 0 || !written || rename(fresh, path) != 0) {
-        return export_failed(fresh, problem);
-    }
-    return STATUS_OK;
+    char *text = json_dumps(value, JSON_INDENT(2));
+    ASSERT(text != NULL);
+    enum status status = file_replace(path, text, problem);
+    free(text);
+    return status;
 }
 
 enum status export_file_save(struct export_file *file, struct problem *problem)
@@ -174,19 +166,6 @@ static void export_begin(struct export_file *file)
     text_time_format((int64_t)now.tv_sec * 1000, file->begun);
 }
 
-/* Where the whole file is renamed to: behind a link, so that the link stays. False: a pipe,
- * a device or the like, whose place a rename would take. */
-static bool export_target(const char *path, char out[PATH_MAX])
-{
-    struct stat there;
-    if (lstat(path, &there) != 0 || S_ISREG(there.st_mode)) {
-        strcpy(out, path);
-        return true;
-    }
-    return stat(path, &there) == 0 && S_ISREG(there.st_mode) &&
-           realpath(path, out) != NULL;
-}
-
 enum status export_file_open(struct export_file *file, const char *path, json_t *what,
                              bool anew, struct problem *problem)
 {
@@ -204,7 +183,7 @@ enum status export_file_open(struct export_file *file, const char *path, json_t 
         errno = ENAMETOOLONG;
         return export_failed(path, problem);
     }
-    if (!export_target(path, file->path)) {
+    if (!file_replace_target(path, file->path)) {
         file->path[0] = '\0';
         export_begin(file);
         file->out = fopen(path, "we");

@@ -54,6 +54,7 @@ COMMAND_AREAS(COMMAND_ROWS_DECLARE)
 #define OPTION_REQUEST_ID \
     {"request-id", "ID", "idempotency key, 1-64 characters: a retry with the same key is applied at most once"}, \
     {"request-time", "TIME", "time of the first attempt (now); repeat it in every retry"}
+#define OPTION_TOKEN_FILE {"token-file", "FILE", "resume from the token in this file, and keep it up to date"}
 /* IN is the path of the message that has the fields, such as "adjustment.", or "". */
 #define OPTION_OCCURRED(IN) \
     {"occurred", "TIME", "when it happened, in UTC (now); late updates are put in their place", BIND(IN "occurred_time", bind_time)}

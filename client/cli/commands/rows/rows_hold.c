@@ -144,7 +144,7 @@ static const struct command rows[] = {
      "pass it to --token to resume later without gaps.\n",
      "  souk hold watch\n  souk hold watch --owner cart-19\n  souk hold watch HOLD --limit 1     wait for its next change\n"
      "  souk hold watch --token TOKEN -o jsonl >> holds.jsonl\n",
-     {{"owner", "OWNER", "only this owner's holds"}, {"token", "TOKEN", "resume after this token and skip the initial snapshot"},
+     {{"owner", "OWNER", "only this owner's holds"}, {"token", "TOKEN", "resume after this token and skip the initial snapshot"}, OPTION_TOKEN_FILE,
       {"changes-only", NULL, "skip the initial snapshot"}, {"limit", "N", "exit after N changes and the rest of their message"},
       {"outage", "DURATION", "how long to keep reconnecting (60s)"}},
      RPC_WITH(cli_hold_watch, "HoldService/WatchHolds", NULL, &hold_watch_view)},

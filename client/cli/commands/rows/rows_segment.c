@@ -23,7 +23,7 @@ static const struct command rows[] = {
      "The triggers section of the merchandising document says which are made. The command reconnects\n"
      "by itself, and ends by printing how to go on from where it stopped.\n",
      "  souk trigger watch\n  souk trigger watch --changes-only -o jsonl | ./send-mail\n",
-     {{"changes-only", NULL, "skip the triggers that exist already"}, {"token", "TOKEN", "go on from where an earlier watch stopped"},
+     {{"changes-only", NULL, "skip the triggers that exist already"}, {"token", "TOKEN", "go on from where an earlier watch stopped"}, OPTION_TOKEN_FILE,
       {"include-holdout", NULL, "also print the triggers of the holdout, which are not to be sent"},
       {"limit", "N", "exit after N triggers and the rest of their message"}, {"outage", "DURATION", "how long to keep reconnecting (60s)"}}, cli_trigger_watch},
 };

@@ -213,7 +213,7 @@ static const struct command rows[] = {
      "  souk stock watch\n  souk stock watch MUG-RED TEA-GREEN --location berlin\n"
      "  souk stock watch --changes-only --alerts low_stock,back_in_stock --low-stock 3\n"
      "  souk stock watch --token TOKEN -o jsonl >> changes.jsonl\n",
-     {{"location", "LOCATION,...", "only these locations"}, {"token", "TOKEN", "resume after this token and skip the initial snapshot"},
+     {{"location", "LOCATION,...", "only these locations"}, {"token", "TOKEN", "resume after this token and skip the initial snapshot"}, OPTION_TOKEN_FILE,
       {"changes-only", NULL, "skip the initial snapshot"},
       {"alerts", "ALERT,...", "only changes with these alerts: low_stock reorder_point back_in_stock shortfall hold_expired"},
       {"low-stock", "N", "raise low_stock when available falls to N (0)"},
