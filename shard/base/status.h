@@ -86,7 +86,7 @@ enum status_retry {
     X(QUORUM_LOST,            UNAVAILABLE,         SAME,   "a majority of the shard's replicas is unreachable; retry with the same request_id when they are back") \
     X(SHARD_MOVING,           UNAVAILABLE,         SAME,   "a membership or leadership change of the shard is in progress") \
     X(COVERAGE_BELOW_MINIMUM, UNAVAILABLE,         SAME,   "fewer shards responded in time than min_coverage requires") \
-    X(DRAINING,               UNAVAILABLE,         SAME,   "the server is shutting down; retry on another node") \
+    X(DRAINING,               UNAVAILABLE,         SAME,   "the node is stopping or was removed; retry on another node") \
     X(STREAM_IDLE,            UNAVAILABLE,         SAME,   "the stream was idle for too long; reopen it when there is more to send") \
     X(UNREACHABLE,            UNAVAILABLE,         SAME,   "no server responds at this address") \
     X(OVERLOADED,             RESOURCE_EXHAUSTED,  SAME,   "the server is overloaded; retry after the delay in RetryInfo") \
