@@ -92,16 +92,16 @@ void rpc_call_unref(struct rpc_call *call)
 
 /* --- Arriving -------------------------------------------------------------------------- */
 
-void rpc_call_arm(struct rpc_seat *seat, struct rpc_binding *binding)
+struct rpc_call *rpc_call_make(struct rpc_seat *seat, struct rpc_binding *binding)
 {
     struct rpc_worker *worker = seat->worker;
     struct rpc_call *call = call_new(worker);
-    grpc_call_error error;
     call->seat = seat;
     call->worker = worker;
     call->binding = binding;
     call->method = binding ? binding->method : NULL;
     call->handle = NULL;
+    call->exchange = NULL;
     call->payload = NULL;
     call->response = NULL;
     call->gate = NULL;
@@ -120,6 +120,14 @@ void rpc_call_arm(struct rpc_seat *seat, struct rpc_binding *binding)
     atomic_store_explicit(&call->refs, 2, memory_order_relaxed);
     atomic_store_explicit(&call->state, RPC_CALL_OPEN, memory_order_relaxed);
     atomic_store_explicit(&call->cancelled, false, memory_order_relaxed);
+    return call;
+}
+
+void rpc_call_arm(struct rpc_seat *seat, struct rpc_binding *binding)
+{
+    struct rpc_worker *worker = seat->worker;
+    struct rpc_call *call = rpc_call_make(seat, binding);
+    grpc_call_error error;
     rpc_tag_hand_over(&call->arrived);
     if (binding == NULL) {
         error = grpc_server_request_call(seat->server->handle, &call->handle,
@@ -233,10 +241,17 @@ static enum status call_admit(struct rpc_call *call, const ProtobufCMessage **ou
         return problem_set(problem, STATUS_INVALID, "", "the call carries no message");
     }
     TRY(call_pass_gate(call, problem));
+    if (call->exchange != NULL) {
+        TRY(rpc_inlet_prepare(call, problem));
+    }
     status = rpc_bytes_unpack(call->payload, call->binding->method->request, &rules,
                               &call->arena, out_request, problem);
     grpc_byte_buffer_destroy(call->payload);
     call->payload = NULL;
+    if (call->exchange != NULL) {
+        buffer_close(&call->exchange->body);
+        buffer_init(&call->exchange->body);
+    }
     return status == STATUS_OK ? rpc_guard_inspect(call, *out_request, problem) : status;
 }
 
@@ -253,8 +268,6 @@ static void call_arrived(struct rpc_tag *tag, bool ok)
 {
     struct rpc_call *call = CONTAINER_OF(tag, struct rpc_call, arrived);
     struct rpc_seat *seat = call->seat;
-    const ProtobufCMessage *request = NULL;
-    struct problem problem;
     if (!ok) { /* the server is shutting down and no call came */
         call_free(call);
         rpc_seat_leave(seat);
@@ -264,6 +277,13 @@ static void call_arrived(struct rpc_tag *tag, bool ok)
         seat->live++;
         rpc_call_arm(seat, call->binding);
     }
+    rpc_call_begin(call);
+}
+
+void rpc_call_begin(struct rpc_call *call)
+{
+    const ProtobufCMessage *request = NULL;
+    struct problem problem;
     call->ops = 1;
     call->arrived_us = call->worker->now_us;
     timeline_begin(&call->timeline, (uint64_t)call->arrived_us);
@@ -272,7 +292,11 @@ static void call_arrived(struct rpc_tag *tag, bool ok)
     }
     metric_add(METRIC_RPC_STARTED, 1);
     metric_gauge_add(METRIC_RPC_OPEN, 1);
-    call_set_deadline(call);
+    if (call->exchange != NULL) {
+        rpc_inlet_set_deadline(call);
+    } else {
+        call_set_deadline(call);
+    }
     if (call_admit(call, &request, &problem) != STATUS_OK) {
         call_refuse(call, &problem);
     } else if (call->binding->method->kind == RPC_UNARY) {
@@ -342,7 +366,7 @@ void rpc_call_account(struct rpc_call *call)
     }
 }
 
-void rpc_call_release(struct rpc_call *call)
+void rpc_call_settle(struct rpc_call *call)
 {
     list_remove(&call->deadline_node);
     rpc_call_account(call);
@@ -351,6 +375,10 @@ void rpc_call_release(struct rpc_call *call)
                         status_retry(call->outcome) != STATUS_RETRY_SAME;
         rpc_gate_leave(call->gate, call->worker->now_us, call->request_bytes, answered);
     }
+}
+
+void rpc_call_drop_bytes(struct rpc_call *call)
+{
     if (call->payload != NULL) {
         grpc_byte_buffer_destroy(call->payload);
         call->payload = NULL;
@@ -359,6 +387,12 @@ void rpc_call_release(struct rpc_call *call)
         grpc_byte_buffer_destroy(call->response);
         call->response = NULL;
     }
+}
+
+void rpc_call_release(struct rpc_call *call)
+{
+    rpc_call_settle(call);
+    rpc_call_drop_bytes(call);
     if (call->binding == NULL) {
         grpc_call_details_destroy(&call->details);
         grpc_call_details_init(&call->details);
@@ -387,8 +421,7 @@ static void call_answered(struct rpc_tag *tag, bool ok)
     call_op_done(call);
 }
 
-/* Nobody waits any more: the holder is told, and its answer will be dropped. */
-static bool call_abandon(struct rpc_call *call, const char *why)
+bool rpc_call_abandon(struct rpc_call *call, const char *why)
 {
     unsigned open = RPC_CALL_OPEN;
     void (*on_cancel)(struct rpc_call *, void *) = call->on_cancel;
@@ -408,7 +441,7 @@ static void call_closed(struct rpc_tag *tag, bool ok)
 {
     struct rpc_call *call = CONTAINER_OF(tag, struct rpc_call, closed);
     (void)ok;
-    if (call_abandon(call, "the caller gave up")) {
+    if (rpc_call_abandon(call, "the caller gave up")) {
         ASSERT(call->ops >= 2);
         call->ops--;
     }
@@ -469,6 +502,10 @@ static void call_send(struct rpc_call *call)
 {
     grpc_op ops[4];
     size_t count = 0;
+    if (call->exchange != NULL) {
+        rpc_inlet_send(call);
+        return;
+    }
     ops[count++] = rpc_op(GRPC_OP_SEND_INITIAL_METADATA);
     if (call->response != NULL) {
         ops[count] = rpc_op(GRPC_OP_SEND_MESSAGE);
@@ -490,6 +527,10 @@ static void call_depart(struct rpc_departure *departure)
 
 static void call_join_burst(struct rpc_call *call)
 {
+    if (call->exchange != NULL) {
+        rpc_burst_add(call->worker, &call->departure, "");
+        return;
+    }
     char *peer = grpc_call_get_peer(call->handle);
     rpc_burst_add(call->worker, &call->departure, peer);
     gpr_free(peer);
@@ -616,7 +657,11 @@ void rpc_call_expire(struct rpc_call *call)
     grpc_op ops[2] = {rpc_op(GRPC_OP_SEND_INITIAL_METADATA),
                       rpc_op(GRPC_OP_SEND_STATUS_FROM_SERVER)};
     grpc_slice text = grpc_slice_from_static_string("the server's deadline has passed");
-    if (!call_abandon(call, "the server's deadline has passed")) {
+    if (call->exchange != NULL) {
+        rpc_inlet_abandon(call, "the deadline has passed");
+        return;
+    }
+    if (!rpc_call_abandon(call, "the server's deadline has passed")) {
         return;
     }
     call->outcome = STATUS_OUTCOME_UNKNOWN;
@@ -654,15 +699,25 @@ int64_t rpc_call_time_left_us(const struct rpc_call *call)
 
 const char *rpc_call_peer(struct rpc_call *call)
 {
+    if (call->exchange != NULL) {
+        const char *name = arena_string(&call->arena, call->exchange->peer);
+        return name ? name : "";
+    }
     char *peer = grpc_call_get_peer(call->handle);
     const char *copy = arena_string(&call->arena, peer);
     gpr_free(peer);
     return copy ? copy : "";
 }
 
+static struct slice call_header(const struct rpc_call *call, const char *key)
+{
+    return call->exchange != NULL ? rpc_inlet_header(call->exchange, key)
+                                  : rpc_bytes_find(&call->metadata, key);
+}
+
 struct slice rpc_call_metadata(struct rpc_call *call, const char *key)
 {
-    struct slice value = rpc_bytes_find(&call->metadata, key);
+    struct slice value = call_header(call, key);
     return value.data ? arena_slice(&call->arena, value) : value;
 }
 
@@ -678,7 +733,7 @@ void rpc_call_set_request_id(struct rpc_call *call, const char *request_id)
 
 struct slice rpc_record_header(const struct rpc_call_record *record, const char *key)
 {
-    return rpc_bytes_find(&record->call->metadata, key);
+    return call_header(record->call, key);
 }
 
 /* gRPC ends the process over a header that it finds illegal. */

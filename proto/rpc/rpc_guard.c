@@ -30,6 +30,9 @@ enum status rpc_guard_inspect(struct rpc_call *call, const ProtobufCMessage *req
 
 struct slice rpc_pass_certificate(const struct rpc_pass *pass)
 {
+    if (pass->call->exchange != NULL) {
+        return pass->call->exchange->certificate;
+    }
     grpc_auth_context *context = grpc_call_auth_context(pass->call->handle);
     if (context == NULL) {
         return slice_of(NULL, 0);

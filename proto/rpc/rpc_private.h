@@ -19,6 +19,7 @@
 
 #include "proto/rpc/rpc_call.h"
 #include "proto/rpc/rpc_gate.h"
+#include "proto/rpc/rpc_inlet.h"
 #include "proto/rpc/rpc_message.h"
 #include "proto/rpc/rpc_server.h"
 #include "proto/rpc/rpc_status.h"
@@ -76,8 +77,8 @@ struct rpc_worker {
     int64_t now_us;   /* CLOCK_MONOTONIC when the event in hand was taken */
     int64_t check_us; /* when streams are looked at for stalls again */
     struct list
-        deadlines;    /* of struct rpc_call, those clamped by the server, oldest first */
-    struct list held; /* of struct rpc_stream: their last message is not sent yet */
+        deadlines; /* of struct rpc_call, those that the server must end, soonest first */
+    struct list held;       /* of struct rpc_stream: their last message is not sent yet */
     unsigned held_events;   /* since the first of them */
     struct list departures; /* of struct rpc_departure: unary answers and calls */
     unsigned burst_events;  /* since the first of them, or the first wake held */
@@ -240,7 +241,10 @@ struct rpc_call {
     struct rpc_worker *worker;       /* the seat's; outlives the server */
     struct rpc_binding *binding;     /* NULL: the catch-all for unknown methods */
     const struct rpc_method *method; /* the binding's; outlives the server */
-    grpc_call *handle;
+    grpc_call *handle;               /* with an exchange, only to wake the worker */
+    struct rpc_exchange *exchange;   /* NULL: the call came over gRPC */
+    struct rpc_inlet_seat *inlet;    /* with an exchange, like the next */
+    struct list inlet_node;
     gpr_timespec deadline;
     grpc_metadata_array metadata;
     grpc_call_details details; /* catch-all only */
@@ -269,6 +273,15 @@ struct rpc_call {
     alignas(16) uint8_t inline_arena[RPC_CALL_ARENA_INLINE_BYTES];
 };
 
+/* A call that has not arrived yet. */
+struct rpc_call *rpc_call_make(struct rpc_seat *seat, struct rpc_binding *binding);
+/* Admits an arrived call and runs its handler, or refuses it. */
+void rpc_call_begin(struct rpc_call *call);
+/* Tells the holder that nobody waits any more. False if it has answered already. */
+bool rpc_call_abandon(struct rpc_call *call, const char *why);
+/* Accounts for an ended call, and frees its place at the gate. */
+void rpc_call_settle(struct rpc_call *call);
+void rpc_call_drop_bytes(struct rpc_call *call);
 /* Arms one request for the binding (NULL: the catch-all); counted in seat->live already. */
 void rpc_call_arm(struct rpc_seat *seat, struct rpc_binding *binding);
 void rpc_ending_make(struct rpc_ending *ending, const struct rpc_status *status,
@@ -296,6 +309,16 @@ void rpc_call_account(struct rpc_call *call);
 /* Drops the grpc side of a call whose batches are all done. */
 void rpc_call_release(struct rpc_call *call);
 void rpc_call_pool_close(struct rpc_worker *worker);
+
+/* --- Calls with an exchange: the worker's thread only ----------------------------------- */
+
+void rpc_inlet_set_deadline(struct rpc_call *call);
+/* Replaces the payload by the packed request. */
+MUST_USE enum status rpc_inlet_prepare(struct rpc_call *call, struct problem *problem);
+struct slice rpc_inlet_header(const struct rpc_exchange *exchange, const char *key);
+/* Both end the call: with its answer, or unless it has one, with OUTCOME_UNKNOWN. */
+void rpc_inlet_send(struct rpc_call *call);
+void rpc_inlet_abandon(struct rpc_call *call, const char *why);
 
 /* --- Streams --------------------------------------------------------------------------- */
 

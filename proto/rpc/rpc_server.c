@@ -333,6 +333,11 @@ enum status rpc_server_start(struct rpc_server *server, struct problem *problem)
     return STATUS_OK;
 }
 
+const struct rpc_server_options *rpc_server_options(const struct rpc_server *server)
+{
+    return &server->options;
+}
+
 uint16_t rpc_server_port(const struct rpc_server *server)
 {
     return server->port;

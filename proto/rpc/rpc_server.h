@@ -85,6 +85,8 @@ void rpc_server_register(struct rpc_server *server, const struct rpc_service *se
                          const void *handlers, void *context);
 /* Binds and serves. UNREACHABLE when the address cannot be bound (in use, not local). */
 MUST_USE enum status rpc_server_start(struct rpc_server *server, struct problem *problem);
+/* Those that it was made with, without their strings. Any thread. */
+const struct rpc_server_options *rpc_server_options(const struct rpc_server *server);
 /* The port bound. */
 uint16_t rpc_server_port(const struct rpc_server *server);
 
