@@ -45,7 +45,9 @@ MUST_USE enum status message_json_read(const ProtobufCMessageDescriptor *descrip
  * object with its seconds and nanos. */
 void message_json_write(const ProtobufCMessage *message, unsigned format,
                         struct buffer *out);
-/* The same as a NUL-terminated text in `arena`. */
+/* Appends UTF-8 text as a JSON string. */
+void message_json_write_string(const char *text, struct buffer *out);
+/* message_json_write, as a NUL-terminated text in `arena`. */
 const char *message_json_text(const ProtobufCMessage *message, unsigned format,
                               struct arena *arena);
 /* Replaces each element of one repeated field of the outermost message as soon as it is built, so

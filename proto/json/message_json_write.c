@@ -93,6 +93,11 @@ static void write_string(struct writer *writer, const char *text)
     write_text(writer, "\"");
 }
 
+void message_json_write_string(const char *text, struct buffer *out)
+{
+    write_string(&(struct writer){.out = out}, text);
+}
+
 static void write_bytes(struct writer *writer, const ProtobufCBinaryData *bytes)
 {
     write_text(writer, "\"");

@@ -103,6 +103,12 @@ static enum status access_authenticate(struct access *access, struct caller *cal
                                        int64_t now_us, struct problem *problem)
 {
     bool revoked = false;
+    if (access->certified &&
+        caller->key.size == 0) { /* only the HTTP port lets it connect */
+        return problem_set(problem, STATUS_UNAUTHENTICATED, "",
+                           "this node requires a valid client certificate of its CA; "
+                           "issue one with souk cert client");
+    }
     if (access->revocation != NULL) {
         pthread_mutex_lock(&access->lock);
         uint64_t version = revocation_refresh(access->revocation, now_us);
@@ -174,6 +180,7 @@ static const void *access_rule(const struct rpc_method *method)
     return role_table_find(method->path);
 }
 
+/* The one place that decides who calls, over gRPC and HTTP alike. */
 static struct caller *access_identify(struct access *access, const struct rpc_pass *pass,
                                       const char *peer)
 {

@@ -23,4 +23,4 @@ configure_file(console_files.c.in console_files.c @ONLY)
 souk_library(souk_admin
   SOURCES admin.c console.c ${CMAKE_CURRENT_BINARY_DIR}/console_files.c
   PUBLIC souk_base
-  PRIVATE souk_client PkgConfig::MICROHTTPD)
+  PRIVATE souk_client souk_http_host PkgConfig::MICROHTTPD)

@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "server/admin/console.h"
+#include "server/http/http_host.h"
 #include "shard/base/buffer.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
@@ -67,70 +67,13 @@ static enum MHD_Result admin_answer_text(struct MHD_Connection *connection, unsi
     return admin_answer(connection, code, "text/plain; charset=utf-8", &body);
 }
 
-union admin_address {
-    struct sockaddr any;
-    struct sockaddr_in v4;
-    struct sockaddr_in6 v6;
-};
-
-/* IPv4, or IPv6 in brackets. */
-static bool admin_parse_address(struct slice text, uint16_t port,
-                                union admin_address *out)
-{
-    char plain[INET6_ADDRSTRLEN];
-    bool v6 = text.size > 2 && text.data[0] == '[' && text.data[text.size - 1] == ']';
-    if (v6) {
-        text = slice_of(text.data + 1, text.size - 2);
-    }
-    if (text.size >= sizeof plain) {
-        return false;
-    }
-    snprintf(plain, sizeof plain, "%.*s", (int)text.size, (const char *)text.data);
-    if (v6) {
-        out->v6 =
-            (struct sockaddr_in6){.sin6_family = AF_INET6, .sin6_port = htons(port)};
-        return inet_pton(AF_INET6, plain, &out->v6.sin6_addr) == 1;
-    }
-    out->v4 = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = htons(port)};
-    return inet_pton(AF_INET, plain, &out->v4.sin_addr) == 1;
-}
-
-static bool admin_host_listed(const char *list, const char *host, size_t size)
-{
-    while (*(list += strspn(list, ", ")) != '\0') {
-        size_t listed = strcspn(list, ", ");
-        if (listed == size && strncasecmp(list, host, size) == 0) {
-            return true;
-        }
-        list += listed;
-    }
-    return false;
-}
-
-/* Rebinding needs a name, so an exposed port accepts every IP address. Programs that send no
- * Host are not browsers, and pass. */
-static bool admin_host_own(const struct admin *admin, const char *host)
-{
-    union admin_address address;
-    if (host == NULL) {
-        return true;
-    }
-    const char *colon = strrchr(host, ':');
-    size_t size = colon != NULL && strspn(colon + 1, "0123456789") == strlen(colon + 1)
-                      ? (size_t)(colon - host)
-                      : strlen(host);
-    return (admin->exposed && admin_parse_address(slice_of(host, size), 0, &address)) ||
-           admin_host_listed("localhost,127.0.0.1,[::1]", host, size) ||
-           admin_host_listed(admin->hosts, host, size);
-}
-
 /* Not all of 127.0.0.0/8: a service mesh delivers remote traffic from addresses in there. */
 static bool admin_peer_is_loopback(struct MHD_Connection *connection)
 {
     static const uint8_t mapped[16] = {[10] = 0xff, 0xff, 127, 0, 0, 1};
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
-    union admin_address peer;
+    union http_address peer;
     if (info == NULL || info->client_addr == NULL) {
         return false;
     }
@@ -241,7 +184,7 @@ static enum MHD_Result admin_handle(void *user, struct MHD_Connection *connectio
         return MHD_YES;
     }
     host = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Host");
-    if (!admin_host_own(admin, host)) {
+    if (!http_host_allowed(host, admin->hosts, admin->exposed)) {
         return admin_answer_text(
             connection, MHD_HTTP_FORBIDDEN,
             "unknown host name; use an IP address, or add the name to admin_hosts\n");
@@ -257,11 +200,9 @@ enum status admin_start(const struct admin_options *options, struct problem *pro
                         struct admin **out_admin)
 {
     const char *host = options->address != NULL ? options->address : "127.0.0.1";
-    union admin_address address;
+    union http_address address;
     const union MHD_DaemonInfo *info;
-    if (!admin_parse_address(
-            slice_from_string(strcmp(host, "localhost") == 0 ? "127.0.0.1" : host),
-            options->port, &address)) {
+    if (!http_address_parse(host, options->port, &address)) {
         return problem_set(problem, STATUS_INVALID, "admin_listen",
                            "admin_listen is '%.100s'; it must be an IP address, such as "
                            "127.0.0.1, 0.0.0.0 or ::",
@@ -270,7 +211,7 @@ enum status admin_start(const struct admin_options *options, struct problem *pro
     unsigned family = address.any.sa_family == AF_INET6 ? MHD_USE_DUAL_STACK : 0;
     struct admin *admin = memory_zalloc(sizeof *admin);
     admin->hosts = memory_string(options->hosts != NULL ? options->hosts : "");
-    admin->exposed = family != 0 || address.v4.sin_addr.s_addr != htonl(INADDR_LOOPBACK);
+    admin->exposed = http_address_exposed(&address);
     admin->options = *options;
     errno = 0;
     admin->daemon = MHD_start_daemon(

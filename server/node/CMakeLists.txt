@@ -13,6 +13,6 @@ souk_library(souk_node
           conductor.c descriptors.c disk.c gauges.c gauges_files.c gauges_shards.c governor.c health.c
           liveness.c newcomers.c node.c node_console.c peer_tls.c ports.c reconciler.c reporter.c splitter.c
   PUBLIC souk_base souk_build_info souk_config souk_memory_budget souk_roster
-  PRIVATE souk_access souk_admin souk_coordinator souk_peer souk_rpc souk_runtime souk_service souk_storage
+  PRIVATE souk_access souk_admin souk_coordinator souk_http souk_peer souk_rpc souk_runtime souk_service souk_storage
           OpenSSL::Crypto)
 target_include_directories(souk_node SYSTEM PRIVATE ${CMAKE_BINARY_DIR})

@@ -4,12 +4,17 @@
 #include "server/node/peer_tls.h"
 #include "shard/base/log.h"
 
+struct rpc_tls_options client_tls_files(const struct settings *settings)
+{
+    return (struct rpc_tls_options){.authority = settings->tls_client_authority,
+                                    .certificate = settings->tls_certificate,
+                                    .key = settings->tls_key};
+}
+
 enum status client_tls_open(const struct settings *settings, struct rpc_tls **out_tls,
                             struct problem *problem)
 {
-    const struct rpc_tls_options options = {.authority = settings->tls_client_authority,
-                                            .certificate = settings->tls_certificate,
-                                            .key = settings->tls_key};
+    const struct rpc_tls_options options = client_tls_files(settings);
     bool certified = options.certificate[0] != '\0';
     if (certified != (options.key[0] != '\0')) {
         return problem_set(problem, STATUS_INVALID,

@@ -10,6 +10,8 @@
 #include "proto/rpc/rpc_tls.h"
 #include "shard/base/setting.h"
 
+/* The files of the client port and the HTTP port; borrowed from the settings. */
+struct rpc_tls_options client_tls_files(const struct settings *settings);
 /* `out_tls` gets NULL where clients speak plain text. INVALID: tls_certificate or tls_key stands
  * alone, or an authority of clients without them; and what rpc_tls_new says of the files. */
 MUST_USE enum status client_tls_open(const struct settings *settings,

@@ -307,9 +307,11 @@ static void cluster_client_address(const struct cluster *cluster,
 static enum status cluster_tell(struct cluster *cluster, struct problem *problem)
 {
     char client_address[DIRECTORY_ADDRESS_BYTES_MAX + 1];
-    uint16_t peer_port = cluster->server != NULL ? cluster->peer_port : 0;
-    TRY(ports_write(cluster->settings->dir, cluster->client_port, peer_port,
-                    cluster->admin_port, problem));
+    const struct ports ports = {.client = cluster->client_port,
+                                .peer = cluster->server != NULL ? cluster->peer_port : 0,
+                                .admin = cluster->admin_port,
+                                .http = cluster->http_port};
+    TRY(ports_write(cluster->settings->dir, ports, problem));
     if (cluster->server != NULL) {
         cluster_client_address(cluster, client_address);
         conductor_set_addresses(cluster->conductor, cluster->identity.peer_address,
@@ -319,11 +321,13 @@ static enum status cluster_tell(struct cluster *cluster, struct problem *problem
 }
 
 enum status cluster_serving(struct cluster *cluster, uint16_t client_port,
-                            uint16_t admin_port, struct problem *problem)
+                            uint16_t admin_port, uint16_t http_port,
+                            struct problem *problem)
 {
     ASSERT(pthread_mutex_lock(&cluster->lock) == 0);
     cluster->client_port = client_port;
     cluster->admin_port = admin_port;
+    cluster->http_port = http_port;
     enum status status = cluster_tell(cluster, problem);
     pthread_mutex_unlock(&cluster->lock);
     if (status != STATUS_OK || !cluster->creating) {

@@ -59,7 +59,8 @@ MUST_USE enum status cluster_run(struct cluster *cluster, struct runtime *runtim
 void cluster_set_desk(struct cluster *cluster, const struct shard_call_desk *desk);
 /* `client_address` is "" while it is not known. */
 MUST_USE enum status cluster_serving(struct cluster *cluster, uint16_t client_port,
-                                     uint16_t admin_port, struct problem *problem);
+                                     uint16_t admin_port, uint16_t http_port,
+                                     struct problem *problem);
 /* Before the doors close: others take over what this node leads (conductor_retreat). */
 void cluster_retreat(struct cluster *cluster);
 void cluster_leave(struct cluster *cluster);

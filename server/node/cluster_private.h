@@ -30,6 +30,7 @@ struct cluster {
     uint16_t peer_port; /* bound, or that of the last time; 0: none */
     uint16_t client_port;
     uint16_t admin_port;
+    uint16_t http_port;                   /* 0: none */
     _Atomic(struct rpc_server *) clients; /* NULL: none are served yet */
     _Atomic(bool) removed;
     struct seeds seeds;

@@ -15,6 +15,7 @@
 #include "server/admin/admin.h"
 #include "server/admin/console.h"
 #include "server/coordinator/shard_layout.h"
+#include "server/http/http_server.h"
 #include "server/node/client_tls.h"
 #include "server/node/clock_monitor.h"
 #include "server/node/cluster.h"
@@ -71,6 +72,7 @@ struct node {
     struct runtime_split_listener splits;
     struct service *service;
     struct rpc_server *server;
+    struct http_server *http; /* NULL: off */
     struct admin *admin;
     struct console *console; /* NULL: off */
     struct health *health;
@@ -432,6 +434,25 @@ static enum status node_start_server(struct node *node, struct problem *problem)
     return STATUS_OK;
 }
 
+static enum status node_start_http(struct node *node, struct problem *problem)
+{
+    const struct settings *settings = &node->settings;
+    if (settings->http_port < 0) {
+        return STATUS_OK;
+    }
+    const struct http_server_options options = {
+        .address = settings->listen,
+        .port = (uint16_t)settings->http_port,
+        .hosts = settings->http_hosts,
+        .tls = client_tls_files(settings),
+        .connections_max = (unsigned)settings->http_connections_max,
+        .idle_ms = (uint32_t)settings->http_idle_s * 1000};
+    TRY(http_server_start(&options, node->server, problem, &node->http));
+    log_event(LOG_INFO, "HTTP port open",
+              LOG_U64("http_port", http_server_port(node->http)));
+    return STATUS_OK;
+}
+
 static bool node_legacy_names(const struct node *node)
 {
     return strcmp(node->settings.metrics_legacy_names, "on") == 0;
@@ -488,6 +509,7 @@ static enum status node_start_doors(struct node *node, struct problem *problem)
 {
     node_make_service(node);
     TRY(node_start_server(node, problem));
+    TRY(node_start_http(node, problem));
     node->splits.split = node_split;
     runtime_listen_to_splits(node->runtime, &node->splits);
     node->splitter =
@@ -501,8 +523,9 @@ static enum status node_start_doors(struct node *node, struct problem *problem)
                                    .server = node->server,
                                    .node_id = folder_identity(node->folder)->node_id});
     atomic_store(&node->serving, true);
-    return cluster_serving(node->cluster, rpc_server_port(node->server),
-                           admin_port(node->admin), problem);
+    return cluster_serving(
+        node->cluster, rpc_server_port(node->server), admin_port(node->admin),
+        node->http != NULL ? http_server_port(node->http) : 0, problem);
 }
 
 /* --- Life -------------------------------------------------------------------------- */
@@ -634,6 +657,17 @@ static void node_drain(struct node *node)
     nanosleep(&wait, NULL);
 }
 
+/* The two ports share one grace period. */
+static void node_stop_servers(struct node *node)
+{
+    uint64_t grace_ms = (uint64_t)node->settings.stop_grace_ms;
+    uint64_t start_us = system_clock_monotonic_us();
+    http_server_stop(node->http, (uint32_t)grace_ms);
+    uint64_t used_ms = (system_clock_monotonic_us() - start_us) / 1000;
+    rpc_server_stop(node->server,
+                    (uint32_t)(used_ms < grace_ms ? grace_ms - used_ms : 0));
+}
+
 void node_stop(struct node *node)
 {
     if (node == NULL) {
@@ -647,7 +681,7 @@ void node_stop(struct node *node)
     if (node->server != NULL) {
         cluster_retreat(node->cluster);
         node_drain(node);
-        rpc_server_stop(node->server, (uint32_t)node->settings.stop_grace_ms);
+        node_stop_servers(node);
     }
     /* Calls that the grace did not see end are still inside: their answers are dropped. */
     if (node->cluster != NULL) {

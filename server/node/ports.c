@@ -17,20 +17,23 @@ static void ports_path(char *out, const char *dir, const char *name)
     snprintf(out, PORTS_PATH_BYTES, "%s/%s", dir, name);
 }
 
-enum status ports_write(const char *dir, uint16_t client, uint16_t peer, uint16_t admin,
-                        struct problem *problem)
+enum status ports_write(const char *dir, struct ports ports, struct problem *problem)
 {
     char fresh[PORTS_PATH_BYTES], path[PORTS_PATH_BYTES];
     char peer_text[8];
+    char http_text[8];
     FILE *file;
     bool written;
     ports_path(fresh, dir, "ports.json.new");
     ports_path(path, dir, "ports.json");
     file = fopen(fresh, "we");
-    snprintf(peer_text, sizeof peer_text, "%u", peer);
+    snprintf(peer_text, sizeof peer_text, "%u", ports.peer);
+    snprintf(http_text, sizeof http_text, "%u", ports.http);
     written =
-        file != NULL && fprintf(file, "{\"client\": %u, \"peer\": %s, \"admin\": %u}\n",
-                                client, peer != 0 ? peer_text : "null", admin) > 0;
+        file != NULL &&
+        fprintf(file, "{\"client\": %u, \"peer\": %s, \"admin\": %u, \"http\": %s}\n",
+                ports.client, ports.peer != 0 ? peer_text : "null", ports.admin,
+                ports.http != 0 ? http_text : "null") > 0;
     if (file != NULL && fclose(file) != 0) {
         written = false;
     }

@@ -21,6 +21,10 @@
     S(zone,                 "",             "",                     "Failure zone of this node; empty: the zone that the manifest gives it") \
     S(listen,               "127.0.0.1",    "",                     "Address on which the client (gRPC) port listens") \
     N(port,                 7400, 0, 65535, "",                     "Client port; 0 picks a free port and records it in <dir>/ports.json") \
+    N(http_port,            -1, -1, 65535,  "",                     "Port for JSON over HTTP, on the address and with the TLS settings of the client port; -1: off, 0 picks a free port") \
+    S(http_hosts,           "",             "",                     "Comma-separated host names that the HTTP port answers to without TLS, besides IP addresses and localhost") \
+    N(http_connections_max, 1024, 1, 1000000, "",                   "Open connections of the HTTP port, at about 64 KiB each; at the limit, idle ones are closed and new ones wait") \
+    N(http_idle_s,          75, 1, 3600,    "s",                    "Time after which the HTTP port closes an idle connection; a request or response may take as long to transfer, but at most 30 s") \
     S(tls_certificate,      "",             "",                     "PEM certificate presented to clients (see souk cert), reloaded every minute; empty: plaintext") \
     S(tls_key,              "",             "",                     "PEM private key of tls_certificate") \
     S(tls_client_authority, "",             "",                     "PEM CA certificate for mutual TLS: clients must present a certificate signed by it; empty: no client authentication") \

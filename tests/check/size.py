@@ -11,7 +11,8 @@ FILE_LINES_MAX = 900
 FUNCTION_LINES_MAX = 70
 PARAMETERS_MAX = 6
 # Callbacks whose parameters a library dictates.
-FOREIGN_SIGNATURES = {"admin_handle": "MHD_AccessHandlerCallback of libmicrohttpd"}
+FOREIGN_SIGNATURES = {"admin_handle": "MHD_AccessHandlerCallback of libmicrohttpd",
+                      "http_server_handle": "MHD_AccessHandlerCallback of libmicrohttpd"}
 KINDS = (".c", ".h", ".cc", ".py", ".sh", ".proto", ".cmake", "CMakeLists.txt")
 
 

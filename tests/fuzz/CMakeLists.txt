@@ -14,6 +14,7 @@ souk_fuzz(fuzz_rpc_message SOURCES fuzz_rpc_message.c LINKS souk_rpc souk_echo_s
 souk_fuzz(fuzz_rpc_status SOURCES fuzz_rpc_status.c LINKS souk_rpc)
 souk_fuzz(fuzz_decode SOURCES fuzz_decode.c LINKS souk_decode souk_json_sample)
 souk_fuzz(fuzz_message_json SOURCES fuzz_message_json.c LINKS souk_json souk_json_sample)
+souk_fuzz(fuzz_connect SOURCES fuzz_connect.c LINKS souk_http souk_json souk_json_sample)
 souk_fuzz(fuzz_inventory_rows SOURCES fuzz_inventory_rows.c LINKS souk_inventory)
 souk_fuzz(fuzz_inventory_load SOURCES fuzz_inventory_load.c LINKS souk_inventory souk_test_storage)
 souk_fuzz(fuzz_filter SOURCES fuzz_filter.c LINKS souk_inventory)
