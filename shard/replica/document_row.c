@@ -14,6 +14,7 @@ static const struct document_kind {
 } kinds[DOCUMENTS] = {
     [DOCUMENT_MERCHANDISING] = {80, REPLICA_METHOD_MERCHANDISING, FEATURE_LEVEL_2},
     [DOCUMENT_RANKER] = {82, REPLICA_METHOD_RANKER, FEATURE_LEVEL_3},
+    [DOCUMENT_API_KEYS] = {83, REPLICA_METHOD_API_KEYS, FEATURE_LEVEL_3},
 };
 
 enum document document_of_command(uint32_t command_kind)
@@ -32,6 +33,11 @@ enum document document_of_method(uint32_t method)
         document++;
     }
     return document;
+}
+
+enum replica_method document_method(enum document document)
+{
+    return kinds[document].method;
 }
 
 uint32_t document_feature_level(enum document document)
@@ -64,6 +70,10 @@ enum status document_row_command(enum document document,
     if (document == DOCUMENT_RANKER) {
         command.command_case = SOUK__INTERNAL__V1__DIRECTORY_COMMAND__COMMAND_SET_RANKER;
         command.set_ranker = mapping_bytes(payload);
+    } else if (document == DOCUMENT_API_KEYS) {
+        command.command_case =
+            SOUK__INTERNAL__V1__DIRECTORY_COMMAND__COMMAND_SET_API_KEYS;
+        command.set_api_keys = mapping_bytes(payload);
     } else {
         command.command_case =
             SOUK__INTERNAL__V1__DIRECTORY_COMMAND__COMMAND_SET_MERCHANDISING;

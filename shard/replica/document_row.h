@@ -11,6 +11,7 @@
 #include "shard/base/buffer.h"
 #include "shard/base/status.h"
 #include "shard/customer/trigger.h"
+#include "shard/replica/work.h"
 
 struct replica;
 struct replica_read;
@@ -19,7 +20,8 @@ struct store_batch;
 
 enum document {
     DOCUMENT_MERCHANDISING,
-    DOCUMENT_RANKER, /* level 3 */
+    DOCUMENT_RANKER,   /* level 3 */
+    DOCUMENT_API_KEYS, /* level 3 */
     DOCUMENTS,
 };
 
@@ -41,6 +43,7 @@ struct document_stored {
 /* These return DOCUMENTS for a command or method that is about none. */
 enum document document_of_command(uint32_t command_kind);
 enum document document_of_method(uint32_t method);
+enum replica_method document_method(enum document document);
 uint32_t document_feature_level(enum document document);
 
 /* The log command that stores this version. TOO_LARGE. */

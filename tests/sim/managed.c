@@ -121,7 +121,7 @@ static bool order_node(const struct group *directory, struct sim_node *node)
 }
 
 /* Far sooner than a server, the directory forgets replicas. And it hears of a size that makes the
- * planner move replicas, until the shard's leader corrects it. */
+ * planner move replicas, until the shard's leader corrects it. Its API keys change too. */
 static bool order_upset(const struct group *directory)
 {
     struct sim_world *world = directory->world;
@@ -143,6 +143,8 @@ static bool order_upset(const struct group *directory)
                                                    .capacity = {SIM_CAPACITY_BYTES, 0},
                                                    .sizes = &size,
                                                    .size_count = 1});
+    case 2:
+        return members_order_keys(directory, hash_mix(world->now_us) % 3 == 0);
     default:
         return false;
     }

@@ -5,6 +5,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/replica/command.h"
+#include "shard/replica/document_row.h"
 #include "tests/sim/atlas.h"
 #include "tests/sim/members_private.h"
 
@@ -128,24 +129,42 @@ static void node_free_name(struct sim_node *node)
 
 /* --- Orders ---------------------------------------------------------------------------- */
 
-/* To whoever leads the directory; nobody waits for an answer. */
-bool members_order(const struct group *directory, const struct directory_command *command)
+/* `call` has its command. Nobody waits for an answer. */
+static bool order_submit(struct sim_world *world, struct node_call *call,
+                         enum status encoded)
 {
-    struct sim_world *world = directory->world;
-    struct sim_node *leader = directory->leader;
-    struct node_call *call = node_call_take(leader);
-    if (call == NULL) {
-        return false;
-    }
+    ASSERT(encoded == STATUS_OK);
     call->request.kind = SIM_REQUEST_PARCEL;
     call->attempt = UINT64_MAX; /* goes nowhere else */
-    enum status status = command_encode_directory(command, &call->arena, &call->command);
-    ASSERT(status == STATUS_OK);
     shard_call_init_propose(&call->call, DIRECTORY_SHARD_ID, &call->command, 1,
                             &call->outcome);
     node_call_submit(call);
     world->next_order_us = world->now_us + SIM_ORDER_PAUSE_US;
     return true;
+}
+
+bool members_order(const struct group *directory, const struct directory_command *command)
+{
+    struct node_call *call = node_call_take(directory->leader);
+    return call != NULL &&
+           order_submit(directory->world, call,
+                        command_encode_directory(command, &call->arena, &call->command));
+}
+
+bool members_order_keys(const struct group *directory, bool stale)
+{
+    const struct document_row *row = document_row_of(
+        host_replica(directory->leader->host, DIRECTORY_SHARD_ID), DOCUMENT_API_KEYS);
+    struct node_call *call = row != NULL ? node_call_take(directory->leader) : NULL;
+    if (call == NULL) {
+        return false;
+    }
+    const struct document_stored next = {
+        .version = row->version + !stale,
+        .spec = slice_of(&directory->world->now_us, sizeof directory->world->now_us)};
+    return order_submit(
+        directory->world, call,
+        document_row_command(DOCUMENT_API_KEYS, &next, &call->arena, &call->command));
 }
 
 bool members_order_join(const struct group *directory, const struct sim_node *node)

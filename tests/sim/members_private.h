@@ -19,6 +19,8 @@ void group_look(struct sim_world *world, unsigned place, struct group *out_group
 /* Proposes a command at the directory's leader and waits for no answer. */
 bool members_order(const struct group *directory,
                    const struct directory_command *command);
+/* Replaces the document of API keys, which replicas do not interpret. A stale version must lose. */
+bool members_order_keys(const struct group *directory, bool stale);
 bool members_order_init(const struct group *directory);
 bool members_order_join(const struct group *directory, const struct sim_node *node);
 /* Starts a node whose join the directory has applied; false if it has not. */
