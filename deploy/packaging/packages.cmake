@@ -10,6 +10,10 @@ install(FILES ${packaging}/soukd.yaml ${packaging}/admin.env DESTINATION /etc/so
 install(FILES deploy/monitoring/alerts.yaml deploy/monitoring/dashboard.json
         DESTINATION ${CMAKE_INSTALL_DATADIR}/souk/monitoring COMPONENT server EXCLUDE_FROM_ALL)
 
+# The API, for generating stubs in any language.
+install(DIRECTORY proto/souk/v1 DESTINATION ${CMAKE_INSTALL_DATADIR}/souk/proto/souk
+        COMPONENT cli EXCLUDE_FROM_ALL FILES_MATCHING PATTERN *.proto)
+
 function(souk_package component name section description)
   string(TOUPPER ${component} key)
   set(CPACK_DEBIAN_${key}_PACKAGE_NAME ${name} PARENT_SCOPE)
@@ -21,7 +25,7 @@ endfunction()
 
 set(library libsouk${PROJECT_VERSION_MAJOR})
 souk_package(server souk-server database "The server soukd, its systemd unit and alert rules.")
-souk_package(cli souk-cli database "The command line souk and its demo.")
+souk_package(cli souk-cli database "The command line souk, its demo and the API proto files.")
 souk_package(library ${library} libs "The C client library.")
 souk_package(development libsouk-dev libdevel "Headers and static build of the C client library.")
 set(CPACK_COMPONENTS_ALL server cli library development)

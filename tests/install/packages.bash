@@ -14,6 +14,10 @@ dpkg --install ./*.deb
 [ "$(stat -c '%U %a' /var/lib/souk)" = "souk 700" ]
 echo "ok - the packages install and create the service user"
 
+protoc -I /usr/share/souk/proto -o api.binpb /usr/share/souk/proto/souk/v1/*.proto
+grep -qa CreateHold api.binpb
+echo "ok - the installed proto files compile"
+
 systemd-analyze verify "$unit" > verify.txt 2>&1
 if grep souk.service verify.txt; then false; fi
 systemd-analyze security --offline=true --threshold=15 "$unit" > security.txt
