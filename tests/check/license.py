@@ -5,7 +5,7 @@ import re
 
 import common
 
-KINDS = (".c", ".h", ".cc", ".py", ".sh", ".proto", ".cmake", "CMakeLists.txt")
+KINDS = (".c", ".h", ".cc", ".py", ".sh", ".proto", ".cmake", "CMakeLists.txt", ".go", ".ts", ".java")
 LINE = re.compile(r"SPDX-License-Identifier: Apache-2\.0")
 SHEBANG = re.compile(r"^#!")
 

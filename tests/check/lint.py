@@ -4,8 +4,8 @@
 
     tests/check/lint.py [FILE|DIRECTORY...]     without arguments, the whole tree
 
-C goes to clang-tidy, shell scripts to shellcheck, JavaScript to ESLint, Go to gofmt, Python to ruff,
-and Python outside tests/ also to mypy.
+C goes to clang-tidy, shell scripts to shellcheck, JavaScript and TypeScript to ESLint, Go to gofmt,
+Python to ruff, and Python outside tests/ also to mypy. sdk.py compiles TypeScript, Go and Java.
 lint_exempt.txt lists the files of the release, so no git history is needed.
 """
 import collections
@@ -21,7 +21,7 @@ import tools
 EXEMPT = "tests/check/lint_exempt.txt"
 RELEASE = "154885e"
 LANGUAGES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".bash": "shell",
-             ".js": "javascript", ".mjs": "javascript", ".go": "go"}
+             ".js": "javascript", ".mjs": "javascript", ".ts": "javascript", ".go": "go"}
 SHEBANGS = {"python": r"#!.*\bpython3?\b", "shell": r"#!.*\b(ba)?sh\b"}
 
 
@@ -78,7 +78,7 @@ def eslint(tree, paths):
 
 
 def gofmt(tree, paths):
-    """Syntax and format only: go vet would need the modules and the generated stubs."""
+    """Syntax and format only; sdk.py checks the types."""
     done = lint_c.run([tools.installed("gofmt"), "-e", "-s", "-l", *paths], tree.root)
     return done.stderr.splitlines() + [f"{path}: run gofmt -s -w" for path in done.stdout.split()]
 
@@ -87,7 +87,7 @@ def mypy(tree, paths):
     """One run per directory, because scripts in different directories share their names."""
     runs = collections.defaultdict(list)
     for path in paths:
-        if not path.startswith("tests/"):
+        if not path.startswith(("tests/", "client/sdk/python/")):  # sdk.py has the stubs for that
             runs[os.path.dirname(path)].append(path)
     cache = tools.BUILD_ROOT / "tools" / ("mypy-self-test" if tree.planted else "mypy-cache")
     return [line for files in runs.values() for line in findings_of(
@@ -138,8 +138,9 @@ SELF_TESTS = {
         "same name as a moved file": (
             {"a/x.sh": BAD_SHELL, "b/c/x.sh": BAD_SHELL, EXEMPT: "b/x.sh\n"}, "a/x.sh"),
     }, {"moved/x.sh": BAD_SHELL, "renamed.sh": BAD_SHELL, EXEMPT: "a/x.sh\ny.sh renamed.sh\n"}),
-    "eslint": ({"undefined": ({"a.js": "console.log(missing);\n"}, "no-undef")},
-               {"a.js": "console.log(1);\n"}),
+    "eslint": ({"undefined": ({"a.js": "console.log(missing);\n"}, "no-undef"),
+                "typescript": ({"a.ts": "export let a: any;\n"}, "no-explicit-any")},
+               {"a.js": "console.log(1);\n", "a.ts": "export const a: number[] = [];\n"}),
     "gofmt": ({"format": ({"a.go": "package  a\n"}, "a.go"), "syntax": ({"a.go": "func (\n"}, "a.go:1")},
               {"a.go": "package a\n"}),
     "mypy": ({"untyped": ({"a.py": UNTYPED}, "a.py:1")}, {"tests/a.py": UNTYPED}),

@@ -14,7 +14,8 @@ import common
 BUILD_ROOT = pathlib.Path(os.environ.get("SOUK_BUILD_ROOT") or common.TOP / "build").resolve()
 LLVM_VERSION = 14
 RUFF_VERSION = "0.17.8"
-ESLINT_PACKAGES = ("eslint@9.39.1", "@eslint/js@9.39.1", "globals@16.5.0")
+ESLINT_PACKAGES = ("eslint@9.39.1", "@eslint/js@9.39.1", "globals@16.5.0", "typescript-eslint@8.46.4",
+                   "typescript@5.9.3")
 NPM_TRIES = 2
 NPM_FAILURE_KEPT_S = 300
 
@@ -69,7 +70,7 @@ def npm_install(directory, program, packages):
 
 def npm(name, *packages):
     """The program of pinned npm packages, installed on first use."""
-    directory = BUILD_ROOT / "tools" / f"{name}-{packages[0].rpartition('@')[2]}"
+    directory = BUILD_ROOT / "tools" / "-".join([name, *(each.rpartition("@")[2] for each in packages)])
     program = directory / "node_modules" / ".bin" / name
     failure = directory / "failure"
     installed("npm")

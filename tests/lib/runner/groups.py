@@ -74,7 +74,7 @@ def check_jobs():
         command = ["/usr/bin/python3", str(path)]
         needs = {"release": CHECK_TARGETS[path.stem]} if path.stem in CHECK_TARGETS else {}
         # Without its cache, clang-tidy alone takes about three minutes of one core.
-        timeout_s = places.TIMEOUT_S * (4 if path.stem == "lint" else 1)
+        timeout_s = places.TIMEOUT_S * (4 if path.stem in ("lint", "sdk") else 1)
         found.append(jobs.Job("check", path.stem, command, "script", needs=needs,
                               timeout_s=timeout_s, length_s=timeout_s))
         found.append(jobs.Job("check", f"{path.stem}-can-fail", command + ["--self-test"],

@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Client for Souk. Messages are in `souk.v1`, and one exception per reason in `souk.errors`."""
+from . import errors, v1
+from ._client import Client
+from ._error import ItemFailure, SoukError
+from ._nodes import Tls
+from ._sender import Sender, SendResult
+from ._stream import Stream
+
+__all__ = ["Client", "ItemFailure", "SendResult", "Sender", "SoukError", "Stream", "Tls", "errors", "v1"]

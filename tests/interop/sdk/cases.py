@@ -1,0 +1,403 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The conformance cases, which every client package must pass. Each has a new driver and proxy."""
+import contextlib
+import itertools
+import socket
+import subprocess
+import threading
+import time
+import uuid
+
+import fixture
+from grpc import StatusCode
+from souk.v1 import stock_pb2
+
+CASES = []
+
+
+def case(function):
+    CASES.append(function)
+    return function
+
+
+def adjustment(sku, quantity=1):
+    return {"adjustment": {"skuId": sku, "locationId": "berlin", "quantity": quantity}}
+
+
+def deltas(skus, count):
+    return [{"skuId": sku, "locationId": "berlin", "delta": 1}
+            for sku in itertools.islice(itertools.cycle(skus), count)]
+
+
+def failed_items(error):
+    return [(each["index"], each["reason"]) for each in error["failures"]]
+
+
+# --- Faults of the proxy ---
+
+def refuse(code, reason, pushback_ms=0):
+    def fault(_, context):
+        pushback = [("grpc-retry-pushback-ms", str(pushback_ms))] if pushback_ms else []
+        context.set_trailing_metadata([("souk-reason", reason), *pushback])
+        yield context.abort(code, "injected")
+    return fault
+
+
+def cut(passed, dropped=0, wait_s=0):
+    """Passes some responses and swallows the next ones; then the connection is lost."""
+    def fault(responses, context):
+        yield from itertools.islice(responses, passed)
+        list(itertools.islice(responses, dropped))
+        time.sleep(wait_s)
+        context.abort(StatusCode.UNAVAILABLE, "the connection was lost")
+    return fault
+
+
+def hang(_, context):
+    ended = threading.Event()
+    context.add_callback(ended.set)
+    ended.wait(fixture.WAIT_S)
+    yield from ()
+
+
+# --- Unary calls ---
+
+@case
+def a_lost_response_is_retried_with_the_same_key(client, cluster, proxy):
+    [sku] = cluster.skus("lost")
+    client.connect(proxy.address)
+    proxy.faults = [cut(0, 1)] * 2
+    assert client.call("AdjustStock", **adjustment(sku))["level"]["onHand"] == "1"
+    proxy.faults = [cut(0, 1)]
+    client.call("BatchAdjustStock", requests=[adjustment(sku, 10), adjustment(sku, 100)])
+    proxy.faults = [cut(0, 1)]
+    viewed = {"visitorId": "lost", "kind": "EVENT_KIND_VIEW", "skuId": sku}
+    assert client.call("RecordEvents", events=[viewed, viewed]).get("duplicates") == 2
+    assert len(proxy.calls) == 7 and cluster.on_hand(sku) == 111
+
+
+@case
+def a_reused_request_gets_a_new_key_unless_it_has_one(client, cluster, _):
+    [sku] = cluster.skus("reused")
+    client.connect(cluster.addresses)
+    client.do("call", method="AdjustStock", request=adjustment(sku), twice=True)
+    client.do("call", method="BatchAdjustStock", request={"requests": [adjustment(sku, 10)]}, twice=True)
+    key = {"requestId": "mine", "requestTime": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}
+    client.do("call", method="AdjustStock", request=adjustment(sku, 100) | key, twice=True)
+    assert cluster.on_hand(sku) == 122
+    assert client.failure("GetOutcome", skuId=sku)["code"] == 3  # its request_id is no key
+
+
+@case
+def an_unknown_outcome_returns_the_request_to_resend(client, cluster, proxy):
+    [sku] = cluster.skus("unknown")
+    client.connect(proxy.address)
+    client.call("GetSku", skuId=sku)
+    proxy.faults = [cut(0, 1), refuse(StatusCode.UNAVAILABLE, "QUORUM_LOST"), hang]
+    started = time.monotonic()
+    error = client.error("call", method="AdjustStock", request=adjustment(sku), timeout_ms=2000)
+    assert 1.9 < time.monotonic() - started < 8
+    assert (error["reason"], error["outcome_unknown"]) == ("QUORUM_LOST", True), error
+    assert uuid.UUID(error["request"]["requestId"]).version == 7
+    client.call("AdjustStock", **error["request"])
+    assert cluster.on_hand(sku) == 1
+    proxy.faults = [hang]
+    error = client.error("call", method="GetSku", request={"skuId": sku}, timeout_ms=300)
+    assert (error["reason"], error["outcome_unknown"]) == ("TIMED_OUT", False), error
+
+
+@case
+def errors_have_a_reason_and_details_and_are_not_retried(client, cluster, proxy):
+    [sku] = cluster.skus("short")
+    client.connect(proxy.address)
+    error = client.failure("CreateHold", lines=[{"skuId": sku, "quantity": 9}])
+    assert (error["reason"], error["code"], error["outcome_unknown"]) == ("INSUFFICIENT_STOCK", 9, False)
+    assert error["typed"] and error["metadata"]["lines[0].requested"] == "9"
+    assert list(client.failure("CreateHold", lines=[{"skuId": sku}])["violations"]) == ["lines[0].quantity"]
+    proxy.faults = [refuse(StatusCode.ABORTED, "ETAG_MISMATCH"), refuse(StatusCode.RESOURCE_EXHAUSTED, "TOO_LARGE", -1),
+                    refuse(StatusCode.FAILED_PRECONDITION, "OF_A_NEWER_SERVER")]
+    for reason in ("ETAG_MISMATCH", "TOO_LARGE", "OF_A_NEWER_SERVER"):
+        error = client.failure("GetSku", skuId=sku)
+        assert (error["reason"], error["typed"]) == (reason, False)
+    assert len(proxy.calls) == 5
+
+
+@case
+def retries_obey_pushback_and_give_up_on_refusals(client, _, proxy):
+    client.connect(proxy.address)
+    proxy.faults = [refuse(StatusCode.RESOURCE_EXHAUSTED, "OVERLOADED", 700), refuse(StatusCode.ABORTED, "STOCK_CONTENDED"),
+                    refuse(StatusCode.UNAVAILABLE, "OF_A_NEWER_SERVER")]
+    client.call("GetSku", skuId="MUG")
+    assert len(proxy.calls) == 4 and proxy.calls[1]["time"] - proxy.calls[0]["time"] >= 0.7
+    proxy.faults = [refuse(StatusCode.RESOURCE_EXHAUSTED, "OVERLOADED", 60_000)]
+    error = client.failure("AdjustStock", **adjustment("MUG"))
+    assert (error["reason"], error["outcome_unknown"], len(proxy.calls)) == ("OVERLOADED", False, 5)
+    proxy.faults = [refuse(StatusCode.RESOURCE_EXHAUSTED, "QUOTA")] * 10
+    assert client.failure("GetSku", skuId="MUG")["reason"] == "QUOTA" and len(proxy.faults) == 4
+
+
+@case
+def failed_items_fail_the_call(client, cluster, proxy):
+    [sku] = cluster.skus("items")
+    client.connect(proxy.address)
+    error = client.failure("BatchAdjustStock", requests=[adjustment(sku), adjustment("none"), adjustment(sku, -5)])
+    assert error["reason"] == "ITEMS_FAILED" and not error["outcome_unknown"]
+    assert failed_items(error) == [(1, "NOT_FOUND"), (2, "INSUFFICIENT_STOCK")]
+    assert error["response"]["results"][0]["level"]["onHand"] == "1"
+    viewed = {"visitorId": "items", "kind": "EVENT_KIND_VIEW"}
+    error = client.failure("RecordEvents", events=[viewed | {"skuId": sku}, viewed])
+    assert failed_items(error) == [(1, "INVALID")] and error["response"]["stored"] == 1
+    assert not client.call("CheckAvailability", lines=[{"skuId": sku, "quantity": 9}]).get("allAvailable")
+
+    def one_item_lost(responses, _):
+        response = stock_pb2.BatchAdjustStockResponse.FromString(next(responses))
+        response.results[1].status.code, response.results[1].status.reason = 14, "QUORUM_LOST"
+        yield response.SerializeToString()
+
+    proxy.faults = [one_item_lost]
+    client.call("BatchAdjustStock", requests=[adjustment(sku), adjustment(sku)])
+    assert len(proxy.calls) == 5 and cluster.on_hand(sku) == 3
+
+
+@case
+def paging_reads_every_page_through_faults(client, cluster, proxy):
+    skus = cluster.skus("paged", 7)
+    client.connect(proxy.address)
+    proxy.faults = [lambda responses, _: responses, cut(0, 1)]
+    listed = [sku["skuId"] for sku in client.do("all", method="ListSkus", request={"pageSize": 2})]
+    assert sorted(sku for sku in listed if sku.startswith("paged")) == skus and len(proxy.calls) > 4
+    assert client.error("all", method="ListSkus", request={"pageToken": "x"})["reason"] == "BAD_TOKEN"
+
+
+@case
+def calls_are_spread_and_avoid_a_node_that_fails(client, cluster, proxy):
+    with socket.socket() as down:  # bound but not listening, so it refuses connections
+        down.bind(("127.0.0.1", 0))
+        refusing = f"127.0.0.1:{down.getsockname()[1]}"
+        client.connect(f"{refusing}, {proxy.address},{cluster.nodes[1].address}")
+        for _ in range(10):
+            client.call("GetSku", skuId="MUG")
+        assert 4 <= len(proxy.calls) <= 6
+        proxy.faults = [refuse(StatusCode.UNAVAILABLE, "DRAINING")] * 10
+        for _ in range(10):
+            client.call("GetSku", skuId="MUG")
+        assert len(proxy.faults) == 9
+        client.connect(refusing, timeout_ms=1000)
+        assert client.failure("GetSku", skuId="MUG")["code"] in (4, 14)
+
+
+@case
+def closing_the_client_cancels_calls_and_watches(client, _, proxy):
+    for op, method in (("call", "GetSku"), ("watch", "WatchStock")):
+        client.connect(proxy.address, timeout_ms=80_000, stall_ms=80_000)
+        proxy.faults = [hang]
+        client.do("close", after_ms=1000)
+        started = time.monotonic()
+        if op == "watch":
+            client.do(op, method=method, request={})
+        assert client.error("next" if op == "watch" else op, method=method, request={})["reason"] == "CANCELLED"
+        assert client.failure("GetSku", skuId="MUG")["reason"] == "CANCELLED" and time.monotonic() - started < 30
+
+
+# --- Credentials ---
+
+@case
+def an_api_key_is_sent_but_in_plain_text_only_to_loopback(client, _, proxy):
+    for address in (proxy.address, f"localhost:{proxy.port}"):
+        client.connect(address, api_key="secret")
+        client.call("GetSku", skuId="MUG")
+    client.do("watch", method="WatchStock", request={"skuIds": ["MUG"]})
+    client.do("next")
+    assert [each["authorization"] for each in proxy.calls] == ["Bearer secret"] * 3
+    # 0.0.0.0 is no loopback address, but could only reach this test's proxy.
+    for addresses, key, complaint in ((f"{proxy.address},0.0.0.0:{proxy.port}", "secret", "needs TLS"),
+                                      (f"dns:///{proxy.address}", "secret", "not host:port"),
+                                      ("", "", "not host:port"), (proxy.address, "secret\n", "printable")):
+        client.begin("connect", addresses=addresses, api_key=key)
+        message = client.reply()["invalid"]
+        assert complaint in message and "secret" not in message, message
+    client.connect(proxy.address)
+    client.call("GetSku", skuId="MUG")
+    assert len(proxy.calls) == 4 and "authorization" not in proxy.calls[3]
+
+
+@case
+def tls_verifies_the_node_and_presents_a_certificate(client, cluster, proxy):
+    certs, other = cluster.directory / "certs", cluster.directory / "other"
+    for words in (["authority", certs], ["authority", other], ["node", certs, "node", "--host", "127.0.0.1"],
+                  ["client", certs, "shop", "--role", "storefront"]):
+        subprocess.run([cluster.bin / "souk", "cert", *words], capture_output=True, check=True)
+    node = fixture.Node(cluster.bin, cluster.directory / "secured", f"--tls-certificate={certs}/node.pem",
+                        f"--tls-key={certs}/node.key", f"--tls-client-authority={certs}/authority.pem", host="127.0.0.1")
+    try:
+        trusted = {"authority": f"{certs}/authority.pem"}
+        identity = {"certificate": f"{certs}/shop.pem", "key": f"{certs}/shop.key"}
+        client.connect(node.address, **trusted, **identity)
+        client.call("ListLocations")
+        assert client.failure("ListCustomers")["reason"] == "PERMISSION_DENIED"
+        for options in (trusted, identity | {"authority": f"{other}/authority.pem"}):
+            client.connect(node.address, timeout_ms=1000, **options)
+            assert client.failure("ListLocations")["reason"] in ("UNREACHABLE", "TIMED_OUT", "UNAUTHENTICATED")
+        client.connect(f"0.0.0.0:{proxy.port}", api_key="secret", **trusted)  # with TLS, any address will do
+    finally:
+        node.kill()
+
+
+# --- Streams ---
+
+@case
+def a_sender_resumes_after_lost_acks_and_reports_failures(client, cluster, proxy):
+    skus = cluster.skus("sent", 4)
+    updates = deltas(skus, 3001)
+    updates[2000:2000] = deltas(["none"], 1)
+    client.connect(proxy.address)
+    proxy.faults = [refuse(StatusCode.UNAVAILABLE, "DRAINING")]
+    assert client.do("open", method="StreamStockUpdates", request={"sourceId": "sent"}) == 0
+    assert client.do("send", updates=updates[:1])["applied"] == 1
+    error = client.error("send", updates=updates[1:])
+    assert error["reason"] == "ITEMS_FAILED" and failed_items(error) == [(1999, "NOT_FOUND")]
+    assert client.do("send", updates=[])["position"] == 3002
+    proxy.faults = [cut(1, 1), cut(2), cut(0, 1)]
+    assert client.do("open", method="StreamStockUpdates", request={"sourceId": "sent"}) == 3002
+    result = client.do("send", updates=deltas(skus, 8000))
+    assert result["applied"] + result["duplicates"] + result["unverified"] == 8000, result
+    assert result["position"] == 11002 and not proxy.faults
+    assert sum(map(cluster.on_hand, skus)) == 11001
+
+
+@case
+def a_sender_counts_updates_whose_results_are_lost(client, cluster, proxy):
+    client.connect(proxy.address)
+    proxy.faults = [cut(1, 1, wait_s=3)]  # the server checkpoints within a second
+    client.do("open", method="StreamStockUpdates", request={"sourceId": "unverified"})
+    result = client.do("send", updates=deltas(["none"], 3))
+    assert (result["unverified"], result["applied"], result["position"]) == (3, 0, 3), result
+
+
+@case
+def a_sender_stays_failed_after_a_fatal_error(client, cluster, proxy):
+    [sku] = cluster.skus("stopped")
+    client.connect(cluster.addresses)
+    assert client.error("open", method="StreamStockUpdates", request={})["reason"] == "INVALID"
+    client.do("open", method="StreamStockUpdates", request={"sourceId": "stop", "errorMode": "STREAM_ERROR_MODE_STOP"})
+    error = client.error("send", updates=deltas([sku, "none", sku], 3))
+    assert error["reason"] == "NOT_FOUND" and failed_items(error) == [(1, "NOT_FOUND")], error
+    assert client.error("send", updates=deltas([sku], 1))["reason"] == "NOT_FOUND"
+    client.connect(proxy.address, outage_ms=500)
+    proxy.faults = [cut(1)] + [refuse(StatusCode.UNAVAILABLE, "QUORUM_LOST")] * 100
+    client.do("open", method="StreamStockUpdates", request={"sourceId": "outage"})
+    error = client.error("send", updates=deltas(["none"], 1))
+    assert (error["reason"], error["outcome_unknown"]) == ("QUORUM_LOST", True) and cluster.on_hand(sku) == 1
+
+
+@case
+def a_catalogue_sender_keeps_messages_below_the_size_limit(client, cluster, _):
+    attributes = [{"name": name, "text": "x" * 4000} for name in "abc"]
+    client.connect(cluster.addresses)
+    client.do("open", method="StreamCatalog", request={"sourceId": "pim"})
+    updates = [{"sku": {"skuId": f"large-{number}", "attributes": attributes}} for number in range(400)]
+    assert client.do("send", updates=updates)["position"] == 400
+    assert len(cluster.call("GetSku", sku_id="large-399")["sku"]["attributes"]) == 3
+
+
+def watched(client, sku, through):
+    """Each change's on_hand, without repeats, from the open watch until it reaches `through`."""
+    seen = {}
+    while through not in seen.values():
+        message = client.do("next")
+        assert "snapshot" not in message, message
+        for change in message.get("changes", {}).get("changes", []):
+            moved = change["movement"]
+            assert moved["skuId"] == sku
+            seen[moved["shardId"], moved["logIndex"], moved.get("logSub")] = int(moved["after"]["onHand"])
+    return list(seen.values())
+
+
+def snapshot(client):
+    levels = []
+    while True:
+        part = client.do("next")["snapshot"]
+        levels += [level["skuId"] for level in part.get("levels", [])]
+        if part.get("complete"):
+            return levels
+
+
+@case
+def a_watch_delivers_one_whole_snapshot_and_then_resumes(client, cluster, proxy):
+    [sku] = cluster.skus("watched")
+    cluster.call("AdjustStock", **adjustment(sku))
+
+    def partial_snapshot(_, context):
+        yield stock_pb2.WatchStockResponse(snapshot={"levels": [{"sku_id": "stale"}]}).SerializeToString()
+        context.abort(StatusCode.UNAVAILABLE, "the connection was lost")
+
+    def misses_changes(responses, context):
+        for response in responses:
+            yield response
+            if stock_pb2.WatchStockResponse.FromString(response).resume_token:
+                break
+        for _ in range(2):
+            cluster.call("AdjustStock", **adjustment(sku))
+        yield from refuse(StatusCode.RESOURCE_EXHAUSTED, "WATCH_TOO_SLOW")(None, context)
+
+    proxy.faults = [partial_snapshot, misses_changes, lambda *_: iter(()), hang]
+    client.connect(proxy.address, stall_ms=3000)
+    client.do("watch", method="WatchStock", request={"skuIds": [sku]})
+    assert snapshot(client) == [sku] and watched(client, sku, 3) == [2, 3] and len(proxy.calls) == 5
+    client.do("watch", method="WatchStock", request={"resumeToken": "x"})
+    assert client.error("next")["reason"] == "BAD_TOKEN"
+    for method in ("WatchHolds", "WatchTriggers"):
+        proxy.faults = [cut(0)]
+        client.do("watch", method=method, request={"changesOnly": True})
+        assert client.do("next")["resumeToken"]
+
+
+@case
+def other_streams_are_plain(client, cluster, _):
+    client.connect(cluster.addresses)
+    events = [{"events": [{"eventId": name, "customerId": "plain", "kind": "EVENT_KIND_VIEW", "skuId": "MUG"}]}
+              for name in "ab"]
+    assert [each["stored"] for each in client.do("stream", method="StreamEvents", requests=events)] == [1, 1]
+    exported = client.do("stream", method="ExportCustomer", request={"customerId": "plain"})
+    assert sum(len(each.get("events", [])) for each in exported) == 2
+    assert client.error("stream", method="ExportCustomer", request={})["reason"] == "INVALID"
+
+
+# --- Failing nodes ---
+
+def survives(client, cluster, name, failure):
+    """Each node fails in turn, so the sender's and the watch's own nodes are among them."""
+    sku, *skus = cluster.skus(name, 7)
+    client.connect(cluster.addresses, timeout_ms=12_000, stall_ms=3000)
+    client.do("open", method="StreamStockUpdates", request={"sourceId": name})
+    client.do("watch", method="WatchStock", request={"skuIds": [sku]})
+    assert snapshot(client) == []
+    for number, node in enumerate(cluster.nodes):
+        with contextlib.ExitStack() as failed:
+            client.begin("send", updates=deltas(skus, 6000))
+            failed.enter_context(failure(node))
+            assert client.result()["position"] == 6000 * (number + 1)
+            for _ in range(3):
+                client.call("AdjustStock", **adjustment(sku))
+            assert watched(client, sku, 3 * number + 3)[-3:] == [3 * number + step for step in (1, 2, 3)]
+    assert [cluster.on_hand(each) for each in (sku, *skus)] == [9] + [3000] * 6
+
+
+@case
+def calls_senders_and_watches_survive_a_killed_node(client, cluster, _):
+    survives(client, cluster, "killed", cluster.killed)
+
+
+@case
+def calls_senders_and_watches_survive_a_frozen_node(client, cluster, _):
+    survives(client, cluster, "frozen", cluster.frozen)
+
+
+@case
+def a_call_waits_for_a_cluster_that_comes_back(client, cluster, _):
+    [sku] = cluster.skus("back")
+    client.connect(cluster.addresses, timeout_ms=60_000)
+    with cluster.killed(*cluster.nodes):
+        client.begin("call", method="AdjustStock", request=adjustment(sku))
+        time.sleep(1)
+    assert client.result()["level"]["onHand"] == "1"

@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.gson.JsonSerializer;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.ParameterizedType;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import souk.client.Client;
+import souk.client.ErrorReason;
+import souk.client.Options;
+import souk.client.SendResult;
+import souk.client.Sender;
+import souk.client.SoukException;
+import souk.client.Stream;
+
+/** Drives the Java package; ../README.md has the protocol. */
+@SuppressWarnings("unchecked")
+public final class Driver {
+  private static final Gson GSON = new GsonBuilder().serializeNulls()
+      .registerTypeHierarchyAdapter(Message.class, (JsonSerializer<Message>) (message, type, context) -> encode(message))
+      .create();
+
+  private JsonObject command;
+  private Client client;
+  private Sender<Message> sender;
+  private Class<?> update;
+  private Iterator<?> messages;
+
+  private static JsonElement encode(Message message) {
+    try {
+      return JsonParser.parseString(JsonFormat.printer().print(message));
+    } catch (InvalidProtocolBufferException error) {
+      throw new IllegalStateException(error);
+    }
+  }
+
+  private static Message parse(Class<?> type, JsonElement value) throws Exception {
+    Message.Builder builder = (Message.Builder) type.getMethod("newBuilder").invoke(null);
+    JsonFormat.parser().merge(value.toString(), builder);
+    return builder.build();
+  }
+
+  private static List<Object> collect(Object items) {
+    List<Object> all = new ArrayList<>();
+    ((Iterable<?>) items).forEach(all::add);
+    return all;
+  }
+
+  private String text(String name) {
+    return command.has(name) ? command.get(name).getAsString() : null;
+  }
+
+  private Path path(String name) {
+    return command.has(name) ? Path.of(text(name)) : null;
+  }
+
+  private Optional<Duration> duration(String name) {
+    return Optional.ofNullable(text(name)).map(Long::parseLong).map(Duration::ofMillis);
+  }
+
+  /** The overload that takes a message, or nothing. */
+  private Method method(String suffix) {
+    return Arrays.stream(Client.class.getMethods())
+        .filter(each -> each.getName().equalsIgnoreCase(text("method") + suffix))
+        .filter(each -> Arrays.stream(each.getParameterTypes()).allMatch(Message.class::isAssignableFrom))
+        .findFirst().orElseThrow();
+  }
+
+  private Class<?> typeArgument() {
+    return (Class<?>) ((ParameterizedType) method("").getGenericReturnType()).getActualTypeArguments()[0];
+  }
+
+  private Object invoke(String suffix) throws Exception {
+    Method method = method(suffix);
+    Object[] arguments = method.getParameterCount() == 0
+        ? new Object[0] : new Object[] {parse(method.getParameterTypes()[0], command.get("request"))};
+    try {
+      if (command.has("twice")) {
+        method.invoke(client, arguments);
+      }
+      return method.invoke(duration("timeout_ms").map(client::withTimeout).orElse(client), arguments);
+    } catch (InvocationTargetException failed) {
+      throw (Exception) failed.getCause();
+    }
+  }
+
+  private void connect() {
+    Options options = new Options().apiKey(text("api_key"));
+    duration("timeout_ms").ifPresent(options::timeout);
+    duration("outage_ms").ifPresent(options::outageTimeout);
+    duration("stall_ms").ifPresent(options::stallTimeout);
+    if (command.has("authority")) {
+      options.tls(path("authority"), path("certificate"), path("key"));
+    }
+    Client opened = new Client(text("addresses"), options);
+    if (client != null) {
+      client.close();
+    }
+    client = opened;
+  }
+
+  private Object send() throws Exception {
+    List<Message> updates = new ArrayList<>();
+    for (JsonElement each : command.getAsJsonArray("updates")) {
+      updates.add(parse(update, each));
+    }
+    SendResult result = sender.send(updates);
+    return Map.of("applied", result.applied(), "duplicates", result.duplicates(), "unverified", result.unverified(),
+        "position", sender.position());
+  }
+
+  private Object stream() throws Exception {
+    try (Stream<Message, Message> stream = (Stream<Message, Message>) invoke("")) {
+      if (command.has("requests")) {
+        for (JsonElement each : command.getAsJsonArray("requests")) {
+          stream.send(parse(typeArgument(), each));
+        }
+        stream.closeSend();
+      }
+      return collect(stream);
+    }
+  }
+
+  private Object run() throws Exception {
+    switch (text("op")) {
+      case "connect" -> connect();
+      case "close" -> CompletableFuture.delayedExecutor(Long.parseLong(text("after_ms")), TimeUnit.MILLISECONDS)
+          .execute(client::close);
+      case "watch" -> messages = ((Iterable<?>) invoke("")).iterator();
+      case "open" -> {
+        update = typeArgument();
+        sender = (Sender<Message>) invoke("");
+        return sender.position();
+      }
+      default -> {
+        return switch (text("op")) {
+          case "all" -> collect(invoke("All"));
+          case "send" -> send();
+          case "next" -> messages.next();
+          case "stream" -> stream();
+          default -> invoke("");
+        };
+      }
+    }
+    return null;
+  }
+
+  private static Map<String, Object> describe(SoukException error) {
+    Map<String, Object> fields = new HashMap<>(Map.of(
+        "reason", error.reasonName(), "code", error.code().value(), "message", error.getMessage(),
+        "typed", error.reason() == ErrorReason.INSUFFICIENT_STOCK, "metadata", error.metadata(),
+        "violations", error.violations(), "outcome_unknown", error.outcomeUnknown(), "failures",
+        error.failures().stream().map(each -> Map.of("index", each.index(), "reason", each.reason())).toList()));
+    fields.put("request", error.request());
+    fields.put("response", error.response(Object.class));
+    return fields;
+  }
+
+  public static void main(String[] arguments) throws Exception {
+    Driver driver = new Driver();
+    BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    for (String line; (line = in.readLine()) != null; ) {
+      driver.command = JsonParser.parseString(line).getAsJsonObject();
+      Map<String, Object> reply = new HashMap<>();
+      try {
+        reply.put("result", driver.run());
+      } catch (SoukException error) {
+        reply.put("error", describe(error));
+      } catch (IllegalArgumentException error) {
+        reply.put("invalid", error.getMessage());
+      }
+      System.out.println(GSON.toJson(reply));
+    }
+  }
+}

@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Drives the Python package; ../README.md has the protocol."""
+import dataclasses
+import json
+import re
+import sys
+import threading
+
+import souk
+import souk.v1.hold_pb2_grpc  # programs with plain stubs still find them
+from google.protobuf import json_format
+from google.protobuf.message import Message
+
+
+def parse(name, value):
+    return json_format.ParseDict(value, getattr(souk.v1, name)())
+
+
+def seconds(command, **names):
+    return {option: command[name] / 1000 for option, name in names.items() if name in command}
+
+
+class Driver:
+    def method(self, command, suffix=""):
+        return getattr(self.client, re.sub(r"(?<!^)(?=[A-Z])", "_", command["method"]).lower() + suffix)
+
+    def request(self, command):
+        return parse(command["method"] + "Request", command["request"])
+
+    def connect(self, command):
+        files = [command.get(name) for name in ("authority", "certificate", "key")]
+        self.client = souk.Client(
+            command["addresses"], api_key=command.get("api_key"), tls=souk.Tls(*files) if any(files) else None,
+            **seconds(command, timeout="timeout_ms", outage_timeout="outage_ms", stall_timeout="stall_ms"))
+
+    def close(self, command):
+        threading.Timer(command["after_ms"] / 1000, self.client.close).start()
+
+    def call(self, command):
+        request = self.request(command)
+        if command.get("twice"):
+            self.method(command)(request)
+        return self.method(command)(request, **seconds(command, timeout="timeout_ms"))
+
+    def all(self, command):
+        return list(self.method(command, "_all")(self.request(command)))
+
+    def open(self, command):
+        self.update = "CatalogUpdate" if command["method"] == "StreamCatalog" else "StockUpdate"
+        self.sender = self.method(command)(parse("StockStreamOpen", command["request"]))
+        return self.sender.position
+
+    def send(self, command):
+        result = self.sender.send(parse(self.update, each) for each in command["updates"])
+        return dataclasses.asdict(result) | {"position": self.sender.position}
+
+    def watch(self, command):
+        self.messages = self.method(command)(self.request(command))
+
+    def next(self, _):
+        return next(self.messages)
+
+    def stream(self, command):
+        if "request" in command:
+            return list(self.method(command)(self.request(command)))
+        with self.method(command)() as stream:
+            for request in command["requests"]:
+                stream.send(parse(command["method"] + "Request", request))
+            stream.close_send()
+            return list(stream)
+
+
+def describe(error):
+    return {"reason": error.reason, "code": error.code.value[0], "message": str(error),
+            "typed": isinstance(error, souk.errors.InsufficientStockError), "metadata": error.metadata,
+            "violations": error.violations, "outcome_unknown": error.outcome_unknown, "request": error.request,
+            "response": error.response if isinstance(error.response, Message) else None,
+            "failures": [{"index": each.index, "reason": each.reason} for each in error.failures]}
+
+
+driver = Driver()
+for command in map(json.loads, sys.stdin):
+    try:
+        reply = {"result": getattr(driver, command["op"])(command)}
+    except souk.SoukError as error:
+        reply = {"error": describe(error)}
+    except ValueError as error:
+        reply = {"invalid": str(error)}
+    print(json.dumps(reply, default=json_format.MessageToDict), flush=True)

@@ -1,0 +1,8 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# targets: soukd souk
+# timeout: 900
+# all: only
+# Builds and installs the Go module, and runs the manual's samples and the conformance cases.
+set -eu
+exec /usr/bin/python3 -B "$(dirname "$0")/sdk/main.py" go "$@"
