@@ -77,6 +77,14 @@ static void source_opened(struct source_stream *stream,
                           const Souk__V1__StockStreamOpened *opened)
 {
     stream->stopping = false;
+    if (opened->allow_gaps != stream->open.allow_gaps ||
+        opened->manual_checkpoints != stream->open.manual_checkpoints) {
+        window_refuse(&stream->window, STATUS_UPGRADE_PENDING,
+                      "the node's release has no streams with gaps or manual "
+                      "checkpoints; upgrade every node, then "
+                      "run souk cluster finalize");
+        return;
+    }
     if (!stream->greeted) {
         stream->greeted = true;
         stream->last_sequence = opened->last_sequence;
@@ -137,12 +145,14 @@ static void source_lost(struct window *window, const struct souk_error *error)
 
 /* --- The stream ----------------------------------------------------------------------- */
 
-static void source_greet(struct source_stream *stream)
+static void source_greet(struct source_stream *stream, unsigned flags)
 {
     const struct souk_stock_stream_options *options = &stream->options;
     souk__v1__stock_stream_open__init(&stream->open);
     stream->open.source_id = stream->source_id;
     stream->open.source_epoch = options->source_epoch;
+    stream->open.allow_gaps = (flags & SOUK_STREAM_ALLOW_GAPS) != 0;
+    stream->open.manual_checkpoints = (flags & SOUK_STREAM_MANUAL_CHECKPOINTS) != 0;
     stream->open.ack_window = options->ack_window;
     stream->open.on_missing = (Souk__V1__OnMissing)options->on_missing;
     stream->open.error_mode =
@@ -162,7 +172,7 @@ void source_stream_ready(struct source_stream *stream)
 enum souk_code source_stream_open(struct source_stream *stream,
                                   struct souk_client *client,
                                   const struct souk_stock_stream_options *options,
-                                  const struct window_kind *kind,
+                                  unsigned flags, const struct window_kind *kind,
                                   uint64_t *out_last_sequence,
                                   struct souk_error *out_error)
 {
@@ -173,6 +183,9 @@ enum souk_code source_stream_open(struct source_stream *stream,
         return error_set(out_error, STATUS_INVALID, "source_id", "1 to %d characters",
                          IDENTIFIER_BYTES_MAX);
     }
+    if (flags > (SOUK_STREAM_ALLOW_GAPS | SOUK_STREAM_MANUAL_CHECKPOINTS)) {
+        return error_set(out_error, STATUS_INVALID, "flags", "unknown flag");
+    }
     if (!client_enter(client)) {
         return error_set(out_error, STATUS_CANCELLED, "", "the client is being closed");
     }
@@ -180,7 +193,7 @@ enum souk_code source_stream_open(struct source_stream *stream,
     memcpy(stream->source_id, options->source_id, size);
     atomic_init(&stream->acked, options->acked_sequence);
     pthread_mutex_init(&stream->mutex, NULL);
-    source_greet(stream);
+    source_greet(stream, flags);
     ours.lost = source_lost;
     window_init(&stream->window, client, &ours,
                 options->window ? options->window : WINDOW_MESSAGES_MAX,
@@ -216,14 +229,39 @@ static enum souk_code source_push(struct source_stream *stream,
     return code;
 }
 
+enum souk_code source_stream_check(const struct source_stream *stream,
+                                   const uint64_t *sequences, size_t count,
+                                   struct souk_error *out_error)
+{
+    if (count == 0 || count > SOUK_BATCH_MAX) {
+        return error_set(out_error, STATUS_INVALID, "updates", "1 to %d in one message",
+                         SOUK_BATCH_MAX);
+    }
+    if (sequences != NULL && !stream->open.allow_gaps) {
+        return error_set(out_error, STATUS_INVALID, "sequences",
+                         "open the stream with SOUK_STREAM_ALLOW_GAPS");
+    }
+    for (size_t i = 0; sequences != NULL && i < count; i++) {
+        if (sequences[i] < (i > 0 ? sequences[i - 1] + 1 : stream->next) ||
+            sequences[i] >= INT64_MAX) {
+            return error_set(
+                out_error, STATUS_INVALID, "sequences",
+                "must ascend from above the last one sent, and stay below 2^63");
+        }
+    }
+    return SOUK_OK;
+}
+
 enum souk_code source_stream_send(struct source_stream *stream,
-                                  const ProtobufCMessage *request, size_t count,
+                                  const ProtobufCMessage *request,
+                                  const uint64_t *sequences, size_t count,
                                   struct souk_error *out_error)
 {
-    const struct source_sent sent = {stream->next + count - 1, false};
+    const struct source_sent sent = {
+        sequences != NULL ? sequences[count - 1] : stream->next + count - 1, false};
     enum souk_code code = source_push(stream, request, sent, out_error);
     if (code == SOUK_OK) {
-        stream->next += count;
+        stream->next = sent.last + 1;
     }
     return code;
 }

@@ -59,7 +59,7 @@ static inline struct source_stream *source_of(struct window *window)
 enum souk_code source_stream_open(struct source_stream *stream,
                                   struct souk_client *client,
                                   const struct souk_stock_stream_options *options,
-                                  const struct window_kind *kind,
+                                  unsigned flags, const struct window_kind *kind,
                                   uint64_t *out_last_sequence,
                                   struct souk_error *out_error);
 void source_stream_close(struct source_stream *stream);
@@ -69,9 +69,14 @@ void source_stream_ready(struct source_stream *stream);
  * one. */
 void source_stream_answer(struct source_stream *stream, struct rpc_stream *rpc,
                           const Souk__V1__StreamStockUpdatesResponse *message);
-/* A batch of `count` updates from stream->next on. */
+/* Whether so many updates may follow. `sequences` is NULL if they are numbered from stream->next on. */
+enum souk_code source_stream_check(const struct source_stream *stream,
+                                   const uint64_t *sequences, size_t count,
+                                   struct souk_error *out_error);
+/* Such a batch. One without updates passes the one sequence up to which it moves the position. */
 enum souk_code source_stream_send(struct source_stream *stream,
-                                  const ProtobufCMessage *request, size_t count,
+                                  const ProtobufCMessage *request,
+                                  const uint64_t *sequences, size_t count,
                                   struct souk_error *out_error);
 /* A barrier with stream->barrier_id; waits until it is reached. */
 enum souk_code source_stream_barrier(struct source_stream *stream,

@@ -67,6 +67,16 @@ enum souk_code souk_catalog_stream_open(struct souk_client *client,
                                         uint64_t *out_last_sequence,
                                         struct souk_error *out_error)
 {
+    return souk_catalog_stream_open_flags(client, options, 0, out_stream,
+                                          out_last_sequence, out_error);
+}
+
+enum souk_code
+souk_catalog_stream_open_flags(struct souk_client *client,
+                               const struct souk_stock_stream_options *options,
+                               unsigned flags, struct souk_catalog_stream **out_stream,
+                               uint64_t *out_last_sequence, struct souk_error *out_error)
+{
     struct souk_catalog_stream *stream = memory_zalloc(sizeof *stream);
     const struct window_kind kind = {catalog_open, catalog_transmit,
                                      &stream->greeting.base, NULL};
@@ -74,8 +84,8 @@ enum souk_code souk_catalog_stream_open(struct souk_client *client,
     souk__v1__stream_catalog_request__init(&stream->greeting);
     stream->greeting.message_case = SOUK__V1__STREAM_CATALOG_REQUEST__MESSAGE_OPEN;
     stream->greeting.open = &stream->source.open;
-    code = source_stream_open(&stream->source, client, options, &kind, out_last_sequence,
-                              out_error);
+    code = source_stream_open(&stream->source, client, options, flags, &kind,
+                              out_last_sequence, out_error);
     if (code != SOUK_OK) {
         free(stream);
         return code;
@@ -104,16 +114,24 @@ enum souk_code souk_catalog_stream_send(struct souk_catalog_stream *stream,
                                         const struct souk_catalog_update *updates,
                                         size_t update_count, struct souk_error *out_error)
 {
+    return souk_catalog_stream_send_numbered(stream, updates, NULL, update_count,
+                                             out_error);
+}
+
+enum souk_code souk_catalog_stream_send_numbered(
+    struct souk_catalog_stream *stream, const struct souk_catalog_update *updates,
+    const uint64_t *sequences, size_t update_count, struct souk_error *out_error)
+{
     Souk__V1__StreamCatalogRequest request = SOUK__V1__STREAM_CATALOG_REQUEST__INIT;
     Souk__V1__CatalogUpdateBatch batch = SOUK__V1__CATALOG_UPDATE_BATCH__INIT;
     Souk__V1__CatalogUpdate *out;
     uint64_t marks[SOUK_BATCH_MAX], all = 0;
     struct arena arena;
     void **pointers;
-    enum souk_code code;
-    if (update_count == 0 || update_count > SOUK_BATCH_MAX) {
-        return error_set(out_error, STATUS_INVALID, "updates", "1 to %d in one message",
-                         SOUK_BATCH_MAX);
+    enum souk_code code =
+        source_stream_check(&stream->source, sequences, update_count, out_error);
+    if (code != SOUK_OK) {
+        return code;
     }
     arena_init(&arena, NULL, 0, 0);
     out = convert_array(&arena, update_count, sizeof *out, &pointers);
@@ -122,16 +140,38 @@ enum souk_code souk_catalog_stream_send(struct souk_catalog_stream *stream,
         marks[i] = updates[i].mark;
         all |= marks[i];
     }
-    batch.first_sequence = stream->source.next;
+    batch.first_sequence = sequences != NULL ? 0 : stream->source.next;
+    batch.sequences = (uint64_t *)(uintptr_t)sequences;
+    batch.n_sequences = sequences != NULL ? update_count : 0;
     batch.updates = (Souk__V1__CatalogUpdate **)pointers;
     batch.n_updates = update_count;
     batch.marks = marks;
     batch.n_marks = all != 0 ? update_count : 0;
     request.message_case = SOUK__V1__STREAM_CATALOG_REQUEST__MESSAGE_BATCH;
     request.batch = &batch;
-    code = source_stream_send(&stream->source, &request.base, update_count, out_error);
+    code = source_stream_send(&stream->source, &request.base, sequences, update_count,
+                              out_error);
     arena_close(&arena);
     return code;
+}
+
+enum souk_code souk_catalog_stream_skip(struct souk_catalog_stream *stream,
+                                        uint64_t through_sequence,
+                                        struct souk_error *out_error)
+{
+    Souk__V1__StreamCatalogRequest request = SOUK__V1__STREAM_CATALOG_REQUEST__INIT;
+    Souk__V1__CatalogUpdateBatch batch = SOUK__V1__CATALOG_UPDATE_BATCH__INIT;
+    if (through_sequence < stream->source.next) {
+        return SOUK_OK;
+    }
+    batch.first_sequence = through_sequence + 1;
+    request.message_case = SOUK__V1__STREAM_CATALOG_REQUEST__MESSAGE_BATCH;
+    request.batch = &batch;
+    enum souk_code code =
+        source_stream_check(&stream->source, &through_sequence, 1, out_error);
+    return code != SOUK_OK ? code
+                           : source_stream_send(&stream->source, &request.base,
+                                                &through_sequence, 1, out_error);
 }
 
 enum souk_code souk_catalog_stream_drain(struct souk_catalog_stream *stream,

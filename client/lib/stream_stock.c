@@ -43,6 +43,16 @@ enum souk_code souk_stock_stream_open(struct souk_client *client,
                                       uint64_t *out_last_sequence,
                                       struct souk_error *out_error)
 {
+    return souk_stock_stream_open_flags(client, options, 0, out_stream, out_last_sequence,
+                                        out_error);
+}
+
+enum souk_code
+souk_stock_stream_open_flags(struct souk_client *client,
+                             const struct souk_stock_stream_options *options,
+                             unsigned flags, struct souk_stock_stream **out_stream,
+                             uint64_t *out_last_sequence, struct souk_error *out_error)
+{
     struct souk_stock_stream *stream = memory_zalloc(sizeof *stream);
     const struct window_kind kind = {stock_open, stock_transmit, &stream->greeting.base,
                                      NULL};
@@ -50,8 +60,8 @@ enum souk_code souk_stock_stream_open(struct souk_client *client,
     souk__v1__stream_stock_updates_request__init(&stream->greeting);
     stream->greeting.message_case = SOUK__V1__STREAM_STOCK_UPDATES_REQUEST__MESSAGE_OPEN;
     stream->greeting.open = &stream->source.open;
-    code = source_stream_open(&stream->source, client, options, &kind, out_last_sequence,
-                              out_error);
+    code = source_stream_open(&stream->source, client, options, flags, &kind,
+                              out_last_sequence, out_error);
     if (code != SOUK_OK) {
         free(stream);
         return code;
@@ -74,7 +84,8 @@ MAPPING_ENCODER(lot_update, struct souk_stock_lot_update, Souk__V1__StockUpdate,
 static enum souk_code stock_send(struct souk_stock_stream *stream,
                                  const struct souk_stock_update *plain,
                                  const struct souk_stock_lot_update *with_lots,
-                                 size_t update_count, struct souk_error *out_error)
+                                 const uint64_t *sequences, size_t update_count,
+                                 struct souk_error *out_error)
 {
     Souk__V1__StreamStockUpdatesRequest request =
         SOUK__V1__STREAM_STOCK_UPDATES_REQUEST__INIT;
@@ -83,10 +94,10 @@ static enum souk_code stock_send(struct souk_stock_stream *stream,
     uint64_t marks[SOUK_BATCH_MAX], all = 0;
     struct arena arena;
     void **pointers;
-    enum souk_code code;
-    if (update_count == 0 || update_count > SOUK_BATCH_MAX) {
-        return error_set(out_error, STATUS_INVALID, "updates", "1 to %d in one message",
-                         SOUK_BATCH_MAX);
+    enum souk_code code =
+        source_stream_check(&stream->source, sequences, update_count, out_error);
+    if (code != SOUK_OK) {
+        return code;
     }
     arena_init(&arena, NULL, 0, 0);
     out = convert_array(&arena, update_count, sizeof *out, &pointers);
@@ -98,14 +109,17 @@ static enum souk_code stock_send(struct souk_stock_stream *stream,
         marks[i] = each.update.mark;
         all |= marks[i];
     }
-    batch.first_sequence = stream->source.next;
+    batch.first_sequence = sequences != NULL ? 0 : stream->source.next;
+    batch.sequences = (uint64_t *)(uintptr_t)sequences;
+    batch.n_sequences = sequences != NULL ? update_count : 0;
     batch.updates = (Souk__V1__StockUpdate **)pointers;
     batch.n_updates = update_count;
     batch.marks = marks;
     batch.n_marks = all != 0 ? update_count : 0;
     request.message_case = SOUK__V1__STREAM_STOCK_UPDATES_REQUEST__MESSAGE_BATCH;
     request.batch = &batch;
-    code = source_stream_send(&stream->source, &request.base, update_count, out_error);
+    code = source_stream_send(&stream->source, &request.base, sequences, update_count,
+                              out_error);
     arena_close(&arena);
     return code;
 }
@@ -114,7 +128,7 @@ enum souk_code souk_stock_stream_send(struct souk_stock_stream *stream,
                                       const struct souk_stock_update *updates,
                                       size_t update_count, struct souk_error *out_error)
 {
-    return stock_send(stream, updates, NULL, update_count, out_error);
+    return stock_send(stream, updates, NULL, NULL, update_count, out_error);
 }
 
 enum souk_code souk_stock_stream_send_lots(struct souk_stock_stream *stream,
@@ -122,7 +136,34 @@ enum souk_code souk_stock_stream_send_lots(struct souk_stock_stream *stream,
                                            size_t update_count,
                                            struct souk_error *out_error)
 {
-    return stock_send(stream, NULL, updates, update_count, out_error);
+    return stock_send(stream, NULL, updates, NULL, update_count, out_error);
+}
+
+enum souk_code souk_stock_stream_send_numbered(
+    struct souk_stock_stream *stream, const struct souk_stock_lot_update *updates,
+    const uint64_t *sequences, size_t update_count, struct souk_error *out_error)
+{
+    return stock_send(stream, NULL, updates, sequences, update_count, out_error);
+}
+
+enum souk_code souk_stock_stream_skip(struct souk_stock_stream *stream,
+                                      uint64_t through_sequence,
+                                      struct souk_error *out_error)
+{
+    Souk__V1__StreamStockUpdatesRequest request =
+        SOUK__V1__STREAM_STOCK_UPDATES_REQUEST__INIT;
+    Souk__V1__StockUpdateBatch batch = SOUK__V1__STOCK_UPDATE_BATCH__INIT;
+    if (through_sequence < stream->source.next) {
+        return SOUK_OK;
+    }
+    batch.first_sequence = through_sequence + 1;
+    request.message_case = SOUK__V1__STREAM_STOCK_UPDATES_REQUEST__MESSAGE_BATCH;
+    request.batch = &batch;
+    enum souk_code code =
+        source_stream_check(&stream->source, &through_sequence, 1, out_error);
+    return code != SOUK_OK ? code
+                           : source_stream_send(&stream->source, &request.base,
+                                                &through_sequence, 1, out_error);
 }
 
 enum souk_code souk_stock_stream_drain(struct souk_stock_stream *stream,

@@ -7,6 +7,24 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 
+uint64_t source_batch_count_through(const struct source_batch *batch, uint64_t sequence)
+{
+    uint32_t low = 0, high = batch->sequence_count;
+    if (batch->sequences == NULL) {
+        uint64_t last = sequence < batch->last ? sequence : batch->last;
+        return last >= batch->first ? last - batch->first + 1 : 0;
+    }
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (batch->sequences[middle] <= sequence) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
 void source_flow_init(struct source_flow *flow, const struct source_flow_options *options)
 {
     memset(flow, 0, sizeof *flow);
@@ -321,6 +339,13 @@ static bool flow_drained(const struct source_flow *flow)
            (flow->stopped_at != 0 ? flow->stop_told : list_empty(&flow->batches));
 }
 
+uint64_t source_flow_checkpoint(const struct source_flow *flow)
+{
+    const struct source_batch *first = source_flow_first(flow);
+    bool asked = flow->log_wanted || (first != NULL && first->is_barrier);
+    return flow->options.manual_checkpoints && !asked ? flow->logged : flow->through;
+}
+
 /* The mark that is to be logged before the barrier at hand is reached; 0: none. Behind an update
  * that stops the stream it would be of more than was taken. */
 static uint64_t flow_mark(const struct source_flow *flow)
@@ -335,7 +360,8 @@ static uint64_t flow_mark(const struct source_flow *flow)
 static uint64_t flow_log_mark(const struct source_flow *flow)
 {
     uint64_t mark = flow_mark(flow);
-    return mark != 0 || flow->through <= flow->logged ? mark : flow->through_mark;
+    return mark != 0 || source_flow_checkpoint(flow) <= flow->logged ? mark
+                                                                     : flow->through_mark;
 }
 
 static uint64_t flow_unconfirmed(const struct source_flow *flow);
@@ -357,7 +383,7 @@ static uint64_t flow_log_at(const struct source_flow *flow)
     if (flow_unconfirmed(flow) != 0) {
         return flow->log_again_us;
     }
-    if (flow->logged >= flow->through && flow_mark(flow) == 0) {
+    if (flow->logged >= source_flow_checkpoint(flow) && flow_mark(flow) == 0) {
         return flow->ending || flow->look_us == 0 ? UINT64_MAX : flow->look_us;
     }
     return flow_log_urgent(flow) || idle_us < flow->log_again_us ? flow->log_again_us
@@ -380,7 +406,7 @@ static struct source_batch *flow_ack_last(const struct source_flow *flow, uint64
         }
         last = batch;
         failures += batch->failures;
-        updates += batch->last - batch->first + 1;
+        updates += source_batch_count_through(batch, batch->last);
     }
     if (batch != NULL && !batch->is_barrier && failures == 0 && !flow->ending &&
         updates < flow->options.ack_window) {
@@ -467,10 +493,10 @@ static void flow_through(struct source_flow *flow, const struct source_batch *ba
                          uint64_t through)
 {
     if (through > flow->through) {
+        uint64_t count = source_batch_count_through(batch, through);
         flow->through = through;
-        flow->through_mark = batch->marks != NULL && through >= batch->first
-                                 ? batch->marks[through - batch->first]
-                                 : 0;
+        flow->through_mark =
+            batch->marks != NULL && count > 0 ? batch->marks[count - 1] : 0;
     }
 }
 
@@ -502,8 +528,8 @@ void source_flow_sent(struct source_flow *flow, const struct source_step *step)
 
 static bool flow_may_finish(const struct source_flow *flow)
 {
-    bool logged =
-        flow->logged >= flow->through || flow->log_failures >= SOURCE_LOG_TRIES_MAX;
+    bool logged = flow->logged >= source_flow_checkpoint(flow) ||
+                  flow->log_failures >= SOURCE_LOG_TRIES_MAX;
     if (flow->over_at_once) {
         return true;
     }
@@ -526,8 +552,9 @@ bool source_flow_next(struct source_flow *flow, uint64_t now_us,
         return true;
     }
     if (now_us >= flow_log_at(flow)) {
-        *out_step = (struct source_step){SOURCE_STEP_LOG, NULL, NULL, flow->through,
-                                         flow_log_mark(flow)};
+        *out_step =
+            (struct source_step){SOURCE_STEP_LOG, NULL, NULL,
+                                 source_flow_checkpoint(flow), flow_log_mark(flow)};
         flow->logging = true;
         flow->mark_logging = out_step->mark;
         flow->confirming = flow_unconfirmed(flow);

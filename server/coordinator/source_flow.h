@@ -18,7 +18,8 @@
  *       +--- a newer stream, a split, a defect --+--> OVER at once
  *
  * `through` is the highest sequence up to which every update is decided and acknowledged.
- * The source's home logs it now and then, at a barrier and at the end. With `confirms`, it also
+ * The source's home logs it now and then, at a barrier and at the end; with `manual_checkpoints`,
+ * only at a barrier or when a lane is full of failures. With `confirms`, it also
  * logs what is decided before that is acknowledged (shard/inventory/source_lane.h).
  *
  * Pure and pull-style: time is an argument, memory is the caller's. One thread.
@@ -66,7 +67,9 @@ struct source_part {
 struct source_batch {
     struct list link;
     uint64_t first; /* sequences; 0 for a barrier */
-    uint64_t last;
+    uint64_t last;  /* first - 1: it has no updates, and only moves the position */
+    const uint64_t *sequences; /* of each update, ascending; NULL: they are consecutive */
+    uint32_t sequence_count;
     struct source_part *const *parts;
     unsigned part_count;
     bool is_barrier;
@@ -102,6 +105,7 @@ struct source_flow_options {
     uint32_t ack_window; /* updates per Ack at least, while more is on its way; 0: 1 */
     uint64_t through;    /* as the home had it at the opening */
     bool confirms;
+    bool manual_checkpoints;
 };
 
 enum source_step_kind {
@@ -161,6 +165,20 @@ struct source_flow {
     struct problem problem;
 };
 
+/* How many of the batch's updates have a sequence up to this one. */
+uint64_t source_batch_count_through(const struct source_batch *batch, uint64_t sequence);
+static inline uint64_t source_batch_sequence(const struct source_batch *batch,
+                                             size_t place)
+{
+    return batch->sequences != NULL ? batch->sequences[place] : batch->first + place;
+}
+/* Of an update that it has. */
+static inline size_t source_batch_place(const struct source_batch *batch,
+                                        uint64_t sequence)
+{
+    return source_batch_count_through(batch, sequence) - 1;
+}
+
 void source_flow_init(struct source_flow *flow,
                       const struct source_flow_options *options);
 /* Batches that it still holds are the caller's: take them off `batches`. */
@@ -186,6 +204,8 @@ void source_flow_fail(struct source_flow *flow, const struct problem *problem);
 bool source_flow_next(struct source_flow *flow, uint64_t now_us,
                       struct source_step *out_step);
 void source_flow_sent(struct source_flow *flow, const struct source_step *step);
+/* The position that may be logged now; at least `logged`. */
+uint64_t source_flow_checkpoint(const struct source_flow *flow);
 /* UINT64_MAX: never. */
 uint64_t source_flow_due(const struct source_flow *flow);
 /* An acknowledged batch, the caller's again; NULL: none. */

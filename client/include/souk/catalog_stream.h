@@ -32,11 +32,23 @@ souk_catalog_stream_open(struct souk_client *client,
                          const struct souk_stock_stream_options *options,
                          struct souk_catalog_stream **out_stream,
                          uint64_t *out_last_sequence, struct souk_error *out_error);
+SOUK_API enum souk_code
+souk_catalog_stream_open_flags(struct souk_client *client,
+                               const struct souk_stock_stream_options *options,
+                               unsigned flags, struct souk_catalog_stream **out_stream,
+                               uint64_t *out_last_sequence, struct souk_error *out_error);
 /* The source's next updates, up to SOUK_BATCH_MAX; waits while the credit is used up. */
 SOUK_API enum souk_code
 souk_catalog_stream_send(struct souk_catalog_stream *stream,
                          const struct souk_catalog_update *updates, size_t update_count,
                          struct souk_error *out_error);
+/* These two need SOUK_STREAM_ALLOW_GAPS. */
+SOUK_API enum souk_code souk_catalog_stream_send_numbered(
+    struct souk_catalog_stream *stream, const struct souk_catalog_update *updates,
+    const uint64_t *sequences, size_t update_count, struct souk_error *out_error);
+SOUK_API enum souk_code souk_catalog_stream_skip(struct souk_catalog_stream *stream,
+                                                 uint64_t through_sequence,
+                                                 struct souk_error *out_error);
 /* Waits until all that was sent is acknowledged. */
 SOUK_API enum souk_code souk_catalog_stream_drain(struct souk_catalog_stream *stream,
                                                   struct souk_error *out_error);

@@ -69,6 +69,12 @@ struct souk_stock_stream_options {
     int64_t outage_max_ms; /* 0: 60 s without any answer ends the stream */
 };
 
+/* As the fields of souk.v1.StockStreamOpen; add them up. They need feature level 3. */
+enum souk_stream_flag {
+    SOUK_STREAM_ALLOW_GAPS = 1,
+    SOUK_STREAM_MANUAL_CHECKPOINTS = 2,
+};
+
 struct souk_stock_stream;
 
 /* Waits for the server's Opened. `*out_last_sequence`: go on behind it. */
@@ -77,6 +83,11 @@ souk_stock_stream_open(struct souk_client *client,
                        const struct souk_stock_stream_options *options,
                        struct souk_stock_stream **out_stream, uint64_t *out_last_sequence,
                        struct souk_error *out_error);
+SOUK_API enum souk_code
+souk_stock_stream_open_flags(struct souk_client *client,
+                             const struct souk_stock_stream_options *options,
+                             unsigned flags, struct souk_stock_stream **out_stream,
+                             uint64_t *out_last_sequence, struct souk_error *out_error);
 /* The source's next updates, up to SOUK_BATCH_MAX; the first follows the last one sent, or
  * *out_last_sequence. Waits while the credit is used up. */
 SOUK_API enum souk_code souk_stock_stream_send(struct souk_stock_stream *stream,
@@ -88,6 +99,15 @@ SOUK_API enum souk_code
 souk_stock_stream_send_lots(struct souk_stock_stream *stream,
                             const struct souk_stock_lot_update *updates,
                             size_t update_count, struct souk_error *out_error);
+/* With SOUK_STREAM_ALLOW_GAPS: the same, with a number for each update. They ascend, from above the
+ * last one that was sent. */
+SOUK_API enum souk_code souk_stock_stream_send_numbered(
+    struct souk_stock_stream *stream, const struct souk_stock_lot_update *updates,
+    const uint64_t *sequences, size_t update_count, struct souk_error *out_error);
+/* With SOUK_STREAM_ALLOW_GAPS: moves the position up to this number, which has no update. */
+SOUK_API enum souk_code souk_stock_stream_skip(struct souk_stock_stream *stream,
+                                               uint64_t through_sequence,
+                                               struct souk_error *out_error);
 /* Waits until all that was sent is acknowledged. */
 SOUK_API enum souk_code souk_stock_stream_drain(struct souk_stock_stream *stream,
                                                 struct souk_error *out_error);

@@ -61,7 +61,7 @@ static enum status catalog_cut_update(struct catalog_cut *cut, size_t place,
 {
     struct service *service = cut->intake->service;
     struct inventory_command *command = &cut->commands[cut->count];
-    uint64_t sequence = cut->batch->first_sequence + place;
+    uint64_t sequence = source_batch_sequence(&cut->message->batch, place);
     enum status status = catalog_take_update(service, cut->batch->updates[place],
                                              cut->arena, command, problem);
     if (status == STATUS_OK) {
@@ -147,30 +147,17 @@ static enum status catalog_take(struct source_intake *intake,
                               .batch = batch,
                               .arena = rpc_taken_arena(message->taken),
                               .import_id = inventory_source_import(&intake->source)};
-    TRY(check_count("batch.updates", batch->n_updates, 1,
-                    (size_t)intake->service->settings->batch_max_items, problem));
-    TRY(source_message_follows(intake, batch->first_sequence, batch->n_updates, problem));
-    TRY(source_message_marks(message, batch->n_updates, batch->marks, batch->n_marks,
-                             problem));
+    TRY(source_message_number(intake, message, SOURCE_NUMBERING(batch), problem));
     message->updates = batch;
-    message->batch.first = batch->first_sequence;
-    message->batch.last = batch->first_sequence + batch->n_updates - 1;
     message->skips_missing = intake->on_missing == INVENTORY_MISSING_SKIP;
     message->stops = intake->stop;
-    bool fits = catalog_cut_memory(&cut, batch->n_updates);
-    for (size_t i = 0; fits && i < batch->n_updates; i++) {
-        if (batch->first_sequence + i < intake->next) {
-            message->batch.duplicates++;
-        } else {
-            TRY(catalog_cut_update(&cut, i, problem));
-        }
+    bool fits = catalog_cut_memory(&cut, batch->n_updates + 1);
+    for (size_t i = message->batch.duplicates; fits && i < batch->n_updates; i++) {
+        TRY(catalog_cut_update(&cut, i, problem));
     }
     if (!fits || catalog_cut_pieces(&cut) != STATUS_OK) {
         return problem_set(problem, STATUS_TOO_LARGE, "batch.updates", "%s",
                            status_text(STATUS_TOO_LARGE));
-    }
-    if (message->batch.last >= intake->next) {
-        intake->next = message->batch.last + 1;
     }
     message->wrong = cut.wrong;
     message->wrong_count = cut.wrong_count;
@@ -264,7 +251,7 @@ static void catalog_explain(const struct source_message *message,
 {
     const Souk__V1__CatalogUpdateBatch *batch = message->updates;
     const Souk__V1__CatalogUpdate *update =
-        batch->updates[failure->sequence - batch->first_sequence];
+        batch->updates[source_batch_place(&message->batch, failure->sequence)];
     const struct inventory_outcome outcome = {.status = failure->status,
                                               .field = failure->field};
     bool deletes = update->change_case == SOUK__V1__CATALOG_UPDATE__CHANGE_DELETE_SKU_ID;

@@ -174,7 +174,7 @@ static enum status source_cut_piece(void *context, const struct fan_group *group
     intake->chains[group->shard] = items[group->count - 1].sequence;
     if (batch->marks != NULL) {
         command.source_update.mark =
-            batch->marks[items[group->count - 1].sequence - batch->first];
+            batch->marks[source_batch_place(batch, items[group->count - 1].sequence)];
     }
     piece->call.shard_id = range->shard_id;
     struct slice *bytes = arena_alloc(cut->arena, sizeof *bytes);
@@ -227,31 +227,68 @@ static enum status source_cut_pieces(struct source_cut *cut)
     return source_message_cut(cut->message, cut->arena, &groups, source_cut_piece, cut);
 }
 
-enum status source_message_follows(const struct source_intake *intake, uint64_t first,
-                                   size_t count, struct problem *problem)
+static enum status source_check_sequences(const struct source_intake *intake,
+                                          const struct source_numbering *given,
+                                          struct problem *problem)
 {
-    if (first > intake->next) {
+    if (!intake->allow_gaps) {
+        return problem_set(problem, STATUS_INVALID, "batch.sequences",
+                           "batch.sequences: needs open.allow_gaps");
+    }
+    if (given->sequence_count != given->count || given->first != 0) {
+        return problem_set(
+            problem, STATUS_INVALID, "batch.sequences",
+            "batch.sequences: give one for each update, and no first_sequence");
+    }
+    for (size_t i = 0; i < given->count; i++) {
+        if (given->sequences[i] <= (i > 0 ? given->sequences[i - 1] : 0) ||
+            given->sequences[i] >= INT64_MAX) {
+            return problem_set(problem, STATUS_INVALID, "batch.sequences",
+                               "batch.sequences[%zu]: must ascend, from 1 to below 2^63",
+                               i);
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status source_check_first(const struct source_intake *intake, uint64_t first,
+                                      size_t count, struct problem *problem)
+{
+    if (first > intake->next && !intake->allow_gaps) {
         return problem_set(
             problem, STATUS_SEQUENCE_GAP, "batch.first_sequence",
             "batch.first_sequence: got %llu, but %llu is expected; resume from there",
             (unsigned long long)first, (unsigned long long)intake->next);
     }
-    if (first == 0 || count > INT64_MAX - first) {
+    if (first == 0 || first > INT64_MAX || count > INT64_MAX - first) {
         return problem_set(problem, STATUS_INVALID, "batch.first_sequence",
                            "batch.first_sequence: from 1, and below 2^63 to the last");
     }
     return STATUS_OK;
 }
 
-enum status source_message_marks(struct source_message *message, size_t count,
-                                 const uint64_t *marks, size_t mark_count,
-                                 struct problem *problem)
+enum status source_message_number(struct source_intake *intake,
+                                  struct source_message *message,
+                                  struct source_numbering given, struct problem *problem)
 {
-    if (mark_count != 0 && mark_count != count) {
+    struct source_batch *batch = &message->batch;
+    bool listed = given.sequence_count > 0;
+    TRY(check_count("batch.updates", given.count, intake->allow_gaps ? 0 : 1,
+                    (size_t)intake->service->settings->batch_max_items, problem));
+    TRY(listed ? source_check_sequences(intake, &given, problem)
+               : source_check_first(intake, given.first, given.count, problem));
+    if (given.mark_count != 0 && given.mark_count != given.count) {
         return problem_set(problem, STATUS_INVALID, "batch.marks",
                            "batch.marks: one for each update, or none");
     }
-    message->batch.marks = mark_count > 0 ? marks : NULL;
+    batch->marks = given.mark_count > 0 ? given.marks : NULL;
+    batch->sequences = listed ? given.sequences : NULL;
+    batch->sequence_count = (uint32_t)given.sequence_count;
+    batch->first = listed ? given.sequences[0] : given.first;
+    batch->last =
+        listed ? given.sequences[given.count - 1] : given.first + given.count - 1;
+    batch->duplicates = (uint32_t)source_batch_count_through(batch, intake->next - 1);
+    intake->next = batch->last >= intake->next ? batch->last + 1 : intake->next;
     return STATUS_OK;
 }
 
@@ -262,28 +299,15 @@ enum status source_message_take(struct source_intake *intake,
     const Souk__V1__StockUpdateBatch *updates = batch;
     struct source_cut cut = {
         .intake = intake, .message = message, .arena = rpc_taken_arena(message->taken)};
-    uint64_t end;
-    TRY(check_count("batch.updates", updates->n_updates, 1,
-                    (size_t)intake->service->settings->batch_max_items, problem));
-    TRY(source_message_follows(intake, updates->first_sequence, updates->n_updates,
-                               problem));
-    TRY(source_message_marks(message, updates->n_updates, updates->marks,
-                             updates->n_marks, problem));
-    end = updates->first_sequence + updates->n_updates;
+    TRY(source_message_number(intake, message, SOURCE_NUMBERING(updates), problem));
     message->updates = updates;
-    message->batch.first = updates->first_sequence;
-    message->batch.last = end - 1;
-    cut.items = arena_alloc(cut.arena, updates->n_updates * sizeof *cut.items);
-    cut.shards = arena_alloc(cut.arena, updates->n_updates * sizeof *cut.shards);
+    cut.items = arena_alloc(cut.arena, (updates->n_updates + 1) * sizeof *cut.items);
+    cut.shards = arena_alloc(cut.arena, (updates->n_updates + 1) * sizeof *cut.shards);
     if (cut.items != NULL && cut.shards != NULL) {
-        for (size_t i = 0; i < updates->n_updates; i++) {
-            if (updates->first_sequence + i < intake->next) {
-                message->batch.duplicates++;
-            } else {
-                source_cut_update(&cut, updates->updates[i], updates->first_sequence + i);
-            }
+        for (size_t i = message->batch.duplicates; i < updates->n_updates; i++) {
+            source_cut_update(&cut, updates->updates[i],
+                              source_batch_sequence(&message->batch, i));
         }
-        intake->next = end > intake->next ? end : intake->next;
         if (source_cut_pieces(&cut) == STATUS_OK) {
             return STATUS_OK;
         }
@@ -342,7 +366,7 @@ void source_message_explain(const struct source_message *message,
 {
     const Souk__V1__StockUpdateBatch *updates = message->updates;
     const Souk__V1__StockUpdate *update =
-        updates->updates[failure->sequence - updates->first_sequence];
+        updates->updates[source_batch_place(&message->batch, failure->sequence)];
     struct inventory_outcome outcome = {.status = failure->status,
                                         .field = failure->field};
     const struct refusal_names names = {.prefix = "",

@@ -33,6 +33,7 @@ struct source_intake {
     struct inventory_source source;
     enum inventory_missing on_missing;
     bool stop;
+    bool allow_gaps;
     uint64_t next;    /* the sequence expected */
     uint64_t *chains; /* per shard: the last sequence cut for it */
     _Atomic(uint64_t) logged;
@@ -86,15 +87,26 @@ struct source_message {
     bool stops;         /* likewise: at the first failure */
 };
 
-/* Whether a batch of `count` from `first` on follows what came: SEQUENCE_GAP, INVALID. */
-MUST_USE enum status source_message_follows(const struct source_intake *intake,
-                                            uint64_t first, size_t count,
-                                            struct problem *problem);
+/* The fields that the batches of all kinds share. */
+struct source_numbering {
+    size_t count;
+    uint64_t first;
+    const uint64_t *sequences;
+    size_t sequence_count;
+    const uint64_t *marks;
+    size_t mark_count;
+};
+#define SOURCE_NUMBERING(batch)                                                          \
+    ((struct source_numbering){(batch)->n_updates, (batch)->first_sequence,              \
+                               (batch)->sequences, (batch)->n_sequences, (batch)->marks, \
+                               (batch)->n_marks})
 
-/* The marks that came with a batch of so many updates. INVALID: not one for each. */
-MUST_USE enum status source_message_marks(struct source_message *message, size_t count,
-                                          const uint64_t *marks, size_t mark_count,
-                                          struct problem *problem);
+/* Sets the sequences, marks and duplicates of message->batch, if it follows what came before. The
+ * duplicates are its first updates. SEQUENCE_GAP, INVALID. */
+MUST_USE enum status source_message_number(struct source_intake *intake,
+                                           struct source_message *message,
+                                           struct source_numbering given,
+                                           struct problem *problem);
 
 /*
  * Takes updates into commands: their sequences follow on, those known before are left out.

@@ -219,7 +219,7 @@ static void source_log_rest(struct source_run *run)
 {
     const struct source_flow *flow = &run->flow;
     if (run->opened && !flow->logging && !flow->over_at_once &&
-        flow->through > flow->logged && flow->log_failures == 0) {
+        source_flow_checkpoint(flow) > flow->logged && flow->log_failures == 0) {
         run->flow.logging = true;
         source_log_through(run, flow->through, flow->through_mark);
     }
@@ -527,9 +527,16 @@ static enum status source_take_open(struct source_run *run,
         return problem_set(problem, STATUS_INVALID, "open.acked_sequence",
                            "open.acked_sequence: below 2^63");
     }
+    if (open->allow_gaps || open->manual_checkpoints) {
+        TRY(service_require_level(
+            run->service, FEATURE_LEVEL_3,
+            open->allow_gaps ? "open.allow_gaps" : "open.manual_checkpoints", problem));
+    }
     memcpy(run->source_id, id.data, id.size);
+    run->intake.allow_gaps = open->allow_gaps;
+    run->flow_options.manual_checkpoints = open->manual_checkpoints;
     run->asked_open = true;
-    run->ack_window = open->ack_window;
+    run->flow_options.ack_window = open->ack_window;
     run->acked = open->acked_sequence;
     run->moved = open->cluster_id[0] != '\0' &&
                  strcmp(open->cluster_id, run->service->cluster_id) != 0;
@@ -551,10 +558,9 @@ static void source_start(struct source_run *run)
 {
     const struct shard_map *map = run->service->map;
     unsigned shards = shard_map_count(map, SHARD_MAP_SKU);
-    run->flow_options = (struct source_flow_options){.shard_count = shards,
-                                                     .in_order = run->intake.stop,
-                                                     .credit_max = run->window,
-                                                     .ack_window = run->ack_window};
+    run->flow_options.shard_count = shards;
+    run->flow_options.in_order = run->intake.stop;
+    run->flow_options.credit_max = run->window;
     run->intake.chains = memory_zalloc(shards * sizeof *run->intake.chains);
     run->home_hash = key_hash(slice_from_string(run->source_id), map->hash_seed);
     run->home_shard = shard_map_find(map, SHARD_MAP_SKU, run->home_hash);

@@ -28,7 +28,6 @@ struct source_run {
     bool asked_open; /* Open has come */
     bool refused;    /* no message is taken any more */
     char source_id[INVENTORY_ID_BYTES_MAX + 1];
-    uint32_t ack_window;
     uint64_t acked; /* as the peer was told before */
     bool moved;     /* its position is from another cluster */
 

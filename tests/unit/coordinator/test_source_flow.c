@@ -633,3 +633,55 @@ TEST(source_flow, with_confirms_an_ack_waits_until_the_home_has_logged_its_seque
     expect_ack(&stream, 25);
     source_flow_close(&stream.flow);
 }
+
+TEST(source_flow, a_batch_with_gaps_counts_and_marks_its_updates)
+{
+    static const uint64_t sequences[] = {5, 6, 900}, marks[] = {50, 60, 70};
+    static const uint64_t through[] = {4, 5, 6, 899, 900, 901},
+                          counts[] = {0, 1, 2, 2, 3, 3};
+    struct stream stream;
+    stream_open(&stream, 16, 4);
+    stream_batch(&stream, 5, 900, 1);
+    stream.batches[0].sequences = sequences;
+    stream.batches[0].sequence_count = 3;
+    stream.batches[0].marks = marks;
+    for (size_t i = 0; i < sizeof through / sizeof through[0]; i++) {
+        EXPECT_EQ(source_batch_count_through(&stream.batches[0], through[i]), counts[i]);
+    }
+    stream_batch(&stream, 2001, 2000, 0);
+    stream_batch(&stream, 3000, 3000, 2);
+    expect_ask(&stream, 0, 0);
+    expect_ask(&stream, 2, 1);
+    answer(&stream, 0, 0, STATUS_OK);
+    EXPECT(!next(&stream)); /* three updates do not fill the ack window */
+    source_flow_half_close(&stream.flow);
+    expect_ack(&stream, 2000);
+    EXPECT_EQ(stream.flow.through_mark, 0);
+    source_flow_close(&stream.flow);
+}
+
+TEST(source_flow, manual_checkpoints_move_only_at_a_barrier)
+{
+    struct stream stream;
+    stream_open(&stream, 16, 0);
+    stream.flow.options.manual_checkpoints = true;
+    stream_batch(&stream, 1, 2 * SOURCE_LOG_EVERY, 0);
+    expect_ack(&stream, 2 * SOURCE_LOG_EVERY);
+    stream.now_us += 2 * SOURCE_LOG_IDLE_US;
+    EXPECT(!next(&stream));
+    stream.now_us += SOURCE_LOOK_US;
+    expect_log(&stream, 0); /* it still asks whether a newer stream has taken over */
+
+    stream_barrier(&stream, 1);
+    expect_log(&stream, 2 * SOURCE_LOG_EVERY);
+    EXPECT(next(&stream));
+    EXPECT_EQ(stream.step.kind, SOURCE_STEP_BARRIER);
+    source_flow_sent(&stream.flow, &stream.step);
+
+    stream_batch(&stream, 3 * SOURCE_LOG_EVERY, 3 * SOURCE_LOG_EVERY, 0);
+    expect_ack(&stream, 3 * SOURCE_LOG_EVERY);
+    source_flow_half_close(&stream.flow);
+    expect_finish(&stream, STATUS_OK);
+    EXPECT_EQ(stream.flow.logged, 2 * SOURCE_LOG_EVERY);
+    source_flow_close(&stream.flow);
+}
