@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/include/souk/catalog.h"
+#include "client/include/souk/import.h"
 #include "client/include/souk/location.h"
 #include "client/lib/rows.h"
 #include "proto/souk/v1/catalog.pb-c.h"
@@ -47,16 +48,27 @@ API(location, Location, souk_location,
 /* clang-format on */
 
 /* The message of an import row or a stream update. See souk_sku.create_time_ms. */
-static inline Souk__V1__Sku *sku_masked_message(struct arena *arena,
-                                                const struct souk_sku *sku,
-                                                const char *const *mask,
-                                                size_t mask_count)
+static inline Souk__V1__Sku *sku_tracked_message(struct arena *arena,
+                                                 const struct souk_sku *sku,
+                                                 enum souk_import_kind kind,
+                                                 const char *const *mask,
+                                                 size_t mask_count)
 {
     Souk__V1__Sku *out = sku_message(arena, sku);
     for (size_t i = 0; i < mask_count; i++) {
         if (mask[i] != NULL && strcmp(mask[i], "release_time") == 0) {
             out->release_time = convert_time(arena, sku->create_time_ms);
         }
+    }
+    if (kind != SOUK_IMPORT_SKU && kind != 0) {
+        out->tracking = kind == SOUK_IMPORT_UNTRACKED_SKU
+                            ? SOUK__V1__SKU_TRACKING__SKU_TRACKING_UNTRACKED
+                            : SOUK__V1__SKU_TRACKING__SKU_TRACKING_TRACKED;
+    }
+    if (kind == SOUK_IMPORT_SKU_BY_LOT) {
+        out->lot_tracking = SOUK__V1__LOT_TRACKING__LOT_TRACKING_LOTS;
+    } else if (kind == SOUK_IMPORT_SKU_BY_SERIAL) {
+        out->lot_tracking = SOUK__V1__LOT_TRACKING__LOT_TRACKING_SERIALS;
     }
     return out;
 }

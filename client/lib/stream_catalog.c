@@ -95,7 +95,7 @@ souk_catalog_stream_open_flags(struct souk_client *client,
 }
 
 static void catalog_update(struct arena *arena, const struct souk_catalog_update *update,
-                           Souk__V1__CatalogUpdate *out)
+                           enum souk_import_kind kind, Souk__V1__CatalogUpdate *out)
 {
     souk__v1__catalog_update__init(out);
     if (update->delete_sku_id != NULL) {
@@ -104,23 +104,18 @@ static void catalog_update(struct arena *arena, const struct souk_catalog_update
         return;
     }
     out->change_case = SOUK__V1__CATALOG_UPDATE__CHANGE_SKU;
-    out->sku = sku_masked_message(arena, &update->sku, update->update_mask,
-                                  update->update_mask_count);
+    out->sku = sku_tracked_message(arena, &update->sku, kind, update->update_mask,
+                                   update->update_mask_count);
     out->update_mask =
         convert_mask(arena, update->update_mask, update->update_mask_count);
 }
 
-enum souk_code souk_catalog_stream_send(struct souk_catalog_stream *stream,
-                                        const struct souk_catalog_update *updates,
-                                        size_t update_count, struct souk_error *out_error)
-{
-    return souk_catalog_stream_send_numbered(stream, updates, NULL, update_count,
-                                             out_error);
-}
-
-enum souk_code souk_catalog_stream_send_numbered(
-    struct souk_catalog_stream *stream, const struct souk_catalog_update *updates,
-    const uint64_t *sequences, size_t update_count, struct souk_error *out_error)
+/* One of `plain` and `tracked` is NULL. */
+static enum souk_code catalog_send(struct souk_catalog_stream *stream,
+                                   const struct souk_catalog_update *plain,
+                                   const struct souk_catalog_tracked_update *tracked,
+                                   const uint64_t *sequences, size_t update_count,
+                                   struct souk_error *out_error)
 {
     Souk__V1__StreamCatalogRequest request = SOUK__V1__STREAM_CATALOG_REQUEST__INIT;
     Souk__V1__CatalogUpdateBatch batch = SOUK__V1__CATALOG_UPDATE_BATCH__INIT;
@@ -136,8 +131,11 @@ enum souk_code souk_catalog_stream_send_numbered(
     arena_init(&arena, NULL, 0, 0);
     out = convert_array(&arena, update_count, sizeof *out, &pointers);
     for (size_t i = 0; i < update_count; i++) {
-        catalog_update(&arena, &updates[i], &out[i]);
-        marks[i] = updates[i].mark;
+        const struct souk_catalog_update *update =
+            tracked != NULL ? &tracked[i].update : &plain[i];
+        catalog_update(&arena, update,
+                       tracked != NULL ? tracked[i].kind : SOUK_IMPORT_SKU, &out[i]);
+        marks[i] = update->mark;
         all |= marks[i];
     }
     batch.first_sequence = sequences != NULL ? 0 : stream->source.next;
@@ -153,6 +151,20 @@ enum souk_code souk_catalog_stream_send_numbered(
                               out_error);
     arena_close(&arena);
     return code;
+}
+
+enum souk_code souk_catalog_stream_send(struct souk_catalog_stream *stream,
+                                        const struct souk_catalog_update *updates,
+                                        size_t update_count, struct souk_error *out_error)
+{
+    return catalog_send(stream, updates, NULL, NULL, update_count, out_error);
+}
+
+enum souk_code souk_catalog_stream_send_numbered(
+    struct souk_catalog_stream *stream, const struct souk_catalog_tracked_update *updates,
+    const uint64_t *sequences, size_t update_count, struct souk_error *out_error)
+{
+    return catalog_send(stream, NULL, updates, sequences, update_count, out_error);
 }
 
 enum souk_code souk_catalog_stream_skip(struct souk_catalog_stream *stream,

@@ -261,23 +261,6 @@ static void import_event(struct arena *arena, const struct souk_import_row *row,
     }
 }
 
-static Souk__V1__Sku *import_sku(struct arena *arena, const struct souk_import_row *row)
-{
-    Souk__V1__Sku *out = sku_masked_message(arena, &row->record.sku, row->update_mask,
-                                            row->update_mask_count);
-    if (row->kind != SOUK_IMPORT_SKU) {
-        out->tracking = row->kind == SOUK_IMPORT_UNTRACKED_SKU
-                            ? SOUK__V1__SKU_TRACKING__SKU_TRACKING_UNTRACKED
-                            : SOUK__V1__SKU_TRACKING__SKU_TRACKING_TRACKED;
-    }
-    if (row->kind == SOUK_IMPORT_SKU_BY_LOT) {
-        out->lot_tracking = SOUK__V1__LOT_TRACKING__LOT_TRACKING_LOTS;
-    } else if (row->kind == SOUK_IMPORT_SKU_BY_SERIAL) {
-        out->lot_tracking = SOUK__V1__LOT_TRACKING__LOT_TRACKING_SERIALS;
-    }
-    return out;
-}
-
 static void import_row(struct arena *arena, const struct souk_import_row *row,
                        Souk__V1__ImportRow *out)
 {
@@ -295,7 +278,8 @@ static void import_row(struct arena *arena, const struct souk_import_row *row,
     case SOUK_IMPORT_SKU_BY_LOT:
     case SOUK_IMPORT_SKU_BY_SERIAL:
         out->record_case = SOUK__V1__IMPORT_ROW__RECORD_SKU;
-        out->sku = import_sku(arena, row);
+        out->sku = sku_tracked_message(arena, &row->record.sku, row->kind,
+                                       row->update_mask, row->update_mask_count);
         out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
         break;
     case SOUK_IMPORT_ROUTED_LOCATION:

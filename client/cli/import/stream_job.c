@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/import/stream_job.h"
-
+/*
+ * `souk stock stream` and `souk sku stream`: a file, or what comes in, as the stream
+ * of one source. The number of a row is its sequence, so the server knows which rows it has;
+ * the same command goes on where another one stopped. With each row that is taken goes a hash
+ * of all rows so far, which the server keeps: another file under the name of the same source
+ * is noticed before anything of it is passed over.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -10,11 +15,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/cli/core/cli.h"
 #include "client/cli/core/progress.h"
 #include "client/cli/core/text.h"
 #include "client/cli/formats/csv_writer.h"
 #include "client/cli/import/rejects.h"
 #include "client/cli/import/retry_notice.h"
+#include "client/cli/import/stream_kind.h"
 #include "client/cli/import/stream_rows.h"
 #include "client/cli/import/stream_text.h"
 #include "client/cli/reader/reader_cli.h"
@@ -39,7 +46,8 @@ struct stream_bad_row {
 struct stream_job {
     struct cli *cli;
     const struct stream_kind *kind;
-    void *rows; /* the kind's */
+    struct schema schema;
+    struct import_rules rules;
     const char *path;
     int fd;
     off_t origin; /* where reading began; -1: the input is no file */
@@ -49,7 +57,7 @@ struct stream_job {
     bool cut; /* the last line has no end yet, and was not taken */
     bool stop_on_error;
     int64_t batch;
-    void *stream; /* likewise */
+    void *stream; /* the kind's */
     struct file_reader *reader;
     struct warnings warnings;
     struct preview preview;
@@ -183,8 +191,8 @@ static bool stream_flush(struct stream_job *job)
         size_t left = job->update_count - at;
         count = left < (size_t)job->batch ? left : (size_t)job->batch;
         code = job->kind->send(job->stream,
-                               (char *)job->updates + at * job->kind->update_size, count,
-                               &job->cli->error);
+                               (char *)job->updates + at * job->kind->update_size, NULL,
+                               count, &job->cli->error);
         job->sent += count;
     }
     job->update_count = 0;
@@ -298,7 +306,7 @@ static bool stream_row(void *context, struct row *row)
         return fine;
     }
     if (row->bad || row->skip != NULL ||
-        !job->kind->convert(job->rows, row, stream_place(job))) {
+        !job->kind->convert(&job->rules, row, stream_place(job))) {
         return stream_add_bad(job, row);
     }
     return stream_add(job, row);
@@ -308,7 +316,7 @@ static bool stream_preview_row(void *context, struct row *row)
 {
     struct stream_job *job = context;
     if (!row->bad && row->skip == NULL) {
-        (void)job->kind->convert(job->rows, row, stream_place(job));
+        (void)job->kind->convert(&job->rules, row, stream_place(job));
     }
     preview_row(&job->preview, row);
     arena_reset(&job->arena);
@@ -529,8 +537,8 @@ static bool stream_pass(struct stream_job *job)
 static bool stream_open(struct stream_job *job,
                         const struct souk_stock_stream_options *options)
 {
-    if (job->kind->open(job->rows, job->cli->client, options, &job->stream, &job->last,
-                        &job->cli->error) != SOUK_OK) {
+    if (job->kind->open(&job->rules, job->cli->client, options, 0, &job->stream,
+                        &job->last, &job->cli->error) != SOUK_OK) {
         return false;
     }
     if (job->last > 0) {
@@ -634,8 +642,7 @@ static enum command_exit stream_preview(struct stream_job *job, bool input)
     return preview_report(&job->preview, job->cli, job->reader, &job->warnings);
 }
 
-enum command_exit stream_job(struct cli *cli, const struct schema *schema,
-                             const struct stream_kind *kind, void *rows)
+static enum command_exit stream_job(struct cli *cli, const struct stream_kind *kind)
 {
     struct stream_job *job = memory_zalloc(sizeof *job);
     struct souk_stock_stream_options options = {.source_id = NULL};
@@ -643,12 +650,12 @@ enum command_exit stream_job(struct cli *cli, const struct schema *schema,
     bool input;
     job->cli = cli;
     job->kind = kind;
-    job->rows = rows;
+    kind->describe(&job->schema, &job->rules);
     job->path = cli_argument(cli, 0);
     input = strcmp(job->path, "-") == 0;
     pthread_mutex_init(&job->mutex, NULL);
     arena_init(&job->arena, NULL, 0, 0);
-    job->reader = file_reader_open(cli, schema);
+    job->reader = file_reader_open(cli, &job->schema);
     if (job->reader != NULL && cli_switch(cli, "dry-run")) {
         result = stream_preview(job, input);
     } else if (job->reader != NULL && stream_options(job, &options) &&
@@ -674,4 +681,14 @@ enum command_exit stream_job(struct cli *cli, const struct schema *schema,
     free(job->bad);
     free(job);
     return result;
+}
+
+enum command_exit cli_stock_stream(struct cli *cli)
+{
+    return stream_job(cli, &stream_stock);
+}
+
+enum command_exit cli_sku_stream(struct cli *cli)
+{
+    return stream_job(cli, &stream_skus);
 }

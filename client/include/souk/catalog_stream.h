@@ -9,6 +9,7 @@
 #define SOUK_CATALOG_STREAM_H
 
 #include <souk/catalog.h>
+#include <souk/import.h>
 #include <souk/stock_stream.h>
 
 #ifdef __cplusplus
@@ -21,6 +22,12 @@ struct souk_catalog_update {
     const char *const *update_mask; /* what of it to write; empty: all */
     size_t update_mask_count;
     uint64_t mark; /* as in souk_stock_update */
+};
+
+struct souk_catalog_tracked_update {
+    struct souk_catalog_update update;
+    /* SOUK_IMPORT_SKU or 0, or one of the kinds that give a SKU its tracking and lot_tracking. */
+    enum souk_import_kind kind;
 };
 
 struct souk_catalog_stream;
@@ -42,9 +49,9 @@ SOUK_API enum souk_code
 souk_catalog_stream_send(struct souk_catalog_stream *stream,
                          const struct souk_catalog_update *updates, size_t update_count,
                          struct souk_error *out_error);
-/* These two need SOUK_STREAM_ALLOW_GAPS. */
+/* The same, with tracking. `sequences` may be NULL; else it needs SOUK_STREAM_ALLOW_GAPS. */
 SOUK_API enum souk_code souk_catalog_stream_send_numbered(
-    struct souk_catalog_stream *stream, const struct souk_catalog_update *updates,
+    struct souk_catalog_stream *stream, const struct souk_catalog_tracked_update *updates,
     const uint64_t *sequences, size_t update_count, struct souk_error *out_error);
 SOUK_API enum souk_code souk_catalog_stream_skip(struct souk_catalog_stream *stream,
                                                  uint64_t through_sequence,

@@ -100,7 +100,7 @@ souk_stock_stream_send_lots(struct souk_stock_stream *stream,
                             const struct souk_stock_lot_update *updates,
                             size_t update_count, struct souk_error *out_error);
 /* With SOUK_STREAM_ALLOW_GAPS: the same, with a number for each update. They ascend, from above the
- * last one that was sent. */
+ * last one that was sent. With NULL for `sequences`, they are consecutive. */
 SOUK_API enum souk_code souk_stock_stream_send_numbered(
     struct souk_stock_stream *stream, const struct souk_stock_lot_update *updates,
     const uint64_t *sequences, size_t update_count, struct souk_error *out_error);

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The kinds of rows that a source can stream exactly once, behind the interface of stock_stream.h. */
+#ifndef SOUK_CLIENT_CLI_STREAM_KIND_H
+#define SOUK_CLIENT_CLI_STREAM_KIND_H
+
+#include "client/cli/import/import_record.h"
+
+struct stream_kind {
+    size_t update_size; /* one that is all 0 is refused by the server */
+    size_t mark_at;     /* where in it its mark lies */
+    void (*describe)(struct schema *out_schema, struct import_rules *out_rules);
+    /* False: the row is bad. */
+    bool (*convert)(struct import_rules *rules, struct row *row, void *out_update);
+    enum souk_code (*open)(struct import_rules *rules, struct souk_client *client,
+                           const struct souk_stock_stream_options *options,
+                           unsigned flags, void **out_stream, uint64_t *out_last,
+                           struct souk_error *out_error);
+    /* `sequences` is NULL if they are consecutive. */
+    enum souk_code (*send)(void *stream, const void *updates, const uint64_t *sequences,
+                           size_t count, struct souk_error *out_error);
+    enum souk_code (*skip)(void *stream, uint64_t through, struct souk_error *out_error);
+    enum souk_code (*drain)(void *stream, struct souk_error *out_error);
+    enum souk_code (*barrier)(void *stream, uint64_t mark, struct souk_error *out_error);
+    uint64_t (*mark)(const void *stream, uint64_t *out_sequence);
+    enum souk_code (*status)(void *stream, struct souk_error *out_error);
+    void (*close)(void *stream);
+};
+
+extern const struct stream_kind stream_stock; /* struct souk_stock_lot_update */
+extern const struct stream_kind stream_skus;  /* struct souk_catalog_tracked_update */
+/* struct souk_import_full_event, which has no mark. It needs both flags of souk_stream_flag and
+ * `sequences`, and its position moves only with `skip`. */
+extern const struct stream_kind stream_events;
+
+#endif

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Rows as updates of StreamCatalog: the columns of souk import catalog, and one that says what is deleted. */
+#include <string.h>
+
+#include "client/cli/import/import_job.h"
+#include "client/cli/import/stream_kind.h"
+#include "shard/base/feature_level.h"
+
+static bool sku_convert(struct import_rules *rules, struct row *row, void *out_update)
+{
+    struct souk_catalog_tracked_update *tracked = out_update;
+    struct souk_catalog_update *out = &tracked->update;
+    struct souk_import_row record;
+    bool deleted = false;
+    memset(tracked, 0, sizeof *tracked);
+    if (!row_flag(row, "deleted", &deleted)) {
+        return false;
+    }
+    if (deleted) {
+        return row_id(row, "sku_id", true, &out->delete_sku_id);
+    }
+    if (!import_record_convert(rules, row, &record)) {
+        return false;
+    }
+    tracked->kind = record.kind;
+    out->sku = record.record.sku;
+    out->update_mask = record.update_mask;
+    out->update_mask_count = record.update_mask_count;
+    return true;
+}
+
+static enum souk_code sku_open(struct import_rules *rules, struct souk_client *client,
+                               const struct souk_stock_stream_options *options,
+                               unsigned flags, void **out_stream, uint64_t *out_last,
+                               struct souk_error *out_error)
+{
+    struct souk_catalog_stream *stream = NULL;
+    enum souk_code code;
+    if (!import_feature_level(client, options->outage_max_ms, &rules->feature_level,
+                              out_error)) {
+        return out_error->code;
+    }
+    code = souk_catalog_stream_open_flags(client, options, flags, &stream, out_last,
+                                          out_error);
+    *out_stream = stream;
+    return code;
+}
+
+static enum souk_code sku_send(void *stream, const void *updates,
+                               const uint64_t *sequences, size_t count,
+                               struct souk_error *out_error)
+{
+    return souk_catalog_stream_send_numbered(stream, updates, sequences, count,
+                                             out_error);
+}
+
+static enum souk_code sku_skip(void *stream, uint64_t through,
+                               struct souk_error *out_error)
+{
+    return souk_catalog_stream_skip(stream, through, out_error);
+}
+
+static enum souk_code sku_drain(void *stream, struct souk_error *out_error)
+{
+    return souk_catalog_stream_drain(stream, out_error);
+}
+
+static enum souk_code sku_barrier(void *stream, uint64_t mark,
+                                  struct souk_error *out_error)
+{
+    return souk_catalog_stream_barrier(stream, mark, out_error);
+}
+
+static uint64_t sku_mark(const void *stream, uint64_t *out_sequence)
+{
+    return souk_catalog_stream_mark(stream, out_sequence);
+}
+
+static enum souk_code sku_status(void *stream, struct souk_error *out_error)
+{
+    return souk_catalog_stream_status(stream, out_error);
+}
+
+static void sku_close(void *stream)
+{
+    souk_catalog_stream_close(stream);
+}
+
+static void sku_describe(struct schema *out_schema, struct import_rules *out_rules)
+{
+    size_t count = 0;
+    *out_rules = (struct import_rules){
+        .kind = IMPORT_CATALOG, .changes = true, .feature_level = FEATURE_LEVEL_NEWEST};
+    *out_schema = *import_schema(IMPORT_CATALOG);
+    while (out_schema->fields[count].name != NULL) {
+        count++;
+    }
+    out_schema->fields[count] = (struct schema_field){"deleted", SCHEMA_OPTIONAL, NULL};
+}
+
+const struct stream_kind stream_skus = {
+    .update_size = sizeof(struct souk_catalog_tracked_update),
+    .mark_at = offsetof(struct souk_catalog_tracked_update, update.mark),
+    .describe = sku_describe,
+    .convert = sku_convert,
+    .open = sku_open,
+    .send = sku_send,
+    .skip = sku_skip,
+    .drain = sku_drain,
+    .barrier = sku_barrier,
+    .mark = sku_mark,
+    .status = sku_status,
+    .close = sku_close,
+};
