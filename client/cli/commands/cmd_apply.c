@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* souk diff and souk apply. Every manifest of a file is checked before any is stored. */
-#include <errno.h>
 #include <string.h>
 
 #include "client/cli/manifest/manifest_kind.h"
@@ -49,23 +48,7 @@ static enum command_exit apply_load(struct apply *apply)
     if (path == NULL) {
         return cli_usage(apply->cli, "name the manifest with -f FILE");
     }
-    bool piped = strcmp(path, "-") == 0;
-    const char *name = piped ? "<stdin>" : path;
-    FILE *in = piped ? stdin : fopen(path, "re");
-    if (in == NULL) {
-        return cli_problem(apply->cli, "cannot open %s: %s", path, strerror(errno));
-    }
-    bool good = manifest_read(in, name, &apply->file);
-    if (!piped) {
-        (void)fclose(in);
-    }
-    if (!good) {
-        return file->error_at.line == 0
-                   ? cli_problem(apply->cli, "%s %s", name, file->error)
-                   : cli_problem(apply->cli, "%s:%zu:%zu: %s", name, file->error_at.line,
-                                 file->error_at.column, file->error);
-    }
-    enum command_exit result = COMMAND_OK;
+    enum command_exit result = manifest_load(apply->cli, path, &apply->file);
     for (size_t i = 0; i < file->count && result == COMMAND_OK; i++) {
         result = apply_find_kind(apply, i);
     }

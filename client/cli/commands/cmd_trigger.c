@@ -119,7 +119,7 @@ static enum souk_code trigger_follow(struct trigger_view *triggers)
     if (code != SOUK_OK) {
         return code;
     }
-    while (!cli_interrupted() && !souk_json_stream_wait(stream, POLL_MS)) {
+    while (watch_view_pause(&triggers->view) && !souk_json_stream_wait(stream, POLL_MS)) {
     }
     return souk_json_stream_close(stream, &cli->error);
 }
@@ -142,7 +142,7 @@ static enum souk_code trigger_watch(struct trigger_view *triggers, int64_t outag
     enum souk_code code = trigger_follow(triggers);
     bool connected = atomic_load(&triggers->heard);
     int64_t since_ms = 0;
-    while (connected && trigger_may_pass(code) && !cli_interrupted()) {
+    while (connected && trigger_may_pass(code) && watch_view_pause(&triggers->view)) {
         since_ms = atomic_exchange(&triggers->heard, false) ? trigger_now_ms() : since_ms;
         if (trigger_now_ms() - since_ms > outage_ms) {
             break;

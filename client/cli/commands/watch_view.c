@@ -14,7 +14,8 @@ static bool watch_view_find_start(struct watch_view *view)
         cli_usage(view->cli, "--token-file: %s", problem.message);
         return false;
     }
-    view->start = cli_option(view->cli, "token");
+    const struct watch_sink *sink = view->cli->watch_sink;
+    view->start = sink != NULL ? sink->start : cli_option(view->cli, "token");
     if (view->start == NULL && view->stored.size > 0) {
         view->start = (const char *)view->stored.data;
     }
@@ -45,6 +46,12 @@ void watch_view_close(struct watch_view *view)
 
 void watch_view_show(struct watch_view *view, json_t *event)
 {
+    const struct watch_sink *sink = view->cli->watch_sink;
+    if (sink != NULL) {
+        sink->row(sink->context, event);
+        json_decref(event);
+        return;
+    }
     if (view->events != NULL) {
         json_array_append_new(view->events, event);
         return;
@@ -84,7 +91,9 @@ static bool watch_view_save(struct watch_view *view, const char *token, bool las
 bool watch_view_part(struct watch_view *view, size_t change_count,
                      const char *resume_token)
 {
-    if (!output_flush(&view->cli->output)) {
+    const struct watch_sink *sink = view->cli->watch_sink;
+    if (sink != NULL ? !sink->part(sink->context, resume_token)
+                     : !output_flush(&view->cli->output)) {
         return false;
     }
     view->left -= (int64_t)change_count;
@@ -124,8 +133,8 @@ bool watch_view_response(struct watch_view *view, const char *json)
 
 bool watch_view_pause(void *context)
 {
-    (void)context;
-    return !cli_interrupted();
+    const struct watch_sink *sink = ((const struct watch_view *)context)->cli->watch_sink;
+    return !cli_interrupted() && (sink == NULL || sink->goes_on(sink->context));
 }
 
 /* The same command, from `token` on. */
@@ -175,6 +184,9 @@ enum command_exit watch_view_end(struct watch_view *view, enum souk_code code)
     bool ended = code == SOUK_CANCELLED && (cli_interrupted() || view->limit_reached);
     const char *token = token_or_given(&view->token, ended ? view->start : NULL);
     const char *oldest = souk_error_metadata(&cli->error, "oldest_token");
+    if (cli->watch_sink != NULL) {
+        return COMMAND_FAILED;
+    }
     if (view->events != NULL && (ended || json_array_size(view->events) > 0)) {
         json_t *extra = json_object();
         output_text(extra, "resume_token", token);

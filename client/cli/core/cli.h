@@ -16,15 +16,27 @@ enum {
     CLI_LIST_MAX = 1000,
 };
 
+/* Takes the rows of a watch command in place of standard output. The command then reports no failure of the
+ * watch, and leaves it in cli->error. */
+struct watch_sink {
+    const char *start; /* the token to resume from; may be NULL */
+    void (*row)(void *context, const json_t *row);
+    /* Ends a message; its token may be empty. False ends the watch. */
+    bool (*part)(void *context, const char *token);
+    bool (*goes_on)(void *context); /* may run beside the other two */
+    void *context;
+};
+
 struct cli {
     struct command_line line;
     struct output output;
     const char *address;
     struct souk_tls tls; /* authority NULL: plain text */
     int64_t deadline_ms;
-    struct souk_read read;   /* of the commands with --max-staleness */
-    int64_t request_time_ms; /* beside --request-id; 0: it needs none */
-    const char *program;     /* argv[0] */
+    struct souk_read read;               /* of the commands with --max-staleness */
+    int64_t request_time_ms;             /* beside --request-id; 0: it needs none */
+    const char *program;                 /* argv[0] */
+    const struct watch_sink *watch_sink; /* may be NULL */
     struct souk_client *client;
     struct souk_error error; /* of the last call */
     bool replayed; /* the last cli_rpc got the remembered answer of its request id */
@@ -109,6 +121,7 @@ enum command_exit cli_help(struct cli *cli);
 enum command_exit cli_hold_batch(struct cli *cli);
 enum command_exit cli_hold_stream(struct cli *cli);
 enum command_exit cli_import(struct cli *cli);
+enum command_exit cli_kafka(struct cli *cli);
 enum command_exit cli_manual(struct cli *cli);
 enum command_exit cli_sku_stream(struct cli *cli);
 enum command_exit cli_status_show(struct cli *cli, json_t *cluster,

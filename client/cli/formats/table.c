@@ -364,6 +364,14 @@ enum status table_feed(struct table *table, struct slice piece, struct problem *
     return piece.size > 0 ? table_take(table, piece, problem) : STATUS_OK;
 }
 
+void table_feed_object(struct table *table, uint64_t line, struct slice text)
+{
+    if (table->json == NULL) {
+        table_open_json(table, false);
+    }
+    (void)json_rows_parse(table->json, line, text);
+}
+
 enum status table_finish(struct table *table, struct problem *problem)
 {
     TRY(table_take(table, slice_of(NULL, 0), problem));

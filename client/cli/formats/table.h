@@ -72,6 +72,8 @@ struct table *table_new(const char *encoding, const struct table_callbacks *call
 MUST_USE enum status table_feed(struct table *table, struct slice piece,
                                 struct problem *problem);
 MUST_USE enum status table_finish(struct table *table, struct problem *problem);
+/* In place of table_feed: one JSON object, whose text ends in a NUL. */
+void table_feed_object(struct table *table, uint64_t line, struct slice text);
 /* Whether the last line has come without its end, so that it may go on. */
 bool table_cut(const struct table *table);
 /* From here on, missing cells at the end of a complete line are empty, not a fault. */

@@ -29,7 +29,7 @@ struct stream_kind {
 extern const struct stream_kind stream_stock; /* struct souk_stock_lot_update */
 extern const struct stream_kind stream_skus;  /* struct souk_catalog_tracked_update */
 /* struct souk_import_full_event, which has no mark. It needs both flags of souk_stream_flag and
- * `sequences`, and its position moves only with `skip`. */
+ * `sequences`, and a `skip` to its last one before each barrier. */
 extern const struct stream_kind stream_events;
 
 #endif

@@ -2,10 +2,33 @@
 #include "client/cli/manifest/manifest_kind.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/core/cli_rpc.h"
+
+enum command_exit manifest_load(struct cli *cli, const char *path,
+                                struct manifest_file *file)
+{
+    bool piped = strcmp(path, "-") == 0;
+    const char *name = piped ? "<stdin>" : path;
+    FILE *in = piped ? stdin : fopen(path, "re");
+    if (in == NULL) {
+        return cli_problem(cli, "cannot open %s: %s", path, strerror(errno));
+    }
+    bool good = manifest_read(in, name, file);
+    if (!piped) {
+        (void)fclose(in);
+    }
+    if (!good) {
+        return file->error_at.line == 0
+                   ? cli_problem(cli, "%s %s", name, file->error)
+                   : cli_problem(cli, "%s:%zu:%zu: %s", name, file->error_at.line,
+                                 file->error_at.column, file->error);
+    }
+    return COMMAND_OK;
+}
 
 enum command_exit manifest_refuse(struct cli *cli, const struct manifest *manifest,
                                   const char *path, const char *message)

@@ -24,6 +24,9 @@ struct manifest_kind {
 extern const struct manifest_kind manifest_kind_cluster;
 extern const struct manifest_kind manifest_kind_merchandising;
 
+/* Reads the file, or standard input for "-". `file` is zeroed, and to be closed in any case. */
+enum command_exit manifest_load(struct cli *cli, const char *path,
+                                struct manifest_file *file);
 /* Reports "FILE:LINE:COLUMN: PATH: message". A message that begins with "column N: " is about
  * that character of the field's text. */
 enum command_exit manifest_refuse(struct cli *cli, const struct manifest *manifest,

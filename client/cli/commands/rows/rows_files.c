@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The import and export commands. */
+/* The import and export commands, and the Kafka connector. */
 #include "client/cli/commands/rows/rows.h"
 
 #define EXPORT_SINCE                                                                     \
@@ -209,6 +209,16 @@ static const struct command rows[] = {
      "  souk export ledger november.csv --since 2026-11-01 --until 2026-12-01 --location berlin\n",
      {{"since", "TIME", "at this time or later"}, {"until", "TIME", "before this time"},
       {"location", "LOCATION", "only movements at this location"}, {"reference", "TEXT", "with exactly this reference"}, EXPORT_OPTIONS}, cli_export},
+
+    {"kafka", "FILE", 1, 1, "connect Kafka topics, in and out, until Ctrl-C",
+     "FILE is a YAML document of the kind KafkaConnector. Its inputs apply stock updates, catalogue\n"
+     "changes and events exactly once, and send rejected records to a dead-letter topic. Its outputs\n"
+     "publish changes of stock, orders and triggers at least once. Both resume after any failure.\n"
+     "Run one process for each document. Needs feature level 3.\n",
+     "  souk kafka connector.yaml\n  souk kafka connector.yaml --once -o json\n",
+     {{"once", NULL, "read the inputs to their end and exit; run no output"},
+      {"skip-deleted", NULL, "go on although Kafka has deleted records that were not applied"},
+      {"outage", "DURATION", "how long to keep reconnecting (no limit; 60s with --once)"}}, cli_kafka},
 };
 /* clang-format on */
 

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * One partition of an input as a source of Souk. Records go through it in rounds:
+ *
+ *     take ...  ->  send  ->  drain  ->  dead_letters, and their flush  ->  checkpoint  ->  release
+ *
+ * Souk reports a failure again until the checkpoint, so no dead letter is lost. Functions that return false have
+ * ended the task's attempt.
+ */
+#ifndef SOUK_CLIENT_CLI_KAFKA_PARTITION_H
+#define SOUK_CLIENT_CLI_KAFKA_PARTITION_H
+
+#include <pthread.h>
+
+#include "client/cli/import/stream_kind.h"
+#include "client/cli/kafka/handle.h"
+#include "client/cli/reader/file_reader.h"
+#include "shard/base/identifier.h"
+
+struct kafka_counts {
+    uint64_t read;
+    uint64_t applied;
+    uint64_t duplicates;
+    uint64_t superseded;
+    uint64_t skipped;
+    uint64_t rejected;
+};
+
+/* What the partitions of one input share. It lasts over all attempts, and must not move. */
+struct kafka_input {
+    struct kafka_task *task;
+    const struct kafka_route *route;
+    const struct stream_kind *kind;
+    struct schema schema;
+    struct import_rules rules;
+    struct file_reader *reader;
+    struct warnings warnings;
+    struct arena arena; /* of the round's updates */
+    struct buffer text;
+    struct kafka_partition *reading; /* whose last record the reader has */
+    pthread_mutex_t
+        mutex; /* of `counts` and of records: acks come on the library's thread */
+    struct kafka_counts counts;
+    struct kafka_partition *partitions;
+    int partition_count;
+};
+
+struct kafka_record {
+    rd_kafka_message_t *message;
+    char *reason; /* NULL: it is not rejected */
+    char *why;
+};
+
+struct kafka_partition {
+    struct kafka_input *input;
+    int32_t id;
+    char source_id[IDENTIFIER_BYTES_MAX + 1];
+    void *stream;
+    int64_t position; /* checkpointed */
+    int64_t end;      /* the offset at which it was last found to end; below 0: not yet */
+    uint64_t marked;  /* the sequence of the record that `mark` is of */
+    uint64_t mark;
+    struct kafka_record *records; /* of the round */
+    size_t record_count, record_capacity;
+    void *updates; /* not sent yet */
+    uint64_t *sequences;
+    size_t update_count, update_capacity, sequence_capacity, update_bytes;
+};
+
+/* False: a usage error has been reported. To be closed in any case. */
+bool kafka_input_open(struct kafka_input *input, struct kafka_task *task,
+                      const struct kafka_route *route);
+void kafka_input_close(struct kafka_input *input);
+
+/* `partition` is zeroed, and to be closed in any case. */
+bool kafka_partition_open(struct kafka_partition *partition, struct kafka_input *input,
+                          int32_t id);
+void kafka_partition_close(struct kafka_partition *partition);
+
+/* Takes the message. */
+bool kafka_partition_take(struct kafka_partition *partition, rd_kafka_message_t *message);
+bool kafka_partition_send(struct kafka_partition *partition);
+bool kafka_partition_drain(struct kafka_partition *partition);
+bool kafka_partition_dead_letters(struct kafka_partition *partition,
+                                  struct kafka_handle *producer);
+/* After a round without records, moves past what ends the partition and is no record, such as a commit marker. */
+bool kafka_partition_checkpoint(struct kafka_partition *partition);
+void kafka_partition_release(struct kafka_partition *partition);
+/* Whether its stream is still open. */
+bool kafka_partition_check(struct kafka_partition *partition);
+
+#endif

@@ -1,0 +1,134 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# presets: release
+# targets: soukd souk
+# timeout: 600
+# all: only
+# souk kafka with a real broker: every kind of input and output, dead letters, a restore, a new store, and topics
+# that grow, expire or are created again.
+# shellcheck source=cluster.bash
+. "$(dirname "$0")/cluster.bash"
+# shellcheck source=kafka.bash
+. "$(dirname "$0")/kafka.bash"
+cluster_begin "$1"
+broker_begin
+node_up 1
+souk() { souk_at 1 "$@"; }
+once() { souk kafka "$folder/kafka.yaml" --once -o json "$@" 2>> "$folder/connector.log"; }
+counts() { once "$@" | jq -c '[.topics[] | [.records, .applied, .skipped, .rejected]]'; }
+stops() { # PATTERN [OPTION...]
+  local said
+  if said=$(timeout 60 "$bin/souk" --address "$(address 1)" kafka "$folder/kafka.yaml" "${@:2}" 2>&1); then
+    fail "the connector did not stop for '$1'"
+  fi
+  grep -qE -e "$1" <<< "$said" || fail "not '$1': $said"
+}
+receipt() { printf 'MUG\t{"sku": "MUG", "delta": %d}\n' "$@"; }
+stock_input() { document <<< "inputs: [{topic: stock, kind: stock, set: {location_id: berlin}${1:+, $1}}]"; }
+events() { souk export events - 2> /dev/null | tail -n +2 | wc -l; }
+
+souk location put berlin > /dev/null
+kafka create catalog:2 stock:1 events:2 dead:1 levels:2 orders:1
+
+# --- Inputs. Stock comes after the catalogue, although it was produced first.
+{
+  receipt 5 && echo commit && receipt 100 && echo abort && receipt 2 -50
+  printf 'x\t%s\n' '{"sku": "NONE", "delta": 1}' 'not JSON' '{"sku": "MUG", "delta": "many"}'
+  printf '%s\n' tombstone commit
+} | kafka produce stock transactions
+printf '%b\n' 'MUG\t{"sku_id": "MUG", "name": "Mug"}' 'OLD\t{"sku_id": "OLD"}' OLD 'no such id ' \
+  'MILK\t{"sku_id": "MILK", "lot_tracking": "lots"}' | kafka produce catalog
+printf 'c1\t%s\n' '{"customer_id": "c1", "kind": "view", "sku_id": "MUG"}' \
+  '{"customer_id": "c1", "kind": "view", "sku_id": "MUG"}' '{"kind": "view", "sku_id": "MUG"}' | kafka produce events
+all_inputs() {
+  document << EOF
+inputs:
+  - {topic: stock, kind: stock, set: {location_id: berlin}}
+  - {topic: catalog, kind: catalog}
+  - {topic: events, kind: events}
+EOF
+}
+all_inputs
+same "the first run" "$(counts)" '[[7,2,1,4],[5,4,0,1],[3,2,0,1]]'
+same "stock" "$(on_hand MUG)" 7
+same "SKUs" "$(souk export catalog - --format jsonl 2> /dev/null | jq -sc 'map([.sku_id, .lot_tracking]) | sort | .[0], length' |
+  paste -sd' ')" '["MILK","lots"] 2'
+same "events" "$(events)" 2
+same "dead letters" "$(kafka consume dead | jq -sc 'map(select(."souk-topic" == "stock") | [."souk-offset", ."souk-reason", .key])')" \
+  '[["5","INSUFFICIENT_STOCK","MUG"],["6","NOT_FOUND","x"],["7","INVALID","x"],["8","INVALID","x"]]'
+same "the second run" "$(counts)" '[[0,0,0,0],[0,0,0,0],[0,0,0,0]]'
+
+# --- Outputs, a new partition, and a restore under a running connector.
+souk backup create "$folder/backup" > /dev/null 2>&1
+cat >> "$folder/kafka.yaml" << EOF
+  outputs:
+    - {topic: levels, kind: stock}
+    - {topic: orders, kind: orders, changesOnly: true}
+EOF
+connector_start "$(address 1)"
+publishing() { [ "$(grep -c 'publishing changes' "$folder/connector.log")" = 2 ]; }
+await "both outputs" 60 publishing
+souk hold create MUG > /dev/null
+order=$(souk hold create MUG -o json | jq -r .hold_id)
+souk hold commit "$order" > /dev/null
+published() { [ "$(kafka consume "$1" | jq -sc "map([.key, (.value | fromjson | $2)])")" = "$3" ]; }
+await "the order, and no cart" 30 published orders .event "[[\"$order\",\"committed\"]]"
+await "the levels" 30 published levels .available '[["MUG",7],["MUG",6],["MUG",5],["MUG",5]]'
+receipt 10 | kafka produce stock
+kafka grow events 40
+seq 20 | awk '{ printf "%d\t{\"visitor_id\": \"v%d\", \"kind\": \"view\", \"sku_id\": \"MUG\"}\n", $1, $1 }' | kafka produce events
+has_events() { [ "$(events)" = "$1" ]; }
+await "the events of new partitions" 60 has_events 22
+await "the receipt" 30 has MUG 17
+node_stop 9
+
+all_inputs
+sed -i 's/kind: events/&, since: earliest/' "$folder/kafka.yaml" # the backup has no position for new partitions
+connector_start "$(address 1)"
+receipt 1 | kafka produce stock
+await "the connector to resume" 60 has MUG 18
+node_stop 1
+rm -rf "$folder/node1"
+node_up 1 --restore "$folder/backup"
+await "the lost updates to be applied again" 60 has MUG 18
+await "the lost events to be applied again" 60 has_events 22
+same "a second connector" "$(counts)" '[[0,0,0,0],[0,0,0,0],[0,0,0,0]]'
+if wait "${node_pid[9]}"; then fail "the first connector did not notice the second"; fi
+grep -q SOURCE_SUPERSEDED "$folder/connector.log" || fail "the first connector did not say why it stopped"
+document <<< 'outputs: [{topic: levels, kind: stock}]'
+stops "Raise the output's epoch"
+
+# --- A store that lacks the position, and a topic that lacks the records.
+node_stop 1
+rm -rf "$folder/node1"
+node_up 1
+souk location put berlin > /dev/null
+stock_input
+stops "this store has no position" --once
+sleep 0.01
+stock_input "onMissing: create, since: $(date -u +%FT%T.%3NZ)"
+receipt 3 | kafka produce stock
+same "since" "$(counts)" '[[1,1,0,0]]'
+
+receipt 1000 | kafka produce stock
+kafka retain stock 1
+expired() { kafka offsets stock | awk '{ exit $1 != $2 }'; }
+await "the records to expire" 60 expired
+kafka retain stock -1
+receipt 4 | kafka produce stock
+stops "deleted offsets .* --skip-deleted" --once
+same "--skip-deleted" "$(counts --skip-deleted)" '[[1,1,0,0]]'
+
+kafka delete stock
+await "the topic to be created again" 30 kafka create stock:1
+stops "ends at 0" --once
+for _ in $(seq 30); do receipt 1; done | kafka produce stock
+stops "is not the one that was applied" --once
+same "nothing of the new topic" "$(on_hand MUG)" 7
+stock_input "epoch: 2, since: earliest"
+same "a higher epoch" "$(counts)" '[[30,30,0,0]]'
+
+document <<< 'inputs: [{topic: typo, kind: stock}]'
+stops "no topic typo"
+document <<< $'inputs: [{topic: stock, kind: stock}]\nproperties: {acks: 1}'
+stops "kafka.yaml:8:.* sets acks itself"

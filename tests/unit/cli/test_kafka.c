@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The Kafka connector's document, and where it starts to read. */
+#include <string.h>
+
+#include "client/cli/kafka/config.h"
+#include "client/cli/kafka/start.h"
+#include "tests/lib/test.h"
+
+static struct kafka_config config;
+static struct problem problem;
+
+/* `members` are JSON with ' for ", and replace those of a small valid document. */
+static json_t *spec_with(const char *members)
+{
+    char text[1024];
+    json_t *spec =
+        json_pack("{s:s,s:s,s:s,s:[{s:s,s:s}]}", "name", "shop", "brokers", "k:1",
+                  "deadLetterTopic", "dead", "inputs", "topic", "in", "kind", "stock");
+    (void)snprintf(text, sizeof text, "{%s}", members);
+    for (char *at = strchr(text, '\''); at != NULL; at = strchr(at, '\'')) {
+        *at = '"';
+    }
+    EXPECT_EQ(json_object_update_new(spec, json_loads(text, 0, NULL)), 0);
+    return spec;
+}
+
+TEST(kafka, keys_become_the_options_of_readers_and_watches)
+{
+    static const char *const options[][2] = {{"map", "sku_id=item.sku"},
+                                             {"set", "deleted=true"},
+                                             {"ignore", "a|b"},
+                                             {"replace", "reason:GR=receipt"}};
+    struct arena arena;
+    json_t *spec = spec_with(
+        "'brokers':['a:1','b:2'],'inputs':[{'topic':'in','kind':'stock','epoch':'3',"
+        "'since':'1970-01-02','onMissing':'create','map':{'sku_id':'item.sku'},"
+        "'set':{'deleted':true},'ignore':['a','b'],'replace':{'reason':{'GR':'receipt'}}}"
+        "],"
+        "'outputs':[{'topic':'out','kind':'stock','changesOnly':false,'locations':['x','"
+        "y']}]");
+    arena_init(&arena, NULL, 0, 0);
+    EXPECT_OK(kafka_config_read(spec, &arena, &config, &problem));
+    EXPECT(strcmp(config.brokers, "a:1,b:2") == 0);
+    const struct kafka_route *in = &config.inputs[0], *out = &config.outputs[0];
+    EXPECT(in->kind == KAFKA_IN_STOCK && in->epoch == 3 &&
+           in->on_missing == SOUK_ON_MISSING_CREATE);
+    EXPECT_EQ(in->since_ms, 86400000);
+    EXPECT_EQ(in->option_count, 4);
+    for (size_t i = 0; i < 4; i++) {
+        EXPECT(strcmp(in->options[i].name, options[i][0]) == 0 &&
+               strcmp(in->options[i].value, options[i][1]) == 0);
+    }
+    EXPECT(out->kind == KAFKA_OUT_STOCK && out->option_count == 1 &&
+           strcmp(out->options[0].value, "x,y") == 0);
+    json_decref(spec);
+    arena_close(&arena);
+}
+
+TEST(kafka, a_wrong_document_is_refused_with_its_field)
+{
+    static const char *const cases[][2] = {
+        {"'broker':'k:1'", "spec.broker"},
+        {"'name':'a:b'", "spec.name"},
+        {"'brokers':[]", "spec.brokers"},
+        {"'inputs':[]", "spec.inputs"},
+        {"'inputs':{}", "spec.inputs"},
+        {"'inputs':['in']", "spec.inputs[0].topic"},
+        {"'inputs':[{'topic':'in','kind':'orders'}]", "spec.inputs[0].kind"},
+        {"'inputs':[{'topic':'in','kind':'events','onMissing':'skip'}]",
+         "spec.inputs[0].onMissing"},
+        {"'inputs':[{'topic':'in','kind':'stock','epoch':'0'}]", "spec.inputs[0].epoch"},
+        {"'inputs':[{'topic':'in','kind':'stock','since':'latest'}]",
+         "spec.inputs[0].since"},
+        {"'inputs':[{'topic':'in','kind':'stock','map':{'sku_id':['a']}}]",
+         "spec.inputs[0].map"},
+        {"'inputs':[{'topic':'dead','kind':'stock'}]", "spec.inputs[0].topic"},
+        {"'outputs':[{'topic':'in','kind':'stock'}]", "spec.outputs[0].topic"},
+        {"'outputs':[{'topic':'out','kind':'orders','alerts':'low_stock'}]",
+         "spec.outputs[0].alerts"},
+        {"'outputs':[{'topic':'out','kind':'orders','changesOnly':'yes'}]",
+         "spec.outputs[0].changesOnly"},
+        {"'stateTopic':'dead'", "spec.deadLetterTopic"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct arena arena;
+        json_t *spec = spec_with(cases[i][0]);
+        arena_init(&arena, NULL, 0, 0);
+        EXPECT_STATUS(kafka_config_read(spec, &arena, &config, &problem), STATUS_INVALID);
+        EXPECT_SLICE(slice_from_string(problem.field), slice_from_string(cases[i][1]));
+        json_decref(spec);
+        arena_close(&arena);
+    }
+}
+
+TEST(kafka, reading_starts_at_the_position_unless_records_or_the_store_are_not_the_same)
+{
+    static const struct {
+        struct kafka_start_facts
+            facts; /* position, marked, low, high, committed, since */
+        enum kafka_start start;
+        int64_t offset;
+    } cases[] = {
+        {{0, 0, 10, 20, -1, -1, false}, KAFKA_START_READ, 10},
+        {{0, 0, 10, 20, 18, 15, false}, KAFKA_START_READ, 15},
+        {{0, 0, 10, 20, 18, -1, false}, KAFKA_START_OTHER_STORE, 0},
+        {{14, 13, 10, 20, 18, 19, false}, KAFKA_START_READ, 12},
+        {{14, 11, 10, 20, -1, -1, false}, KAFKA_START_READ, 10},
+        {{14, 10, 10, 20, -1, -1, false},
+         KAFKA_START_READ,
+         14}, /* the marked record is deleted */
+        {{14, 16, 10, 20, -1, -1, false},
+         KAFKA_START_READ,
+         14}, /* a recovery moved it back */
+        {{20, 20, 20, 20, -1, -1, false}, KAFKA_START_READ, 20},
+        {{21, 21, 10, 20, -1, -1, true}, KAFKA_START_SHORTER, 0},
+        {{9, 9, 10, 20, -1, -1, false}, KAFKA_START_DELETED, 0},
+        {{9, 9, 10, 20, -1, -1, true}, KAFKA_START_READ, 10},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        int64_t offset;
+        EXPECT_EQ(kafka_start_decide(&cases[i].facts, &offset), cases[i].start);
+        EXPECT(cases[i].start != KAFKA_START_READ || offset == cases[i].offset);
+    }
+}
