@@ -85,3 +85,8 @@ refused 'not compressed' export catalog "$folder/x.csv.GZ"
 same "refused exports" "$(find "$folder" -maxdepth 1 -name 'x.*')" ""
 souk export catalog "$folder/x.json" --format jsonl > /dev/null 2>&1
 same --format "$(jq -r .sku_id "$folder/x.json" | sort | paste -sd' ')" "NEW OLD"
+
+printf '%s\n' sku_id,stock_tracking,lot_tracking EBOOK,untracked, MILK,,lots > "$folder/skus.csv"
+souk sku stream "$folder/skus.csv" --source pim > /dev/null 2>&1
+same "tracking in a stream" "$(exported catalog --format jsonl | jq -r 'select(.sku_id | test("EBOOK|MILK")) |
+  "\(.stock_tracking)/\(.lot_tracking)"' | sort | paste -sd' ')" "tracked/lots untracked/none"

@@ -29,7 +29,7 @@ static const struct property {
     {"isolation.level",            "read_committed", NULL,    false},
     {"queued.max.messages.kbytes", "16384", NULL,             false},
     /* librdkafka pauses for a second when its queue is full, so that must last as long. */
-    {"queued.min.messages",        "1000000", NULL,           false},
+    {"queued.min.messages",        "250000", NULL,            false},
     {"fetch.max.bytes",            "8388608", NULL,           false},
     {"queue.buffering.max.kbytes", NULL,    "16384",          false},
     {"message.timeout.ms",         NULL,    "30000",          false},
