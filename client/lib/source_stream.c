@@ -173,7 +173,6 @@ enum souk_code source_stream_open(struct source_stream *stream,
                                   struct souk_client *client,
                                   const struct souk_stock_stream_options *options,
                                   unsigned flags, const struct window_kind *kind,
-                                  uint64_t *out_last_sequence,
                                   struct souk_error *out_error)
 {
     struct window_kind ours = *kind;
@@ -204,7 +203,6 @@ enum souk_code source_stream_open(struct source_stream *stream,
         return code;
     }
     stream->next = stream->last_sequence + 1;
-    *out_last_sequence = stream->last_sequence;
     return SOUK_OK;
 }
 

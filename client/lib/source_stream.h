@@ -60,7 +60,6 @@ enum souk_code source_stream_open(struct source_stream *stream,
                                   struct souk_client *client,
                                   const struct souk_stock_stream_options *options,
                                   unsigned flags, const struct window_kind *kind,
-                                  uint64_t *out_last_sequence,
                                   struct souk_error *out_error);
 void source_stream_close(struct source_stream *stream);
 /* Before a connection is opened: what is known by now. */

@@ -60,13 +60,13 @@ souk_stock_stream_open_flags(struct souk_client *client,
     souk__v1__stream_stock_updates_request__init(&stream->greeting);
     stream->greeting.message_case = SOUK__V1__STREAM_STOCK_UPDATES_REQUEST__MESSAGE_OPEN;
     stream->greeting.open = &stream->source.open;
-    code = source_stream_open(&stream->source, client, options, flags, &kind,
-                              out_last_sequence, out_error);
+    code = source_stream_open(&stream->source, client, options, flags, &kind, out_error);
     if (code != SOUK_OK) {
         free(stream);
         return code;
     }
     *out_stream = stream;
+    *out_last_sequence = stream->source.last_sequence;
     return SOUK_OK;
 }
 

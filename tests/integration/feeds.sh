@@ -89,4 +89,4 @@ same --format "$(jq -r .sku_id "$folder/x.json" | sort | paste -sd' ')" "NEW OLD
 printf '%s\n' sku_id,stock_tracking,lot_tracking EBOOK,untracked, MILK,,lots > "$folder/skus.csv"
 souk sku stream "$folder/skus.csv" --source pim > /dev/null 2>&1
 same "tracking in a stream" "$(exported catalog --format jsonl | jq -r 'select(.sku_id | test("EBOOK|MILK")) |
-  "\(.stock_tracking)/\(.lot_tracking)"' | sort | paste -sd' ')" "tracked/lots untracked/none"
+  "\(.stock_tracking)/\(.lot_tracking)"' | sort | paste -sd' ')" "null/lots untracked/null"

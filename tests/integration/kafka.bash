@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # A real broker and `souk kafka`, after cluster.bash. The broker is "node" 8, and the connector 9.
+# shellcheck disable=SC2034,SC2154 # the variables of cluster.bash
 kafka_tools=$(dirname "${BASH_SOURCE[0]}")/../lib/kafka
 broker=$loopback:9092
 

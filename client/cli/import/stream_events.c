@@ -65,27 +65,25 @@ static void events_close(void *context)
     }
 }
 
-static enum souk_code events_open(struct import_rules *rules, struct souk_client *client,
-                                  const struct souk_stock_stream_options *options,
-                                  unsigned flags, void **out_stream, uint64_t *out_last,
-                                  struct souk_error *out_error)
+static enum souk_code events_open(const struct stream_start *start, void **out_stream,
+                                  uint64_t *out_last, struct souk_error *out_error)
 {
     struct event_stream *stream = memory_zalloc(sizeof *stream);
+    const struct souk_stock_stream_options *options = start->options;
     struct souk_stock_stream_options silent = *options;
     /* Shards remember this id, so how it is made must never change. */
     struct hash128 source =
         hash128(slice_from_string(options->source_id), options->source_epoch);
     char import_id[48];
-    (void)rules;
     (void)snprintf(import_id, sizeof import_id, "source:%016" PRIx64 "%016" PRIx64,
                    source.high, source.low);
     stream->options = *options;
     silent.on_ack = NULL;
     enum souk_code code = souk_stock_stream_open_flags(
-        client, &silent, flags, &stream->position, out_last, out_error);
+        start->client, &silent, start->flags, &stream->position, out_last, out_error);
     if (code == SOUK_OK) {
         code = souk_import_open(
-            client,
+            start->client,
             &(struct souk_import_options){.import_id = import_id,
                                           .on_ack = events_acked,
                                           .context = stream,

@@ -537,8 +537,8 @@ static bool stream_pass(struct stream_job *job)
 static bool stream_open(struct stream_job *job,
                         const struct souk_stock_stream_options *options)
 {
-    if (job->kind->open(&job->rules, job->cli->client, options, 0, &job->stream,
-                        &job->last, &job->cli->error) != SOUK_OK) {
+    if (job->kind->open(&(struct stream_start){job->cli->client, options, 0, &job->rules},
+                        &job->stream, &job->last, &job->cli->error) != SOUK_OK) {
         return false;
     }
     if (job->last > 0) {

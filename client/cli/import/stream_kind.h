@@ -5,16 +5,21 @@
 
 #include "client/cli/import/import_record.h"
 
+struct stream_start {
+    struct souk_client *client;
+    const struct souk_stock_stream_options *options;
+    unsigned flags;             /* enum souk_stream_flag */
+    struct import_rules *rules; /* gets the feature level, where rows depend on it */
+};
+
 struct stream_kind {
     size_t update_size; /* one that is all 0 is refused by the server */
     size_t mark_at;     /* where in it its mark lies */
     void (*describe)(struct schema *out_schema, struct import_rules *out_rules);
     /* False: the row is bad. */
     bool (*convert)(struct import_rules *rules, struct row *row, void *out_update);
-    enum souk_code (*open)(struct import_rules *rules, struct souk_client *client,
-                           const struct souk_stock_stream_options *options,
-                           unsigned flags, void **out_stream, uint64_t *out_last,
-                           struct souk_error *out_error);
+    enum souk_code (*open)(const struct stream_start *start, void **out_stream,
+                           uint64_t *out_last, struct souk_error *out_error);
     /* `sequences` is NULL if they are consecutive. */
     enum souk_code (*send)(void *stream, const void *updates, const uint64_t *sequences,
                            size_t count, struct souk_error *out_error);

@@ -29,19 +29,17 @@ static bool sku_convert(struct import_rules *rules, struct row *row, void *out_u
     return true;
 }
 
-static enum souk_code sku_open(struct import_rules *rules, struct souk_client *client,
-                               const struct souk_stock_stream_options *options,
-                               unsigned flags, void **out_stream, uint64_t *out_last,
-                               struct souk_error *out_error)
+static enum souk_code sku_open(const struct stream_start *start, void **out_stream,
+                               uint64_t *out_last, struct souk_error *out_error)
 {
     struct souk_catalog_stream *stream = NULL;
     enum souk_code code;
-    if (!import_feature_level(client, options->outage_max_ms, &rules->feature_level,
-                              out_error)) {
+    if (!import_feature_level(start->client, start->options->outage_max_ms,
+                              &start->rules->feature_level, out_error)) {
         return out_error->code;
     }
-    code = souk_catalog_stream_open_flags(client, options, flags, &stream, out_last,
-                                          out_error);
+    code = souk_catalog_stream_open_flags(start->client, start->options, start->flags,
+                                          &stream, out_last, out_error);
     *out_stream = stream;
     return code;
 }

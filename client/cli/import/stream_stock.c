@@ -9,15 +9,12 @@ static bool stock_convert(struct import_rules *rules, struct row *row, void *out
     return stream_rows_update(row, out_update);
 }
 
-static enum souk_code stock_open(struct import_rules *rules, struct souk_client *client,
-                                 const struct souk_stock_stream_options *options,
-                                 unsigned flags, void **out_stream, uint64_t *out_last,
-                                 struct souk_error *out_error)
+static enum souk_code stock_open(const struct stream_start *start, void **out_stream,
+                                 uint64_t *out_last, struct souk_error *out_error)
 {
     struct souk_stock_stream *stream = NULL;
-    enum souk_code code = souk_stock_stream_open_flags(client, options, flags, &stream,
-                                                       out_last, out_error);
-    (void)rules;
+    enum souk_code code = souk_stock_stream_open_flags(
+        start->client, start->options, start->flags, &stream, out_last, out_error);
     *out_stream = stream;
     return code;
 }

@@ -344,15 +344,15 @@ bool kafka_partition_open(struct kafka_partition *partition, struct kafka_input 
         .on_ack = partition_acked,
         .context = partition,
         .outage_max_ms = KAFKA_ATTEMPT_OUTAGE_MS};
+    const struct stream_start start = {
+        task->cli.client, &options,
+        SOUK_STREAM_ALLOW_GAPS | SOUK_STREAM_MANUAL_CHECKPOINTS, &input->rules};
     uint64_t position;
     *partition = (struct kafka_partition){.input = input, .id = id, .end = -1};
     (void)snprintf(partition->source_id, sizeof partition->source_id, "%s:%s:%" PRId32,
                    task->run->config.name, input->route->topic, id);
-    if (!partition_succeeded(
-            partition,
-            input->kind->open(&input->rules, task->cli.client, &options,
-                              SOUK_STREAM_ALLOW_GAPS | SOUK_STREAM_MANUAL_CHECKPOINTS,
-                              &partition->stream, &position, &task->cli.error))) {
+    if (!partition_succeeded(partition, input->kind->open(&start, &partition->stream,
+                                                          &position, &task->cli.error))) {
         return false;
     }
     partition->position = (int64_t)position;
