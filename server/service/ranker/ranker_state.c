@@ -5,17 +5,11 @@
 #include "shard/replica/document_row.h"
 #include "shard/replica/message.h"
 
-enum {
-    ATTEMPTS_MAX = 16,
-};
-
-enum status ranker_state_decode(struct slice row, struct arena *arena,
-                                uint64_t *out_version, ranker_state **out_state)
+static enum status state_unpack(struct slice spec, struct arena *arena,
+                                ranker_state **out_state)
 {
-    struct document_stored stored;
     ProtobufCMessage *message;
-    TRY(document_row_decode(row, arena, &stored));
-    TRY(message_unpack(&souk__internal__v1__ranker_state__descriptor, stored.spec, arena,
+    TRY(message_unpack(&souk__internal__v1__ranker_state__descriptor, spec, arena,
                        &message));
     ranker_state *state = (void *)message;
     ProtobufCBinaryData *forests = arena_zalloc(arena, RANKER_TASKS * sizeof *forests);
@@ -27,9 +21,17 @@ enum status ranker_state_decode(struct slice row, struct arena *arena,
     }
     state->forests = forests;
     state->n_forests = RANKER_TASKS;
-    *out_version = stored.version;
     *out_state = state;
     return state->n_shard_ids == state->n_shard_indexes ? STATUS_OK : STATUS_CHECKSUM;
+}
+
+enum status ranker_state_decode(struct slice row, struct arena *arena,
+                                uint64_t *out_version, ranker_state **out_state)
+{
+    struct document_stored stored;
+    TRY(document_row_decode(row, arena, &stored));
+    *out_version = stored.version;
+    return state_unpack(stored.spec, arena, out_state);
 }
 
 bool ranker_state_has_models(const ranker_state *state)
@@ -54,45 +56,30 @@ enum status ranker_models_decode(const ranker_state *state, struct ranker_models
     return STATUS_OK;
 }
 
-static void change_decided(struct shard_request *request)
+static enum status change_edit(struct document_change *document, struct slice spec,
+                               const ProtobufCMessage **out_next)
 {
-    struct ranker_change *change = CONTAINER_OF(request, struct ranker_change, request);
-    if (request->status == STATUS_ETAG_MISMATCH && ++change->attempts < ATTEMPTS_MAX) {
-        ranker_change_start(change);
-        return;
+    struct ranker_change *change = CONTAINER_OF(document, struct ranker_change, document);
+    TRY(state_unpack(spec, change->edge->arena, &change->state));
+    if (change->edit != NULL && change->edit(change->state, change->user)) {
+        *out_next = &change->state->base;
     }
-    change->status = request->status;
-    change->log_index = request->call.stamp.log_index;
-    change->done(change);
+    return STATUS_OK;
 }
 
-static void change_was_read(struct shard_request *request)
+static void change_done(struct document_change *document)
 {
-    struct ranker_change *change = CONTAINER_OF(request, struct ranker_change, request);
-    struct arena *arena = change->edge->arena;
-    struct document_stored next = {0};
-    change->status = request->status == STATUS_OK
-                         ? ranker_state_decode(request->answer.response, arena,
-                                               &next.version, &change->state)
-                         : request->status;
-    if (change->status != STATUS_OK || change->edit == NULL ||
-        !change->edit(change->state, change->user)) {
-        change->done(change);
-        return;
-    }
-    next.version++;
-    shard_request_init(request, change->edge, to_metadata());
-    request->status = message_pack(&change->state->base, arena, &next.spec);
-    if (request->status == STATUS_OK) {
-        request->status = document_row_command(DOCUMENT_RANKER, &next, arena,
-                                               shard_request_commands(request, 1));
-    }
-    shard_request_send(request, change_decided);
+    struct ranker_change *change = CONTAINER_OF(document, struct ranker_change, document);
+    change->status = document->status;
+    change->log_index = document->proposed ? document->log_index : 0;
+    change->done(change);
 }
 
 void ranker_change_start(struct ranker_change *change)
 {
-    shard_request_init(&change->request, change->edge, to_metadata());
-    shard_request_message(&change->request, REPLICA_METHOD_RANKER, NULL, NULL);
-    shard_request_send(&change->request, change_was_read);
+    change->document = (struct document_change){.edge = change->edge,
+                                                .document = DOCUMENT_RANKER,
+                                                .edit = change_edit,
+                                                .done = change_done};
+    document_change_start(&change->document);
 }

@@ -4,7 +4,7 @@
 #define SOUK_SERVER_SERVICE_RANKER_RANKER_STATE_H
 
 #include "proto/souk/internal/v1/ranker.pb-c.h"
-#include "server/service/call/shard_request.h"
+#include "server/service/call/document_change.h"
 #include "shard/ranker/ranker.h"
 
 typedef Souk__Internal__V1__RankerState ranker_state;
@@ -37,8 +37,7 @@ struct ranker_change {
     ranker_state *state;
     uint64_t log_index; /* 0: nothing was proposed */
 
-    struct shard_request request;
-    unsigned attempts;
+    struct document_change document;
 };
 
 /* All but "in" is zero. `done` runs once. */
