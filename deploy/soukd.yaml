@@ -15,13 +15,25 @@ listen: "127.0.0.1"
 # Client port; 0 picks a free port and records it in <dir>/ports.json (0..65535)
 port: 7400
 
+# Port for JSON over HTTP, on the address and with the TLS settings of the client port; -1: off, 0 picks a free port (-1..65535)
+http_port: -1
+
+# Comma-separated host names that the HTTP port answers to without TLS, besides IP addresses and localhost (text)
+http_hosts: ""
+
+# Open connections of the HTTP port, at about 64 KiB each; at the limit, idle ones are closed and new ones wait (1..1000000)
+http_connections_max: 1024
+
+# Time after which the HTTP port closes an idle connection; a request or response may take as long to transfer, but at most 30 s (1..3600 s)
+http_idle_s: 75
+
 # PEM certificate presented to clients (see souk cert), reloaded every minute; empty: plaintext (text)
 tls_certificate: ""
 
 # PEM private key of tls_certificate (text)
 tls_key: ""
 
-# PEM CA certificate for mutual TLS: clients must present a certificate signed by it; empty: no client authentication (text)
+# PEM CA certificate for mutual TLS: clients must present a certificate signed by it, or an API key; empty: no client authentication (text)
 tls_client_authority: ""
 
 # PEM list of revoked client certificates (see souk cert revoke), reloaded within two seconds of a change (text)
@@ -105,7 +117,7 @@ deadline_max_ms: 60000
 # Load shedding: a request expected to queue longer than this, or than a third of its deadline, fails at once with OVERLOADED; 0 disables shedding (0..3600000 ms)
 call_wait_max_ms: 2000
 
-# Rate limit of each client certificate, or of each IP address without mutual TLS; excess requests fail with QUOTA. Operator certificates are exempt. 0 disables it (0..100000000 requests/s)
+# Rate limit of each API key, client certificate or, with neither, IP address; excess requests fail with QUOTA. Operator certificates are exempt. 0 disables it (0..100000000 requests/s)
 caller_requests_per_s: 0
 
 # Age at which a client is asked to reconnect, so that load spreads to new nodes; open requests and streams continue. 0 disables it (0..604800 s)

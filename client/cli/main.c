@@ -12,6 +12,7 @@
 
 enum {
     MAIN_MESSAGE_BYTES = 512,
+    MAIN_KEY_BYTES = 256,
 };
 
 /* As an option says, or a variable that is not empty; else NULL. */
@@ -22,6 +23,28 @@ static const char *main_option(const struct cli *cli, const char *name,
     const char *environment = getenv(variable);
     return option != NULL || environment == NULL || environment[0] == '\0' ? option
                                                                            : environment;
+}
+
+/* There is no option for the key itself, because other users can read a command line. */
+static bool main_api_key(struct cli *cli)
+{
+    static char key[MAIN_KEY_BYTES];
+    const char *path = main_option(cli, "api-key-file", "SOUK_API_KEY_FILE");
+    if (path == NULL) {
+        const char *variable = getenv("SOUK_API_KEY");
+        cli->api_key = variable != NULL && variable[0] != '\0' ? variable : NULL;
+        return true;
+    }
+    FILE *file = fopen(path, "re");
+    if (file == NULL) { /* the path is not repeated, since it may be the key by mistake */
+        cli_usage(cli, "--api-key-file cannot be read: %s", strerror(errno));
+        return false;
+    }
+    key[fread(key, 1, sizeof key - 1, file)] = '\0';
+    (void)fclose(file);
+    key[strcspn(key, "\r\n")] = '\0';
+    cli->api_key = key;
+    return true;
 }
 
 static bool main_globals(struct cli *cli)
@@ -47,7 +70,7 @@ static bool main_globals(struct cli *cli)
     }
     cli->deadline_ms = CLI_DEADLINE_MS;
     clock_gettime(CLOCK_REALTIME, &now);
-    return cli_option_duration(cli, "deadline", &cli->deadline_ms) &&
+    return main_api_key(cli) && cli_option_duration(cli, "deadline", &cli->deadline_ms) &&
            cli_request_options(cli, (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000);
 }
 

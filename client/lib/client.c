@@ -13,6 +13,7 @@
 #include "proto/souk/v1/route.grpc-c.h"
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/base/role.h"
 
 enum {
     CLIENT_DEADLINE_MOST_MS = 24 * 3600 * 1000,
@@ -79,13 +80,49 @@ static bool client_read_tls(const struct souk_tls *tls, struct rpc_tls **out_tls
     return false;
 }
 
+static bool client_address_is_loopback(const char *address)
+{
+    const char *port = address + strspn(address, "0123456789.");
+    return (strncmp(address, "127.", 4) == 0 && *port == ':') ||
+           strncmp(address, "localhost:", 10) == 0 || strncmp(address, "[::1]:", 6) == 0;
+}
+
+/* Why the key cannot be sent, or NULL. */
+static const char *client_key_fault(const struct world_rpc_options *wanted)
+{
+    const char *key = wanted->api_key;
+    if (key == NULL) {
+        return NULL;
+    }
+    size_t size = strspn(key, "abcdefghijklmnopqrstuvwxyz0123456789_");
+    if (strncmp(key, ROLE_KEY_PREFIX, strlen(ROLE_KEY_PREFIX)) != 0 ||
+        key[size] != '\0' || size > WORLD_API_KEY_BYTES_MAX) {
+        return "it must be a secret from souk key create, which begins "
+               "with " ROLE_KEY_PREFIX;
+    }
+    for (unsigned i = 0; wanted->tls == NULL && i < wanted->address_count; i++) {
+        if (!client_address_is_loopback(wanted->addresses[i])) {
+            return "it is sent only over TLS or to a loopback address";
+        }
+    }
+    return NULL;
+}
+
 enum souk_code souk_client_open(const struct souk_client_options *options,
                                 struct souk_client **out_client,
                                 struct souk_error *out_error)
 {
+    return souk_client_open_with_key(options, NULL, out_client, out_error);
+}
+
+enum souk_code souk_client_open_with_key(const struct souk_client_options *options,
+                                         const char *api_key,
+                                         struct souk_client **out_client,
+                                         struct souk_error *out_error)
+{
     static const struct souk_client_options defaults;
     const char *addresses[SOUK_ADDRESSES_MAX];
-    struct world_rpc_options wanted = {.addresses = addresses};
+    struct world_rpc_options wanted = {.addresses = addresses, .api_key = api_key};
     char *text;
     options = options ? options : &defaults;
     if (options->deadline_ms < 0 || options->deadline_ms > CLIENT_DEADLINE_MOST_MS) {
@@ -107,7 +144,8 @@ enum souk_code souk_client_open(const struct souk_client_options *options,
     wanted.channels_per_address =
         options->channels_per_address ? options->channels_per_address : 1;
     wanted.workers = options->workers ? options->workers : 1;
-    if (wanted.address_count > 0) {
+    const char *key_fault = client_key_fault(&wanted);
+    if (wanted.address_count > 0 && key_fault == NULL) {
         *out_client = client_new(
             world_rpc_new(&wanted),
             options->deadline_ms ? options->deadline_ms : SOUK_DEADLINE_DEFAULT_MS,
@@ -117,6 +155,9 @@ enum souk_code souk_client_open(const struct souk_client_options *options,
         rpc_tls_free(wanted.tls);
     }
     free(text);
+    if (key_fault != NULL) {
+        return error_set(out_error, STATUS_INVALID, "api_key", "%s", key_fault);
+    }
     return wanted.address_count > 0
                ? SOUK_OK
                : error_set(out_error, STATUS_INVALID, "addresses",

@@ -66,11 +66,16 @@ enum {
 
 struct rpc_tls;
 
+enum {
+    WORLD_API_KEY_BYTES_MAX = 200,
+};
+
 struct world_rpc_options {
     const char *const *addresses;
     unsigned address_count;
     unsigned channels_per_address;
     unsigned workers;
+    const char *api_key; /* copied; NULL: none */
     struct rpc_tls *tls; /* becomes the world's; NULL: plain text */
 };
 

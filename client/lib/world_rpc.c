@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 
@@ -29,6 +30,7 @@ struct world_rpc {
     unsigned client_count;
     struct world_channel *channels;
     struct rpc_tls *tls; /* or NULL */
+    char authorization[sizeof "Bearer " + WORLD_API_KEY_BYTES_MAX];
 };
 
 /* Freed by whichever comes last: the starter, or the end of the call. */
@@ -209,6 +211,11 @@ struct world *world_rpc_new(const struct world_rpc_options *options)
     rpc_channel_options_init(&channel_options);
     channel_options.reconnect_backoff_max_ms = WORLD_RECONNECT_MOST_MS;
     channel_options.tls = rpc->tls = options->tls;
+    if (options->api_key != NULL) {
+        (void)snprintf(rpc->authorization, sizeof rpc->authorization, "Bearer %s",
+                       options->api_key);
+        channel_options.authorization = rpc->authorization;
+    }
     rpc->base.operations = &world_rpc_operations;
     rpc->base.channel_count = channels;
     rpc->base.address_count = options->address_count;

@@ -605,11 +605,25 @@ static bool call_claim(struct rpc_call *call)
     return false;
 }
 
+static grpc_byte_buffer *call_pack(const struct rpc_call *call,
+                                   const ProtobufCMessage *response)
+{
+    struct arena arena;
+    if (call->pass.redact == NULL) {
+        return rpc_bytes_pack(response);
+    }
+    arena_init(&arena, NULL, 0, 0);
+    grpc_byte_buffer *packed =
+        rpc_bytes_pack(call->pass.redact(call->pass.rule, response, &arena));
+    arena_close(&arena);
+    return packed;
+}
+
 void rpc_call_reply(struct rpc_call *call, const ProtobufCMessage *response)
 {
     if (call_claim(call)) {
         ASSERT(response->descriptor == call->method->response);
-        call->response = rpc_bytes_pack(response);
+        call->response = call_pack(call, response);
         rpc_memory_charge(call, grpc_byte_buffer_length(call->response));
         call->ending = (struct rpc_ending){.status = STATUS_OK, .message = ""};
         call_hand_in(call);
@@ -632,9 +646,13 @@ void rpc_call_again(struct rpc_call *call)
 
 void rpc_call_fail_status(struct rpc_call *call, const struct rpc_status *status)
 {
+    const struct rpc_status terse = {.status = status->status,
+                                     .retry_after_ms = status->retry_after_ms};
     ASSERT(status->status != STATUS_OK);
     if (call_claim(call)) {
-        rpc_ending_make(&call->ending, status, &call->arena);
+        bool redacted = call->pass.redact != NULL && call->request != NULL &&
+                        status_code(status->status) != STATUS_CODE_INVALID_ARGUMENT;
+        rpc_ending_make(&call->ending, redacted ? &terse : status, &call->arena);
         call_hand_in(call);
     }
     rpc_call_unref(call);
@@ -709,7 +727,7 @@ const char *rpc_call_peer(struct rpc_call *call)
     return copy ? copy : "";
 }
 
-static struct slice call_header(const struct rpc_call *call, const char *key)
+struct slice rpc_call_header(const struct rpc_call *call, const char *key)
 {
     return call->exchange != NULL ? rpc_inlet_header(call->exchange, key)
                                   : rpc_bytes_find(&call->metadata, key);
@@ -717,7 +735,7 @@ static struct slice call_header(const struct rpc_call *call, const char *key)
 
 struct slice rpc_call_metadata(struct rpc_call *call, const char *key)
 {
-    struct slice value = call_header(call, key);
+    struct slice value = rpc_call_header(call, key);
     return value.data ? arena_slice(&call->arena, value) : value;
 }
 
@@ -733,7 +751,7 @@ void rpc_call_set_request_id(struct rpc_call *call, const char *request_id)
 
 struct slice rpc_record_header(const struct rpc_call_record *record, const char *key)
 {
-    return call_header(record->call, key);
+    return rpc_call_header(record->call, key);
 }
 
 /* gRPC ends the process over a header that it finds illegal. */
@@ -750,7 +768,7 @@ bool rpc_call_add_trailer(struct rpc_call *call, const char *key, struct slice v
     grpc_metadata *trailer;
     const char *key_copy = arena_string(&call->arena, key);
     struct slice value_copy = arena_slice(&call->arena, value);
-    if (!trailer_legal(key, value)) {
+    if (call->pass.redact != NULL || !trailer_legal(key, value)) {
         return false;
     }
     if (call->trailer_count == RPC_CALL_TRAILERS_MAX || key_copy == NULL ||

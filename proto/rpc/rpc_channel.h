@@ -29,7 +29,8 @@ struct rpc_channel_options {
     uint32_t stream_stall_ms;   /* RPC_STREAM_STALL_MS */
     uint32_t keepalive_ms;      /* 30000: pings an idle connection with open calls */
     uint32_t reconnect_backoff_max_ms; /* 2000 */
-    const struct rpc_tls *tls;         /* NULL: plain text */
+    const char *authorization; /* that header of every call, borrowed; NULL: none */
+    const struct rpc_tls *tls; /* NULL: plain text */
 };
 
 /* One request header; keys are lower case, values of "-bin" keys may be any bytes. */

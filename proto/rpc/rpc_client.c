@@ -198,23 +198,33 @@ gpr_timespec rpc_client_deadline(const struct rpc_call_options *options,
                         gpr_time_from_millis(timeout_ms, GPR_TIMESPAN));
 }
 
-grpc_op rpc_client_initial_op(const struct rpc_call_options *options,
+size_t rpc_client_header_count(const struct rpc_channel *channel,
+                               const struct rpc_call_options *options)
+{
+    return (options != NULL ? options->header_count : 0) +
+           (channel->options.authorization != NULL);
+}
+
+grpc_op rpc_client_initial_op(const struct rpc_channel *channel,
+                              const struct rpc_call_options *options,
                               grpc_metadata *headers)
 {
     grpc_op op = rpc_op(GRPC_OP_SEND_INITIAL_METADATA);
-    if (options == NULL) {
-        return op;
-    }
-    ASSERT(options->header_count <= RPC_CALL_HEADERS_MAX);
-    for (size_t i = 0; i < options->header_count; i++) {
-        const struct rpc_header *header = &options->headers[i];
-        headers[i].key = grpc_slice_from_copied_string(header->key);
-        headers[i].value = grpc_slice_from_copied_buffer((const char *)header->value.data,
-                                                         header->value.size);
+    size_t count = rpc_client_header_count(channel, options);
+    ASSERT(count <= RPC_CALL_HEADERS_MAX + 1);
+    for (size_t i = 0; i < count; i++) {
+        const struct rpc_header header =
+            options != NULL && i < options->header_count
+                ? options->headers[i]
+                : (struct rpc_header){"authorization",
+                                      slice_from_string(channel->options.authorization)};
+        headers[i].key = grpc_slice_from_copied_string(header.key);
+        headers[i].value = grpc_slice_from_copied_buffer((const char *)header.value.data,
+                                                         header.value.size);
     }
     op.data.send_initial_metadata.metadata = headers;
-    op.data.send_initial_metadata.count = options->header_count;
-    if (options->wait_for_ready) {
+    op.data.send_initial_metadata.count = count;
+    if (options != NULL && options->wait_for_ready) {
         op.flags = GRPC_INITIAL_METADATA_WAIT_FOR_READY |
                    GRPC_INITIAL_METADATA_WAIT_FOR_READY_EXPLICITLY_SET;
     }

@@ -174,11 +174,11 @@ static void call_done(struct rpc_tag *tag, bool ok)
 static void call_keep_options(struct rpc_client_call *call,
                               const struct rpc_call_options *options)
 {
-    if (options != NULL && options->header_count > 0) {
-        call->headers = memory_alloc(options->header_count * sizeof *call->headers);
-        call->header_count = options->header_count;
+    call->header_count = rpc_client_header_count(call->channel, options);
+    if (call->header_count > 0) {
+        call->headers = memory_alloc(call->header_count * sizeof *call->headers);
     }
-    call->initial_op = rpc_client_initial_op(options, call->headers);
+    call->initial_op = rpc_client_initial_op(call->channel, options, call->headers);
 }
 
 static void call_depart(struct rpc_departure *departure)

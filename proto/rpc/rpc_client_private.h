@@ -37,9 +37,13 @@ void rpc_client_leave(struct rpc_client *client);
 
 gpr_timespec rpc_client_deadline(const struct rpc_call_options *options,
                                  uint32_t default_ms);
-/* Initial metadata for the options; headers must hold RPC_CALL_HEADERS_MAX and, like the
+/* At most RPC_CALL_HEADERS_MAX + 1. */
+size_t rpc_client_header_count(const struct rpc_channel *channel,
+                               const struct rpc_call_options *options);
+/* Initial metadata for the options; headers must hold that many and, like the
  * options, live until the batch has started. */
-grpc_op rpc_client_initial_op(const struct rpc_call_options *options,
+grpc_op rpc_client_initial_op(const struct rpc_channel *channel,
+                              const struct rpc_call_options *options,
                               grpc_metadata *headers);
 /* After the batch has started. */
 void rpc_client_initial_free(grpc_metadata *headers, size_t count);

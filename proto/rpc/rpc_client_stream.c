@@ -69,10 +69,10 @@ static struct rpc_stream *client_stream_new(const struct rpc_opening *opening)
 static void client_stream_begin(struct rpc_stream *stream,
                                 const struct rpc_opening *opening)
 {
-    grpc_metadata headers[RPC_CALL_HEADERS_MAX];
+    grpc_metadata headers[RPC_CALL_HEADERS_MAX + 1];
     grpc_op ops[3];
     size_t count = 0;
-    ops[count++] = rpc_client_initial_op(opening->options, headers);
+    ops[count++] = rpc_client_initial_op(opening->channel, opening->options, headers);
     stream->initial_sent = true;
     if (opening->request != NULL) {
         stream->sending_buffer = rpc_bytes_pack(opening->request);

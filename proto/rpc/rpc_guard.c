@@ -46,6 +46,16 @@ struct slice rpc_pass_certificate(const struct rpc_pass *pass)
     return bytes;
 }
 
+struct slice rpc_pass_header(const struct rpc_pass *pass, const char *key)
+{
+    return rpc_call_header(pass->call, key);
+}
+
+bool rpc_pass_from_inlet(const struct rpc_pass *pass)
+{
+    return pass->call->exchange != NULL;
+}
+
 const void *rpc_call_guard_state(const struct rpc_call *call)
 {
     return call->pass.state;

@@ -27,6 +27,11 @@ struct rpc_pass {
     /* For `admit` to set. */
     enum rpc_priority priority;
     uint32_t retry_after_ms; /* of its refusal; 0: none */
+    /* Set for an untrusted caller of a unary method. Returns the part of a response that it may see,
+     * in an arena without a limit; on any thread. Such a caller gets no trailers, and the text and
+     * details of a handler's error only if its request was invalid. */
+    const ProtobufCMessage *(*redact)(const void *rule, const ProtobufCMessage *response,
+                                      struct arena *arena);
 };
 
 struct rpc_guard {
@@ -45,6 +50,10 @@ struct rpc_guard {
 /* The client certificate that the handshake verified, in PEM; empty if there is none. It lives
  * as long as the call. */
 struct slice rpc_pass_certificate(const struct rpc_pass *pass);
+/* A request header, without a copy; {NULL, 0} if there is none. It lives as long as the call. */
+struct slice rpc_pass_header(const struct rpc_pass *pass, const char *key);
+/* Whether the call came through an inlet, and not over gRPC. */
+bool rpc_pass_from_inlet(const struct rpc_pass *pass);
 /* rpc_pass.state; NULL without a guard. */
 const void *rpc_call_guard_state(const struct rpc_call *call);
 /* Of a unary call, as set by rpc_call_set_request_id; else "". */

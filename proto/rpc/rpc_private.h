@@ -282,6 +282,7 @@ bool rpc_call_abandon(struct rpc_call *call, const char *why);
 /* Accounts for an ended call, and frees its place at the gate. */
 void rpc_call_settle(struct rpc_call *call);
 void rpc_call_drop_bytes(struct rpc_call *call);
+struct slice rpc_call_header(const struct rpc_call *call, const char *key);
 /* Arms one request for the binding (NULL: the catch-all); counted in seat->live already. */
 void rpc_call_arm(struct rpc_seat *seat, struct rpc_binding *binding);
 void rpc_ending_make(struct rpc_ending *ending, const struct rpc_status *status,

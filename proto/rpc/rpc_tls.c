@@ -20,6 +20,7 @@ struct rpc_tls {
     grpc_tls_certificate_provider *provider;
     bool has_authority;
     bool has_certificate;
+    bool admits_anonymous;
     char other_role[RPC_TLS_ROLE_BYTES_MAX + 1]; /* empty: none */
 };
 
@@ -211,6 +212,7 @@ enum status rpc_tls_new(const struct rpc_tls_options *options, struct rpc_tls **
     snprintf(tls->other_role, sizeof tls->other_role, "%s", other_role);
     tls->has_authority = tls_named(options->authority);
     tls->has_certificate = tls_named(options->certificate);
+    tls->admits_anonymous = options->admits_anonymous;
     tls->provider = grpc_tls_certificate_provider_file_watcher_create(
         tls->has_certificate ? options->key : "",
         tls->has_certificate ? options->certificate : "",
@@ -294,10 +296,12 @@ grpc_server_credentials *rpc_tls_server_credentials(const struct rpc_tls *tls)
         return grpc_insecure_server_credentials_create();
     }
     grpc_tls_credentials_options *options = tls_credentials_options(tls);
+    grpc_ssl_client_certificate_request_type request =
+        tls->admits_anonymous
+            ? GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_AND_VERIFY
+            : GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY;
     grpc_tls_credentials_options_set_cert_request_type(
-        options, tls->has_authority
-                     ? GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY
-                     : GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE);
+        options, tls->has_authority ? request : GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE);
     grpc_server_credentials *credentials = grpc_tls_server_credentials_create(options);
     if (tls->other_role[0] == '\0') {
         return credentials;

@@ -21,6 +21,7 @@
 #ifndef SOUK_PROTO_RPC_RPC_TLS_H
 #define SOUK_PROTO_RPC_RPC_TLS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "shard/base/status.h"
@@ -41,7 +42,9 @@ struct rpc_tls_options {
     const char *key;         /* its private key, without a password */
     const char *role;        /* that this side bears; NULL: none */
     const char *other_role;  /* that the other side has to bear; NULL: the same */
-    uint32_t reload_s;       /* 0: RPC_TLS_RELOAD_S */
+    bool
+        admits_anonymous; /* a server with an authority lets callers without a certificate connect */
+    uint32_t reload_s; /* 0: RPC_TLS_RELOAD_S */
 };
 
 /*

@@ -4,5 +4,6 @@ find_package(OpenSSL REQUIRED COMPONENTS Crypto)
 souk_sources(sources)
 souk_library(souk_access
   SOURCES ${sources}
-  PUBLIC souk_base souk_rpc
-  PRIVATE OpenSSL::Crypto)
+  PUBLIC souk_base souk_rpc souk_proto
+  PRIVATE souk_inventory souk_json OpenSSL::Crypto)
+target_include_directories(souk_access SYSTEM PUBLIC ${CMAKE_BINARY_DIR})

@@ -5,14 +5,19 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 #include <time.h>
 
 #include "proto/rpc/rpc_call.h"
 #include "server/access/audit.h"
 #include "server/access/callers.h"
+#include "server/access/key_cache.h"
 #include "server/access/location_check.h"
+#include "server/access/peer_address.h"
+#include "server/access/public_message.h"
 #include "server/access/revocation.h"
 #include "server/access/role_table.h"
+#include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
@@ -25,6 +30,7 @@ enum {
 
 struct access {
     const struct settings *settings;
+    struct access_options options;
     struct rpc_guard guard;
     bool certified; /* callers present certificates */
     bool require_roles;
@@ -40,6 +46,9 @@ struct access_call {
     const char *peer;
     uint64_t audit_number;             /* 0 until its start is recorded */
     const struct warehouse *warehouse; /* NULL: the caller is not bound */
+    /* Of a publishable key, whose calls are all short; else NULL. */
+    struct key_version *keys;
+    const api_key *public_key;
     bool denied;
 };
 
@@ -98,16 +107,25 @@ static enum status access_deny(struct access *access, const struct rpc_pass *pas
 
 /* --- Decisions ------------------------------------------------------------------------- */
 
-/* The handshake checked the certificate once, but a connection can last for months. */
+static enum status access_check_key(struct access *access, const char *key_id,
+                                    struct problem *problem)
+{
+    struct key_version *keys = key_cache_pin(access->options.keys);
+    const api_key *key = key_version_find(keys, slice_from_string(key_id));
+    bool revoked = key == NULL || key->revoke_time != NULL;
+    key_version_unpin(keys);
+    return revoked ? problem_set(problem, STATUS_UNAUTHENTICATED, "",
+                                 "the API key is revoked; create a new one")
+                   : STATUS_OK;
+}
+
+/* Whether a credential is still good: a connection or a stream can last for months. */
 static enum status access_authenticate(struct access *access, struct caller *caller,
                                        int64_t now_us, struct problem *problem)
 {
     bool revoked = false;
-    if (access->certified &&
-        caller->key.size == 0) { /* only the HTTP port lets it connect */
-        return problem_set(problem, STATUS_UNAUTHENTICATED, "",
-                           "this node requires a valid client certificate of its CA; "
-                           "issue one with souk cert client");
+    if (caller->credential.key_id[0] != '\0') {
+        return access_check_key(access, caller->credential.key_id, problem);
     }
     if (access->revocation != NULL) {
         pthread_mutex_lock(&access->lock);
@@ -127,12 +145,36 @@ static enum status access_authenticate(struct access *access, struct caller *cal
     return STATUS_OK;
 }
 
+static enum status access_require_confidential(const struct access *access,
+                                               const struct access_call *call,
+                                               struct problem *problem)
+{
+    return access->settings->tls_certificate[0] != '\0' ||
+                   peer_address_is_loopback(call->peer)
+               ? STATUS_OK
+               : problem_set(
+                     problem, STATUS_UNAUTHENTICATED, "",
+                     "API keys need TLS or a loopback connection; set tls_certificate "
+                     "and tls_key, and replace a key that was sent in the clear");
+}
+
 static enum status access_authorize(const struct access *access,
                                     const struct rpc_pass *pass,
                                     const struct credential *credential,
                                     struct problem *problem)
 {
-    if (role_table_allows(pass->rule, credential) ||
+    const struct access_call *call = pass->state;
+    const struct role_rule *rule = pass->rule;
+    if (rule != NULL && (rule->flags & RULE_CONFIDENTIAL) != 0) {
+        TRY(access_require_confidential(access, call, problem));
+    }
+    if (call->public_key != NULL &&
+        !api_key_allows_origin(call->public_key, rpc_pass_header(pass, "origin"))) {
+        return problem_set(
+            problem, STATUS_PERMISSION_DENIED, "",
+            "a publishable key needs an Origin header with one of its origins");
+    }
+    if (role_table_allows(rule, credential) ||
         (credential->role == ROLE_NONE && !access->require_roles)) {
         return STATUS_OK;
     }
@@ -153,19 +195,30 @@ static enum status access_limit(struct access *access, struct rpc_pass *pass,
                                 struct caller *caller, struct problem *problem)
 {
     const struct role_rule *rule = pass->rule;
+    const struct access_call *call = pass->state;
+    const api_key *key = call->public_key;
     int64_t per_s = access->settings->caller_requests_per_s;
-    if (per_s == 0 || caller->credential.role == ROLE_OPERATOR ||
+    if ((per_s == 0 && key == NULL) || caller->credential.role == ROLE_OPERATOR ||
         (rule != NULL && (rule->flags & RULE_HEALTH) != 0)) {
         return STATUS_OK;
     }
+    uint64_t network = key != NULL ? peer_address_network(call->peer) : 0;
     pthread_mutex_lock(&access->lock);
-    int64_t wait_us = token_bucket_take(&caller->requests, pass->now_us, per_s, per_s);
+    int64_t wait_us =
+        key != NULL
+            ? callers_take_public(&access->callers, caller, key, network, pass->now_us)
+            : token_bucket_take(&caller->requests, pass->now_us, per_s, per_s);
     pthread_mutex_unlock(&access->lock);
     if (wait_us == 0) {
         return STATUS_OK;
     }
     metric_add(METRIC_RPC_RATE_LIMITED, 1);
     pass->retry_after_ms = (uint32_t)(wait_us / 1000) + RPC_STATUS_RETRY_AFTER_MS;
+    if (key != NULL) {
+        return problem_set(problem, STATUS_QUOTA, "",
+                           "a rate limit of this publishable key is reached; nothing was "
+                           "done, retry after a pause");
+    }
     return problem_set(
         problem, STATUS_QUOTA, "",
         "this caller exceeds %lld requests a second (caller_requests_per_s); "
@@ -173,23 +226,78 @@ static enum status access_limit(struct access *access, struct rpc_pass *pass,
         (long long)per_s);
 }
 
-/* --- The guard ------------------------------------------------------------------------- */
+/* --- Who calls -------------------------------------------------------------------------- */
 
-static const void *access_rule(const struct rpc_method *method)
+/* All who fail to identify themselves are one caller, and share one budget of audit records. */
+static void access_take_stranger(struct access *access, struct access_call *call)
 {
-    return role_table_find(method->path);
+    pthread_mutex_lock(&access->lock);
+    call->caller = callers_acquire(&access->callers, slice_of(NULL, 0), false);
+    pthread_mutex_unlock(&access->lock);
 }
 
-/* The one place that decides who calls, over gRPC and HTTP alike. */
-static struct caller *access_identify(struct access *access, const struct rpc_pass *pass,
-                                      const char *peer)
+/* A node that was down, or is new, may not know of a revocation or of the first key. */
+static enum status access_require_current(const struct access *access,
+                                          struct problem *problem)
 {
-    const char *port = strrchr(peer, ':');
-    struct slice key = access->certified
-                           ? rpc_pass_certificate(pass)
-                           : slice_of(peer, port != NULL ? (size_t)(port - peer) : 0);
+    return access->options.keys_current(access->options.user)
+               ? STATUS_OK
+               : problem_set(problem, STATUS_SHARD_MOVING, "",
+                             "this node has not caught up with the cluster's API keys; "
+                             "retry, or use another node");
+}
+
+static enum status access_identify_key(struct access *access, struct access_call *call,
+                                       struct slice text, struct problem *problem)
+{
+    TRY(access_require_current(access, problem));
+    struct key_version *keys = key_cache_pin(access->options.keys);
+    const api_key *key = key_version_verify(keys, text);
+    if (key != NULL) {
+        pthread_mutex_lock(&access->lock);
+        call->caller = callers_acquire_key(&access->callers, key);
+        pthread_mutex_unlock(&access->lock);
+    }
+    if (key != NULL && call->caller->credential.role == ROLE_PUBLISHABLE) {
+        call->keys = keys;
+        call->public_key = key;
+    } else {
+        key_version_unpin(keys);
+    }
+    TRY(access_require_confidential(access, call, problem));
+    return key != NULL ? STATUS_OK
+                       : problem_set(problem, STATUS_UNAUTHENTICATED, "",
+                                     "the API key is not one of this cluster; create one "
+                                     "with souk key create");
+}
+
+/* The one place that decides who calls, over gRPC and HTTP alike. It may fail without a caller. */
+static enum status access_identify(struct access *access, const struct rpc_pass *pass,
+                                   struct slice key_text, struct problem *problem)
+{
+    struct access_call *call = pass->state;
+    const char *port = strrchr(call->peer, ':');
+    bool http = rpc_pass_from_inlet(pass);
+    if (key_text.size > 0) {
+        return access_identify_key(access, call, key_text, problem);
+    }
+    struct slice key =
+        access->certified
+            ? rpc_pass_certificate(pass)
+            : slice_of(call->peer, port != NULL ? (size_t)(port - call->peer) : 0);
+    if (access->certified ? key.size == 0
+                          : http && key_cache_in_use(access->options.keys)) {
+        return problem_set(
+            problem, STATUS_UNAUTHENTICATED, "",
+            "this node requires %san API key, sent as Authorization: Bearer KEY",
+            access->certified ? "a client certificate of its CA or " : "");
+    }
+    if (http && !access->certified) {
+        TRY(access_require_current(access, problem));
+    }
     pthread_mutex_lock(&access->lock);
-    struct caller *caller = callers_acquire(&access->callers, key, access->certified);
+    struct caller *caller = call->caller =
+        callers_acquire(&access->callers, key, access->certified);
     bool first = !caller->warned;
     caller->warned = true;
     pthread_mutex_unlock(&access->lock);
@@ -199,7 +307,43 @@ static struct caller *access_identify(struct access *access, const struct rpc_pa
                   LOG_STRING("caller", caller->credential.name),
                   LOG_STRING("serial", caller->credential.serial));
     }
-    return caller;
+    return STATUS_OK;
+}
+
+bool access_trusts(struct access *access, struct slice authorization,
+                   bool has_certificate)
+{
+    struct slice text = key_text_in_header(authorization);
+    if (text.size == 0) {
+        return access->certified ? has_certificate
+                                 : !key_cache_in_use(access->options.keys);
+    }
+    struct key_version *keys = key_cache_pin(access->options.keys);
+    const api_key *key = key_version_verify(keys, text);
+    bool trusted =
+        key != NULL && key->revoke_time == NULL && api_key_role(key) != ROLE_PUBLISHABLE;
+    key_version_unpin(keys);
+    return trusted;
+}
+
+/* --- The guard ------------------------------------------------------------------------- */
+
+static const void *access_rule(const struct rpc_method *method)
+{
+    return role_table_find(method->path);
+}
+
+static const struct public_method *access_public_method(const struct role_rule *rule)
+{
+    const struct public_method *method = public_table_find(rule->method);
+    ASSERT(method != NULL);
+    return method;
+}
+
+static const ProtobufCMessage *
+access_redact(const void *rule, const ProtobufCMessage *response, struct arena *arena)
+{
+    return public_message_redact(access_public_method(rule)->response, response, arena);
 }
 
 static enum status access_admit(void *user, struct rpc_pass *pass,
@@ -211,7 +355,9 @@ static enum status access_admit(void *user, struct rpc_pass *pass,
         pass->priority =
             (rule->flags & RULE_URGENT) != 0 ? RPC_PRIORITY_HIGH : RPC_PRIORITY_LOW;
     }
+    struct slice key_text = key_text_in_header(rpc_pass_header(pass, "authorization"));
     if (!access->certified && access->settings->caller_requests_per_s == 0 &&
+        key_text.size == 0 && !rpc_pass_from_inlet(pass) &&
         !access_always_audited(rule)) {
         return STATUS_OK;
     }
@@ -221,9 +367,17 @@ static enum status access_admit(void *user, struct rpc_pass *pass,
                            status_text(STATUS_TOO_LARGE));
     }
     call->peer = rpc_call_peer(pass->call);
-    call->caller = access_identify(access, pass, call->peer);
     pass->state = call;
-    if (access_authenticate(access, call->caller, pass->now_us, problem) != STATUS_OK ||
+    enum status status = access_identify(access, pass, key_text, problem);
+    if (call->caller == NULL) {
+        access_take_stranger(access, call);
+    }
+    if (status == STATUS_SHARD_MOVING) {
+        return status;
+    }
+    pass->redact = call->public_key != NULL ? access_redact : NULL;
+    if (status != STATUS_OK ||
+        access_authenticate(access, call->caller, pass->now_us, problem) != STATUS_OK ||
         access_authorize(access, pass, &call->caller->credential, problem) != STATUS_OK) {
         return access_deny(access, pass, problem);
     }
@@ -261,6 +415,14 @@ static enum status access_inspect(void *user, struct rpc_pass *pass,
                        problem) != STATUS_OK) {
         return access_deny(access, pass, problem);
     }
+    if (call->public_key != NULL &&
+        public_message_check(
+            access_public_method(rule)->request,
+            &(struct public_caller){call->public_key,
+                                    key_version_visitor_secret(call->keys)},
+            request, problem) != STATUS_OK) {
+        return access_deny(access, pass, problem);
+    }
     /* Before the handler runs, so that a crash cannot leave an effect without a record. */
     if (call->audit_number == 0 && access_audited(rule, credential)) {
         call->audit_number = atomic_fetch_add(&access->audited_calls, 1) + 1;
@@ -283,6 +445,7 @@ static void access_ended(void *user, struct rpc_pass *pass, enum status outcome)
                                            .status = status_name(outcome),
                                            .request_id = rpc_pass_request_id(pass)});
     }
+    key_version_unpin(call->keys);
     pthread_mutex_lock(&access->lock);
     callers_release(&access->callers, call->caller);
     pthread_mutex_unlock(&access->lock);
@@ -307,9 +470,11 @@ bool warehouse_may_speak_for(const struct rpc_call *call, struct slice name)
 
 /* --- Life ------------------------------------------------------------------------------ */
 
-enum status access_open(const struct settings *settings, struct access **out_access,
+enum status access_open(const struct access_options *options, struct access **out_access,
                         struct problem *problem)
 {
+    const struct settings *settings = options->settings;
+    uint64_t seed;
     bool certified = settings->tls_client_authority[0] != '\0';
     bool require_roles = strcmp(settings->require_roles, "true") == 0;
     bool revokes = settings->tls_client_crl[0] != '\0';
@@ -331,6 +496,7 @@ enum status access_open(const struct settings *settings, struct access **out_acc
     }
     struct access *access = memory_zalloc(sizeof *access);
     access->settings = settings;
+    access->options = *options;
     access->guard = (struct rpc_guard){.rule = access_rule,
                                        .admit = access_admit,
                                        .inspect = access_inspect,
@@ -340,7 +506,9 @@ enum status access_open(const struct settings *settings, struct access **out_acc
     access->require_roles = require_roles;
     access->revocation = revocation;
     pthread_mutex_init(&access->lock, NULL);
-    callers_init(&access->callers);
+    ssize_t drawn = getrandom(&seed, sizeof seed, 0);
+    ASSERT(drawn == (ssize_t)sizeof seed);
+    callers_init(&access->callers, seed);
     *out_access = access;
     return STATUS_OK;
 }

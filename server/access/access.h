@@ -8,11 +8,26 @@
 
 struct access;
 
-/* Checks the settings and the files that they name. `settings` outlives the result. */
-MUST_USE enum status access_open(const struct settings *settings,
+struct key_cache;
+
+/* All of these outlive the access. */
+struct access_options {
+    const struct settings *settings;
+    struct key_cache *keys;
+    /* Whether the cache has all changes from before this node started. Any thread. */
+    bool (*keys_current)(void *user);
+    void *user;
+};
+
+/* Checks the settings and the files that they name. */
+MUST_USE enum status access_open(const struct access_options *options,
                                  struct access **out_access, struct problem *problem);
 /* After the server that it guards has stopped. NULL is fine. */
 void access_close(struct access *access);
 const struct rpc_guard *access_guard(const struct access *access);
+/* Whether an HTTP request with this Authorization header may have a large body. The answer is needed
+ * before the call is admitted, so that strangers cannot fill the memory. */
+bool access_trusts(struct access *access, struct slice authorization,
+                   bool has_certificate);
 
 #endif

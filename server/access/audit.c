@@ -10,7 +10,7 @@
 #include "shard/base/log.h"
 
 enum {
-    AUDIT_FIELDS_MAX = 16,
+    AUDIT_FIELDS_MAX = 18,
 };
 
 struct audit_fields {
@@ -87,6 +87,18 @@ static void audit_source(struct audit_fields *fields, const ProtobufCMessage *re
     }
 }
 
+/* A longer text may be a secret that was passed by mistake. */
+static void audit_revoked_key(struct audit_fields *fields,
+                              const ProtobufCMessage *request)
+{
+    const Souk__V1__RevokeKeyRequest *revoke = (const void *)request;
+    if (request != NULL &&
+        request->descriptor == &souk__v1__revoke_key_request__descriptor &&
+        strlen(revoke->key_id) == KEY_ID_BYTES) {
+        audit_text(fields, "revoked_key_id", revoke->key_id);
+    }
+}
+
 static bool audit_append(const char *path, const struct audit_fields *fields)
 {
     char line[LOG_LINE_BYTES_MAX];
@@ -116,10 +128,12 @@ void audit_write(const char *path, const struct audit_record *record)
     audit_text(&fields, "status", record->status);
     audit_text(&fields, "role", role_name(record->credential->role));
     audit_text(&fields, "serial", record->credential->serial);
+    audit_text(&fields, "key_id", record->credential->key_id);
     audit_text(&fields, "peer", record->peer);
     audit_number(&fields, "omitted", record->omitted);
     audit_target(&fields, record->request, "node_id");
     audit_target(&fields, record->request, "shard_id");
+    audit_revoked_key(&fields, record->request);
     /* Text of the caller's choosing comes last, where a long line is cut. */
     audit_text(&fields, "caller", record->credential->name);
     audit_text(&fields, "why", record->why);

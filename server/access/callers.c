@@ -26,8 +26,9 @@ int64_t token_bucket_take(struct token_bucket *bucket, int64_t now_us, int64_t p
     return 0;
 }
 
-void callers_init(struct callers *callers)
+void callers_init(struct callers *callers, uint64_t seed)
 {
+    *callers = (struct callers){.seed = seed};
     map_init(&callers->by_key);
     list_init(&callers->idle);
 }
@@ -48,6 +49,7 @@ void callers_close(struct callers *callers)
     callers_trim(callers, 0);
     ASSERT(callers->by_key.count == 0);
     map_close(&callers->by_key);
+    free(callers->addresses);
 }
 
 static bool caller_has_key(const struct map_node *node, const void *key)
@@ -77,6 +79,34 @@ struct caller *callers_acquire(struct callers *callers, struct slice key, bool c
     }
     caller->calls++;
     return caller;
+}
+
+struct caller *callers_acquire_key(struct callers *callers, const api_key *key)
+{
+    struct caller *caller =
+        callers_acquire(callers, slice_from_string(key->key_id), false);
+    if (caller->credential.key_id[0] == '\0') {
+        credential_init_key(&caller->credential, key);
+    }
+    return caller;
+}
+
+int64_t callers_take_public(struct callers *callers, struct caller *caller,
+                            const api_key *key, uint64_t network, int64_t now_us)
+{
+    if (callers->addresses == NULL) {
+        callers->addresses =
+            memory_zalloc(CALLERS_ADDRESS_BUCKETS * sizeof *callers->addresses);
+    }
+    uint64_t hash = hash64(slice_of(&network, sizeof network),
+                           hash64(buffer_slice(&caller->key), callers->seed));
+    int64_t per_s = key->address_requests_per_s;
+    int64_t wait_us =
+        token_bucket_take(&callers->addresses[hash % CALLERS_ADDRESS_BUCKETS], now_us,
+                          per_s, per_s * CALLERS_ADDRESS_BURST_S);
+    return wait_us != 0 ? wait_us
+                        : token_bucket_take(&caller->requests, now_us,
+                                            key->requests_per_s, key->requests_per_s);
 }
 
 void callers_release(struct callers *callers, struct caller *caller)

@@ -13,6 +13,8 @@
 
 enum {
     CALLERS_MAX = 4096,
+    CALLERS_ADDRESS_BUCKETS = 1 << 15,
+    CALLERS_ADDRESS_BURST_S = 5,
 };
 
 /* A token bucket, stored as the time at which it is full again. Zero is a full one. */
@@ -41,13 +43,22 @@ struct caller {
 struct callers {
     struct map by_key;
     struct list idle; /* oldest first */
+    /* By a seeded hash of key and address, so that no number of addresses can evict one. Those that
+     * collide share a limit. NULL until a publishable key is used. */
+    struct token_bucket *addresses;
+    uint64_t seed;
 };
 
-void callers_init(struct callers *callers);
+void callers_init(struct callers *callers, uint64_t seed);
 /* After every caller was released. */
 void callers_close(struct callers *callers);
 /* The key is a certificate if `certified`, else an address. */
 struct caller *callers_acquire(struct callers *callers, struct slice key, bool certified);
+struct caller *callers_acquire_key(struct callers *callers, const api_key *key);
+/* As token_bucket_take, for both limits of a publishable key. An address that is over its own takes
+ * nothing from the key's. */
+int64_t callers_take_public(struct callers *callers, struct caller *caller,
+                            const api_key *key, uint64_t network, int64_t now_us);
 void callers_release(struct callers *callers, struct caller *caller);
 
 #endif

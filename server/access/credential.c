@@ -105,6 +105,17 @@ void credential_init(struct credential *credential, struct slice bytes)
     ERR_clear_error();
 }
 
+void credential_init_key(struct credential *credential, const api_key *key)
+{
+    *credential = (struct credential){.role = api_key_role(key), .expires_s = INT64_MAX};
+    (void)snprintf(credential->name, sizeof credential->name, "%s", key->name);
+    (void)snprintf(credential->key_id, sizeof credential->key_id, "%s", key->key_id);
+    for (size_t i = 0; i < key->n_location_ids; i++) {
+        buffer_append(&credential->locations, key->location_ids[i],
+                      strlen(key->location_ids[i]) + 1);
+    }
+}
+
 void credential_close(struct credential *credential)
 {
     X509_free(credential->certificate);

@@ -19,7 +19,7 @@ static enum status location_check_text(struct location_walk *walk, const char *f
                    ? STATUS_OK
                    : problem_set(
                          walk->problem, STATUS_PERMISSION_DENIED, field,
-                         "%s: must begin with one of this certificate's locations or "
+                         "%s: must begin with one of this warehouse's locations or "
                          "its name, and a colon, as in '%.64s:1'",
                          field, (const char *)walk->warehouse->locations.data);
     }
@@ -32,8 +32,7 @@ static enum status location_check_text(struct location_walk *walk, const char *f
     return warehouse_has_location(walk->warehouse, id)
                ? STATUS_OK
                : problem_set(walk->problem, STATUS_PERMISSION_DENIED, field,
-                             "%s: must be one of the locations in this certificate",
-                             field);
+                             "%s: must be one of the locations of this warehouse", field);
 }
 
 /* The values of a string or message field, which are pointers. */
@@ -79,7 +78,7 @@ enum status location_check(const struct warehouse *warehouse,
     TRY(location_check_message(&walk, request));
     if (required && walk.checked == 0) {
         return problem_set(problem, STATUS_PERMISSION_DENIED, "",
-                           "this certificate is bound to locations, so the request must "
+                           "this warehouse is bound to locations, so the request must "
                            "name the location of each line");
     }
     return STATUS_OK;

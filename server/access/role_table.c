@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "server/access/public_table.h"
+
 #define ROLE_TABLE_PACKAGE "/souk.v1."
 
 enum {
@@ -82,6 +84,10 @@ static const struct role_rule role_table[] = {
     {"HoldService/ListOrphans",              RULE_UNBOUND | RULE_ANALYST},
     {"HoldService/ReleaseOrphans",           OPERATOR},
     {"ImportService/ImportRows",             OPERATOR},
+    {"KeyService/CreateKey",                 OPERATOR | RULE_CONFIDENTIAL},
+    {"KeyService/ListKeys",                  OPERATOR},
+    {"KeyService/RevokeKey",                 OPERATOR},
+    {"KeyService/CreateVisitor",             RULE_STOREFRONT},
     {"MerchandisingService/GetMerchandising",   RULE_ANALYST},
     {"MerchandisingService/ApplyMerchandising", OPERATOR},
     {"RouteService/GetRoutes",               RULE_STOREFRONT | RULE_WAREHOUSE},
@@ -176,6 +182,8 @@ bool role_table_allows(const struct role_rule *rule, const struct credential *cr
         flags |= RULE_WAREHOUSE | RULE_LOCATED;
         flags |= credential->locations.size == 0 ? RULE_UNBOUND : 0;
         break;
+    case ROLE_PUBLISHABLE:
+        return public_table_find(rule->method) != NULL;
     case ROLE_NONE:
     case ROLE_INVALID:
         break;

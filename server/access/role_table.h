@@ -17,6 +17,7 @@ enum role_flag {
     RULE_URGENT = 1 << 7,    /* a stock write: RPC_PRIORITY_HIGH */
     RULE_SHEDDABLE = 1 << 8, /* RPC_PRIORITY_LOW */
     RULE_SUPPORT = 1 << 9,
+    RULE_CONFIDENTIAL = 1 << 10, /* returns a secret: only over TLS or loopback */
 };
 
 struct role_rule {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A caller that is bound to locations, as handlers see it. Its identity is the name in its
- * certificate, so it outlives a reissue. Constant, so any thread may read it.
+ * certificate or API key, so it outlives a reissue. Constant, so any thread may read it.
  */
 #ifndef SOUK_SERVER_ACCESS_WAREHOUSE_H
 #define SOUK_SERVER_ACCESS_WAREHOUSE_H

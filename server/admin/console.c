@@ -30,6 +30,7 @@ struct console {
     const char *disconnected; /* the reason; NULL while requests may be sent */
     char *addresses;
     const struct souk_tls *tls;
+    const char *api_key;
     struct souk_client *client;
 };
 
@@ -53,12 +54,13 @@ void console_free(struct console *console)
 }
 
 void console_connect(struct console *console, const char *addresses,
-                     const struct souk_tls *tls)
+                     const struct souk_tls *tls, const char *api_key)
 {
     ASSERT(pthread_mutex_lock(&console->lock) == 0);
     ASSERT(console->addresses == NULL);
     console->addresses = memory_string(addresses);
     console->tls = tls;
+    console->api_key = api_key;
     console->disconnected = NULL;
     pthread_mutex_unlock(&console->lock);
 }
@@ -103,7 +105,8 @@ static struct souk_client *console_client(struct console *console,
                                                 .tls = console->tls};
     const char *reason = console->disconnected;
     if (reason == NULL && console->client == NULL &&
-        souk_client_open(&options, &console->client, &error) != SOUK_OK) {
+        souk_client_open_with_key(&options, console->api_key, &console->client, &error) !=
+            SOUK_OK) {
         reason = error.message;
     }
     struct souk_client *client = reason == NULL ? console->client : NULL;

@@ -37,9 +37,9 @@ struct console *console_new(const char *token);
 void console_free(struct console *console); /* NULL is fine */
 
 /* Names the nodes to ask, once. The connection opens with the first API request. `addresses` is
- * copied; `tls` may be NULL and outlives the console. */
+ * copied; `tls` and `api_key` may be NULL and outlive the console. */
 void console_connect(struct console *console, const char *addresses,
-                     const struct souk_tls *tls);
+                     const struct souk_tls *tls, const char *api_key);
 /* From now on, API requests fail with 503 and this static text. */
 void console_disconnect(struct console *console, const char *reason);
 

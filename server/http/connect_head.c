@@ -10,6 +10,7 @@
 #include "server/http/connect_body.h"
 #include "server/http/http_host.h"
 #include "shard/base/base64.h"
+#include "shard/base/role.h"
 
 enum {
     CONNECT_TIMEOUT_DIGITS_MAX = 10,
@@ -59,6 +60,19 @@ static bool origin_is_host(const char *origin, const char *host)
     return authority != NULL && host != NULL && strcasecmp(authority, host) == 0;
 }
 
+static bool head_is_preflight(const struct connect_head *head)
+{
+    return head->origin_listed && strcmp(head->verb, "OPTIONS") == 0;
+}
+
+/* The guard verifies the key, and then ignores any certificate that the browser has added. */
+static bool head_has_publishable_key(const struct connect_head *head)
+{
+    static const char start[] = "Bearer " ROLE_PUBLISHABLE_KEY_PREFIX;
+    const char *authorization = head_value(head, "authorization");
+    return authorization != NULL && strncmp(authorization, start, strlen(start)) == 0;
+}
+
 static enum status head_check_site(const struct connect_head *head,
                                    struct problem *problem)
 {
@@ -69,10 +83,11 @@ static enum status head_check_site(const struct connect_head *head,
             problem, STATUS_PERMISSION_DENIED, "",
             "unknown host name; use an IP address, or add the name to http_hosts");
     }
-    if (origin != NULL && !origin_is_host(origin, host)) {
+    if (origin != NULL && !origin_is_host(origin, host) && !head_is_preflight(head) &&
+        !(head->origin_listed && head_has_publishable_key(head))) {
         return problem_set(problem, STATUS_PERMISSION_DENIED, "",
-                           "pages of another origin may not call this node; call it from "
-                           "your server");
+                           "a page of another origin needs a publishable key that lists "
+                           "its origin; see souk key create");
     }
     return STATUS_OK;
 }
@@ -131,6 +146,10 @@ unsigned connect_head_check(const struct connect_head *head,
     if (head_check_site(head, problem) != STATUS_OK) {
         return connect_http_status(problem->status);
     }
+    if (head_is_preflight(head)) {
+        *out_call = (struct connect_call){.preflight = true};
+        return 0;
+    }
     if (head->method == NULL) {
         problem_set(problem, STATUS_UNIMPLEMENTED, "",
                     "this server has no such method; a path looks like "
@@ -147,7 +166,7 @@ unsigned connect_head_check(const struct connect_head *head,
         problem_set(problem, STATUS_UNIMPLEMENTED, "", "methods are called with POST");
         return MHD_HTTP_METHOD_NOT_ALLOWED;
     }
-    /* A browser sends neither type to another origin without a preflight, which fails. */
+    /* A browser sends neither type to another origin without a preflight. */
     if (!call.json && !type_is(type, CONNECT_TYPE_PROTO)) {
         problem_set(problem, STATUS_INVALID, "",
                     "Content-Type must be " CONNECT_TYPE_JSON " or " CONNECT_TYPE_PROTO);

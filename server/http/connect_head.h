@@ -16,10 +16,12 @@ struct connect_head {
     const struct rpc_method *method;     /* of the path; NULL: there is none */
     const struct rpc_metadatum *headers; /* from connect_header_copy */
     size_t header_count;
-    const char *hosts; /* as for http_host_allowed; NULL: every Host is accepted */
+    const char *hosts;  /* as for http_host_allowed; NULL: every Host is accepted */
+    bool origin_listed; /* by a publishable key */
 };
 
 struct connect_call {
+    bool preflight; /* of a browser; it is no call */
     bool json;
     int64_t timeout_ms; /* 0: none */
 };

@@ -28,7 +28,10 @@ struct http_request {
     struct rpc_metadatum *headers;
     const struct rpc_method *method;
     bool json;
-    bool closes; /* the connection, after the response */
+    bool preflight;
+    const char *origin; /* that may read the response; NULL: no other one */
+    bool trusted;       /* with a large body */
+    bool closes;        /* the connection, after the response */
     /* Other than OK: the body is dropped. With a `code`, the request does not become a call.
      * Without, it fails as one, so that a caller who is denied learns only that. */
     struct problem problem;
@@ -76,6 +79,26 @@ static void response_add_trailer(struct MHD_Response *response,
     buffer_close(&text);
 }
 
+static void response_allow_origin(const struct http_request *request)
+{
+    struct MHD_Response *response = request->response;
+    if (request->origin == NULL) {
+        return;
+    }
+    MHD_add_response_header(response, "Access-Control-Allow-Origin", request->origin);
+    MHD_add_response_header(response, "Vary", "Origin");
+    if (request->preflight) {
+        MHD_add_response_header(response, "Access-Control-Allow-Methods", "POST");
+        MHD_add_response_header(response, "Access-Control-Allow-Headers",
+                                "Authorization, Content-Type, Connect-Protocol-Version, "
+                                "Connect-Timeout-Ms, X-User-Agent");
+        MHD_add_response_header(response, "Access-Control-Max-Age", "7200");
+    } else {
+        MHD_add_response_header(response, "Access-Control-Expose-Headers",
+                                "Souk-Reason, Retry-After");
+    }
+}
+
 static void response_add_headers(const struct http_request *request,
                                  const struct rpc_result *result)
 {
@@ -92,6 +115,9 @@ static void response_add_headers(const struct http_request *request,
         char seconds[16];
         snprintf(seconds, sizeof seconds, "%u", (result->retry_after_ms + 999) / 1000);
         MHD_add_response_header(response, "Retry-After", seconds);
+    }
+    if (request->code == MHD_HTTP_UNAUTHORIZED) {
+        MHD_add_response_header(response, "WWW-Authenticate", "Bearer");
     }
     if (request->code == MHD_HTTP_METHOD_NOT_ALLOWED) {
         MHD_add_response_header(response, "Allow", "POST");
@@ -132,6 +158,7 @@ static void request_make_response(struct http_request *request, struct rpc_resul
         MHD_create_response_from_buffer(size, bytes, MHD_RESPMEM_MUST_FREE);
     ASSERT(request->response != NULL);
     response_add_headers(request, &result);
+    response_allow_origin(request);
 }
 
 /* --- The call: on a worker --------------------------------------------------------------- */
@@ -198,29 +225,40 @@ static unsigned request_read_head(struct http_request *request, const char *verb
         arena_alloc(&request->arena, (count + 1) * sizeof(struct rpc_metadatum));
     MHD_get_connection_values(handle, MHD_HEADER_KIND, request_take_header, request);
     request->method = rpc_inlet_find(server->inlet, path, &request->exchange.method);
+    const struct http_policy *policy = &server->options.policy;
+    const char *origin = request_header(request, "Origin");
+    if (origin != NULL &&
+        policy->allows_origin(policy->user, slice_from_string(origin))) {
+        request->origin = arena_string(&request->arena, origin);
+    }
     /* With TLS, a browser has checked the name against the certificate. */
     const struct connect_head head = {
         .verb = verb,
+        .origin_listed = request->origin != NULL,
         .method = request->method,
         .headers = request->headers,
         .header_count = request->exchange.header_count,
         .hosts = server->tls != NULL ? NULL : server->options.hosts};
     unsigned code = connect_head_check(&head, &call, &request->problem);
     request->json = call.json;
+    request->preflight = call.preflight;
     request->exchange.headers = request->headers;
     request->exchange.timeout_ms = call.timeout_ms;
     return code;
 }
 
-/* Where certificates are required, a client without one must not be able to fill the memory. */
 static void request_check_size(struct http_request *request, uint64_t bytes)
 {
     const struct http_server *server = request->connection->server;
-    const char *authority = server->options.tls.authority;
-    bool anonymous = authority != NULL && authority[0] != '\0' &&
-                     request->exchange.certificate.size == 0;
-    uint32_t most = anonymous ? WORKING_MEMORY_SMALL_BYTES
-                              : rpc_server_options(server->rpc)->message_max_bytes;
+    const struct http_policy *policy = &server->options.policy;
+    if (bytes > WORKING_MEMORY_SMALL_BYTES && !request->trusted &&
+        request->problem.status == STATUS_OK) {
+        request->trusted = policy->trusts(
+            policy->user, slice_from_string(request_header(request, "Authorization")),
+            request->exchange.certificate.size > 0);
+    }
+    uint32_t most = request->trusted ? rpc_server_options(server->rpc)->message_max_bytes
+                                     : WORKING_MEMORY_SMALL_BYTES;
     if (request->problem.status == STATUS_OK && bytes > most) {
         problem_set(&request->problem, STATUS_TOO_LARGE, "",
                     "the body exceeds %u bytes; send less at once", most);
@@ -291,6 +329,14 @@ enum MHD_Result http_request_advance(struct http_request *request)
     struct http_connection *connection = request->connection;
     struct rpc_inlet *inlet = connection->server->inlet;
     if (request->response != NULL) {
+        return request_respond(request);
+    }
+    if (request->preflight) {
+        request->code = MHD_HTTP_NO_CONTENT;
+        request->response =
+            MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT);
+        ASSERT(request->response != NULL);
+        response_allow_origin(request);
         return request_respond(request);
     }
     if (request->code == 0 && inlet != NULL) {

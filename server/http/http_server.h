@@ -12,13 +12,23 @@
 
 struct http_server;
 
+/* What only the owner of the RPC server's guard knows. Called on the I/O thread. */
+struct http_policy {
+    /* Whether pages of this other origin may call with a publishable key. */
+    bool (*allows_origin)(void *user, struct slice origin);
+    /* Whether a body may be larger than WORKING_MEMORY_SMALL_BYTES. */
+    bool (*trusts)(void *user, struct slice authorization, bool has_certificate);
+    void *user;
+};
+
 /* Strings must outlive the server. */
 struct http_server_options {
     const char *address;        /* as for http_address_parse */
     uint16_t port;              /* 0: the system chooses, see http_server_port */
     const char *hosts;          /* names accepted as Host without TLS, comma-separated */
     struct rpc_tls_options tls; /* without a certificate: plaintext */
-    unsigned connections_max;   /* then idle ones are closed, and new ones wait */
+    struct http_policy policy;
+    unsigned connections_max; /* then idle ones are closed, and new ones wait */
     /* From a response to the next request's last header. Up to 30 s, it also limits each of: the
      * handshake and first headers, a request's body, a response. */
     uint32_t idle_ms;

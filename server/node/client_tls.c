@@ -8,7 +8,9 @@ struct rpc_tls_options client_tls_files(const struct settings *settings)
 {
     return (struct rpc_tls_options){.authority = settings->tls_client_authority,
                                     .certificate = settings->tls_certificate,
-                                    .key = settings->tls_key};
+                                    .key = settings->tls_key,
+                                    .admits_anonymous =
+                                        true /* they may have an API key */};
 }
 
 enum status client_tls_open(const struct settings *settings, struct rpc_tls **out_tls,

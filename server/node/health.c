@@ -43,6 +43,7 @@ struct health_reach {
 };
 
 struct health {
+    _Atomic(bool) metadata_seen;
     struct health_options options;
     _Atomic(enum health_state) state;
     pthread_mutex_t lock; /* orders changes of the state with their announcement */
@@ -80,8 +81,16 @@ enum health_state health_state(const struct health *health)
     return atomic_load(&health->state);
 }
 
+bool health_metadata_seen(const struct health *health)
+{
+    return atomic_load(&health->metadata_seen);
+}
+
 static void health_set(struct health *health, enum health_state state)
 {
+    if (state == HEALTH_READY) {
+        atomic_store(&health->metadata_seen, true);
+    }
     pthread_mutex_lock(&health->lock);
     enum health_state before = health_state(health);
     if (before != state && before != HEALTH_STOPPING) {
@@ -162,6 +171,7 @@ static bool health_directory_current(struct health *health)
         health_lag(health, place, &local) == HEALTH_LAG_NONE) {
         progress->directory_us = system_clock_monotonic_us();
         progress->directory_version = local.directory_version;
+        atomic_store(&health->metadata_seen, true);
     }
     return progress->directory_us != 0 &&
            health->directory.version >= progress->directory_version;

@@ -21,6 +21,7 @@
 #ifndef SOUK_SERVER_NODE_HEALTH_H
 #define SOUK_SERVER_NODE_HEALTH_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct cluster;
@@ -56,6 +57,8 @@ void health_stop(struct health *health);
 void health_free(struct health *health); /* NULL is fine */
 
 enum health_state health_state(const struct health *health);
+/* Whether the replica of the metadata group has caught up at some time since the start. Any thread. */
+bool health_metadata_seen(const struct health *health);
 /* One line for an operator. */
 const char *health_text(enum health_state state);
 

@@ -12,6 +12,7 @@
 #include "proto/rpc/rpc_metrics.h"
 #include "proto/rpc/rpc_server.h"
 #include "server/access/access.h"
+#include "server/access/key_cache.h"
 #include "server/admin/admin.h"
 #include "server/admin/console.h"
 #include "server/coordinator/shard_layout.h"
@@ -26,6 +27,7 @@
 #include "server/node/gauges_files.h"
 #include "server/node/governor.h"
 #include "server/node/health.h"
+#include "server/node/key_watch.h"
 #include "server/node/liveness.h"
 #include "server/node/memory_budget.h"
 #include "server/node/node_console.h"
@@ -70,6 +72,8 @@ struct node {
     struct governor *governor;
     struct splitter *splitter;
     struct runtime_split_listener splits;
+    struct key_cache *keys;
+    struct key_watch *key_watch;
     struct service *service;
     struct rpc_server *server;
     struct http_server *http; /* NULL: off */
@@ -379,6 +383,7 @@ static void node_make_service(struct node *node)
                                       .placements = &node->placements,
                                       .runtime = node->runtime,
                                       .node_id = identity->node_id,
+                                      .keys = node->keys,
                                       .copy_bytes_max = node->budget.copy_bytes,
                                       .pseudonym_mask = identity->pseudonym_mask,
                                       .secrets = identity->secrets,
@@ -395,13 +400,33 @@ static void node_make_service(struct node *node)
     cluster_set_desk(node->cluster, service_desk(node->service));
 }
 
+static bool node_keys_current(void *user)
+{
+    const struct node *node = user;
+    return health_metadata_seen(node->health);
+}
+
+static bool node_allows_origin(void *user, struct slice origin)
+{
+    const struct node *node = user;
+    return key_cache_allows_origin(node->keys, origin);
+}
+
+static bool node_trusts(void *user, struct slice authorization, bool has_certificate)
+{
+    const struct node *node = user;
+    return access_trusts(node->access, authorization, has_certificate);
+}
+
 static enum status node_start_server(struct node *node, struct problem *problem)
 {
     const struct settings *settings = &node->settings;
     struct rpc_server_options options;
     char address[sizeof settings->listen + 16];
     TRY(client_tls_open(settings, &node->tls, problem));
-    TRY(access_open(settings, &node->access, problem));
+    TRY(access_open(
+        &(struct access_options){settings, node->keys, node_keys_current, node},
+        &node->access, problem));
     rpc_server_options_init(&options);
     options.guard = access_guard(node->access);
     options.charges_memory = true;
@@ -445,9 +470,15 @@ static enum status node_start_http(struct node *node, struct problem *problem)
         .port = (uint16_t)settings->http_port,
         .hosts = settings->http_hosts,
         .tls = client_tls_files(settings),
+        .policy = {node_allows_origin, node_trusts, node},
         .connections_max = (unsigned)settings->http_connections_max,
         .idle_ms = (uint32_t)settings->http_idle_s * 1000};
     TRY(http_server_start(&options, node->server, problem, &node->http));
+    if (settings->tls_client_authority[0] == '\0' &&
+        !peer_tls_is_loopback(settings->listen)) {
+        log_event(LOG_WARN, "API keys do not close the gRPC port",
+                  LOG_STRING("try", "tls_client_authority"));
+    }
     log_event(LOG_INFO, "HTTP port open",
               LOG_U64("http_port", http_server_port(node->http)));
     return STATUS_OK;
@@ -507,6 +538,8 @@ static enum status node_start_admin(struct node *node, struct problem *problem)
 
 static enum status node_start_doors(struct node *node, struct problem *problem)
 {
+    node->keys = key_cache_new();
+    node->key_watch = key_watch_start(node->runtime, node->keys);
     node_make_service(node);
     TRY(node_start_server(node, problem));
     TRY(node_start_http(node, problem));
@@ -692,6 +725,7 @@ void node_stop(struct node *node)
         gauges_stop(node->gauges);
         governor_stop(node->governor);
         service_stop(node->service);
+        key_watch_stop(node->key_watch);
         runtime_stop(node->runtime);
     }
     admin_stop(node->admin);
@@ -705,6 +739,8 @@ void node_stop(struct node *node)
     rpc_tls_free(node->tls);
     access_close(node->access);
     service_free(node->service);
+    key_watch_free(node->key_watch);
+    key_cache_free(node->keys);
     clock_monitor_stop(node->clock_monitor);
     cluster_free(node->cluster);
     rpc_threads_free(node->threads);

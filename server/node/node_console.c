@@ -25,5 +25,5 @@ void node_console_connect(struct console *console, const struct settings *settin
         host = "127.0.0.1"; /* gRPC's wildcard listens on both address families */
     }
     snprintf(address, sizeof address, "%s:%u", host, client_port);
-    console_connect(console, address, NULL);
+    console_connect(console, address, NULL, NULL);
 }

@@ -21,6 +21,7 @@
 #include "shard/base/setting.h"
 #include "shard/placement/directory.h"
 
+struct key_cache;
 struct rpc_server;
 struct rpc_call_record;
 
@@ -46,6 +47,7 @@ struct service_options {
     const struct shard_map *map;
     const struct placement_table *placements;
     struct runtime *runtime;
+    struct key_cache *keys;
     uint8_t cluster_id[SERVICE_CLUSTER_ID_BYTES];
     uint64_t pseudonym_mask; /* as in folder_identity */
     struct cluster_secrets secrets;

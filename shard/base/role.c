@@ -7,22 +7,25 @@
 
 const char *role_name(enum role role)
 {
-    static const char *const names[] = {
-        [ROLE_NONE] = "none",           [ROLE_STOREFRONT] = "storefront",
-        [ROLE_WAREHOUSE] = "warehouse", [ROLE_ANALYST] = "analyst",
-        [ROLE_SUPPORT] = "support",     [ROLE_OPERATOR] = "operator",
-        [ROLE_INVALID] = "invalid"};
+    static const char *const names[] = {[ROLE_NONE] = "none",
+                                        [ROLE_STOREFRONT] = "storefront",
+                                        [ROLE_WAREHOUSE] = "warehouse",
+                                        [ROLE_ANALYST] = "analyst",
+                                        [ROLE_SUPPORT] = "support",
+                                        [ROLE_OPERATOR] = "operator",
+                                        [ROLE_PUBLISHABLE] = "publishable",
+                                        [ROLE_INVALID] = "invalid"};
     return names[role];
 }
 
 enum role role_from_name(struct slice name)
 {
     enum role role = ROLE_STOREFRONT;
-    while (role < ROLE_INVALID &&
+    while (role <= ROLE_OPERATOR &&
            !slice_equal(name, slice_from_string(role_name(role)))) {
         role++;
     }
-    return role;
+    return role <= ROLE_OPERATOR ? role : ROLE_INVALID;
 }
 
 void role_location_encode(struct slice id, struct buffer *out)

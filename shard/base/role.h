@@ -14,6 +14,10 @@
 #define ROLE_SCHEME       "souk:"
 #define ROLE_URI          ROLE_SCHEME "//role/"
 #define ROLE_LOCATION_URI ROLE_SCHEME "//location/"
+/* How API keys begin. */
+#define ROLE_KEY_PREFIX             "souk_"
+#define ROLE_SECRET_KEY_PREFIX      ROLE_KEY_PREFIX "sk_"
+#define ROLE_PUBLISHABLE_KEY_PREFIX ROLE_KEY_PREFIX "pk_"
 
 enum role {
     ROLE_NONE, /* the certificate states none */
@@ -22,7 +26,8 @@ enum role {
     ROLE_ANALYST,
     ROLE_SUPPORT,
     ROLE_OPERATOR,
-    ROLE_INVALID, /* unknown or contradictory; it may call nothing */
+    ROLE_PUBLISHABLE, /* only an API key can have it */
+    ROLE_INVALID,     /* unknown or contradictory; it may call nothing */
 };
 
 const char *role_name(enum role role);

@@ -27,7 +27,7 @@
     N(http_idle_s,          75, 1, 3600,    "s",                    "Time after which the HTTP port closes an idle connection; a request or response may take as long to transfer, but at most 30 s") \
     S(tls_certificate,      "",             "",                     "PEM certificate presented to clients (see souk cert), reloaded every minute; empty: plaintext") \
     S(tls_key,              "",             "",                     "PEM private key of tls_certificate") \
-    S(tls_client_authority, "",             "",                     "PEM CA certificate for mutual TLS: clients must present a certificate signed by it; empty: no client authentication") \
+    S(tls_client_authority, "",             "",                     "PEM CA certificate for mutual TLS: clients must present a certificate signed by it, or an API key; empty: no client authentication") \
     S(tls_client_crl,       "",             "",                     "PEM list of revoked client certificates (see souk cert revoke), reloaded within two seconds of a change") \
     S(require_roles,        "false",        "true|false",           "Deny client certificates that have no role; if false, they may call every RPC. Needs tls_client_authority") \
     S(audit_log,            "",             "",                     "File to which audit records are appended as JSON lines; empty: the node's log, at any log_level") \
@@ -55,7 +55,7 @@
     N(metadata_max_bytes,   8192, 4096, 1048576, "bytes",           "Largest total size of the metadata (headers) of one request") \
     N(deadline_max_ms,      60000, 10, 3600000, "ms",               "Deadline of requests that set none, and the longest deadline honoured") \
     N(call_wait_max_ms,     2000, 0, 3600000, "ms",                 "Load shedding: a request expected to queue longer than this, or than a third of its deadline, fails at once with OVERLOADED; 0 disables shedding") \
-    N(caller_requests_per_s, 0, 0, 100000000, "requests/s",         "Rate limit of each client certificate, or of each IP address without mutual TLS; excess requests fail with QUOTA. Operator certificates are exempt. 0 disables it") \
+    N(caller_requests_per_s, 0, 0, 100000000, "requests/s",         "Rate limit of each API key, client certificate or, with neither, IP address; excess requests fail with QUOTA. Operator certificates are exempt. 0 disables it") \
     N(connection_age_max_s, 0, 0, 604800,   "s",                    "Age at which a client is asked to reconnect, so that load spreads to new nodes; open requests and streams continue. 0 disables it") \
     N(stop_grace_ms,        5000, 0, 600000, "ms",                  "Time that in-flight requests get to finish after SIGTERM") \
     N(batch_max_items,      1000, 1, 100000, "",                    "Maximum items in one batch request") \

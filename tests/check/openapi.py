@@ -45,6 +45,7 @@ HEAD = {
     "info": {"title": "Souk", "version": "v1", "license": {"name": "Apache-2.0", "identifier": "Apache-2.0"},
              "description": "The unary RPCs in the Connect protocol. Generated from the proto files."},
     "servers": [{"url": "http://127.0.0.1:{port}", "variables": {"port": {"default": "7480"}}}],
+    "security": [{"Key": []}, {}],
 }
 TIMEOUT = {"name": "Connect-Timeout-Ms", "in": "header", "schema": {"type": "integer", "minimum": 1}}
 
@@ -131,7 +132,7 @@ def document(tree):
                         f"--descriptor_set_out={out}", *files], cwd=tree.root, check=True)
         api = Api(descriptor_pb2.FileDescriptorSet.FromString(out.read_bytes()).file)
     paths = members(sorted(api.paths()))
-    shared = {"parameters": {"Timeout": TIMEOUT},
+    shared = {"parameters": {"Timeout": TIMEOUT}, "securitySchemes": {"Key": {"type": "http", "scheme": "bearer"}},
               "responses": {"Error": {"description": "The header Souk-Reason has the reason.", **content("Error")}}}
     return (f'{{\n{members(HEAD.items())},\n"paths": {{\n{paths}\n}},\n"components": {{\n{members(shared.items())},\n'
             f'"schemas": {{\n{members(sorted(api.schemas.items()))}\n}}}}}}\n')

@@ -144,6 +144,9 @@ def the_cluster_is_looked_after(node):
     assert node.GetRoutes().hash_seed
     first, second = node.RotateSecret(), node.RotateSecret()
     assert second.secret_id == first.secret_id + 1 and 3 in second.confirmed_node_ids
+    key = node.CreateKey(key={"role": "analyst"}).key
+    assert list(node.ListKeys().keys) == [key] and node.CreateVisitor().visitor_id
+    assert 3 in node.RevokeKey(key_id=key.key_id).confirmed_node_ids
     assert node.SetLimit(name="event_retention_s", value=86400).limit.value == 86400
     assert {each.name: each.value for each in node.ListLimits().limits}["event_retention_s"] == 86400
     document = {"placements": [{"name": "home", "extends": "trending"}]}

@@ -12,7 +12,7 @@ import uuid
 
 import grpc
 
-FILES = ("catalog cluster console customer delivery event forecast hold import insight limit location lot route "
+FILES = ("catalog cluster console customer delivery event forecast hold import insight key limit location lot route "
          "merchandising outcome persona price ranker recommend report secret segment stock timeline trigger").split()
 METHODS = {
     method.name: (module, method)

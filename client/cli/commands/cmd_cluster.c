@@ -343,7 +343,8 @@ static enum command_exit node_ask(struct cli *cli, const char *address)
     cli->client = NULL;
     cli->address = address;
     enum command_exit result =
-        souk_client_open(&options, &cli->client, &cli->error) == SOUK_OK
+        souk_client_open_with_key(&options, cli->api_key, &cli->client, &cli->error) ==
+                SOUK_OK
             ? rpc_command_main(cli)
             : cli_failed(cli);
     cli->address = given;

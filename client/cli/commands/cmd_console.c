@@ -36,7 +36,7 @@ enum command_exit cli_console(struct cli *cli)
     snprintf(token, sizeof token, "%016" PRIx64 "%016" PRIx64, secret[0], secret[1]);
     const struct admin_options options = {
         .port = (uint16_t)port, .console = console_new(token), .console_only = true};
-    console_connect(options.console, cli->address, cli_tls(cli));
+    console_connect(options.console, cli->address, cli_tls(cli), cli->api_key);
     cli_catch_interrupts();
     if (admin_start(&options, &problem, &admin) != STATUS_OK) {
         console_free(options.console);

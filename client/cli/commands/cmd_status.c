@@ -131,7 +131,7 @@ static bool status_ask_start_time(struct cli *cli, json_t *node)
     struct souk_client *client = NULL;
     struct souk_error error = SOUK_ERROR_INIT;
     bool reached =
-        souk_client_open(&options, &client, &error) == SOUK_OK &&
+        souk_client_open_with_key(&options, cli->api_key, &client, &error) == SOUK_OK &&
         souk_node_activity(client, &request, NULL, &reply, &error) == SOUK_OK &&
         reply->node_id == field_unsigned(node, "node_id");
     if (reached) {

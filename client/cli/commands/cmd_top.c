@@ -75,7 +75,8 @@ static void top_open_way(struct top *top, struct top_way *way)
     souk_client_close(way->client);
     way->client = NULL;
     snprintf(way->address, sizeof way->address, "%s", options.addresses);
-    if (souk_client_open(&options, &way->client, &error) != SOUK_OK) {
+    if (souk_client_open_with_key(&options, top->cli->api_key, &way->client, &error) !=
+        SOUK_OK) {
         way->client = NULL; /* it has not told its address yet: no answer */
     }
     souk_error_clear(&error);

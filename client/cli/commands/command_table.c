@@ -14,6 +14,8 @@ static const struct command_option table_globals[] = {
     {"tls-certificate", "FILE",
      "client certificate for mutual TLS (SOUK_TLS_CERTIFICATE)"},
     {"tls-key", "FILE", "private key of the client certificate (SOUK_TLS_KEY)"},
+    {"api-key-file", "FILE",
+     "file with an API key (SOUK_API_KEY_FILE; or the key in SOUK_API_KEY)"},
     {"help", NULL, "show help for a command (-h)"},
     {"version", NULL, "print the version and exit"},
     {NULL, NULL, NULL},

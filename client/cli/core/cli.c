@@ -76,10 +76,14 @@ struct souk_client *cli_client(struct cli *cli)
             .deadline_ms = cli->deadline_ms,
             .tls = cli_tls(cli),
         };
-        if (souk_client_open(&options, &cli->client, &cli->error) != SOUK_OK) {
-            bool tls = cli->error.violation_count > 0 &&
-                       strcmp(cli->error.violations[0].field, "tls") == 0;
-            cli_usage(cli, "%s: %s", tls ? "--tls-authority" : "--address",
+        if (souk_client_open_with_key(&options, cli->api_key, &cli->client,
+                                      &cli->error) != SOUK_OK) {
+            const char *field =
+                cli->error.violation_count > 0 ? cli->error.violations[0].field : "";
+            cli_usage(cli, "%s: %s",
+                      strcmp(field, "tls") == 0       ? "--tls-authority"
+                      : strcmp(field, "api_key") == 0 ? "the API key"
+                                                      : "--address",
                       cli->error.message);
         }
     }

@@ -31,6 +31,7 @@ struct cli {
     struct command_line line;
     struct output output;
     const char *address;
+    const char *api_key; /* NULL: none */
     struct souk_tls tls; /* authority NULL: plain text */
     int64_t deadline_ms;
     struct souk_read read;               /* of the commands with --max-staleness */

@@ -223,7 +223,7 @@ static void wait_reconnect(struct cli *cli, const struct wait *wait)
     const struct souk_client_options options = {
         .addresses = addresses, .deadline_ms = cli->deadline_ms, .tls = cli_tls(cli)};
     if (wait->addresses[0] != '\0' &&
-        souk_client_open(&options, &client, NULL) == SOUK_OK) {
+        souk_client_open_with_key(&options, cli->api_key, &client, NULL) == SOUK_OK) {
         souk_client_close(cli->client);
         cli->client = client;
     }

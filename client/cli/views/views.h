@@ -42,6 +42,9 @@ extern const struct view answer_view, ranking_view, explanation_view, derivation
     answer_source_view, answer_stage_view, page_view, shown_content_view,
     likely_buyers_view, likely_buyer_view;
 
+/* views_key.c */
+extern const struct view key_view, key_created_view, key_revoked_view;
+
 /* views_ranker.c */
 extern const struct view ranker_view, ranker_training_view, ranker_evaluation_view;
 

@@ -81,7 +81,7 @@ static const struct view stock_stamp_view = {
 };
 
 static const struct view item_stock_view = {
-    VIEW_FIELDS({"available", view_always}, {"stamp", view_object, .view = &stock_stamp_view}),
+    VIEW_FIELDS({"available", view_always}, {"in_stock", view_value}, {"stamp", view_object, .view = &stock_stamp_view}),
 };
 
 static const struct view item_view = {

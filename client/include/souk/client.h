@@ -49,6 +49,11 @@ struct souk_client_options {
 SOUK_API enum souk_code souk_client_open(const struct souk_client_options *options,
                                          struct souk_client **out_client,
                                          struct souk_error *out_error);
+/* As souk_client_open, and every call carries this API key, which is copied; NULL: none. Without
+ * `tls`, all addresses must be on loopback. */
+SOUK_API enum souk_code
+souk_client_open_with_key(const struct souk_client_options *options, const char *api_key,
+                          struct souk_client **out_client, struct souk_error *out_error);
 /* Ends open calls with CANCELLED, waits for their callbacks, frees. NULL is fine. Never
  * from a callback. */
 SOUK_API void souk_client_close(struct souk_client *client);

@@ -22,6 +22,7 @@ void event_service_register(struct service *service, struct rpc_server *server);
 void insight_service_register(struct service *service, struct rpc_server *server);
 void recommend_service_register(struct service *service, struct rpc_server *server);
 void delivery_service_register(struct service *service, struct rpc_server *server);
+void key_service_register(struct service *service, struct rpc_server *server);
 void lot_service_register(struct service *service, struct rpc_server *server);
 void timeline_service_register(struct service *service, struct rpc_server *server);
 void segment_service_register(struct service *service, struct rpc_server *server);

@@ -157,6 +157,7 @@ void service_register(struct service *service, struct rpc_server *server)
     location_service_register(service, server);
     stock_service_register(service, server);
     delivery_service_register(service, server);
+    key_service_register(service, server);
     lot_service_register(service, server);
     experiment_service_register(service, server);
     forecast_service_register(service, server);

@@ -122,6 +122,10 @@ struct filter_measures {
 };
 struct filter_measures filter_measure(const struct filter *filter);
 
+/* Whether it reads a SKU's attribute other than these. */
+bool filter_reads_other_attribute(const struct filter *filter, char *const *names,
+                                  size_t count);
+
 /* --- Cost ------------------------------------------------------------------------------ */
 
 enum {

@@ -236,6 +236,23 @@ struct filter_measures filter_measure(const struct filter *filter)
     return sum;
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): at most FILTER_DEPTH_MAX deep. */
+bool filter_reads_other_attribute(const struct filter *filter, char *const *names,
+                                  size_t count)
+{
+    if (filter == NULL) {
+        return false;
+    }
+    bool other = filter->kind == FILTER_TEST && filter->field == FILTER_ATTRIBUTE;
+    for (size_t i = 0; other && i < count; i++) {
+        other = !slice_equal(filter->name, slice_from_string(names[i]));
+    }
+    for (const struct filter *part = filter->parts; part != NULL; part = part->next) {
+        other = other || filter_reads_other_attribute(part, names, count);
+    }
+    return other;
+}
+
 /* 0 unless the test holds only where the field has exactly this text. */
 static unsigned test_text_field(const struct filter *test)
 {

@@ -48,7 +48,7 @@ TEST(access, a_bucket_gives_its_burst_and_then_its_rate)
 TEST(access, idle_callers_are_forgotten_but_not_one_with_an_open_call)
 {
     struct callers callers;
-    callers_init(&callers);
+    callers_init(&callers, 1);
     struct caller *busy = callers_acquire(&callers, slice_from_string("busy"), false);
     for (uint64_t i = 0; i < (uint64_t)2 * CALLERS_MAX; i++) {
         callers_release(&callers,

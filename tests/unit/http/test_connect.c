@@ -13,14 +13,18 @@ static const struct rpc_method stream = {.path = "/a.B/Watch", .kind = RPC_SERVE
 static const ProtobufCMessageDescriptor *const sample = &json__test__sample__descriptor;
 static struct connect_call call;
 static struct problem problem;
+static bool origin_listed;
 
 /* Lines are "Key:value". */
 static unsigned head_status(const char *verb, const struct rpc_method *method,
                             const char **lines)
 {
     struct rpc_metadatum headers[8];
-    struct connect_head head = {
-        .verb = verb, .method = method, .headers = headers, .hosts = "souk.test"};
+    struct connect_head head = {.verb = verb,
+                                .method = method,
+                                .headers = headers,
+                                .hosts = "souk.test",
+                                .origin_listed = origin_listed};
     struct arena arena;
     arena_init(&arena, NULL, 0, 0);
     for (; *lines != NULL; lines++) {
@@ -59,6 +63,20 @@ TEST(connect_head, refuses_other_origins_and_rebound_names)
     EXPECT_EQ(HEAD(JSON, "Host:localhost:80", "Origin:http://localhost:81"), 403);
     EXPECT_EQ(HEAD(JSON, "Host:localhost", "Origin:null"), 403);
     EXPECT_EQ(HEAD(JSON, "Origin:http://localhost"), 403);
+}
+
+TEST(connect_head, admits_a_listed_origin_only_with_a_publishable_key)
+{
+    const char *preflight[] = {"Origin:https://a.test", NULL};
+    EXPECT_EQ(head_status("OPTIONS", &unary, preflight), 403);
+    EXPECT_EQ(HEAD(JSON, "Origin:https://a.test", "Authorization:Bearer souk_pk_1"), 403);
+    origin_listed = true;
+    EXPECT(head_status("OPTIONS", &unary, preflight) == 0 && call.preflight);
+    EXPECT(HEAD(JSON, "Origin:https://a.test", "Authorization:Bearer souk_pk_1") == 0 &&
+           !call.preflight);
+    EXPECT_EQ(HEAD(JSON, "Origin:https://a.test", "Authorization:Bearer souk_sk_1"), 403);
+    EXPECT_EQ(HEAD(JSON, "Origin:https://a.test"), 403);
+    origin_listed = false;
 }
 
 TEST(connect_head, reads_the_timeout)

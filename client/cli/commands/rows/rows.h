@@ -25,6 +25,7 @@
     X(experiment, "Recommendations and prices") \
     X(files, "Files") \
     X(cluster, "Running a cluster") \
+    X(key, "Running a cluster") \
     X(tools, "Tools")
 /* clang-format on */
 

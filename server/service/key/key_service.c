@@ -1,0 +1,264 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* souk.v1.KeyService. */
+#include <sys/random.h>
+
+#include "proto/souk/v1/key.grpc-c.h"
+#include "server/access/key_cache.h"
+#include "server/access/key_text.h"
+#include "server/service/call/confirm.h"
+#include "server/service/call/document_change.h"
+#include "server/service/call/service_private.h"
+#include "server/service/convert/reply.h"
+#include "shard/base/assert.h"
+#include "shard/base/log.h"
+#include "shard/base/memory.h"
+
+struct key_call {
+    struct edge edge;
+    struct document_change change;
+    struct confirm confirm;
+    struct problem problem; /* of an edit */
+    key_set *set;
+    api_key *key; /* created or revoked */
+    /* Of a creation. */
+    api_key wanted;
+    stored_key stored;
+    uint8_t hash[KEY_HASH_BYTES];
+    char text[KEY_TEXT_BYTES + 1];
+    struct secret visitor_secret;
+    /* Of a revocation. */
+    const char *key_id;
+    Google__Protobuf__Timestamp *now;
+};
+
+static void key_draw(void *out, size_t size)
+{
+    ssize_t drawn = getrandom(out, size, 0);
+    ASSERT(drawn == (ssize_t)size);
+}
+
+static struct key_call *key_call_of(struct document_change *change)
+{
+    return CONTAINER_OF(change, struct key_call, change);
+}
+
+/* NULL if the call has failed. */
+static struct key_call *key_call_new(struct rpc_call *rpc, void *context)
+{
+    struct key_call *call = EDGE_NEW(call, context, rpc);
+    if (call == NULL) {
+        return NULL;
+    }
+    if (service_require_level(context, FEATURE_LEVEL_3, "KeyService", &call->problem) !=
+        STATUS_OK) {
+        edge_fail(&call->edge, &call->problem);
+        return NULL;
+    }
+    call->change.edge = &call->edge;
+    call->change.document = DOCUMENT_API_KEYS;
+    call->now =
+        reply_time(&(struct reply){.arena = call->edge.arena}, service_now().wall_ms);
+    return edge_failed(&call->edge, call->now != NULL ? STATUS_OK : STATUS_TOO_LARGE)
+               ? NULL
+               : call;
+}
+
+/* Responds once the nodes have the change, so that it holds on whichever the caller uses next. */
+static void key_changed(struct document_change *change)
+{
+    struct key_call *call = key_call_of(change);
+    if (call->problem.status != STATUS_OK) {
+        edge_fail(&call->edge, &call->problem);
+    } else if (!edge_failed(&call->edge, change->status)) {
+        log_event(LOG_INFO,
+                  call->key->revoke_time != NULL ? "API key revoked" : "API key created",
+                  LOG_STRING("key_id", call->key->key_id),
+                  LOG_STRING("role", call->key->role));
+        call->confirm.edge = &call->edge;
+        call->confirm.shard_id = DIRECTORY_SHARD_ID;
+        call->confirm.index = change->log_index;
+        confirm_start(&call->confirm);
+    }
+}
+
+/* --- CreateKey -------------------------------------------------------------------------- */
+
+static enum status create_edit(struct document_change *change, struct slice spec,
+                               const ProtobufCMessage **out_next)
+{
+    struct key_call *call = key_call_of(change);
+    TRY(key_set_decode(spec, call->edge.arena, &call->set));
+    if (key_set_find(call->set, call->key->key_id) ==
+        NULL) { /* or an earlier attempt took effect */
+        TRY(key_set_add(call->set, &call->stored, &call->visitor_secret, call->edge.arena,
+                        &call->problem));
+        *out_next = &call->set->base;
+    }
+    return STATUS_OK;
+}
+
+static void create_confirmed(struct confirm *confirm)
+{
+    struct key_call *call = CONTAINER_OF(confirm, struct key_call, confirm);
+    Souk__V1__CreateKeyResponse response = SOUK__V1__CREATE_KEY_RESPONSE__INIT;
+    response.key = call->key;
+    response.secret = call->text;
+    souk__v1__key_service__create_key__reply(call->edge.rpc, &response);
+}
+
+static void key_create(struct rpc_call *rpc, const Souk__V1__CreateKeyRequest *request,
+                       void *context)
+{
+    struct key_call *call = key_call_new(rpc, context);
+    struct key_random random;
+    if (call == NULL) {
+        return;
+    }
+    call->key = &call->wanted;
+    call->wanted =
+        request->key != NULL ? *request->key : (api_key)SOUK__V1__API_KEY__INIT;
+    if (api_key_complete(call->key, &call->problem) != STATUS_OK) {
+        edge_fail(&call->edge, &call->problem);
+        return;
+    }
+    key_draw(&random, sizeof random);
+    key_draw(&call->visitor_secret, sizeof call->visitor_secret);
+    key_text_make(&random, api_key_role(call->key) == ROLE_PUBLISHABLE, call->text);
+    key_text_hash(slice_from_string(call->text), call->hash);
+    struct reply reply = {.arena = call->edge.arena};
+    call->key->key_id = reply_text(&reply, key_text_id(slice_from_string(call->text)));
+    call->key->create_time = call->now;
+    if (reply.failed) {
+        edge_fail_memory(&call->edge);
+        return;
+    }
+    souk__internal__v1__stored_key__init(&call->stored);
+    call->stored.key = call->key;
+    call->stored.hash = (ProtobufCBinaryData){KEY_HASH_BYTES, call->hash};
+    call->change.edit = create_edit;
+    call->change.done = key_changed;
+    call->confirm.done = create_confirmed;
+    document_change_start(&call->change);
+}
+
+/* --- RevokeKey -------------------------------------------------------------------------- */
+
+static enum status revoke_edit(struct document_change *change, struct slice spec,
+                               const ProtobufCMessage **out_next)
+{
+    struct key_call *call = key_call_of(change);
+    TRY(key_set_decode(spec, call->edge.arena, &call->set));
+    const stored_key *stored = key_set_find(call->set, call->key_id);
+    if (stored ==
+        NULL) { /* the id is not repeated, since it may be a secret by mistake */
+        return problem_set(&call->problem, STATUS_NOT_FOUND, "key_id",
+                           "there is no key with this id; souk key list shows the ids");
+    }
+    call->key = stored->key;
+    if (call->key->revoke_time == NULL) {
+        call->key->revoke_time = call->now;
+    }
+    *out_next =
+        &call->set->base; /* also if unchanged, for an entry that nodes can confirm */
+    return STATUS_OK;
+}
+
+static void revoke_confirmed(struct confirm *confirm)
+{
+    struct key_call *call = CONTAINER_OF(confirm, struct key_call, confirm);
+    Souk__V1__RevokeKeyResponse response = SOUK__V1__REVOKE_KEY_RESPONSE__INIT;
+    response.key = call->key;
+    response.confirmed_node_ids = confirm->node_ids;
+    response.n_confirmed_node_ids = confirm->node_count;
+    souk__v1__key_service__revoke_key__reply(call->edge.rpc, &response);
+}
+
+static void key_revoke(struct rpc_call *rpc, const Souk__V1__RevokeKeyRequest *request,
+                       void *context)
+{
+    struct key_call *call = key_call_new(rpc, context);
+    if (call != NULL) {
+        call->key_id = request->key_id;
+        call->change.edit = revoke_edit;
+        call->change.done = key_changed;
+        call->confirm.done = revoke_confirmed;
+        document_change_start(&call->change);
+    }
+}
+
+/* --- ListKeys and CreateVisitor --------------------------------------------------------- */
+
+static enum status list_read(struct document_change *change, struct slice spec,
+                             const ProtobufCMessage **out_next)
+{
+    (void)out_next;
+    return key_set_decode(spec, change->edge->arena, &key_call_of(change)->set);
+}
+
+static void list_done(struct document_change *change)
+{
+    struct key_call *call = key_call_of(change);
+    Souk__V1__ListKeysResponse response = SOUK__V1__LIST_KEYS_RESPONSE__INIT;
+    if (edge_failed(&call->edge, change->status)) {
+        return;
+    }
+    response.keys =
+        arena_alloc(call->edge.arena, (call->set->n_keys + 1) * sizeof(api_key *));
+    if (response.keys == NULL) {
+        edge_fail_memory(&call->edge);
+        return;
+    }
+    for (; response.n_keys < call->set->n_keys; response.n_keys++) {
+        response.keys[response.n_keys] = call->set->keys[response.n_keys]->key;
+    }
+    souk__v1__key_service__list_keys__reply(call->edge.rpc, &response);
+}
+
+static void key_list(struct rpc_call *rpc, const Souk__V1__ListKeysRequest *request,
+                     void *context)
+{
+    struct key_call *call = key_call_new(rpc, context);
+    (void)request;
+    if (call != NULL) {
+        call->change.edit = list_read;
+        call->change.done = list_done;
+        document_change_start(&call->change);
+    }
+}
+
+static void visitor_create(struct rpc_call *rpc,
+                           const Souk__V1__CreateVisitorRequest *request, void *context)
+{
+    const struct service *service = context;
+    struct key_call *call = key_call_new(rpc, context);
+    Souk__V1__CreateVisitorResponse response = SOUK__V1__CREATE_VISITOR_RESPONSE__INIT;
+    char id[KEY_VISITOR_BYTES + 1];
+    struct secret random;
+    (void)request;
+    if (call == NULL) {
+        return;
+    }
+    struct key_version *keys = key_cache_pin(service->options.keys);
+    if (key_version_visitor_secret(keys).size == 0) {
+        problem_set(
+            &call->problem, STATUS_NOT_FOUND, "",
+            "visitor ids are signed once there is an API key; see souk key create");
+        edge_fail(&call->edge, &call->problem);
+    } else {
+        key_draw(&random, sizeof random);
+        key_visitor_make(key_version_visitor_secret(keys), &random, id);
+        response.visitor_id = id;
+        souk__v1__key_service__create_visitor__reply(rpc, &response);
+    }
+    key_version_unpin(keys);
+}
+
+void key_service_register(struct service *service, struct rpc_server *server)
+{
+    static const struct souk__v1__key_service__handlers handlers = {
+        .create_key = key_create,
+        .list_keys = key_list,
+        .revoke_key = key_revoke,
+        .create_visitor = visitor_create};
+    souk__v1__key_service__register(server, &handlers, service);
+}
