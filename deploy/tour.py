@@ -41,6 +41,7 @@ class Tour:
         self.explained = None  # their last answer
         self.lamp, self.bought = None, 0
         self.place = None  # where something trends
+        self.shop = None  # the URL of the example shop
 
     # --- Telling -------------------------------------------------------------------------
 
@@ -505,6 +506,7 @@ class Tour:
         self.say(f"   souk hold create {self.seed}:2 --owner me --ttl 1m")
         self.say("   souk status")
         self.say(f"   http://127.0.0.1:{self.node.port('admin')}/     (the web console)")
+        self.say(f"   {self.shop}/     (an example shop)")
         self.say(f"   curl 127.0.0.1:{self.node.port('admin')}/metrics     (or /health/ready)")
         self.say(f"   kill -9 {self.nodes[-1].process.pid}     (a node; it restarts in {AWAY_S} s)")
         return 0

@@ -131,7 +131,8 @@ class Node:
             (self.data / "ports.json").unlink()
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(
-                [self.program, "--dir", str(self.data), "--port", wanted, *self.naming, *flags],
+                [self.program, "--dir", str(self.data), "--port", wanted, "--http-port", "0",
+                 *self.naming, *flags],
                 stdout=log, stderr=log, stdin=subprocess.DEVNULL, start_new_session=True,
                 preexec_fn=self._die_with_the_tour)
 

@@ -2,6 +2,7 @@
 """The cases of http_browser.sh."""
 import json
 import pathlib
+import runpy
 import subprocess
 import sys
 import time
@@ -66,12 +67,35 @@ def cannot_write_from_another_origin(page):
     assert len(souk("location", "list")["locations"]) == 1
 
 
+def shops_with_a_publishable_key(page):
+    markup = '<img src=x onerror="window.injected=1"> teapot'
+    souk("sku", "put", "POT", "--name", markup)
+    souk("stock", "set", "POT", "berlin", "3")
+    config = {"urls": [URL]}
+    origin = runpy.run_path(pathlib.Path(__file__).parents[2] / "deploy/tour_shop.py")["serve"](lambda: config)
+    config["key"] = souk("key", "create", "--role", "publishable", "--origin", origin)["secret"]
+    visit(page, f"{origin}/")
+    page.wait_for("#yours button", markup + "in stock")
+    page.evaluate("document.forms[0].elements.query.value = '<img> teapot'; document.forms[0].requestSubmit()")
+    page.wait_for("#found h2", "Results for <img> teapot")
+    page.evaluate("document.querySelector('#found button').click()")
+    page.wait_for("#found h2", f"Similar to {markup}")
+    assert page.evaluate("[document.images.length, document.querySelector('#error').textContent]") == [0, ""]
+    assert len(souk("customer", "export", page.evaluate("localStorage.visitorId"), "--visitor")["events"]) == 1
+    assert run(page, f"""
+        const keyed = {{headers: {{authorization: "Bearer {config["key"]}"}}, timeoutMs: 20000}};
+        const {{stock: flags}} = (await client("RecommendService").recommend({{}}, keyed)).items[0];
+        return [flags.inStock, String(flags.available),
+                await failure(client("CustomerService").getCustomer({{customerId: "ann"}}, keyed))];
+    """) == [True, "0", {"code": "PermissionDenied", "reason": "PERMISSION_DENIED"}]
+
+
 souk("location", "put", "berlin")
 souk("sku", "put", "MUG", "--name", "Mug")
 souk("stock", "adjust", "MUG", "berlin", "+30", "--reason", "receipt")
 browser = Browser(f"{FOLDER}/profile")
 try:
-    for case in (checks_out_on_its_own_origin, cannot_write_from_another_origin):
+    for case in (checks_out_on_its_own_origin, cannot_write_from_another_origin, shops_with_a_publishable_key):
         case(browser)
         print("ok -", case.__name__)
 finally:
