@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Dated changes that take units out of `incoming` before those are reported to be there. Such a receipt gives its
- * destination placeholders: units without a serial number, in the lot that it names or the unnamed one. The
- * units that later pay off the deficit go to these changes in time order, and replace the placeholders.
+ * destination stand-ins: units without a serial number, in the lot that it names or the unnamed one. The
+ * units that later pay off the deficit go to these changes in time order, and replace the stand-ins.
  *
  * The changes are kept as the lots of a place of their own. expire_ms is when one occurred, the name is the id of
- * its destination (empty if it left no placeholders), a NUL and the lot that it named, and the units are in the
+ * its destination (empty if it left no stand-ins), a NUL and the lot that it named, and the units are in the
  * condition that they went to.
  */
 #include "shard/inventory/lot/lot_run.h"
 
 struct early_change {
-    struct level_row *to; /* NULL: it has no placeholders */
+    struct level_row *to; /* NULL: it has no stand-ins */
     struct slice lot;
     enum stock_bucket condition;
 };
@@ -105,20 +105,20 @@ static void early_drop(struct inventory *inventory, struct lot *lot, int64_t uni
     lot_place_changed(inventory, lot->place);
 }
 
-/* The placeholders that are still at the destination, where they may have become sound. */
-static struct lot_swap early_placeholders(const struct inventory *inventory,
-                                          const struct early_change *early)
+/* The stand-ins that are still at the destination, where they may have become sound. */
+static struct lot_swap early_stand_ins(const struct inventory *inventory,
+                                       const struct early_change *early)
 {
     struct lot_swap swap = {.condition = early->condition};
     if (early->to == NULL || (early->condition == STOCK_BUCKET_INCOMING &&
                               delivery_span(inventory, early->to).count > 0)) {
         return swap; /* a delivery has recorded them as they are */
     }
-    swap.placeholders = lot_find(level_place(inventory, early->to), early->lot);
-    if (lot_anonymous(swap.placeholders, swap.condition) == 0) {
+    swap.stand_ins = lot_find(level_place(inventory, early->to), early->lot);
+    if (lot_anonymous(swap.stand_ins, swap.condition) == 0) {
         swap.condition = STOCK_BUCKET_ON_HAND;
     }
-    swap.units = least(lot_anonymous(swap.placeholders, swap.condition),
+    swap.units = least(lot_anonymous(swap.stand_ins, swap.condition),
                        INT64_MAX - early->to->buckets[STOCK_BUCKET_ON_HAND]);
     return swap;
 }
@@ -128,10 +128,10 @@ static void early_settle(struct inventory *inventory, const struct level_row *le
                          const struct early_change *early, int64_t units,
                          struct slice reference)
 {
-    int64_t kept = 0; /* placeholders that were right */
+    int64_t kept = 0; /* stand-ins that were right */
     for (struct lot *lot; units > 0 && (lot = early_choose(level_place(inventory, level),
                                                            early->lot)) != NULL;) {
-        struct lot_swap swap = early_placeholders(inventory, early);
+        struct lot_swap swap = early_stand_ins(inventory, early);
         int64_t taken = least(units, lot->units[STOCK_BUCKET_INCOMING]);
         int64_t blanks = least(taken, lot_anonymous(lot, STOCK_BUCKET_INCOMING));
         if (blanks > 0 && (lot->name.size == 0 || slice_equal(lot->name, early->lot))) {
@@ -161,7 +161,7 @@ void lot_early_swap(struct lot_run *run, const struct lot_swap *swap)
     struct lot_flow out = {.from = there, .units = swap->units};
     run->correcting = true;
     lot_flow_take_lot(run, &in, swap->lot, swap->units, false);
-    lot_flow_move(run, &out, swap->placeholders, swap->units, slice_of(NULL, 0), false);
+    lot_flow_move(run, &out, swap->stand_ins, swap->units, slice_of(NULL, 0), false);
     if (from != there.place) {
         run->places[1] = from; /* it has changed too */
     }

@@ -62,10 +62,10 @@ void lot_flow_take_any(struct lot_run *run, struct lot_flow *flow, bool first_pa
 void lot_flow_run(struct lot_run *run, struct lot_flow flow);
 
 /* --- lot_early.c ------------------------------------------------------------------------------ */
-/* Incoming units of `lot`, at any level, replace as many placeholders at the level that is written. */
+/* Incoming units of `lot`, at any level, replace as many stand-ins at the level that is written. */
 struct lot_swap {
     struct lot *lot;
-    struct lot *placeholders;
+    struct lot *stand_ins;
     enum stock_bucket condition; /* of those */
     int64_t units;
 };
