@@ -21,7 +21,7 @@ souk_library(souk_cli
   SOURCES ${sources}
   PUBLIC souk_client souk_manifest souk_base PkgConfig::JANSSON
   PRIVATE souk_admin souk_backup PkgConfig::YAML PkgConfig::SMARTCOLS PkgConfig::LIBARCHIVE PkgConfig::LIBCRYPTO
-          PkgConfig::RDKAFKA ${CSV_LIBRARY})
+          PkgConfig::RDKAFKA ${CSV_LIBRARY} ${UTF8PROC_LIBRARY})
 souk_program(souk SOURCES main.c LINKS souk_cli)
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME cli)
 install(TARGETS souk RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})

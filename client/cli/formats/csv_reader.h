@@ -29,6 +29,8 @@ struct csv_row {
     /* Of a JSON row (json_rows.h). */
     const char *const *names;
     const char *text;
+    size_t nested_count; /* the last columns are members of objects, named "a.b" */
+    const bool *numeric; /* which fields are typed as numbers; NULL: none */
 };
 
 /*

@@ -11,6 +11,10 @@
 #include "shard/base/memory.h"
 #include "shard/base/utf8.h"
 
+enum {
+    JSON_ROWS_PATH_BYTES_MAX = 128,
+};
+
 struct json_rows {
     struct csv_callbacks callbacks;
     struct line_reader lines;
@@ -46,24 +50,60 @@ static const char *json_rows_field(struct json_rows *rows, const json_t *value)
     return kept;
 }
 
+struct json_columns {
+    const char *names[CSV_FIELDS_MAX];
+    const char *fields[CSV_FIELDS_MAX];
+    bool numeric[CSV_FIELDS_MAX];
+    json_t *values[CSV_FIELDS_MAX];
+    size_t count;
+};
+
+/* `path` is NULL for the row's own object. Inner members beyond the limits are no columns. */
+static void json_rows_members(struct json_rows *rows, json_t *object, const char *path,
+                              struct json_columns *columns)
+{
+    const char *key;
+    json_t *value;
+    json_object_foreach(object, key, value)
+    {
+        char name[JSON_ROWS_PATH_BYTES_MAX];
+        size_t at = columns->count;
+        if (at == CSV_FIELDS_MAX ||
+            (path != NULL &&
+             (size_t)snprintf(name, sizeof name, "%s.%s", path, key) >= sizeof name)) {
+            continue;
+        }
+        columns->names[at] = path != NULL ? arena_string(&rows->arena, name) : key;
+        columns->fields[at] = json_rows_field(rows, value);
+        columns->numeric[at] = json_is_number(value);
+        columns->values[at] = value;
+        columns->count++;
+    }
+}
+
 static bool json_rows_tell(struct json_rows *rows, uint64_t line, json_t *object,
                            struct slice text)
 {
-    const char *names[CSV_FIELDS_MAX], *fields[CSV_FIELDS_MAX];
-    struct csv_row row = {
-        .line = line, .names = names, .fields = fields, .text = (const char *)text.data};
-    const char *key;
-    json_t *value;
+    struct json_columns columns;
+    struct csv_row row = {.line = line,
+                          .names = columns.names,
+                          .fields = columns.fields,
+                          .numeric = columns.numeric,
+                          .text = (const char *)text.data};
     bool go_on;
     if (json_object_size(object) > CSV_FIELDS_MAX) {
         return rows->callbacks.bad(rows->callbacks.context, line,
                                    "more than 1024 members", text);
     }
-    json_object_foreach(object, key, value)
-    {
-        names[row.count] = key;
-        fields[row.count++] = json_rows_field(rows, value);
+    columns.count = 0;
+    json_rows_members(rows, object, NULL, &columns);
+    for (size_t i = 0; i < columns.count; i++) {
+        if (json_is_object(columns.values[i])) {
+            json_rows_members(rows, columns.values[i], columns.names[i], &columns);
+        }
     }
+    row.count = columns.count;
+    row.nested_count = columns.count - json_object_size(object);
     go_on = rows->callbacks.row(rows->callbacks.context, &row);
     arena_reset(&rows->arena);
     return go_on;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * JSON objects as rows: the keys are the column names. Strings become fields as they are,
- * null an empty field, and other values their JSON text. A broken object costs itself alone.
+ * null an empty field, and other values their JSON text. The members of an inner object are
+ * further columns, named by their dotted path. A broken object costs itself alone.
  */
 #ifndef SOUK_CLIENT_CLI_JSON_ROWS_H
 #define SOUK_CLIENT_CLI_JSON_ROWS_H

@@ -105,6 +105,8 @@ static bool table_json_row(void *context, const struct csv_row *source)
                             .names = source->names,
                             .cells = table->cells,
                             .count = source->count,
+                            .nested_count = source->nested_count,
+                            .numeric = source->numeric,
                             .text = source->text,
                             .raw = &source->text,
                             .raw_count = 1};

@@ -110,13 +110,33 @@ static bool identity_is_event(const struct souk_import_row *record)
            record->kind == SOUK_IMPORT_ATTRIBUTED_EVENT;
 }
 
+static bool identity_is_sku(const struct souk_import_row *record)
+{
+    return record->kind == SOUK_IMPORT_SKU || record->kind == SOUK_IMPORT_TRACKED_SKU ||
+           record->kind == SOUK_IMPORT_UNTRACKED_SKU ||
+           record->kind == SOUK_IMPORT_SKU_BY_LOT ||
+           record->kind == SOUK_IMPORT_SKU_BY_SERIAL;
+}
+
 static bool identity_has_gtin(const struct souk_import_row *record)
 {
-    return (record->kind == SOUK_IMPORT_SKU || record->kind == SOUK_IMPORT_TRACKED_SKU ||
-            record->kind == SOUK_IMPORT_UNTRACKED_SKU ||
-            record->kind == SOUK_IMPORT_SKU_BY_LOT ||
-            record->kind == SOUK_IMPORT_SKU_BY_SERIAL) &&
-           record->record.sku.gtin_count == 1;
+    return identity_is_sku(record) && record->record.sku.gtin_count == 1;
+}
+
+/* Notes whether the rows of a code that have a name are all the same article. */
+static void identity_compare_sku(struct repeat *entry, const struct souk_sku *sku)
+{
+    uint64_t article = identity_text(identity_text(0, sku->name), sku->product_id);
+    for (size_t i = 0; i < sku->option_count; i++) {
+        article += identity_text(0, sku->options[i].text);
+    }
+    entry->count++;
+    if (sku->name != NULL) {
+        if (entry->value != 0 && entry->value != (article | 1)) {
+            entry->differs = true;
+        }
+        entry->value = article | 1;
+    }
 }
 
 bool import_identity_note(struct import_identity *identity,
@@ -162,6 +182,8 @@ void import_identity_count(struct import_identity *identity,
             record->record.stock.incoming != 0) {
             entry->differs = true;
         }
+    } else if (entry != NULL && identity_is_sku(record)) {
+        identity_compare_sku(entry, &record->record.sku);
     } else if (entry != NULL) {
         identity_compare(entry, identity_is_event(record)
                                     ? identity_content(&record->record.event)
@@ -270,6 +292,13 @@ enum import_lane import_identity_settle(struct import_identity *identity, struct
         identity_settle_event(identity, row, entry, &record->record.event);
     } else if (entry != NULL && record->kind == SOUK_IMPORT_STOCK) {
         identity_settle_level(identity, row, entry, &record->record.stock);
+    } else if (entry != NULL && entry->differs && identity_is_sku(record) &&
+               identity->repeated != IMPORT_REPEATED_LAST) {
+        (void)row_bad(
+            row, "sku_id",
+            "'%.64s' is on %u rows that differ in name, product or options; give "
+            "each its own code, or pass --repeated last",
+            record->record.sku.sku_id, (unsigned)entry->count);
     } else if (entry != NULL) {
         if (entry->seen > 1) {
             row_warn(row, "has the id of an earlier row, and overwrites its values");

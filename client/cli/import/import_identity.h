@@ -5,7 +5,7 @@
  * An event without an id gets one from its content and from how many equal rows precede it,
  * so a file that has grown or was sorted again brings only its new rows. An id that different
  * events share, such as an order number, is extended in the same way. A stock level that a
- * file names twice has no single value. A file is read up to three times: every record is
+ * file names twice has no single value, nor has a code that it gives to two products. A file is read up to three times: every record is
  * noted, then counted if import_identity_counts, then settled.
  */
 #ifndef SOUK_CLIENT_CLI_IMPORT_IDENTITY_H
@@ -21,14 +21,16 @@ enum import_repeated {
     IMPORT_REPEATED_LAST,
 };
 
-/* Rows go to the server under one of four import ids. A shard remembers only the last line
+/* Rows go to the server under one of several import ids. A shard remembers only the last line
  * that it applied of each, so a row that release 0.1 rejected, or that a cluster rejected
  * before its upgrade was finalized, would look applied under the id of its neighbours. */
 enum import_lane {
     IMPORT_LANE_STRICT,
     IMPORT_LANE_TOLERATED,
     IMPORT_LANE_WIDE,
-    IMPORT_LANE_ORDERS, /* cancellations, and events with a hold_id */
+    IMPORT_LANE_ORDERS,  /* cancellations, and events with a hold_id */
+    IMPORT_LANE_REVISED, /* events that release 0.2 left out or may have merged */
+    IMPORT_LANE_REFUNDS, /* they share their line with a purchase */
     IMPORT_LANES,
 };
 

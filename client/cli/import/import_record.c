@@ -8,6 +8,7 @@
 
 #include "client/cli/core/output.h"
 #include "client/cli/core/text.h"
+#include "client/cli/import/import_catalog.h"
 #include "client/cli/import/import_value.h"
 #include "client/cli/reader/mapping.h"
 #include "shard/base/feature_level.h"
@@ -23,6 +24,7 @@ enum {
 #define MUST(name, synonyms) {name, SCHEMA_REQUIRED, synonyms}
 #define ALSO(name, synonyms) {name, SCHEMA_OPTIONAL, synonyms}
 #define MAY(name) {name, SCHEMA_OPTIONAL, NULL}
+#define UNIT ALSO("unit", "uom|unit_of_measure|einheit")
 
 /* Where other columns are attributes, only the id and the name have synonyms: any further one
  * would turn an attribute into a field. Stock has fields that only an export fills. */
@@ -45,27 +47,32 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION),
         MUST("on_hand", "quantity_on_hand|qty_on_hand|quantity|qty|stock|stock_quantity"), MAY("reference"),
         MAY("damaged"), MAY("quality_control"), MAY("incoming"), MAY("safety_stock"), MAY("backorder_limit"),
-        MAY("held"), MAY("committed"), MAY("available")}},
+        MAY("held"), MAY("committed"), MAY("available"), UNIT}},
     {.kind = "allotments", .fields = {
         MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION), MUST("channel", NULL),
         MUST("allotted", NULL), MAY("taken"), MAY("sold")}},
     {.kind = "deliveries", .fields = {
         MUST("reference", "purchase_order|po_number|po"), MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION),
         MUST("quantity", "qty"), MUST("expected_time", "expected|expected_date|eta"), MAY("received"),
-        MAY("transfer"), MAY("transfer_lot")}},
+        MAY("transfer"), MAY("transfer_lot"), UNIT}},
     {.kind = "lots", .fields = {
         MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION),
         {"lot", SCHEMA_EITHER, "lot_number|batch|batch_number"}, {"serial", SCHEMA_EITHER, "serial_number"},
         ALSO("expire_time", "expires|expiry|expiry_date|expiration_date"), ALSO("on_hand", "quantity|qty"),
-        MAY("damaged"), MAY("quality_control"), MAY("incoming")}},
-    {.kind = "customers", .attributes = true, .fields = {
+        MAY("damaged"), MAY("quality_control"), MAY("incoming"), UNIT}},
+    {.kind = "customers", .attributes = true, .personal = true, .fields = {
         MUST("customer_id", "user_id|id|email"), MAY("personalization_consent"), MAY("evidence_consent"),
         MAY("marketing_consent"), MAY("attributes"), MAY("souk_persona")}},
     {.kind = "events", .fields = {
         MUST("kind", "event_type|event|event_name|action|type"), MUST("sku_id", SCHEMA_SKU "|product_id"),
         {"customer_id", SCHEMA_EITHER, "user_id|customer|email"}, {"visitor_id", SCHEMA_EITHER, "anonymous_id|visitor"},
-        MAY("event_id"), ALSO("session_id", "session|user_session|order_id|order_number"), ALSO("quantity", "qty"),
-        ALSO("price", "unit_price"), MAY("currency"), ALSO("time", SCHEMA_TIME), MAY("detail"),
+        ALSO("event_id", "||message_id|insert_id"),
+        ALSO("session_id", "session|user_session|order_id|order_number||order_no|invoice_no|invoice_number|transaction_id"),
+        ALSO("quantity", "qty||units|quantity_ordered|qty_ordered|quantity_purchased|item_quantity|menge|anzahl|cantidad"),
+        ALSO("price", "unit_price||item_price|price_each|price_per_unit|einzelpreis"), ALSO("currency", "||currency_code"),
+        ALSO("time", SCHEMA_TIME "||order_date|purchase_date|invoice_date|transaction_date|event_date|event_timestamp|"
+                     "occurred_at|original_timestamp|ts"),
+        MAY("detail"),
         ALSO("location_id", "store_id"), MAY("answer_id"), MAY("profile_id"), MAY("hold_id")}},
 };
 /* clang-format on */
@@ -301,6 +308,12 @@ static bool import_catalog_row(struct import_rules *rules, struct row *row,
                                                  SOUK_SKU_RETIRED};
     struct souk_sku *sku = &out->record.sku;
     unsigned state = 0;
+    if (rules->feature_level < FEATURE_LEVEL_2 && row_has_column(row, "stock_tracking") &&
+        !mapping_feeds(row->mapping, "stock_tracking")) {
+        row_warn(row, "whether stock is counted is left out, until souk cluster finalize "
+                      "ends the upgrade");
+        row_set(row, "stock_tracking", NULL);
+    }
     if (!row_id(row, "sku_id", true, &sku->sku_id) ||
         !import_catalog_kind(row, &out->kind) ||
         !row_choice(row, "state", states, &state) || !row_text(row, "name", &sku->name) ||
@@ -316,7 +329,7 @@ static bool import_catalog_row(struct import_rules *rules, struct row *row,
     /* A row without a name updates a SKU, as in a price list. One that creates a nameless SKU
      * says its state, as an export does. */
     if (rules->changes || row_value(row, "name") != NULL ||
-        row_value(row, "state") != NULL) {
+        (row_value(row, "state") != NULL && !row->inferred_state)) {
         return true;
     }
     if (out->update_mask_count <= 1 ||
@@ -404,14 +417,14 @@ static bool import_location_id(const struct import_rules *rules, struct row *row
     return true;
 }
 
-static bool import_bucket(struct row *row, const char *field, bool *out_set,
-                          int64_t *out_units)
+static bool import_bucket(struct import_rules *rules, struct row *row, const char *field,
+                          bool *out_set, int64_t *out_units)
 {
     *out_set = row_value(row, field) != NULL;
-    return row_number(row, field, 0, out_units);
+    return import_quantity(rules, row, field, 0, out_units);
 }
 
-static bool import_on_hand(const struct import_rules *rules, struct row *row,
+static bool import_on_hand(struct import_rules *rules, struct row *row,
                            int64_t *out_units)
 {
     bool zero =
@@ -420,7 +433,7 @@ static bool import_on_hand(const struct import_rules *rules, struct row *row,
     if (row_value(row, "on_hand") == NULL) {
         return row_bad(row, "on_hand", "is missing");
     }
-    if (!row_number(row, "on_hand", INT64_MIN, out_units)) {
+    if (!import_quantity(rules, row, "on_hand", INT64_MIN, out_units)) {
         return false;
     }
     if (*out_units >= 0) {
@@ -448,13 +461,14 @@ static bool import_stock_row(struct import_rules *rules, struct row *row,
            import_location_id(rules, row, &stock->location_id) &&
            import_on_hand(rules, row, &stock->on_hand) &&
            row_text(row, "reference", &stock->reference) &&
-           import_bucket(row, "damaged", &stock->set_damaged, &stock->damaged) &&
-           import_bucket(row, "quality_control", &stock->set_quality_control,
+           import_bucket(rules, row, "damaged", &stock->set_damaged, &stock->damaged) &&
+           import_bucket(rules, row, "quality_control", &stock->set_quality_control,
                          &stock->quality_control) &&
-           import_bucket(row, "incoming", &stock->set_incoming, &stock->incoming) &&
-           import_bucket(row, "safety_stock", &stock->set_safety_stock,
+           import_bucket(rules, row, "incoming", &stock->set_incoming,
+                         &stock->incoming) &&
+           import_bucket(rules, row, "safety_stock", &stock->set_safety_stock,
                          &stock->safety_stock) &&
-           import_bucket(row, "backorder_limit", &stock->set_backorder_limit,
+           import_bucket(rules, row, "backorder_limit", &stock->set_backorder_limit,
                          &stock->backorder_limit);
 }
 
@@ -498,8 +512,8 @@ static bool import_delivery_row(struct import_rules *rules, struct row *row,
     return row_id(row, "sku_id", true, &record->sku_id) &&
            import_location_id(rules, row, &record->location_id) &&
            row_text(row, "reference", &record->reference) &&
-           row_number(row, "quantity", 1, &record->quantity) &&
-           row_number(row, "received", 0, &record->received) &&
+           import_quantity(rules, row, "quantity", 1, &record->quantity) &&
+           import_quantity(rules, row, "received", 0, &record->received) &&
            row_time(row, "expected_time", &record->expected_time_ms) &&
            row_flag(row, "transfer", &record->transfer) &&
            row_text(row, "transfer_lot", &record->transfer_lot);
@@ -521,10 +535,10 @@ static bool import_lot_row(struct import_rules *rules, struct row *row,
            row_text(row, "lot", &record->lot) &&
            row_text(row, "serial", &record->serial) &&
            row_time(row, "expire_time", &record->expire_time_ms) &&
-           row_number(row, "on_hand", 0, &record->on_hand) &&
-           row_number(row, "damaged", 0, &record->damaged) &&
-           row_number(row, "quality_control", 0, &record->quality_control) &&
-           row_number(row, "incoming", 0, &record->incoming);
+           import_quantity(rules, row, "on_hand", 0, &record->on_hand) &&
+           import_quantity(rules, row, "damaged", 0, &record->damaged) &&
+           import_quantity(rules, row, "quality_control", 0, &record->quality_control) &&
+           import_quantity(rules, row, "incoming", 0, &record->incoming);
 }
 
 /* --- Customers -------------------------------------------------------------------------- */
@@ -617,7 +631,7 @@ static bool import_event_row(struct import_rules *rules, struct row *row,
         "cart_add|add_to_cart|cart|product_added",
         "cart_remove|remove_from_cart|product_removed",
         "wishlist|add_to_wishlist|like|star|favorite|favourite|fav",
-        "purchase|purchased|buy|order|order_completed|transaction",
+        SCHEMA_PURCHASE,
         "return|refund",
         "rating|rate|review",
         "impression",
@@ -633,7 +647,7 @@ static bool import_event_row(struct import_rules *rules, struct row *row,
     if (row_value(row, "kind") == NULL) {
         return row_bad(row, "kind", "is missing");
     }
-    if (!row_choice(row, "kind", kinds, &kind) ||
+    if (!import_item(rules, row) || !row_choice(row, "kind", kinds, &kind) ||
         !row_time(row, "time", &event->occurred_time_ms) ||
         !row_id(row, "customer_id", false, &event->customer_id) ||
         (event->customer_id == NULL &&
@@ -654,12 +668,21 @@ static bool import_event_row(struct import_rules *rules, struct row *row,
     }
     import_label(row, "event_id", REQUEST_ID_BYTES_MAX, &event->event_id);
     import_label(row, "session_id", IDENTIFIER_BYTES_MAX, &event->session_id);
+    if (row->refund && event->event_id != NULL) {
+        char id[REQUEST_ID_BYTES_MAX + 1];
+        snprintf(id, sizeof id, "refund:%016" PRIx64,
+                 hash64(slice_from_string(event->event_id), 0));
+        event->event_id = arena_string(row->arena, id);
+    }
     if (event->customer_id != NULL && row_value(row, "visitor_id") != NULL) {
         row_warn(row, "both a customer and a visitor; the event is the customer's");
         row->tolerated = true;
     }
     return event->customer_id != NULL || event->visitor_id != NULL ||
-           row_bad(row, "customer_id", "is missing, and so is visitor_id");
+           row_bad(
+               row, "customer_id",
+               "is missing, and so is visitor_id; for guests, name a column with --map "
+               "visitor_id=COLUMN");
 }
 
 bool import_record_convert(struct import_rules *rules, struct row *row,

@@ -38,6 +38,10 @@ struct import_rules {
     /* The store's locations: "i" + id, and "n" + lower-case name or id, to their id. A name
      * that several have maps to null. May be NULL. */
     json_t *locations;
+    /* These two are filled by import_catalog.h, and may be NULL. */
+    json_t *units;     /* of the SKUs that have one: their id to [unit, exponent] */
+    json_t *items;     /* the names of order lines without a SKU, to its id or to null */
+    bool units_wanted; /* set when a row has named a unit */
 };
 
 /* "catalog"; it must be one. */

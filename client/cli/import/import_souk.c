@@ -9,6 +9,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "client/cli/import/import_catalog.h"
+#include "client/cli/import/import_former.h"
 #include "client/cli/import/import_identity.h"
 #include "client/cli/import/import_job.h"
 #include "client/cli/import/import_person.h"
@@ -19,7 +21,8 @@
 
 enum {
     IMPORT_SURVEYS_MAX = 3,
-    IMPORT_PART_BITS = 10, /* CSV_FIELDS_MAX locations in a line */
+    IMPORT_PART_BITS = 10,      /* CSV_FIELDS_MAX locations in a line */
+    IMPORT_UNIT_PAGES_MAX = 10, /* of the catalogue, read only to warn of weighed goods */
 };
 
 /* Options that change what any row means, and those that concern only tolerated rows. */
@@ -39,6 +42,10 @@ struct import {
     struct file_reader *reader;
     struct import_rules rules;
     struct import_identity identity;
+    struct import_former former; /* of the row at hand */
+    struct import_stored stored;
+    bool asks;        /* some row is IMPORT_FORMER_ASKED */
+    uint64_t matched; /* order lines that were found by their name */
     bool dry_run;
     struct preview preview;
     enum import_phase phase;
@@ -53,9 +60,79 @@ struct import {
 
 /* --- Rows ------------------------------------------------------------------------------- */
 
+/* The readings that the row's identity depends on; how many. */
+static size_t import_readings(const struct import *import,
+                              const struct souk_import_row *record,
+                              const struct souk_import_row *out[2])
+{
+    out[0] = import->former.use == IMPORT_FORMER_ID ? &import->former.record : record;
+    out[1] = &import->former.record;
+    return import->former.use == IMPORT_FORMER_ASKED ? 2 : 1;
+}
+
+static enum import_lane import_lane_of(const struct import *import, const struct row *row,
+                                       enum import_lane lane)
+{
+    if (row->refund) {
+        return IMPORT_LANE_REFUNDS;
+    }
+    return import->former.use == IMPORT_FORMER_NONE ||
+                   import->former.use == IMPORT_FORMER_ASKED
+               ? IMPORT_LANE_REVISED
+               : lane;
+}
+
+static enum import_lane import_settle(struct import *import, struct row *row,
+                                      struct souk_import_row *record)
+{
+    struct import_former *former = &import->former;
+    struct souk_event *event = &record->record.event,
+                      *earlier = &former->record.record.event;
+    enum import_lane lane = import_identity_lane(row);
+    if (former->use == IMPORT_FORMER_ID || former->use == IMPORT_FORMER_ASKED) {
+        former->row.warnings =
+            former->use == IMPORT_FORMER_ID &&
+                    earlier->occurred_time_ms == event->occurred_time_ms
+                ? row->warnings
+                : NULL;
+        (void)import_identity_settle(&import->identity, &former->row, &former->record);
+    }
+    if (former->use == IMPORT_FORMER_ID) {
+        event->event_id = earlier->event_id;
+        return lane;
+    }
+    lane = import_identity_settle(&import->identity, row, record);
+    if (former->use == IMPORT_FORMER_ASKED &&
+        import_stored_has(&import->stored, earlier)) {
+        if (!import_same_actor(event, earlier)) {
+            row_warn(row,
+                     "an earlier release imported this event for a customer such as "
+                     "NULL; to move it, erase that customer and import the file again");
+        }
+        *event = *earlier;
+    }
+    return import_lane_of(import, row, lane);
+}
+
+static bool import_count_row(struct import *import, const struct souk_import_row *record)
+{
+    const struct souk_import_row *readings[2];
+    struct cli *cli = import->job->cli;
+    for (size_t i = import_readings(import, record, readings); i-- > 0;) {
+        import_identity_count(&import->identity, readings[i]);
+    }
+    return import->former.use != IMPORT_FORMER_ASKED || import->dry_run ||
+           import_stored_fetch(&import->stored, cli->client,
+                               &import->former.record.record.event,
+                               !import_same_actor(&record->record.event,
+                                                  &import->former.record.record.event),
+                               &cli->error);
+}
+
 static bool import_survey_row(struct import *import, const struct row *row,
                               const struct souk_import_row *record)
 {
+    const struct souk_import_row *readings[2];
     import->rows += row->skip == NULL;
     if (row->ambiguous && import->refusal[0] == '\0') {
         snprintf(import->refusal, sizeof import->refusal,
@@ -64,12 +141,17 @@ static bool import_survey_row(struct import *import, const struct row *row,
     if (record == NULL) {
         return true;
     }
-    import->lanes |= 1U << import_identity_lane(row);
+    import->lanes |= 1U << import_lane_of(import, row, import_identity_lane(row));
+    import->matched += row->item_name != NULL;
+    import->asks = import->asks || import->former.use == IMPORT_FORMER_ASKED;
     import->vendor = import->vendor || row->mapping->vendor != NULL;
-    if (!import_identity_note(&import->identity, record)) {
-        snprintf(import->refusal, sizeof import->refusal,
-                 "more than %d different rows are repeated; split the file", REPEATS_MAX);
-        return false;
+    for (size_t i = import_readings(import, record, readings); i-- > 0;) {
+        if (!import_identity_note(&import->identity, readings[i])) {
+            snprintf(import->refusal, sizeof import->refusal,
+                     "more than %d different rows are repeated; split the file",
+                     REPEATS_MAX);
+            return false;
+        }
     }
     return true;
 }
@@ -81,7 +163,7 @@ static uint32_t import_complete_event(struct souk_import_row *record,
     const struct souk_import_full_event *full = &record->record.full_event;
     record->kind = SOUK_IMPORT_FULL_EVENT;
     if (full->hold_id != NULL || full->event.kind == SOUK_EVENT_CANCEL) {
-        *lane = IMPORT_LANE_ORDERS;
+        *lane = *lane == IMPORT_LANE_REFUNDS ? *lane : IMPORT_LANE_ORDERS;
         return FEATURE_LEVEL_3;
     }
     return full->profile_id != NULL ? FEATURE_LEVEL_2 : 0;
@@ -91,9 +173,8 @@ static bool import_send_row(struct import *import, struct row *row,
                             struct souk_import_row *record)
 {
     struct import_job *job = import->job;
-    enum import_lane lane = record != NULL
-                                ? import_identity_settle(&import->identity, row, record)
-                                : IMPORT_LANE_STRICT;
+    enum import_lane lane =
+        record != NULL ? import_settle(import, row, record) : IMPORT_LANE_STRICT;
     const char *reason = "INVALID";
     if (record != NULL && import->rules.kind == IMPORT_EVENTS && !row->bad &&
         import_complete_event(record, &lane) > import->rules.feature_level) {
@@ -103,7 +184,7 @@ static bool import_send_row(struct import *import, struct row *row,
                       "upgrade; run souk cluster "
                       "finalize, then import the rejected rows");
     }
-    if (lane == IMPORT_LANE_WIDE && !row->bad &&
+    if ((lane == IMPORT_LANE_WIDE || (record != NULL && row->wide)) && !row->bad &&
         import->rules.feature_level < FEATURE_LEVEL_2) {
         reason = status_name(STATUS_UPGRADE_PENDING);
         (void)row_bad(
@@ -169,6 +250,11 @@ static bool import_row(void *context, struct row *row)
                 import_event_ids(row, &converted))) {
         record = &converted;
     }
+    import->former.use = IMPORT_FORMER_SAME;
+    if (record != NULL && import->rules.kind == IMPORT_EVENTS) {
+        import_former_read(import->reader, &import->rules, &record->record.event,
+                           &import->former);
+    }
     count = row->bad ? 0 : count;
     import->personas += import->phase == IMPORT_SURVEY ? count : 0;
     if (import->phase == IMPORT_SEND_PERSONAS) {
@@ -177,8 +263,9 @@ static bool import_row(void *context, struct row *row)
     if (import->phase == IMPORT_SEND) {
         return import_send_row(import, row, record);
     }
-    if (import->phase == IMPORT_COUNT && record != NULL) {
-        import_identity_count(&import->identity, record);
+    if (import->phase == IMPORT_COUNT && record != NULL &&
+        !import_count_row(import, record)) {
+        return false;
     }
     return (import->phase != IMPORT_SURVEY || import_survey_row(import, row, record)) &&
            import_job_drop(import->job);
@@ -240,7 +327,7 @@ static enum command_exit import_survey(struct import *import)
         repeats_close(&import->identity.repeats);
         repeats_init(&import->identity.repeats,
                      stat(job->path, &file) == 0 ? (uint64_t)file.st_size : 0);
-        import->personas = import->rows = import->lanes = 0;
+        import->matched = import->personas = import->rows = import->lanes = 0;
         import->refusal[0] = '\0';
         result = import_pass(import, IMPORT_SURVEY);
     } while (result == COMMAND_OK && file_reader_learnt(import->reader) &&
@@ -257,9 +344,6 @@ static enum command_exit import_survey(struct import *import)
         return cli_problem(job->cli, "%s: these are the columns of souk import %s",
                            job->path, kind);
     }
-    if (import->refusal[0] != '\0' && !import->dry_run) {
-        return cli_problem(job->cli, "%s: %s", job->path, import->refusal);
-    }
     job->line_shift = import->reader->mapping.location_count > 0 ? IMPORT_PART_BITS : 0;
     return COMMAND_OK;
 }
@@ -273,6 +357,10 @@ static uint64_t import_variant(const struct import *import)
         return hash;
     }
     hash = reader_options_hash(cli, import_options_of_tolerated, hash + import->lane);
+    if (import->lane == IMPORT_LANE_REVISED || import->lane == IMPORT_LANE_REFUNDS) {
+        /* What these rows become depends on the store. Their ids keep them from counting twice. */
+        hash += hash_mix(import->stored.strays) + import->matched;
+    }
     return import->rules.currency_wanted
                ? hash64(slice_from_string(import->rules.currency), hash)
                : hash;
@@ -332,7 +420,7 @@ static enum command_exit import_unanswered(struct import *import)
         return cli_failed(import->job->cli);
     }
     warnings_add(&import->job->warnings, 0,
-                 "no server responded, so its locations and currency are not known");
+                 "no server responded, so its locations and catalogue are not known");
     souk_error_clear(&import->job->cli->error);
     return COMMAND_OK;
 }
@@ -394,6 +482,64 @@ static enum command_exit import_find_currency(struct import *import)
     return COMMAND_OK;
 }
 
+static enum command_exit import_find_skus(struct import *import)
+{
+    struct cli *cli = import->job->cli;
+    struct souk_sku_list_reply *reply = NULL, *before;
+    bool all = import->rules.units_wanted || import->rules.items != NULL;
+    unsigned pages = 0;
+    do {
+        const struct souk_sku_list_request request = {
+            .page_size = CLI_PAGE_ROWS,
+            .page_token = reply != NULL ? reply->next_page_token : NULL};
+        before = reply;
+        enum souk_code code =
+            souk_sku_list(cli->client, &request, NULL, &reply, &cli->error);
+        souk_reply_free(before);
+        if (code != SOUK_OK) {
+            return import_unanswered(import);
+        }
+        for (size_t i = 0; i < reply->sku_count; i++) {
+            import_catalog_note(&import->rules, &reply->skus[i]);
+        }
+    } while (reply->next_page_token[0] != '\0' &&
+             (all || ++pages < IMPORT_UNIT_PAGES_MAX));
+    souk_reply_free(reply);
+    return COMMAND_OK;
+}
+
+/* Surveys the file, and again if the store knows something that changes what its rows mean. */
+static enum command_exit import_understand(struct import *import)
+{
+    struct import_rules *rules = &import->rules;
+    enum command_exit result = import_survey(import);
+    bool again = false;
+    if (result == COMMAND_OK && rules->currency_wanted) {
+        result = import_find_currency(import);
+        again = row_has_no_cents(rules->currency);
+    }
+    if (result == COMMAND_OK &&
+        (rules->items != NULL ||
+         (rules->kind != IMPORT_CATALOG &&
+          schema_find(import_schema(rules->kind), "unit") >= 0))) {
+        result = import_find_skus(import);
+        again = again || rules->items != NULL ||
+                (rules->units_wanted && rules->units != NULL);
+    }
+    if (result == COMMAND_OK && again) {
+        result = import_survey(import);
+    }
+    if (result == COMMAND_OK && import->refusal[0] != '\0' && !import->dry_run) {
+        return cli_problem(import->job->cli, "%s: %s", import->job->path,
+                           import->refusal);
+    }
+    if (result == COMMAND_OK &&
+        (import->asks || import_identity_counts(&import->identity))) {
+        result = import_pass(import, IMPORT_COUNT);
+    }
+    return result;
+}
+
 /* --- The command ------------------------------------------------------------------------ */
 
 /* `words` end with NULL; *out becomes `first` plus the place of the one given. */
@@ -424,13 +570,7 @@ static enum command_exit import_run(struct import *import, const char *kind)
         result = import_find_locations(import);
     }
     if (result == COMMAND_OK) {
-        result = import_survey(import);
-    }
-    if (result == COMMAND_OK && import->rules.currency_wanted) {
-        result = import_find_currency(import);
-    }
-    if (result == COMMAND_OK && import_identity_counts(&import->identity)) {
-        result = import_pass(import, IMPORT_COUNT);
+        result = import_understand(import);
     }
     if (result != COMMAND_OK) {
         return result;
@@ -475,6 +615,9 @@ enum command_exit import_souk(struct import_job *job, const char *kind)
     }
     preview_close(&import.preview);
     repeats_close(&import.identity.repeats);
+    hash_table_close(&import.stored.keys);
     json_decref(import.rules.locations);
+    json_decref(import.rules.units);
+    json_decref(import.rules.items);
     return result;
 }

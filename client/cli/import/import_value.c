@@ -7,6 +7,7 @@
 
 #include "client/cli/core/text.h"
 #include "client/cli/reader/mapping.h"
+#include "client/cli/reader/secrets.h"
 
 enum {
     IMPORT_LIST_MAX = 64, /* ids in one field */
@@ -74,14 +75,15 @@ bool import_price(struct import_rules *rules, struct row *row, const char *field
     if (row_value(row, field) == NULL) {
         return true;
     }
-    if (!row_amount(row, field, out_price)) {
+    bool known = named != NULL && import_currency(row, named, currency);
+    if (!row_price(row, field, known ? currency : rules->currency, out_price)) {
         return false;
     }
     if (named == NULL) {
         return out_price->currency[0] != '\0' ||
                import_assume_currency(rules, row, currency_field, out_price->currency);
     }
-    if (!import_currency(row, named, currency)) {
+    if (!known) {
         return row_unwanted(row, currency_field, "a code of three letters, such as EUR");
     }
     if (out_price->currency[0] != '\0' && strcmp(out_price->currency, currency) != 0) {
@@ -282,6 +284,13 @@ static bool import_typed(struct row *row, const char *field, struct row_pair *pa
     size_t count = 0;
     json_object_foreach(object, name, value)
     {
+        if (row->schema->personal &&
+            (secrets_name(slice_from_string(name)) ||
+             (json_is_string(value) && secrets_value(json_string_value(value))))) {
+            row_warn(row,
+                     "an attribute is a password, a token or a key, and is not stored");
+            continue;
+        }
         good = good && import_attribute(row, name, value, &all[count++]);
     }
     json_decref(object);

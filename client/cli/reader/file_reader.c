@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/cli/formats/source.h"
+#include "client/cli/reader/inference.h"
 #include "shard/base/hash.h"
 #include "shard/base/memory.h"
 
@@ -50,15 +51,14 @@ static bool reader_bind_headless(struct file_reader *reader, const struct table_
         names[count] = schema->fields[count].name;
     }
     return row->count == count && strpbrk(row->cells[count - 1], "0123456789") != NULL &&
-           mapping_bind(&reader->mapping, names, count, false, NULL) == MAPPING_BOUND;
+           mapping_bind(&reader->mapping, names, count, false) == MAPPING_BOUND;
 }
 
 static enum table_verdict reader_header(void *context, const struct table_row *row)
 {
     struct file_reader *reader = context;
     struct mapping *mapping = &reader->mapping;
-    enum mapping_result result =
-        mapping_bind(mapping, row->cells, row->count, false, reader->pass.warnings);
+    enum mapping_result result = mapping_bind(mapping, row->cells, row->count, false);
     bool first = reader->problem[0] == '\0';
     if (result == MAPPING_BOUND) {
         reader->bound = true;
@@ -91,14 +91,16 @@ static enum table_verdict reader_header(void *context, const struct table_row *r
 /* A JSON row names its own columns; consecutive rows mostly name the same. */
 static bool reader_bind_json(struct file_reader *reader, const struct table_row *source)
 {
-    uint64_t hash = 1;
+    uint64_t hash = 1 + source->nested_count;
     for (size_t i = 0; i < source->count; i++) {
         hash = hash64(slice_from_string(source->names[i]), hash);
     }
     reader->mapping.names = source->names;
     if (hash != reader->names_hash) {
-        bool bound = mapping_bind(&reader->mapping, source->names, source->count, true,
-                                  reader->pass.warnings) == MAPPING_BOUND;
+        reader->mapping.nested_count = source->nested_count;
+        reader->reported = false;
+        bool bound = mapping_bind(&reader->mapping, source->names, source->count, true) ==
+                     MAPPING_BOUND;
         reader->names_hash = bound ? hash : 0;
     }
     return reader->names_hash != 0;
@@ -113,14 +115,107 @@ static void reader_start_row(struct file_reader *reader, struct table_row *sourc
     row->source = source;
     row->line = source->line;
     row->part = part;
-    row->skip = NULL;
-    row->bad = row->wide = row->ambiguous = false;
+    row->skip = row->item_name = NULL;
+    row->bad = row->wide = row->ambiguous = row->nulled = row->inferred_state = false;
+    row->refunded = row->refund = row->revised = row->regrouped = false;
     row->tolerated = source->tolerated;
     row->message[0] = '\0';
     row->attribute_count = row->option_count = 0;
     if (reader->scratch.used_bytes > 0) {
         arena_reset(&reader->scratch);
     }
+}
+
+static void reader_fill(struct file_reader *reader, struct row *row)
+{
+    const struct mapping *mapping = &reader->mapping;
+    mapping_fill(mapping, row);
+    if (mapping->vendor != NULL) {
+        row->tolerated = true;
+        if (mapping->vendor->adjust != NULL) {
+            mapping->vendor->adjust(&reader->parents, row);
+        }
+    }
+    mapping_override(mapping, row);
+}
+
+void file_reader_former(struct file_reader *reader, struct notation *notation,
+                        struct row *out)
+{
+    *notation = reader->notation;
+    *out = reader->row;
+    if (out->regrouped) {
+        notation->stated &= ~(unsigned)NOTATION_COMMA;
+        notation->seen &= ~(unsigned)NOTATION_COMMA;
+    }
+    out->notation = notation;
+    out->warnings = NULL;
+    out->former = true;
+    reader_fill(reader, out);
+}
+
+static void reader_report(struct file_reader *reader, struct row *row)
+{
+    const struct mapping *mapping = &reader->mapping;
+    if (row->warnings == NULL) {
+        return;
+    }
+    if (!reader->reported) {
+        reader->reported = true;
+        mapping_warn(mapping, row->warnings);
+    }
+    for (size_t i = 0; mapping->unnamed && i < mapping->count; i++) {
+        if (mapping->names[i][0] == '\0' && mapping->uses[i] == NULL &&
+            row->source->cells[i][strspn(row->source->cells[i], " \x1a")] != '\0') {
+            row_warn(row, "a value in a column without a name is ignored");
+            break;
+        }
+    }
+}
+
+/* A row ends at its first ambiguous number, but the others may be what settles it. */
+static void reader_notice(struct row *row)
+{
+    const char *fields = "price|cost|quantity|on_hand|damaged|quality_control|incoming|"
+                         "safety_stock|received";
+    for (struct slice field; schema_next(&fields, '|', &field);) {
+        const char *text = row_value(row, row_trim(row->scratch, field));
+        struct souk_money amount = {.units = 0};
+        if (text != NULL) {
+            (void)row_notation(row, text, false, &amount);
+        }
+    }
+}
+
+/* A row, and after a purchase that was refunded also its return. */
+static bool reader_part(struct file_reader *reader, struct row *row)
+{
+    inference_time(&reader->mapping, row);
+    reader_report(reader, row);
+    reader_fill(reader, row);
+    inference_apply(&reader->mapping, row);
+    vendor_check_language(&reader->mapping, row);
+    if (row->nulled) {
+        row_warn(row,
+                 "a word for no value, such as NULL or \\N, is read as a blank cell; "
+                 "--replace FIELD:NULL=NULL keeps one");
+    }
+    if (!reader->pass.row(reader->pass.context, row)) {
+        return false;
+    }
+    if (row->ambiguous) {
+        reader_notice(row);
+    }
+    if (!row->refunded || row->bad || row->skip != NULL) {
+        return true;
+    }
+    row_warn(row, "refunded, and imported as a purchase and a return at the same time");
+    row->refund = true;
+    row->warnings = NULL;
+    row_set(row, "kind", "return");
+    bool go_on = reader->pass.row(reader->pass.context, row);
+    row->warnings = reader->pass.warnings;
+    return go_on;
 }
 
 static bool reader_data(struct file_reader *reader, struct table_row *source)
@@ -140,15 +235,7 @@ static bool reader_data(struct file_reader *reader, struct table_row *source)
     for (unsigned part = 0; go_on && (part == 0 || part < mapping->location_count);
          part++) {
         reader_start_row(reader, source, part);
-        mapping_fill(mapping, row);
-        if (mapping->vendor != NULL) {
-            row->tolerated = true;
-            if (mapping->vendor->adjust != NULL) {
-                mapping->vendor->adjust(&reader->parents, row);
-            }
-        }
-        mapping_override(mapping, row);
-        go_on = reader->pass.row(reader->pass.context, row);
+        go_on = reader_part(reader, row);
     }
     return go_on;
 }
@@ -185,7 +272,7 @@ void file_reader_begin(struct file_reader *reader, const struct reader_pass *pas
     reader->pass = *pass;
     reader->parents_before = reader->parents.map.count;
     reader->names_hash = 0;
-    reader->bound = reader->refused = false;
+    reader->bound = reader->reported = reader->refused = false;
     reader->best = 0;
     reader->problem[0] = '\0';
     reader->row = (struct row){.schema = reader->mapping.schema,

@@ -39,6 +39,7 @@ struct file_reader {
     struct table *table;
     uint64_t names_hash; /* of the JSON row that `mapping` is bound to; 0: none */
     bool bound;
+    bool reported; /* the uses of its columns */
     bool refused;
     unsigned best; /* the most columns recognised in a line that was no header */
     char problem[ROW_MESSAGE_BYTES + 32];
@@ -60,6 +61,10 @@ MUST_USE enum status file_reader_end(struct file_reader *reader, struct problem 
 MUST_USE enum status file_reader_read(struct file_reader *reader, const char *path,
                                       const struct reader_pass *pass, char *out_digest,
                                       struct problem *problem);
+/* In a pass's callback: the row at hand as release 0.2 read it, which warns of nothing.
+ * `notation` is room for its notation. */
+void file_reader_former(struct file_reader *reader, struct notation *notation,
+                        struct row *out);
 /* After a pass: whether another one could read some rows better. */
 bool file_reader_learnt(struct file_reader *reader);
 /* Whether the file has had neither a header nor JSON. */

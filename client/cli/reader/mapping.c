@@ -4,14 +4,17 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "client/cli/core/text.h"
+#include "client/cli/reader/inference.h"
+#include "client/cli/reader/secrets.h"
 #include "client/cli/reader/vendor.h"
 #include "shard/base/identifier.h"
 
-static const char mapping_attribute[] = "attribute";
-static const char mapping_ignored[] = "ignored";
+const char mapping_attribute[] = "attribute";
+const char mapping_ignored[] = "ignored";
+const char mapping_secret[] = "secret, not stored";
+const char mapping_member[] = "member";
 static const char mapping_prefix[] = "attributes.";
 
 static enum mapping_result mapping_fail(struct mapping *mapping,
@@ -36,13 +39,70 @@ static enum mapping_result mapping_twice(struct mapping *mapping, const char *na
                         shown);
 }
 
+enum mapping_among {
+    MAPPING_ALL,
+    MAPPING_UNUSED, /* these three have no use yet */
+    MAPPING_PLAIN,  /* nor members */
+    MAPPING_NESTED,
+};
+
+static bool mapping_is_member(const struct mapping *mapping, size_t column, size_t object)
+{
+    size_t size = strlen(mapping->names[object]);
+    return strncmp(mapping->names[column], mapping->names[object], size) == 0 &&
+           mapping->names[column][size] == '.';
+}
+
+static bool mapping_has_members(const struct mapping *mapping, size_t column)
+{
+    for (size_t i = mapping->count - mapping->nested_count; i < mapping->count; i++) {
+        if (mapping_is_member(mapping, i, column)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* "sku" of "properties.sku": the name without the objects that only wrap a row's fields. */
+static const char *mapping_unwrapped(const char *name)
+{
+    static const char wrappers[] =
+        "properties|event_properties|event_params|params|data|payload|traits|ecommerce|"
+        "event|fields|product|item";
+    for (const char *dot; (dot = strchr(name, '.')) != NULL; name = dot + 1) {
+        char object[MAPPING_ALIAS_BYTES];
+        snprintf(object, sizeof object, "%.*s", (int)(dot - name), name);
+        if (!schema_listed(wrappers, object)) {
+            break;
+        }
+    }
+    return name;
+}
+
+static bool mapping_matches(const struct mapping *mapping, size_t i, struct slice name,
+                            enum mapping_among among)
+{
+    bool nested = i >= mapping->count - mapping->nested_count;
+    if (among == MAPPING_ALL
+            ? mapping->uses[i] == mapping_ignored
+            : mapping->uses[i] != NULL || nested != (among == MAPPING_NESTED)) {
+        return false;
+    }
+    return (schema_same_name(name, mapping->names[i]) ||
+            (mapping->aliases[i][0] != '\0' &&
+             schema_same_name(name, mapping->aliases[i])) ||
+            (among == MAPPING_NESTED &&
+             schema_same_name(name, mapping_unwrapped(mapping->names[i])))) &&
+           (among < MAPPING_PLAIN || !mapping_has_members(mapping, i));
+}
+
 /* A column spelled exactly so comes before one that only matches. */
-static int mapping_find(const struct mapping *mapping, struct slice name, bool unused)
+static int mapping_find(const struct mapping *mapping, struct slice name,
+                        enum mapping_among among)
 {
     int found = -1;
-    for (size_t i = 0; i < mapping->count; i++) {
-        if (mapping->uses[i] == mapping_ignored || (unused && mapping->uses[i] != NULL) ||
-            !schema_same_name(name, mapping->names[i])) {
+    for (size_t i = 0; name.size > 0 && i < mapping->count; i++) {
+        if (!mapping_matches(mapping, i, name, among)) {
             continue;
         }
         if (slice_equal(name, slice_from_string(mapping->names[i]))) {
@@ -57,7 +117,7 @@ int mapping_column(const struct mapping *mapping, const char *list)
 {
     int column = -1;
     for (struct slice name; column < 0 && schema_next(&list, '|', &name);) {
-        column = mapping_find(mapping, name, false);
+        column = mapping_find(mapping, name, MAPPING_ALL);
     }
     return column;
 }
@@ -65,6 +125,12 @@ int mapping_column(const struct mapping *mapping, const char *list)
 static bool mapping_fed(const struct mapping_source *source)
 {
     return source->column_count > 0 || source->constant != NULL;
+}
+
+bool mapping_feeds(const struct mapping *mapping, const char *field)
+{
+    int index = schema_find(mapping->schema, field);
+    return index >= 0 && mapping_fed(&mapping->fields[index]);
 }
 
 /* The source of a field or an attribute; NULL if there is no room for another attribute. */
@@ -94,6 +160,8 @@ static void mapping_feed(struct mapping *mapping, struct mapping_source *source,
 {
     if (source->column_count < MAPPING_CHOICES_MAX) {
         source->columns[source->column_count++] = column;
+        source->revised =
+            source->revised || (size_t)column >= mapping->count - mapping->nested_count;
         mapping->recognised += mapping->uses[column] == NULL;
         mapping->uses[column] =
             mapping->uses[column] != NULL ? mapping->uses[column] : use;
@@ -118,7 +186,7 @@ static bool mapping_apply(struct mapping *mapping, const struct mapping_rule *ru
         return true;
     }
     for (struct slice name; schema_next(&list, '|', &name);) {
-        int column = mapping_find(mapping, name, false);
+        int column = mapping_find(mapping, name, MAPPING_ALL);
         if (column >= 0) {
             mapping_feed(mapping, source, column, rule->field);
         }
@@ -131,7 +199,8 @@ static bool mapping_mark(struct mapping *mapping, const char *list, const char *
 {
     bool found = false;
     for (size_t i = 0; i < mapping->count; i++) {
-        if (mapping->uses[i] == NULL && schema_listed(list, mapping->names[i])) {
+        if (mapping->uses[i] == NULL && (schema_listed(list, mapping->names[i]) ||
+                                         schema_listed(list, mapping->aliases[i]))) {
             mapping->uses[i] = use;
             found = true;
         }
@@ -161,6 +230,9 @@ static void mapping_by_vendor(struct mapping *mapping)
         (void)mapping_apply(mapping, rule);
     }
     (void)mapping_mark(mapping, vendor->consulted, "consulted");
+    if (vendor->consult != NULL) {
+        vendor->consult(mapping);
+    }
     if (vendor->not_locations == NULL) {
         return;
     }
@@ -173,35 +245,105 @@ static void mapping_by_vendor(struct mapping *mapping)
     }
 }
 
+/* A vendor's default gives way to a column. */
+static bool mapping_open(const struct mapping_source *source)
+{
+    return source->column_count == 0 && (source->constant == NULL || source->assumed);
+}
+
+static void mapping_feed_field(struct mapping *mapping, size_t field, int column,
+                               bool revised)
+{
+    struct mapping_source *source = &mapping->fields[field];
+    source->revised = revised || mapping->vendor != NULL;
+    source->assumed = false;
+    mapping_feed(mapping, source, column, mapping->schema->fields[field].name);
+}
+
 static enum mapping_result mapping_by_names(struct mapping *mapping)
 {
     const struct schema_field *fields = mapping->schema->fields;
     for (size_t i = 0; fields[i].name != NULL; i++) {
         struct slice name = slice_from_string(fields[i].name);
-        int column =
-            mapping_fed(&mapping->fields[i]) ? -1 : mapping_find(mapping, name, true);
+        int column = mapping_open(&mapping->fields[i])
+                         ? mapping_find(mapping, name, MAPPING_UNUSED)
+                         : -1;
         int other;
         if (column < 0) {
             continue;
         }
-        mapping_feed(mapping, &mapping->fields[i], column, fields[i].name);
-        other = mapping_find(mapping, name, true);
+        mapping_feed_field(mapping, i, column, false);
+        other = mapping_find(mapping, name, MAPPING_UNUSED);
         if (other >= 0 && (strcmp(mapping->names[column], fields[i].name) != 0 ||
                            strcmp(mapping->names[other], fields[i].name) == 0)) {
             return mapping_twice(mapping, fields[i].name);
         }
     }
-    for (size_t i = 0; fields[i].name != NULL; i++) {
-        const char *list = fields[i].synonyms;
-        for (struct slice name;
-             !mapping_fed(&mapping->fields[i]) && schema_next(&list, '|', &name);) {
-            int column = mapping_find(mapping, name, true);
-            if (column >= 0) {
-                mapping_feed(mapping, &mapping->fields[i], column, fields[i].name);
+    return MAPPING_BOUND;
+}
+
+/* Tries a list up to its "||", or with `revised` to its end. */
+static void mapping_try(struct mapping *mapping, size_t field, const char *list,
+                        enum mapping_among among, bool revised)
+{
+    for (struct slice name; mapping_open(&mapping->fields[field]) &&
+                            schema_next(&list, '|', &name) &&
+                            (revised || name.size > 0);) {
+        int column = mapping_find(mapping, name, among);
+        if (column >= 0) {
+            mapping_feed_field(mapping, field, column, revised);
+        }
+    }
+}
+
+static void mapping_by_synonyms(struct mapping *mapping)
+{
+    const struct schema_field *fields = mapping->schema->fields;
+    for (int revised = 0; revised < 2; revised++) {
+        for (size_t i = 0; fields[i].name != NULL; i++) {
+            mapping_try(mapping, i, fields[i].synonyms, MAPPING_PLAIN, revised);
+        }
+    }
+    for (size_t i = 0; mapping->nested_count > 0 && fields[i].name != NULL; i++) {
+        mapping_try(mapping, i, fields[i].name, MAPPING_NESTED, true);
+        mapping_try(mapping, i, fields[i].synonyms, MAPPING_NESTED, true);
+    }
+}
+
+/* Whether the file may be a shop's own, which only shares some names with a vendor's. */
+static bool mapping_may_be_own(const struct mapping *mapping)
+{
+    return mapping->vendor == NULL ||
+           (mapping->vendor->proof != NULL &&
+            mapping_column(mapping, mapping->vendor->proof) < 0);
+}
+
+static enum mapping_result mapping_fields(struct mapping *mapping)
+{
+    enum mapping_result result = MAPPING_BOUND;
+    if (mapping_may_be_own(mapping)) {
+        result = mapping_by_names(mapping);
+    }
+    if (mapping->vendor != NULL) {
+        mapping_by_vendor(mapping);
+        result = result == MAPPING_BOUND ? mapping_by_names(mapping) : result;
+    }
+    mapping_by_synonyms(mapping);
+    return result;
+}
+
+/* An object is reported either whole or by its members. */
+static void mapping_members(struct mapping *mapping)
+{
+    for (size_t i = 0; mapping->nested_count > 0 && i < mapping->count; i++) {
+        bool used = mapping->uses[i] != NULL;
+        for (size_t j = mapping->count - mapping->nested_count; j < mapping->count; j++) {
+            size_t covered = used ? j : i;
+            if (mapping->uses[covered] == NULL && mapping_is_member(mapping, j, i)) {
+                mapping->uses[covered] = mapping_member;
             }
         }
     }
-    return MAPPING_BOUND;
 }
 
 /* "'a', 'b'": the named columns with this use, or all of them. False if there are none. */
@@ -258,7 +400,7 @@ static enum mapping_result mapping_complete(struct mapping *mapping)
 
 static enum mapping_result mapping_attributes(struct mapping *mapping)
 {
-    for (size_t i = 0; i < mapping->count; i++) {
+    for (size_t i = 0; i < mapping->count - mapping->nested_count; i++) {
         const char *name = mapping->names[i];
         if (mapping->uses[i] != NULL || name[strspn(name, " ")] == '\0') {
             continue;
@@ -269,12 +411,8 @@ static enum mapping_result mapping_attributes(struct mapping *mapping)
                 return mapping_twice(mapping, name);
             }
         }
-        if (mapping->attribute_count == ROW_ATTRIBUTES_MAX) {
-            return mapping_fail(
-                mapping, MAPPING_WRONG,
-                "more than %d columns would become attributes; leave some out with "
-                "--ignore 'A|B'",
-                ROW_ATTRIBUTES_MAX);
+        if (mapping->attribute_count == CSV_FIELDS_MAX) {
+            break;
         }
         if (strlen(name) > IDENTIFIER_BYTES_MAX) {
             return mapping_fail(mapping, MAPPING_WRONG,
@@ -283,24 +421,28 @@ static enum mapping_result mapping_attributes(struct mapping *mapping)
         }
         mapping->attributes[mapping->attribute_count++] =
             (struct mapping_source){.columns = {(int)i}, .column_count = 1};
-        mapping->uses[i] = mapping_attribute;
+        mapping->uses[i] =
+            mapping->schema->personal && secrets_name(slice_from_string(name))
+                ? mapping_secret
+                : mapping_attribute;
     }
     return MAPPING_BOUND;
 }
 
-static void mapping_warn(const struct mapping *mapping, struct warnings *warnings)
+void mapping_warn(const struct mapping *mapping, struct warnings *warnings)
 {
-    char names[192], text[WARNING_BYTES];
+    static const char *const reports[][3] = {
+        {NULL, "ignored columns", "; to use one, pass --map FIELD=COLUMN"},
+        {mapping_attribute, "columns stored as attributes", ""},
+        {mapping_secret, "secrets are not stored",
+         "; to keep a column that is none, pass --map attributes.NAME=COLUMN"}};
+    char names[WARNING_LIST_BYTES - 128], text[WARNING_LIST_BYTES];
     const struct schema_field *fields = mapping->schema->fields;
-    if (mapping->vendor == NULL &&
-        mapping_list(mapping, NULL, false, names, sizeof names)) {
-        snprintf(text, sizeof text,
-                 "ignored columns: %s; to use one, pass --map FIELD=COLUMN", names);
-        warnings_add(warnings, 0, text);
-    }
-    if (mapping_list(mapping, mapping_attribute, false, names, sizeof names)) {
-        snprintf(text, sizeof text, "columns stored as attributes: %s", names);
-        warnings_add(warnings, 0, text);
+    for (size_t i = 0; i < sizeof reports / sizeof reports[0]; i++) {
+        if (mapping_list(mapping, reports[i][0], false, names, sizeof names)) {
+            snprintf(text, sizeof text, "%s: %s%s", reports[i][1], names, reports[i][2]);
+            warnings_add(warnings, 0, text);
+        }
     }
     for (size_t i = 0; fields[i].name != NULL; i++) {
         if (mapping->fields[i].assumed) {
@@ -313,9 +455,9 @@ static void mapping_warn(const struct mapping *mapping, struct warnings *warning
 }
 
 enum mapping_result mapping_bind(struct mapping *mapping, const char *const *names,
-                                 size_t count, bool sparse, struct warnings *warnings)
+                                 size_t count, bool sparse)
 {
-    enum mapping_result result = MAPPING_BOUND;
+    enum mapping_result result;
     const char *absent, *unmapped;
     char shown[TEXT_SHOWN_BYTES];
     mapping->names = names;
@@ -323,6 +465,11 @@ enum mapping_result mapping_bind(struct mapping *mapping, const char *const *nam
     mapping->attribute_count = mapping->location_count = mapping->recognised = 0;
     memset(mapping->uses, 0, count * sizeof mapping->uses[0]);
     memset(mapping->fields, 0, sizeof mapping->fields);
+    mapping->unnamed = false;
+    for (size_t i = 0; i < count; i++) {
+        mapping->unnamed = mapping->unnamed || names[i][0] == '\0';
+    }
+    vendor_translate(mapping);
     mapping->vendor = vendor_recognise(mapping);
     absent = mapping_apply_all(mapping, MAPPING_IGNORE);
     unmapped = mapping_apply_all(mapping, MAPPING_MAP);
@@ -332,11 +479,7 @@ enum mapping_result mapping_bind(struct mapping *mapping, const char *const *nam
             (void)mapping_mark(mapping, mapping->schema->fields[i].name, "overridden");
         }
     }
-    if (mapping->vendor != NULL) {
-        mapping_by_vendor(mapping);
-    } else {
-        result = mapping_by_names(mapping);
-    }
+    result = mapping_fields(mapping);
     if (mapping->location_count == 0) {
         (void)mapping_apply_all(mapping, MAPPING_DEFAULT);
     }
@@ -349,68 +492,11 @@ enum mapping_result mapping_bind(struct mapping *mapping, const char *const *nam
     if (!sparse && result == MAPPING_BOUND) {
         result = mapping_complete(mapping);
     }
-    if (result == MAPPING_BOUND && mapping->vendor == NULL &&
-        mapping->schema->attributes) {
+    if (result == MAPPING_BOUND && mapping->schema->attributes &&
+        (mapping_may_be_own(mapping) || mapping->schema->personal)) {
         result = mapping_attributes(mapping);
     }
-    if (result == MAPPING_BOUND && warnings != NULL) {
-        mapping_warn(mapping, warnings);
-    }
+    inference_bind(mapping);
+    mapping_members(mapping);
     return result;
-}
-
-/* A vendor's file leaves cells blank for many reasons, so there a blank cell clears nothing. */
-static const char *mapping_value(const struct mapping *mapping,
-                                 const struct mapping_source *source,
-                                 const struct row *row)
-{
-    for (unsigned i = 0; i < source->column_count; i++) {
-        const char *cell = row->source->cells[source->columns[i]];
-        if (cell[0] != '\0') {
-            return cell;
-        }
-    }
-    return source->column_count > 0 && mapping->vendor == NULL ? "" : source->constant;
-}
-
-void mapping_fill(const struct mapping *mapping, struct row *row)
-{
-    for (size_t i = 0; mapping->schema->fields[i].name != NULL; i++) {
-        row->values[i] = mapping_value(mapping, &mapping->fields[i], row);
-    }
-    row->attribute_count = 0;
-    for (size_t i = 0; i < mapping->attribute_count; i++) {
-        const struct mapping_source *source = &mapping->attributes[i];
-        const char *text = mapping_value(mapping, source, row);
-        if (text != NULL) {
-            row->attributes[row->attribute_count++] = (struct row_pair){
-                source->attribute != NULL ? source->attribute
-                                          : mapping->names[source->columns[0]],
-                text};
-        }
-    }
-}
-
-void mapping_override(const struct mapping *mapping, struct row *row)
-{
-    for (size_t i = 0; i < mapping->rule_count; i++) {
-        const struct mapping_rule *rule = &mapping->rules[i];
-        const char *value;
-        if (rule->verb == MAPPING_SET && schema_find(mapping->schema, rule->field) >= 0) {
-            row_set(row, rule->field, rule->text);
-        }
-        if (rule->verb != MAPPING_REPLACE && rule->verb != MAPPING_SKIP) {
-            continue;
-        }
-        value = row_value(row, rule->field);
-        if (strcasecmp(value != NULL ? value : "", rule->text) != 0) {
-            continue;
-        }
-        if (rule->verb == MAPPING_SKIP) {
-            row->skip = "excluded by --skip";
-        } else {
-            row_set(row, rule->field, rule->replacement);
-            row->tolerated = true;
-        }
-    }
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Which column feeds which field: by the user's options first, then by a vendor's format or
+ * Which column feeds which field: by the user's options first, then by a vendor's format, then
  * by the names of the fields and their synonyms. Pure.
  */
 #ifndef SOUK_CLIENT_CLI_MAPPING_H
@@ -11,6 +11,8 @@
 enum {
     MAPPING_RULES_MAX = 64,
     MAPPING_CHOICES_MAX = 4,
+    MAPPING_INFERENCES_MAX = 20,
+    MAPPING_ALIAS_BYTES = 32,
 };
 
 enum mapping_verb {
@@ -36,7 +38,14 @@ struct mapping_source {
     unsigned column_count;
     const char *constant;
     bool assumed; /* the constant is a default */
+    bool revised; /* release 0.2 did not read the columns, and took the constant */
 };
+
+/* Uses of a column, compared by address. */
+extern const char mapping_attribute[], mapping_ignored[], mapping_secret[];
+extern const char
+    mapping_member[]; /* of a JSON object that is used whole, or such an object
+                                       whose members are the columns */
 
 /* Zeroed but for the first three members before mapping_bind. */
 struct mapping {
@@ -47,10 +56,20 @@ struct mapping {
     const struct vendor *vendor; /* NULL: Souk's own names */
     const char *const *names;    /* of the columns; borrowed */
     size_t count;
+    size_t nested_count; /* as in struct table_row; set before mapping_bind */
+    char aliases[CSV_FIELDS_MAX][MAPPING_ALIAS_BYTES]; /* English names; "": none */
     const char *uses[CSV_FIELDS_MAX]; /* of each column, for people; NULL: none */
     struct mapping_source fields[SCHEMA_FIELDS_MAX];
-    struct mapping_source attributes[ROW_ATTRIBUTES_MAX];
+    struct mapping_source attributes[CSV_FIELDS_MAX];
     size_t attribute_count;
+    struct {
+        const struct inference *rule;
+        int column;
+        int unless; /* -1: none */
+    } inferences[MAPPING_INFERENCES_MAX];
+    size_t inference_count;
+    int date;                      /* the column that completes a time of day; -1: none */
+    bool unnamed;                  /* a column has no name */
     int locations[CSV_FIELDS_MAX]; /* columns named after a location */
     unsigned location_count;
     unsigned recognised; /* columns that feed a field */
@@ -66,10 +85,15 @@ enum mapping_result {
 /* `problem` is set unless the result is MAPPING_BOUND. A JSON row (`sparse`) may lack any
  * column. */
 enum mapping_result mapping_bind(struct mapping *mapping, const char *const *names,
-                                 size_t count, bool sparse, struct warnings *warnings);
+                                 size_t count, bool sparse);
+/* Reports the columns that feed no field, and what was assumed. */
+void mapping_warn(const struct mapping *mapping, struct warnings *warnings);
+/* Whether a column or an option gives the field. */
+bool mapping_feeds(const struct mapping *mapping, const char *field);
 /* The first column with one of the listed names; -1 if there is none. */
 int mapping_column(const struct mapping *mapping, const char *list);
-/* Sets the row's values and attributes from its cells. */
+
+/* In mapping_fill.c. Sets the row's values and attributes from its cells. */
 void mapping_fill(const struct mapping *mapping, struct row *row);
 /* Applies --set, --replace and --skip, which override what a vendor's format made of the row. */
 void mapping_override(const struct mapping *mapping, struct row *row);

@@ -90,10 +90,12 @@ static unsigned notation_settle(struct notation *notation, char mark)
 {
     unsigned seen = notation->seen & NOTATION_MARKS;
     if (notation->stated & NOTATION_MARKS) {
+        notation->grouped =
+            notation->point_usual && mark == '.' && (notation->stated & NOTATION_COMMA);
         return notation->stated & NOTATION_MARKS;
     }
     notation->doubted = true;
-    if (notation->point_usual && mark == '.') {
+    if (notation->point_usual && mark == '.' && !notation->whole) {
         return seen == NOTATION_COMMA ? 0 : NOTATION_POINT;
     }
     return seen != NOTATION_MARKS ? seen : 0;

@@ -27,6 +27,8 @@ struct notation {
     unsigned noticed; /* in this pass */
     bool doubted;     /* this pass met a value that `seen` could settle */
     bool point_usual; /* the kind of file implies a decimal point */
+    bool whole;       /* the value at hand rarely has decimals, so no point is implied */
+    bool grouped;     /* a stated comma made 1299 of "1.299" against `point_usual` */
     bool local_time;  /* a time without an offset is in the zone that TZ names, not UTC */
 };
 

@@ -172,7 +172,7 @@ static void preview_columns(struct preview *preview, const struct mapping *mappi
     preview->format = mapping->vendor != NULL ? mapping->vendor->name : "Souk";
     for (size_t i = 0;
          i < mapping->count && json_object_size(preview->columns) < CSV_FIELDS_MAX; i++) {
-        if (mapping->names[i][0] != '\0') {
+        if (mapping->names[i][0] != '\0' && mapping->uses[i] != mapping_member) {
             json_object_set_new(
                 preview->columns, mapping->names[i],
                 json_string(mapping->uses[i] != NULL ? mapping->uses[i] : "ignored"));
@@ -204,11 +204,11 @@ static json_t *preview_sample(struct row *row)
         char understood[TEXT_MONEY_BYTES];
         int64_t time_ms;
         if (text != NULL && schema_listed("price|cost", field->name) &&
-            notation_amount(row->notation, text, &money) == NOTATION_OK) {
+            row_notation(row, text, false, &money) == NOTATION_OK) {
             text_money_format(&money, understood);
             text = understood;
         } else if (text != NULL && schema_listed("on_hand|quantity|delta", field->name) &&
-                   notation_amount(row->notation, text, &money) == NOTATION_OK) {
+                   row_notation(row, text, false, &money) == NOTATION_OK) {
             snprintf(understood, sizeof understood, "%lld", (long long)money.units);
             text = understood;
         } else if (text != NULL && strcmp(field->name, "time") == 0 &&

@@ -128,6 +128,11 @@ bool row_check_id(struct row *row, const char *field, const char *id)
     if (!identifier_valid(whole)) {
         return row_bad(row, field, "an id is " IDENTIFIER_RULE);
     }
+    if (id[0] == '#' && !row->former &&
+        schema_listed("N/A|REF|VALUE|NAME|DIV/0|NUM|NULL", id)) {
+        return row_bad(row, field, "is the spreadsheet error %s; correct the formula",
+                       id);
+    }
     row->wide = true;
     return !row_is_rounded(id) ||
            row_bad(row, field,
@@ -191,6 +196,33 @@ static const char row_decimal_question[] = "it may have three decimals or a thou
                                            "separator; say which with --decimal point or "
                                            "--decimal comma";
 
+/* Whether JSON or a workbook has typed the cell as a number. */
+static bool row_is_numeric(const struct row *row, const char *text)
+{
+    const struct table_row *source = row->source;
+    for (size_t i = 0; source != NULL && source->numeric != NULL && i < source->count;
+         i++) {
+        if (source->cells[i] == text) {
+            return source->numeric[i];
+        }
+    }
+    return false;
+}
+
+enum notation_result row_notation(struct row *row, const char *text, bool whole,
+                                  struct souk_money *out)
+{
+    struct notation typed = {.stated = NOTATION_POINT};
+    struct notation *notation = row_is_numeric(row, text) ? &typed : row->notation;
+    enum notation_result result;
+    notation->whole = whole && !row->former;
+    notation->grouped = false;
+    result = notation_amount(notation, text, out);
+    notation->whole = false;
+    row->regrouped = row->regrouped || notation->grouped;
+    return result;
+}
+
 bool row_number(struct row *row, const char *field, int64_t least, int64_t *out_number)
 {
     const char *text = row_value(row, field);
@@ -202,7 +234,7 @@ bool row_number(struct row *row, const char *field, int64_t least, int64_t *out_
     }
     if (!text_number(row_cell(row, field), &number.units)) {
         row->tolerated = true;
-        result = notation_amount(row->notation, text, &number);
+        result = row_notation(row, text, true, &number);
     }
     if (result == NOTATION_AMBIGUOUS) {
         return row_ambiguous(row, field, row_decimal_question);
@@ -217,7 +249,23 @@ bool row_number(struct row *row, const char *field, int64_t least, int64_t *out_
     return row_unwanted(row, field, least == INT64_MIN ? "a whole number" : wanted);
 }
 
+/* ISO 4217 gives most of these no minor unit; in the others, prices do without it. */
+bool row_has_no_cents(const char *currency)
+{
+    return currency[0] != '\0' &&
+           strstr(
+               "ARS BIF CLP COP CRC DJF GNF HUF IDR IRR ISK JPY KMF KRW LAK LBP MMK PYG "
+               "RWF UGX UZS VND VUV XAF XOF XPF",
+               currency) != NULL;
+}
+
 bool row_amount(struct row *row, const char *field, struct souk_money *out)
+{
+    return row_price(row, field, "", out);
+}
+
+bool row_price(struct row *row, const char *field, const char *currency,
+               struct souk_money *out)
 {
     const char *text = row_value(row, field);
     enum notation_result result;
@@ -225,7 +273,11 @@ bool row_amount(struct row *row, const char *field, struct souk_money *out)
         return true;
     }
     row->tolerated = row->tolerated || !text_money(row_cell(row, field), out);
-    result = notation_amount(row->notation, text, out);
+    result = row_notation(row, text, false, out);
+    if (result == NOTATION_OK &&
+        row_has_no_cents(out->currency[0] != '\0' ? out->currency : currency)) {
+        result = row_notation(row, text, true, out);
+    }
     if (result == NOTATION_AMBIGUOUS) {
         return row_ambiguous(row, field, row_decimal_question);
     }

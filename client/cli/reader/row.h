@@ -41,10 +41,19 @@ struct row {
     size_t attribute_count;
     struct row_pair options[ROW_OPTIONS_MAX];
     size_t option_count;
+    const char *item_name; /* of an order line without a SKU; else NULL */
 
-    bool tolerated; /* a value is not in the strict form that release 0.1 required */
-    bool wide;      /* an id needs feature level 2 */
-    bool ambiguous; /* bad until an option settles the notation */
+    bool tolerated;      /* a value is not in the strict form that release 0.1 required */
+    bool wide;           /* an id needs feature level 2 */
+    bool ambiguous;      /* bad until an option settles the notation */
+    bool nulled;         /* a cell such as NULL was read as blank */
+    bool refunded;       /* a purchase; its return follows as a row of its own */
+    bool refund;         /* that row */
+    bool inferred_state; /* `state` is from a column such as Status */
+    /* Event ids are derived from a row's values, and release 0.2 read fewer of them. */
+    bool revised;   /* it read this row differently */
+    bool regrouped; /* or would have, without the --decimal comma that is now needed */
+    bool former;    /* this is its reading; see file_reader_former */
     struct arena *arena;
     struct arena *scratch; /* lasts as long as the row */
     struct notation *notation;
@@ -73,6 +82,14 @@ bool row_check_text(struct row *row, const char *field, const char *text,
 bool row_number(struct row *row, const char *field, int64_t least, int64_t *out_number);
 /* The currency of `out` is set only if the cell names one. */
 bool row_amount(struct row *row, const char *field, struct souk_money *out);
+/* Whether "12.990" in this currency is more likely 12990. */
+bool row_has_no_cents(const char *currency);
+/* row_amount for a price in `currency`, unless the cell names another. */
+bool row_price(struct row *row, const char *field, const char *currency,
+               struct souk_money *out);
+/* The amount in a text that the row's cells hold, or in any other. */
+enum notation_result row_notation(struct row *row, const char *text, bool whole,
+                                  struct souk_money *out);
 bool row_time(struct row *row, const char *field, int64_t *out_time_ms);
 /* `choices` are lists of names, the first of each being Souk's own, and end with NULL. */
 bool row_choice(struct row *row, const char *field, const char *const *choices,

@@ -3,6 +3,9 @@
 
 #include <ctype.h>
 #include <string.h>
+#include <utf8proc.h>
+
+#include "shard/base/utf8.h"
 
 int schema_find(const struct schema *schema, const char *name)
 {
@@ -19,11 +22,16 @@ int schema_find(const struct schema *schema, const char *name)
 static int schema_character(struct slice *text)
 {
     while (text->size > 0) {
-        uint8_t byte = text->data[0];
-        size_t size = byte == 0xc2 && text->size > 1 && text->data[1] == 0xa0 ? 2 : 1;
+        uint32_t point = text->data[0];
+        size_t size = point < 0x80 ? 1 : utf8_decode(*text, &point);
+        size += size == 0;
         *text = slice_of(text->data + size, text->size - size);
-        if (size == 1 && (byte >= 0x80 || byte == '%' || isalnum(byte))) {
-            return tolower(byte);
+        if (point < 0x80 && (point == '%' || isalnum((int)point))) {
+            return tolower((int)point);
+        }
+        if (point >= 0x80 && utf8proc_category_string((int32_t)point)[0] != 'Z' &&
+            utf8proc_category_string((int32_t)point)[0] != 'P') {
+            return utf8proc_tolower((int32_t)point);
         }
     }
     return 0;
@@ -57,7 +65,7 @@ bool schema_next(const char **list, char separator, struct slice *out_item)
 bool schema_listed(const char *list, const char *text)
 {
     for (struct slice item; schema_next(&list, '|', &item);) {
-        if (schema_same_name(item, text)) {
+        if (item.size > 0 && schema_same_name(item, text)) {
             return true;
         }
     }

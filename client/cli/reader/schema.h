@@ -19,6 +19,7 @@ enum {
     "sku|item_id|stock_code|item_number|article_number|sku_code|product_code"
 #define SCHEMA_LOCATION "location|warehouse|warehouse_id|store_id"
 #define SCHEMA_TIME     "timestamp|datetime|occurred_time|event_time|created_at|date"
+#define SCHEMA_PURCHASE "purchase|purchased|buy|order|order_completed|transaction"
 
 enum schema_need {
     SCHEMA_OPTIONAL,
@@ -29,13 +30,16 @@ enum schema_need {
 struct schema_field {
     const char *name;
     enum schema_need need;
-    const char *synonyms; /* tried in order when no column has the name; may be NULL */
+    /* Tried in order when no column has the name; may be NULL. Those after "||" are unknown to
+     * release 0.2 (see `former` in struct row), and are tried last. New ones go there. */
+    const char *synonyms;
 };
 
 struct schema {
     const char *kind; /* selects vendor formats: "catalog" */
     struct schema_field fields[SCHEMA_FIELDS_MAX + 1];
     bool attributes; /* other columns are attributes; else they are ignored */
+    bool personal;   /* those are a person's, and may be credentials */
     bool headless; /* a file may have just the required fields, in order, and no header */
 };
 

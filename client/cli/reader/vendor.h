@@ -27,16 +27,25 @@ struct vendor {
     const char *name;
     const char *kind;                            /* as in struct schema */
     const char *signature[VENDOR_SIGNATURE_MAX]; /* a column of each list is present */
+    /* If set, a file without any of these columns may be a shop's own: the names of fields
+     * then come before the rules, and other columns are attributes. */
+    const char *proof;
     struct mapping_rule rules[VENDOR_RULES_MAX + 1];
     const char *consulted; /* further columns that `adjust` reads */
     const char
         *inherited; /* columns that a row takes from its parent if they are blank */
     const char *not_locations; /* if set, every other column is a location's stock */
+    void (*consult)(struct mapping *mapping); /* marks more such columns; may be NULL */
     void (*adjust)(struct vendor_parents *parents, struct row *row); /* may be NULL */
 };
 
 /* The format of a mapping's kind whose signature its columns have; NULL if there is none. */
 const struct vendor *vendor_recognise(const struct mapping *mapping);
+/* Gives the columns of a localized WooCommerce export their English names as aliases. */
+void vendor_translate(struct mapping *mapping);
+/* Marks the row as bad if it is of such an export in a language that is not known. */
+void vendor_check_language(const struct mapping *mapping, struct row *row);
+void vendor_woocommerce_consult(struct mapping *mapping);
 
 void vendor_parents_init(struct vendor_parents *parents);
 void vendor_parents_close(struct vendor_parents *parents);
@@ -45,6 +54,7 @@ void vendor_shopify_variant(struct vendor_parents *parents, struct row *row);
 void vendor_shopify_product(struct vendor_parents *parents, struct row *row);
 void vendor_shopify_level(struct vendor_parents *parents, struct row *row);
 void vendor_shopify_order_line(struct vendor_parents *parents, struct row *row);
+void vendor_shopify_customer(struct vendor_parents *parents, struct row *row);
 void vendor_woocommerce_sku(struct vendor_parents *parents, struct row *row);
 void vendor_woocommerce_level(struct vendor_parents *parents, struct row *row);
 void vendor_magento_sku(struct vendor_parents *parents, struct row *row);

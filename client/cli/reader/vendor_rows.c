@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -248,6 +249,24 @@ static bool vendor_shopify_is_image(struct row *row)
     return image;
 }
 
+/* Shopify names the service that counts a variant's stock. NULL: the file does not say. */
+static const char *vendor_shopify_tracking(const struct row *row)
+{
+    int column =
+        mapping_column(row->mapping, "Variant Inventory Tracker|Inventory tracker");
+    if (column < 0) {
+        return NULL;
+    }
+    return row->source->cells[column][0] != '\0' ? "tracked" : "untracked";
+}
+
+static void vendor_tracking(struct row *row, const char *tracking)
+{
+    if (tracking != NULL && !row_has_column(row, "stock_tracking")) {
+        row_set(row, "stock_tracking", tracking);
+    }
+}
+
 void vendor_shopify_variant(struct vendor_parents *parents, struct row *row)
 {
     const char *handle = vendor_cell(row, "Handle|URL handle");
@@ -275,6 +294,7 @@ void vendor_shopify_variant(struct vendor_parents *parents, struct row *row)
         row_set(row, "state",
                 schema_listed("false|0|no", published) ? "draft" : "active");
     }
+    vendor_tracking(row, vendor_shopify_tracking(row));
     vendor_barcode(row);
 }
 
@@ -288,7 +308,7 @@ void vendor_shopify_level(struct vendor_parents *parents, struct row *row)
 {
     static const char *const unsellable[] = {"Committed|Committed (not editable)",
                                              "Unavailable|Unavailable (not editable)"};
-    const char *on_hand;
+    const char *on_hand, *tracking = vendor_shopify_tracking(row);
     (void)parents;
     if (vendor_shopify_is_image(row)) {
         return;
@@ -299,7 +319,8 @@ void vendor_shopify_level(struct vendor_parents *parents, struct row *row)
         row_set(row, "on_hand", row->source->cells[column]);
     }
     on_hand = row_value(row, "on_hand");
-    if (on_hand == NULL || strcasecmp(on_hand, "not stocked") == 0) {
+    if (on_hand == NULL || strcasecmp(on_hand, "not stocked") == 0 ||
+        (tracking != NULL && strcmp(tracking, "untracked") == 0)) {
         row->skip = vendor_untracked;
         return;
     }
@@ -326,14 +347,32 @@ void vendor_shopify_order_line(struct vendor_parents *parents, struct row *row)
     if (vendor_cell(row, "Cancelled at")[0] != '\0' ||
         schema_listed("voided|expired", vendor_cell(row, "Financial Status"))) {
         row->skip = "cancelled orders";
-    } else if (sku_id == NULL) {
+    } else if (sku_id == NULL && strcmp(vendor_cell(row, "Lineitem name"), "Tip") == 0) {
         row->skip = "order lines without a SKU";
+    } else if (sku_id == NULL) {
+        row->item_name = vendor_cell(row, "Lineitem name");
     } else {
         row_set(row, "sku_id", sku_id + (sku_id[0] == '\''));
     }
     if (row_value(row, "customer_id") == NULL && row_value(row, "visitor_id") == NULL) {
         row_set(row, "visitor_id",
                 vendor_join(row, "order", "-", order + (order[0] == '#')));
+    }
+}
+
+void vendor_shopify_customer(struct vendor_parents *parents, struct row *row)
+{
+    const char *number = vendor_cell(row, "Customer ID|ID");
+    (void)parents;
+    for (size_t i = 0; i < row->attribute_count; i++) {
+        const char *text = row->attributes[i].text;
+        row->attributes[i].text += text[0] == '\'' && isdigit((unsigned char)text[1]);
+    }
+    if (row_value(row, "customer_id") == NULL && number[0] != '\0') {
+        row_set(row, "customer_id", number + (number[0] == '\''));
+        row_warn(row,
+                 "no e-mail address, so the id is the customer's number; their orders "
+                 "belong to a visitor per order");
     }
 }
 
@@ -355,6 +394,24 @@ static const char *vendor_woocommerce_id(struct row *row)
 static bool vendor_woocommerce_is(const struct row *row, const char *type)
 {
     return strncasecmp(vendor_cell(row, "Type"), type, strlen(type)) == 0;
+}
+
+/* Where stock is not managed, Stock is blank and "In stock?" is set by hand. */
+static void vendor_woocommerce_tracking(struct row *row)
+{
+    const char *stock = vendor_cell(row, "Stock"),
+               *status = vendor_cell(row, "In stock?");
+    if (mapping_column(row->mapping, "Stock") < 0 || status[0] == '\0') {
+        return;
+    }
+    vendor_tracking(row, stock[0] == '\0' && !schema_listed("0|no|false", status)
+                             ? "untracked"
+                             : "tracked");
+    if (strcmp(stock, "parent") == 0) {
+        row_warn(row,
+                 "shares the stock of its product, which a SKU cannot; it is not for "
+                 "sale until it has a level of its own");
+    }
 }
 
 void vendor_woocommerce_sku(struct vendor_parents *parents, struct row *row)
@@ -385,7 +442,10 @@ void vendor_woocommerce_sku(struct vendor_parents *parents, struct row *row)
         vendor_add(row, variation, vendor_cell(row, name),
                    vendor_numbered(row, "Attribute ", i, " value(s)"));
     }
-    vendor_category(row, '>', NULL);
+    if (mapping_column(row->mapping, "Categories") >= 0) {
+        vendor_category(row, '>', NULL);
+    }
+    vendor_woocommerce_tracking(row);
     vendor_barcode(row);
 }
 

@@ -13,6 +13,7 @@
 #define SHOPIFY_CATEGORY "Product Category|Standardized Product Type|Type|Custom Product Type"
 #define SHOPIFY_OPTIONS "Option1 Name|Option1 Value|Option2 Name|Option2 Value|Option3 Name|Option3 Value"
 #define SHOPIFY_VARIANT "Variant SKU|Variant Price|Body (HTML)|URL handle"
+#define SHOPIFY_TRACKER "Variant Inventory Tracker|Inventory tracker"
 #define SHOPIFY_ON_HAND "On hand (new)|On hand (current)|On hand|Available"
 
 /* The first format that matches is used. */
@@ -25,7 +26,7 @@ static const struct vendor vendors[] = {
                MAP("gtins", "Variant Barcode|Variant Barcodes|Barcode"), MAP("attributes.type", "Type"),
                MAP("attributes.tags", "Tags"),
                MAP("attributes.compare_at_price", "Variant Compare At Price|Compare-at price")},
-     .consulted = SHOPIFY_OPTIONS "|Published|Published on online store",
+     .consulted = SHOPIFY_OPTIONS "|Published|Published on online store|" SHOPIFY_TRACKER,
      .inherited = "Title|Vendor|" SHOPIFY_CATEGORY "|Tags|Status|Published|Published on online store|"
                   "Option1 Name|Option2 Name|Option3 Name",
      .adjust = vendor_shopify_variant},
@@ -37,7 +38,7 @@ static const struct vendor vendors[] = {
     {.name = "Shopify products", .kind = "stock",
      .signature = {SHOPIFY_HANDLE, SHOPIFY_VARIANT},
      .rules = {MAP("sku_id", SHOPIFY_SKU), MAP("on_hand", "Variant Inventory Qty|Inventory quantity")},
-     .consulted = SHOPIFY_HANDLE "|" SHOPIFY_OPTIONS,
+     .consulted = SHOPIFY_HANDLE "|" SHOPIFY_OPTIONS "|" SHOPIFY_TRACKER,
      .adjust = vendor_shopify_level},
     {.name = "Shopify inventory", .kind = "stock",
      .signature = {"Handle", "SKU", SHOPIFY_ON_HAND "|Location"},
@@ -58,19 +59,29 @@ static const struct vendor vendors[] = {
      .rules = {MAP("sku_id", "Lineitem sku"), MAP("customer_id", "Email"), MAP("session_id", "Name"),
                MAP("quantity", "Lineitem quantity"), MAP("price", "Lineitem price"),
                MAP("currency", "Currency"), MAP("time", "Created at|Paid at"), SET("kind", "purchase")},
-     .consulted = "Cancelled at|Financial Status",
+     .consulted = "Cancelled at|Financial Status|Lineitem name",
      .inherited = "Email|Currency|Created at|Cancelled at|Financial Status",
      .adjust = vendor_shopify_order_line},
+    /* Orders name their customer only by the address, so it is the id here too. */
+    {.name = "Shopify customers", .kind = "customers",
+     .signature = {"Email", "Accepts Email Marketing"},
+     .rules = {MAP("customer_id", "Email")},
+     .adjust = vendor_shopify_customer},
+    {.name = "Shopify customers", .kind = "customers",
+     .signature = {"Email", "Accepts Marketing", "Tax Exempt"},
+     .rules = {MAP("customer_id", "Email")},
+     .adjust = vendor_shopify_customer},
 
     {.name = "WooCommerce products", .kind = "catalog",
      .signature = {"SKU", "Regular price"},
+     .proof = "Published|In stock?|Parent|Categories|Tax status|Visibility in catalog|Attribute 1 name",
      .rules = {MAP("sku_id", "SKU"), MAP("name", "Name"), MAP("state", "Published"),
                MAP("price", "Regular price|Sale price"), MAP("category", "Categories"), MAP("brand", "Brands"),
                MAP("product_id", "Parent"), MAP("gtins", "GTIN, UPC, EAN, or ISBN"),
                MAP("attributes.tags", "Tags"), MAP("attributes.sale_price", "Sale price")},
-     .consulted = "ID|Type",
+     .consulted = "ID|Type|In stock?|Stock",
      .inherited = "Name|Categories|Brands|Tags",
-     .adjust = vendor_woocommerce_sku},
+     .consult = vendor_woocommerce_consult, .adjust = vendor_woocommerce_sku},
     {.name = "WooCommerce products", .kind = "stock",
      .signature = {"SKU", "Stock", "Regular price|In stock?"},
      .rules = {MAP("sku_id", "SKU"), MAP("on_hand", "Stock")},
@@ -99,6 +110,7 @@ static const struct vendor vendors[] = {
 
     {.name = "Google Merchant feed", .kind = "catalog",
      .signature = {"id", "title", "link|image_link|availability|google_product_category"},
+     .proof = "link|image_link|google_product_category",
      .rules = {MAP("sku_id", "id"), MAP("name", "title"), MAP("price", "price"), MAP("currency", "currency"),
                MAP("brand", "brand"), MAP("category", "product_type|google_product_category"),
                MAP("product_id", "item_group_id"), MAP("gtins", "gtin"), MAP("attributes.color", "color|colour"),
@@ -131,7 +143,8 @@ static const struct vendor vendors[] = {
 const struct vendor *vendor_recognise(const struct mapping *mapping)
 {
     for (size_t i = 0; i < mapping->count; i++) {
-        if (strcmp(mapping->names[i], "sku_id") == 0) {
+        if (strcmp(mapping->names[i],
+                   mapping->schema->personal ? "customer_id" : "sku_id") == 0) {
             return NULL;
         }
     }

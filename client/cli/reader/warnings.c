@@ -9,7 +9,7 @@
 
 void warnings_add(struct warnings *warnings, uint64_t line, const char *text)
 {
-    char kept[WARNING_BYTES];
+    char kept[WARNING_LIST_BYTES];
     size_t i = 0;
     if (warnings == NULL) {
         return;

@@ -10,12 +10,13 @@
 enum {
     WARNINGS_MAX = 32,
     WARNING_BYTES = 320,
+    WARNING_LIST_BYTES = 2048, /* of one that lists columns */
 };
 
 /* Zeroed at first. */
 struct warnings {
     struct warning {
-        char text[WARNING_BYTES];
+        char text[WARNING_LIST_BYTES];
         uint64_t rows; /* 0: about the whole file */
         uint64_t first_line;
         bool printed;

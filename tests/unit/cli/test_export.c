@@ -218,6 +218,6 @@ TEST(json_rows, name_their_columns_and_break_alone)
         EXPECT_OK(json_rows_finish(rows));
         json_rows_free(rows);
         EXPECT_STRING(seen.text, "1: a=x b=7 c=|2: bad|3: blank|4: bad|5: bad|"
-                                 "6: d=[\"p\",true] e={\"f\":-1}|");
+                                 "6: d=[\"p\",true] e={\"f\":-1} e.f=-1|");
     }
 }

@@ -23,8 +23,9 @@ static void show_record(struct row *row, FILE *out)
                 stock->location_id, stock->on_hand, stock->incoming);
         return;
     }
-    shown = record.kind == SOUK_IMPORT_SKU ? export_sku(&record.record.sku)
-                                           : export_event(&record.record.event);
+    shown = rules.kind == IMPORT_CATALOG ? export_sku(&record.record.sku)
+                                         : export_event(&record.record.event);
+    fputs(record.kind == SOUK_IMPORT_UNTRACKED_SKU ? "untracked " : "", out);
     json_dumpf(shown, out, JSON_COMPACT);
     json_decref(shown);
 }

@@ -62,7 +62,8 @@ static const struct command rows[] = {
      "Also reads Shopify, WooCommerce and Magento product exports, and Google Merchant feeds.\n",
      "  souk import catalog catalog.csv.gz\n"
      "  souk import catalog products_export.csv --set currency=USD --dry-run\n"
-     "  souk import catalog artikel.csv --map sku_id=Nummer --map price=Preis --decimal comma\n", {IMPORT_OPTIONS}, cli_import},
+     "  souk import catalog artikel.csv --map sku_id=Nummer --map price=Preis --decimal comma\n",
+     {{"repeated", "RULE", "for a code that different products have: reject (default), last"}, IMPORT_OPTIONS}, cli_import},
     {"import kits", "FILE", 1, 1, "import the parts of kits",
      "Columns: sku_id,parts\n"
      "parts is a JSON object such as {\"MUG\": 2, \"TEA\": 1}; a blank one makes the SKU a plain one. Import\n"
@@ -92,6 +93,8 @@ static const struct command rows[] = {
      "Also sets damaged, quality_control, incoming, safety_stock and backorder_limit if those columns\n"
      "exist, and ignores held, committed and available. A file that was already imported changes\n"
      "nothing; --again NAME applies it again, once per name. A location can be given by its name.\n"
+     "Goods sold by weight are counted in their smallest step, unless a column unit or --set unit=kg\n"
+     "names the file's unit.\n"
      "Also reads Shopify inventory, Magento source items, and the quantities in product exports.\n",
      "  souk import stock stock.csv\n  souk import stock stock.csv --again 2026-12-01\n",
      {{"negative", "RULE", "for stock below 0: reject, or zero (the default for vendor formats)"},
@@ -100,7 +103,7 @@ static const struct command rows[] = {
     {"import customers", "FILE", 1, 1, "import customer profiles",
      "Columns: customer_id,personalization_consent,evidence_consent,marketing_consent,attributes,souk_persona\n"
      "Any other column sets the text attribute of its name. Consent is yes or no, and is unchanged where\n"
-     "the row gives none.\n", "  souk import customers customers.csv\n", {IMPORT_OPTIONS}, cli_import},
+     "the row gives none. Passwords, tokens and keys are not stored. Also reads Shopify customers.\n", "  souk import customers customers.csv\n", {IMPORT_OPTIONS}, cli_import},
     {"import events", "FILE", 1, 1,
      "import customer events",
      "Columns:\n"

@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/cli/import/import_catalog.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "client/cli/core/text.h"
+#include "shard/base/hash.h"
+
+enum {
+    IMPORT_ITEMS_MAX = 1000 * 1000,
+    IMPORT_ITEM_BYTES = 512,
+    IMPORT_KEY_BYTES = 17,
+    IMPORT_NANOS = 1000 * 1000 * 1000,
+};
+
+/* --- Order lines without a SKU ---------------------------------------------------------- */
+
+/* Shops join a title and its options in any order and with any punctuation, so a name is known
+ * by the sum of its words' hashes. */
+static uint64_t import_words(const char *text)
+{
+    uint64_t sum = 0;
+    while (text != NULL && *text != '\0') {
+        char word[IMPORT_ITEM_BYTES];
+        size_t size = 0;
+        for (; size < sizeof word &&
+               (isalnum((unsigned char)*text) || (signed char)*text < 0);
+             text++) {
+            word[size++] = (char)tolower((unsigned char)*text);
+        }
+        sum += size > 0 ? hash64(slice_of(word, size), 0) : 0;
+        text += size == 0;
+    }
+    return sum;
+}
+
+static void import_item_key(uint64_t words, char out[IMPORT_KEY_BYTES])
+{
+    snprintf(out, IMPORT_KEY_BYTES, "%016" PRIx64, words);
+}
+
+/* A wanted name is null, then the id of its SKU, or false if several SKUs have it. */
+static void import_item_offer(struct import_rules *rules, uint64_t words,
+                              const char *sku_id)
+{
+    char key[IMPORT_KEY_BYTES];
+    import_item_key(words, key);
+    const json_t *known = json_object_get(rules->items, key);
+    if (known != NULL) {
+        json_object_set_new(rules->items, key,
+                            json_is_null(known) ? json_string(sku_id) : json_false());
+    }
+}
+
+void import_catalog_note(struct import_rules *rules, const struct souk_sku *sku)
+{
+    uint64_t name = rules->items != NULL ? import_words(sku->name) : 0, options = 0;
+    for (size_t i = 0; name != 0 && i < sku->option_count; i++) {
+        options += import_words(sku->options[i].text);
+    }
+    if (name != 0) {
+        import_item_offer(rules, name, sku->sku_id);
+    }
+    if (options != 0) {
+        import_item_offer(rules, name + options, sku->sku_id);
+    }
+    if (rules->kind != IMPORT_EVENTS &&
+        (sku->unit_exponent > 0 || (rules->units_wanted && sku->unit[0] != '\0'))) {
+        rules->units = rules->units != NULL ? rules->units : json_object();
+        json_object_set_new(rules->units, sku->sku_id,
+                            json_pack("[s,i]", sku->unit, (int)sku->unit_exponent));
+    }
+}
+
+bool import_item(struct import_rules *rules, struct row *row)
+{
+    char key[IMPORT_KEY_BYTES], shown[TEXT_SHOWN_BYTES];
+    const json_t *known;
+    if (row->item_name == NULL || row_value(row, "sku_id") != NULL) {
+        return true;
+    }
+    import_item_key(import_words(row->item_name), key);
+    rules->items = rules->items != NULL ? rules->items : json_object();
+    known = json_object_get(rules->items, key);
+    if (json_is_string(known)) {
+        row_set(row, "sku_id", json_string_value(known));
+        row_warn(row, "no SKU, so the line is matched with the catalogue by its name");
+        return true;
+    }
+    if (known == NULL && json_object_size(rules->items) < IMPORT_ITEMS_MAX) {
+        json_object_set_new(rules->items, key, json_null());
+    }
+    text_show(row->item_name, shown);
+    return row_bad(row, "sku_id",
+                   "is missing, and %s called '%s'; import the catalogue first, or leave "
+                   "such lines out with --skip sku_id=",
+                   json_is_false(known) ? "several SKUs are" : "no SKU is", shown);
+}
+
+/* --- Units ------------------------------------------------------------------------------ */
+
+static const struct import_unit {
+    const char *names;
+    char measure;
+    int power; /* of ten */
+} import_units[] = {
+    {"mg|milligram|milligrams", 'g', -3},
+    {"g|gr|gram|grams|gramm|gramme|grammes", 'g', 0},
+    {"kg|kgs|kilo|kilos|kilogram|kilograms|kilogramm|kilogramme", 'g', 3},
+    {"t|tonne|tonnes", 'g', 6},
+    {"ml|millilitre|millilitres|milliliter|milliliters", 'l', -3},
+    {"cl", 'l', -2},
+    {"dl", 'l', -1},
+    {"l|litre|litres|liter|liters", 'l', 0},
+    {"mm|millimetre|millimetres|millimeter|millimeters", 'm', -3},
+    {"cm|centimetre|centimetres|centimeter|centimeters", 'm', -2},
+    {"m|metre|metres|meter|meters", 'm', 0},
+    {"lb|lbs|pound|pounds", '#', 0},
+};
+
+static const struct import_unit *import_unit(const char *name)
+{
+    for (size_t i = 0; i < sizeof import_units / sizeof import_units[0]; i++) {
+        if (schema_listed(import_units[i].names, name)) {
+            return &import_units[i];
+        }
+    }
+    return NULL;
+}
+
+/* The power of ten that turns one unit into another; false if there is none. */
+static bool import_conversion(const char *from, const char *to, int *out_power)
+{
+    const struct import_unit *a = import_unit(from), *b = import_unit(to);
+    bool related = a != NULL && b != NULL && a->measure == b->measure;
+    *out_power = related ? a->power - b->power : 0;
+    return related || schema_same_name(slice_from_string(from), to);
+}
+
+/* False if the result is no whole number, or too large. */
+static bool import_scale(const struct souk_money *amount, int power, int64_t *out_steps)
+{
+    int64_t steps = amount->units, nanos = amount->nanos;
+    for (; power > 0; power--) {
+        nanos *= 10;
+        if (__builtin_mul_overflow(steps, 10, &steps) ||
+            __builtin_add_overflow(steps, nanos / IMPORT_NANOS, &steps)) {
+            return false;
+        }
+        nanos %= IMPORT_NANOS;
+    }
+    for (; power < 0 && steps % 10 == 0; power++) {
+        steps /= 10;
+    }
+    *out_steps = steps;
+    return power == 0 && nanos == 0;
+}
+
+/* The unit of a cell such as "2.5 kg"; NULL if it has none. */
+static const char *import_own_unit(const char *text)
+{
+    size_t size = strlen(text);
+    while (size > 0 && isalpha((unsigned char)text[size - 1])) {
+        size--;
+    }
+    return size > 0 && text[size] != '\0' ? text + size : NULL;
+}
+
+static bool import_steps(struct row *row, const char *field, const json_t *sku,
+                         int64_t least, int64_t *out_steps)
+{
+    char warning[WARNING_BYTES];
+    const char *unit = json_string_value(json_array_get(sku, 0));
+    int exponent = (int)json_integer_value(json_array_get(sku, 1));
+    if (exponent == 0 || row_has_column(row, "held")) {
+        return row_number(row, field, least, out_steps);
+    }
+    if (!row_number(row, field, least, out_steps)) {
+        return row_bad(
+            row, field,
+            "the SKU is counted in steps of 1e-%d %.16s; give a whole number of "
+            "them, or name the file's unit with --set unit=%.16s",
+            exponent, unit, unit);
+    }
+    if (strcmp(field, "on_hand") == 0 || strcmp(field, "quantity") == 0) {
+        snprintf(
+            warning, sizeof warning,
+            "the quantity counts steps of 0.%.*s1 %.16s; if the file is in %.16s, pass "
+            "--set unit=%.16s",
+            exponent - 1, "00000000", unit, unit, unit);
+        row_warn(row, warning);
+    }
+    return true;
+}
+
+bool import_quantity(struct import_rules *rules, struct row *row, const char *field,
+                     int64_t least, int64_t *out_steps)
+{
+    const char *text = row_value(row, field), *sku_id = row_value(row, "sku_id");
+    const char *own = text != NULL ? import_own_unit(text) : NULL;
+    const char *unit = own != NULL ? own : row_value(row, "unit");
+    const json_t *sku = sku_id != NULL ? json_object_get(rules->units, sku_id) : NULL;
+    const char *counted = json_string_value(json_array_get(sku, 0));
+    int exponent = (int)json_integer_value(json_array_get(sku, 1)), power;
+    struct souk_money amount = {.units = 0};
+    rules->units_wanted = rules->units_wanted || unit != NULL;
+    if (text == NULL || sku == NULL) {
+        return row_number(row, field, least, out_steps);
+    }
+    if (unit == NULL) {
+        return import_steps(row, field, sku, least, out_steps);
+    }
+    if (!import_conversion(unit, counted, &power)) {
+        return exponent == 0 && import_unit(counted) == NULL
+                   ? row_number(row, field, least, out_steps)
+                   : row_bad(row, "unit",
+                             "'%.16s' cannot be converted to the SKU's '%.16s'", unit,
+                             counted);
+    }
+    if (own != NULL) {
+        row_set(row, field, row_trim(row->scratch, slice_of(text, (size_t)(own - text))));
+    }
+    row->tolerated = true;
+    if (power + exponent == 0) {
+        return row_number(row, field, least, out_steps);
+    }
+    if (!row_amount(row, field, &amount)) {
+        return false;
+    }
+    return (import_scale(&amount, power + exponent, out_steps) && *out_steps >= least) ||
+           row_unwanted(row, field, "a whole number of the SKU's counted steps");
+}

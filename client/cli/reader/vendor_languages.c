@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* WooCommerce writes its header in the language of whoever exports; the values stay English. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/reader/vendor.h"
+#include "shard/base/identifier.h"
+
+/* German, French, Spanish, Italian, Portuguese, Dutch, Polish, Swedish and Russian. */
+/* clang-format off */
+static const char vendor_regular_price[] =
+    "Regulärer Preis|Normaler Preis|Tarif régulier|Prix régulier|Precio normal|Precio regular|Prezzo di listino|"
+    "Preço|Preço normal|Reguliere prijs|Normale prijs|Cena|Ordinarie pris|Базовая цена";
+static const char vendor_published[] =
+    "Veröffentlicht|Publié|Publicado|Pubblicato|Gepubliceerd|Opublikowano|Opublikowany|Publicerad|Опубликован";
+static const char vendor_in_stock[] =
+    "Vorrätig?|Auf Lager?|En stock ?|¿En inventario?|¿En stock?|¿Existencias?|In stock?|Em estoque?|Em stock?|"
+    "Op voorraad?|W magazynie?|I lager?|В наличии?";
+static const char vendor_type[] = "Typ|Type|Tipo|Rodzaj|Тип";
+
+static const char *const vendor_names[][2] = {
+    {"Regular price", vendor_regular_price},
+    {"Published", vendor_published},
+    {"In stock?", vendor_in_stock},
+    {"Type", vendor_type},
+    {"ID", "Identyfikator"},
+    {"SKU", "Artikelnummer|UGS|COD|REF|Artikelnr|Артикул"},
+    {"Name", "Nom|Nombre|Nome|Naam|Nazwa|Namn|Имя"},
+    {"Stock", "Lager|Bestand|Lagerbestand|Inventario|Existencias|Magazzino|Estoque|Voorraad|Stan magazynowy|Запасы"},
+    {"Backorders allowed?", "Lieferrückstande erlaubt?|Lieferrückstände erlaubt?|"
+     "Autoriser les commandes de produits en rupture ?|¿Permitir reservas de productos agotados?|"
+     "Abilita gli ordini arretrati?|São permitidas encomendas?|Nabestellingen toegestaan?|Nabestellingen toestaan?"},
+    {"Sale price", "Angebotspreis|Tarif promo|Prix promo|Precio rebajado|Precio de oferta|Prezzo in offerta|"
+     "Preço promocional|Actieprijs|Aanbiedingsprijs|Cena promocyjna|Reapris|Акционная цена"},
+    {"Categories", "Kategorien|Catégories|Categorías|Categorie|Categorias|Categorieën|Kategorie|Kategorier|Категории"},
+    {"Tags", "Schlagwörter|Étiquettes|Etiquetas|Tag|Tagi|Etiketter|Метки"},
+    {"Brands", "Marken|Marques|Marcas|Marchi|Merken|Marki|Varumärken|Бренды"},
+    {"Parent", "Übergeordnetes Produkt|Übergeordnet|Superior|Principal|Genitore|Ascendente|Pai|Hoofd|Hoofdproduct|"
+     "Nadrzędny|Överordnad|Родительский"},
+    {"GTIN, UPC, EAN, or ISBN", "GTIN, UPC, EAN oder ISBN|GTIN, UPC, EAN ou ISBN|GTIN, UPC, EAN o ISBN|"
+     "GTIN, UPC, EAN of ISBN|GTIN, UPC, EAN lub ISBN|GTIN, UPC, EAN eller ISBN|GTIN, UPC, EAN или ISBN"},
+};
+
+/* The names of "Attribute 1 name" and the like, without their number. */
+static const char *const vendor_numbered_names[][2] = {
+    {"name", "Attribute name|Attribut Name|Nom de l'attribut|Nombre del atributo|Nome dell'attributo|"
+     "Nome do atributo|Attribuut naam|Naam eigenschap|Eigenschap naam|Nazwa atrybutu|Attribut namn|"
+     "Название атрибута|Имя атрибута"},
+    {"value(s)", "Attribute value(s)|Attribut Wert(e)|Valeur(s) de l'attribut|Valor(es) del atributo|"
+     "Valore dell'attributo|Valori dell'attributo|Valores do atributo|Attribuut waarde(n)|Waarde eigenschap|"
+     "Eigenschap waarde(n)|Wartości atrybutu|Attribut värde(n)|Значения атрибутов|Значение(-я) аттрибута(-ов)"},
+};
+/* clang-format on */
+
+/* The English name of an attribute's column; false if it is none. */
+static bool vendor_numbered_alias(const char *name, char out[MAPPING_ALIAS_BYTES])
+{
+    size_t before = strcspn(name, "0123456789"),
+           digits = strspn(name + before, "0123456789");
+    char rest[IDENTIFIER_BYTES_MAX];
+    snprintf(rest, sizeof rest, "%.*s%s", (int)before, name, name + before + digits);
+    for (size_t i = 0; digits > 0 && digits < 3 && i < 2; i++) {
+        if (schema_listed(vendor_numbered_names[i][1], rest)) {
+            snprintf(out, MAPPING_ALIAS_BYTES, "Attribute %ld %s",
+                     strtol(name + before, NULL, 10) % 100, vendor_numbered_names[i][0]);
+            return true;
+        }
+    }
+    return false;
+}
+
+void vendor_translate(struct mapping *mapping)
+{
+    bool localized;
+    for (size_t i = 0; i < mapping->count; i++) {
+        mapping->aliases[i][0] = '\0';
+    }
+    localized = mapping->nested_count == 0 && mapping_column(mapping, vendor_type) >= 0 &&
+                mapping_column(mapping, "Regular price") < 0 &&
+                (mapping_column(mapping, vendor_published) >= 0 ||
+                 mapping_column(mapping, vendor_in_stock) >= 0);
+    for (size_t i = 0; localized && i < mapping->count; i++) {
+        for (size_t n = 0; n < sizeof vendor_names / sizeof vendor_names[0]; n++) {
+            if (schema_listed(vendor_names[n][1], mapping->names[i])) {
+                snprintf(mapping->aliases[i], MAPPING_ALIAS_BYTES, "%s",
+                         vendor_names[n][0]);
+            }
+        }
+        (void)vendor_numbered_alias(mapping->names[i], mapping->aliases[i]);
+    }
+}
+
+void vendor_check_language(const struct mapping *mapping, struct row *row)
+{
+    bool mapped = false;
+    for (size_t i = 0; i < mapping->rule_count; i++) {
+        mapped = mapped || mapping->rules[i].verb == MAPPING_MAP;
+    }
+    /* Its first columns are the product's number, its type and its SKU. */
+    if (mapping->vendor == NULL && mapping->count > 3 && !mapped &&
+        mapping->schema->attributes && !mapping->schema->personal &&
+        mapping->uses[1] == mapping_attribute && strcmp(mapping->names[0], "ID") == 0 &&
+        !mapping_feeds(mapping, "price") &&
+        schema_listed("simple|variable|variation", row->source->cells[1])) {
+        row->ambiguous = true;
+        (void)row_bad(
+            row, "header",
+            "this is a WooCommerce export in a language that is not known; export "
+            "it in English, or name the columns with --map FIELD=COLUMN");
+    }
+}
+
+void vendor_woocommerce_consult(struct mapping *mapping)
+{
+    for (size_t i = 0; i < mapping->count; i++) {
+        char alias[MAPPING_ALIAS_BYTES];
+        if (mapping->uses[i] == NULL && vendor_numbered_alias(mapping->names[i], alias)) {
+            mapping->uses[i] = "consulted";
+        }
+    }
+}

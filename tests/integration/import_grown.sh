@@ -1,0 +1,73 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# presets: release
+# targets: soukd souk
+# timeout: 900
+# all: only
+# Files of events that release 0.2 misread bring only their new rows once they have grown, before
+# and after the upgrade is finalized.
+set -eu
+old=$("$(dirname "$0")/../lib/released.sh" "$1" 0.2) || { code=$?; echo "$old"; exit "$code"; }
+# shellcheck source=tests/demo/demo_lib.bash
+. "$(dirname "$0")/../demo/demo_lib.bash"
+new_path=$PATH
+
+# NAME|HEADER|ROW, in which @ is the number of a day. Every row is in its file twice.
+shapes=(
+    'lookalike|event_type,item_id,user_id,qty,unit_price,order_id,timestamp|purchase,A,k1,6,2.50 EUR,o@,2025-02-0@'
+    'ordered|Order ID,Order Date,Customer ID,SKU,Kind|o@,2023-06-0@,k2,A,purchase'
+    'undated|when,customer,sku,kind|2023-06-0@,k3,A,view'
+    'null|event,sku,user_id,anonymous_id,time,detail|view,A,NULL,v@,2025-02-01,\N'
+    'numbered|message_id,kind,sku,customer,time|m@,view,A,k4,2025-02-0@'
+    'shared|event_id,user_id,item_id,timestamp,event_type,qty|e@,k5,A,2025-02-0@,purchase,2'
+    'thousands|kind,sku,customer,price,currency,time|purchase,A,k6,12.990,CLP,2025-02-0@'
+    'refunded|Name,Email,Financial Status,Created at,Lineitem quantity,Lineitem sku|#@,k7,refunded,2025-02-0@,1,A'
+)
+
+imports() # NAME DAYS APPLIED [OPTION...]; the newest day comes first
+{
+    local shape name header row day
+    for shape in "${shapes[@]}"; do
+        IFS='|' read -r name header row <<< "$shape"
+        [ "$name" != "$1" ] || break
+    done
+    echo "$header" > "$work/$1.csv"
+    for day in $(seq "$2" -1 1); do
+        printf '%s\n' "${row//@/$day}" "${row//@/$day}" >> "$work/$1.csv"
+    done
+    expect_exit 0 souk import events "$work/$1.csv" -o json "${@:4}"
+    [ "$(field applied < "$work/out")" = "$3" ] || fail "$1 with $2 days: not $3 applied: $(cat "$work/out")"
+}
+
+grow() # DAYS RETURNS
+{
+    for name in lookalike ordered undated null; do
+        imports "$name" "$1" 2
+    done
+    imports numbered "$1" 1
+    imports shared "$1" 1
+    imports thousands "$1" 2 --decimal comma
+    imports refunded "$1" $((2 + $2))
+}
+
+PATH=$old:$new_path
+start_node 0
+for name in lookalike ordered undated null numbered thousands refunded; do
+    imports "$name" 2 4
+done
+imports shared 2 2
+
+PATH=$new_path
+kill "$node"
+wait "$node"
+start_node 0
+imports lookalike 2 0
+imports null 2 0
+grow 3 6
+expect_exit 0 souk cluster finalize
+grow 4 2
+grep -q '"quantity": *6' <(souk customer export k1 -o json) || fail "new rows lack their quantity"
+
+expect_exit 0 souk customer erase NULL --yes
+imports null 4 4
+echo "ok - grown files bring no event twice"
