@@ -3,6 +3,7 @@
 pkg_check_modules(SMARTCOLS REQUIRED IMPORTED_TARGET smartcols)
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 pkg_check_modules(LIBARCHIVE REQUIRED IMPORTED_TARGET libarchive)
+pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET expat)
 pkg_check_modules(LIBCRYPTO REQUIRED IMPORTED_TARGET libcrypto)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 pkg_check_modules(RDKAFKA REQUIRED IMPORTED_TARGET rdkafka)
@@ -21,7 +22,7 @@ souk_library(souk_cli
   SOURCES ${sources}
   PUBLIC souk_client souk_manifest souk_base PkgConfig::JANSSON
   PRIVATE souk_admin souk_backup PkgConfig::YAML PkgConfig::SMARTCOLS PkgConfig::LIBARCHIVE PkgConfig::LIBCRYPTO
-          PkgConfig::RDKAFKA ${CSV_LIBRARY} ${UTF8PROC_LIBRARY})
+          PkgConfig::EXPAT PkgConfig::RDKAFKA ${CSV_LIBRARY} ${UTF8PROC_LIBRARY})
 souk_program(souk SOURCES main.c LINKS souk_cli)
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME cli)
 install(TARGETS souk RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})

@@ -4,6 +4,7 @@
  * difference, messages and accepted ids are well-formed, and every row can be written to the
  * rejects.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "client/cli/core/text.h"
@@ -71,6 +72,17 @@ static bool hear_row(void *context, struct row *row)
     return true;
 }
 
+static enum status read_workbook(struct file_reader *reader, struct slice file,
+                                 struct problem *problem)
+{
+    FILE *copy = tmpfile();
+    ASSERT(copy != NULL && fwrite(file.data, 1, file.size, copy) == file.size &&
+           fflush(copy) == 0);
+    enum status status = file_reader_workbook(reader, fileno(copy), problem);
+    ASSERT(fclose(copy) == 0);
+    return status;
+}
+
 /* 0 if the file is refused: a conversion that fails drops the piece that it fails in. */
 static uint64_t read_in_pieces(unsigned kind, struct slice file, size_t step)
 {
@@ -90,13 +102,17 @@ static uint64_t read_in_pieces(unsigned kind, struct slice file, size_t step)
     warnings.count = 0;
     arena_init(&arena, NULL, 0, 0);
     file_reader_begin(reader, &pass);
-    for (size_t at = 0; status == STATUS_OK && at < file.size; at += step) {
+    bool workbook = file.size > 4 && memcmp(file.data, "PK\x03\x04", 4) == 0;
+    for (size_t at = 0; !workbook && status == STATUS_OK && at < file.size; at += step) {
         status = file_reader_feed(
             reader,
             slice_of(file.data + at, file.size - at < step ? file.size - at : step),
             &problem);
     }
-    status = status == STATUS_OK ? file_reader_end(reader, &problem) : status;
+    if (status == STATUS_OK) {
+        status = workbook ? read_workbook(reader, file, &problem)
+                          : file_reader_end(reader, &problem);
+    }
     ASSERT(status == STATUS_OK || status == STATUS_INVALID);
     file_reader_free(reader);
     arena_close(&arena);

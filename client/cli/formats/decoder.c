@@ -43,8 +43,8 @@ static const struct {
     const char *message;
 } decoder_refused[] = {
     {"PK\x03\x04",
-     "this is a ZIP archive, such as an Excel .xlsx or an .ods workbook" DECODER_SAVE_AS
-     ", or unzip the archive"},
+     "this is a ZIP archive; an Excel .xlsx workbook must be a file of its own, neither "
+     "compressed nor piped"},
     {"\xd0\xcf\x11\xe0", "this is an Excel .xls workbook" DECODER_SAVE_AS},
     {"<?xm", "this is XML; export the data as CSV, TSV or JSON"},
     {"<rss", "this is an XML feed; export the feed as TSV"},

@@ -104,6 +104,11 @@ enum status source_read(struct source *source, struct slice *out_piece,
     return size > 0 ? STATUS_OK : source_read(source, out_piece, problem);
 }
 
+int source_fd(const struct source *source)
+{
+    return source->fd;
+}
+
 void source_digest(struct source *source, char out_text[SOURCE_DIGEST_TEXT_BYTES + 1])
 {
     unsigned char digest[EVP_MAX_MD_SIZE];

@@ -26,6 +26,8 @@ MUST_USE enum status source_open(const char *path, bool digest,
  */
 MUST_USE enum status source_read(struct source *source, struct slice *out_piece,
                                  struct problem *problem);
+/* Borrowed until the close. */
+int source_fd(const struct source *source);
 /* Of all that was read so far; once, at the end, if it was opened with `digest`. */
 void source_digest(struct source *source, char out_text[SOURCE_DIGEST_TEXT_BYTES + 1]);
 void source_close(struct source *source);

@@ -259,7 +259,7 @@ static enum table_verdict table_try_header(struct table *table, struct table_row
     if (verdict != TABLE_HEADER) {
         table->shape.header_line = 0;
     }
-    if (verdict == TABLE_TITLE) {
+    if (verdict == TABLE_TITLE && table->csv != NULL) {
         csv_reader_detect_again(table->csv);
     }
     return verdict == TABLE_TITLE && ++table->titles > TABLE_TITLE_ROWS_MAX ? TABLE_STOP
@@ -269,8 +269,10 @@ static enum table_verdict table_try_header(struct table *table, struct table_row
 static bool table_csv_row(void *context, const struct csv_row *source)
 {
     struct table *table = context;
-    struct table_row row = {
-        .line = source->line, .raw = source->fields, .raw_count = source->count};
+    struct table_row row = {.line = source->line,
+                            .raw = source->fields,
+                            .raw_count = source->count,
+                            .numeric = source->numeric};
     if (!table->headed) {
         table->shape.rejects = table_is_rejects(source);
         table->shape.separator = source->separator;
@@ -282,6 +284,7 @@ static bool table_csv_row(void *context, const struct csv_row *source)
             row.raw_count < TABLE_REJECTS_COLUMNS ? row.raw_count : TABLE_REJECTS_COLUMNS;
         row.raw += own;
         row.raw_count -= own;
+        row.numeric = row.numeric != NULL ? row.numeric + own : NULL;
     }
     table_clean(table, &row);
     if (!table->headed) {
@@ -293,10 +296,35 @@ static bool table_csv_row(void *context, const struct csv_row *source)
     if (row.kind == TABLE_DATA) {
         table_measure(table, &row, source->repaired);
     }
+    if (source->fault != NULL && (row.kind == TABLE_DATA || row.kind == TABLE_NO_DATA)) {
+        row.kind = TABLE_BAD;
+        row.fault = source->fault;
+    }
     if (row.kind == TABLE_DATA && table->json != NULL) {
         return json_rows_parse(table->json, row.line, slice_from_string(row.cells[0]));
     }
     return table_tell(table, &row);
+}
+
+/* A sheet has no cells after a row's last value, and a note beside the table shifts nothing. */
+static bool table_sheet_row(void *context, const struct csv_row *source)
+{
+    struct table *table = context;
+    struct csv_row row = *source;
+    size_t own = table->shape.rejects ? TABLE_REJECTS_COLUMNS : 0;
+    if (table->headed) {
+        row.count = table->count + own;
+        table->shape.beside = table->shape.beside || source->count > row.count;
+    }
+    return table_csv_row(table, &row);
+}
+
+enum status table_read_sheet(struct table *table, struct workbook *workbook, size_t sheet,
+                             struct problem *problem)
+{
+    const struct csv_callbacks callbacks = {.row = table_sheet_row, .context = table};
+    table->shape.workbook = true;
+    return workbook_read(workbook, sheet, &callbacks, problem);
 }
 
 /* --- Input ------------------------------------------------------------------------------ */

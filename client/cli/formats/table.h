@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A file as a table of named cells in UTF-8, whatever wrote it: CSV or JSON in any encoding
- * of decoder.h, with title rows above the header, empty rows and trailing separators, or a
+ * of decoder.h or a sheet of a workbook, with title rows above the header, empty rows and trailing separators, or a
  * file of rejected rows. Input comes in pieces of any size; memory is bounded.
  */
 #ifndef SOUK_CLIENT_CLI_TABLE_H
 #define SOUK_CLIENT_CLI_TABLE_H
 
 #include "client/cli/formats/csv_reader.h"
+#include "client/cli/formats/workbook.h"
 #include "shard/base/buffer.h"
 
 enum {
@@ -59,6 +60,8 @@ struct table_callbacks {
 /* What has been found out about the file. */
 struct table_shape {
     bool json;
+    bool workbook;
+    bool beside; /* its sheet has values to the right of the header, which are left out */
     bool rejects;   /* written by rejects.h; its first three columns are left out */
     bool broken;    /* a line before the header could not be parsed */
     bool late_json; /* one such line looks like JSON */
@@ -76,6 +79,9 @@ MUST_USE enum status table_feed(struct table *table, struct slice piece,
 MUST_USE enum status table_finish(struct table *table, struct problem *problem);
 /* In place of table_feed: one JSON object, whose text ends in a NUL. */
 void table_feed_object(struct table *table, uint64_t line, struct slice text);
+/* In place of table_feed and table_finish: a whole sheet. */
+MUST_USE enum status table_read_sheet(struct table *table, struct workbook *workbook,
+                                      size_t sheet, struct problem *problem);
 /* Whether the last line has come without its end, so that it may go on. */
 bool table_cut(const struct table *table);
 /* From here on, missing cells at the end of a complete line are empty, not a fault. */

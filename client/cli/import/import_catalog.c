@@ -13,6 +13,7 @@ enum {
     IMPORT_ITEMS_MAX = 1000 * 1000,
     IMPORT_ITEM_BYTES = 512,
     IMPORT_KEY_BYTES = 17,
+    IMPORT_STEPS_BYTES = 32,
     IMPORT_NANOS = 1000 * 1000 * 1000,
 };
 
@@ -166,7 +167,7 @@ static const char *import_own_unit(const char *text)
     while (size > 0 && isalpha((unsigned char)text[size - 1])) {
         size--;
     }
-    return size > 0 && text[size] != '\0' ? text + size : NULL;
+    return size > 0 && text[size] != '\0' && text[size - 1] != '/' ? text + size : NULL;
 }
 
 static bool import_steps(struct row *row, const char *field, const json_t *sku,
@@ -199,15 +200,19 @@ static bool import_steps(struct row *row, const char *field, const json_t *sku,
 bool import_quantity(struct import_rules *rules, struct row *row, const char *field,
                      int64_t least, int64_t *out_steps)
 {
-    const char *text = row_value(row, field), *sku_id = row_value(row, "sku_id");
-    const char *own = text != NULL ? import_own_unit(text) : NULL;
+    const char *text = row_value(row, field);
+    if (text == NULL) {
+        return true;
+    }
+    const char *sku_id = rules->units != NULL ? row_value(row, "sku_id") : NULL;
+    const char *own = import_own_unit(text);
     const char *unit = own != NULL ? own : row_value(row, "unit");
     const json_t *sku = sku_id != NULL ? json_object_get(rules->units, sku_id) : NULL;
     const char *counted = json_string_value(json_array_get(sku, 0));
     int exponent = (int)json_integer_value(json_array_get(sku, 1)), power;
     struct souk_money amount = {.units = 0};
     rules->units_wanted = rules->units_wanted || unit != NULL;
-    if (text == NULL || sku == NULL) {
+    if (sku == NULL) {
         return row_number(row, field, least, out_steps);
     }
     if (unit == NULL) {
@@ -230,6 +235,11 @@ bool import_quantity(struct import_rules *rules, struct row *row, const char *fi
     if (!row_amount(row, field, &amount)) {
         return false;
     }
-    return (import_scale(&amount, power + exponent, out_steps) && *out_steps >= least) ||
-           row_unwanted(row, field, "a whole number of the SKU's counted steps");
+    if (!import_scale(&amount, power + exponent, out_steps) || *out_steps < least) {
+        return row_unwanted(row, field, "a whole number of the SKU's counted steps");
+    }
+    char shown[IMPORT_STEPS_BYTES]; /* by a dry run */
+    snprintf(shown, sizeof shown, "%" PRId64 " steps", *out_steps);
+    row_set(row, field, arena_string(row->scratch, shown));
+    return true;
 }

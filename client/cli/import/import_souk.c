@@ -27,7 +27,7 @@ enum {
 
 /* Options that change what any row means, and those that concern only tolerated rows. */
 static const char import_options_of_all[] =
-    "map|set|ignore|skip|decimal|time-zone|encoding";
+    "map|set|ignore|skip|decimal|time-zone|encoding|sheet";
 static const char import_options_of_tolerated[] = "replace|date-order|negative|repeated";
 
 enum import_phase {

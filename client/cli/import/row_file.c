@@ -67,7 +67,8 @@ enum status row_file_read(struct file_reader *reader, const char *path,
         return problem_set(problem, STATUS_IO, "", "%s", strerror(errno));
     }
     file_reader_begin(reader, &pass);
-    status = row_read_all(reader, file, fd, problem);
+    status = workbook_detect(fd) ? file_reader_workbook(reader, fd, problem)
+                                 : row_read_all(reader, file, fd, problem);
     warnings_print(&reading.warnings, true);
     if (fd != STDIN_FILENO) {
         close(fd);

@@ -363,6 +363,10 @@ static bool stream_all(struct stream_job *job)
     enum status status = STATUS_OK;
     ssize_t size = 1;
     file_reader_begin(job->reader, &pass);
+    if (workbook_detect(job->fd)) {
+        free(block);
+        return file_reader_workbook(job->reader, job->fd, &job->problem) == STATUS_OK;
+    }
     while (status == STATUS_OK && !cli_interrupted() &&
            (size = stream_read(job, block)) > 0) {
         status =
@@ -386,7 +390,7 @@ static uint64_t stream_count_rows(int fd)
     uint64_t lines = 0;
     ssize_t size;
     struct stat info;
-    if (fstat(fd, &info) != 0 || !S_ISREG(info.st_mode)) {
+    if (fstat(fd, &info) != 0 || !S_ISREG(info.st_mode) || workbook_detect(fd)) {
         return 0;
     }
     block = memory_alloc(STREAM_BLOCK_BYTES);

@@ -4,11 +4,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "client/cli/formats/source.h"
 #include "client/cli/reader/inference.h"
 #include "shard/base/hash.h"
 #include "shard/base/memory.h"
+#include "shard/base/utf8.h"
 
 enum {
     READER_HEADER_COLUMNS = 2, /* recognised in one line: it is meant as the header */
@@ -226,7 +228,7 @@ static bool reader_data(struct file_reader *reader, struct table_row *source)
     bool go_on = true;
     /* Rejects are written with commas, whatever the file that they came from had. */
     reader->notation.point_usual =
-        shape->json || (shape->separator != ';' && !shape->rejects);
+        shape->json || (shape->separator != ';' && !shape->rejects && !shape->workbook);
     if (source->western) {
         row_warn(
             row,
@@ -311,6 +313,10 @@ static enum status reader_result(const struct file_reader *reader, enum status s
 enum status file_reader_feed(struct file_reader *reader, struct slice piece,
                              struct problem *problem)
 {
+    if (reader->options.sheet != NULL) {
+        return problem_set(problem, STATUS_INVALID, "",
+                           "--sheet needs an Excel .xlsx workbook, and this is none");
+    }
     return reader_result(reader, table_feed(reader->table, piece, problem), false,
                          problem);
 }
@@ -320,15 +326,117 @@ enum status file_reader_end(struct file_reader *reader, struct problem *problem)
     return reader_result(reader, table_finish(reader->table, problem), true, problem);
 }
 
+/* --- Workbooks -------------------------------------------------------------------------- */
+
+static bool reader_stop(void *context, struct row *row)
+{
+    (void)context;
+    (void)row;
+    return false;
+}
+
+/* Whether a sheet has a header that fits, and a row below it. */
+static bool reader_sheet_fits(struct file_reader *reader, struct workbook *workbook,
+                              size_t sheet)
+{
+    const struct reader_pass pass = reader->pass,
+                             probe = {.row = reader_stop, .arena = pass.arena};
+    struct problem problem;
+    file_reader_begin(reader, &probe);
+    bool fits = table_read_sheet(reader->table, workbook, sheet, &problem) != STATUS_OK &&
+                reader->bound;
+    file_reader_begin(reader, &pass);
+    return fits;
+}
+
+static enum status reader_ask_sheet(const struct workbook *workbook, const char *why,
+                                    struct problem *problem)
+{
+    char names[160] = "", shown[TEXT_SHOWN_BYTES];
+    size_t used = 0;
+    for (size_t i = 0; i < workbook_sheet_count(workbook) && used < sizeof names; i++) {
+        text_show(workbook_sheet_name(workbook, i), shown);
+        used += (size_t)snprintf(names + used, sizeof names - used, "%s'%s'",
+                                 i > 0 ? ", " : "", shown);
+    }
+    utf8_repair(names);
+    return problem_set(problem, STATUS_INVALID, "", "%s; pass --sheet with one of %s",
+                       why, names);
+}
+
+static enum status reader_choose_sheet(struct file_reader *reader,
+                                       struct workbook *workbook, size_t *out_sheet,
+                                       struct problem *problem)
+{
+    const char *wanted = reader->options.sheet;
+    size_t count = workbook_sheet_count(workbook), found = 0;
+    int64_t number;
+    *out_sheet = 0;
+    for (size_t i = 0; (wanted != NULL || count > 1) && i < count; i++) {
+        if (wanted != NULL ? strcasecmp(wanted, workbook_sheet_name(workbook, i)) == 0
+                           : !workbook_sheet_hidden(workbook, i) &&
+                                 reader_sheet_fits(reader, workbook, i)) {
+            *out_sheet = i;
+            found++;
+        }
+    }
+    if (found == 1 || (wanted == NULL && count == 1)) {
+        return STATUS_OK;
+    }
+    if (wanted == NULL) {
+        return reader_ask_sheet(workbook,
+                                found > 1 ? "several sheets have these columns"
+                                          : "no sheet has rows with the required columns",
+                                problem);
+    }
+    if (!text_number(wanted, &number) || number < 1 || (uint64_t)number > count) {
+        return reader_ask_sheet(workbook, "there is no such sheet", problem);
+    }
+    *out_sheet = (size_t)number - 1;
+    return STATUS_OK;
+}
+
+enum status file_reader_workbook(struct file_reader *reader, int fd,
+                                 struct problem *problem)
+{
+    struct workbook *workbook = NULL;
+    char text[WARNING_BYTES];
+    size_t sheet;
+    TRY(workbook_open(fd, &workbook, problem));
+    enum status status = reader_choose_sheet(reader, workbook, &sheet, problem);
+    if (status == STATUS_OK) {
+        text_show(workbook_sheet_name(workbook, sheet), reader->sheet);
+        if (reader->options.sheet == NULL && workbook_sheet_count(workbook) > 1) {
+            snprintf(text, sizeof text,
+                     "only the sheet '%s' is read; choose another with --sheet",
+                     reader->sheet);
+            warnings_add(reader->pass.warnings, 0, text);
+        }
+        status = reader_result(reader,
+                               table_read_sheet(reader->table, workbook, sheet, problem),
+                               true, problem);
+    }
+    if (table_shape(reader->table)->beside) {
+        warnings_add(reader->pass.warnings, 0,
+                     "values to the right of the last named column are ignored");
+    }
+    workbook_close(workbook);
+    return status;
+}
+
+/* --- Whole files ------------------------------------------------------------------------ */
+
 static enum status reader_pieces(struct file_reader *reader, struct source *source,
                                  struct problem *problem)
 {
+    bool workbook = workbook_detect(source_fd(source));
     struct slice piece;
     do {
-        TRY(source_read(source, &piece, problem));
-        TRY(file_reader_feed(reader, piece, problem));
+        TRY(source_read(source, &piece, problem)); /* of a workbook, for the digest */
+        TRY(workbook ? STATUS_OK : file_reader_feed(reader, piece, problem));
     } while (piece.size > 0);
-    return file_reader_end(reader, problem);
+    return workbook ? file_reader_workbook(reader, source_fd(source), problem)
+                    : file_reader_end(reader, problem);
 }
 
 enum status file_reader_read(struct file_reader *reader, const char *path,

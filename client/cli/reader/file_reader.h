@@ -7,6 +7,7 @@
 #ifndef SOUK_CLIENT_CLI_FILE_READER_H
 #define SOUK_CLIENT_CLI_FILE_READER_H
 
+#include "client/cli/core/text.h"
 #include "client/cli/reader/vendor.h"
 
 /* Zeroed: everything is detected. Strings are borrowed. */
@@ -14,7 +15,8 @@ struct reader_options {
     struct mapping_rule rules[MAPPING_RULES_MAX + 1];
     size_t rule_count;
     const char *encoding;
-    unsigned habits; /* enum notation_habit */
+    const char *sheet; /* of a workbook: its name, or its number from 1 */
+    unsigned habits;   /* enum notation_habit */
     bool local_time;
 };
 
@@ -41,6 +43,7 @@ struct file_reader {
     bool bound;
     bool reported; /* the uses of its columns */
     bool refused;
+    char sheet[TEXT_SHOWN_BYTES]; /* the name of the one that was read */
     unsigned best; /* the most columns recognised in a line that was no header */
     char problem[ROW_MESSAGE_BYTES + 32];
     struct arena scratch;
@@ -56,6 +59,10 @@ void file_reader_begin(struct file_reader *reader, const struct reader_pass *pas
 MUST_USE enum status file_reader_feed(struct file_reader *reader, struct slice piece,
                                       struct problem *problem);
 MUST_USE enum status file_reader_end(struct file_reader *reader, struct problem *problem);
+/* Instead of these two, for a file that workbook_detect accepts: the sheet of the options, or
+ * the only one with a header that fits. */
+MUST_USE enum status file_reader_workbook(struct file_reader *reader, int fd,
+                                          struct problem *problem);
 /* A whole pass over a file that may be compressed; NULL is standard input. `out_digest` is as
  * in source_digest, and may be NULL. */
 MUST_USE enum status file_reader_read(struct file_reader *reader, const char *path,

@@ -181,6 +181,15 @@ static void inference_clock(const struct mapping *mapping, struct row *row)
     }
 }
 
+/* Words match without their punctuation, which a number needs. */
+static const char *inference_word(const char *cell)
+{
+    if (strcmp(cell, "0.0") == 0 || strcmp(cell, "1.0") == 0) {
+        return cell[0] == '0' ? "0" : "1";
+    }
+    return cell[0] == '-' ? "" : cell;
+}
+
 void inference_apply(const struct mapping *mapping, struct row *row)
 {
     const char *kind = mapping->inference_count > 0 ? row_value(row, "kind") : NULL;
@@ -197,7 +206,7 @@ void inference_apply(const struct mapping *mapping, struct row *row)
             (unless >= 0 && schema_listed(YES, row->source->cells[unless]))) {
             continue;
         }
-        cell = strcmp(cell, "-1") == 0 ? "" : cell; /* would match "1" */
+        cell = inference_word(cell);
         while (found < INFERENCE_OUTCOMES_MAX &&
                !schema_listed(rule->outcomes[found].words, cell)) {
             found++;
@@ -224,16 +233,23 @@ static bool inference_mentions(const char *name, const char *parts)
     return false;
 }
 
-/* A bare number could be an id or a phone number, so there the name must agree. */
+/* A bare number could be an id or a phone number, so there the name must agree. A date in a form
+ * that is not understood counts too, so that its rows are rejected instead of dated now. */
 static bool inference_is_time(const char *name, const char *cell)
 {
+    static const char dates[] = "date|datum|fecha|_at| at|_on| on";
     struct notation notation = {.stated = 0};
+    size_t digits = strspn(cell, "0123456789");
+    bool number = cell[strspn(cell, "0123456789.")] == '\0' &&
+                  strchr(cell, '.') == strrchr(cell, '.');
     int64_t time_ms;
-    return cell[0] != '\0' &&
-           notation_time(&notation, cell, &time_ms) != NOTATION_INVALID &&
-           (cell[strspn(cell, "0123456789.")] != '\0' ||
-            strchr(cell, '.') != strrchr(cell, '.') ||
-            inference_mentions(name, "time|date|day|_at|_ts|epoch|datum|zeit|fecha"));
+    if (cell[0] != '\0' && notation_time(&notation, cell, &time_ms) != NOTATION_INVALID) {
+        return !number || inference_mentions(name, dates) ||
+               inference_mentions(name, "time|day|_ts|epoch|zeit");
+    }
+    return number ? digits == 5 && cell[0] == '4' && inference_mentions(name, dates)
+                  : (strstr(cell, "19") != NULL || strstr(cell, "20") != NULL) &&
+                        inference_mentions(name, "date|datum|fecha");
 }
 
 void inference_time(struct mapping *mapping, struct row *row)

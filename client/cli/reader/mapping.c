@@ -332,6 +332,17 @@ static enum mapping_result mapping_fields(struct mapping *mapping)
     return result;
 }
 
+static void mapping_ignore_members(struct mapping *mapping)
+{
+    for (size_t j = mapping->count - mapping->nested_count; j < mapping->count; j++) {
+        for (size_t i = 0; i < j; i++) {
+            if (mapping->uses[i] == mapping_ignored && mapping_is_member(mapping, j, i)) {
+                mapping->uses[j] = mapping_ignored;
+            }
+        }
+    }
+}
+
 /* An object is reported either whole or by its members. */
 static void mapping_members(struct mapping *mapping)
 {
@@ -472,6 +483,7 @@ enum mapping_result mapping_bind(struct mapping *mapping, const char *const *nam
     vendor_translate(mapping);
     mapping->vendor = vendor_recognise(mapping);
     absent = mapping_apply_all(mapping, MAPPING_IGNORE);
+    mapping_ignore_members(mapping);
     unmapped = mapping_apply_all(mapping, MAPPING_MAP);
     (void)mapping_apply_all(mapping, MAPPING_SET);
     for (size_t i = 0; mapping->schema->fields[i].name != NULL; i++) {

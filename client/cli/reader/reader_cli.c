@@ -122,6 +122,7 @@ struct file_reader *file_reader_open(struct cli *cli, const struct schema *schem
                                                                                   "mdy"};
     const char *zone = cli_option(cli, "time-zone");
     struct reader_options options = {.encoding = cli_option(cli, "encoding"),
+                                     .sheet = cli_option(cli, "sheet"),
                                      .local_time = zone != NULL};
     struct file_reader *reader;
     if (!reader_habit(cli, "decimal", marks, NOTATION_POINT, &options.habits) ||
@@ -254,14 +255,21 @@ void preview_row(struct preview *preview, struct row *row)
     }
 }
 
-static void preview_print(const struct preview *preview, const struct table_shape *shape,
+static void preview_print(const struct preview *preview, const struct file_reader *reader,
                           FILE *out)
 {
+    const struct table_shape *shape = table_shape(reader->table);
     const char *key;
     json_t *value;
     size_t i, ignored = 0;
-    fprintf(out, "format: %s, as %s", preview->format, shape->json ? "JSON" : "CSV");
-    if (!shape->json) {
+    fprintf(out, "format: %s, as %s", preview->format,
+            shape->json       ? "JSON"
+            : shape->workbook ? "a workbook"
+                              : "CSV");
+    if (shape->workbook) {
+        fprintf(out, ", with the header in row %llu of the sheet '%s'",
+                (unsigned long long)shape->header_line, reader->sheet);
+    } else if (!shape->json) {
         fprintf(out, " separated by '%s', with the header on line %llu",
                 shape->separator == '\t' ? "\\t" : (char[]){shape->separator, '\0'},
                 (unsigned long long)shape->header_line);
@@ -317,7 +325,7 @@ enum command_exit preview_report(struct preview *preview, struct cli *cli,
         preview_columns(preview, &reader->mapping);
     }
     if (cli->output.format == OUTPUT_TABLE) {
-        preview_print(preview, shape, cli->output.data);
+        preview_print(preview, reader, cli->output.data);
         (void)output_flush(&cli->output);
     } else {
         json_t *report = json_pack(
@@ -326,6 +334,7 @@ enum command_exit preview_report(struct preview *preview, struct cli *cli,
             (json_int_t)preview->accepted, "rejected", (json_int_t)preview->rejected,
             "skipped", preview->skipped, "problems", preview->problems);
         output_text(report, "encoding", shape->encoding);
+        output_text(report, "sheet", reader->sheet);
         if (!shape->json) {
             output_text(report, "separator", (char[]){shape->separator, '\0'});
             output_number(report, "header_line", (int64_t)shape->header_line);

@@ -51,7 +51,8 @@ bool secrets_value(const char *text)
         "$2a$", "$2b$", "$2y$", "$argon2", "$scrypt$", "$pbkdf2", "pbkdf2_", "$wp$",
         "$P$",  "$H$",  "$S$",  "$1$",     "$5$",      "$6$",     "{SSHA",   "eyJhbGci"};
     for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
-        if (strncmp(text, prefixes[i], strlen(prefixes[i])) == 0) {
+        if (text[0] == prefixes[i][0] &&
+            strncmp(text, prefixes[i], strlen(prefixes[i])) == 0) {
             return true;
         }
     }

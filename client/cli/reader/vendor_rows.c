@@ -364,12 +364,13 @@ void vendor_shopify_customer(struct vendor_parents *parents, struct row *row)
 {
     const char *number = vendor_cell(row, "Customer ID|ID");
     (void)parents;
+    number += number[0] == '\'';
     for (size_t i = 0; i < row->attribute_count; i++) {
         const char *text = row->attributes[i].text;
         row->attributes[i].text += text[0] == '\'' && isdigit((unsigned char)text[1]);
     }
-    if (row_value(row, "customer_id") == NULL && number[0] != '\0') {
-        row_set(row, "customer_id", number + (number[0] == '\''));
+    if (row_value(row, "customer_id") == NULL && isdigit((unsigned char)number[0])) {
+        row_set(row, "customer_id", number);
         row_warn(row,
                  "no e-mail address, so the id is the customer's number; their orders "
                  "belong to a visitor per order");
@@ -404,7 +405,7 @@ static void vendor_woocommerce_tracking(struct row *row)
     if (mapping_column(row->mapping, "Stock") < 0 || status[0] == '\0') {
         return;
     }
-    vendor_tracking(row, stock[0] == '\0' && !schema_listed("0|no|false", status)
+    vendor_tracking(row, stock[0] == '\0' && !schema_listed("0|0.0|no|false", status)
                              ? "untracked"
                              : "tracked");
     if (strcmp(stock, "parent") == 0) {
@@ -421,8 +422,11 @@ void vendor_woocommerce_sku(struct vendor_parents *parents, struct row *row)
     const char *number = vendor_woocommerce_id(row);
     const char *state = row_value(row, "state");
     bool variation = vendor_woocommerce_is(row, "variation");
-    if (state != NULL && strspn(state, "-012") == strlen(state)) {
-        state = strcmp(state, "1") == 0 ? "active" : "draft";
+    if (state != NULL && strspn(state, "-012.") == strlen(state)) {
+        state = strcmp(state, "1") == 0 || strcmp(state, "1.0") == 0 ? "active" : "draft";
+    }
+    if (variation && parent == NULL && vendor_cell(row, "Parent")[0] != '\0') {
+        row_warn(row, "its parent is not in the file, so the variation inherits nothing");
     }
     if (vendor_woocommerce_is(row, "variable") || vendor_woocommerce_is(row, "grouped")) {
         const char *id = row_value(row, "sku_id");

@@ -44,7 +44,7 @@ def test_erasing_a_shopify_customer_removes_their_orders(world):
 
 def test_an_opt_out_is_honoured_in_any_spelling(world):
     who = world.name("who")
-    for columns, cells in (("Newsletter", "nein"), ("Email Marketing Status", "UNSUBSCRIBED"),
+    for columns, cells in (("Newsletter", "nein"), ("Email opt-in", "0.0"), ("Email Marketing Status", "UNSUBSCRIBED"),
                            ("accepts_marketing,Do Not Email", "true,1")):
         bring(world, "customers", f"customer_id,marketing_consent,{world.name()}\n{who},yes,\n")
         bring(world, "customers", f"customer_id,{columns}\n{who},{cells}\n")
@@ -109,6 +109,8 @@ def test_history_keeps_its_dates_whatever_the_column_is_called(world):
     same(len(events(world, who, "time")), 2)
     _, said, _ = bring(world, "events", f"kind,sku,customer,a,b\nbuy,PEG,{who},2023-05-01,2023-05-02\n", code=1)
     assert "--map time=COLUMN" in said and "Nothing was imported" in said, said
+    for column, cell in (("Sold on", "45047"), ("Date de commande", "1 mai 2023")):
+        assert "time: a " in bring(world, "events", f"kind,sku,customer,{column}\nbuy,PEG,{who},{cell}\n", code=1)[1]
 
 
 def test_a_point_before_three_digits_needs_evidence_where_decimals_are_rare(world):
@@ -175,6 +177,7 @@ def test_weighed_goods_are_in_steps_unless_a_unit_is_named(world):
             _, said, _ = bring(world, "stock", f"sku,{text}\n", *options, server=server)
             same((souk(server, "stock", "get", "TEA", "hall")[0]["on_hand"], "steps of 0.001 kg" in said), (steps, steps == 5))
         same(souk(server, "stock", "get", "PEG", "hall")[0]["on_hand"], 4)
+        same(bring(world, "stock", "sku,qty\nTEA,2.5kg\n", "--dry-run", server=server)[0]["sample"][0]["on_hand"], "2500 steps")
         for cell, cause in (("2.5", "--set unit=kg"), ("2 l", "cannot be converted"), ("0.0005 kg", "whole number")):
             _, said, _ = bring(world, "stock", f"sku,qty\nTEA,{cell}\n", server=server, code=1)
             assert cause in said, said
@@ -200,6 +203,9 @@ def test_nested_json_is_read_by_name_or_by_path(world):
         "properties": {"product_id": "17", "sku": "PEG", "price": 1.5, "currency": "EUR"}}), "--map", "quantity=context.cart.n")
     same(events(world, who, "sku_id", "quantity", "price"), [("PEG", 3, "1.50")])
     assert "ignored columns: 'properties.product_id', 'context.app.name';" in said, said
+    shown, _, _ = bring(world, "events", json.dumps({"kind": "view", "sku": "A", "user_id": who, "data": {"qty": 2}}),
+                        "--ignore", "data", "--dry-run")
+    assert "quantity" not in shown["sample"][0], shown
 
 
 def test_only_filled_columns_of_a_wide_export_count(world):

@@ -106,7 +106,7 @@ TEST(file_reader, takes_another_encoding_only_by_name)
 TEST(file_reader, names_a_format_that_it_cannot_read)
 {
     expect_said(read_as(IMPORT_STOCK, BYTES("PK\x03\x04\x14\0")),
-                "Excel .xlsx or an .ods workbook; in the spreadsheet, use Save As");
+                "an Excel .xlsx workbook must be a file of its own");
     expect_said(read_as(IMPORT_STOCK, BYTES("<?xml version=\"1.0\"?>")),
                 "refused: this is XML");
     expect_said(read_as(IMPORT_STOCK, BYTES("// all\n[{\"sku\": \"A\"}]\n")),

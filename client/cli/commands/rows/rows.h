@@ -88,6 +88,7 @@ COMMAND_AREAS(COMMAND_ROWS_DECLARE)
     {"replace", "FIELD:OLD=NEW", "replace one value of a field"}, \
     {"skip", "FIELD=VALUE", "skip the rows with this value"}, \
     {"time-zone", "ZONE", "zone of times without an offset (UTC)"}, \
+    {"sheet", "NAME", "sheet of an .xlsx workbook, by name or number"}, \
     NOTATION_OPTIONS
 #define DRY_RUN_OPTION {"dry-run", NULL, "show how the file is understood, and send nothing"}
 

@@ -29,10 +29,10 @@
 /* clang-format off */
 static const struct command rows[] = {
     {"import", "", 0, 0, "import files; each row is applied exactly once",
-     "Files are CSV, JSON Lines or a JSON array, plain or compressed. Columns are matched by name, in any\n"
-     "order, case and spacing. Exports of Shopify, WooCommerce, Magento, Google Merchant, Amazon\n"
-     "Personalize and Gorse are recognised by their header; for other files use --map and --set. Start\n"
-     "with --dry-run, which shows how the file is understood.\n"
+     "Files are Excel .xlsx, or CSV, JSON Lines or a JSON array, plain or compressed. Columns are matched\n"
+     "by name, in any order, case and spacing. Exports of Shopify, WooCommerce, Magento, Google Merchant,\n"
+     "Amazon Personalize and Gorse are recognised by their header; for other files use --map and --set.\n"
+     "Start with --dry-run, which shows how the file is understood.\n"
      "\n"
      "Importing a file again, even after an interruption, applies nothing twice. Rejected rows go to\n"
      "FILE.rejects.csv with their reason; correct them there and import that file. After creating a\n"
