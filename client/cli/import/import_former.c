@@ -5,6 +5,10 @@
 
 enum {
     IMPORT_STORED_MAX = 32 * 1000 * 1000, /* 8 bytes each */
+    IMPORT_LISTED_LEAST = 100 * 1000,
+    IMPORT_LISTED_MAX = 8 * 1000 * 1000,
+    IMPORT_LISTED_PER_ROW = 100, /* events listed in the time of one export */
+    IMPORT_PAGE_EVENTS = 1000,
 };
 
 static bool former_same(const char *a, const char *b)
@@ -89,25 +93,41 @@ static bool stored_part(void *context, const struct souk_customer_export_part *p
     return true;
 }
 
-/* A page may be empty although more follow. */
-static bool stored_ask_any(struct import_stored *stored, struct souk_client *client,
-                           struct souk_error *error)
+static uint64_t stored_id(const char *event_id)
+{
+    return hash64(slice_from_string(event_id), 0) | 1;
+}
+
+bool import_stored_list(struct import_stored *stored, struct souk_client *client,
+                        uint64_t rows, struct souk_error *error)
 {
     struct souk_event_list_reply *reply = NULL, *before;
+    uint64_t count = 0, most = IMPORT_LISTED_LEAST + rows * IMPORT_LISTED_PER_ROW;
     do {
         const struct souk_event_list_request request = {
-            .page_size = 1, .page_token = reply != NULL ? reply->next_page_token : NULL};
+            .page_size = IMPORT_PAGE_EVENTS,
+            .page_token = reply != NULL ? reply->next_page_token : NULL};
         before = reply;
         enum souk_code code = souk_event_list(client, &request, NULL, &reply, error);
         souk_reply_free(before);
         if (code != SOUK_OK) {
             return false;
         }
-    } while (reply->event_count == 0 && reply->next_page_token[0] != '\0');
-    stored->asked = true;
-    stored->empty = reply->event_count == 0;
+        for (size_t i = 0; i < reply->event_count; i++) {
+            hash_table_add(&stored->ids, sizeof(uint64_t),
+                           stored_id(reply->events[i].event_id));
+        }
+        count += reply->event_count;
+        stored->listed = reply->next_page_token[0] == '\0';
+    } while (!stored->listed && count < most && count < IMPORT_LISTED_MAX);
     souk_reply_free(reply);
     return true;
+}
+
+bool import_stored_may_have(const struct import_stored *stored, const char *event_id)
+{
+    return !stored->listed ||
+           hash_table_find(&stored->ids, sizeof(uint64_t), stored_id(event_id)) != NULL;
 }
 
 bool import_stored_fetch(struct import_stored *stored, struct souk_client *client,
@@ -118,10 +138,7 @@ bool import_stored_fetch(struct import_stored *stored, struct souk_client *clien
         .customer_id = former->customer_id, .visitor_id = former->visitor_id};
     struct stored_fetch fetch = {stored, former};
     uint64_t key = stored_key(former, "");
-    if (!stored->asked && !stored_ask_any(stored, client, error)) {
-        return false;
-    }
-    if (stored->empty || hash_table_find(&stored->keys, sizeof key, key) != NULL) {
+    if (hash_table_find(&stored->keys, sizeof key, key) != NULL) {
         return true;
     }
     if (stored->keys.count > IMPORT_STORED_MAX) {

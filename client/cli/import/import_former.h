@@ -31,14 +31,20 @@ struct import_former {
 /* The actors that were asked for, and their events. Zeroed at first. */
 struct import_stored {
     struct hash_table keys;
-    uint64_t strays; /* events of actors that are now read as nobody */
-    bool asked;      /* whether the store has any event */
-    bool empty;
+    uint64_t strays;       /* events of actors that are now read as nobody */
+    struct hash_table ids; /* of all events, whoever their actor is */
+    bool listed;           /* `ids` is complete */
 };
 
 /* For the reader's row at hand, which was converted to `event`. */
 void import_former_read(struct file_reader *reader, struct import_rules *rules,
                         const struct souk_event *event, struct import_former *out);
+/* Lists the store's events, unless that takes longer than to ask for the actors of so many rows.
+ * False: `error` says why not. */
+bool import_stored_list(struct import_stored *stored, struct souk_client *client,
+                        uint64_t rows, struct souk_error *error);
+/* False if no actor has an event with this id. */
+bool import_stored_may_have(const struct import_stored *stored, const char *event_id);
 /* Fetches the ids of the actor's events, once. False: `error` says why not. */
 bool import_stored_fetch(struct import_stored *stored, struct souk_client *client,
                          const struct souk_event *former, bool stray,

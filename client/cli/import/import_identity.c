@@ -198,6 +198,20 @@ void import_identity_count(struct import_identity *identity,
     }
 }
 
+static void identity_derive(const struct import_identity *identity, uint64_t content,
+                            unsigned before, char out[REQUEST_ID_BYTES_MAX + 1])
+{
+    snprintf(out, REQUEST_ID_BYTES_MAX + 1, "row:%016" PRIx64,
+             identity_number(content + identity->salt, before));
+}
+
+void import_identity_first_id(const struct import_identity *identity,
+                              const struct souk_event *event,
+                              char out[REQUEST_ID_BYTES_MAX + 1])
+{
+    identity_derive(identity, identity_content(event), 0, out);
+}
+
 static void identity_settle_event(struct import_identity *identity, struct row *row,
                                   const struct repeat *shared, struct souk_event *event)
 {
@@ -207,8 +221,7 @@ static void identity_settle_event(struct import_identity *identity, struct row *
     unsigned before = equal != NULL ? equal->seen++ : 0;
     char id[REQUEST_ID_BYTES_MAX + 1];
     if (event->event_id == NULL) {
-        snprintf(id, sizeof id, "row:%016" PRIx64,
-                 identity_number(content + identity->salt, before));
+        identity_derive(identity, content, before, id);
         if (event->occurred_time_ms == 0 && identity->salt == 0) {
             row_warn(row, "neither a time nor an event_id, so an equal row of an earlier "
                           "file counts as "

@@ -14,6 +14,7 @@
 #include "client/cli/import/repeats.h"
 #include "client/cli/reader/row.h"
 #include "client/include/souk/import.h"
+#include "shard/base/identifier.h"
 
 enum import_repeated {
     IMPORT_REPEATED_REJECT,
@@ -50,6 +51,10 @@ void import_identity_count(struct import_identity *identity,
 /* Completes the record, or marks the row as bad or skipped. */
 enum import_lane import_identity_settle(struct import_identity *identity, struct row *row,
                                         struct souk_import_row *record);
+/* The id of the first of equal events that have none of their own. */
+void import_identity_first_id(const struct import_identity *identity,
+                              const struct souk_event *event,
+                              char out[REQUEST_ID_BYTES_MAX + 1]);
 /* The lane by the row's own form; settling never gives a lower one. */
 enum import_lane import_identity_lane(const struct row *row);
 

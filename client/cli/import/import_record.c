@@ -299,6 +299,22 @@ static bool import_has_value(struct row *row)
     return filled;
 }
 
+/* Leaves out the stock tracking that a file only implies, where it cannot be written. */
+static void import_implied_tracking(const struct import_rules *rules, struct row *row)
+{
+    if ((rules->feature_level >= FEATURE_LEVEL_2 && !rules->changes) ||
+        !row_has_column(row, "stock_tracking") ||
+        mapping_feeds(row->mapping, "stock_tracking")) {
+        return;
+    }
+    row_warn(row,
+             rules->changes
+                 ? "whether stock is counted is left out; souk import catalog sets it"
+                 : "whether stock is counted is left out, until souk cluster "
+                   "finalize ends the upgrade");
+    row_set(row, "stock_tracking", NULL);
+}
+
 static bool import_catalog_row(struct import_rules *rules, struct row *row,
                                struct souk_import_row *out)
 {
@@ -308,12 +324,7 @@ static bool import_catalog_row(struct import_rules *rules, struct row *row,
                                                  SOUK_SKU_RETIRED};
     struct souk_sku *sku = &out->record.sku;
     unsigned state = 0;
-    if (rules->feature_level < FEATURE_LEVEL_2 && row_has_column(row, "stock_tracking") &&
-        !mapping_feeds(row->mapping, "stock_tracking")) {
-        row_warn(row, "whether stock is counted is left out, until souk cluster finalize "
-                      "ends the upgrade");
-        row_set(row, "stock_tracking", NULL);
-    }
+    import_implied_tracking(rules, row);
     if (!row_id(row, "sku_id", true, &sku->sku_id) ||
         !import_catalog_kind(row, &out->kind) ||
         !row_choice(row, "state", states, &state) || !row_text(row, "name", &sku->name) ||

@@ -44,7 +44,7 @@ struct import {
     struct import_identity identity;
     struct import_former former; /* of the row at hand */
     struct import_stored stored;
-    bool asks;        /* some row is IMPORT_FORMER_ASKED */
+    uint64_t asks;    /* rows that are IMPORT_FORMER_ASKED */
     uint64_t matched; /* order lines that were found by their name */
     bool dry_run;
     struct preview preview;
@@ -117,15 +117,19 @@ static enum import_lane import_settle(struct import *import, struct row *row,
 static bool import_count_row(struct import *import, const struct souk_import_row *record)
 {
     const struct souk_import_row *readings[2];
+    const struct souk_event *former = &import->former.record.record.event;
     struct cli *cli = import->job->cli;
+    char id[REQUEST_ID_BYTES_MAX + 1];
     for (size_t i = import_readings(import, record, readings); i-- > 0;) {
         import_identity_count(&import->identity, readings[i]);
     }
-    return import->former.use != IMPORT_FORMER_ASKED || import->dry_run ||
-           import_stored_fetch(&import->stored, cli->client,
-                               &import->former.record.record.event,
-                               !import_same_actor(&record->record.event,
-                                                  &import->former.record.record.event),
+    if (import->former.use != IMPORT_FORMER_ASKED || import->dry_run) {
+        return true;
+    }
+    import_identity_first_id(&import->identity, former, id);
+    return (former->event_id == NULL && !import_stored_may_have(&import->stored, id)) ||
+           import_stored_fetch(&import->stored, cli->client, former,
+                               !import_same_actor(&record->record.event, former),
                                &cli->error);
 }
 
@@ -143,7 +147,7 @@ static bool import_survey_row(struct import *import, const struct row *row,
     }
     import->lanes |= 1U << import_lane_of(import, row, import_identity_lane(row));
     import->matched += row->item_name != NULL;
-    import->asks = import->asks || import->former.use == IMPORT_FORMER_ASKED;
+    import->asks += import->former.use == IMPORT_FORMER_ASKED;
     import->vendor = import->vendor || row->mapping->vendor != NULL;
     for (size_t i = import_readings(import, record, readings); i-- > 0;) {
         if (!import_identity_note(&import->identity, readings[i])) {
@@ -327,7 +331,8 @@ static enum command_exit import_survey(struct import *import)
         repeats_close(&import->identity.repeats);
         repeats_init(&import->identity.repeats,
                      stat(job->path, &file) == 0 ? (uint64_t)file.st_size : 0);
-        import->matched = import->personas = import->rows = import->lanes = 0;
+        import->asks = import->matched = import->personas = import->rows = import->lanes =
+            0;
         import->refusal[0] = '\0';
         result = import_pass(import, IMPORT_SURVEY);
     } while (result == COMMAND_OK && file_reader_learnt(import->reader) &&
@@ -533,8 +538,13 @@ static enum command_exit import_understand(struct import *import)
         return cli_problem(import->job->cli, "%s: %s", import->job->path,
                            import->refusal);
     }
+    if (result == COMMAND_OK && import->asks > 0 && !import->dry_run &&
+        !import_stored_list(&import->stored, import->job->cli->client, import->asks,
+                            &import->job->cli->error)) {
+        return cli_failed(import->job->cli);
+    }
     if (result == COMMAND_OK &&
-        (import->asks || import_identity_counts(&import->identity))) {
+        (import->asks > 0 || import_identity_counts(&import->identity))) {
         result = import_pass(import, IMPORT_COUNT);
     }
     return result;
@@ -616,6 +626,7 @@ enum command_exit import_souk(struct import_job *job, const char *kind)
     preview_close(&import.preview);
     repeats_close(&import.identity.repeats);
     hash_table_close(&import.stored.keys);
+    hash_table_close(&import.stored.ids);
     json_decref(import.rules.locations);
     json_decref(import.rules.units);
     json_decref(import.rules.items);

@@ -147,6 +147,8 @@ def test_goods_that_are_not_counted_stay_for_sale(world):
         souk(server, "import", "stock", str(file), "--set", "location_id=main")
         same((untracked(server, a), untracked(server, b), server.level(b).on_hand), (True, False, 3))
         souk(server, "hold", "create", f"{a}:5")
+        _, said = souk(server, "sku", "stream", str(file), "--source", world.name())
+        assert untracked(server, a) and "souk import catalog sets it" in said, said
 
 
 def test_continue_selling_allows_backorders(world):
