@@ -302,16 +302,14 @@ static bool import_has_value(struct row *row)
 /* Leaves out the stock tracking that a file only implies, where it cannot be written. */
 static void import_implied_tracking(const struct import_rules *rules, struct row *row)
 {
-    if ((rules->feature_level >= FEATURE_LEVEL_2 && !rules->changes) ||
+    if (rules->feature_level >= FEATURE_LEVEL_2 ||
         !row_has_column(row, "stock_tracking") ||
         mapping_feeds(row->mapping, "stock_tracking")) {
         return;
     }
     row_warn(row,
-             rules->changes
-                 ? "whether stock is counted is left out; souk import catalog sets it"
-                 : "whether stock is counted is left out, until souk cluster "
-                   "finalize ends the upgrade");
+             "whether stock is counted is left out, until souk cluster finalize ends "
+             "the upgrade");
     row_set(row, "stock_tracking", NULL);
 }
 

@@ -281,6 +281,7 @@ static enum command_exit import_pass(struct import *import, enum import_phase ph
 {
     struct import_job *job = import->job;
     const struct reader_pass pass = {.row = import_row,
+                                     .history = true,
                                      .context = import,
                                      .arena = &job->arena,
                                      .warnings =

@@ -202,6 +202,11 @@ static bool reader_part(struct file_reader *reader, struct row *row)
                  "a word for no value, such as NULL or \\N, is read as a blank cell; "
                  "--replace FIELD:NULL=NULL keeps one");
     }
+    if (row->refunded && !reader->pass.history) {
+        row->refunded = false;
+        row->refund = true;
+        row_set(row, "kind", "return");
+    }
     if (!reader->pass.row(reader->pass.context, row)) {
         return false;
     }

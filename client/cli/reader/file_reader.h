@@ -29,6 +29,9 @@ struct reader_pass {
     void *context;
     struct arena *arena;       /* for the values of rows */
     struct warnings *warnings; /* NULL: not collected */
+    /* The rows are history, so a refunded purchase comes as itself and then as its return.
+     * Otherwise they are news, and it comes as the return alone. */
+    bool history;
 };
 
 struct file_reader {

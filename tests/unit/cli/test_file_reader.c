@@ -175,3 +175,12 @@ TEST(file_reader, follows_the_rules_of_the_command_line)
     expect_said(read_rows(&how, BYTES("Nr,Preis,Intern\nA,9,x\n")),
                 "--map names the column 'Farbe', which the file lacks");
 }
+
+TEST(file_reader, a_refund_outside_of_an_import_is_one_row)
+{
+    EXPECT_STRING(
+        read_as(IMPORT_EVENTS,
+                BYTES("{\"kind\": \"buy\", \"sku\": \"A\", \"customer\": \"k\", "
+                      "\"status\": \"refunded\"}")),
+        "1: return|A|k\n");
+}
