@@ -80,8 +80,18 @@ static bool hold_ended(enum history_hold_state state)
 }
 
 enum {
-    STEP_UNDECIDED_MS_MAX = 2000, /* the prepare time of the simulated clients */
+    MERGE_MS_MAX = 15000,
 };
+
+/* A merge that began in time delays expiry until both shards have its result, which an outage of either
+ * prolongs. */
+static int64_t holds_due_ms(const struct check_holds *holds,
+                            const struct history_call *told)
+{
+    bool merging =
+        check_facts_find(&holds->piecemeal, told->hold.anchor, told->hold.unique) != NULL;
+    return told->expire_ms + (merging ? MERGE_MS_MAX : 0);
+}
 
 static void holds_time(struct check_holds *holds, const struct history_call *told)
 {
@@ -93,11 +103,8 @@ static void holds_time(struct check_holds *holds, const struct history_call *tol
                    told->hold.anchor, told->hold.unique, told->end_ms, told->log_ms,
                    told->expire_ms, told->number);
     }
-    /* A merge that began in time is decided before its holds expire. */
-    bool changing =
-        check_facts_find(&holds->piecemeal, told->hold.anchor, told->hold.unique) != NULL;
     if (told->hold_state == HISTORY_HOLD_HELD &&
-        told->log_ms >= told->expire_ms + (changing ? STEP_UNDECIDED_MS_MAX : 0) &&
+        told->log_ms >= holds_due_ms(holds, told) &&
         holds->open <= CHECK_EXPIRE_PER_ENTRY) {
         check_fail(holds->report, CHECK_HOLDS,
                    "hold %lx-%lx is HELD at log time %ld and was due at %ld (operation "
@@ -112,7 +119,7 @@ static void holds_past(struct check_holds *holds, const struct check_call *call)
 {
     const struct history_call *told = &call->told;
     if (told->hold_state == HISTORY_HOLD_HELD && call->asked.past_ms != 0 &&
-        told->expire_ms <= call->asked.past_ms) {
+        holds_due_ms(holds, told) <= call->asked.past_ms) {
         check_fail(holds->report, CHECK_HOLDS,
                    "hold %lx-%lx is HELD %ld ms after it was due (operation %lu)",
                    told->hold.anchor, told->hold.unique,
