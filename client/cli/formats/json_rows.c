@@ -39,6 +39,11 @@ static const char *json_rows_field(struct json_rows *rows, const json_t *value)
     if (json_is_string(value) || json_is_null(value)) {
         return json_is_null(value) ? "" : json_string_value(value);
     }
+    if (json_is_integer(value)) {
+        snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT,
+                 json_integer_value(value));
+        return arena_string(&rows->arena, number);
+    }
     if (json_is_real(value)) {
         /* A double keeps 15 decimal digits, so 19.99 comes back as it was written. */
         snprintf(number, sizeof number, "%.15g", json_real_value(value));
