@@ -163,6 +163,16 @@ func (d *delivery) count(ack *soukv1.StockStreamAck) {
 
 // connect opens a stream, and returns the server's position.
 func (s *Sender[Update]) connect() (uint64, *Error) {
+	// Manual checkpoints keep the server from forgetting failures, but need feature level 3.
+	stored, err := s.open(true)
+	if err != nil && err.Reason == ErrUpgradePending {
+		return s.open(false)
+	}
+	return stored, err
+}
+
+func (s *Sender[Update]) open(manualCheckpoints bool) (uint64, *Error) {
+	s.opening.ManualCheckpoints = manualCheckpoints
 	s.stream = openStream[proto.Message, senderResponse](s.ctx, s.client, s.method, s.client.options.StallTimeout)
 	request, open := s.newRequest("open")
 	proto.Merge(open.Interface(), s.opening)

@@ -222,6 +222,18 @@ def an_api_key_is_sent_but_in_plain_text_only_to_loopback(client, _, proxy):
 
 
 @case
+def an_api_key_has_its_role_until_it_is_revoked(client, cluster, _):
+    client.connect(cluster.addresses)
+    created = client.call("CreateKey", key={"role": "storefront", "name": "shop"})
+    client.connect(cluster.addresses, api_key=created["secret"])
+    client.call("GetSku", skuId="MUG")
+    assert client.failure("ListCustomers")["reason"] == "PERMISSION_DENIED"
+    assert client.error("open", method="StreamStockUpdates", request={"sourceId": "key"})["reason"] == "PERMISSION_DENIED"
+    cluster.call("RevokeKey", key_id=created["key"]["keyId"])
+    assert client.failure("GetSku", skuId="MUG")["reason"] == "UNAUTHENTICATED"
+
+
+@case
 def tls_verifies_the_node_and_presents_a_certificate(client, cluster, proxy):
     certs, other = cluster.directory / "certs", cluster.directory / "other"
     for words in (["authority", certs], ["authority", other], ["node", certs, "node", "--host", "127.0.0.1"],
@@ -266,9 +278,13 @@ def a_sender_resumes_after_lost_acks_and_reports_failures(client, cluster, proxy
 
 
 @case
-def a_sender_counts_updates_whose_results_are_lost(client, cluster, proxy):
+def a_lost_ack_hides_no_failure_or_below_level_3_is_counted(client, _, proxy):
+    ack_lost = cut(1, 1, wait_s=3)  # by itself, the server checkpoints within a second
     client.connect(proxy.address)
-    proxy.faults = [cut(1, 1, wait_s=3)]  # the server checkpoints within a second
+    proxy.faults = [ack_lost]
+    client.do("open", method="StreamStockUpdates", request={"sourceId": "verified"})
+    assert failed_items(client.error("send", updates=deltas(["none"], 2))) == [(0, "NOT_FOUND"), (1, "NOT_FOUND")]
+    proxy.faults = [refuse(StatusCode.FAILED_PRECONDITION, "UPGRADE_PENDING"), ack_lost]
     client.do("open", method="StreamStockUpdates", request={"sourceId": "unverified"})
     result = client.do("send", updates=deltas(["none"], 3))
     assert (result["unverified"], result["applied"], result["position"]) == (3, 0, 3), result

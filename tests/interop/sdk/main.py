@@ -72,6 +72,7 @@ def main(language, build, *wanted):
     if subprocess.run(["bash", "-ec", probe], stdout=subprocess.DEVNULL, check=False).returncode:
         print(f"probe failed: {probe}; run deploy/install-deps")
         return 77
+    os.environ.setdefault("MAVEN_OPTS", "-Djansi.noreset=true")  # no escape codes before TAP lines
     check_samples(language)
     with tempfile.TemporaryDirectory(prefix="souk-sdk-test-") as name:
         work = pathlib.Path(name)

@@ -132,6 +132,16 @@ class Sender(Generic[Update]):
 
     def _connect(self) -> int:
         """Opens a stream, and returns the server's position."""
+        try:  # Manual checkpoints keep the server from forgetting failures, but need feature level 3.
+            return self._open(manual_checkpoints=True)
+        except SoukError as error:
+            if error.reason != "UPGRADE_PENDING":
+                raise
+        return self._open(manual_checkpoints=False)
+
+    def _open(self, manual_checkpoints: bool) -> int:
+        self._disconnect()
+        self._opening.manual_checkpoints = manual_checkpoints
         self._stream = self._core._stream(self._method, self._core._stall_timeout)
         self._stream.send(self._method.request(open=self._opening))
         opened = self._stream._expect().opened

@@ -156,6 +156,17 @@ export class Sender<U extends DescMessage> {
 
   /** Opens a stream, and returns the server's position. */
   async #connect(): Promise<bigint> {
+    try {
+      // Manual checkpoints keep the server from forgetting failures, but need feature level 3.
+      return await this.#open(true);
+    } catch (error) {
+      if (!(error instanceof SoukError && error.reason === "UPGRADE_PENDING")) throw error;
+      return this.#open(false);
+    }
+  }
+
+  async #open(manualCheckpoints: boolean): Promise<bigint> {
+    this.opening.manualCheckpoints = manualCheckpoints;
     this.#stream = this.core.guardedStream(this.method, this.signal);
     this.#write("open", this.opening);
     const message = await this.#read();

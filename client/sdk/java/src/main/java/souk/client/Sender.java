@@ -159,6 +159,19 @@ public final class Sender<U extends Message> implements AutoCloseable {
 
   /** Opens a stream, and returns the server's position. */
   private long connect() {
+    try {
+      // Manual checkpoints keep the server from forgetting failures, but need feature level 3.
+      return open(true);
+    } catch (SoukException error) {
+      if (error.reason() != ErrorReason.UPGRADE_PENDING) {
+        throw error;
+      }
+      return open(false);
+    }
+  }
+
+  private long open(boolean manualCheckpoints) {
+    opening.setManualCheckpoints(manualCheckpoints);
     stream = core.stream(method, core.stallTimeout);
     stream.send(Method.with(method.request(), "open", opening.build()));
     StockStreamOpened opened = (StockStreamOpened) Method.get(stream.expect(), "opened");
