@@ -186,8 +186,10 @@ static enum status call_pass_gate(struct rpc_call *call, struct problem *problem
 {
     const struct rpc_server *server = call->seat->server;
     struct rpc_gate *gate = &call->seat->gates[call->binding - server->bindings];
+    size_t size = rpc_bytes_size(call->payload);
     const struct rpc_gate_call asking = {
-        .request_bytes = grpc_byte_buffer_length(call->payload),
+        /* An oversized request is rejected unread, and gzip can declare any size. */
+        .request_bytes = size <= server->options.message_max_bytes ? size : 0,
         .left_us = call->deadline_us - call->arrived_us,
         .wait_max_us = (int64_t)server->options.wait_max_ms * RPC_US_PER_MS,
         .yields = call->pass.priority == RPC_PRIORITY_LOW &&

@@ -15,7 +15,7 @@ enum {
 static bool memory_refuses(const struct rpc_call *call, enum working_memory_level level)
 {
     bool large = call->payload != NULL &&
-                 grpc_byte_buffer_length(call->payload) > WORKING_MEMORY_SMALL_BYTES;
+                 rpc_bytes_size(call->payload) > WORKING_MEMORY_SMALL_BYTES;
     if (call->payload == NULL || call->binding->context == call->seat->server->health) {
         return false; /* a client stream is judged by its messages */
     }

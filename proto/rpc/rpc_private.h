@@ -164,6 +164,9 @@ struct rpc_rules {
     uint32_t message_max_bytes;    /* 0: whatever gRPC lets through */
 };
 struct rpc_rules rpc_server_rules(const struct rpc_server_options *options);
+/* The size of a received message once it is inflated. For gzip that is what its trailer
+ * declares, and rpc_bytes_unpack inflates no more. */
+size_t rpc_bytes_size(grpc_byte_buffer *buffer);
 /* Unpacks the buffer into the arena and leaves the buffer to the caller. */
 MUST_USE enum status rpc_bytes_unpack(grpc_byte_buffer *buffer,
                                       const ProtobufCMessageDescriptor *descriptor,

@@ -123,7 +123,10 @@ static void server_arguments(const struct rpc_server_options *options,
                              grpc_resource_quota *quota, grpc_channel_args *arguments)
 {
     add_integer(arguments, GRPC_ARG_ALLOW_REUSEPORT, 0);
-    add_integer(arguments, GRPC_COMPRESSION_CHANNEL_ENABLED_ALGORITHMS_BITSET, 1);
+    /* gRPC 1.51 would inflate a message before it checks the size; rpc_bytes.c does not. */
+    add_integer(arguments, GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
+    add_integer(arguments, GRPC_COMPRESSION_CHANNEL_ENABLED_ALGORITHMS_BITSET,
+                1 << GRPC_COMPRESS_NONE | 1 << GRPC_COMPRESS_GZIP);
     add_integer(arguments, GRPC_ARG_ENABLE_CHANNELZ, 0);
     add_integer(arguments, GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH,
                 (int)(options->message_max_bytes < INT_MAX / RPC_SERVER_OVERSIZE

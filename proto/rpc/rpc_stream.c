@@ -448,7 +448,7 @@ static void stream_received(struct rpc_tag *tag, bool ok)
     stream->delivering = true;
     size_t bytes = closed ? 0 : grpc_byte_buffer_length(buffer);
     stream->unreported_bytes += bytes;
-    stream->large_input = bytes > WORKING_MEMORY_SMALL_BYTES;
+    stream->large_input = !closed && rpc_bytes_size(buffer) > WORKING_MEMORY_SMALL_BYTES;
     stream_unlock(stream);
     if (closed && buffer != NULL) {
         grpc_byte_buffer_destroy(buffer);

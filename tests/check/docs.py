@@ -88,7 +88,7 @@ def page_of(tree):
     lines += ["", "## Errors", "", "The reason in `google.rpc.ErrorInfo` (domain `souk.dev`), "
               "its gRPC code, and whether to retry. Two errors come from gRPC itself "
               "and have no reason: RESOURCE_EXHAUSTED for a message of more than four times "
-              "`message_max_bytes`, UNIMPLEMENTED for a compressed one.", ""]
+              "`message_max_bytes`, UNIMPLEMENTED for one that is compressed other than with gzip.", ""]
     lines += table(["reason", "gRPC code", "retry", "meaning"],
                    [[f"`{row[1]}`", row[2], RETRY[row[3]], row[4]] for row in rows if row[0] == "T"])
     return "\n".join(lines) + "\n"

@@ -108,10 +108,10 @@ def five_megabytes_are_resource_exhausted(world):
 
 
 @test
-def a_compressed_message_is_unimplemented(world):
+def a_message_compressed_with_deflate_is_unimplemented(world):
     error = refused(lambda: world.stub.Echo(
         echo_pb2.EchoRequest(payload=bytes(100000)), timeout=TIMEOUT_S,
-        compression=grpc.Compression.Gzip))
+        compression=grpc.Compression.Deflate))
     assert error.code() == grpc.StatusCode.UNIMPLEMENTED
 
 

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What no generated client sends."""
+import gzip
+import re
 import resource
 import socket
 
@@ -55,15 +57,68 @@ def test_case_35_deep_nesting_is_refused(world):
                 "INVALID_ARGUMENT")
 
 
+def test_gzip_is_accepted_in_every_kind_of_call(world):
+    server, sku_id = world.shared, world.name()
+    server.sku(sku_id, on_hand=1)
+    options = dict(timeout=CALL_SECONDS, compression=grpc.Compression.Gzip)
+    stock = stock_pb2_grpc.StockServiceStub(server.channel)
+    # gRPC compresses only what shrinks. Unknown field 1000 fills the request up to the limit.
+    request = stock_pb2.GetStockLevelRequest(sku_id=sku_id, location_id="main").SerializeToString()
+    get = server.channel.unary_unary("/souk.v1.StockService/GetStockLevel")
+
+    def padded(size):
+        filler = size - len(request) - 6
+        length = bytes(filler >> shift & 127 | (128 if shift < 21 else 0) for shift in range(0, 28, 7))
+        return request + b"\xc2\x3e" + length + os.urandom(100_000) + bytes(filler - 100_000)
+
+    assert sku_id.encode() in get(padded(4 << 20), **options)
+    refused(lambda: get(padded((4 << 20) + 1), **options), "RESOURCE_EXHAUSTED", "TOO_LARGE")
+    watch = stock.WatchStock(stock_pb2.WatchStockRequest(sku_ids=[sku_id, *(f"absent-{n}" for n in range(99))]),
+                             **options)
+    assert any(each.snapshot.levels for each in watch)
+    watch.cancel()
+    updates = [dict(sku_id=sku_id, location_id="main", delta=1)] * 1000
+    requests = [dict(open=dict(source_id=sku_id)), dict(batch=dict(first_sequence=1, updates=updates))]
+    list(stock.StreamStockUpdates((stock_pb2.StreamStockUpdatesRequest(**each) for each in requests), **options))
+    same(server.level(sku_id).on_hand, 1001)
+
+
 def test_case_34_a_message_that_would_swell_is_not_unpacked(world):
-    server = world.shared
-    bomb = server.channel.unary_unary(
-        "/souk.v1.CatalogService/GetSku", request_serializer=lambda data: data,
-        response_deserializer=lambda data: data)
-    with world.unchanged():
-        for size in (1000, 60 << 20):
-            refused(lambda: bomb(b"\0" * size, timeout=CALL_SECONDS,
-                                 compression=grpc.Compression.Gzip), "UNIMPLEMENTED")
+    bomb, small = gzip.compress(bytes(48 << 20)), gzip.compress(b"\x0a\x01a")
+    invalid = b"not one valid gzip member"
+    with world.server() as server:
+        def peak_kb():
+            with open(f"/proc/{server.process.pid}/status") as status:
+                return int(next(line for line in status if line.startswith("VmHWM")).split()[1])
+
+        before = peak_kb()
+        for method in (b"CatalogService/GetSku", b"StockService/WatchStock", b"EventService/StreamEvents"):
+            for payload, wanted in ((bomb, b"a message of 50331648 bytes"),
+                                    (bomb[:-4] + (1000).to_bytes(4, "little"), invalid),
+                                    (small[:-4] + (1000).to_bytes(4, "little"), invalid),
+                                    (small[:-8] + bytes(4) + small[-4:], invalid),  # the checksum
+                                    (small + small, invalid), (b"\1", invalid), (b"", invalid)):
+                assert wanted in gzip_call(server, method, payload), (method, payload[-20:])
+        assert peak_kb() - before < 24 << 10, "a bomb was inflated"
+        assert b"NOT_FOUND" in gzip_call(server, b"CatalogService/GetSku", small)
+
+
+def gzip_call(server, method, payload):
+    """The bytes that come back, up to an error's reason, for a message that is marked as gzip."""
+    headers = b"".join(header(*pair) for pair in (
+        (b":method", b"POST"), (b":scheme", b"http"), (b":authority", b"souk"),
+        (b":path", b"/souk.v1." + method), (b"te", b"trailers"),
+        (b"content-type", b"application/grpc"), (b"grpc-encoding", b"gzip")))
+    data = b"\1" + len(payload).to_bytes(4, "big") + payload
+    assert len(data) < 65535, "it must fit HTTP/2's first window"
+    with socket.create_connection(("127.0.0.1", server.ports["client"]), timeout=CALL_SECONDS) as peer:
+        peer.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, b"") + frame(1, 4, 1, headers) +
+                     b"".join(frame(0, 0, 1, data[at:at + 16384]) for at in range(0, len(data), 16384)) +
+                     frame(0, 1, 1, b""))
+        answer = b""
+        while not re.search(rb"souk-reason.[A-Z_]{7}", answer, re.DOTALL) and (part := peer.recv(4096)):
+            answer += part
+        return answer
 
 
 def header(name, value):
