@@ -451,6 +451,12 @@ static void access_ended(void *user, struct rpc_pass *pass, enum status outcome)
     pthread_mutex_unlock(&access->lock);
 }
 
+bool access_is_public(const struct rpc_call *call)
+{
+    const struct access_call *state = call != NULL ? rpc_call_guard_state(call) : NULL;
+    return state != NULL && state->public_key != NULL;
+}
+
 const struct warehouse *warehouse_of(const struct rpc_call *call)
 {
     const struct access_call *state = call != NULL ? rpc_call_guard_state(call) : NULL;

@@ -29,5 +29,8 @@ const struct rpc_guard *access_guard(const struct access *access);
  * before the call is admitted, so that strangers cannot fill the memory. */
 bool access_trusts(struct access *access, struct slice authorization,
                    bool has_certificate);
+/* Whether the call has a publishable key, for what public_table.h cannot tell from a request. `call`
+ * may be NULL. */
+bool access_is_public(const struct rpc_call *call);
 
 #endif

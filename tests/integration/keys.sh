@@ -88,6 +88,35 @@ post RecommendService/RecommendPage '{"placements": [{"query": "tea"}]}'
 expect 200 '.placements[0].items[0].stock == {inStock: true}'
 post StockService/CheckAvailability '{"lines": [{"skuId": "MUG", "quantity": 1}, {"skuId": "TEA", "quantity": 1, "locationId": "hamburg"}]}'
 expect 200 '. == {results: [{status: {}}, {status: {code: 9, reason: "INSUFFICIENT_STOCK"}}]}'
+# Lines that share a part are not summed, which would count its 78 units.
+for kit in $(seq 30); do souk sku put "KIT$kit" --kit MUG:40,TEA > /dev/null; done
+souk sku put CRATE --kit MUG:79 > /dev/null
+lines() { printf '%s\n' "$@" | jq -Rsc '{lines: [split("\n")[:-1][] | {skuId: ., quantity: 1}]}'; }
+post StockService/CheckAvailability "$(lines KIT{1..30} MUG)"
+expect 200 '.allAvailable and [.results[].status] == [range(31) | {}]'
+post StockService/CheckAvailability "$(lines MUG CRATE NONE KIT1)"
+expect 200 '(.allAvailable | not) and [.results[].status.reason] == [null, "INSUFFICIENT_STOCK", "NOT_FOUND", null]'
+# No placement lists a guest's purchases, whatever its name.
+souk apply -f - > /dev/null << END
+apiVersion: souk.dev/v1
+kind: Merchandising
+spec:
+  placements:
+    - {name: again, extends: buy-again}
+    - {name: later, extends: trending, sources: recently-viewed/buy-again}
+    - {name: home, extends: for-you}
+END
+for placement in again later; do
+  post RecommendService/Recommend "{\"placement\": \"$placement\"}"
+  refused 403 PERMISSION_DENIED
+done
+post RecommendService/RecommendPage '{"placements": [{"placement": "again"}]}'
+refused 403 PERMISSION_DENIED
+post RecommendService/RankItems '{"placement": "again", "skuIds": ["MUG"]}'
+refused 403 PERMISSION_DENIED
+post RecommendService/Recommend '{"placement": "home"}'
+expect 200
+SOUK_API_KEY=$shop souk rec ann --placement again > /dev/null || fail "a storefront may list purchases"
 for filter in 'cost > 1' 'margin > 1' 'stock.available > 1'; do
   post RecommendService/Recommend "{\"filter\": \"$filter\"}"
   refused 400 BAD_FILTER

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "server/access/access.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/intake_query.h"
@@ -98,9 +99,9 @@ static enum status recommend_named_placement(struct recommend_run *run, const ch
     return status;
 }
 
-static enum status recommend_placement(struct recommend_run *run, const char *name,
-                                       enum placement_name otherwise,
-                                       struct problem *problem)
+static enum status recommend_placement_find(struct recommend_run *run, const char *name,
+                                            enum placement_name otherwise,
+                                            struct problem *problem)
 {
     char known[256] = "";
     size_t size = 0;
@@ -127,6 +128,37 @@ static enum status recommend_placement(struct recommend_run *run, const char *na
                        "there is no placement '%.64s'; there are %s, and those of the "
                        "merchandising document",
                        name, known);
+}
+
+/* Whether the actor's own purchases are the strongest source of one of its tiers. */
+static bool placement_lists_purchases(const struct placement *placement)
+{
+    const struct placement_source *sources = placement->sources;
+    for (uint32_t i = 0; i < placement->source_count; i++) {
+        bool leads = sources[i].source == RECOMMEND_SOURCE_BUY_AGAIN;
+        for (uint32_t other = 0; leads && other < placement->source_count; other++) {
+            leads = sources[other].tier != sources[i].tier ||
+                    sources[other].weight <= sources[i].weight;
+        }
+        if (leads) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum status recommend_placement(struct recommend_run *run, const char *name,
+                                       enum placement_name otherwise,
+                                       struct problem *problem)
+{
+    TRY(recommend_placement_find(run, name, otherwise, problem));
+    if (access_is_public(run->edge.rpc) &&
+        placement_lists_purchases(run->plan.placement)) {
+        return problem_set(
+            problem, STATUS_PERMISSION_DENIED, "placement",
+            "a publishable key may not use a placement that lists purchases");
+    }
+    return STATUS_OK;
 }
 
 /* Who asks: at most one of the two ids is set. */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "proto/souk/v1/stock.grpc-c.h"
+#include "server/access/access.h"
 #include "server/service/call/kit_read.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
@@ -158,6 +159,15 @@ static void check_fill(const struct edge_many *many, struct reply *reply,
     response->n_results = request->n_lines;
 }
 
+/* With a publishable key, each kit is checked by itself. Lines that share a part would be summed, and
+ * so count its units. */
+struct separate_kits {
+    const Souk__V1__CheckAvailabilityRequest *request;
+    const struct slice *kits;
+    size_t line; /* that is being checked */
+    Souk__V1__CheckAvailabilityResponse response;
+};
+
 /* edge_many.user once the kits among the lines are known. */
 struct checked_kits {
     const struct slice *kits;
@@ -165,9 +175,52 @@ struct checked_kits {
     const struct slice *inner; /* of every line of the expanded request; NULL: not read */
     struct kit_date *dates;
     unsigned rounds;
+    struct separate_kits *separate; /* NULL: the lines are checked together */
 };
 
 static void check_ask(struct edge_many *many);
+
+/* Asks for the lines of `request` and the parts of its kits, of which it has at least one. */
+static void check_ask_parts(struct edge_many *many,
+                            const Souk__V1__CheckAvailabilityRequest *request,
+                            const struct slice *kits, struct separate_kits *separate)
+{
+    struct arena *arena = many->scatter.arena;
+    const struct checked_kits checked = {
+        .kits = kits,
+        .count = request->n_lines,
+        .dates = arena_zalloc(arena, request->n_lines * sizeof *checked.dates),
+        .separate = separate};
+    many->user = arena_copy(arena, &checked, sizeof checked);
+    many->request = check_kits_expand(request, kits, arena);
+    check_ask(many);
+}
+
+/* The first kit from `line` on; `count` if there is none. */
+static size_t check_next_kit(const struct slice *kits, size_t line, size_t count)
+{
+    while (line < count && kits[line].size == 0) {
+        line++;
+    }
+    return line;
+}
+
+/* Asks for the first kit from `line` on. False: there is none. */
+static bool check_ask_separately(struct edge_many *many, struct separate_kits *separate,
+                                 size_t line)
+{
+    const Souk__V1__CheckAvailabilityRequest *request = separate->request;
+    separate->line = check_next_kit(separate->kits, line, request->n_lines);
+    if (separate->line == request->n_lines) {
+        return false;
+    }
+    Souk__V1__CheckAvailabilityRequest *one =
+        arena_copy(many->scatter.arena, request, sizeof *request);
+    one->lines += separate->line;
+    one->n_lines = 1;
+    check_ask_parts(many, one, &separate->kits[separate->line], separate);
+    return true;
+}
 
 static void check_reply(struct edge_many *many)
 {
@@ -187,10 +240,35 @@ static void check_reply(struct edge_many *many)
                 return;
             }
         }
+        if (checked != NULL && checked->separate != NULL && !reply.failed) {
+            struct separate_kits *separate = checked->separate;
+            separate->response.results[separate->line] = response.results[0];
+            separate->response.all_available &= response.all_available;
+            if (check_ask_separately(many, separate, separate->line + 1)) {
+                return;
+            }
+            response = separate->response;
+        }
         if (edge_many_fits(many, &reply, &response.base)) {
             edge_many_trailers(many);
             souk__v1__stock_service__check_availability__reply(many->edge.rpc, &response);
         }
+    }
+}
+
+/* Keeps the results of the lines that are no kits. */
+static void check_separate(struct edge_many *many, const struct slice *kits)
+{
+    struct reply reply = {.arena = many->edge.arena};
+    struct separate_kits separate = {many->request, kits, 0,
+                                     SOUK__V1__CHECK_AVAILABILITY_RESPONSE__INIT};
+    if (!edge_many_read_ok(many)) {
+        return;
+    }
+    check_fill(many, &reply, &separate.response);
+    if (edge_many_fits(many, &reply, &separate.response.base)) {
+        (void)check_ask_separately(
+            many, arena_copy(many->scatter.arena, &separate, sizeof separate), 0);
     }
 }
 
@@ -206,19 +284,13 @@ static void check_got_kits(void *user, enum status status, const struct slice *k
         check_reply(many);
         return;
     }
-    const void *expanded = check_kits_expand(request, kits, many->scatter.arena);
-    if (expanded == NULL) {
+    if (check_next_kit(kits, 0, request->n_lines) == request->n_lines) {
         check_reply(many);
-        return;
+    } else if (access_is_public(many->edge.rpc)) {
+        check_separate(many, kits);
+    } else {
+        check_ask_parts(many, request, kits, NULL);
     }
-    const struct checked_kits checked = {
-        .kits = kits,
-        .count = request->n_lines,
-        .dates =
-            arena_zalloc(many->scatter.arena, request->n_lines * sizeof *checked.dates)};
-    many->user = arena_copy(many->scatter.arena, &checked, sizeof checked);
-    many->request = expanded;
-    check_ask(many);
 }
 
 /* A shard reports a kit as untracked, also one among the parts of another. */
