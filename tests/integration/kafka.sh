@@ -128,6 +128,24 @@ same "nothing of the new topic" "$(on_hand MUG)" 7
 stock_input "epoch: 2, since: earliest"
 same "a higher epoch" "$(counts)" '[[30,30,0,0]]'
 
+# --- Records as other systems write them.
+kafka create changes:1 sales:1 moves:1
+printf '%b\n' '{"code": "A"}\t{"after": {"code": "A", "name": "A"}}' '{"code": "B"}\t{"after": {"code": "B", "name": "B"}}' \
+  '{"code": "A"}' '{"id": "B"}' | kafka produce changes
+printf 'c2\t{"customer_id": "c2", "kind": "purchase", "event_id": "order-1", "sku_id": "%s"}\n' A B A B | kafka produce sales
+document <<< 'inputs: [{topic: changes, kind: catalog, map: {sku_id: after.code, name: after.name}}, {topic: sales, kind: events}]'
+same "JSON keys, and the lines of an order sent twice" "$(counts)" '[[4,3,0,1],[4,2,0,0]]'
+same "SKUs after tombstones" "$(souk export catalog - --format jsonl 2> /dev/null | jq -sc 'map(.sku_id) | sort')" '["B","MUG"]'
+
+# --- A warehouse that is bound to a location.
+souk key create --role warehouse --name shop --location berlin -o json 2> /dev/null | jq -r .secret > "$folder/key"
+printf 'B\t{"sku": "B", "location_id": "%s", "delta": 1}\n' berlin hamburg berlin | kafka produce moves
+document <<< 'inputs: [{topic: moves, kind: stock}]'
+stops "PERMISSION_DENIED.* input's locations" --once --api-key-file "$folder/key"
+document <<< 'inputs: [{topic: moves, kind: stock, locations: [paris, berlin]}]'
+same "its locations" "$(counts --api-key-file "$folder/key")" '[[3,2,0,1]]'
+same "a foreign location" "$(kafka consume dead | jq -sc 'map(select(."souk-topic" == "moves") | ."souk-offset")')" '["1"]'
+
 document <<< 'inputs: [{topic: typo, kind: stock}]'
 stops "no topic typo"
 document <<< $'inputs: [{topic: stock, kind: stock}]\nproperties: {acks: 1}'

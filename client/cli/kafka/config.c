@@ -125,6 +125,21 @@ static enum status take_list(struct cursor *at, const char *option, json_t *valu
     return option_add(at, option, text);
 }
 
+static enum status take_locations(struct cursor *at, const char *option, json_t *value)
+{
+    struct kafka_route *route = at->route;
+    size_t count = json_array_size(value);
+    (void)option;
+    route->location_count = count > 0 ? count : 1;
+    route->locations =
+        arena_alloc(at->arena, route->location_count * sizeof *route->locations);
+    for (size_t i = 0; i < route->location_count; i++) {
+        TRY(read_text(at, count > 0 ? json_array_get(value, i) : value,
+                      &route->locations[i]));
+    }
+    return STATUS_OK;
+}
+
 static enum status take_switch(struct cursor *at, const char *option, json_t *value)
 {
     if (!json_is_boolean(value)) {
@@ -228,6 +243,7 @@ static const struct route_key {
     {"epoch",          INPUTS | OUTPUTS,   take_epoch,        NULL},
     {"since",          INPUTS,             take_since,        NULL},
     {"onMissing",      KIND(IN_STOCK),     take_on_missing,   NULL},
+    {"locations",      KIND(IN_STOCK),     take_locations,    NULL},
     {"map",            INPUTS,             take_pairs,        "map"},
     {"set",            INPUTS,             take_pairs,        "set"},
     {"skip",           INPUTS,             take_pairs,        "skip"},

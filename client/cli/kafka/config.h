@@ -35,6 +35,8 @@ struct kafka_route {
     int64_t epoch;
     int64_t since_ms; /* -1: not given */
     enum souk_on_missing on_missing;
+    const char **locations; /* of a stock input; none: any */
+    size_t location_count;
     /* As options of the command line: those of the file reader, or of the watch. */
     struct {
         const char *name;

@@ -101,19 +101,40 @@ static void partition_pass_over(struct kafka_partition *partition, const char *w
     pthread_mutex_unlock(&input->mutex);
 }
 
+/* Souk ends a bound warehouse's stream at a foreign location, so such a record is rejected here. */
+static bool input_admits(const struct kafka_route *route, struct row *row,
+                         const void *update)
+{
+    const struct souk_stock_lot_update *stock = update;
+    for (size_t i = 0; i < route->location_count; i++) {
+        if (strcmp(route->locations[i], stock->update.location_id) == 0) {
+            return true;
+        }
+    }
+    return route->location_count == 0 ||
+           row_unwanted(row, "location_id", "one of the input's locations");
+}
+
 static bool input_row(void *context, struct row *row)
 {
     struct kafka_input *input = context;
     struct kafka_partition *partition = input->reading;
     void *update = partition_next_update(partition);
     if (row->bad || row->skip != NULL ||
-        !input->kind->convert(&input->rules, row, update)) {
+        !input->kind->convert(&input->rules, row, update) ||
+        !input_admits(input->route, row, update)) {
         partition_pass_over(partition,
                             row->skip == NULL || row->bad ? row->message : NULL);
         return false;
     }
     struct souk_import_full_event *event =
         input->route->kind == KAFKA_IN_EVENTS ? update : NULL;
+    if (event != NULL &&
+        kafka_event_ids_settle(&input->event_ids, &event->event, &input->arena)) {
+        row_warn(row,
+                 "different events share an event_id, so the later ones get a suffix. "
+                 "A restart between them loses one; give each its own id");
+    }
     if (event != NULL && event->event.occurred_time_ms == 0) {
         int64_t time_ms =
             rd_kafka_message_timestamp(partition_last(partition)->message, NULL);
@@ -130,12 +151,15 @@ static void partition_take_tombstone(struct kafka_partition *partition,
     struct kafka_input *input = partition->input;
     if (input->route->kind != KAFKA_IN_CATALOG) {
         partition_pass_over(partition, NULL);
-    } else if (!identifier_valid(slice_of(message->key, message->key_len))) {
-        partition_pass_over(partition,
-                            "a record without a value needs a SKU id as its key");
+        return;
+    }
+    const char *sku_id = kafka_key_sku_id(
+        input->route, slice_of(message->key, message->key_len), &input->arena);
+    if (sku_id == NULL) {
+        partition_pass_over(
+            partition, "a record without a value needs a SKU id as its key, or a JSON "
+                       "key with the member that sku_id is read from");
     } else {
-        char *sku_id = arena_zalloc(&input->arena, message->key_len + 1);
-        memcpy(sku_id, message->key, message->key_len);
         *(struct souk_catalog_tracked_update *)partition_next_update(partition) =
             (struct souk_catalog_tracked_update){.update.delete_sku_id = sku_id};
         partition->update_count++;
@@ -403,6 +427,7 @@ void kafka_input_close(struct kafka_input *input)
         file_reader_free(input->reader);
         arena_close(&input->arena);
         buffer_close(&input->text);
+        kafka_event_ids_close(&input->event_ids);
         pthread_mutex_destroy(&input->mutex);
     }
 }

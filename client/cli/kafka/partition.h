@@ -14,6 +14,7 @@
 
 #include "client/cli/import/stream_kind.h"
 #include "client/cli/kafka/handle.h"
+#include "client/cli/kafka/record.h"
 #include "client/cli/reader/file_reader.h"
 #include "shard/base/identifier.h"
 
@@ -37,6 +38,7 @@ struct kafka_input {
     struct warnings warnings;
     struct arena arena; /* of the round's updates */
     struct buffer text;
+    struct kafka_event_ids event_ids;
     struct kafka_partition *reading; /* whose last record the reader has */
     pthread_mutex_t
         mutex; /* of `counts` and of records: acks come on the library's thread */

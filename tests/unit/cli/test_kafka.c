@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "client/cli/kafka/config.h"
+#include "client/cli/kafka/record.h"
 #include "client/cli/kafka/start.h"
 #include "tests/lib/test.h"
 
@@ -79,6 +80,8 @@ TEST(kafka, a_wrong_document_is_refused_with_its_field)
          "spec.outputs[0].alerts"},
         {"'outputs':[{'topic':'out','kind':'orders','changesOnly':'yes'}]",
          "spec.outputs[0].changesOnly"},
+        {"'inputs':[{'topic':'in','kind':'stock','locations':[]}]",
+         "spec.inputs[0].locations"},
         {"'stateTopic':'dead'", "spec.deadLetterTopic"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -121,4 +124,55 @@ TEST(kafka, reading_starts_at_the_position_unless_records_or_the_store_are_not_t
         EXPECT_EQ(kafka_start_decide(&cases[i].facts, &offset), cases[i].start);
         EXPECT(cases[i].start != KAFKA_START_READ || offset == cases[i].offset);
     }
+}
+
+TEST(kafka, a_tombstone_names_its_sku_as_text_or_as_json)
+{
+    static const char *const cases[][2] = {
+        {"MUG", "MUG"},
+        {"007", "007"},
+        {"{MUG}", "{MUG}"},
+        {"\"MUG\"", "MUG"},
+        {"{\"sku_id\": \"MUG\"}", "MUG"},
+        {"{\"code\": 17, \"shop\": 2}", "17"},
+        {"{\"schema\": {}, \"payload\": {\"code\": \"MUG\"}}", "MUG"},
+        {"{\"schema\": {}, \"payload\": \"MUG\"}", "MUG"},
+        {"{\"id\": 17}", NULL},
+        {"{\"code\": null}", NULL},
+        {"\"\"", NULL},
+        {"", NULL},
+    };
+    const struct kafka_route route = {.options = {{"map", "sku_id=after.code"}},
+                                      .option_count = 1};
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const char *id = kafka_key_sku_id(&route, slice_from_string(cases[i][0]), &arena);
+        EXPECT(cases[i][1] == NULL ? id == NULL
+                                   : id != NULL && strcmp(id, cases[i][1]) == 0);
+    }
+    arena_close(&arena);
+}
+
+TEST(kafka, different_events_with_one_id_get_ids_that_a_repeat_gets_too)
+{
+    static const char *const cases[][2] = {{"ann", "A"}, {"ben", "B"}, {"ann", "B"},
+                                           {"ann", "C"}, {"ann", "A"}, {"ann", "B"}};
+    struct kafka_event_ids ids = {0};
+    const char *got[6];
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    for (size_t i = 0; i < 6; i++) {
+        struct souk_event event = {.event_id = "order",
+                                   .customer_id = cases[i][0],
+                                   .sku_id = cases[i][1],
+                                   .occurred_time_ms = (int64_t)i};
+        bool changed = kafka_event_ids_settle(&ids, &event, &arena);
+        got[i] = event.event_id;
+        EXPECT_EQ(changed, i == 2 || i == 3 || i == 5);
+        EXPECT_EQ(changed, strcmp(got[i], "order") != 0);
+    }
+    EXPECT(strcmp(got[2], got[5]) == 0 && strcmp(got[2], got[3]) != 0);
+    kafka_event_ids_close(&ids);
+    arena_close(&arena);
 }
