@@ -55,6 +55,7 @@ same "--token overrides" "$(changes --token "$earlier" -o jsonl | jq .on_hand)" 
 
 # The other watches read the file too, and nothing else is overwritten.
 for kind in hold trigger; do refused 'BAD_TOKEN|INVALID' $kind watch --token-file "$token"; done
+refused "delete $token to start again" hold watch --token-file "$token"
 refused 'other than a token' stock watch --token-file "$out"
 same "a file that is no token" "$(wc -l < "$out")" 2
 refused 'not a regular file' stock watch --token-file "$folder"

@@ -196,7 +196,7 @@ enum command_exit watch_view_end(struct watch_view *view, enum souk_code code)
         return watch_view_unwritten(view);
     }
     bool saved = watch_view_save(view, token, true);
-    if (token[0] != '\0') {
+    if (token[0] != '\0' && (ended || strcmp(cli->error.reason, "BAD_TOKEN") != 0)) {
         watch_view_say_resume(view, token);
     }
     if (!saved) {
@@ -204,6 +204,13 @@ enum command_exit watch_view_end(struct watch_view *view, enum souk_code code)
     }
     if (ended) {
         return COMMAND_OK;
+    }
+    if (view->file.path[0] != '\0' && cli_option(cli, "token") == NULL &&
+        strcmp(cli->error.reason, "BAD_TOKEN") == 0) {
+        fprintf(stderr,
+                "the saved token is of another watch, or the store was restored or "
+                "replaced; delete %s to start again\n",
+                cli_option(cli, "token-file"));
     }
     if (oldest != NULL) {
         watch_view_again(view, "try: ", oldest);
