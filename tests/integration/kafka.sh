@@ -134,7 +134,12 @@ printf '%b\n' '{"code": "A"}\t{"after": {"code": "A", "name": "A"}}' '{"code": "
   '{"code": "A"}' '{"id": "B"}' | kafka produce changes
 printf 'c2\t{"customer_id": "c2", "kind": "purchase", "event_id": "order-1", "sku_id": "%s"}\n' A B A B | kafka produce sales
 document <<< 'inputs: [{topic: changes, kind: catalog, map: {sku_id: after.code, name: after.name}}, {topic: sales, kind: events}]'
-same "JSON keys, and the lines of an order sent twice" "$(counts)" '[[4,3,0,1],[4,2,0,0]]'
+same "JSON keys, and events that share an id" "$(counts)" '[[4,3,0,1],[4,1,0,2]]'
+document <<< 'inputs: [{topic: sales, kind: events, sharedEventIds: true}]'
+for line in A:1 B:1 A:0; do
+  printf 'c2\t{"customer_id": "c2", "kind": "purchase", "event_id": "order-2", "sku_id": "%s"}\n' "${line%:*}" | kafka produce sales
+  same "the lines of an order, each after a restart" "$(counts)" "[[1,${line#*:},0,0]]"
+done
 same "SKUs after tombstones" "$(souk export catalog - --format jsonl 2> /dev/null | jq -sc 'map(.sku_id) | sort')" '["B","MUG"]'
 
 # --- A warehouse that is bound to a location.

@@ -148,6 +148,13 @@ static enum status take_switch(struct cursor *at, const char *option, json_t *va
     return json_is_true(value) ? option_add(at, option, "") : STATUS_OK;
 }
 
+static enum status take_shared_ids(struct cursor *at, const char *option, json_t *value)
+{
+    (void)option;
+    at->route->shared_event_ids = json_is_true(value);
+    return json_is_boolean(value) ? STATUS_OK : refuse(at, "give true or false");
+}
+
 /* {a: b} as "a=b", after `field` and a colon if that is given. */
 static enum status take_pairs_of(struct cursor *at, const char *option, const char *field,
                                  json_t *pairs)
@@ -244,6 +251,7 @@ static const struct route_key {
     {"since",          INPUTS,             take_since,        NULL},
     {"onMissing",      KIND(IN_STOCK),     take_on_missing,   NULL},
     {"locations",      KIND(IN_STOCK),     take_locations,    NULL},
+    {"sharedEventIds", KIND(IN_EVENTS),    take_shared_ids,   NULL},
     {"map",            INPUTS,             take_pairs,        "map"},
     {"set",            INPUTS,             take_pairs,        "set"},
     {"skip",           INPUTS,             take_pairs,        "skip"},
@@ -263,7 +271,7 @@ static const struct route_key {
 
 static enum status read_route_key(struct cursor *at, json_t *value)
 {
-    char known[200] = "";
+    char known[224] = "";
     for (size_t i = 0; i < sizeof route_keys / sizeof route_keys[0]; i++) {
         const struct route_key *each = &route_keys[i];
         size_t size = strlen(known);

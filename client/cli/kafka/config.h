@@ -37,6 +37,7 @@ struct kafka_route {
     enum souk_on_missing on_missing;
     const char **locations; /* of a stock input; none: any */
     size_t location_count;
+    bool shared_event_ids;
     /* As options of the command line: those of the file reader, or of the watch. */
     struct {
         const char *name;

@@ -115,6 +115,26 @@ static bool input_admits(const struct kafka_route *route, struct row *row,
            row_unwanted(row, "location_id", "one of the input's locations");
 }
 
+static bool input_complete_event(struct kafka_input *input, struct row *row,
+                                 struct souk_import_full_event *full)
+{
+    struct souk_event *event = &full->event;
+    if (input->route->shared_event_ids) {
+        kafka_event_id_extend(event, &input->arena);
+    } else if (kafka_event_ids_clash(&input->event_ids, event)) {
+        return row_bad(row, "event_id",
+                       "a different event has it; if the lines of an order share one, "
+                       "give the input "
+                       "sharedEventIds: true");
+    }
+    if (event->occurred_time_ms == 0) {
+        int64_t time_ms =
+            rd_kafka_message_timestamp(partition_last(input->reading)->message, NULL);
+        event->occurred_time_ms = time_ms > 0 ? time_ms : 0;
+    }
+    return true;
+}
+
 static bool input_row(void *context, struct row *row)
 {
     struct kafka_input *input = context;
@@ -122,25 +142,14 @@ static bool input_row(void *context, struct row *row)
     void *update = partition_next_update(partition);
     if (row->bad || row->skip != NULL ||
         !input->kind->convert(&input->rules, row, update) ||
-        !input_admits(input->route, row, update)) {
+        !input_admits(input->route, row, update) ||
+        (input->route->kind == KAFKA_IN_EVENTS &&
+         !input_complete_event(input, row, update))) {
         partition_pass_over(partition,
                             row->skip == NULL || row->bad ? row->message : NULL);
-        return false;
+    } else {
+        partition->update_count++;
     }
-    struct souk_import_full_event *event =
-        input->route->kind == KAFKA_IN_EVENTS ? update : NULL;
-    if (event != NULL &&
-        kafka_event_ids_settle(&input->event_ids, &event->event, &input->arena)) {
-        row_warn(row,
-                 "different events share an event_id, so the later ones get a suffix. "
-                 "A restart between them loses one; give each its own id");
-    }
-    if (event != NULL && event->event.occurred_time_ms == 0) {
-        int64_t time_ms =
-            rd_kafka_message_timestamp(partition_last(partition)->message, NULL);
-        event->event.occurred_time_ms = time_ms > 0 ? time_ms : 0;
-    }
-    partition->update_count++;
     return false; /* a record is one row */
 }
 

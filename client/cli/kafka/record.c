@@ -73,10 +73,9 @@ static uint64_t event_key(const struct souk_event *event)
            UINT64_C(1) << 63;
 }
 
-bool kafka_event_ids_settle(struct kafka_event_ids *ids, struct souk_event *event,
-                            struct arena *arena)
+bool kafka_event_ids_clash(struct kafka_event_ids *ids, const struct souk_event *event)
 {
-    char derived[REQUEST_ID_BYTES_MAX + 1], id[REQUEST_ID_BYTES_MAX + 1];
+    char derived[REQUEST_ID_BYTES_MAX + 1];
     if (event->event_id == NULL) {
         return false;
     }
@@ -96,13 +95,18 @@ bool kafka_event_ids_settle(struct kafka_event_ids *ids, struct souk_event *even
         bucket[0] = own;
         return false;
     }
-    if (bucket[at].content == own.content) {
-        return false;
+    return bucket[at].content != own.content;
+}
+
+void kafka_event_id_extend(struct souk_event *event, struct arena *arena)
+{
+    char derived[REQUEST_ID_BYTES_MAX + 1], id[REQUEST_ID_BYTES_MAX + 1];
+    if (event->event_id != NULL) {
+        import_identity_first_id(&(struct import_identity){0}, event, derived);
+        (void)snprintf(id, sizeof id, "%.47s~%.16s", event->event_id,
+                       derived + strlen("row:"));
+        event->event_id = arena_string(arena, id);
     }
-    (void)snprintf(id, sizeof id, "%.47s~%.16s", event->event_id,
-                   derived + strlen("row:"));
-    event->event_id = arena_string(arena, id);
-    return true;
 }
 
 void kafka_event_ids_close(struct kafka_event_ids *ids)

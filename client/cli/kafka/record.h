@@ -15,10 +15,10 @@ struct kafka_event_ids {
 const char *kafka_key_sku_id(const struct kafka_route *route, struct slice key,
                              struct arena *arena);
 
-/* If a different event of the actor had the id, as another line of an order, gives this one the
- * suffix that an import would, in `arena`, and returns true. */
-bool kafka_event_ids_settle(struct kafka_event_ids *ids, struct souk_event *event,
-                            struct arena *arena);
+/* Whether a different event of the actor had this id lately, so that Souk would drop this one as a duplicate. */
+bool kafka_event_ids_clash(struct kafka_event_ids *ids, const struct souk_event *event);
+/* Gives the id the suffix that an import gives one that several events share, in `arena`. */
+void kafka_event_id_extend(struct souk_event *event, struct arena *arena);
 void kafka_event_ids_close(struct kafka_event_ids *ids);
 
 #endif

@@ -167,12 +167,12 @@ TEST(kafka, different_events_with_one_id_get_ids_that_a_repeat_gets_too)
                                    .customer_id = cases[i][0],
                                    .sku_id = cases[i][1],
                                    .occurred_time_ms = (int64_t)i};
-        bool changed = kafka_event_ids_settle(&ids, &event, &arena);
+        EXPECT_EQ(kafka_event_ids_clash(&ids, &event), i == 2 || i == 3 || i == 5);
+        kafka_event_id_extend(&event, &arena);
         got[i] = event.event_id;
-        EXPECT_EQ(changed, i == 2 || i == 3 || i == 5);
-        EXPECT_EQ(changed, strcmp(got[i], "order") != 0);
     }
     EXPECT(strcmp(got[2], got[5]) == 0 && strcmp(got[2], got[3]) != 0);
+    EXPECT(strcmp(got[0], got[4]) == 0 && strncmp(got[0], "order~", 6) == 0);
     kafka_event_ids_close(&ids);
     arena_close(&arena);
 }
