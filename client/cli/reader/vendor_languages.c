@@ -11,13 +11,13 @@
 /* clang-format off */
 static const char vendor_regular_price[] =
     "Regulärer Preis|Normaler Preis|Tarif régulier|Prix régulier|Precio normal|Precio regular|Prezzo di listino|"
-    "Preço|Preço normal|Reguliere prijs|Normale prijs|Cena|Ordinarie pris|Базовая цена";
+    "Preço|Preço normal|Reguliere prijs|Cena|Cena regularna|Ordinarie pris|Базовая цена";
 static const char vendor_published[] =
     "Veröffentlicht|Publié|Publicado|Pubblicato|Gepubliceerd|Opublikowano|Opublikowany|Publicerad|Опубликован";
 static const char vendor_in_stock[] =
     "Vorrätig?|Auf Lager?|En stock ?|¿En inventario?|¿En stock?|¿Existencias?|In stock?|Em estoque?|Em stock?|"
-    "Op voorraad?|W magazynie?|I lager?|В наличии?";
-static const char vendor_type[] = "Typ|Type|Tipo|Rodzaj|Тип";
+    "Op voorraad?|W magazynie?|Na stanie?|I lager?|В наличии?|Наличие";
+static const char vendor_type[] = "Typ|Type|Tipo|Тип";
 
 static const char *const vendor_names[][2] = {
     {"Regular price", vendor_regular_price},
@@ -27,17 +27,19 @@ static const char *const vendor_names[][2] = {
     {"ID", "Identyfikator"},
     {"SKU", "Artikelnummer|UGS|COD|REF|Artikelnr|Артикул"},
     {"Name", "Nom|Nombre|Nome|Naam|Nazwa|Namn|Имя"},
-    {"Stock", "Lager|Bestand|Lagerbestand|Inventario|Existencias|Magazzino|Estoque|Voorraad|Stan magazynowy|Запасы"},
+    {"Stock", "Lager|Bestand|Lagerbestand|Inventario|Existencias|Magazzino|Estoque|Voorraad|Stan magazynowy|Lagersaldo|Запасы"},
     {"Backorders allowed?", "Lieferrückstande erlaubt?|Lieferrückstände erlaubt?|"
      "Autoriser les commandes de produits en rupture ?|¿Permitir reservas de productos agotados?|"
-     "Abilita gli ordini arretrati?|São permitidas encomendas?|Nabestellingen toegestaan?|Nabestellingen toestaan?"},
+     "Abilita gli ordini arretrati?|São permitidas encomendas?|Permitir encomendas pendentes?|"
+     "Nabestellingen toestaan?|Pozwalać na zamówienia oczekujące (na dostawę do magazynu)?|Tillåt restnoteringar?|"
+     "Возможен ли предзаказ?|Задержанный заказ возможен?"},
     {"Sale price", "Angebotspreis|Tarif promo|Prix promo|Precio rebajado|Precio de oferta|Prezzo in offerta|"
-     "Preço promocional|Actieprijs|Aanbiedingsprijs|Cena promocyjna|Reapris|Акционная цена"},
+     "Preço promocional|Actieprijs|Cena promocyjna|Reapris|Акционная цена"},
     {"Categories", "Kategorien|Catégories|Categorías|Categorie|Categorias|Categorieën|Kategorie|Kategorier|Категории"},
-    {"Tags", "Schlagwörter|Étiquettes|Etiquetas|Tag|Tagi|Etiketter|Метки"},
-    {"Brands", "Marken|Marques|Marcas|Marchi|Merken|Marki|Varumärken|Бренды"},
-    {"Parent", "Übergeordnetes Produkt|Übergeordnet|Superior|Principal|Genitore|Ascendente|Pai|Hoofd|Hoofdproduct|"
-     "Nadrzędny|Överordnad|Родительский"},
+    {"Tags", "Schlagwörter|Étiquettes|Etiquetas|Tag|Etichette|Tagi|Taggar|Метки"},
+    {"Brands", "Marken|Marques|Marcas|Marchi|Merken|Marki|Бренды"},
+    {"Parent", "Übergeordnetes Produkt|Übergeordnet|Superior|Principal|Genitore|Ascendente|Pai|Hoofd|"
+     "Element nadrzędny|Nadrzędny|Förälder|Родительский"},
     {"GTIN, UPC, EAN, or ISBN", "GTIN, UPC, EAN oder ISBN|GTIN, UPC, EAN ou ISBN|GTIN, UPC, EAN o ISBN|"
      "GTIN, UPC, EAN of ISBN|GTIN, UPC, EAN lub ISBN|GTIN, UPC, EAN eller ISBN|GTIN, UPC, EAN или ISBN"},
 };
@@ -45,11 +47,11 @@ static const char *const vendor_names[][2] = {
 /* The names of "Attribute 1 name" and the like, without their number. */
 static const char *const vendor_numbered_names[][2] = {
     {"name", "Attribute name|Attribut Name|Nom de l'attribut|Nombre del atributo|Nome dell'attributo|"
-     "Nome do atributo|Attribuut naam|Naam eigenschap|Eigenschap naam|Nazwa atrybutu|Attribut namn|"
+     "Attributo nome|Nome do atributo|Atributo nome|Attribuut naam|Naam eigenschap|Nazwa atrybutu|Attribut namn|"
      "Название атрибута|Имя атрибута"},
     {"value(s)", "Attribute value(s)|Attribut Wert(e)|Valeur(s) de l'attribut|Valor(es) del atributo|"
-     "Valore dell'attributo|Valori dell'attributo|Valores do atributo|Attribuut waarde(n)|Waarde eigenschap|"
-     "Eigenschap waarde(n)|Wartości atrybutu|Attribut värde(n)|Значения атрибутов|Значение(-я) аттрибута(-ов)"},
+     "Valore dell'attributo|Attributo valuta(e)|Valores do atributo|Atributo valor(es)|Attribuut waarde(n)|"
+     "Waarde eigenschap|Wartości atrybutu|Attribut värde(n)|Значения атрибутов|Значение(-я) аттрибута(-ов)"},
 };
 /* clang-format on */
 
@@ -72,11 +74,17 @@ static bool vendor_numbered_alias(const char *name, char out[MAPPING_ALIAS_BYTES
 
 void vendor_translate(struct mapping *mapping)
 {
-    bool localized;
+    bool localized, typed, numbered;
     for (size_t i = 0; i < mapping->count; i++) {
         mapping->aliases[i][0] = '\0';
     }
-    localized = mapping->nested_count == 0 && mapping_column(mapping, vendor_type) >= 0 &&
+    typed = mapping_column(mapping, vendor_type) >= 0;
+    /* In a whole export the type follows the id, whatever it is called. */
+    numbered = !typed && mapping_column(mapping, "ID|Identyfikator") == 0 &&
+               mapping_column(mapping, "SKU") == 2 &&
+               mapping_column(mapping, vendor_published) >= 0 &&
+               mapping_column(mapping, vendor_in_stock) >= 0;
+    localized = mapping->nested_count == 0 && (typed || numbered) &&
                 mapping_column(mapping, "Regular price") < 0 &&
                 (mapping_column(mapping, vendor_published) >= 0 ||
                  mapping_column(mapping, vendor_in_stock) >= 0);
@@ -88,6 +96,9 @@ void vendor_translate(struct mapping *mapping)
             }
         }
         (void)vendor_numbered_alias(mapping->names[i], mapping->aliases[i]);
+    }
+    if (localized && numbered) {
+        snprintf(mapping->aliases[1], MAPPING_ALIAS_BYTES, "Type");
     }
 }
 
