@@ -21,6 +21,8 @@ shapes=(
     'numbered|message_id,kind,sku,customer,time|m@,view,A,k4,2025-02-0@'
     'shared|event_id,user_id,item_id,timestamp,event_type,qty|e@,k5,A,2025-02-0@,purchase,2'
     'thousands|kind,sku,customer,price,currency,time|purchase,A,k6,12.990,CLP,2025-02-0@'
+    'guest|kind,sku,customer,visitor,time|view,A,0,g@,2025-02-0@'
+    'capital|Name,Email,Financial Status,Created at,Lineitem quantity,Lineitem sku|#@,K8,paid,2025-02-0@,1,A'
     'refunded|Name,Email,Financial Status,Created at,Lineitem quantity,Lineitem sku|#@,k7,refunded,2025-02-0@,1,A'
 )
 
@@ -41,7 +43,7 @@ imports() # NAME DAYS APPLIED [OPTION...]; the newest day comes first
 
 grow() # DAYS RETURNS
 {
-    for name in lookalike ordered undated null; do
+    for name in lookalike ordered undated null guest capital; do
         imports "$name" "$1" 2
     done
     imports numbered "$1" 1
@@ -52,7 +54,7 @@ grow() # DAYS RETURNS
 
 PATH=$old:$new_path
 start_node 0
-for name in lookalike ordered undated null numbered thousands refunded; do
+for name in lookalike ordered undated null guest capital numbered thousands refunded; do
     imports "$name" 2 4
 done
 imports shared 2 2

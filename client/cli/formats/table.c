@@ -190,7 +190,8 @@ static bool table_is_total(const struct table_row *row)
         named = named || strcasecmp(row->cells[first], words[i]) == 0;
     }
     for (size_t i = first + 1; named && i < row->count; i++) {
-        named = row->cells[i][strspn(row->cells[i], "0123456789.,+- ")] == '\0';
+        named = row->cells[i][strspn(row->cells[i], "0123456789.,+- ")] == '\0' ||
+                strcmp(row->cells[i], WORKBOOK_NO_RESULT) == 0;
         numbers += row->cells[i][0] != '\0';
     }
     return named && numbers > 0;

@@ -74,6 +74,9 @@ static bool workbook_index(void *context, const char *name, const char **attribu
     if (strcmp(name, "workbookPr") == 0) {
         const char *value = xml_attribute(attributes, "date1904");
         workbook->from_1904 = workbook->from_1904 || value[0] == '1' || value[0] == 't';
+    } else if (strcmp(name, "calcPr") == 0) {
+        const char *value = xml_attribute(attributes, "fullCalcOnLoad");
+        workbook->uncalculated = value[0] == '1' || value[0] == 't';
     } else if (strcmp(name, "sheet") == 0) {
         const char *state = xml_attribute(attributes, "state");
         if (workbook->sheet_count == WORKBOOK_SHEETS_MAX) {

@@ -17,6 +17,7 @@ struct workbook_text {
 struct workbook {
     int fd;
     bool from_1904;
+    bool uncalculated; /* its writer leaves formulas to the spreadsheet that opens it */
     struct workbook_sheet {
         const char *name;
         const char *relation;

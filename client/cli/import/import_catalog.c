@@ -8,6 +8,7 @@
 
 #include "client/cli/core/text.h"
 #include "shard/base/hash.h"
+#include "shard/base/identifier.h"
 
 enum {
     IMPORT_ITEMS_MAX = 1000 * 1000,
@@ -109,16 +110,16 @@ static const struct import_unit {
     int power; /* of ten */
 } import_units[] = {
     {"mg|milligram|milligrams", 'g', -3},
-    {"g|gr|gram|grams|gramm|gramme|grammes", 'g', 0},
-    {"kg|kgs|kilo|kilos|kilogram|kilograms|kilogramm|kilogramme", 'g', 3},
+    {"g|gr|grm|gram|grams|gramm|gramme|grammes", 'g', 0},
+    {"kg|kgs|kgm|kilo|kilos|kilogram|kilograms|kilogramm|kilogramme", 'g', 3},
     {"t|tonne|tonnes", 'g', 6},
-    {"ml|millilitre|millilitres|milliliter|milliliters", 'l', -3},
+    {"ml|mlt|millilitre|millilitres|milliliter|milliliters", 'l', -3},
     {"cl", 'l', -2},
     {"dl", 'l', -1},
-    {"l|litre|litres|liter|liters", 'l', 0},
+    {"l|ltr|litre|litres|liter|liters", 'l', 0},
     {"mm|millimetre|millimetres|millimeter|millimeters", 'm', -3},
     {"cm|centimetre|centimetres|centimeter|centimeters", 'm', -2},
-    {"m|metre|metres|meter|meters", 'm', 0},
+    {"m|mtr|metre|metres|meter|meters", 'm', 0},
     {"lb|lbs|pound|pounds", '#', 0},
 };
 
@@ -241,5 +242,56 @@ bool import_quantity(struct import_rules *rules, struct row *row, const char *fi
     char shown[IMPORT_STEPS_BYTES]; /* by a dry run */
     snprintf(shown, sizeof shown, "%" PRId64 " steps", *out_steps);
     row_set(row, field, arena_string(row->scratch, shown));
+    return true;
+}
+
+/* Asks for a SKU's unit once; null stands for none. An unknown SKU may yet be created. */
+static bool import_unit_fetch(struct import_rules *rules, struct souk_client *client,
+                              const struct souk_call_options *options, const char *sku_id,
+                              struct souk_error *error)
+{
+    const struct souk_sku_get_request request = {.sku_id = sku_id};
+    struct souk_sku_get_reply *reply = NULL;
+    rules->units = rules->units != NULL ? rules->units : json_object();
+    if (json_object_get(rules->units, sku_id) != NULL) {
+        return true;
+    }
+    if (json_object_size(rules->units) == IMPORT_ITEMS_MAX) {
+        json_object_clear(rules->units);
+    }
+    enum souk_code code = souk_sku_get(client, &request, options, &reply, error);
+    if (code == SOUK_OK) {
+        rules->units_wanted = true;
+        json_object_set_new(rules->units, sku_id, json_null());
+        import_catalog_note(rules, &reply->sku);
+        souk_reply_free(reply);
+    } else if (code == SOUK_NOT_FOUND) {
+        souk_error_clear(error);
+    }
+    return code == SOUK_OK || code == SOUK_NOT_FOUND;
+}
+
+bool import_movement_steps(struct import_rules *rules, struct souk_client *client,
+                           const struct souk_call_options *options, struct row *row,
+                           struct souk_error *error)
+{
+    const char *field = row_value(row, "delta") != NULL ? "delta" : "quantity";
+    const char *text = row_value(row, field), *sku_id = row_value(row, "sku_id");
+    const char *own = text != NULL ? import_own_unit(text) : NULL;
+    const char *unit = own != NULL ? own : row_value(row, "unit");
+    char number[IMPORT_STEPS_BYTES];
+    int64_t steps = 0;
+    if (text == NULL || unit == NULL || sku_id == NULL || import_unit(unit) == NULL ||
+        !identifier_valid(slice_from_string(sku_id))) {
+        return true;
+    }
+    if (!import_unit_fetch(rules, client, options, sku_id, error)) {
+        return false;
+    }
+    if (json_is_array(json_object_get(rules->units, sku_id)) &&
+        import_quantity(rules, row, field, INT64_MIN, &steps)) {
+        snprintf(number, sizeof number, "%" PRId64, steps);
+        row_set(row, field, arena_string(row->scratch, number));
+    }
     return true;
 }

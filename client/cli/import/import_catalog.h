@@ -17,5 +17,11 @@ bool import_item(struct import_rules *rules, struct row *row);
  * field `unit`. */
 bool import_quantity(struct import_rules *rules, struct row *row, const char *field,
                      int64_t least, int64_t *out_steps);
+/* For a row of a stock stream, which has no survey: where it names a weight, volume or length,
+ * rewrites its delta or quantity as steps, or marks it as bad. False: `error` says why the SKU's
+ * unit is not known. */
+bool import_movement_steps(struct import_rules *rules, struct souk_client *client,
+                           const struct souk_call_options *options, struct row *row,
+                           struct souk_error *error);
 
 #endif

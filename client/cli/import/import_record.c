@@ -24,7 +24,7 @@ enum {
 #define MUST(name, synonyms) {name, SCHEMA_REQUIRED, synonyms}
 #define ALSO(name, synonyms) {name, SCHEMA_OPTIONAL, synonyms}
 #define MAY(name) {name, SCHEMA_OPTIONAL, NULL}
-#define UNIT ALSO("unit", "uom|unit_of_measure|einheit")
+#define UNIT ALSO("unit", SCHEMA_UNIT)
 
 /* Where other columns are attributes, only the id and the name have synonyms: any further one
  * would turn an attribute into a field. Stock has fields that only an export fills. */
@@ -65,12 +65,12 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         MAY("marketing_consent"), MAY("attributes"), MAY("souk_persona")}},
     {.kind = "events", .fields = {
         MUST("kind", "event_type|event|event_name|action|type"), MUST("sku_id", SCHEMA_SKU "|product_id"),
-        {"customer_id", SCHEMA_EITHER, "user_id|customer|email"}, {"visitor_id", SCHEMA_EITHER, "anonymous_id|visitor"},
+        {"customer_id", SCHEMA_EITHER, "user_id|customer|email"}, {"visitor_id", SCHEMA_EITHER, "anonymous_id|visitor||user_pseudo_id"},
         ALSO("event_id", "||message_id|insert_id"),
         ALSO("session_id", "session|user_session|order_id|order_number||order_no|invoice_no|invoice_number|transaction_id"),
         ALSO("quantity", "qty||units|quantity_ordered|qty_ordered|quantity_purchased|item_quantity|menge|anzahl|cantidad"),
         ALSO("price", "unit_price||item_price|price_each|price_per_unit|einzelpreis"), ALSO("currency", "||currency_code"),
-        ALSO("time", SCHEMA_TIME "||order_date|purchase_date|invoice_date|transaction_date|event_date|event_timestamp|"
+        ALSO("time", SCHEMA_TIME "||order_date|purchase_date|invoice_date|transaction_date|event_timestamp|event_date|"
                      "occurred_at|original_timestamp|ts"),
         MAY("detail"),
         ALSO("location_id", "store_id"), MAY("answer_id"), MAY("profile_id"), MAY("hold_id")}},
@@ -641,7 +641,7 @@ static bool import_event_row(struct import_rules *rules, struct row *row,
         "cart_remove|remove_from_cart|product_removed",
         "wishlist|add_to_wishlist|like|star|favorite|favourite|fav",
         SCHEMA_PURCHASE,
-        "return|refund",
+        SCHEMA_RETURN,
         "rating|rate|review",
         "impression",
         "click|select_item",

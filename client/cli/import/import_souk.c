@@ -105,9 +105,9 @@ static enum import_lane import_settle(struct import *import, struct row *row,
     if (former->use == IMPORT_FORMER_ASKED &&
         import_stored_has(&import->stored, earlier)) {
         if (!import_same_actor(event, earlier)) {
-            row_warn(row,
-                     "an earlier release imported this event for a customer such as "
-                     "NULL; to move it, erase that customer and import the file again");
+            row_warn(row, "an earlier release imported this event for a customer such as "
+                          "NULL, or under an address with capitals; to move it, erase "
+                          "that customer and import the file again");
         }
         *event = *earlier;
     }

@@ -67,6 +67,22 @@ static bool import_assume_currency(struct import_rules *rules, struct row *row,
     return true;
 }
 
+/* Whether a price's "$" or "¥" can mean the currency. */
+static bool import_sign_fits(const char *price, const char *currency)
+{
+    if (strcmp(currency, IMPORT_NO_CURRENCY) == 0) {
+        return true;
+    }
+    if (strchr(price, '$') != NULL) {
+        return strstr(
+                   "ARS AUD BBD BMD BND BRL BSD BZD CAD CLP COP CUP CVE DOP FJD GYD HKD "
+                   "JMD KYD LRD MOP MXN NAD NIO NZD SBD SGD SRD TOP TTD TWD USD UYU WST "
+                   "XCD",
+                   currency) != NULL;
+    }
+    return strstr(price, "\u00a5") == NULL || strstr("CNY JPY", currency) != NULL;
+}
+
 bool import_price(struct import_rules *rules, struct row *row, const char *field,
                   const char *currency_field, struct souk_money *out_price)
 {
@@ -81,7 +97,13 @@ bool import_price(struct import_rules *rules, struct row *row, const char *field
     }
     if (named == NULL) {
         return out_price->currency[0] != '\0' ||
-               import_assume_currency(rules, row, currency_field, out_price->currency);
+               (import_assume_currency(rules, row, currency_field, out_price->currency) &&
+                (row->former ||
+                 import_sign_fits(row_value(row, field), out_price->currency) ||
+                 row_bad(row, field,
+                         "'%.32s' is not in the catalogue's %s; name its currency with "
+                         "--set %s=CODE",
+                         row_value(row, field), out_price->currency, currency_field)));
     }
     if (!known) {
         return row_unwanted(row, currency_field, "a code of three letters, such as EUR");

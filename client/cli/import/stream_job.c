@@ -19,6 +19,7 @@
 #include "client/cli/core/progress.h"
 #include "client/cli/core/text.h"
 #include "client/cli/formats/csv_writer.h"
+#include "client/cli/import/import_catalog.h"
 #include "client/cli/import/rejects.h"
 #include "client/cli/import/retry_notice.h"
 #include "client/cli/import/stream_kind.h"
@@ -33,6 +34,7 @@ enum {
     STREAM_LINGER_MS = 20,  /* more may come for the batch at hand */
     STREAM_FOLLOW_MS = 200, /* between two looks at the end of a file */
     STREAM_BATCH_DEFAULT = 500,
+    STREAM_OUTAGE_MS = 60 * 1000,
     STREAM_REWINDS_MAX = 100,   /* one for each restore */
     STREAM_BATCH_STOPPING = 50, /* with --stop-on-error: its rows are taken one by one */
 };
@@ -57,7 +59,9 @@ struct stream_job {
     bool cut; /* the last line has no end yet, and was not taken */
     bool stop_on_error;
     int64_t batch;
-    void *stream; /* the kind's */
+    struct souk_call_options asking; /* for a SKU's unit */
+    bool unanswered;                 /* a dry run has found no server */
+    void *stream;                    /* the kind's */
     struct file_reader *reader;
     struct warnings warnings;
     struct preview preview;
@@ -286,6 +290,14 @@ static void stream_header(void *context, const struct table_row *header)
     stream_hash(job, header);
 }
 
+/* False: the SKU's unit is not known, and cli->error says why. */
+static bool stream_steps(struct stream_job *job, struct row *row)
+{
+    return job->kind != &stream_stock || row->bad || row->skip != NULL ||
+           import_movement_steps(&job->rules, job->cli->client, &job->asking, row,
+                                 &job->cli->error);
+}
+
 static bool stream_row(void *context, struct row *row)
 {
     struct stream_job *job = context;
@@ -305,6 +317,9 @@ static bool stream_row(void *context, struct row *row)
     if (!stream_counts(job, row, &fine) || !fine) {
         return fine;
     }
+    if (!stream_steps(job, row)) {
+        return false;
+    }
     if (row->bad || row->skip != NULL ||
         !job->kind->convert(&job->rules, row, stream_place(job))) {
         return stream_add_bad(job, row);
@@ -315,6 +330,11 @@ static bool stream_row(void *context, struct row *row)
 static bool stream_preview_row(void *context, struct row *row)
 {
     struct stream_job *job = context;
+    if (!job->unanswered && !stream_steps(job, row)) {
+        job->unanswered = true;
+        souk_error_clear(&job->cli->error);
+        row_warn(row, "no server responded, so units are not converted");
+    }
     if (!row->bad && row->skip == NULL) {
         (void)job->kind->convert(&job->rules, row, stream_place(job));
     }
@@ -441,6 +461,10 @@ static bool stream_options(struct stream_job *job,
         !stream_on_missing(cli, &options->on_missing)) {
         return false;
     }
+    job->asking = (struct souk_call_options){.deadline_ms = options->outage_max_ms > 0
+                                                                ? options->outage_max_ms
+                                                                : STREAM_OUTAGE_MS,
+                                             .attempts_max = UINT32_MAX};
     options->source_epoch = (uint64_t)epoch;
     options->stop_on_failure = job->stop_on_error;
     options->on_ack = stream_acked;
@@ -655,13 +679,16 @@ static enum command_exit stream_job(struct cli *cli, const struct stream_kind *k
     job->cli = cli;
     job->kind = kind;
     kind->describe(&job->schema, &job->rules);
+    if (kind == &stream_stock) {
+        schema_add(&job->schema, "unit", SCHEMA_UNIT);
+    }
     job->path = cli_argument(cli, 0);
     input = strcmp(job->path, "-") == 0;
     pthread_mutex_init(&job->mutex, NULL);
     arena_init(&job->arena, NULL, 0, 0);
     job->reader = file_reader_open(cli, &job->schema);
     if (job->reader != NULL && cli_switch(cli, "dry-run")) {
-        result = stream_preview(job, input);
+        result = cli_client(cli) != NULL ? stream_preview(job, input) : COMMAND_USAGE;
     } else if (job->reader != NULL && stream_options(job, &options) &&
                cli_client(cli) != NULL) {
         job->fd = input ? STDIN_FILENO : open(job->path, O_RDONLY | O_CLOEXEC);
@@ -677,6 +704,7 @@ static enum command_exit stream_job(struct cli *cli, const struct stream_kind *k
         close(job->fd);
     }
     file_reader_free(job->reader);
+    json_decref(job->rules.units);
     arena_close(&job->arena);
     pthread_mutex_destroy(&job->mutex);
     stream_texts_close(&job->texts);

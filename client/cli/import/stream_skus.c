@@ -86,14 +86,10 @@ static void sku_close(void *stream)
 
 static void sku_describe(struct schema *out_schema, struct import_rules *out_rules)
 {
-    size_t count = 0;
     *out_rules = (struct import_rules){
         .kind = IMPORT_CATALOG, .changes = true, .feature_level = FEATURE_LEVEL_NEWEST};
     *out_schema = *import_schema(IMPORT_CATALOG);
-    while (out_schema->fields[count].name != NULL) {
-        count++;
-    }
-    out_schema->fields[count] = (struct schema_field){"deleted", SCHEMA_OPTIONAL, NULL};
+    schema_add(out_schema, "deleted", NULL);
 }
 
 const struct stream_kind stream_skus = {

@@ -14,6 +14,7 @@
 
 enum {
     READER_HEADER_COLUMNS = 2, /* recognised in one line: it is meant as the header */
+    READER_RETURNS_MAX = 16 * 1000 * 1000, /* 8 bytes each */
 };
 
 struct file_reader *file_reader_new(const struct schema *schema,
@@ -36,6 +37,7 @@ void file_reader_free(struct file_reader *reader)
     if (reader != NULL) {
         table_free(reader->table);
         vendor_parents_close(&reader->parents);
+        hash_table_close(&reader->returns);
         arena_close(&reader->scratch);
         free(reader);
     }
@@ -189,6 +191,34 @@ static void reader_notice(struct row *row)
     }
 }
 
+static uint64_t reader_return_key(struct row *row)
+{
+    const char *customer = row_value(row, "customer_id"), *sku = row_value(row, "sku_id");
+    const char *actor = customer != NULL ? customer : row_value(row, "visitor_id");
+    return hash64(
+               slice_from_string(sku != NULL ? sku : ""),
+               hash64(slice_from_string(actor != NULL ? actor : ""), customer != NULL)) |
+           1;
+}
+
+/* A refund that the file lists as a row of its own needs no second one. */
+static void reader_match_returns(struct file_reader *reader, struct row *row)
+{
+    const char *kind =
+        reader->mapping.inference_count > 0 ? row_value(row, "kind") : NULL;
+    if (row->refunded) {
+        reader->refunds = true;
+        row->refunded = hash_table_find(&reader->returns, sizeof(uint64_t),
+                                        reader_return_key(row)) == NULL;
+    } else if (kind != NULL && row->skip == NULL && schema_listed(SCHEMA_RETURN, kind)) {
+        if (reader->returns.count < READER_RETURNS_MAX) {
+            hash_table_add(&reader->returns, sizeof(uint64_t), reader_return_key(row));
+        } else {
+            (void)row_bad(row, "file", "too many returns to remember; split it");
+        }
+    }
+}
+
 /* A row, and after a purchase that was refunded also its return. */
 static bool reader_part(struct file_reader *reader, struct row *row)
 {
@@ -202,7 +232,9 @@ static bool reader_part(struct file_reader *reader, struct row *row)
                  "a word for no value, such as NULL or \\N, is read as a blank cell; "
                  "--replace FIELD:NULL=NULL keeps one");
     }
-    if (row->refunded && !reader->pass.history) {
+    if (reader->pass.history) {
+        reader_match_returns(reader, row);
+    } else if (row->refunded) {
         row->refunded = false;
         row->refund = true;
         row_set(row, "kind", "return");
@@ -278,6 +310,7 @@ void file_reader_begin(struct file_reader *reader, const struct reader_pass *pas
     reader->table = table_new(reader->options.encoding, &callbacks);
     reader->pass = *pass;
     reader->parents_before = reader->parents.map.count;
+    reader->returns_before = reader->returns.count;
     reader->names_hash = 0;
     reader->bound = reader->reported = reader->refused = false;
     reader->best = 0;
@@ -463,5 +496,6 @@ enum status file_reader_read(struct file_reader *reader, const char *path,
 bool file_reader_learnt(struct file_reader *reader)
 {
     return notation_learn(&reader->notation) ||
-           reader->parents.map.count > reader->parents_before;
+           reader->parents.map.count > reader->parents_before ||
+           (reader->refunds && reader->returns.count > reader->returns_before);
 }

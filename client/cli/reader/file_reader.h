@@ -9,6 +9,7 @@
 
 #include "client/cli/core/text.h"
 #include "client/cli/reader/vendor.h"
+#include "shard/base/hash_table.h"
 
 /* Zeroed: everything is detected. Strings are borrowed. */
 struct reader_options {
@@ -39,7 +40,10 @@ struct file_reader {
     struct mapping mapping;
     struct notation notation;
     struct vendor_parents parents;
-    size_t parents_before; /* this pass */
+    size_t parents_before;     /* this pass */
+    struct hash_table returns; /* the actors and SKUs of the file's own rows of returns */
+    uint32_t returns_before;   /* this pass */
+    bool refunds;              /* a purchase was marked as refunded */
     struct reader_pass pass;
     struct table *table;
     uint64_t names_hash; /* of the JSON row that `mapping` is bound to; 0: none */

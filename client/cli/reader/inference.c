@@ -37,18 +37,21 @@ struct inference {
 #define NO "no|false|0|n|f|off|nein|non|nee|n\u00e3o|falsch|faux|disabled"
 #define GRANTED YES "|subscribed|opted_in|opt_in|granted|accepted|confirmed"
 #define REFUSED NO "|unsubscribed|not_subscribed|never_subscribed|non_subscribed|opted_out|opt_out|denied|declined|" \
-                "withdrawn|revoked|pending|cleaned|suppressed|invalid|redacted"
+                "never|withdrawn|revoked|pending|cleaned|suppressed|invalid|redacted"
+#define DATED "dated" /* the word for any date */
 #define COUNTED "manage_stock|managed_stock|stock_managed|track_stock|track_inventory|track_quantity|" \
-                "inventory_tracked|inventory_tracking|tracked|stock_control|is_stock_item"
+                "inventory_tracked|inventory_tracking|tracked|stock_control|is_stock_item|stockable|is_storable"
 #define BACKORDERS "Variant Inventory Policy|Inventory policy|Continue selling when out of stock|" \
                    "Backorders allowed?|allow_backorders|allow_backorder"
 #define OVERSELLS "continue|allow|notify|2|yes|true|y|1"
 #define NO_PROFILING "do_not_track|do_not_profile|profiling_opt_out|personalization_opt_out|" \
                      "personalisation_opt_out|tracking_opt_out"
 
+static const char inference_any[] = "any other word";
+
 static const struct inference inferences[] = {
     {"catalog", "state", "status|product_status|item_status|sku_status|lifecycle|lifecycle_status|statut|estado|stato",
-     {{"retired|discontinued|archived|deleted|obsolete|delisted|end_of_life|eol|withdrawn|ausgelistet|archiviert|"
+     {{"retired|discontinued|archived|deleted|trash|obsolete|delisted|end_of_life|eol|withdrawn|ausgelistet|archiviert|"
        "eingestellt|archiv\u00e9|arr\u00eat\u00e9|descatalogado|descontinuado", INFERENCE_SET, "retired"},
       {"draft|inactive|unpublished|hidden|private|pending|blocked|not_for_sale|inaktiv|entwurf|gesperrt|inactif|"
        "brouillon|inactivo|borrador|" NO, INFERENCE_SET, "draft"},
@@ -57,10 +60,14 @@ static const struct inference inferences[] = {
      {{NO "|inactive", INFERENCE_SET, "draft"}, {YES "|active", INFERENCE_SET, "active"}}, NULL},
     {"catalog", "state", "inactive|is_inactive|disabled|is_disabled",
      {{YES, INFERENCE_SET, "draft"}, {NO, INFERENCE_PASS, NULL}}, NULL},
-    {"catalog", "state", "discontinued|is_discontinued|archived|is_archived|retired",
+    {"catalog", "state", "sellable|is_sellable|allow_purchases|available_for_order|can_be_sold|sale_ok",
+     {{NO, INFERENCE_SET, "draft"}, {YES, INFERENCE_PASS, NULL}}, NULL},
+    {"catalog", "state", "discontinued|is_discontinued|archived|is_archived|retired|deleted|is_deleted|obsolete|is_obsolete",
      {{YES "|discontinued", INFERENCE_SET, "retired"}, {NO, INFERENCE_PASS, NULL}}, NULL},
+    {"catalog", "state", "discontinued_at|archived_at|deleted_at",
+     {{DATED, INFERENCE_SET, "retired"}, {NO, INFERENCE_PASS, NULL}}, NULL},
     {"catalog", "stock_tracking", COUNTED,
-     {{NO "|none|untracked", INFERENCE_SET, "untracked"}, {YES "|product|variant|tracked", INFERENCE_SET, "tracked"}},
+     {{NO "|none|untracked", INFERENCE_SET, "untracked"}, {YES "|product|variant|by_product|by_option|tracked", INFERENCE_SET, "tracked"}},
      "use_config_manage_stock"},
     {"catalog", NULL, BACKORDERS,
      {{OVERSELLS, INFERENCE_WARN, "sold when out of stock, which is a level's backorder_limit; import this file as "
@@ -80,26 +87,68 @@ static const struct inference inferences[] = {
      {{REFUSED, INFERENCE_SET, "no"}, {GRANTED, INFERENCE_PASS, NULL}}, NULL},
     {"customers", "marketing_consent",
      "unsubscribed|is_unsubscribed|email_unsubscribed|opt_out|opted_out|email_opt_out|marketing_opt_out|"
-     "has_opted_out_of_email|do_not_email|do_not_contact|no_marketing",
-     {{YES "|unsubscribed|opted_out", INFERENCE_SET, "no"}, {NO, INFERENCE_PASS, NULL}}, NULL},
+     "has_opted_out_of_email|do_not_email|do_not_contact|no_marketing|unsubscribed_at|unsubscribe_date|opted_out_at|"
+     "unsubscribed_from_all_email|is_blacklisted|email_blacklisted",
+     {{YES "|unsubscribed|opted_out|" DATED, INFERENCE_SET, "no"}, {NO, INFERENCE_PASS, NULL}}, NULL},
+    {"customers", "marketing_consent", "status|subscriber_status|subscription_status|email_status",
+     {{"unsubscribed|opted_out", INFERENCE_SET, "no"}, {inference_any, INFERENCE_PASS, NULL}}, NULL},
     {"customers", "personalization_consent", NO_PROFILING, {{YES, INFERENCE_SET, "no"}, {NO, INFERENCE_PASS, NULL}}, NULL},
     {"customers", "evidence_consent", NO_PROFILING, {{YES, INFERENCE_SET, "no"}, {NO, INFERENCE_PASS, NULL}}, NULL},
 
-    {"events", NULL, "financial_status|payment_status|order_status|status",
+    {"events", NULL, SCHEMA_ORDER_STATUS "|status",
      {{"refunded|fully_refunded|returned|wc-refunded|charged_back|erstattet|rembours\u00e9|reembolsado",
        INFERENCE_REFUND, NULL},
-      {"cancelled|canceled|voided|void|failed|declined|expired|wc-cancelled|wc-failed|storniert|annul\u00e9|cancelado",
+      {"cancelled|canceled|voided|void|failed|declined|expired|wc-cancelled|wc-failed|storniert|annul\u00e9|cancelado|"
+       "cancel|rejected|fraud|trash|abandoned|checkout-draft|wc-checkout-draft",
        INFERENCE_SKIP, "cancelled orders"},
       {"partially_refunded", INFERENCE_WARN,
        "partly refunded; the file does not say which lines, so all count as purchases"}}, NULL},
     {"events", NULL, "refunded|is_refunded|is_returned", {{YES, INFERENCE_REFUND, NULL}}, NULL},
+    {"events", NULL, "refunded_at|returned_at",
+     {{DATED, INFERENCE_REFUND, NULL}, {NO, INFERENCE_PASS, NULL},
+      {inference_any, INFERENCE_WARN, "the date of the refund is not understood, so the purchase stands"}}, NULL},
+    {"events", NULL, "cancelled_at|canceled_at",
+     {{DATED, INFERENCE_SKIP, "cancelled orders"}, {NO, INFERENCE_PASS, NULL},
+      {inference_any, INFERENCE_WARN, "the date of the cancellation is not understood, so the purchase stands"}}, NULL},
     {"events", NULL, "returned", {{"yes|true|y", INFERENCE_REFUND, NULL}}, NULL}, /* 1 may be a quantity */
     {"events", NULL, "cancelled|canceled|is_cancelled|is_canceled", {{YES, INFERENCE_SKIP, "cancelled orders"}}, NULL},
 };
 /* clang-format on */
 
-_Static_assert(sizeof inferences / sizeof inferences[0] <= MAPPING_INFERENCES_MAX,
-               "all may apply to one file");
+/* A name may end in a legend, as "Active (0/1)" does. */
+static bool inference_named(const struct mapping *mapping, size_t column,
+                            const char *names)
+{
+    const char *name = mapping->names[column], *legend = strrchr(name, '(');
+    char bare[2 * MAPPING_ALIAS_BYTES];
+    if (legend != NULL &&
+        schema_listed("0/1|1/0|y/n|yes/no|true/false|0=no,1=yes", legend)) {
+        snprintf(bare, sizeof bare, "%.*s", (int)(legend - name), name);
+        name = bare;
+    }
+    return mapping->uses[column] != mapping_ignored &&
+           (schema_listed(names, name) ||
+            (mapping->aliases[column][0] != '\0' &&
+             schema_listed(names, mapping->aliases[column])));
+}
+
+static void inference_bind_rule(struct mapping *mapping, const struct inference *rule)
+{
+    for (size_t i = 0;
+         i < mapping->count && mapping->inference_count < MAPPING_INFERENCES_MAX; i++) {
+        size_t at = mapping->inference_count;
+        if (!inference_named(mapping, i, rule->columns)) {
+            continue;
+        }
+        mapping->inferences[at].rule = rule;
+        mapping->inferences[at].column = (int)i;
+        mapping->inferences[at].unless = mapping_column(mapping, rule->unless);
+        mapping->inference_count++;
+        if (mapping->uses[i] == NULL) {
+            mapping->uses[i] = rule->field != NULL ? rule->field : "consulted";
+        }
+    }
+}
 
 void inference_bind(struct mapping *mapping)
 {
@@ -113,19 +162,9 @@ void inference_bind(struct mapping *mapping)
     }
     for (size_t i = 0; i < sizeof inferences / sizeof inferences[0]; i++) {
         const struct inference *rule = &inferences[i];
-        int column = strcmp(rule->kind, mapping->schema->kind) == 0
-                         ? mapping_column(mapping, rule->columns)
-                         : -1;
-        size_t at = mapping->inference_count;
-        if (column < 0 || (rule->field != NULL && mapping_feeds(mapping, rule->field))) {
-            continue;
-        }
-        mapping->inferences[at].rule = rule;
-        mapping->inferences[at].column = column;
-        mapping->inferences[at].unless = mapping_column(mapping, rule->unless);
-        mapping->inference_count++;
-        if (mapping->uses[column] == NULL) {
-            mapping->uses[column] = rule->field != NULL ? rule->field : "consulted";
+        if (strcmp(rule->kind, mapping->schema->kind) == 0 &&
+            (rule->field == NULL || !mapping_feeds(mapping, rule->field))) {
+            inference_bind_rule(mapping, rule);
         }
     }
 }
@@ -184,10 +223,26 @@ static void inference_clock(const struct mapping *mapping, struct row *row)
 /* Words match without their punctuation, which a number needs. */
 static const char *inference_word(const char *cell)
 {
+    struct notation notation = {.stated = NOTATION_DAY_FIRST},
+                    other = {.stated = NOTATION_MONTH_FIRST};
+    int64_t time_ms;
+    if (strlen(cell) >= strlen("1/1/25") && strpbrk(cell, "0123456789") != NULL &&
+        (notation_time(&notation, cell, &time_ms) == NOTATION_OK ||
+         notation_time(&other, cell, &time_ms) == NOTATION_OK)) {
+        return time_ms > 0 ? DATED : "0";
+    }
     if (strcmp(cell, "0.0") == 0 || strcmp(cell, "1.0") == 0) {
         return cell[0] == '0' ? "0" : "1";
     }
     return cell[0] == '-' ? "" : cell;
+}
+
+/* Blank, a database's word or date for none, or a JSON object, whose members are columns too. */
+static bool inference_is_silent(const char *cell)
+{
+    return cell[0] == '\0' || cell[0] == '{' || strcmp(cell, "NULL") == 0 ||
+           strcmp(cell, "\\N") == 0 || strncmp(cell, "0000-", strlen("0000-")) == 0 ||
+           strncmp(cell, "0001-", strlen("0001-")) == 0;
 }
 
 void inference_apply(const struct mapping *mapping, struct row *row)
@@ -202,12 +257,13 @@ void inference_apply(const struct mapping *mapping, struct row *row)
         const char *cell = row->source->cells[mapping->inferences[i].column];
         int unless = mapping->inferences[i].unless;
         size_t found = 0;
-        if (cell[0] == '\0' ||
+        if (inference_is_silent(cell) ||
             (unless >= 0 && schema_listed(YES, row->source->cells[unless]))) {
             continue;
         }
         cell = inference_word(cell);
         while (found < INFERENCE_OUTCOMES_MAX &&
+               rule->outcomes[found].words != inference_any &&
                !schema_listed(rule->outcomes[found].words, cell)) {
             found++;
         }
@@ -245,18 +301,21 @@ static bool inference_is_time(const char *name, const char *cell)
     int64_t time_ms;
     if (cell[0] != '\0' && notation_time(&notation, cell, &time_ms) != NOTATION_INVALID) {
         return !number || inference_mentions(name, dates) ||
-               inference_mentions(name, "time|day|_ts|epoch|zeit");
+               inference_mentions(name, "time|day|_ts|epoch|unix|stamp|zeit") ||
+               schema_listed("ts_ms|ts_s|ts_sec|when|created", name);
     }
     return number ? digits == 5 && cell[0] == '4' && inference_mentions(name, dates)
                   : (strstr(cell, "19") != NULL || strstr(cell, "20") != NULL) &&
-                        inference_mentions(name, "date|datum|fecha");
+                        (inference_mentions(name, "date|datum|fecha") ||
+                         (strchr(cell, ':') != NULL && strstr(cell, " GMT") != NULL));
 }
 
 void inference_time(struct mapping *mapping, struct row *row)
 {
     static const char others[] =
         "birth|dob|geburt|ship|deliver|liefer|fulfil|expir|updat|modif|regist|sign|join|"
-        "due|cancel|refund|return|export|releas|first|last|since";
+        "due|cancel|refund|return|export|releas|first|last|since|user.|customer.|account."
+        "|product.|item.";
     int field = schema_find(mapping->schema, "time"), found = -1, any = -1;
     unsigned count = 0;
     char name[TEXT_SHOWN_BYTES], text[WARNING_BYTES];

@@ -455,6 +455,16 @@ void mapping_warn(const struct mapping *mapping, struct warnings *warnings)
             warnings_add(warnings, 0, text);
         }
     }
+    for (size_t i = 0; i < mapping->rule_count; i++) {
+        const struct mapping_rule *rule = &mapping->rules[i];
+        if (rule->verb == MAPPING_MAP && mapping_column(mapping, rule->text) < 0) {
+            text_show(rule->text, names);
+            snprintf(text, sizeof text,
+                     "--map names '%s', which a row lacks; a path cannot enter a list",
+                     names);
+            warnings_add(warnings, 0, text);
+        }
+    }
     for (size_t i = 0; fields[i].name != NULL; i++) {
         if (mapping->fields[i].assumed) {
             snprintf(text, sizeof text,

@@ -10,15 +10,56 @@
 static bool mapping_is_nobody(const char *cell)
 {
     static const char *const words[] = {
-        "null",      "(null)", "<null>",    "nil",     "none",     "(none)",
-        "nan",       "na",     "<na>",      "n/a",     "#n/a",     "-",
-        "undefined", "guest",  "anonymous", "unknown", "(not set)"};
+        "null",      "(null)",    "<null>",
+        "nil",       "none",      "(none)",
+        "nan",       "na",        "<na>",
+        "n/a",       "#n/a",      "-",
+        "undefined", "guest",     "anonymous",
+        "unknown",   "(not set)", "00000000-0000-0000-0000-000000000000"};
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         if ((cell[0] | ' ') == words[i][0] && strcasecmp(cell, words[i]) == 0) {
             return true;
         }
     }
     return false;
+}
+
+static bool mapping_is_guest_number(const struct mapping *mapping, const char *field,
+                                    const char *cell)
+{
+    return (strcmp(cell, "0") == 0 || strcmp(cell, "-1") == 0) && field != NULL &&
+           strcmp(field, "customer_id") == 0 &&
+           strcmp(mapping->schema->kind, "events") == 0;
+}
+
+/* Shops number their customers from 1, but data sets from 0. */
+static bool mapping_has_guests(const struct mapping *mapping, const struct row *row)
+{
+    int field = schema_find(mapping->schema, "visitor_id");
+    const struct mapping_source *visitor = &mapping->fields[field];
+    return (visitor->column_count > 0 &&
+            row->source->cells[visitor->columns[0]][0] != '\0') ||
+           mapping_column(mapping, SCHEMA_ORDER_STATUS) >= 0;
+}
+
+/* What is wrong with a workbook's cell that has no value of its own; else NULL. */
+static const char *mapping_cell_fault(const char *cell, const struct row *row)
+{
+    if (cell[0] != '#') {
+        return NULL;
+    }
+    if (strcmp(cell, WORKBOOK_NO_RESULT) == 0) {
+        return "is a formula without a stored result; open the workbook in a "
+               "spreadsheet, "
+               "recalculate it and save it";
+    }
+    if (strcmp(cell, WORKBOOK_MERGED) == 0) {
+        return "is merged with the cell above; give each row its own value";
+    }
+    return row->source->numeric != NULL && row->source->names == NULL &&
+                   schema_listed(ROW_SPREADSHEET_ERRORS, cell)
+               ? "is a spreadsheet error; correct the formula"
+               : NULL;
 }
 
 /* Whether a cell stands for no value. `field` is NULL for an attribute. */
@@ -33,6 +74,8 @@ static bool mapping_is_null(const struct mapping *mapping, const char *field,
         null =
             schema_listed("customer_id|visitor_id|session_id|event_id|profile_id", field);
     }
+    null = null || (mapping_is_guest_number(mapping, field, cell) &&
+                    mapping_has_guests(mapping, row));
     for (size_t i = 0; null && field != NULL && i < mapping->rule_count; i++) {
         const struct mapping_rule *rule = &mapping->rules[i];
         null = (rule->verb != MAPPING_REPLACE && rule->verb != MAPPING_SKIP) ||
@@ -54,11 +97,25 @@ static const char *mapping_value(const struct mapping *mapping,
         if (cell[0] == '\0') {
             continue;
         }
-        if (row->former || !mapping_is_null(mapping, field, cell, row)) {
-            row->revised = row->revised || source->revised;
-            return cell;
+        if (!row->former && mapping_is_null(mapping, field, cell, row)) {
+            row->revised = row->nulled = true;
+            continue;
         }
-        row->revised = row->nulled = true;
+        const char *fault = mapping_cell_fault(cell, row);
+        if (fault != NULL && field == NULL) {
+            row_warn(row, "an attribute is left out: its cell is an error, a formula "
+                          "without a result, or merged with a number above");
+            return NULL;
+        }
+        if (fault != NULL) {
+            (void)row_bad(row, field, "%s %s", cell, fault);
+        }
+        if (mapping_is_guest_number(mapping, field, cell)) {
+            row_warn(row, "0 or -1 is taken as one customer; if it stands for guests, "
+                          "name their column with --map visitor_id=COLUMN");
+        }
+        row->revised = row->revised || source->revised;
+        return cell;
     }
     return source->column_count > 0 && mapping->vendor == NULL ? "" : source->constant;
 }

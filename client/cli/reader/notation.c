@@ -98,6 +98,10 @@ static unsigned notation_settle(struct notation *notation, char mark)
     if (notation->point_usual && mark == '.' && !notation->whole) {
         return seen == NOTATION_COMMA ? 0 : NOTATION_POINT;
     }
+    if (notation->centless && seen == notation_habit_of(mark) &&
+        !(notation->seen & NOTATION_FRACTIONS)) {
+        return 0;
+    }
     return seen != NOTATION_MARKS ? seen : 0;
 }
 
@@ -157,6 +161,10 @@ static enum notation_result notation_number(struct notation *notation, const cha
         return NOTATION_INVALID;
     }
     notation->noticed |= telling ? habit : 0;
+    if (telling && notation->centless && last != NULL &&
+        habit == notation_habit_of(*last)) {
+        notation->noticed |= NOTATION_FRACTIONS;
+    }
     return NOTATION_OK;
 }
 

@@ -18,6 +18,7 @@ enum notation_habit {
     NOTATION_COMMA = 2,
     NOTATION_DAY_FIRST = 4,
     NOTATION_MONTH_FIRST = 8,
+    NOTATION_FRACTIONS = 16, /* prices in a currency without cents have decimals */
 };
 
 /* Zeroed: nothing is known. */
@@ -28,6 +29,7 @@ struct notation {
     bool doubted;     /* this pass met a value that `seen` could settle */
     bool point_usual; /* the kind of file implies a decimal point */
     bool whole;       /* the value at hand rarely has decimals, so no point is implied */
+    bool centless;    /* it is a price in a currency without cents */
     bool grouped;     /* a stated comma made 1299 of "1.299" against `point_usual` */
     bool local_time;  /* a time without an offset is in the zone that TZ names, not UTC */
 };

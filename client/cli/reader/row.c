@@ -128,8 +128,7 @@ bool row_check_id(struct row *row, const char *field, const char *id)
     if (!identifier_valid(whole)) {
         return row_bad(row, field, "an id is " IDENTIFIER_RULE);
     }
-    if (id[0] == '#' && !row->former &&
-        schema_listed("N/A|REF|VALUE|NAME|DIV/0|NUM|NULL", id)) {
+    if (id[0] == '#' && !row->former && schema_listed(ROW_SPREADSHEET_ERRORS, id)) {
         return row_bad(row, field, "is the spreadsheet error %s; correct the formula",
                        id);
     }
@@ -276,7 +275,9 @@ bool row_price(struct row *row, const char *field, const char *currency,
     result = row_notation(row, text, false, out);
     if (result == NOTATION_OK &&
         row_has_no_cents(out->currency[0] != '\0' ? out->currency : currency)) {
+        row->notation->centless = !row->former;
         result = row_notation(row, text, true, out);
+        row->notation->centless = false;
     }
     if (result == NOTATION_AMBIGUOUS) {
         return row_ambiguous(row, field, row_decimal_question);

@@ -20,6 +20,8 @@ enum {
     ROW_MESSAGE_BYTES = 320,
 };
 
+#define ROW_SPREADSHEET_ERRORS "N/A|REF|VALUE|NAME|DIV/0|NUM|NULL" /* after a '#' */
+
 struct row_pair {
     const char *name;
     const char *text;

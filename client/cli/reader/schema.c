@@ -5,6 +5,7 @@
 #include <string.h>
 #include <utf8proc.h>
 
+#include "shard/base/assert.h"
 #include "shard/base/utf8.h"
 
 int schema_find(const struct schema *schema, const char *name)
@@ -16,6 +17,16 @@ int schema_find(const struct schema *schema, const char *name)
         }
     }
     return -1;
+}
+
+void schema_add(struct schema *schema, const char *name, const char *synonyms)
+{
+    size_t count = 0;
+    while (schema->fields[count].name != NULL) {
+        count++;
+    }
+    ASSERT(count < SCHEMA_FIELDS_MAX);
+    schema->fields[count] = (struct schema_field){name, SCHEMA_OPTIONAL, synonyms};
 }
 
 /* The next character that counts, in lower case; 0 at the end. */

@@ -17,9 +17,12 @@ enum {
 
 #define SCHEMA_SKU                                                                       \
     "sku|item_id|stock_code|item_number|article_number|sku_code|product_code"
-#define SCHEMA_LOCATION "location|warehouse|warehouse_id|store_id"
-#define SCHEMA_TIME     "timestamp|datetime|occurred_time|event_time|created_at|date"
-#define SCHEMA_PURCHASE "purchase|purchased|buy|order|order_completed|transaction"
+#define SCHEMA_LOCATION     "location|warehouse|warehouse_id|store_id"
+#define SCHEMA_TIME         "timestamp|datetime|occurred_time|event_time|created_at|date"
+#define SCHEMA_PURCHASE     "purchase|purchased|buy|order|order_completed|transaction"
+#define SCHEMA_UNIT         "uom|unit_of_measure|einheit"
+#define SCHEMA_RETURN       "return|refund"
+#define SCHEMA_ORDER_STATUS "financial_status|payment_status|order_status"
 
 enum schema_need {
     SCHEMA_OPTIONAL,
@@ -45,6 +48,8 @@ struct schema {
 
 /* The index of a field; -1 if there is none. */
 int schema_find(const struct schema *schema, const char *name);
+/* Appends an optional field; there must be room. */
+void schema_add(struct schema *schema, const char *name, const char *synonyms);
 bool schema_same_name(struct slice a, const char *b);
 /* Takes the next item of a list; false at its end. `*list` may be NULL. */
 bool schema_next(const char **list, char separator, struct slice *out_item);

@@ -20,8 +20,9 @@ static const char *const secrets_parts[] = {
     "credential"};
 /* These count as the last word alone: "rp_token" is a secret, and "token_balance" is none. */
 static const char secrets_last_words[] =
-    "token|secret|salt|hash|digest|pwd|pw|otp|totp|jwt|cvv|cvc|iban|senha";
+    "token|secret|salt|hash|digest|pwd|pw|otp|totp|jwt|cvv|cvc|iban|senha|haslo";
 static const char secrets_whole_names[] = "pass|confirmation|session_id";
+static const char *const secrets_foreign_names[] = {"hasło", "lösenord", "пароль"};
 
 bool secrets_name(struct slice name)
 {
@@ -41,8 +42,25 @@ bool secrets_name(struct slice name)
             return true;
         }
     }
+    for (size_t i = 0; i < sizeof secrets_foreign_names / sizeof secrets_foreign_names[0];
+         i++) {
+        if (schema_same_name(name, secrets_foreign_names[i])) {
+            return true;
+        }
+    }
     return schema_listed(secrets_last_words, letters + last) ||
            schema_listed(secrets_whole_names, letters);
+}
+
+/* Whether a member's name is a secret's, or its value is, as in {"key": "token", "value": 1}. */
+static bool secrets_member(struct slice name, const char *value)
+{
+    value += strspn(value, " ");
+    return secrets_name(name) ||
+           (value[0] == '"' &&
+            (schema_same_name(name, "key") || schema_same_name(name, "meta_key") ||
+             schema_same_name(name, "attribute_code")) &&
+            secrets_name(slice_of(value + 1, strcspn(value + 1, "\""))));
 }
 
 bool secrets_value(const char *text)
@@ -59,8 +77,9 @@ bool secrets_value(const char *text)
     const char *open = text[0] == '{' || text[0] == '[' ? strchr(text, '"') : NULL;
     for (const char *close; open != NULL && (close = strchr(open + 1, '"')) != NULL;
          open = close) {
-        if (close[1 + strspn(close + 1, " ")] == ':' &&
-            secrets_name(slice_of(open + 1, (size_t)(close - open) - 1))) {
+        const char *after = close + 1 + strspn(close + 1, " ");
+        if (*after == ':' &&
+            secrets_member(slice_of(open + 1, (size_t)(close - open) - 1), after + 1)) {
             return true;
         }
     }

@@ -334,6 +334,23 @@ void vendor_shopify_level(struct vendor_parents *parents, struct row *row)
     }
 }
 
+/* An order keeps the address as it was typed, and ids are compared byte for byte. */
+static void vendor_shopify_address(struct row *row)
+{
+    const char *id = row_value(row, "customer_id");
+    if (row->former || id == NULL || strpbrk(id, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") == NULL ||
+        strcmp(id, vendor_cell(row, "Email")) != 0) {
+        return;
+    }
+    char *lower = arena_string(row->scratch, id);
+    for (char *at = lower; *at != '\0'; at++) {
+        *at = (char)tolower((unsigned char)*at);
+    }
+    row_set(row, "customer_id", lower);
+    row->revised = true;
+    row_warn(row, "the customer's id is the e-mail address in lower case");
+}
+
 void vendor_shopify_order_line(struct vendor_parents *parents, struct row *row)
 {
     const char *order = vendor_cell(row, "Name");
@@ -343,6 +360,7 @@ void vendor_shopify_order_line(struct vendor_parents *parents, struct row *row)
         vendor_keep(parents, row, order, NULL, NULL);
     }
     (void)vendor_inherit(parents, row, order);
+    vendor_shopify_address(row);
     sku_id = row_value(row, "sku_id");
     if (vendor_cell(row, "Cancelled at")[0] != '\0' ||
         schema_listed("voided|expired", vendor_cell(row, "Financial Status"))) {
@@ -364,6 +382,7 @@ void vendor_shopify_customer(struct vendor_parents *parents, struct row *row)
 {
     const char *number = vendor_cell(row, "Customer ID|ID");
     (void)parents;
+    vendor_shopify_address(row);
     number += number[0] == '\'';
     for (size_t i = 0; i < row->attribute_count; i++) {
         const char *text = row->attributes[i].text;
@@ -415,6 +434,18 @@ static void vendor_woocommerce_tracking(struct row *row)
     }
 }
 
+/* Commas separate an attribute's values, so one within a value has a backslash. */
+static const char *vendor_woocommerce_option(const struct row *row, const char *value)
+{
+    char *option = arena_string(row->scratch, value), *to = option;
+    for (; *value != '\0'; value++) {
+        value += value[0] == '\\' && value[1] == ',';
+        *to++ = *value;
+    }
+    *to = '\0';
+    return option;
+}
+
 void vendor_woocommerce_sku(struct vendor_parents *parents, struct row *row)
 {
     const struct vendor_parent *parent =
@@ -443,8 +474,9 @@ void vendor_woocommerce_sku(struct vendor_parents *parents, struct row *row)
         if (mapping_column(row->mapping, name) < 0) {
             break;
         }
+        const char *value = vendor_numbered(row, "Attribute ", i, " value(s)");
         vendor_add(row, variation, vendor_cell(row, name),
-                   vendor_numbered(row, "Attribute ", i, " value(s)"));
+                   variation ? vendor_woocommerce_option(row, value) : value);
     }
     if (mapping_column(row->mapping, "Categories") >= 0) {
         vendor_category(row, '>', NULL);

@@ -215,3 +215,108 @@ def test_only_filled_columns_of_a_wide_export_count(world):
     _, said, _ = bring(world, "catalog", f"{header}\n{sku},Rake{',' * 200}last\n{sku}x,Hoe{',v' * 200}\n", code=1)
     same(attributes(stored(world.shared, sku)), {"c199": "last"})
     assert "line 3" in said and "--ignore" in said, said
+
+
+def sample(world, kind, text, field, *options):
+    """One field of each row, as a dry run shows it."""
+    return [row.get(field) for row in bring(world, kind, text, "--dry-run", *options)[0]["sample"]]
+
+
+def test_the_number_of_guests_is_no_customer(world):
+    rows = "".join(f"view,PEG,{number},v\n" for number in ("0", "-1", "00000000-0000-0000-0000-000000000000", "10"))
+    same(sample(world, "events", "kind,sku,user_id,visitor\n" + rows, "customer_id"), [None, None, None, "10"])
+    orders = "kind,sku,Customer ID,Order Status,Billing email\nbuy,PEG,0,wc-completed,g@example.org\n"
+    assert "for guests" in bring(world, "events", orders, code=1)[1]
+    same(sample(world, "events", orders, "customer_id", "--replace", "customer_id:0=0"), ["0"])
+    shown, said, _ = bring(world, "events", "kind,sku,user_id\nview,PEG,0\n", "--dry-run")
+    assert shown["sample"][0]["customer_id"] == "0" and "guests" in said, said
+
+
+def test_a_shopify_address_is_one_customer_in_any_case(world):
+    who = world.name("who") + "@example.org"
+    bring(world, "customers", f"Email,Accepts Email Marketing\n{who.title()},no\n")
+    bring(world, "events", ORDERS + f"#1,{who.upper()},paid,EUR,2025-05-01,1,Peg,1.00,PEG\n")
+    same(profile(world.shared, who).event_count, 1)
+
+
+def test_flags_count_with_a_legend_as_dates_and_side_by_side(world):
+    for columns, yes, no in (("Newsletter (0/1)", "0", ""), ("unsubscribed_at", "2024-03-01 10:00:00", "0000-00-00 00:00:00"),
+                             ("Unsubscribed from all email", "true", "false"), ("Status", "unsubscribed", "inactive"),
+                             ("unsubscribed,do_not_email", "0,1", "0,0"), ("is_blacklisted", "True", "False")):
+        same(sample(world, "customers", f"id,{columns}\na,{yes}\nb,{no}\n", "marketing_consent"), ["no", None])
+    for columns, yes, no, state in (("Active (0/1)", "0", "", "draft"), ("deleted_at", "03/04/2024", "NULL", "retired"),
+                                    ("is_deleted", "t", "f", "retired"), ("Allow Purchases?", "N", "Y", "draft"),
+                                    ("Status", "trash", "", "retired"), ("discontinued,archived", "N,Y", "N,N", "retired")):
+        same(sample(world, "catalog", f"sku,name,{columns}\nA,a,{yes}\nB,b,{no}\n", "state"), [state, None])
+    for columns, cells, kinds in (("cancelled_at", "2025-05-02", []), ("refunded_at", "1746180000", ["buy", "return"]),
+                                  ("refunded_at", "\\N", ["buy"]), ("payment_status,order_status", "paid,cancel", []),
+                                  ("status", "wc-checkout-draft", [])):
+        same(sample(world, "events", f"kind,sku,customer,time,{columns}\nbuy,A,k,2025-05-01,{cells}\n", "kind"), kinds)
+    assert "not understood" in bring(world, "events", "kind,sku,customer,time,refunded_at\nbuy,A,k,2025-05-01,45800\n", "--dry-run")[1]
+
+
+def test_a_refund_that_has_its_own_row_counts_once(world):
+    who = world.name("who")
+    bring(world, "events", f"kind,sku,customer,time,status\nbuy,PEG,{who},2025-05-01,refunded\n"
+          f"buy,MAT,{who},2025-05-01,refunded\nreturn,PEG,{who},2025-05-09,refunded\n")
+    same([(sku, time[:10]) for kind, sku, time in events(world, who, "kind", "sku_id", "time") if kind == "return"],
+         [("MAT", "2025-05-01"), ("PEG", "2025-05-09")])
+
+
+def test_an_event_gets_its_own_time_or_none_is_guessed(world):
+    event = {"kind": "view", "sku": "A", "user_pseudo_id": "1.2"}
+    for more in ({"ts_ms": 1746093600000}, {"when": 1746093600}, {"event_date": "20250501", "event_timestamp": 1746093600000000}):
+        same(sample(world, "events", json.dumps(event | more), "time"), ["2025-05-01T10:00:00Z"])
+    for more in ({"user": {"created": "2020-01-01"}}, {"placed": "Thu May 01 2025 10:00:00 GMT+0100"}):
+        assert "time: " in bring(world, "events", json.dumps(event | more), code=1)[1]
+    assert "'items.0.id'" in bring(world, "events", json.dumps(event), "--map", "sku_id=items.0.id", "--dry-run")[1]
+
+
+def test_another_currency_says_nothing_about_a_price_without_cents(world):
+    text = "sku,name,price,currency\nA,a,12.990,CLP\nB,b,12.50,{}\n"
+    assert "ambiguous" in bring(world, "catalog", text.format("USD"), code=1)[1]
+    same(sample(world, "catalog", text.format("CLP"), "price"), ["12.99", "12.50"])
+
+
+def test_dollars_do_not_get_the_currency_of_the_catalogue(world):
+    with world.server() as server:
+        bring(world, "catalog", "sku,name,price\nA,a,1 EUR\n", server=server)
+        _, said, file = bring(world, "catalog", "sku,price\nA,$2\n", server=server, code=1)
+        assert "--set currency" in said, said
+        souk(server, "import", "catalog", str(file), "--set", "currency=CAD")
+        bring(world, "catalog", "sku,price\nA,$3\n", server=server)
+        same((stored(server, "A").price.units, stored(server, "A").price.currency), (3, "CAD"))
+
+
+def test_a_secret_in_a_list_of_keys_and_values_is_not_stored(world):
+    who = world.name("who")
+    bring(world, "customers", json.dumps({"id": who, "Hasło": "a", "Пароль": "b", "tags": ["token"],
+                                          "meta_data": [{"key": "session_tokens", "value": "c"}]}))
+    same(attributes(profile(world.shared, who)), {"tags": '["token"]'})
+
+
+def test_a_stock_stream_converts_units(world):
+    with world.server() as server:
+        bring(world, "locations", "location_id\nhall\n", server=server)
+        bring(world, "catalog", "sku,name,unit,unit_exponent\nTEA,Tea,kg,3\nPEG,Peg,,\n", server=server)
+        file = world.work / world.name("moves")
+        file.write_text("sku,location,delta,UoM\nTEA,hall,2,KGM\nTEA,hall,-0.25 kg,\nTEA,hall,7,\nPEG,hall,3,kg\n"
+                        "TEA,hall,1,l\nGONE,hall,1,kg\n")
+        same(souk(server, "stock", "stream", str(file), "--dry-run", code=1)[0]["sample"][0]["delta"], "2000")
+        same(souk(server, "stock", "stream", str(file), "--source", "scale", code=1)[0]["refused"], 2)
+        same([souk(server, "stock", "get", sku, "hall")[0]["on_hand"] for sku in ("TEA", "PEG")], [1757, 3])
+
+
+def test_woocommerce_variations_keep_their_product_options_and_stock(world):
+    for header in (("Typ,SKU,Nazwa,Opublikowano,Cena,Element nadrzędny,Nazwa atrybutu 1,Wartości atrybutu 1,W magazynie?,"
+                    "Stan magazynowy,Pozwalać na zamówienia oczekujące (na dostawę do magazynu)?"),
+                   ("Typ,Artikelnr,Namn,Publicerad,Ordinarie pris,Förälder,Attribut 1 namn,Attribut 1 värde(n),I lager?,"
+                    "Lagersaldo,Tillåt restnoteringar?"),
+                   ("Tipo,COD,Nome,Pubblicato,Prezzo di listino,Genitore,Attributo 1 nome,Attributo 1 valuta(e),In stock?,"
+                    "Magazzino,Abilita gli ordini arretrati?"),
+                   ("Тип,Артикул,Имя,Опубликован,Базовая цена,Родительский,Название атрибута 1,Значения атрибутов 1,Наличие,"
+                    "Запасы,Возможен ли предзаказ?")):
+        text = header + '\nvariable,ROPE,Rope,1,,,,,1,,0\nvariation,R1,Rope,1,7,ROPE,Length,"1\\,5 m",1,4,notify\n'
+        found = bring(world, "catalog", text, "--set", "currency=EUR", "--dry-run")[0]["sample"][0]
+        same((found.get("product_id"), found.get("options"), found.get("stock_tracking")), ("ROPE", {"Length": "1,5 m"}, "tracked"))
+        same(sample(world, "stock", text, "backorder_limit", "--set", "location_id=main"), ["1000000"])

@@ -24,14 +24,15 @@ def row(*cells, at=""):
         cell if cell.startswith("<c") else f'<c t="inlineStr"><is><t>{cell}</t></is></c>' for cell in cells) + "</row>"
 
 
-def workbook(world, sheets, strings="", properties="", prologue=""):
+def workbook(world, sheets, strings="", properties="", prologue="", merged=(), calculation=""):
     file = world.work / (world.name("book") + ".xlsx")
     with zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED) as book:
         for i, rows in enumerate(sheets.values()):
-            book.writestr(f"xl/worksheets/s{i}.xml", f"{prologue}<worksheet><sheetData>{rows}</sheetData></worksheet>")
+            book.writestr(f"xl/worksheets/s{i}.xml", f"{prologue}<worksheet><sheetData>{rows}</sheetData>" +
+                          "".join(f'<mergeCell ref="{cells}"/>' for cells in merged) + "</worksheet>")
         book.writestr("xl/workbook.xml", f'<x:workbook xmlns:x="x" xmlns:r="r"><x:workbookPr {properties}/>' + "".join(
             f'<x:sheet name="{name}" r:id="r{i}" state="{"hidden" if name[0] == "_" else "visible"}"/>'
-            for i, name in enumerate(sheets)) + "</x:workbook>")
+            for i, name in enumerate(sheets)) + f"<x:calcPr {calculation}/></x:workbook>")
         book.writestr("xl/_rels/workbook.xml.rels", "<Relationships>" + "".join(
             RELATION.format(f"r{i}", "worksheet", f"worksheets/s{i}.xml") for i in range(len(sheets))) +
             RELATION.format("a", "styles", "/xl/styles.xml") + RELATION.format("b", "sharedStrings", "text.xml") +
@@ -94,6 +95,33 @@ def test_a_cell_without_a_usable_value_costs_its_row(world):
     same((shown["accepted"], [each["line"] for each in shown["problems"]]), (1, [7, 8, 9, 10, 11]))
     for each, cause in zip(shown["problems"], ("formula", "rounded", "#REF!", "missing", "1 MiB")):
         assert cause in each["message"], each
+
+
+def test_a_formula_that_was_never_calculated_is_not_zero(world):
+    zero = "<c><f>D2*2</f><v>0</v></c>"
+    rows = row("sku", "location", "qty", "value") + row("A", "main", zero) + row("B", "main", number(0), zero)
+    shown, _ = souk(world.shared, "import", "stock", workbook(world, {"A": rows}, calculation='fullCalcOnLoad="1"'),
+                    "--dry-run", code=1)
+    same(([each["sku_id"] for each in shown["sample"]], "formula" in shown["problems"][0]["message"]), (["B"], True))
+    same(souk(world.shared, "import", "stock", workbook(world, {"A": rows}), "--dry-run")[0]["accepted"], 2)
+
+
+def test_an_error_is_neither_a_name_nor_an_attribute(world):
+    error = '<c t="e"><v>#N/A</v></c>'
+    file = workbook(world, {"A": row("sku", "name", "hue") + row("A", error, "red") + row("B", "b", error)})
+    shown, said = souk(world.shared, "import", "catalog", file, "--dry-run", code=1)
+    same([(each["sku_id"], each.get("attributes", {})) for each in shown["sample"]], [("B", {})])
+    assert "left out" in said, said
+
+
+def test_a_merged_text_covers_its_rows_and_a_merged_number_is_not_guessed(world):
+    file = workbook(world, {"A": row("sku", "category", "price", "currency") + row("A", "Pots", number(3), "EUR") +
+                            row("B", "", number(4)) + row("C", "", "") + row("D", "", number(5), "CHF")},
+                    merged=("C3:C4", "B2:B4", "D2:D4"))
+    shown, _ = souk(world.shared, "import", "catalog", file, "--dry-run", code=1)
+    same([(each["sku_id"], each.get("category") or "", each["currency"]) for each in shown["sample"]],
+         [("A", "Pots", "EUR"), ("B", "Pots", "EUR"), ("D", "", "CHF")])
+    assert "merged" in shown["problems"][0]["message"], shown
 
 
 def test_a_damaged_workbook_imports_nothing(world):
