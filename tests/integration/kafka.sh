@@ -142,6 +142,25 @@ for line in A:1 B:1 A:0; do
 done
 same "SKUs after tombstones" "$(souk export catalog - --format jsonl 2> /dev/null | jq -sc 'map(.sku_id) | sort')" '["B","MUG"]'
 
+# --- Units, of a SKU that is created later, and while Souk is away.
+kafka create weights:1
+weigh() { printf 'TEA\t{"sku": "TEA", "location_id": "berlin", "delta": %s, "unit": "%s"}\n' "$@" | kafka produce weights; }
+document <<< 'inputs: [{topic: weights, kind: stock, onMissing: create}]'
+weigh 9 kg
+connector_start "$(address 1)"
+unweighed() { [ "$(kafka consume dead | jq -s 'map(select(."souk-topic" == "weights")) | length')" = 1 ]; }
+await "a weight of an unknown SKU to be rejected" 60 unweighed
+printf 'sku,name,unit,unit_exponent\nTEA,Tea,kg,3\n' > "$folder/tea.csv"
+souk import catalog "$folder/tea.csv" > /dev/null 2>&1
+weigh 2 kg
+await "kilograms as grams" 30 has TEA 2000
+node_stop 1
+weigh -0.25 kg
+node_up 1
+await "the weight that came during the outage" 60 has TEA 1750
+unweighed || fail "an outage made a dead letter"
+node_stop 9
+
 # --- A warehouse that is bound to a location.
 souk key create --role warehouse --name shop --location berlin -o json 2> /dev/null | jq -r .secret > "$folder/key"
 printf 'B\t{"sku": "B", "location_id": "%s", "delta": 1}\n' berlin hamburg berlin | kafka produce moves

@@ -5,6 +5,7 @@
 
 #include "client/cli/core/cli.h"
 #include "client/cli/core/text.h"
+#include "client/cli/import/import_catalog.h"
 #include "client/cli/reader/reader_cli.h"
 #include "shard/base/arena.h"
 #include "shard/base/memory.h"
@@ -18,6 +19,7 @@ struct count_batch {
     uint64_t sent;
     const char *file;         /* where they come from, for what is said of it */
     enum command_exit result; /* of the row that ended the reading */
+    struct import_rules rules;
 };
 
 static bool count_send(struct count_batch *batch)
@@ -87,6 +89,11 @@ static bool count_row(void *context, struct row *row)
     if (row->skip != NULL) {
         return true;
     }
+    if (!row->bad && !import_movement_steps(&batch->rules, batch->cli->client, NULL, row,
+                                            &batch->cli->error)) {
+        batch->result = cli_failed(batch->cli);
+        return false;
+    }
     if (row->bad || !row_id(row, "sku_id", true, &line->sku_id) ||
         (row_value(row, "counted") == NULL && !row_bad(row, "counted", "is missing")) ||
         !row_number(row, "counted", 0, &line->counted)) {
@@ -111,7 +118,8 @@ static enum command_exit count_file(struct count_batch *batch)
         .kind = "counts",
         .headless = true,
         .fields = {{"sku_id", SCHEMA_REQUIRED, SCHEMA_SKU},
-                   {"counted", SCHEMA_REQUIRED, "units|count|quantity|qty"}}};
+                   {"counted", SCHEMA_REQUIRED, "units|count|quantity|qty"},
+                   {"unit", SCHEMA_OPTIONAL, SCHEMA_UNIT}}};
     struct warnings warnings = {.count = 0};
     const struct reader_pass pass = {.row = count_row,
                                      .context = batch,
@@ -156,6 +164,7 @@ enum command_exit cli_stock_count_submit(struct cli *cli)
     batch = memory_zalloc(sizeof *batch);
     batch->cli = cli;
     batch->file = file;
+    batch->rules.kind = IMPORT_STOCK;
     arena_init(&batch->arena, NULL, 0, 0);
     result = file != NULL ? count_file(batch) : count_arguments(batch);
     if (result == COMMAND_OK) {
@@ -165,6 +174,7 @@ enum command_exit cli_stock_count_submit(struct cli *cli)
         output_object(&cli->output, object);
     }
     arena_close(&batch->arena);
+    json_decref(batch->rules.units);
     free(batch);
     return result;
 }

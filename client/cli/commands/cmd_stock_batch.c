@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "client/cli/commands/many.h"
+#include "client/cli/import/import_catalog.h"
 #include "client/cli/import/stream_rows.h"
 #include "shard/base/memory.h"
 
@@ -17,7 +18,8 @@ static const struct schema batch_schema = {
                {"time", SCHEMA_OPTIONAL, "timestamp|occurred_time"},
                STREAM_LOT_FIELDS,
                {"request_id", SCHEMA_OPTIONAL, NULL},
-               {"request_time", SCHEMA_OPTIONAL, NULL}}};
+               {"request_time", SCHEMA_OPTIONAL, NULL},
+               {"unit", SCHEMA_OPTIONAL, SCHEMA_UNIT}}};
 
 struct batch_job {
     struct many many;
@@ -25,6 +27,7 @@ struct batch_job {
     uint64_t numbers[SOUK_BATCH_MAX]; /* their rows */
     size_t count;
     struct arena arena; /* of the requests */
+    struct import_rules rules;
 };
 
 static void batch_answered(struct batch_job *job, size_t index,
@@ -83,6 +86,11 @@ static bool batch_request(struct row *row, struct souk_stock_lot_adjustment *out
 static bool batch_row(void *context, uint64_t number, struct row *row)
 {
     struct batch_job *job = context;
+    struct cli *cli = job->many.view.cli;
+    if (!row->bad &&
+        !import_movement_steps(&job->rules, cli->client, NULL, row, &cli->error)) {
+        return false;
+    }
     if (row->bad || !batch_request(row, &job->requests[job->count])) {
         many_bad(&job->many, number, row->message);
         return true;
@@ -133,6 +141,7 @@ enum command_exit cli_stock_batch(struct cli *cli)
     enum command_exit result = COMMAND_USAGE;
     job->many.view =
         (struct watch_view){.cli = cli, .title = batch_title, .line = batch_line};
+    job->rules.kind = IMPORT_STOCK;
     job->many.done_word = "adjusted";
     arena_init(&job->arena, NULL, 0, 0);
     if (many_open(&job->many, &batch_schema)) {
@@ -140,6 +149,7 @@ enum command_exit cli_stock_batch(struct cli *cli)
     }
     many_close(&job->many);
     arena_close(&job->arena);
+    json_decref(job->rules.units);
     free(job);
     return result;
 }

@@ -171,6 +171,32 @@ static const char *import_own_unit(const char *text)
     return size > 0 && text[size] != '\0' && text[size - 1] != '/' ? text + size : NULL;
 }
 
+static const char *import_stated_unit(struct row *row, const char *field)
+{
+    const char *text = row_value(row, field);
+    const char *own = text != NULL ? import_own_unit(text) : NULL;
+    return own != NULL || text == NULL ? own : row_value(row, "unit");
+}
+
+/* Whether a unit says more than the bare number. */
+static bool import_unit_matters(const char *unit)
+{
+    return unit != NULL &&
+           !schema_listed(
+               "x|ea|each|pc|pcs|pce|piece|pieces|unit|units|item|items|st|stk|"
+               "st\u00fcck|c62|h87",
+               unit);
+}
+
+/* For a SKU that is unknown, or has no unit to convert to. */
+static void import_unit_unmatched(struct row *row, const char *unit)
+{
+    if (import_unit_matters(unit)) {
+        row_warn(row, "the catalogue has no such unit for the SKU, so the number is "
+                      "counted as it is");
+    }
+}
+
 static bool import_steps(struct row *row, const char *field, const json_t *sku,
                          int64_t least, int64_t *out_steps)
 {
@@ -207,24 +233,27 @@ bool import_quantity(struct import_rules *rules, struct row *row, const char *fi
     }
     const char *sku_id = rules->units != NULL ? row_value(row, "sku_id") : NULL;
     const char *own = import_own_unit(text);
-    const char *unit = own != NULL ? own : row_value(row, "unit");
+    const char *unit = import_stated_unit(row, field);
     const json_t *sku = sku_id != NULL ? json_object_get(rules->units, sku_id) : NULL;
     const char *counted = json_string_value(json_array_get(sku, 0));
     int exponent = (int)json_integer_value(json_array_get(sku, 1)), power;
     struct souk_money amount = {.units = 0};
     rules->units_wanted = rules->units_wanted || unit != NULL;
     if (sku == NULL) {
+        import_unit_unmatched(row, unit);
         return row_number(row, field, least, out_steps);
     }
     if (unit == NULL) {
         return import_steps(row, field, sku, least, out_steps);
     }
     if (!import_conversion(unit, counted, &power)) {
-        return exponent == 0 && import_unit(counted) == NULL
-                   ? row_number(row, field, least, out_steps)
-                   : row_bad(row, "unit",
-                             "'%.16s' cannot be converted to the SKU's '%.16s'", unit,
-                             counted);
+        if (exponent > 0 || import_unit(counted) != NULL) {
+            return row_bad(row, "unit",
+                           "'%.16s' cannot be converted to the SKU's '%.16s'", unit,
+                           counted);
+        }
+        import_unit_unmatched(row, unit);
+        return row_number(row, field, least, out_steps);
     }
     if (own != NULL) {
         row_set(row, field, row_trim(row->scratch, slice_of(text, (size_t)(own - text))));
@@ -275,21 +304,24 @@ bool import_movement_steps(struct import_rules *rules, struct souk_client *clien
                            const struct souk_call_options *options, struct row *row,
                            struct souk_error *error)
 {
-    const char *field = row_value(row, "delta") != NULL ? "delta" : "quantity";
-    const char *text = row_value(row, field), *sku_id = row_value(row, "sku_id");
-    const char *own = text != NULL ? import_own_unit(text) : NULL;
-    const char *unit = own != NULL ? own : row_value(row, "unit");
+    const char *field = row_value(row, "delta") != NULL     ? "delta"
+                        : row_value(row, "counted") != NULL ? "counted"
+                                                            : "quantity";
+    const char *unit = import_stated_unit(row, field), *sku_id = row_value(row, "sku_id");
     char number[IMPORT_STEPS_BYTES];
     int64_t steps = 0;
-    if (text == NULL || unit == NULL || sku_id == NULL || import_unit(unit) == NULL ||
-        !identifier_valid(slice_from_string(sku_id))) {
+    rules->unit_unknown = false;
+    if (unit == NULL || sku_id == NULL || !identifier_valid(slice_from_string(sku_id))) {
         return true;
     }
     if (!import_unit_fetch(rules, client, options, sku_id, error)) {
         return false;
     }
-    if (json_is_array(json_object_get(rules->units, sku_id)) &&
-        import_quantity(rules, row, field, INT64_MIN, &steps)) {
+    const json_t *sku = json_object_get(rules->units, sku_id);
+    rules->unit_unknown = sku == NULL && import_unit_matters(unit);
+    if (!json_is_array(sku)) {
+        import_unit_unmatched(row, unit);
+    } else if (import_quantity(rules, row, field, INT64_MIN, &steps)) {
         snprintf(number, sizeof number, "%" PRId64, steps);
         row_set(row, field, arena_string(row->scratch, number));
     }

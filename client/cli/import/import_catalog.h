@@ -17,9 +17,9 @@ bool import_item(struct import_rules *rules, struct row *row);
  * field `unit`. */
 bool import_quantity(struct import_rules *rules, struct row *row, const char *field,
                      int64_t least, int64_t *out_steps);
-/* For a row of a stock stream, which has no survey: where it names a weight, volume or length,
- * rewrites its delta or quantity as steps, or marks it as bad. False: `error` says why the SKU's
- * unit is not known. */
+/* For a movement or a count, which has no survey: where it names a unit, rewrites its number as
+ * steps, or marks it as bad. Keeps the SKU's unit in rules->units, which the caller frees or
+ * clears. False: `error` says why the SKU's unit is not known. */
 bool import_movement_steps(struct import_rules *rules, struct souk_client *client,
                            const struct souk_call_options *options, struct row *row,
                            struct souk_error *error);

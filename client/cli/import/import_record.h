@@ -42,6 +42,7 @@ struct import_rules {
     json_t *units;     /* of the SKUs that have one: their id to [unit, exponent] */
     json_t *items;     /* the names of order lines without a SKU, to its id or to null */
     bool units_wanted; /* set when a row has named a unit */
+    bool unit_unknown; /* the last movement named one for a SKU that does not exist */
 };
 
 /* "catalog"; it must be one. */

@@ -679,9 +679,6 @@ static enum command_exit stream_job(struct cli *cli, const struct stream_kind *k
     job->cli = cli;
     job->kind = kind;
     kind->describe(&job->schema, &job->rules);
-    if (kind == &stream_stock) {
-        schema_add(&job->schema, "unit", SCHEMA_UNIT);
-    }
     job->path = cli_argument(cli, 0);
     input = strcmp(job->path, "-") == 0;
     pthread_mutex_init(&job->mutex, NULL);

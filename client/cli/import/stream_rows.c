@@ -22,7 +22,8 @@ const struct schema stream_rows_schema = {
                {"reason", SCHEMA_OPTIONAL, NULL},
                {"reference", SCHEMA_OPTIONAL, NULL},
                {"time", SCHEMA_OPTIONAL, "timestamp|occurred_time"},
-               STREAM_LOT_FIELDS}};
+               STREAM_LOT_FIELDS,
+               {"unit", SCHEMA_OPTIONAL, SCHEMA_UNIT}}};
 
 static bool stream_change(struct row *row, struct souk_stock_update *out)
 {

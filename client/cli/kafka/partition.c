@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/cli/core/text.h"
+#include "client/cli/import/import_catalog.h"
 #include "client/cli/import/stream_rows.h"
 #include "client/cli/reader/reader_cli.h"
 #include "shard/base/hash.h"
@@ -135,11 +136,38 @@ static bool input_complete_event(struct kafka_input *input, struct row *row,
     return true;
 }
 
+/* False: Souk did not say what the SKU's unit is. A SKU that is missing now may exist when the
+ * update arrives, and would then take the number as steps. */
+static bool input_convert_unit(struct kafka_input *input, struct row *row)
+{
+    static const struct souk_call_options options = {
+        .deadline_ms = KAFKA_ATTEMPT_OUTAGE_MS, .attempts_max = UINT32_MAX};
+    struct cli *cli = &input->task->cli;
+    if (input->route->kind != KAFKA_IN_STOCK || row->bad || row->skip != NULL) {
+        return true;
+    }
+    if (!import_movement_steps(&input->rules, cli->client, &options, row, &cli->error)) {
+        return false;
+    }
+    if (input->rules.unit_unknown && input->route->on_missing == SOUK_ON_MISSING_SKIP) {
+        row->skip = "unknown SKUs";
+    } else if (input->rules.unit_unknown) {
+        (void)row_bad(row, "unit",
+                      "cannot be converted, because the SKU does not exist; create it "
+                      "and produce the record again");
+    }
+    return true;
+}
+
 static bool input_row(void *context, struct row *row)
 {
     struct kafka_input *input = context;
     struct kafka_partition *partition = input->reading;
     void *update = partition_next_update(partition);
+    if (!input_convert_unit(input, row)) {
+        input->unanswered = true;
+        return false;
+    }
     if (row->bad || row->skip != NULL ||
         !input->kind->convert(&input->rules, row, update) ||
         !input_admits(input->route, row, update) ||
@@ -217,8 +245,12 @@ bool kafka_partition_take(struct kafka_partition *partition, rd_kafka_message_t 
         buffer_append(&input->text, message->payload, message->len);
         buffer_append(&input->text, "", 1);
         input->reading = partition;
+        input->unanswered = false;
         table_feed_object(input->reader->table, (uint64_t)message->offset + 1,
                           slice_of(input->text.data, message->len));
+        if (input->unanswered) {
+            return kafka_souk_failed(input->task, partition->source_id);
+        }
     }
     partition->update_bytes += message->len;
     return (partition->update_count < BATCH_UPDATES &&
@@ -354,6 +386,7 @@ void kafka_partition_release(struct kafka_partition *partition)
         free(partition->records[i].reason);
         free(partition->records[i].why);
     }
+    json_object_clear(partition->input->rules.units); /* SKUs change between rounds */
     free(partition->records);
     free(partition->updates);
     free(partition->sequences);
@@ -436,6 +469,7 @@ void kafka_input_close(struct kafka_input *input)
         file_reader_free(input->reader);
         arena_close(&input->arena);
         buffer_close(&input->text);
+        json_decref(input->rules.units);
         kafka_event_ids_close(&input->event_ids);
         pthread_mutex_destroy(&input->mutex);
     }

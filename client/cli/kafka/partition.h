@@ -40,6 +40,7 @@ struct kafka_input {
     struct buffer text;
     struct kafka_event_ids event_ids;
     struct kafka_partition *reading; /* whose last record the reader has */
+    bool unanswered;                 /* the lookup of that record's unit failed */
     pthread_mutex_t
         mutex; /* of `counts` and of records: acks come on the library's thread */
     struct kafka_counts counts;

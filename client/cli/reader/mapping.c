@@ -440,6 +440,22 @@ static enum mapping_result mapping_attributes(struct mapping *mapping)
     return MAPPING_BOUND;
 }
 
+/* For quantities that are read without a field `unit`. */
+static void mapping_warn_unit(const struct mapping *mapping, struct warnings *warnings)
+{
+    bool counts = false;
+    for (const struct schema_field *at = mapping->schema->fields; at->name != NULL;
+         at++) {
+        counts = counts || schema_listed("quantity|lines|allotted|parts", at->name);
+    }
+    int column = counts ? mapping_column(mapping, "unit|" SCHEMA_UNIT) : -1;
+    if (column >= 0 && mapping->uses[column] == NULL) {
+        warnings_add(warnings, 0,
+                     "the column of units is not applied; quantities count the SKU's "
+                     "smallest step, such as grams");
+    }
+}
+
 void mapping_warn(const struct mapping *mapping, struct warnings *warnings)
 {
     static const char *const reports[][3] = {
@@ -455,6 +471,7 @@ void mapping_warn(const struct mapping *mapping, struct warnings *warnings)
             warnings_add(warnings, 0, text);
         }
     }
+    mapping_warn_unit(mapping, warnings);
     for (size_t i = 0; i < mapping->rule_count; i++) {
         const struct mapping_rule *rule = &mapping->rules[i];
         if (rule->verb == MAPPING_MAP && mapping_column(mapping, rule->text) < 0) {

@@ -307,6 +307,26 @@ def test_a_stock_stream_converts_units(world):
         same([souk(server, "stock", "get", sku, "hall")[0]["on_hand"] for sku in ("TEA", "PEG")], [1757, 3])
 
 
+def test_batches_and_counts_convert_units_and_other_files_warn(world):
+    with world.server() as server:
+        bring(world, "locations", "location_id\nhall\n", server=server)
+        bring(world, "catalog", "sku,name,unit,unit_exponent\nTEA,Tea,kg,3\nPEG,Peg,,\n", server=server)
+        file = world.work / world.name("moves")
+        file.write_text("sku,location,delta,unit\nTEA,hall,2,kg\nTEA,hall,-0.25 kg,\nTEA,hall,1,oz\nPEG,hall,3,box\n")
+        said = souk(server, "stock", "batch", str(file), code=1)[1]
+        same([souk(server, "stock", "get", sku, "hall")[0]["on_hand"] for sku in ("TEA", "PEG")], [1750, 3])
+        assert "counted as it is" in said and "1 refused" in said, said
+        file.write_text("sku,counted,UoM\nTEA,1.5,kg\nPEG,4,pcs\n")
+        souk(server, "stock", "count", "start", "C", "hall")
+        assert "counted as it is" not in souk(server, "stock", "count", "submit", "C", "--file", str(file))[1]
+        souk(server, "stock", "count", "close", "C")
+        same([souk(server, "stock", "get", sku, "hall")[0]["on_hand"] for sku in ("TEA", "PEG")], [1500, 4])
+        file.write_text("lines,unit\nTEA:2,kg\n")
+        assert "smallest step" in souk(server, "hold", "batch", str(file))[1]
+        assert "smallest step" in bring(world, "events", "kind,sku,customer,qty,unit\nbuy,TEA,k,2,kg\n", server=server)[1]
+        assert "whole number" in bring(world, "events", "kind,sku,customer,qty\nbuy,TEA,k,2 kg\n", server=server, code=1)[1]
+
+
 def test_woocommerce_variations_keep_their_product_options_and_stock(world):
     for header in (("Typ,SKU,Nazwa,Opublikowano,Cena,Element nadrzędny,Nazwa atrybutu 1,Wartości atrybutu 1,W magazynie?,"
                     "Stan magazynowy,Pozwalać na zamówienia oczekujące (na dostawę do magazynu)?"),

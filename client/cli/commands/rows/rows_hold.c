@@ -153,6 +153,7 @@ static const struct command rows[] = {
      "Creates one hold per row of a CSV file with a header, or of JSON Lines. The column lines is\n"
      "required and has the arguments of souk hold create, separated by spaces. Optional: owner, ttl,\n"
      "reference, channel, near, best_effort and backorder (yes or no), request_id, request_time.\n"
+     "Quantities count the SKU's smallest step; a column unit is not applied.\n"
      "Results name their row and may arrive in any order; a rejected row does not stop the others.\n"
      "Rows with a request_id (and a request_time, unless the id is a UUIDv7) are idempotent.\n",
      "  souk hold stream carts.csv\n"

@@ -51,8 +51,9 @@ static const struct command rows[] = {
          .arguments = {{"adjustment.sku_id"}, {"adjustment.location_id"}, {"adjustment.quantity", bind_delta}})},
     {"stock batch", "FILE|-", 1, 1, "apply independent adjustments from a file",
      "Reads CSV with a header, or JSON Lines. Required columns: sku_id, location_id, delta. Optional:\n"
-     "bucket, reason, reference, time, lot, expire_time, serials, request_id, request_time. For a\n"
-     "continuous feed use souk stock stream, which deduplicates and resumes by row number.\n",
+     "bucket, reason, reference, time, lot, expire_time, serials, request_id, request_time, and unit\n"
+     "(such as kg; without it, delta counts the SKU's smallest step). For a continuous feed use\n"
+     "souk stock stream, which deduplicates and resumes by row number.\n",
      "  souk stock batch receipts.csv\n"
      "  echo '{\"sku_id\": \"MUG-RED\", \"location_id\": \"berlin\", \"delta\": 5}' | souk stock batch -\n",
      {READER_OPTIONS}, cli_stock_batch},
@@ -164,7 +165,7 @@ static const struct command rows[] = {
     {"stock count submit", "COUNT [SKU=UNITS...]", 1, COMMAND_ARGUMENTS_MAX, "submit counted quantities",
      "Pass SKU=UNITS arguments, or --file with SKU,UNITS lines (the header sku_id,counted is\n"
      "optional). Submitting a SKU again replaces its count. SKUs that are never submitted are\n"
-     "unchanged.\n",
+     "unchanged. A number counts the SKU's smallest step, unless the file has a column unit, such as kg.\n",
      "  souk stock count submit INV-26 MUG-RED=11 TEA-GREEN=0\n"
      "  souk stock count submit INV-26 --file counted.csv\n",
      {{"file", "FILE|-", "lines of SKU,UNITS; - is stdin"}, OPTION_REQUEST_ID, READER_OPTIONS}, cli_stock_count_submit},
@@ -190,7 +191,8 @@ static const struct command rows[] = {
      "(an absolute value). Optional: bucket, reason, reference, time (UTC). A row's number is its\n"
      "sequence number, so running the command again, even after a crash, resumes where it stopped. A\n"
      "quantity older than the source's last update of that level is skipped. A row with a delta may\n"
-     "also have lot, expire_time and serials (with ';' between them).\n"
+     "also have lot, expire_time and serials (with ';' between them). Numbers count the SKU's smallest\n"
+     "step, unless the column unit names another, such as kg.\n"
      "\n"
      "Rejected rows go to the rejects file. Fix them there and stream that file under a new --source.\n"
      "A different file under an existing source is rejected, because its rows would be mistaken for\n"
