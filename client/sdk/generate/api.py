@@ -20,6 +20,7 @@ NUMBERS = {
     "TIMEOUT_MS": 10_000,  # default for a call with all its attempts
     "OUTAGE_TIMEOUT_MS": 60_000,  # default for how long a stream tries to reconnect
     "STALL_TIMEOUT_MS": 15_000,  # default for a stream's silence: three heartbeats of a watch
+    "TIMER_MAX_MS": 2**31 - 1,  # longer waits overflow the timers of Node.js and gRPC
     "PAUSE_MIN_MS": 5,
     "PAUSE_FIRST_MS": 40,  # ceiling of the first pause; it doubles with each attempt
     "PAUSE_MAX_MS": 1_000,
@@ -37,7 +38,7 @@ NUMBERS = {
 PATTERNS = {
     "ADDRESS": r"(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):[0-9]{1,5}",
     "LOOPBACK": r"(localhost|\[::1\]|127(\.(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])){3}):[0-9]+",
-    "API_KEY": r"[!-~]+",
+    "API_KEY": r"souk_[!-~]+",  # a node ignores any other bearer token
 }
 # Codes that say nothing about the request: the node or the connection failed.
 TRANSIENT_CODES = ("CANCELLED", "UNKNOWN", "DEADLINE_EXCEEDED", "UNAVAILABLE")

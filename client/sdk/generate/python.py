@@ -19,8 +19,8 @@ def method_lines(method: Method) -> list[str]:
                 f"        return {body}"]
 
     if method.kind == "watch":
-        return define(name, f", {given}, **fields: Any", f"Generator[{response}, None, None]",
-                      f"watch(self, {constant}, {built})")
+        return define(name, f", {given}, **fields: Any", f"Watch[{response}]",
+                      f"Watch(self, {constant}, {built})")
     if method.update:
         return define(name, ", request: v1.StockStreamOpen | None = None, /, **fields: Any",
                       f"Sender[v1.{method.update.name}]",
@@ -42,10 +42,10 @@ def method_lines(method: Method) -> list[str]:
 
 
 def client(api: Api) -> list[str]:
-    lines = ["from collections.abc import Generator, Iterator", "from typing import Any", "",
+    lines = ["from collections.abc import Iterator", "from typing import Any", "",
              "from . import v1", "from ._core import Core", "from ._method import Method, build",
              "from ._sender import Sender", "from ._stream import Stream",
-             "from ._watch import watch", ""]
+             "from ._watch import Watch", ""]
     lines += [f"_{snake(m.name).upper()} = Method({m.path!r}, v1.{m.request.name}, "
               f"v1.{m.response.name}, {m.key!r}, {m.key_list!r}, {m.failures!r})" for m in api.methods]
     lines += ["", "", "class Client(Core):", '    """A thread-safe client of one Souk cluster."""']

@@ -20,6 +20,11 @@ func (c *Client) attempt(ctx context.Context, m *method, request proto.Message, 
 	node, response := c.pick(), empty(m.response)
 	if failed := node.connection.Invoke(limited, m.path, request, response, grpc.Trailer(&trailers)); failed != nil {
 		err := fromGRPC(failed, trailers)
+		if err.Reason == ErrInternal {
+			if _, cause := proto.Marshal(request); cause != nil {
+				return nil, unencodable("the request", cause)
+			}
+		}
 		if !errors.Is(ctx.Err(), context.Canceled) {
 			c.report(node, err)
 		}

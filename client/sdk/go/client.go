@@ -83,7 +83,7 @@ type node struct {
 // NewClient takes host:port addresses, separated by commas. It connects on first use.
 func NewClient(addresses string, options Options) (*Client, error) {
 	if options.APIKey != "" && !apiKeyPattern.MatchString(options.APIKey) {
-		return nil, errors.New("the API key must be printable ASCII without spaces")
+		return nil, errors.New("the API key must begin with souk_ and be printable ASCII without spaces")
 	}
 	options.Timeout = cmp.Or(options.Timeout, policyTimeout)
 	options.OutageTimeout = cmp.Or(options.OutageTimeout, policyOutageTimeout)

@@ -78,6 +78,11 @@ func newError(code codes.Code, message string) *Error {
 	return &Error{Code: code, Reason: cmp.Or(reasonOfCode[code], ErrInternal), Message: message}
 }
 
+// unencodable is the error for a message that was not sent, such as one whose text is not UTF-8.
+func unencodable(what string, cause error) *Error {
+	return &Error{Code: codes.InvalidArgument, Reason: ErrInvalid, Message: what + ": " + cause.Error()}
+}
+
 func fromGRPC(err error, trailers metadata.MD) *Error {
 	failed := status.Convert(err)
 	trailer := func(name string) string { return strings.Join(trailers.Get(name), "") }

@@ -4,6 +4,10 @@ package souk
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
@@ -11,6 +15,8 @@ import (
 
 	soukv1 "souk/v1"
 )
+
+var errSenderClosed = errors.New("the sender is closed")
 
 // SendResult says how many updates of one Send had which result.
 type SendResult struct {
@@ -20,12 +26,16 @@ type SendResult struct {
 	Unverified int
 }
 
-// Sender sends the updates of one source exactly once, across lost connections. It is for one
-// goroutine at a time, and ends with the context that opened it.
+// Sender sends the updates of one source exactly once, across lost connections. It ends with the
+// context that opened it. Goroutines may share it: their sends run one after another.
 type Sender[Update proto.Message] struct {
-	ctx     context.Context
-	client  *Client
-	method  *method
+	ctx      context.Context
+	cancel   context.CancelCauseFunc
+	client   *Client
+	method   *method
+	position atomic.Uint64
+
+	sending sync.Mutex // guards the rest
 	opening *soukv1.StockStreamOpen
 	stream  *Stream[proto.Message, senderResponse]
 	credit  int
@@ -55,27 +65,40 @@ type delivery struct {
 }
 
 func openSender[Update proto.Message](ctx context.Context, c *Client, m *method, open *soukv1.StockStreamOpen) (*Sender[Update], error) {
-	s := &Sender[Update]{ctx: ctx, client: c, method: m, opening: copyOf(open).(*soukv1.StockStreamOpen)}
+	s := &Sender[Update]{client: c, method: m, opening: copyOf(open).(*soukv1.StockStreamOpen)}
+	s.ctx, s.cancel = context.WithCancelCause(ctx)
+	s.position.Store(open.GetAckedSequence())
 	for retry := c.outage(); ; {
 		stored, err := s.connect()
 		if err == nil {
-			s.opening.AckedSequence = stored
+			s.position.Store(stored)
 			return s, nil
 		}
 		if !retry.pause(ctx, err) {
+			s.Close()
 			return nil, err
 		}
 	}
 }
 
 // Position returns how many updates of this source Souk has. The next one sent is number Position + 1.
-func (s *Sender[Update]) Position() uint64 { return s.opening.AckedSequence }
+func (s *Sender[Update]) Position() uint64 { return s.position.Load() }
 
 // Send returns once the updates and the position are durable. After ErrItemsFailed the sender is
 // still usable. After any other error, open a new one and continue from its position.
 func (s *Sender[Update]) Send(updates ...Update) (SendResult, error) {
+	s.sending.Lock()
+	defer s.sending.Unlock()
 	if s.ended != nil {
 		return SendResult{}, s.ended
+	}
+	if context.Cause(s.ctx) == errSenderClosed {
+		return SendResult{}, newError(codes.Canceled, errSenderClosed.Error())
+	}
+	for index, update := range updates {
+		if _, cause := proto.Marshal(update); cause != nil {
+			return SendResult{}, unencodable(fmt.Sprint("item ", index), cause)
+		}
 	}
 	d := &delivery{first: s.Position() + 1, last: s.Position() + uint64(len(updates)),
 		batches: s.split(updates), retry: s.client.outage()}
@@ -84,6 +107,7 @@ func (s *Sender[Update]) Send(updates ...Update) (SendResult, error) {
 		if !d.retry.pause(s.ctx, err) {
 			err.Failures, err.OutcomeUnknown = d.failures, true
 			s.ended = err
+			s.Close()
 			return d.result, err
 		}
 	}
@@ -144,7 +168,7 @@ func (s *Sender[Update]) deliver(d *delivery) *Error {
 		case response.GetCredit() != nil:
 			s.credit = max(int(response.GetCredit().Credit), 1)
 		case response.GetAck() != nil:
-			s.opening.AckedSequence = max(s.Position(), response.GetAck().ThroughSequence)
+			s.position.Store(max(s.Position(), response.GetAck().ThroughSequence))
 			d.count(response.GetAck())
 		}
 	}
@@ -172,7 +196,7 @@ func (s *Sender[Update]) connect() (uint64, *Error) {
 }
 
 func (s *Sender[Update]) open(manualCheckpoints bool) (uint64, *Error) {
-	s.opening.ManualCheckpoints = manualCheckpoints
+	s.opening.ManualCheckpoints, s.opening.AckedSequence = manualCheckpoints, s.Position()
 	s.stream = openStream[proto.Message, senderResponse](s.ctx, s.client, s.method, s.client.options.StallTimeout)
 	request, open := s.newRequest("open")
 	proto.Merge(open.Interface(), s.opening)
@@ -193,7 +217,7 @@ func (s *Sender[Update]) reconnect(d *delivery) *Error {
 	}
 	if stored > s.Position() {
 		d.result.Unverified += int(stored - s.Position())
-		s.opening.AckedSequence = stored
+		s.position.Store(stored)
 	}
 	return err
 }
@@ -205,10 +229,5 @@ func (s *Sender[Update]) disconnect() {
 	}
 }
 
-// Close ends the stream.
-func (s *Sender[Update]) Close() {
-	if s.ended == nil {
-		s.ended = newError(codes.Canceled, "the sender is closed")
-	}
-	s.disconnect()
-}
+// Close ends the stream. A Send in another goroutine fails with ErrCancelled.
+func (s *Sender[Update]) Close() { s.cancel(errSenderClosed) }

@@ -13,11 +13,20 @@ from grpc import StatusCode
 from souk.v1 import stock_pb2
 
 CASES = []
+UNLIMITED = -1
 
 
 def case(function):
     CASES.append(function)
     return function
+
+
+def only(*languages):
+    """For a case that cannot arise in the other languages."""
+    def mark(function):
+        function.languages = languages
+        return function
+    return mark
 
 
 def adjustment(sku, quantity=1):
@@ -204,15 +213,16 @@ def closing_the_client_cancels_calls_and_watches(client, _, proxy):
 @case
 def an_api_key_is_sent_but_in_plain_text_only_to_loopback(client, _, proxy):
     for address in (proxy.address, f"localhost:{proxy.port}"):
-        client.connect(address, api_key="secret")
+        client.connect(address, api_key="souk_secret")
         client.call("GetSku", skuId="MUG")
     client.do("watch", method="WatchStock", request={"skuIds": ["MUG"]})
     client.do("next")
-    assert [each["authorization"] for each in proxy.calls] == ["Bearer secret"] * 3
+    assert [each["authorization"] for each in proxy.calls] == ["Bearer souk_secret"] * 3
     # 0.0.0.0 is no loopback address, but could only reach this test's proxy.
-    for addresses, key, complaint in ((f"{proxy.address},0.0.0.0:{proxy.port}", "secret", "needs TLS"),
-                                      (f"dns:///{proxy.address}", "secret", "not host:port"),
-                                      ("", "", "not host:port"), (proxy.address, "secret\n", "printable")):
+    for addresses, key, complaint in ((f"{proxy.address},0.0.0.0:{proxy.port}", "souk_secret", "needs TLS"),
+                                      (f"dns:///{proxy.address}", "souk_secret", "not host:port"),
+                                      (proxy.address, "secret", "begin with souk_"),
+                                      ("", "", "not host:port"), (proxy.address, "souk_secret\n", "printable")):
         client.begin("connect", addresses=addresses, api_key=key)
         message = client.reply()["invalid"]
         assert complaint in message and "secret" not in message, message
@@ -250,7 +260,7 @@ def tls_verifies_the_node_and_presents_a_certificate(client, cluster, proxy):
         for options in (trusted, identity | {"authority": f"{other}/authority.pem"}):
             client.connect(node.address, timeout_ms=1000, **options)
             assert client.failure("ListLocations")["reason"] in ("UNREACHABLE", "TIMED_OUT", "UNAUTHENTICATED")
-        client.connect(f"0.0.0.0:{proxy.port}", api_key="secret", **trusted)  # with TLS, any address will do
+        client.connect(f"0.0.0.0:{proxy.port}", api_key="souk_secret", **trusted)  # with TLS, any address will do
     finally:
         node.kill()
 
@@ -304,6 +314,83 @@ def a_sender_stays_failed_after_a_fatal_error(client, cluster, proxy):
     client.do("open", method="StreamStockUpdates", request={"sourceId": "outage"})
     error = client.error("send", updates=deltas(["none"], 1))
     assert (error["reason"], error["outcome_unknown"]) == ("QUORUM_LOST", True) and cluster.on_hand(sku) == 1
+
+
+@case
+def threads_can_share_a_sender(client, cluster, _):
+    [sku] = cluster.skus("shared")
+    client.connect(cluster.addresses)
+    client.do("open", method="StreamStockUpdates", request={"sourceId": "shared"})
+    assert client.do("send_together", updates=deltas([sku], 10), threads=8) == [10] * 8
+    assert client.do("send", updates=[])["position"] == cluster.on_hand(sku) == 80
+
+
+@case
+def closing_a_sender_ends_its_send(client, _, proxy):
+    def opens_and_hangs(responses, context):
+        yield next(responses)
+        yield from hang(responses, context)
+
+    client.connect(proxy.address)
+    proxy.faults = [opens_and_hangs]
+    client.do("open", method="StreamStockUpdates", request={"sourceId": "closed"})
+    client.do("close", what="sender", after_ms=500)
+    for _ in range(2):
+        assert client.error("send", updates=deltas(["none"], 1))["reason"] == "CANCELLED"
+    assert len(proxy.calls) == 1
+
+
+@case
+@only("python", "java")
+def closing_a_watch_ends_its_loop(client, _, proxy):
+    client.connect(proxy.address)
+    proxy.faults = [hang]
+    client.do("watch", method="WatchStock", request={"skuIds": ["MUG"]})
+    client.do("close", what="watch", after_ms=500)
+    assert client.do("next") is None and len(proxy.calls) <= 1
+
+
+@case
+@only("python")
+def dropped_streams_leave_no_threads(client, cluster, _):
+    client.connect(cluster.addresses)
+    client.do("drop_streams")
+    fixture.until("the threads to end", lambda: client.do("count_threads") == 1)
+
+
+@case
+@only("go")
+def invalid_text_is_refused_before_it_is_sent(client, cluster, _):
+    client.connect(cluster.addresses)
+    client.do("open", method="StreamStockUpdates", request={"sourceId": "latin1"})
+    for op in ("call_latin1", "send_latin1"):
+        error = client.error(op)
+        assert (error["reason"], error["outcome_unknown"]) == ("INVALID", False), error
+    assert client.do("send", updates=[])["position"] == 0
+
+
+@case
+def timeouts_may_be_unlimited(client, cluster, proxy):
+    def slow(responses, _):
+        time.sleep(0.2)
+        yield from responses
+
+    [sku] = cluster.skus("unlimited")
+    client.connect(proxy.address, timeout_ms=UNLIMITED, stall_ms=UNLIMITED, outage_ms=UNLIMITED)
+    proxy.faults = [cut(0), slow, cut(0), slow]
+    assert client.call("AdjustStock", **adjustment(sku))["level"]["onHand"] == "1"
+    client.do("open", method="StreamStockUpdates", request={"sourceId": "unlimited"})
+    assert client.do("send", updates=deltas([sku], 1))["applied"] == 1 and len(proxy.calls) == 4
+
+
+@case
+@only("typescript")
+def a_timeout_must_be_a_number(client, _, proxy):
+    client.begin("connect", addresses=proxy.address, stall_ms="soon")
+    assert "not a number" in client.reply()["invalid"]
+    client.connect(proxy.address)
+    client.begin("call", method="ListLocations", request={}, timeout_ms="soon")
+    assert "not a number" in client.reply()["invalid"]
 
 
 @case

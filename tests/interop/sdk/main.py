@@ -93,6 +93,8 @@ def main(language, build, *wanted):
             shell(build_driver, project, DRIVERS=str(HERE / "drivers"))
             failed = 0
             for case in (each for each in cases.CASES if not wanted or each.__name__ in wanted):
+                if language not in getattr(case, "languages", LANGUAGES):
+                    continue
                 started, verdict = time.monotonic(), "ok"
                 try:
                     with fixture.Driver(run_driver.split(), project) as client, fixture.Proxy(cluster) as proxy:

@@ -6,5 +6,6 @@ from ._error import ItemFailure, SoukError
 from ._nodes import Tls
 from ._sender import Sender, SendResult
 from ._stream import Stream
+from ._watch import Watch
 
-__all__ = ["Client", "ItemFailure", "SendResult", "Sender", "SoukError", "Stream", "Tls", "errors", "v1"]
+__all__ = ["Client", "ItemFailure", "SendResult", "Sender", "SoukError", "Stream", "Tls", "Watch", "errors", "v1"]

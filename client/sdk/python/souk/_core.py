@@ -26,7 +26,8 @@ class Core:
         for `stall_timeout`, and fails once it has tried to reconnect for `outage_timeout`.
         """
         self._nodes = Nodes(addresses, tls, api_key)
-        self._timeout, self._outage_timeout, self._stall_timeout = timeout, outage_timeout, stall_timeout
+        self._timeout, self._outage_timeout = timeout, outage_timeout
+        self._stall_timeout = min(stall_timeout, policy.TIMER_MAX_MS / 1000)
 
     def close(self) -> None:
         """Closes the connections, and cancels open calls and streams."""
@@ -58,7 +59,7 @@ class Core:
         last: SoukError | None = None
         uncertain = False
         while True:
-            seconds = retry.left()
+            seconds = min(retry.left(), policy.TIMER_MAX_MS / 1000)
             if len(self._nodes.all) > 1:  # a frozen node takes all the time that it is given
                 seconds = min(seconds, max(seconds / 2, whole / 4))
             try:

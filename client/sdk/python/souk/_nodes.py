@@ -64,7 +64,7 @@ class Nodes:
             if api_key and tls is None and not re.fullmatch(policy.LOOPBACK, name):
                 raise ValueError(f"an API key needs TLS, because {name} is not a loopback address")
         if api_key and not re.fullmatch(policy.API_KEY, api_key):
-            raise ValueError("the API key must be printable ASCII without spaces")
+            raise ValueError("the API key must begin with souk_ and be printable ASCII without spaces")
         self.metadata = (("authorization", f"Bearer {api_key}"),) if api_key else ()
         self.all = [Node(_channel(name, tls)) for name in names]
         self.closed = threading.Event()

@@ -2,6 +2,7 @@
 """Sends the updates of one source exactly once, across lost connections."""
 import collections
 import dataclasses
+import threading
 from collections.abc import Iterable, Mapping
 from typing import Any, Generic, TypeVar
 
@@ -33,13 +34,14 @@ def _end(request: Any) -> int:
 
 
 class Sender(Generic[Update]):
-    """The stream of one source, for one thread at a time."""
+    """The stream of one source. Threads may share it: their sends run one after another."""
 
     def __init__(self, core: Core, method: Method, opening: Any) -> None:
         self._core, self._method, self._opening = core, method, opening
         self._stream: Stream[Any, Any] | None = None
         self._credit = 0
         self._ended: SoukError | None = None
+        self._sending = threading.Lock()
         retry = core._outage()
         while self._stream is None:
             try:
@@ -60,6 +62,10 @@ class Sender(Generic[Update]):
         After ItemsFailedError the sender is still usable. After any other error, open a new one and
         continue from its position.
         """
+        with self._sending:
+            return self._send(updates)
+
+    def _send(self, updates: Iterable[Any]) -> SendResult:
         if self._ended:
             raise self._ended
         batches, result = self._split(updates), SendResult()
@@ -115,7 +121,7 @@ class Sender(Generic[Update]):
                 response = self._stream._expect()
             except SoukError as error:
                 self._disconnect()
-                if not retry.pause(error):
+                if self._ended or not retry.pause(error):
                     raise
                 continue
             if response.HasField("barrier"):
@@ -143,6 +149,8 @@ class Sender(Generic[Update]):
         self._disconnect()
         self._opening.manual_checkpoints = manual_checkpoints
         self._stream = self._core._stream(self._method, self._core._stall_timeout)
+        if self._ended:  # closed by another thread, which may not have seen this stream
+            raise self._ended
         self._stream.send(self._method.request(open=self._opening))
         opened = self._stream._expect().opened
         self._opening.cluster_id, self._credit = opened.cluster_id, max(opened.credit, 1)
@@ -163,8 +171,10 @@ class Sender(Generic[Update]):
             self._stream = None
 
     def close(self) -> None:
+        """Ends the stream. A send in another thread fails with CancelledError."""
         self._ended = self._ended or make_error(grpc.StatusCode.CANCELLED, "the sender is closed")
-        self._disconnect()
+        if stream := self._stream:
+            stream.close()
 
     def __enter__(self) -> "Sender[Update]":
         return self

@@ -2,6 +2,7 @@
 """One streaming call to one node."""
 import queue
 import threading
+import weakref
 from collections.abc import Iterator
 from typing import Any, Generic, TypeVar
 
@@ -22,6 +23,8 @@ class Stream(Generic[Request, Response]):
         self._node, self._stall_timeout = node, stall_timeout
         self._stalled = False
         self._outgoing: queue.SimpleQueue[bytes | None] = queue.SimpleQueue()
+        # gRPC cancels a call that is dropped, but its thread would wait on the queue for ever.
+        weakref.finalize(self, self._outgoing.put, None).atexit = False
         self._serialize = method.request.SerializeToString
         begin = node.channel.stream_stream(method.path, response_deserializer=method.response.FromString)
         self._call = begin(iter(self._outgoing.get, None), metadata=metadata)

@@ -19,11 +19,16 @@ export interface CallOptions extends StreamOptions {
   timeoutMs?: number;
 }
 
+function checkTimeouts(...timeouts: (number | undefined)[]): void {
+  if (timeouts.some(Number.isNaN)) throw new TypeError("a timeout is not a number");
+}
+
 export class Core {
   readonly #nodes: Nodes;
   readonly #options: ClientOptions;
 
   constructor(addresses: string | readonly string[], options: ClientOptions) {
+    checkTimeouts(options.timeoutMs, options.outageTimeoutMs, options.stallTimeoutMs);
     this.#nodes = new Nodes(addresses, options);
     this.#options = { ...options };
   }
@@ -53,6 +58,7 @@ export class Core {
   async call<I extends DescMessage, O extends DescMessage>(
     method: Method<I, O>, given: MessageInitShape<I>, options: CallOptions,
   ): Promise<MessageShape<O>> {
+    checkTimeouts(options.timeoutMs);
     const request = build(method.request, given);
     addKeys(method, request);
     const bytes = Buffer.from(toBinary(method.request, request));
@@ -61,7 +67,7 @@ export class Core {
     let last: SoukError | undefined;
     let uncertain = false;
     for (;;) {
-      let limitMs = retry.leftMs();
+      let limitMs = Math.min(retry.leftMs(), policy.TIMER_MAX_MS);
       // A frozen node takes all the time that it is given.
       if (this.#nodes.all.length > 1) limitMs = Math.min(limitMs, Math.max(limitMs / 2, wholeMs / 4));
       try {
@@ -100,7 +106,8 @@ export class Core {
 
   /** A stream that fails when its node is silent for too long. */
   guardedStream<I extends DescMessage, O extends DescMessage>(method: Method<I, O>, signal?: AbortSignal): Stream<I, O> {
-    return new Stream(this.#nodes, method, signal, this.#options.stallTimeoutMs ?? policy.STALL_TIMEOUT_MS);
+    const stallMs = this.#options.stallTimeoutMs ?? policy.STALL_TIMEOUT_MS;
+    return new Stream(this.#nodes, method, signal, Math.min(stallMs, policy.TIMER_MAX_MS));
   }
 
   outage(signal?: AbortSignal): Retry {

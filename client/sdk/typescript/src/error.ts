@@ -49,6 +49,11 @@ export class SoukError extends Error {
   get retryable(): boolean {
     return transient(this) || this.retryAfterMs > 0 || [this, ...this.failures].some(retried);
   }
+
+  /** Leaves out `request` and `response`, whose bigints JSON.stringify refuses. */
+  toJSON(): object {
+    return { ...this, message: this.message, retryable: this.retryable, request: undefined, response: undefined };
+  }
 }
 
 function retried(failure: { reason: Reason }): boolean {

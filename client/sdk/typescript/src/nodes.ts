@@ -71,7 +71,9 @@ export class Nodes {
       }
     }
     if (apiKey) {
-      if (!policy.API_KEY.test(apiKey)) throw new TypeError("the API key must be printable ASCII without spaces");
+      if (!policy.API_KEY.test(apiKey)) {
+        throw new TypeError("the API key must begin with souk_ and be printable ASCII without spaces");
+      }
       this.metadata.set("authorization", `Bearer ${apiKey}`);
     }
     const secured = credentials(tls);

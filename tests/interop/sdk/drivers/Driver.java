@@ -16,14 +16,20 @@ import java.lang.reflect.ParameterizedType;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import souk.client.Client;
 import souk.client.ErrorReason;
@@ -32,6 +38,7 @@ import souk.client.SendResult;
 import souk.client.Sender;
 import souk.client.SoukException;
 import souk.client.Stream;
+import souk.client.Watch;
 
 /** Drives the Java package; ../README.md has the protocol. */
 @SuppressWarnings("unchecked")
@@ -44,6 +51,7 @@ public final class Driver {
   private Client client;
   private Sender<Message> sender;
   private Class<?> update;
+  private Watch<?> watch;
   private Iterator<?> messages;
 
   private static JsonElement encode(Message message) {
@@ -75,7 +83,8 @@ public final class Driver {
   }
 
   private Optional<Duration> duration(String name) {
-    return Optional.ofNullable(text(name)).map(Long::parseLong).map(Duration::ofMillis);
+    return Optional.ofNullable(text(name)).map(Long::parseLong)
+        .map(ms -> ms < 0 ? ChronoUnit.FOREVER.getDuration() : Duration.ofMillis(ms));
   }
 
   /** The overload that takes a message, or nothing. */
@@ -119,7 +128,7 @@ public final class Driver {
     client = opened;
   }
 
-  private Object send() throws Exception {
+  private Map<String, Long> send() throws Exception {
     List<Message> updates = new ArrayList<>();
     for (JsonElement each : command.getAsJsonArray("updates")) {
       updates.add(parse(update, each));
@@ -127,6 +136,22 @@ public final class Driver {
     SendResult result = sender.send(updates);
     return Map.of("applied", result.applied(), "duplicates", result.duplicates(), "unverified", result.unverified(),
         "position", sender.position());
+  }
+
+  private Object sendTogether() throws Exception {
+    int threads = command.get("threads").getAsInt();
+    ExecutorService pool = Executors.newFixedThreadPool(threads);
+    Callable<Long> task = () -> send().get("applied");
+    List<Long> applied = new ArrayList<>();
+    for (Future<Long> each : pool.invokeAll(Collections.nCopies(threads, task))) {
+      applied.add(each.get());
+    }
+    pool.shutdown();
+    return applied;
+  }
+
+  private Runnable closer() {
+    return !command.has("what") ? client::close : text("what").equals("sender") ? sender::close : watch::close;
   }
 
   private Object stream() throws Exception {
@@ -145,8 +170,11 @@ public final class Driver {
     switch (text("op")) {
       case "connect" -> connect();
       case "close" -> CompletableFuture.delayedExecutor(Long.parseLong(text("after_ms")), TimeUnit.MILLISECONDS)
-          .execute(client::close);
-      case "watch" -> messages = ((Iterable<?>) invoke("")).iterator();
+          .execute(closer());
+      case "watch" -> {
+        watch = (Watch<?>) invoke("");
+        messages = watch.iterator();
+      }
       case "open" -> {
         update = typeArgument();
         sender = (Sender<Message>) invoke("");
@@ -156,7 +184,8 @@ public final class Driver {
         return switch (text("op")) {
           case "all" -> collect(invoke("All"));
           case "send" -> send();
-          case "next" -> messages.next();
+          case "send_together" -> sendTogether();
+          case "next" -> messages.hasNext() ? messages.next() : null;
           case "stream" -> stream();
           default -> invoke("");
         };

@@ -9,14 +9,17 @@ import (
 	"errors"
 	"io"
 	"iter"
+	"math"
 	"os"
 	"reflect"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
 	"souk"
+	v1 "souk/v1"
 )
 
 type command struct {
@@ -26,6 +29,8 @@ type command struct {
 	Outage                                             time.Duration `json:"outage_ms"`
 	Stall                                              time.Duration `json:"stall_ms"`
 	After                                              time.Duration `json:"after_ms"`
+	What                                               string
+	Threads                                            int
 	Twice                                              bool
 	Request                                            json.RawMessage
 	Requests, Updates                                  []json.RawMessage
@@ -74,9 +79,16 @@ func invoke(ctx context.Context, name string, c command) []reflect.Value {
 	return method.Call(arguments)
 }
 
+func limit(milliseconds time.Duration) time.Duration {
+	if milliseconds < 0 {
+		return math.MaxInt64
+	}
+	return milliseconds * time.Millisecond
+}
+
 func connect(c command) (err error) {
-	options := souk.Options{APIKey: c.APIKey, Timeout: c.Timeout * time.Millisecond,
-		OutageTimeout: c.Outage * time.Millisecond, StallTimeout: c.Stall * time.Millisecond}
+	options := souk.Options{APIKey: c.APIKey, Timeout: limit(c.Timeout),
+		OutageTimeout: limit(c.Outage), StallTimeout: limit(c.Stall)}
 	if c.Authority != "" {
 		if options.TLS, err = souk.LoadTLS(c.Authority, c.Certificate, c.Key); err != nil {
 			return err
@@ -98,6 +110,19 @@ func send(c command) (any, error) {
 	result := out[0].Interface().(souk.SendResult)
 	return object{"applied": result.Applied, "duplicates": result.Duplicates, "unverified": result.Unverified,
 		"position": position()}, failure(out[1])
+}
+
+func sendTogether(c command) (any, error) {
+	applied, failed := make([]any, c.Threads), make([]error, c.Threads)
+	var group sync.WaitGroup
+	for index := range c.Threads {
+		group.Go(func() {
+			result, err := send(c)
+			applied[index], failed[index] = result.(object)["applied"], err
+		})
+	}
+	group.Wait()
+	return applied, errors.Join(failed...)
 }
 
 func drain(stream reflect.Value, c command) (all []any, _ error) {
@@ -123,7 +148,11 @@ func run(ctx context.Context, c command) (any, error) {
 	case "connect":
 		return nil, connect(c)
 	case "close":
-		time.AfterFunc(c.After*time.Millisecond, client.Close)
+		var closed interface{ Close() } = client
+		if c.What == "sender" {
+			closed = sender.Interface().(interface{ Close() })
+		}
+		time.AfterFunc(c.After*time.Millisecond, closed.Close)
 	case "call":
 		if c.Timeout > 0 {
 			var cancel context.CancelFunc
@@ -149,6 +178,14 @@ func run(ctx context.Context, c command) (any, error) {
 		return position(), nil
 	case "send":
 		return send(c)
+	case "send_together":
+		return sendTogether(c)
+	case "call_latin1":
+		_, err := client.UpsertSku(ctx, &v1.UpsertSkuRequest{Sku: &v1.Sku{SkuId: "caf\xe9"}})
+		err.(*souk.Error).Request = nil // it has no JSON form
+		return nil, err
+	case "send_latin1":
+		return sender.Interface().(*souk.Sender[*v1.StockUpdate]).Send(&v1.StockUpdate{SkuId: "caf\xe9"})
 	case "watch":
 		next, _ = iter.Pull2(invoke(ctx, c.Method, c)[0].Seq2())
 	case "next":

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Drives the Python package; ../README.md has the protocol."""
+import concurrent.futures
 import dataclasses
 import json
+import math
 import re
 import sys
 import threading
@@ -17,7 +19,8 @@ def parse(name, value):
 
 
 def seconds(command, **names):
-    return {option: command[name] / 1000 for option, name in names.items() if name in command}
+    return {option: math.inf if command[name] < 0 else command[name] / 1000
+            for option, name in names.items() if name in command}
 
 
 class Driver:
@@ -34,7 +37,8 @@ class Driver:
             **seconds(command, timeout="timeout_ms", outage_timeout="outage_ms", stall_timeout="stall_ms"))
 
     def close(self, command):
-        threading.Timer(command["after_ms"] / 1000, self.client.close).start()
+        closed = getattr(self, {"sender": "sender", "watch": "messages"}.get(command.get("what"), "client"))
+        threading.Timer(command["after_ms"] / 1000, closed.close).start()
 
     def call(self, command):
         request = self.request(command)
@@ -54,11 +58,23 @@ class Driver:
         result = self.sender.send(parse(self.update, each) for each in command["updates"])
         return dataclasses.asdict(result) | {"position": self.sender.position}
 
+    def send_together(self, command):
+        with concurrent.futures.ThreadPoolExecutor(command["threads"]) as pool:
+            return [result["applied"] for result in pool.map(self.send, [command] * command["threads"])]
+
+    def drop_streams(self, _):
+        self.client.stream_events()
+        self.client.stream_stock_updates(source_id="dropped")
+        next(self.client.watch_stock(sku_ids=["MUG"]))
+
+    def count_threads(self, _):
+        return threading.active_count()
+
     def watch(self, command):
         self.messages = self.method(command)(self.request(command))
 
     def next(self, _):
-        return next(self.messages)
+        return next(self.messages, None)
 
     def stream(self, command):
         if "request" in command:

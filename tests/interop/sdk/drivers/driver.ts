@@ -6,8 +6,8 @@ import { type DescMessage, fromJson, isMessage, type JsonValue, type Message, to
 import { Client, type Sender, SoukError, type Stream } from "souk-client";
 import * as v1 from "souk-client/v1";
 
-type Command = Record<"op" | "method" | "addresses" | "api_key" | "authority" | "certificate" | "key", string> &
-  Record<"timeout_ms" | "outage_ms" | "stall_ms" | "after_ms", number> &
+type Command = Record<"op" | "method" | "addresses" | "api_key" | "authority" | "certificate" | "key" | "what", string> &
+  Record<"timeout_ms" | "outage_ms" | "stall_ms" | "after_ms" | "threads", number> &
   { request: JsonValue; requests?: JsonValue[]; updates: JsonValue[]; twice?: boolean };
 
 let client: Client;
@@ -17,6 +17,8 @@ let messages: AsyncGenerator<Message>;
 
 const schema = (name: string) => (v1 as unknown as Record<string, DescMessage>)[`${name}Schema`];
 const request = (command: Command) => fromJson(schema(`${command.method}Request`), command.request);
+const limit = (ms?: number) => (ms === -1 ? Infinity : ms && Number(ms));
+const updates = (command: Command) => command.updates.map((each) => fromJson(schema(update), each));
 
 function invoke<T>(method: string, ...parameters: unknown[]): T {
   return Reflect.get(client, method[0].toLowerCase() + method.slice(1)).apply(client, parameters);
@@ -33,18 +35,18 @@ const operations: Record<string, (command: Command) => unknown> = {
     client = new Client(addresses, {
       tls: authority ? { authority, certificate, key } : undefined,
       apiKey: command.api_key,
-      timeoutMs: command.timeout_ms,
-      outageTimeoutMs: command.outage_ms,
-      stallTimeoutMs: command.stall_ms,
+      timeoutMs: limit(command.timeout_ms),
+      outageTimeoutMs: limit(command.outage_ms),
+      stallTimeoutMs: limit(command.stall_ms),
     });
   },
   close(command) {
-    setTimeout(() => client.close(), command.after_ms);
+    setTimeout(() => (command.what === "sender" ? sender : client).close(), command.after_ms);
   },
   async call(command) {
     const message = request(command);
     if (command.twice) await invoke(command.method, message);
-    return invoke(command.method, message, { timeoutMs: command.timeout_ms });
+    return invoke(command.method, message, { timeoutMs: limit(command.timeout_ms) });
   },
   all: (command) => collect(invoke(`${command.method}All`, request(command))),
   async open(command) {
@@ -53,9 +55,11 @@ const operations: Record<string, (command: Command) => unknown> = {
     return Number(sender.position);
   },
   async send(command) {
-    const result = await sender.send(command.updates.map((each) => fromJson(schema(update), each)));
+    const result = await sender.send(updates(command));
     return { ...result, position: Number(sender.position) };
   },
+  send_together: (command) =>
+    Promise.all(Array.from({ length: command.threads }, async () => (await sender.send(updates(command))).applied)),
   watch(command) {
     messages = invoke(command.method, request(command));
   },
@@ -69,15 +73,20 @@ const operations: Record<string, (command: Command) => unknown> = {
   },
 };
 
+/** Goes through JSON.stringify, as a logger would. */
+function describe(error: SoukError): object {
+  const { request, response, outcomeUnknown, reason } = error;
+  const logged = JSON.parse(JSON.stringify(error));
+  return { ...logged, request, response, outcome_unknown: outcomeUnknown, typed: reason === "INSUFFICIENT_STOCK" };
+}
+
 for await (const line of createInterface({ input: process.stdin })) {
   const command: Command = JSON.parse(line);
   let reply;
   try {
     reply = { result: (await operations[command.op](command)) ?? null };
   } catch (error) {
-    reply = error instanceof SoukError
-      ? { error: { ...error, message: error.message, outcome_unknown: error.outcomeUnknown, typed: error.reason === "INSUFFICIENT_STOCK" } }
-      : { invalid: String(error) };
+    reply = error instanceof SoukError ? { error: describe(error) } : { invalid: String(error) };
   }
   console.log(JSON.stringify(reply, (_, value) =>
     isMessage(value) ? toJson(schema(value.$typeName.replace("souk.v1.", "")), value) : value));

@@ -45,7 +45,7 @@ final class Core {
     while (true) {
       long limitMs = retry.leftMs();
       if (nodes.all.size() > 1) { // a frozen node takes all the time that it is given
-        limitMs = Math.min(limitMs, Math.max(limitMs / 2, timeout.toMillis() / 4));
+        limitMs = Math.min(limitMs, Math.max(limitMs / 2, Retry.millis(timeout) / 4));
       }
       try {
         return attempt(method, request, limitMs);

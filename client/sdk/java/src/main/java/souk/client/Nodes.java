@@ -59,7 +59,7 @@ final class Nodes {
       }
     }
     if (!apiKey.isEmpty() && !apiKey.matches(Policy.API_KEY)) {
-      throw new IllegalArgumentException("the API key must be printable ASCII without spaces");
+      throw new IllegalArgumentException("the API key must begin with souk_ and be printable ASCII without spaces");
     }
     all = names.stream().map(name -> new Node(name, options)).toList();
     turn = ThreadLocalRandom.current().nextInt(all.size());

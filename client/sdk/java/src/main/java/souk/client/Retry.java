@@ -15,9 +15,14 @@ final class Retry {
   private int refusals;
 
   Retry(Duration limit, CountDownLatch closed) {
-    this.limitMs = limit.toMillis();
+    this.limitMs = millis(limit);
     this.closed = closed;
     reset();
+  }
+
+  /** Unlike toMillis, it cannot overflow. */
+  static long millis(Duration limit) {
+    return limit.compareTo(Duration.ofMillis(Policy.TIMER_MAX_MS)) > 0 ? Policy.TIMER_MAX_MS : limit.toMillis();
   }
 
   void reset() {

@@ -5,13 +5,18 @@ import com.google.protobuf.Message;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import souk.v1.Stock.StockStreamAck;
 import souk.v1.Stock.StockStreamBarrier;
 import souk.v1.Stock.StockStreamCredit;
 import souk.v1.Stock.StockStreamOpen;
 import souk.v1.Stock.StockStreamOpened;
 
-/** Sends the updates of one source exactly once, across lost connections. For one thread at a time. */
+/**
+ * Sends the updates of one source exactly once, across lost connections. Threads may share it: their
+ * sends run one after another.
+ */
 public final class Sender<U extends Message> implements AutoCloseable {
   /** {@code end} is the sequence of its last update. */
   private record Batch(Message request, long end) {}
@@ -19,17 +24,20 @@ public final class Sender<U extends Message> implements AutoCloseable {
   private final Core core;
   private final Method<Message, Message> method;
   private final StockStreamOpen.Builder opening;
-  private Stream<Message, Message> stream;
+  private final Lock sending = new ReentrantLock(true);
+  private volatile Stream<Message, Message> stream;
+  private volatile long position;
   private int credit;
-  private SoukException ended;
+  private volatile SoukException ended;
 
   Sender(Core core, Method<?, ?> method, StockStreamOpen open) {
     this.core = core;
     this.method = new Method<>(method.path(), method.request(), method.response(), "", "", "");
     opening = open.toBuilder();
+    position = open.getAckedSequence();
     for (Retry retry = core.outage(); stream == null; ) {
       try {
-        opening.setAckedSequence(connect());
+        position = connect();
       } catch (SoukException error) {
         disconnect();
         if (!retry.pause(error)) {
@@ -41,7 +49,7 @@ public final class Sender<U extends Message> implements AutoCloseable {
 
   /** How many updates of this source Souk has. The next one sent is number position + 1. */
   public long position() {
-    return opening.getAckedSequence();
+    return position;
   }
 
   /**
@@ -49,6 +57,20 @@ public final class Sender<U extends Message> implements AutoCloseable {
    * usable. After any other error, open a new one and continue from its position.
    */
   public SendResult send(List<U> updates) {
+    try {
+      sending.lockInterruptibly();
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new SoukException(Status.Code.CANCELLED, "the thread was interrupted");
+    }
+    try {
+      return deliver(updates);
+    } finally {
+      sending.unlock();
+    }
+  }
+
+  private SendResult deliver(List<U> updates) {
     if (ended != null) {
       throw ended;
     }
@@ -59,7 +81,7 @@ public final class Sender<U extends Message> implements AutoCloseable {
         break;
       } catch (SoukException error) {
         disconnect();
-        if (!delivery.retry.pause(error)) {
+        if (ended != null || !delivery.retry.pause(error)) {
           error.failures = List.copyOf(delivery.failures);
           error.outcomeUnknown = true;
           ended = error;
@@ -135,7 +157,7 @@ public final class Sender<U extends Message> implements AutoCloseable {
 
     private void count(StockStreamAck ack) {
       retry.reset();
-      opening.setAckedSequence(Math.max(position(), ack.getThroughSequence()));
+      position = Math.max(position(), ack.getThroughSequence());
       applied += ack.getApplied();
       duplicates += ack.getDuplicates();
       superseded += ack.getSuperseded();
@@ -152,7 +174,7 @@ public final class Sender<U extends Message> implements AutoCloseable {
       }
       if (stored > position()) {
         unverified += stored - position();
-        opening.setAckedSequence(stored);
+        position = stored;
       }
     }
   }
@@ -171,8 +193,11 @@ public final class Sender<U extends Message> implements AutoCloseable {
   }
 
   private long open(boolean manualCheckpoints) {
-    opening.setManualCheckpoints(manualCheckpoints);
+    opening.setManualCheckpoints(manualCheckpoints).setAckedSequence(position);
     stream = core.stream(method, core.stallTimeout);
+    if (ended != null) { // closed by another thread, which may not have seen this stream
+      throw ended;
+    }
     stream.send(Method.with(method.request(), "open", opening.build()));
     StockStreamOpened opened = (StockStreamOpened) Method.get(stream.expect(), "opened");
     opening.setClusterId(opened.getClusterId());
@@ -187,11 +212,15 @@ public final class Sender<U extends Message> implements AutoCloseable {
     }
   }
 
+  /** Ends the stream. A send in another thread fails with CANCELLED. */
   @Override
   public void close() {
     if (ended == null) {
       ended = new SoukException(Status.Code.CANCELLED, "the sender is closed");
     }
-    disconnect();
+    Stream<Message, Message> open = stream;
+    if (open != null) {
+      open.close();
+    }
   }
 }

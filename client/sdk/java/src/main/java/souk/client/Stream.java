@@ -30,7 +30,7 @@ public final class Stream<I, O> implements Iterable<O>, AutoCloseable {
 
   Stream(Nodes nodes, MethodDescriptor<I, O> method, CallOptions options, Duration stall) {
     this.nodes = nodes;
-    stallMs = stall == null ? Long.MAX_VALUE : stall.toMillis();
+    stallMs = stall == null ? Long.MAX_VALUE : Retry.millis(stall);
     node = nodes.pick();
     call = node.channel.newCall(method, options);
     call.start(new ClientCall.Listener<>() {
