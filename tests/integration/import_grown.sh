@@ -24,6 +24,10 @@ shapes=(
     'guest|kind,sku,customer,visitor,time|view,A,0,g@,2025-02-0@'
     'capital|Name,Email,Financial Status,Created at,Lineitem quantity,Lineitem sku|#@,K8,paid,2025-02-0@,1,A'
     'refunded|Name,Email,Financial Status,Created at,Lineitem quantity,Lineitem sku|#@,k7,refunded,2025-02-0@,1,A'
+    'paid|Name,Email,Financial Status,Created at,Lineitem quantity,Lineitem sku|#@,K9,paid,2025-02-0@,1,A'
+    'voided|Name,Email,Financial Status,Created at,Lineitem quantity,Lineitem sku|#@,K9,voided,2025-02-0@,1,A'
+    'cancelled|Order ID,Order Date,customer,sku,kind,status|o@,2023-06-0@,k10,A,purchase,cancelled'
+    'unplaced|when,customer,sku,kind,status|2023-06-0@,k11,A,purchase,cancelled'
 )
 
 imports() # NAME DAYS APPLIED [OPTION...]; the newest day comes first
@@ -54,7 +58,7 @@ grow() # DAYS RETURNS
 
 PATH=$old:$new_path
 start_node 0
-for name in lookalike ordered undated null guest capital numbered thousands refunded; do
+for name in lookalike ordered undated null guest capital numbered thousands refunded paid cancelled unplaced; do
     imports "$name" 2 4
 done
 imports shared 2 2
@@ -66,7 +70,14 @@ start_node 0
 imports lookalike 2 0
 imports null 2 0
 grow 3 6
+imports voided 3 0
 expect_exit 0 souk cluster finalize
+for name in voided cancelled; do
+    imports "$name" 3 4
+    imports "$name" 4 0
+done
+imports unplaced 3 0
+[ "$(souk customer export K9 -o json | grep -o '"cancel"' | wc -l)" = 4 ] || fail "the buyer of 0.2 lacks the cancellations"
 grow 4 2
 grep -q '"quantity": *6' <(souk customer export k1 -o json) || fail "new rows lack their quantity"
 

@@ -33,6 +33,12 @@ static enum import_former_use former_use(const struct row *row,
         former->kind != SOUK_EVENT_SEARCH && former->kind != SOUK_EVENT_STORE_VISIT) {
         return IMPORT_FORMER_NONE;
     }
+    /* Only their places in the file tell such events apart, and those shift as it grows. */
+    if (row_is_cancelled(row) && former->event_id == NULL && former->session_id == NULL &&
+        (former->occurred_time_ms != event->occurred_time_ms ||
+         (former->occurred_time_ms == 0 && event->session_id != NULL))) {
+        return IMPORT_FORMER_NONE;
+    }
     if (!import_same_actor(event, former) ||
         !former_same(event->event_id, former->event_id)) {
         return IMPORT_FORMER_ASKED;
@@ -58,10 +64,10 @@ void import_former_read(struct file_reader *reader, struct import_rules *rules,
         out->use = IMPORT_FORMER_SAME;
     } else {
         file_reader_former(reader, &out->notation, &out->row);
-        out->use =
-            out->row.skip == NULL && import_record_convert(rules, &out->row, &out->record)
-                ? former_use(row, event, &out->record.record.event)
-                : IMPORT_FORMER_NONE;
+        out->use = (out->row.skip == NULL || row_is_cancelled(&out->row)) &&
+                           import_record_convert(rules, &out->row, &out->record)
+                       ? former_use(row, event, &out->record.record.event)
+                       : IMPORT_FORMER_NONE;
     }
 }
 
@@ -76,6 +82,21 @@ static uint64_t stored_key(const struct souk_event *actor, const char *event_id)
     return hash64(slice_from_string(event_id), hash) | 1;
 }
 
+/* With the SKU, because the lines of an order may share an id. */
+static uint64_t stored_purchase_key(const struct souk_event *actor,
+                                    const struct souk_event *event)
+{
+    return hash64(slice_from_string(event->sku_id != NULL ? event->sku_id : ""),
+                  stored_key(actor, event->event_id)) |
+           1;
+}
+
+struct stored_purchase {
+    uint64_t key;
+    int64_t time_ms;
+    int64_t quantity;
+};
+
 struct stored_fetch {
     struct import_stored *stored;
     const struct souk_event *actor;
@@ -85,9 +106,18 @@ static bool stored_part(void *context, const struct souk_customer_export_part *p
 {
     const struct stored_fetch *fetch = context;
     for (size_t i = 0; i < part->events_here; i++) {
-        if (part->events[i].import_line != 0) {
-            hash_table_add(&fetch->stored->keys, sizeof(uint64_t),
-                           stored_key(fetch->actor, part->events[i].event.event_id));
+        const struct souk_event *event = &part->events[i].event;
+        if (part->events[i].import_line == 0) {
+            continue;
+        }
+        uint64_t key = stored_key(fetch->actor, event->event_id);
+        hash_table_add(&fetch->stored->keys, sizeof key, key);
+        if (fetch->stored->cancelling && event->kind == SOUK_EVENT_PURCHASE) {
+            key = stored_purchase_key(fetch->actor, event);
+            struct stored_purchase *purchase =
+                hash_table_add(&fetch->stored->purchases, sizeof *purchase, key);
+            *purchase =
+                (struct stored_purchase){key, event->occurred_time_ms, event->quantity};
         }
     }
     return true;
@@ -164,4 +194,16 @@ bool import_stored_has(const struct import_stored *stored,
 {
     return hash_table_find(&stored->keys, sizeof(uint64_t),
                            stored_key(former, former->event_id)) != NULL;
+}
+
+bool import_stored_cancel(const struct import_stored *stored, struct souk_event *event)
+{
+    const struct stored_purchase *purchase = hash_table_find(
+        &stored->purchases, sizeof *purchase, stored_purchase_key(event, event));
+    if (purchase != NULL) {
+        event->kind = SOUK_EVENT_CANCEL;
+        event->occurred_time_ms = purchase->time_ms;
+        event->quantity = purchase->quantity;
+    }
+    return purchase != NULL;
 }

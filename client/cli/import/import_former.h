@@ -31,9 +31,11 @@ struct import_former {
 /* The actors that were asked for, and their events. Zeroed at first. */
 struct import_stored {
     struct hash_table keys;
-    uint64_t strays;       /* events of actors that are now read as nobody */
-    struct hash_table ids; /* of all events, whoever their actor is */
-    bool listed;           /* `ids` is complete */
+    uint64_t strays;             /* events of actors that are now read as nobody */
+    struct hash_table ids;       /* of all events, whoever their actor is */
+    bool listed;                 /* `ids` is complete */
+    bool cancelling;             /* `purchases` is wanted */
+    struct hash_table purchases; /* the time and quantity of those among `keys` */
 };
 
 /* For the reader's row at hand, which was converted to `event`. */
@@ -52,6 +54,9 @@ bool import_stored_fetch(struct import_stored *stored, struct souk_client *clien
 /* `former` has its id. */
 bool import_stored_has(const struct import_stored *stored,
                        const struct souk_event *former);
+/* Turns a purchase into the cancellation of what the store has under its id. It gets that time,
+ * because it undoes the latest earlier purchase of its SKU. False: the store has none. */
+bool import_stored_cancel(const struct import_stored *stored, struct souk_event *event);
 bool import_same_actor(const struct souk_event *a, const struct souk_event *b);
 
 #endif

@@ -198,6 +198,29 @@ void import_identity_count(struct import_identity *identity,
     }
 }
 
+static struct repeat *identity_entry(const struct import_identity *identity,
+                                     const struct souk_import_row *record)
+{
+    uint64_t key = identity_key(record);
+    return key != 0 ? repeats_find(&identity->repeats, key) : NULL;
+}
+
+void import_identity_stand(struct import_identity *identity,
+                           const struct souk_import_row *record)
+{
+    struct repeat *entry = identity_entry(identity, record);
+    if (entry != NULL) {
+        entry->standing = true;
+    }
+}
+
+bool import_identity_stands(const struct import_identity *identity,
+                            const struct souk_import_row *record)
+{
+    const struct repeat *entry = identity_entry(identity, record);
+    return entry != NULL && entry->standing && !entry->differs;
+}
+
 static void identity_derive(const struct import_identity *identity, uint64_t content,
                             unsigned before, char out[REQUEST_ID_BYTES_MAX + 1])
 {
@@ -292,8 +315,7 @@ enum import_lane import_identity_lane(const struct row *row)
 enum import_lane import_identity_settle(struct import_identity *identity, struct row *row,
                                         struct souk_import_row *record)
 {
-    uint64_t key = identity_key(record);
-    struct repeat *entry = key != 0 ? repeats_find(&identity->repeats, key) : NULL;
+    struct repeat *entry = identity_entry(identity, record);
     entry = entry != NULL && entry->count > 1 ? entry : NULL;
     if (entry != NULL) {
         entry->seen++;

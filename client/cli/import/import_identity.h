@@ -32,6 +32,7 @@ enum import_lane {
     IMPORT_LANE_ORDERS,  /* cancellations, and events with a hold_id */
     IMPORT_LANE_REVISED, /* events that release 0.2 left out or may have merged */
     IMPORT_LANE_REFUNDS, /* they share their line with a purchase */
+    IMPORT_LANE_CANCELS, /* of purchases that the store has */
     IMPORT_LANES,
 };
 
@@ -48,6 +49,12 @@ bool import_identity_note(struct import_identity *identity,
 bool import_identity_counts(const struct import_identity *identity);
 void import_identity_count(struct import_identity *identity,
                            const struct souk_import_row *record);
+/* While counting, for an event that is not cancelled. */
+void import_identity_stand(struct import_identity *identity,
+                           const struct souk_import_row *record);
+/* Before settling: whether such an event is the same as this one, as after a failed payment. */
+bool import_identity_stands(const struct import_identity *identity,
+                            const struct souk_import_row *record);
 /* Completes the record, or marks the row as bad or skipped. */
 enum import_lane import_identity_settle(struct import_identity *identity, struct row *row,
                                         struct souk_import_row *record);

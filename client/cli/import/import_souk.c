@@ -44,8 +44,10 @@ struct import {
     struct import_identity identity;
     struct import_former former; /* of the row at hand */
     struct import_stored stored;
-    uint64_t asks;    /* rows that are IMPORT_FORMER_ASKED */
-    uint64_t matched; /* order lines that were found by their name */
+    uint64_t asks;      /* rows that are IMPORT_FORMER_ASKED */
+    uint64_t matched;   /* order lines that were found by their name */
+    uint64_t cancelled; /* purchases that the file calls so */
+    uint64_t undone;    /* a hash of the lines of those that the store has */
     bool dry_run;
     struct preview preview;
     enum import_phase phase;
@@ -114,23 +116,29 @@ static enum import_lane import_settle(struct import *import, struct row *row,
     return import_lane_of(import, row, lane);
 }
 
-static bool import_count_row(struct import *import, const struct souk_import_row *record)
+/* Fetches the events of the actor, unless the store cannot have this one. */
+static bool import_ask(struct import *import, const struct souk_event *event, bool stray)
+{
+    struct cli *cli = import->job->cli;
+    char id[REQUEST_ID_BYTES_MAX + 1];
+    import_identity_first_id(&import->identity, event, id);
+    return (event->event_id == NULL && !import_stored_may_have(&import->stored, id)) ||
+           import_stored_fetch(&import->stored, cli->client, event, stray, &cli->error);
+}
+
+static bool import_count_row(struct import *import, const struct row *row,
+                             const struct souk_import_row *record)
 {
     const struct souk_import_row *readings[2];
     const struct souk_event *former = &import->former.record.record.event;
-    struct cli *cli = import->job->cli;
-    char id[REQUEST_ID_BYTES_MAX + 1];
     for (size_t i = import_readings(import, record, readings); i-- > 0;) {
         import_identity_count(&import->identity, readings[i]);
+        if (row->skip == NULL) {
+            import_identity_stand(&import->identity, readings[i]);
+        }
     }
-    if (import->former.use != IMPORT_FORMER_ASKED || import->dry_run) {
-        return true;
-    }
-    import_identity_first_id(&import->identity, former, id);
-    return (former->event_id == NULL && !import_stored_may_have(&import->stored, id)) ||
-           import_stored_fetch(&import->stored, cli->client, former,
-                               !import_same_actor(&record->record.event, former),
-                               &cli->error);
+    return import->former.use != IMPORT_FORMER_ASKED || import->dry_run ||
+           import_ask(import, former, !import_same_actor(&record->record.event, former));
 }
 
 static bool import_survey_row(struct import *import, const struct row *row,
@@ -145,7 +153,9 @@ static bool import_survey_row(struct import *import, const struct row *row,
     if (record == NULL) {
         return true;
     }
-    import->lanes |= 1U << import_lane_of(import, row, import_identity_lane(row));
+    if (row->skip == NULL) {
+        import->lanes |= 1U << import_lane_of(import, row, import_identity_lane(row));
+    }
     import->matched += row->item_name != NULL;
     import->asks += import->former.use == IMPORT_FORMER_ASKED;
     import->vendor = import->vendor || row->mapping->vendor != NULL;
@@ -238,9 +248,94 @@ static bool import_send_personas(struct import *import, struct row *row,
     return import_job_drop(job);
 }
 
+/* A cancelled purchase and its refund are counted like any others, so that all rows keep the ids
+ * that they had before the cancellation. Settles `record` when sending. */
+static bool import_cancelled_part(struct import *import, struct row *row,
+                                  struct souk_import_row *record, bool *out_stands)
+{
+    const struct souk_import_row *readings[2];
+    import_former_read(import->reader, &import->rules, &record->record.event,
+                       &import->former);
+    (void)import_readings(import, record, readings);
+    if (import->phase == IMPORT_SURVEY) {
+        return import_survey_row(import, row, record);
+    }
+    if (import->phase == IMPORT_COUNT) {
+        return import_count_row(import, row, record) &&
+               (row->refund || !import->stored.cancelling ||
+                import_ask(import, &readings[0]->record.event, false));
+    }
+    *out_stands = *out_stands || import_identity_stands(&import->identity, readings[0]);
+    (void)import_settle(import, row, record);
+    return true;
+}
+
+/* Makes `out` the cancellation of the row's purchase if the store has that, and else no event of
+ * that kind. It takes the id of the row's refund, so that only one of the two ever counts. */
+static bool import_cancellation(struct import *import, struct row *row,
+                                struct souk_import_row *out)
+{
+    struct souk_import_row refund;
+    bool stands = false;
+    if (!import_record_convert(&import->rules, row, out) || !import_event_ids(row, out) ||
+        out->record.event.kind != SOUK_EVENT_PURCHASE) {
+        out->record.event.kind = SOUK_EVENT_PURCHASE;
+        return true;
+    }
+    import->cancelled += import->phase == IMPORT_SURVEY;
+    if (!import_cancelled_part(import, row, out, &stands)) {
+        return false;
+    }
+    row->refund = true;
+    row_set(row, "kind", "return");
+    if (!row->refunded || !import_record_convert(&import->rules, row, &refund)) {
+        return true;
+    }
+    if (!import_cancelled_part(import, row, &refund, &stands)) {
+        return false;
+    }
+    if (import->phase == IMPORT_SEND && !stands &&
+        import_stored_cancel(&import->stored, &out->record.event)) {
+        out->record.event.event_id = refund.record.event.event_id;
+    }
+    return true;
+}
+
+/* Such a row is never rejected, and gives no warnings of its values. */
+static bool import_cancelled_row(struct import *import, struct row *row)
+{
+    struct import_job *job = import->job;
+    struct warnings *warnings = row->warnings;
+    struct souk_import_row record;
+    row->warnings = NULL;
+    bool fine = import_cancellation(import, row, &record);
+    row->warnings = warnings;
+    row->bad = row->ambiguous = false;
+    if (!fine || import->phase != IMPORT_SEND) {
+        return fine && import_job_drop(job);
+    }
+    if (import->dry_run) {
+        row_warn(
+            row,
+            "cancelled; if an earlier import brought the purchase, a real run undoes it");
+    }
+    if (record.record.event.kind != SOUK_EVENT_CANCEL) {
+        return import_send_row(import, row, NULL);
+    }
+    record.kind = SOUK_IMPORT_FULL_EVENT;
+    import->lanes |= 1U << IMPORT_LANE_CANCELS;
+    import->undone += import->reporting ? hash_mix(record.line) : 0;
+    return import->lane == IMPORT_LANE_CANCELS
+               ? import_job_add_row(job, &record, row->source)
+               : import_job_drop(job);
+}
+
 static bool import_row(void *context, struct row *row)
 {
     struct import *import = context;
+    if (!row->bad && row_is_cancelled(row)) {
+        return import_cancelled_row(import, row);
+    }
     struct souk_import_row converted, *record = NULL;
     const struct souk_persona_record *personas = NULL;
     size_t count = 0;
@@ -268,7 +363,7 @@ static bool import_row(void *context, struct row *row)
         return import_send_row(import, row, record);
     }
     if (import->phase == IMPORT_COUNT && record != NULL &&
-        !import_count_row(import, record)) {
+        !import_count_row(import, row, record)) {
         return false;
     }
     return (import->phase != IMPORT_SURVEY || import_survey_row(import, row, record)) &&
@@ -334,6 +429,7 @@ static enum command_exit import_survey(struct import *import)
                      stat(job->path, &file) == 0 ? (uint64_t)file.st_size : 0);
         import->asks = import->matched = import->personas = import->rows = import->lanes =
             0;
+        import->cancelled = 0;
         import->refusal[0] = '\0';
         result = import_pass(import, IMPORT_SURVEY);
     } while (result == COMMAND_OK && file_reader_learnt(import->reader) &&
@@ -367,6 +463,7 @@ static uint64_t import_variant(const struct import *import)
         /* What these rows become depends on the store. Their ids keep them from counting twice. */
         hash += hash_mix(import->stored.strays) + import->matched;
     }
+    hash += import->lane == IMPORT_LANE_CANCELS ? import->undone : 0;
     return import->rules.currency_wanted
                ? hash64(slice_from_string(import->rules.currency), hash)
                : hash;
@@ -514,6 +611,20 @@ static enum command_exit import_find_skus(struct import *import)
     return COMMAND_OK;
 }
 
+static bool import_find_events(struct import *import)
+{
+    struct cli *cli = import->job->cli;
+    uint32_t level = 0;
+    if (import->cancelled > 0 &&
+        !import_feature_level(cli->client, import->job->outage_ms, &level, &cli->error)) {
+        return false;
+    }
+    import->stored.cancelling = level >= FEATURE_LEVEL_3;
+    uint64_t rows = import->asks + (import->stored.cancelling ? import->cancelled : 0);
+    return rows == 0 ||
+           import_stored_list(&import->stored, cli->client, rows, &cli->error);
+}
+
 /* Surveys the file, and again if the store knows something that changes what its rows mean. */
 static enum command_exit import_understand(struct import *import)
 {
@@ -539,13 +650,11 @@ static enum command_exit import_understand(struct import *import)
         return cli_problem(import->job->cli, "%s: %s", import->job->path,
                            import->refusal);
     }
-    if (result == COMMAND_OK && import->asks > 0 && !import->dry_run &&
-        !import_stored_list(&import->stored, import->job->cli->client, import->asks,
-                            &import->job->cli->error)) {
+    if (result == COMMAND_OK && !import->dry_run && !import_find_events(import)) {
         return cli_failed(import->job->cli);
     }
-    if (result == COMMAND_OK &&
-        (import->asks > 0 || import_identity_counts(&import->identity))) {
+    if (result == COMMAND_OK && (import->asks > 0 || import->stored.cancelling ||
+                                 import_identity_counts(&import->identity))) {
         result = import_pass(import, IMPORT_COUNT);
     }
     return result;
@@ -628,6 +737,7 @@ enum command_exit import_souk(struct import_job *job, const char *kind)
     repeats_close(&import.identity.repeats);
     hash_table_close(&import.stored.keys);
     hash_table_close(&import.stored.ids);
+    hash_table_close(&import.stored.purchases);
     json_decref(import.rules.locations);
     json_decref(import.rules.units);
     json_decref(import.rules.items);

@@ -21,7 +21,8 @@ enum {
 struct repeat {
     uint64_t key;
     uint64_t value;
-    uint32_t count : 31;
+    uint32_t count : 30;
+    uint32_t standing : 1;
     uint32_t differs : 1;
     uint32_t seen : 30; /* in this pass */
     uint32_t lane : 2;  /* in this pass */

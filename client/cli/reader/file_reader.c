@@ -201,16 +201,17 @@ static uint64_t reader_return_key(struct row *row)
            1;
 }
 
-/* A refund that the file lists as a row of its own needs no second one. */
+/* A refund or cancellation that the file lists as a row of its own needs no second one. */
 static void reader_match_returns(struct file_reader *reader, struct row *row)
 {
     const char *kind =
         reader->mapping.inference_count > 0 ? row_value(row, "kind") : NULL;
-    if (row->refunded) {
+    if (row->refunded || row_is_cancelled(row)) {
         reader->refunds = true;
         row->refunded = hash_table_find(&reader->returns, sizeof(uint64_t),
                                         reader_return_key(row)) == NULL;
-    } else if (kind != NULL && row->skip == NULL && schema_listed(SCHEMA_RETURN, kind)) {
+    } else if (kind != NULL && row->skip == NULL &&
+               schema_listed(SCHEMA_RETURN "|cancel", kind)) {
         if (reader->returns.count < READER_RETURNS_MAX) {
             hash_table_add(&reader->returns, sizeof(uint64_t), reader_return_key(row));
         } else {

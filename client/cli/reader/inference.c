@@ -100,7 +100,7 @@ static const struct inference inferences[] = {
        INFERENCE_REFUND, NULL},
       {"cancelled|canceled|voided|void|failed|declined|expired|wc-cancelled|wc-failed|storniert|annul\u00e9|cancelado|"
        "cancel|rejected|fraud|trash|abandoned|checkout-draft|wc-checkout-draft",
-       INFERENCE_SKIP, "cancelled orders"},
+       INFERENCE_SKIP, ROW_SKIP_CANCELLED},
       {"partially_refunded", INFERENCE_WARN,
        "partly refunded; the file does not say which lines, so all count as purchases"}}, NULL},
     {"events", NULL, "refunded|is_refunded|is_returned", {{YES, INFERENCE_REFUND, NULL}}, NULL},
@@ -108,10 +108,10 @@ static const struct inference inferences[] = {
      {{DATED, INFERENCE_REFUND, NULL}, {NO, INFERENCE_PASS, NULL},
       {inference_any, INFERENCE_WARN, "the date of the refund is not understood, so the purchase stands"}}, NULL},
     {"events", NULL, "cancelled_at|canceled_at",
-     {{DATED, INFERENCE_SKIP, "cancelled orders"}, {NO, INFERENCE_PASS, NULL},
+     {{DATED, INFERENCE_SKIP, ROW_SKIP_CANCELLED}, {NO, INFERENCE_PASS, NULL},
       {inference_any, INFERENCE_WARN, "the date of the cancellation is not understood, so the purchase stands"}}, NULL},
     {"events", NULL, "returned", {{"yes|true|y", INFERENCE_REFUND, NULL}}, NULL}, /* 1 may be a quantity */
-    {"events", NULL, "cancelled|canceled|is_cancelled|is_canceled", {{YES, INFERENCE_SKIP, "cancelled orders"}}, NULL},
+    {"events", NULL, "cancelled|canceled|is_cancelled|is_canceled", {{YES, INFERENCE_SKIP, ROW_SKIP_CANCELLED}}, NULL},
 };
 /* clang-format on */
 

@@ -18,6 +18,11 @@ static const char *row_cell(const struct row *row, const char *field)
     return index >= 0 ? row->values[index] : NULL;
 }
 
+bool row_is_cancelled(const struct row *row)
+{
+    return row->skip != NULL && strcmp(row->skip, ROW_SKIP_CANCELLED) == 0;
+}
+
 bool row_has_column(const struct row *row, const char *field)
 {
     return row_cell(row, field) != NULL;

@@ -21,6 +21,7 @@ enum {
 };
 
 #define ROW_SPREADSHEET_ERRORS "N/A|REF|VALUE|NAME|DIV/0|NUM|NULL" /* after a '#' */
+#define ROW_SKIP_CANCELLED     "cancelled orders"
 
 struct row_pair {
     const char *name;
@@ -45,11 +46,12 @@ struct row {
     size_t option_count;
     const char *item_name; /* of an order line without a SKU; else NULL */
 
-    bool tolerated;      /* a value is not in the strict form that release 0.1 required */
-    bool wide;           /* an id needs feature level 2 */
-    bool ambiguous;      /* bad until an option settles the notation */
-    bool nulled;         /* a cell such as NULL was read as blank */
-    bool refunded;       /* a purchase; its return follows as a row of its own */
+    bool tolerated; /* a value is not in the strict form that release 0.1 required */
+    bool wide;      /* an id needs feature level 2 */
+    bool ambiguous; /* bad until an option settles the notation */
+    bool nulled;    /* a cell such as NULL was read as blank */
+    bool
+        refunded; /* a purchase; its return follows as a row of its own, unless it is cancelled */
     bool refund;         /* that row */
     bool inferred_state; /* `state` is from a column such as Status */
     /* Event ids are derived from a row's values, and release 0.2 read fewer of them. */
@@ -62,6 +64,8 @@ struct row {
     struct warnings *warnings; /* may be NULL */
 };
 
+/* A purchase that is skipped as cancelled. In a history, `refunded` says that no row undoes it. */
+bool row_is_cancelled(const struct row *row);
 bool row_has_column(const struct row *row, const char *field);
 /* The field without the spaces around it; NULL if it is blank or has no column. */
 const char *row_value(struct row *row, const char *field);

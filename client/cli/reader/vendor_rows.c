@@ -362,15 +362,16 @@ void vendor_shopify_order_line(struct vendor_parents *parents, struct row *row)
     (void)vendor_inherit(parents, row, order);
     vendor_shopify_address(row);
     sku_id = row_value(row, "sku_id");
-    if (vendor_cell(row, "Cancelled at")[0] != '\0' ||
-        schema_listed("voided|expired", vendor_cell(row, "Financial Status"))) {
-        row->skip = "cancelled orders";
-    } else if (sku_id == NULL && strcmp(vendor_cell(row, "Lineitem name"), "Tip") == 0) {
+    if (sku_id == NULL && strcmp(vendor_cell(row, "Lineitem name"), "Tip") == 0) {
         row->skip = "order lines without a SKU";
     } else if (sku_id == NULL) {
         row->item_name = vendor_cell(row, "Lineitem name");
     } else {
         row_set(row, "sku_id", sku_id + (sku_id[0] == '\''));
+    }
+    if (vendor_cell(row, "Cancelled at")[0] != '\0' ||
+        schema_listed("voided|expired", vendor_cell(row, "Financial Status"))) {
+        row->skip = ROW_SKIP_CANCELLED;
     }
     if (row_value(row, "customer_id") == NULL && row_value(row, "visitor_id") == NULL) {
         row_set(row, "visitor_id",

@@ -88,6 +88,40 @@ def test_a_refund_undoes_its_purchase_once(world):
     same(events(world, own, "kind", "sku_id"), [("purchase", "PEG"), ("return", "PEG"), ("view", "MAT")])
 
 
+def test_a_cancellation_undoes_an_imported_purchase_once(world):
+    who = world.name("who")
+    kept = ORDERS + f"#1,{who},paid,EUR,2025-04-01,5,Peg,3.00,PEG\n#4,{who},paid,EUR,2025-06-01,1,Peg,7.00,PEG\n"
+    order = f"#2,{who},paid,EUR,2025-05-01,2,Peg,1.00,'PEG\n" + f"#2,{who},,,2025-05-01,1,Mat,9.00,MAT\n" * 2
+    newer = kept + order.replace("paid", "voided") + f"#3,{who},voided,EUR,2025-05-02,1,Peg,1.00,PEG\n"
+    souk(world.shared, "customer", "put", who)
+    bring(world, "events", newer)
+    same(events(world, who, "kind"), [("purchase",)] * 2)
+    for text in (kept + order, newer, newer, newer + "\n", kept + order, kept + order.replace("paid", "refunded")):
+        bring(world, "events", text)
+    found = events(world, who, "kind", "sku_id", "quantity", "time")
+    same([event for event in found if event[0] != "purchase"],
+         [("cancel", sku, count, "2025-05-01T00:00:00Z") for sku, count in (("MAT", 1), ("MAT", 1), ("PEG", 2))])
+    same(len(found), 8)
+    for when in ("customer.spend.EUR >= 22", "customer.spend.EUR > 22"):
+        members = json.dumps(souk(world.shared, "segment", "members", "--when", when)[0])
+        same(who in members, ">=" in when)
+
+
+def test_a_cancellation_undoes_what_is_stored_and_nothing_else(world):
+    def after(*files):
+        who = world.name("who")
+        for rows in files:
+            bring(world, "events", "customer,sku,event_id,kind,qty,time,status\n" + "".join(f"{who},PEG,{row}\n" for row in rows))
+        return [(kind, count, time[:10]) for kind, count, time in events(world, who, "kind", "quantity", "time") if kind != "purchase"]
+
+    paid, cancelled = "a,buy,2,2025-05-03,paid", "a,buy,2,2025-05-03,cancelled"
+    same(after([paid], ["a,buy,9,2025-05-01,cancelled"]), [("cancel", 2, "2025-05-03")])
+    same(after([paid], ["a,buy,2,2025-05-03,refunded"], [cancelled]), [("return", 2, "2025-05-03")])
+    same(after([paid], [cancelled, "b,cancel,2,2025-05-04,"]), [("cancel", 2, "2025-05-04")])
+    same(after(*[["a,buy,2,2025-05-03,failed", paid]] * 2), [])
+    same(after([paid], ["a,buy,many,2025-05-03,cancelled", "b,buy,1,2025-05-04,paid"]), [])
+
+
 def test_an_order_line_without_a_sku_is_found_by_name_or_rejected(world):
     who, title = world.name("who"), world.name("Smock")
     _, said, file = bring(world, "events", ORDERS + f"#1,{who},paid,EUR,2025-05-01,1,{title} - L / Navy,30,\n"
