@@ -161,6 +161,28 @@ await "the weight that came during the outage" 60 has TEA 1750
 unweighed || fail "an outage made a dead letter"
 node_stop 9
 
+# --- Triggers and carts, resumed after a stop without a repeat.
+souk apply -f - > /dev/null << EOF
+apiVersion: souk.dev/v1
+kind: Merchandising
+spec: {triggers: {abandonedCartDuration: 100ms, scanDuration: 100ms}}
+EOF
+souk sku put MUG --state active > /dev/null
+kafka create triggers:1 carts:1
+document <<< 'outputs: [{topic: triggers, kind: triggers}, {topic: carts, kind: holds, owner: ann}]'
+souk hold create MUG --owner ben > /dev/null
+cart=$(souk hold create MUG --owner ann -o json | jq -r .hold_id)
+expected=""
+for customer in ann ben; do
+  souk customer consent $customer marketing granted > /dev/null
+  souk events record cart_add MUG --customer $customer > /dev/null
+  connector_start "$(address 1)"
+  expected+="${expected:+,}[\"$customer\",\"ABANDONED_CART\"]"
+  await "the trigger of $customer" 60 published triggers .kind "[$expected]"
+  await "one owner's cart" 30 published carts .state "[[\"$cart\",\"held\"]]"
+  node_stop 9
+done
+
 # --- A warehouse that is bound to a location.
 souk key create --role warehouse --name shop --location berlin -o json 2> /dev/null | jq -r .secret > "$folder/key"
 printf 'B\t{"sku": "B", "location_id": "%s", "delta": 1}\n' berlin hamburg berlin | kafka produce moves
