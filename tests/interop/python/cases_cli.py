@@ -263,7 +263,7 @@ def test_a_file_that_is_wrong_as_a_whole_says_how(world):
     for text, kind, said in (
             ("sku_id,name,sku_id\nA,B,C\n", "catalog", "names the column 'sku_id' twice"),
             ("sku_id,name,hue,hue\nA,B,C,D\n", "catalog", "names the column 'hue' twice"),
-            (b"PK\x03\x04\x14\x00", "catalog", "Excel .xlsx")):
+            (b"PK\x03\x04\x14\x00", "catalog", "the workbook is damaged")):
         assert said in import_file(world, text, kind, code=1)[1], said
     _, said = souk(world.shared, "import", "catalog", str(world.work), code=1)
     assert "folder" in said, said
