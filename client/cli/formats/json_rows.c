@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/formats/json_flat.h"
 #include "client/cli/formats/line_reader.h"
 #include "shard/base/arena.h"
 #include "shard/base/memory.h"
@@ -117,9 +118,19 @@ static bool json_rows_tell(struct json_rows *rows, uint64_t line, json_t *object
 bool json_rows_parse(struct json_rows *rows, uint64_t line, struct slice text)
 {
     char reason[JSON_ERROR_TEXT_LENGTH + 16] = "not a JSON object";
+    struct json_flat flat;
     json_error_t error;
     json_t *object;
     bool go_on;
+    if (json_flat_split(text, &flat)) {
+        return rows->callbacks.row(rows->callbacks.context,
+                                   &(struct csv_row){.line = line,
+                                                     .names = flat.names,
+                                                     .fields = flat.values,
+                                                     .numeric = flat.numeric,
+                                                     .count = flat.count,
+                                                     .text = (const char *)text.data});
+    }
     if (text.size > CSV_ROW_BYTES_MAX) {
         return rows->callbacks.bad(rows->callbacks.context, line, json_rows_long,
                                    slice_of(NULL, 0));
