@@ -159,6 +159,24 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has not purged erased customers for over an hour."
           runbook: docs/monitoring.md#soukpurgeoverdue
+      - alert: SoukBackupOld
+        expr: >-
+          time() - max by (job, namespace) (souk_backup_last_verified_timestamp_seconds > 0)
+          > max by (job, namespace) (souk_backup_max_age_seconds > 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last verified backup is {{ $value | humanizeDuration }} old."
+          runbook: docs/monitoring.md#soukbackupold
+      - alert: SoukBackupMissing
+        expr: >-
+          max by (job, namespace) (souk_backup_last_verified_timestamp_seconds) == 0
+          and max by (job, namespace) (souk_backup_max_age_seconds) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster has never had a verified backup."
+          runbook: docs/monitoring.md#soukbackupmissing
       - alert: SoukOverloaded
         expr: rate(souk_rpc_shed_total[5m]) > 0.01 * rate(souk_rpc_started_total[5m])
         for: 10m

@@ -249,6 +249,38 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukPurgeOverdue",alertstate="firing"})
         eval_time: 12m
         exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
+  - name: SoukBackupOld
+    interval: 1m
+    input_series:
+      - {series: 'souk_backup_last_verified_timestamp_seconds{job="old"}', values: 60x70}
+      - {series: 'souk_backup_max_age_seconds{job="old"}', values: 600x70}
+      - {series: 'souk_backup_last_verified_timestamp_seconds{job="fresh",instance="a"}', values: 1+60x70}
+      - {series: 'souk_backup_last_verified_timestamp_seconds{job="fresh",instance="lags"}', values: 1x70}
+      - {series: 'souk_backup_max_age_seconds{job="fresh"}', values: 600x70}
+      - {series: 'souk_backup_last_verified_timestamp_seconds{job="off"}', values: 60x70}
+      - {series: 'souk_backup_max_age_seconds{job="off"}', values: 0x70}
+      - {series: 'souk_backup_last_verified_timestamp_seconds{job="never"}', values: 0x70}
+      - {series: 'souk_backup_max_age_seconds{job="never"}', values: 600x70}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukBackupOld",alertstate="firing"}', eval_time: 25m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukBackupOld",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{labels: '{job="old",severity="warning"}', value: 1}]
+  - name: SoukBackupMissing
+    interval: 1m
+    input_series:
+      - {series: 'souk_backup_last_verified_timestamp_seconds{job="never"}', values: 0x70}
+      - {series: 'souk_backup_max_age_seconds{job="never"}', values: 600x70}
+      - {series: 'souk_backup_last_verified_timestamp_seconds{job="done",instance="a"}', values: 0x30 1800x40}
+      - {series: 'souk_backup_last_verified_timestamp_seconds{job="done",instance="lags"}', values: 0x70}
+      - {series: 'souk_backup_max_age_seconds{job="done"}', values: 600x70}
+      - {series: 'souk_backup_last_verified_timestamp_seconds{job="off"}', values: 0x70}
+      - {series: 'souk_backup_max_age_seconds{job="off"}', values: 0x70}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukBackupMissing",alertstate="firing"}', eval_time: 59m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukBackupMissing",alertstate="firing"})
+        eval_time: 62m
+        exp_samples: [{labels: '{job="never",severity="warning"}', value: 1}]
   - name: SoukOverloaded
     interval: 1m
     input_series:

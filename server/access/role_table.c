@@ -16,6 +16,7 @@ enum {
 static const struct role_rule role_table[] = {
     {"BackupService/BeginBackup",            OPERATOR},
     {"BackupService/ReadBackup",             OPERATOR},
+    {"BackupService/RecordBackup",           OPERATOR},
     {"CatalogService/GetSku",                EVERYONE},
     {"CatalogService/BatchGetSkus",          EVERYONE},
     {"CatalogService/ListSkus",              EVERYONE},

@@ -20,6 +20,7 @@
 #include "server/node/memory_budget.h"
 #include "server/runtime/runtime.h"
 #include "server/runtime/system_clock.h"
+#include "shard/base/feature_level.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
@@ -164,6 +165,10 @@ static void governor_show_caps(struct governor *governor)
     metric_gauge_set(METRIC_CAP_SOURCES, sources);
     metric_gauge_set(METRIC_CAP_UNOWNED, unowned);
     metric_gauge_set(METRIC_CAP_LEVEL_1, level_1);
+    metric_gauge_set(METRIC_BACKUP_MAX_AGE,
+                     runtime_cluster_level(governor->options.runtime) >= FEATURE_LEVEL_3
+                         ? settings->backup_max_age_s
+                         : 0);
     metric_gauge_set(METRIC_SESSIONS_INDEXED, indexed);
     metric_gauge_set(METRIC_SESSIONS_WAITING, waiting);
     if (level_1 >= GOVERNOR_CAP_WARN_PERCENT && governor_may_warn(governor, 1)) {

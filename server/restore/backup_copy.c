@@ -3,8 +3,12 @@
 
 #include <string.h>
 
+#include "proto/souk/v1/backup.pb-c.h"
 #include "server/restore/fence.h"
+#include "shard/base/assert.h"
 #include "shard/base/log.h"
+#include "shard/replica/document_row.h"
+#include "shard/replica/message.h"
 
 struct copy_pass {
     struct staging *staging; /* NULL: nothing is written */
@@ -71,6 +75,31 @@ enum status backup_copy_verify(struct backup_source *source, struct problem *pro
     return copy_read(source, &(struct copy_pass){0}, problem);
 }
 
+/* The backup's own rows name the backup before it, which may have been pruned since. */
+static enum status copy_record_origin(struct staging *staging,
+                                      const struct backup_header *header)
+{
+    Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
+    Souk__V1__VerifiedBackup backup = SOUK__V1__VERIFIED_BACKUP__INIT;
+    struct document_stored stored = {.version = 1};
+    struct store_batch batch;
+    struct arena arena;
+    time.seconds = header->created_ms / 1000;
+    time.nanos = (int32_t)(header->created_ms % 1000) * 1000 * 1000;
+    backup.create_time = &time;
+    backup.restored = true;
+    arena_init(&arena, NULL, 0, 0);
+    store_batch_init(&batch);
+    bool packed =
+        message_pack(&backup.base, &arena, &stored.spec) == STATUS_OK &&
+        document_row_put(DOCUMENT_LAST_BACKUP, &stored, &arena, &batch) == STATUS_OK;
+    ASSERT(packed); /* the arena has no limit */
+    enum status status = staging_write(staging, &batch);
+    store_batch_close(&batch);
+    arena_close(&arena);
+    return status;
+}
+
 enum status backup_copy(const struct backup_source *source, struct staging *staging)
 {
     const struct backup_header *header = &source->summary.header;
@@ -87,6 +116,7 @@ enum status backup_copy(const struct backup_source *source, struct staging *stag
             source->path);
     }
     TRY(fence_sources(staging, header, NULL));
+    TRY(copy_record_origin(staging, header));
     return staging_seal(staging, header);
 }
 

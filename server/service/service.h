@@ -24,6 +24,7 @@
 struct key_cache;
 struct rpc_server;
 struct rpc_call_record;
+struct scrubber;
 
 enum {
     SERVICE_CLUSTER_ID_BYTES = 16,
@@ -48,6 +49,7 @@ struct service_options {
     const struct placement_table *placements;
     struct runtime *runtime;
     struct key_cache *keys;
+    struct scrubber *scrubber;
     uint8_t cluster_id[SERVICE_CLUSTER_ID_BYTES];
     uint64_t pseudonym_mask; /* as in folder_identity */
     struct cluster_secrets secrets;

@@ -54,6 +54,7 @@ struct service {
     struct trigger_scanners *trigger_scanners;
     struct merchandising_holder *merchandising;
     struct ranker_holder *ranker;
+    struct last_backup *last_backup;
     struct shard_call_desk desk;
     struct hedge *hedges; /* one for each loop, which owns it */
     unsigned hedge_count;

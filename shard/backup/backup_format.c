@@ -50,7 +50,7 @@ void backup_header_encode(const struct backup_header *header, struct buffer *out
     }
 }
 
-static enum status backup_header_decode(struct slice bytes, struct backup_header *header)
+enum status backup_header_decode(struct slice bytes, struct backup_header *header)
 {
     struct reader reader;
     reader_init(&reader, bytes);
@@ -86,6 +86,11 @@ static enum status backup_header_decode(struct slice bytes, struct backup_header
         }
     }
     return reader_finish(&reader);
+}
+
+uint32_t backup_header_store(const struct backup_header *header)
+{
+    return (uint32_t)hash64(slice_of(header->pseudonym_id, BACKUP_ID_BYTES), 1);
 }
 
 void backup_header_close(struct backup_header *header)
@@ -153,6 +158,7 @@ enum status backup_write_end(struct backup_writer *writer)
 
 struct backup_reader {
     FILE *file;
+    FILE *copy;
     const char *path;
     struct problem *problem;
     struct backup_summary *summary;
@@ -173,6 +179,9 @@ static enum status backup_get(struct backup_reader *reader, void *data, size_t s
 {
     if (fread(data, size, 1, reader->file) == 1) {
         reader->summary->bytes += size;
+        if (reader->copy != NULL) {
+            (void)fwrite(data, size, 1, reader->copy);
+        }
         return STATUS_OK;
     }
     return ferror(reader->file)
@@ -277,6 +286,23 @@ static enum status backup_read_frames(struct backup_reader *reader,
     }
 }
 
+enum status backup_read_stream(const struct backup_stream *stream,
+                               backup_page_visitor *visit, void *context,
+                               struct backup_summary *out_summary,
+                               struct problem *problem)
+{
+    struct backup_reader reader = {.file = stream->file,
+                                   .copy = stream->copy,
+                                   .path = stream->name,
+                                   .problem = problem,
+                                   .summary = out_summary};
+    *out_summary = (struct backup_summary){0};
+    enum status status = backup_read_frames(&reader, visit, context);
+    buffer_close(&reader.frame);
+    buffer_close(&reader.rows);
+    return status;
+}
+
 enum status backup_read(const char *path, backup_page_visitor *visit, void *context,
                         struct backup_summary *out_summary, struct problem *problem)
 {
@@ -288,19 +314,16 @@ enum status backup_read(const char *path, backup_page_visitor *visit, void *cont
         snprintf(inside, sizeof inside, "%s/" BACKUP_FILE_NAME, path);
         path = inside;
     }
-    struct backup_reader reader = {.file = piped ? stdin : fopen(path, "rbe"),
-                                   .path = piped ? "standard input" : path,
-                                   .problem = problem,
-                                   .summary = out_summary};
-    if (reader.file == NULL) {
+    const struct backup_stream stream = {.file = piped ? stdin : fopen(path, "rbe"),
+                                         .name = piped ? "standard input" : path};
+    if (stream.file == NULL) {
         return problem_set(problem, errno == ENOENT ? STATUS_NOT_FOUND : STATUS_IO, "",
                            "%.200s cannot be opened: %s", path, strerror(errno));
     }
-    enum status status = backup_read_frames(&reader, visit, context);
-    buffer_close(&reader.frame);
-    buffer_close(&reader.rows);
+    enum status status =
+        backup_read_stream(&stream, visit, context, out_summary, problem);
     if (!piped) {
-        (void)fclose(reader.file);
+        (void)fclose(stream.file);
     }
     return status;
 }

@@ -57,6 +57,9 @@ struct backup_header {
 };
 
 void backup_header_encode(const struct backup_header *header, struct buffer *out);
+/* CHECKSUM, VERSION. `header` is zeroed; close it whatever the result. */
+MUST_USE enum status backup_header_decode(struct slice bytes,
+                                          struct backup_header *header);
 void backup_header_close(struct backup_header *header);
 /* Appends the payload of a PAGE. */
 void backup_page_encode(uint64_t shard_id, struct slice rows, struct buffer *out);
@@ -93,5 +96,20 @@ typedef enum status backup_page_visitor(void *context,
 MUST_USE enum status backup_read(const char *path, backup_page_visitor *visit,
                                  void *context, struct backup_summary *out_summary,
                                  struct problem *problem);
+
+struct backup_stream {
+    FILE *file;
+    const char *name; /* for messages */
+    FILE *copy; /* may be NULL; gets every byte that is read. Check it with ferror. */
+};
+
+/* As backup_read, from an open stream. */
+MUST_USE enum status backup_read_stream(const struct backup_stream *stream,
+                                        backup_page_visitor *visit, void *context,
+                                        struct backup_summary *out_summary,
+                                        struct problem *problem);
+
+/* Tells stores apart, and stays the same across restores. */
+uint32_t backup_header_store(const struct backup_header *header);
 
 #endif

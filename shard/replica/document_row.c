@@ -15,6 +15,7 @@ static const struct document_kind {
     [DOCUMENT_MERCHANDISING] = {80, REPLICA_METHOD_MERCHANDISING, FEATURE_LEVEL_2},
     [DOCUMENT_RANKER] = {82, REPLICA_METHOD_RANKER, FEATURE_LEVEL_3},
     [DOCUMENT_API_KEYS] = {83, REPLICA_METHOD_API_KEYS, FEATURE_LEVEL_3},
+    [DOCUMENT_LAST_BACKUP] = {84, REPLICA_METHOD_LAST_BACKUP, FEATURE_LEVEL_3},
 };
 
 enum document document_of_command(uint32_t command_kind)
@@ -51,13 +52,10 @@ static void document_row_key(const struct document_row *row, struct buffer *key)
                                               .kind = kinds[row->document].kind});
 }
 
-enum status document_row_command(enum document document,
-                                 const struct document_stored *stored,
-                                 struct arena *arena, struct slice *out_command)
+static enum status document_row_encode(const struct document_stored *stored,
+                                       struct arena *arena, struct slice *out_bytes)
 {
-    PB(DirectoryCommand) command = SOUK__INTERNAL__V1__DIRECTORY_COMMAND__INIT;
     PB(MerchandisingRow) row = SOUK__INTERNAL__V1__MERCHANDISING_ROW__INIT;
-    struct slice payload;
     row.version = stored->version;
     row.spec = mapping_bytes(stored->spec);
     row.zone_file = mapping_bytes(stored->zone_file);
@@ -66,7 +64,28 @@ enum status document_row_command(enum document document,
         row.n_trigger_since_ms =
             stored->trigger_since_ms[kind] != 0 ? kind + 1 : row.n_trigger_since_ms;
     }
-    TRY(message_pack(&row.base, arena, &payload));
+    return message_pack(&row.base, arena, out_bytes);
+}
+
+enum status document_row_put(enum document document, const struct document_stored *stored,
+                             struct arena *arena, struct store_batch *batch)
+{
+    struct buffer key = {0};
+    struct slice bytes;
+    TRY(document_row_encode(stored, arena, &bytes));
+    document_row_key(&(struct document_row){.document = document}, &key);
+    store_batch_put(batch, buffer_slice(&key), bytes);
+    buffer_close(&key);
+    return STATUS_OK;
+}
+
+enum status document_row_command(enum document document,
+                                 const struct document_stored *stored,
+                                 struct arena *arena, struct slice *out_command)
+{
+    PB(DirectoryCommand) command = SOUK__INTERNAL__V1__DIRECTORY_COMMAND__INIT;
+    struct slice payload;
+    TRY(document_row_encode(stored, arena, &payload));
     if (document == DOCUMENT_RANKER) {
         command.command_case = SOUK__INTERNAL__V1__DIRECTORY_COMMAND__COMMAND_SET_RANKER;
         command.set_ranker = mapping_bytes(payload);
@@ -74,6 +93,10 @@ enum status document_row_command(enum document document,
         command.command_case =
             SOUK__INTERNAL__V1__DIRECTORY_COMMAND__COMMAND_SET_API_KEYS;
         command.set_api_keys = mapping_bytes(payload);
+    } else if (document == DOCUMENT_LAST_BACKUP) {
+        command.command_case =
+            SOUK__INTERNAL__V1__DIRECTORY_COMMAND__COMMAND_SET_LAST_BACKUP;
+        command.set_last_backup = mapping_bytes(payload);
     } else {
         command.command_case =
             SOUK__INTERNAL__V1__DIRECTORY_COMMAND__COMMAND_SET_MERCHANDISING;

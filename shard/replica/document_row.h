@@ -20,8 +20,9 @@ struct store_batch;
 
 enum document {
     DOCUMENT_MERCHANDISING,
-    DOCUMENT_RANKER,   /* level 3 */
-    DOCUMENT_API_KEYS, /* level 3 */
+    DOCUMENT_RANKER,      /* level 3 */
+    DOCUMENT_API_KEYS,    /* level 3 */
+    DOCUMENT_LAST_BACKUP, /* level 3 */
     DOCUMENTS,
 };
 
@@ -50,6 +51,10 @@ uint32_t document_feature_level(enum document document);
 MUST_USE enum status document_row_command(enum document document,
                                           const struct document_stored *stored,
                                           struct arena *arena, struct slice *out_command);
+/* Adds this version as a row, for a store that has no replica open. TOO_LARGE. */
+MUST_USE enum status document_row_put(enum document document,
+                                      const struct document_stored *stored,
+                                      struct arena *arena, struct store_batch *batch);
 /* The slices are in the arena. CHECKSUM, TOO_LARGE. */
 MUST_USE enum status document_row_decode(struct slice bytes, struct arena *arena,
                                          struct document_stored *out_stored);

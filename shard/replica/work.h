@@ -99,6 +99,7 @@ enum replica_method {
     REPLICA_METHOD_MERCHANDISING = 80,    /* the metadata group; document_row.h */
     REPLICA_METHOD_RANKER = 82,           /* likewise */
     REPLICA_METHOD_API_KEYS = 85,         /* likewise */
+    REPLICA_METHOD_LAST_BACKUP = 86,      /* likewise */
     REPLICA_METHOD_TRAINING_SUMMARY = 83, /* customer shards; training_message.h */
     REPLICA_METHOD_TRAINING_PAGE = 84,    /* likewise */
     REPLICA_METHOD_IMPRESSIONS = 81,      /* customer shards; impressions_message.h */

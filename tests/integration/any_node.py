@@ -147,6 +147,11 @@ def the_cluster_is_looked_after(node):
     key = node.CreateKey(key={"role": "analyst"}).key
     assert list(node.ListKeys().keys) == [key] and node.CreateVisitor().visitor_id
     assert 3 in node.RevokeKey(key_id=key.key_id).confirmed_node_ids
+    assert node.RecordBackup(create_time={"seconds": 2000}, name="b").last_backup.name == "b"
+    assert node.RecordBackup(create_time={"seconds": 1000}, name="a").last_backup.name == "b"
+    assert node.GetCluster().last_backup.create_time.seconds == 2000
+    assert refusal(node.RecordBackup, create_time={"seconds": 1 << 36}) == "INVALID_ARGUMENT"
+    assert refusal(node.RecordBackup, create_time={"seconds": 1}, name="a\nb") == "INVALID_ARGUMENT"
     assert node.SetLimit(name="event_retention_s", value=86400).limit.value == 86400
     assert {each.name: each.value for each in node.ListLimits().limits}["event_retention_s"] == 86400
     document = {"placements": [{"name": "home", "extends": "trending"}]}

@@ -1,198 +1,449 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* souk backup create and souk backup verify */
-#include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
+/* souk backup create, run, list, verify and fetch */
+#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/cli/backup/transfer.h"
 #include "client/cli/core/cli_rpc.h"
 #include "client/cli/core/progress.h"
-#include "shard/backup/backup_format.h"
-#include "shard/base/base64.h"
 
 enum {
-    MEBIBYTE = 1 << 20
+    BACKUP_RETRY_MS = 2 * 60 * 1000,
 };
 
-/* At most one line every few seconds. */
-static bool backup_progress_due(uint64_t *shown_us)
-{
-    uint64_t now_us = progress_now_us();
-    bool due = now_us - *shown_us >= PROGRESS_PLAIN_US;
-    *shown_us = due ? now_us : *shown_us;
-    return due;
-}
+static const char backup_partial[] = BACKUP_FILE_NAME BACKUP_PARTIAL;
 
-/* A bytes field of a response, which JSON has in base64. */
-static struct slice backup_bytes(const json_t *response, const char *key,
-                                 struct buffer *into)
+/* False: it has said what is wrong. */
+static bool backup_location(struct cli *cli, size_t argument,
+                            struct location *out_location)
 {
-    const json_t *field = json_object_get(response, key);
-    struct slice text = slice_of(json_string_value(field), json_string_length(field));
-    buffer_clear(into);
-    if (!base64_decode(text, BASE64_JSON, buffer_extend(into, text.size), &into->size)) {
-        buffer_clear(into);
+    struct problem problem;
+    if (location_parse(cli_argument(cli, argument), out_location, &problem) !=
+        STATUS_OK) {
+        cli_usage(cli, "%s", problem.message);
+        return false;
     }
-    return buffer_slice(into);
+    return true;
 }
 
-struct backup_job {
-    struct cli *cli;
-    const char *path; /* for messages */
-    struct backup_writer writer;
-    struct buffer bytes;
-    json_t *begun;
-};
-
-static enum command_exit backup_cannot_write(const struct backup_job *job)
+static enum command_exit backup_exit(struct cli *cli, enum status status,
+                                     const struct problem *problem)
 {
-    return cli_problem(job->cli, "cannot write %s: %s", job->path, strerror(errno));
+    return status == STATUS_OK ? COMMAND_OK : cli_problem(cli, "%s", problem->message);
 }
 
-/* One page of each shard in turn, which keeps every shard's pin alive. */
-static enum command_exit backup_copy(struct backup_job *job)
+/* Finds a wrong location before the cluster pauses. It need not exist yet. */
+static enum status backup_probe(const struct location *location, bool *out_has_single,
+                                struct problem *problem)
 {
-    json_t *tokens = json_deep_copy(json_object_get(job->begun, "page_tokens"));
-    size_t shards = json_array_size(tokens);
-    uint64_t shown_us = progress_now_us();
-    enum command_exit result = COMMAND_OK;
-    while (result == COMMAND_OK && json_array_size(tokens) > 0) {
-        json_t *page = NULL;
-        result =
-            cli_rpc(job->cli, "BackupService/ReadBackup",
-                    json_pack("{s:O}", "page_token", json_array_get(tokens, 0)), &page);
-        if (result != COMMAND_OK) {
-            break;
-        }
-        json_t *next = json_object_get(page, "next_page_token");
-        json_array_remove(tokens, 0);
-        if (json_string_length(next) > 0) {
-            json_array_append(tokens, next);
-        }
-        if (backup_write_page(&job->writer, backup_bytes(page, "page", &job->bytes)) !=
-            STATUS_OK) {
-            result = backup_cannot_write(job);
-        }
-        json_decref(page);
-        if (backup_progress_due(&shown_us)) {
-            fprintf(stderr, "backup    %llu MiB written, %zu of %zu shards done\n",
-                    (unsigned long long)(job->writer.bytes / MEBIBYTE),
-                    shards - json_array_size(tokens), shards);
-        }
+    struct location_listing listing;
+    enum status status = location_list(location, &listing, problem);
+    free(listing.entries);
+    *out_has_single = listing.has_single;
+    if (listing.is_file) {
+        return problem_set(problem, STATUS_INVALID, "",
+                           "cannot write %.200s: it is a file; name a directory",
+                           location->text);
     }
-    json_decref(tokens);
-    return result;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-static enum command_exit backup_write_all(struct backup_job *job)
+static json_t *backup_job_shown(const struct backup_job *job, json_t *shown,
+                                uint64_t started_us)
 {
-    enum command_exit result =
-        cli_rpc(job->cli, "BackupService/BeginBackup", json_object(), &job->begun);
-    if (result != COMMAND_OK) {
-        return result;
-    }
-    if (backup_write_header(
-            &job->writer, backup_bytes(job->begun, "header", &job->bytes)) != STATUS_OK) {
-        return backup_cannot_write(job);
-    }
-    result = backup_copy(job);
-    return result != COMMAND_OK || backup_write_end(&job->writer) == STATUS_OK
-               ? result
-               : backup_cannot_write(job);
+    output_number(shown, "shards", (int64_t)job->shards);
+    output_number(shown, "bytes", (int64_t)job->bytes);
+    json_object_set_new(shown, "pause_ms", json_integer(job->pause_ms));
+    json_object_set_new(
+        shown, "took_ms",
+        json_integer((json_int_t)((progress_now_us() - started_us) / 1000)));
+    output_number(shown, "attempts", job->attempts);
+    return shown;
 }
 
-/* The file gets its name only when it is complete and on the disk. */
-static enum command_exit backup_to_directory(struct backup_job *job, int directory)
+/* --- create ----------------------------------------------------------------------------- */
+
+/* The file gets its name only when it is complete and stored. */
+static enum command_exit create_in_location(struct backup_job *job)
 {
-    static const char partial[] = BACKUP_FILE_NAME ".partial";
-    if (faccessat(directory, BACKUP_FILE_NAME, F_OK, 0) == 0) {
+    struct problem problem;
+    bool taken = false;
+    if (backup_probe(job->location, &taken, &problem) != STATUS_OK) {
+        return cli_problem(job->cli, "%s", problem.message);
+    }
+    if (taken) {
         return cli_problem(job->cli, "%s already holds a backup; name a new directory",
-                           job->path);
+                           job->location->text);
     }
-    int file = openat(directory, partial, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    job->writer.file = file >= 0 ? fdopen(file, "wb") : NULL;
-    if (job->writer.file == NULL) {
-        return backup_cannot_write(job);
-    }
-    enum command_exit result = backup_write_all(job);
-    if (result == COMMAND_OK &&
-        (fsync(file) != 0 ||
-         renameat(directory, partial, directory, BACKUP_FILE_NAME) != 0 ||
-         fsync(directory) != 0)) {
-        result = backup_cannot_write(job);
-    }
-    (void)fclose(job->writer.file);
-    (void)unlinkat(directory, partial, 0);
-    return result;
+    enum command_exit result = backup_download(job);
+    return result != COMMAND_OK
+               ? result
+               : backup_exit(job->cli,
+                             location_rename(job->location, backup_partial,
+                                             BACKUP_FILE_NAME, &problem),
+                             &problem);
 }
 
 enum command_exit cli_backup_create(struct cli *cli)
 {
-    struct backup_job job = {.cli = cli, .path = cli_argument(cli, 0)};
+    struct backup_job job = {
+        .cli = cli, .file_name = backup_partial, .retry_ms = BACKUP_RETRY_MS};
     uint64_t started_us = progress_now_us();
-    enum command_exit result;
-    if (strcmp(job.path, "-") != 0) {
-        int directory = mkdir(job.path, 0700) == 0 || errno == EEXIST
-                            ? open(job.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-                            : -1;
-        if (directory < 0) {
-            return backup_cannot_write(&job);
-        }
-        result = backup_to_directory(&job, directory);
-        close(directory);
-    } else if (isatty(STDOUT_FILENO)) {
+    bool piped = strcmp(cli_argument(cli, 0), "-") == 0;
+    struct location location;
+    if (!cli_option_duration(cli, "retry-for", &job.retry_ms) ||
+        (!piped && !backup_location(cli, 0, &location))) {
+        return COMMAND_USAGE;
+    }
+    if (piped && isatty(STDOUT_FILENO)) {
         return cli_usage(cli, "a backup is binary; redirect or pipe standard output");
-    } else {
-        job.path = "standard output";
-        job.writer.file = stdout;
-        cli->output.data = stderr;
-        result = backup_write_all(&job);
     }
+    job.location = piped ? NULL : &location;
+    cli->output.data = piped ? stderr : cli->output.data;
+    enum command_exit result = piped ? backup_download(&job) : create_in_location(&job);
     if (result == COMMAND_OK) {
-        output_object(&cli->output,
-                      json_pack("{s:I, s:I, s:O, s:I}", "shards",
-                                (json_int_t)json_array_size(
-                                    json_object_get(job.begun, "page_tokens")),
-                                "bytes", (json_int_t)job.writer.bytes, "pause_ms",
-                                json_object_get(job.begun, "pause_ms"), "took_ms",
-                                (json_int_t)((progress_now_us() - started_us) / 1000)));
+        output_object(&cli->output, backup_job_shown(&job, json_object(), started_us));
     }
-    json_decref(job.begun);
-    buffer_close(&job.bytes);
     return result;
 }
 
-static enum status backup_verified_page(void *context,
-                                        const struct backup_summary *summary,
-                                        const struct backup_shard *shard,
-                                        struct slice rows)
+/* --- run -------------------------------------------------------------------------------- */
+
+static bool backup_same(const struct backup_name *a, const struct backup_name *b)
 {
-    (void)shard;
-    (void)rows;
-    if (backup_progress_due(context)) {
-        fprintf(stderr, "verify    %llu MiB read\n",
-                (unsigned long long)(summary->bytes / MEBIBYTE));
+    return a->created_ms == b->created_ms && a->store == b->store &&
+           a->partial == b->partial;
+}
+
+/* Reads the upload back and renames it. The listing then has it. */
+static enum status run_publish(const struct backup_job *job, const char *name,
+                               struct location_listing *out_listing,
+                               struct problem *problem)
+{
+    char partial[BACKUP_NAME_BYTES + sizeof BACKUP_PARTIAL];
+    struct backup_summary summary;
+    (void)snprintf(partial, sizeof partial, "%s" BACKUP_PARTIAL, name);
+    enum status status = backup_check(job->location, partial, NULL, &summary, problem);
+    const struct backup_name stored = backup_name_of(&summary.header);
+    backup_header_close(&summary.header);
+    if (status == STATUS_CHECKSUM ||
+        (status == STATUS_OK &&
+         (!backup_same(&stored, &job->name) || summary.bytes != job->bytes))) {
+        status = problem_set(
+            problem, STATUS_CHECKSUM, "",
+            "%.120s returned other bytes than were written to it; check that storage",
+            job->location->text);
     }
-    return STATUS_OK;
+    if (status != STATUS_OK) {
+        location_discard(job->location, partial);
+        return status;
+    }
+    TRY(location_rename(job->location, partial, name, problem));
+    TRY(location_list(job->location, out_listing, problem));
+    for (size_t i = 0; i < out_listing->count; i++) {
+        if (backup_same(&out_listing->entries[i].name, &job->name) &&
+            out_listing->entries[i].bytes == job->bytes) {
+            return STATUS_OK;
+        }
+    }
+    location_discard(job->location, name);
+    return problem_set(
+        problem, STATUS_IO, "",
+        "%.120s does not list the new backup with its size; check that storage",
+        job->location->text);
+}
+
+static enum command_exit run_record(struct backup_job *job, const char *name,
+                                    json_t *shown)
+{
+    struct cli *cli = job->cli;
+    json_t *response = NULL;
+    enum command_exit result;
+    uint64_t started_us;
+    do {
+        started_us = progress_now_us();
+        result = cli_rpc_try(cli, "BackupService/RecordBackup",
+                             json_pack("{s:s, s:O}", "name", name, "create_time",
+                                       json_object_get(shown, "create_time")),
+                             &response);
+    } while (result == COMMAND_FAILED && backup_retry(job, started_us));
+    json_decref(response);
+    json_object_set_new(shown, "recorded", json_boolean(result == COMMAND_OK));
+    if (result == COMMAND_OK) {
+        return result;
+    }
+    if (cli->error.code == SOUK_UNIMPLEMENTED ||
+        strcmp(cli->error.reason, "UPGRADE_PENDING") == 0) {
+        fprintf(
+            stderr,
+            "warning: the backup is verified but was not recorded in the cluster, which "
+            "needs feature level 3; upgrade every node and run souk cluster finalize\n");
+        souk_error_clear(&cli->error);
+        return COMMAND_OK;
+    }
+    fprintf(stderr,
+            "%s is stored and verified, but was not recorded; nothing was pruned\n",
+            name);
+    return cli_failed(cli);
+}
+
+static enum command_exit run_prune(const struct backup_job *job,
+                                   struct location_listing *listing, size_t keep,
+                                   json_t *shown)
+{
+    json_t *pruned = json_array();
+    json_object_set_new(shown, "pruned", pruned);
+    backup_entries_prune(listing->entries, listing->count, &job->name, keep);
+    for (size_t i = 0; i < listing->count; i++) {
+        char name[BACKUP_NAME_BYTES];
+        struct problem problem;
+        if (!listing->entries[i].pruned) {
+            continue;
+        }
+        backup_name_format(&listing->entries[i].name, name);
+        if (location_remove(job->location, name, &problem) != STATUS_OK) {
+            return cli_problem(
+                job->cli,
+                "the new backup is stored and verified, but %s could not be pruned: %s",
+                name, problem.message);
+        }
+        json_array_append_new(pruned, json_string(name));
+    }
+    return COMMAND_OK;
+}
+
+enum command_exit cli_backup_run(struct cli *cli)
+{
+    struct location location;
+    struct backup_job job = {
+        .cli = cli, .location = &location, .retry_ms = BACKUP_RETRY_MS};
+    struct location_listing listing = {0};
+    uint64_t started_us = progress_now_us();
+    char name[BACKUP_NAME_BYTES];
+    struct problem problem;
+    int64_t keep = 0;
+    bool has_single;
+    if (!backup_location(cli, 0, &location) ||
+        !cli_option_number(cli, "keep", 1, LOCATION_ENTRIES_MAX, &keep) ||
+        !cli_option_duration(cli, "retry-for", &job.retry_ms)) {
+        return COMMAND_USAGE;
+    }
+    enum command_exit result =
+        backup_exit(cli, backup_probe(&location, &has_single, &problem), &problem);
+    result = result == COMMAND_OK ? backup_download(&job) : result;
+    if (result != COMMAND_OK) {
+        return result;
+    }
+    backup_name_format(&job.name, name);
+    json_t *shown = json_pack("{s:s}", "name", name);
+    output_time(shown, "create_time", job.name.created_ms);
+    result = backup_exit(cli, run_publish(&job, name, &listing, &problem), &problem);
+    result = result == COMMAND_OK ? run_record(&job, name, shown) : result;
+    result =
+        result == COMMAND_OK ? run_prune(&job, &listing, (size_t)keep, shown) : result;
+    if (result == COMMAND_OK) {
+        output_object(&cli->output,
+                      json_incref(backup_job_shown(&job, shown, started_us)));
+    }
+    json_decref(shown);
+    free(listing.entries);
+    return result;
+}
+
+/* --- list, verify and fetch ------------------------------------------------------------- */
+
+enum command_exit cli_backup_list(struct cli *cli)
+{
+    static const struct output_column columns[] = {{"NAME", "name", false},
+                                                   {"CREATED", "create_time", false},
+                                                   {"STORE", "store", false},
+                                                   {"BYTES", "bytes", true},
+                                                   {NULL, NULL, false}};
+    struct location_listing listing;
+    struct location location;
+    struct problem problem;
+    if (!backup_location(cli, 0, &location)) {
+        return COMMAND_USAGE;
+    }
+    if (location_list(&location, &listing, &problem) != STATUS_OK) {
+        return cli_problem(cli, "%s", problem.message);
+    }
+    json_t *rows = json_array();
+    for (size_t i = 0; i < listing.count; i++) {
+        const struct backup_entry *entry = &listing.entries[i];
+        char name[BACKUP_NAME_BYTES];
+        if (!entry->name.partial) {
+            backup_name_format(&entry->name, name);
+            json_t *row = json_pack("{s:s}", "name", name);
+            output_time(row, "create_time", entry->name.created_ms);
+            json_object_set_new(row, "store", json_sprintf("%08x", entry->name.store));
+            output_number(row, "bytes", (int64_t)entry->bytes);
+            json_array_append_new(rows, row);
+        }
+    }
+    output_rows(&cli->output, "backups", columns, rows, NULL);
+    free(listing.entries);
+    return COMMAND_OK;
+}
+
+/* The newest backup, or the one that is `wanted`. A cluster that lost its data may have backed up its
+ * emptiness since, so this warns of an earlier store. */
+static bool backup_find(const struct location_listing *listing, const char *wanted,
+                        char out[static BACKUP_NAME_BYTES])
+{
+    const struct backup_name *found = NULL;
+    for (size_t i = listing->count; i-- > 0;) {
+        const struct backup_name *name = &listing->entries[i].name;
+        char text[BACKUP_NAME_BYTES];
+        backup_name_format(name, text);
+        if (name->partial || (wanted != NULL && strcmp(text, wanted) != 0)) {
+            continue;
+        }
+        if (found == NULL) {
+            found = name;
+            memcpy(out, text, sizeof text);
+        } else if (name->store != found->store) {
+            fprintf(stderr,
+                    "warning: the location also has backups of another store, most "
+                    "recently %s; choose with --name\n",
+                    text);
+            break;
+        }
+    }
+    return found != NULL;
+}
+
+/* The file to read; "" is the location itself. */
+static enum status backup_choose(struct cli *cli, const struct location *location,
+                                 bool prefers_single, char out[static BACKUP_NAME_BYTES],
+                                 struct problem *problem)
+{
+    const char *wanted = cli_option(cli, "name");
+    struct location_listing listing;
+    TRY(location_list(location, &listing, problem));
+    bool single = wanted == NULL
+                      ? listing.has_single
+                      : listing.has_single && strcmp(wanted, BACKUP_FILE_NAME) == 0;
+    bool found = true;
+    if (listing.is_file) {
+        out[0] = '\0';
+        found = wanted == NULL;
+    } else if ((single && prefers_single) || !backup_find(&listing, wanted, out)) {
+        (void)snprintf(out, BACKUP_NAME_BYTES, BACKUP_FILE_NAME);
+        found = single;
+    }
+    free(listing.entries);
+    return found ? STATUS_OK
+                 : problem_set(problem, STATUS_NOT_FOUND, "",
+                               "%.120s has no backup%s%.60s; see souk backup list",
+                               location->text, wanted != NULL ? " named " : "",
+                               wanted != NULL ? wanted : "");
+}
+
+/* Closes the summary. */
+static enum command_exit backup_show(struct cli *cli, enum status status,
+                                     const char *name, struct backup_summary *summary,
+                                     const struct problem *problem)
+{
+    struct backup_name parsed;
+    if (status == STATUS_OK) {
+        json_t *object = json_object();
+        if (backup_name_parse(name, &parsed)) {
+            output_text(object, "name", name);
+        }
+        output_time(object, "create_time", summary->header.created_ms);
+        output_number(object, "shards", (int64_t)summary->header.shard_count);
+        output_number(object, "bytes", (int64_t)summary->bytes);
+        output_number(object, "uncompressed_bytes", (int64_t)summary->row_bytes);
+        output_object(&cli->output, object);
+    }
+    backup_header_close(&summary->header);
+    return backup_exit(cli, status, problem);
 }
 
 enum command_exit cli_backup_verify(struct cli *cli)
 {
-    struct backup_summary summary;
+    bool piped = strcmp(cli_argument(cli, 0), "-") == 0;
+    struct backup_summary summary = {0};
+    char name[BACKUP_NAME_BYTES] = "";
+    struct location location;
     struct problem problem;
-    uint64_t shown_us = progress_now_us();
-    enum status status = backup_read(cli_argument(cli, 0), backup_verified_page,
-                                     &shown_us, &summary, &problem);
-    if (status == STATUS_OK) {
-        json_t *object = json_object();
-        output_time(object, "create_time", summary.header.created_ms);
-        output_number(object, "shards", (int64_t)summary.header.shard_count);
-        output_number(object, "bytes", (int64_t)summary.bytes);
-        output_number(object, "uncompressed_bytes", (int64_t)summary.row_bytes);
-        output_object(&cli->output, object);
+    if (piped && cli_option(cli, "name") != NULL) {
+        return cli_usage(cli,
+                         "--name chooses a backup in a location; leave it out with -");
     }
-    backup_header_close(&summary.header);
-    return status == STATUS_OK ? COMMAND_OK : cli_problem(cli, "%s", problem.message);
+    if (!piped && !backup_location(cli, 0, &location)) {
+        return COMMAND_USAGE;
+    }
+    enum status status =
+        piped ? STATUS_OK : backup_choose(cli, &location, true, name, &problem);
+    if (status == STATUS_OK) {
+        status = backup_check(piped ? NULL : &location, name, NULL, &summary, &problem);
+    }
+    return backup_show(cli, status, name, &summary, &problem);
+}
+
+/* OK if `target` already has this very backup, undamaged. */
+static enum status fetch_compare(const struct location *source, const char *name,
+                                 const struct location *target,
+                                 struct backup_summary *out_summary,
+                                 struct problem *problem)
+{
+    struct backup_name wanted;
+    TRY(backup_check(target, BACKUP_FILE_NAME, NULL, out_summary, problem));
+    const struct backup_name present = backup_name_of(&out_summary->header);
+    if (!backup_name_parse(name, &wanted)) {
+        backup_header_close(&out_summary->header);
+        TRY(backup_check(source, name, NULL, out_summary, problem));
+        wanted = backup_name_of(&out_summary->header);
+    }
+    return backup_same(&present, &wanted)
+               ? STATUS_OK
+               : problem_set(problem, STATUS_ALREADY_EXISTS, "",
+                             "%.200s already holds another backup; name a new directory",
+                             target->text);
+}
+
+static enum status fetch_into(const struct location *source, const char *name,
+                              const struct location *target,
+                              struct backup_summary *out_summary, struct problem *problem)
+{
+    struct location_file file;
+    bool taken = false;
+    TRY(backup_probe(target, &taken, problem));
+    if (taken) {
+        return fetch_compare(source, name, target, out_summary, problem);
+    }
+    TRY(location_open(target, backup_partial, true, &file, problem));
+    enum status status = backup_check(source, name, file.stream, out_summary, problem);
+    if (status == STATUS_OK) {
+        status = location_finish(&file, problem);
+    } else {
+        location_abort(&file);
+    }
+    if (status != STATUS_OK) {
+        location_discard(target, backup_partial);
+        return status;
+    }
+    return location_rename(target, backup_partial, BACKUP_FILE_NAME, problem);
+}
+
+enum command_exit cli_backup_fetch(struct cli *cli)
+{
+    struct backup_summary summary = {0};
+    char name[BACKUP_NAME_BYTES] = "";
+    struct location source, target;
+    struct problem problem;
+    if (!backup_location(cli, 0, &source) || !backup_location(cli, 1, &target)) {
+        return COMMAND_USAGE;
+    }
+    if (target.remote != NULL) {
+        return cli_usage(cli, "DIR is a local directory, for soukd --restore");
+    }
+    enum status status = backup_choose(cli, &source, false, name, &problem);
+    if (status == STATUS_OK) {
+        status = fetch_into(&source, name, &target, &summary, &problem);
+    }
+    return backup_show(cli, status, name, &summary, &problem);
 }

@@ -12,6 +12,7 @@
 #include "client/cli/core/help.h"
 #include "client/cli/core/manual.h"
 #include "client/cli/manifest/manifest_kind.h"
+#include "shard/base/feature_level.h"
 
 enum {
     STATUS_NODE_DEADLINE_MS = 500,
@@ -111,9 +112,10 @@ static void status_print_conditions(struct cli *cli, const json_t *conditions,
         const char *name = field_text(field_find(nodes, "node_id", node_id), "name");
         char number[sizeof "-9223372036854775808"];
         (void)snprintf(number, sizeof number, "%lld", node_id);
-        fprintf(cli->output.data, "%s%s: node %s: %s: %s\n", i == 0 ? "\n" : "",
+        name = node_id != 0 ? name : "cluster";
+        fprintf(cli->output.data, "%s%s: %s%s: %s: %s\n", i == 0 ? "\n" : "",
                 json_is_true(json_object_get(condition, "failing")) ? "error" : "warning",
-                name[0] != '\0' ? name : number,
+                node_id != 0 ? "node " : "", name[0] != '\0' ? name : number,
                 json_string_value(json_object_get(condition, "reason")),
                 json_string_value(json_object_get(condition, "message")));
     }
@@ -210,6 +212,10 @@ enum command_exit cli_status_show(struct cli *cli, json_t *cluster,
     if (cli->output.format == OUTPUT_TABLE) {
         json_object_del(object, "nodes");
         json_object_del(object, "shards");
+        if (field_number(cluster, "feature_level") >= FEATURE_LEVEL_3 &&
+            json_object_get(cluster, "last_backup_time") == NULL) {
+            output_text(object, "last_backup_time", "none");
+        }
         output_object(&cli->output, object);
         status_tables(cli, json_incref(nodes), json_incref(shards));
         status_manifest(cli, placement, short_count);

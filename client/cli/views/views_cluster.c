@@ -163,6 +163,13 @@ const struct view node_view = {
                  {"COMMIT", "commit"}, {"SINCE", "start_time"}, {"PEER", "peer_address"}),
 };
 
+static const struct view verified_backup_view = {
+    VIEW_FIELDS(
+        {"create_time", view_time, "last_backup_time"},
+        {"name", view_value, "last_backup_name"},
+        {"restored", view_value, "last_backup_restored"}),
+};
+
 const struct view cluster_view = {
     VIEW_FIELDS(
         {"cluster_id", view_value},
@@ -170,6 +177,7 @@ const struct view cluster_view = {
         {"newest_feature_level", view_value},
         {"totals", view_inline, .view = &totals_view},
         {"conditions", view_omit}, /* souk status asks for them separately */
+        {"last_backup", view_inline, .view = &verified_backup_view},
         {"map_version", view_omit},
         {"nodes", view_list_always, .view = &node_view},
         {"shards", view_list_always, .view = &shard_view}),

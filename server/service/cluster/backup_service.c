@@ -7,6 +7,7 @@
 #include "proto/souk/internal/v1/backup.pb-c.h"
 #include "proto/souk/v1/backup.grpc-c.h"
 #include "server/service/call/service_private.h"
+#include "server/service/cluster/last_backup.h"
 #include "server/service/token.h"
 #include "shard/backup/backup_format.h"
 #include "shard/base/encode.h"
@@ -313,6 +314,8 @@ static void backup_read_page(struct rpc_call *rpc,
 void backup_service_register(struct service *service, struct rpc_server *server)
 {
     static const struct souk__v1__backup_service__handlers handlers = {
-        .begin_backup = backup_begin, .read_backup = backup_read_page};
+        .begin_backup = backup_begin,
+        .read_backup = backup_read_page,
+        .record_backup = last_backup_record};
     souk__v1__backup_service__register(server, &handlers, service);
 }

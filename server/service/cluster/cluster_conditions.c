@@ -8,6 +8,7 @@
 
 #include "proto/souk/v1/cluster.grpc-c.h"
 #include "server/service/call/service_private.h"
+#include "server/service/cluster/last_backup.h"
 #include "server/service/convert/reply.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
@@ -28,6 +29,7 @@ enum {
     CONDITIONS_OF_NODE_MAX = 12 + DIRECTORY_NODES_MAX,
     CONDITIONS_LEAD_FAILING_S = 600, /* a quote lasts as long, so fresh ones fail */
     CONDITIONS_MESSAGE_BYTES = 400,
+    CONDITIONS_FIRST_BACKUP_S = 3600, /* as in the alert SoukBackupMissing */
     /* Of souk_memory_evidence_share_percent, as in the alert SoukSmallNode. */
     CONDITIONS_SMALL_PERCENT = 85,
     CONDITIONS_ROOMY_PERCENT = 65,
@@ -263,6 +265,30 @@ static void survey_compare_memory(Souk__V1__GetClusterResponse *response)
     response->n_conditions = kept;
 }
 
+static void survey_backups(struct conditions *list, const struct service *service)
+{
+    long long max_age_s = service->settings->backup_max_age_s;
+    if (max_age_s == 0 || service_cluster_level(service) < FEATURE_LEVEL_3) {
+        return;
+    }
+    const Souk__V1__VerifiedBackup *last =
+        last_backup_get(service->last_backup, list->reply.arena);
+    long long since_s =
+        last != NULL ? last->create_time->seconds : service->options.start_ms / 1000;
+    long long age_s = service_now().wall_ms / 1000 - since_s;
+    list->node_id = 0;
+    if (last == NULL && (age_s > max_age_s || age_s > CONDITIONS_FIRST_BACKUP_S)) {
+        conditions_add(list, "NO_BACKUP", false,
+                       "no verified backup has been recorded; schedule souk backup run, "
+                       "or set backup_max_age_s to 0");
+    } else if (last != NULL && age_s > max_age_s) {
+        conditions_add(list, "BACKUP_OLD", false,
+                       "the last verified backup is %lld h %lld min old, which is over "
+                       "backup_max_age_s; check the job that runs souk backup run",
+                       age_s / 3600, age_s / 60 % 60);
+    }
+}
+
 static void survey_reply(struct edge_many *many)
 {
     struct conditions list;
@@ -271,6 +297,7 @@ static void survey_reply(struct edge_many *many)
     for (unsigned p = 0; p < many->scatter.part_count; p++) {
         survey_collect(&list, many->scatter.parts[p]);
     }
+    survey_backups(&list, many->edge.service);
     if (list.reply.failed) {
         edge_fail_memory(&many->edge);
     } else {

@@ -6,6 +6,7 @@
 #include "server/service/cluster/cluster_change.h"
 #include "server/service/cluster/cluster_conditions.h"
 #include "server/service/cluster/cluster_spec.h"
+#include "server/service/cluster/last_backup.h"
 #include "server/service/convert/reply.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/metric.h"
@@ -296,6 +297,7 @@ static void cluster_reply(struct edge_many *many, const struct directory *direct
     response.map_version = service->map->version;
     response.feature_level = service_cluster_level(service);
     response.newest_feature_level = FEATURE_LEVEL_NEWEST;
+    response.last_backup = last_backup_get(service->last_backup, reply.arena);
     cluster_nodes(service, directory, &reply, &response);
     response.totals = &totals;
     response.shards = reply_alloc(&reply, (shards + 1) * sizeof *response.shards);

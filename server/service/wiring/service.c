@@ -15,6 +15,7 @@
 #include "server/coordinator/hedge.h"
 #include "server/coordinator/scan_gate.h"
 #include "server/service/call/service_private.h"
+#include "server/service/cluster/last_backup.h"
 #include "server/service/explain/answer_desk.h"
 #include "server/service/explain/answer_memory.h"
 #include "server/service/explain/erasures.h"
@@ -85,6 +86,7 @@ struct service *service_new(const struct service_options *options)
     service->desk = (struct shard_call_desk){service_desk_serve, service};
     service->trigger_scanners = trigger_scanners_start(service);
     service->ranker = ranker_holder_start(service);
+    service->last_backup = last_backup_start(service->runtime);
     return service;
 }
 
@@ -108,6 +110,7 @@ void service_stop(struct service *service)
     if (service != NULL) {
         erasures_stop(service_newest(service)->erasures);
         ranker_holder_stop(service->ranker);
+        last_backup_stop(service->last_backup);
         merchandising_holder_stop(service->merchandising);
         token_signer_stop(service->signer);
     }
@@ -124,6 +127,7 @@ void service_free(struct service *service)
         }
         service_close_own(service);
         ranker_holder_free(service->ranker);
+        last_backup_free(service->last_backup);
         merchandising_holder_free(service->merchandising);
         token_signer_free(service->signer);
         label_loader_free(service->labels);

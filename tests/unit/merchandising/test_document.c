@@ -157,6 +157,22 @@ TEST(document_row, has_golden_bytes_for_api_keys)
     arena_close(&arena);
 }
 
+TEST(document_row, has_golden_bytes_for_the_last_backup)
+{
+    static const uint8_t golden[] = {1, 0xf2, 5, 6, 8, 1, 18, 2, 'a', 'b'};
+    const struct document_stored stored = {.version = 1, .spec = slice_from_string("ab")};
+    struct command_peek peek;
+    struct arena arena;
+    struct slice bytes;
+    arena_init(&arena, NULL, 0, 0);
+    EXPECT_OK(document_row_command(DOCUMENT_LAST_BACKUP, &stored, &arena, &bytes));
+    EXPECT(slice_equal(bytes, slice_of(golden, sizeof golden)));
+    EXPECT_OK(command_peek(bytes, &peek));
+    EXPECT_EQ(document_of_command(peek.kind), DOCUMENT_LAST_BACKUP);
+    EXPECT_EQ(document_feature_level(DOCUMENT_LAST_BACKUP), 3);
+    arena_close(&arena);
+}
+
 TEST(document_row, takes_only_the_next_version_and_has_golden_bytes)
 {
     static const uint8_t golden[] = {1, 0xd2, 5, 9, 8, 1, 18, 2, 'a', 'b', 26, 1, 'z'};

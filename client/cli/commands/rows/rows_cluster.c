@@ -5,6 +5,8 @@
 #include "client/cli/commands/rows/rows.h"
 
 /* clang-format off */
+#define OPTION_BACKUP_RETRY {"retry-for", "DURATION", "how long to wait in all for leaders, splits, nodes and other backups (2m)"}
+
 #define SHARD {"shard_id", bind_cluster_number, .words = "SHARD"}
 #define NODE {"node_id", bind_cluster_number, .words = "NODE"}
 
@@ -109,15 +111,32 @@ static const struct command rows[] = {
      "  souk cluster remove-node n3\n  souk cluster remove-node 3\n", {{"yes", NULL, "skip the confirmation, even if one replica or no majority would remain"}},
      RPC_WITH(cli_cluster_remove, "ClusterService/RemoveNode", .arguments = {NODE})},
 
-    {"backup", "", 0, 0, "create and verify backups", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
-    {"backup create", "DIR|-", 1, 1, "back up the running cluster to a directory or to standard output",
-     "The backup is one consistent cut of all shards, compressed and checksummed. Writes pause for less\n"
-     "than a second. It holds all customer data, so keep it secret. Restore it with soukd --restore.\n",
-     "  souk backup create /backups/$(date +%F)\n  souk backup create - | rclone rcat remote:souk/$(date +%F).souk\n",
-     {{NULL, NULL, NULL}}, cli_backup_create},
-    {"backup verify", "DIR|FILE|-", 1, 1, "check that a backup is complete and undamaged",
-     "Reads the whole backup. It needs no server.\n",
-     "  souk backup verify /backups/2026-03-01\n", {{NULL, NULL, NULL}}, cli_backup_verify},
+    {"backup", "", 0, 0, "create, list, verify and fetch backups",
+     "A LOCATION is a directory or rclone:REMOTE:PATH. The second form runs rclone, which finds REMOTE in\n"
+     "its config file or its environment variables.\n",
+     NULL, {{NULL, NULL, NULL}}, NULL},
+    {"backup run", "LOCATION", 1, 1, "create a timestamped backup, verify it, record it and prune older ones",
+     "Made for schedules. The backup gets its name only after it has been read back from LOCATION, a\n"
+     "directory or rclone:REMOTE:PATH. The cluster then records its time, for souk status and the alerts.\n"
+     "Pruning comes last, and deletes only earlier backups that this command made of the same store.\n",
+     "  souk backup run /var/backups/souk --keep 7\n  souk backup run rclone:s3:shop-backups/souk --keep 30\n",
+     {{"keep", "N", "backups to keep, including the new one (all)"}, OPTION_BACKUP_RETRY}, cli_backup_run},
+    {"backup create", "LOCATION|-", 1, 1, "back up the running cluster to a location or to standard output",
+     "Writes backup.souk in a directory or in rclone:REMOTE:PATH. The backup is one consistent cut of all\n"
+     "shards, compressed and checksummed. Writes pause for less than a second. It holds all customer data,\n"
+     "so keep it secret. Restore it with soukd --restore.\n",
+     "  souk backup create /backups/$(date +%F)\n  souk backup create rclone:s3:shop-backups/before-upgrade\n",
+     {OPTION_BACKUP_RETRY}, cli_backup_create},
+    {"backup list", "LOCATION", 1, 1, "list the backups that souk backup run has stored, oldest first",
+     "It needs no server.\n", "  souk backup list rclone:s3:shop-backups/souk\n", {{NULL, NULL, NULL}}, cli_backup_list},
+    {"backup verify", "LOCATION|FILE|-", 1, 1, "check that a backup is complete and undamaged",
+     "Reads the whole backup: the location's backup.souk, or else its newest. It needs no server.\n",
+     "  souk backup verify /backups/2026-03-01\n", {{"name", "NAME", "a backup from souk backup list"}}, cli_backup_verify},
+    {"backup fetch", "LOCATION DIR", 2, 2, "download and verify a backup, for soukd --restore DIR",
+     "DIR/backup.souk appears only once it is verified. Repeating the command is harmless, and it never\n"
+     "replaces another backup. It needs no server.\n",
+     "  souk backup fetch rclone:s3:shop-backups/souk ./restore\n",
+     {{"name", "NAME", "a backup from souk backup list (the newest)"}}, cli_backup_fetch},
 
     {"cert", "", 0, 0, "create TLS certificates for nodes and clients", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"cert authority", "DIR", 1, 1, "create a certificate authority (CA) for a cluster",

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The names that souk backup run gives, and which of them it prunes. Pure.
+ *
+ *     souk-20260301T020000.123Z-1a2b3c4d.souk            the time of the cut, and the store
+ *     souk-20260301T020000.123Z-1a2b3c4d.souk.partial    until it has been read back
+ */
+#ifndef SOUK_CLIENT_CLI_BACKUP_BACKUP_NAME_H
+#define SOUK_CLIENT_CLI_BACKUP_BACKUP_NAME_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define BACKUP_PARTIAL ".partial"
+
+enum {
+    BACKUP_NAME_BYTES = 64,
+    BACKUP_PARTIAL_KEPT_MS = 24 * 3600 * 1000, /* another run may still be reading it */
+};
+
+struct backup_name {
+    int64_t created_ms;
+    uint32_t store; /* backup_header_store */
+    bool partial;
+};
+
+struct backup_entry {
+    struct backup_name name;
+    uint64_t bytes;
+    bool pruned;
+};
+
+void backup_name_format(const struct backup_name *name,
+                        char out[static BACKUP_NAME_BYTES]);
+/* True only for what backup_name_format writes. */
+bool backup_name_parse(const char *text, struct backup_name *out_name);
+/* Oldest first. */
+void backup_entries_sort(struct backup_entry *entries, size_t count);
+/*
+ * Marks what the run that stored `own` deletes among sorted entries: abandoned uploads, and the
+ * earlier backups of its store but for `keep` - 1 of them (`keep` 0: all stay). It never marks a
+ * later one, so that two runs cannot delete each other's.
+ */
+void backup_entries_prune(struct backup_entry *entries, size_t count,
+                          const struct backup_name *own, size_t keep);
+
+#endif

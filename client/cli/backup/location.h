@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Where backups are kept: the files of a directory, or of a path on an rclone remote. */
+#ifndef SOUK_CLIENT_CLI_BACKUP_LOCATION_H
+#define SOUK_CLIENT_CLI_BACKUP_LOCATION_H
+
+#include <limits.h>
+
+#include "client/cli/backup/backup_name.h"
+#include "client/cli/backup/rclone.h"
+
+enum {
+    LOCATION_ENTRIES_MAX = 1000 * 1000,
+};
+
+struct location {
+    const char *text;   /* as typed */
+    const char *remote; /* "REMOTE:PATH"; NULL for a directory */
+};
+
+struct location_listing {
+    struct backup_entry *entries; /* sorted; the caller frees them */
+    size_t count;
+    bool has_single; /* BACKUP_FILE_NAME, which souk backup create writes */
+    bool is_file;    /* the location itself is a file */
+};
+
+struct location_file {
+    FILE *stream;
+    char path[PATH_MAX]; /* for messages */
+    bool writes;
+    struct rclone rclone;
+};
+
+/* INVALID. */
+MUST_USE enum status location_parse(const char *text, struct location *out_location,
+                                    struct problem *problem);
+/* NOT_FOUND, IO, TOO_LARGE; the listing is then empty. */
+MUST_USE enum status location_list(const struct location *location,
+                                   struct location_listing *out_listing,
+                                   struct problem *problem);
+/* An empty name reads the location itself. Writing creates the directory, but not its parents. */
+MUST_USE enum status location_open(const struct location *location, const char *name,
+                                   bool writes, struct location_file *out_file,
+                                   struct problem *problem);
+/* OK: all that was written is stored, or the reading met no error. */
+MUST_USE enum status location_finish(struct location_file *file, struct problem *problem);
+void location_abort(struct location_file *file);
+MUST_USE enum status location_rename(const struct location *location, const char *from,
+                                     const char *to, struct problem *problem);
+MUST_USE enum status location_remove(const struct location *location, const char *name,
+                                     struct problem *problem);
+/* Removes an unfinished file if it can. */
+void location_discard(const struct location *location, const char *name);
+
+#endif

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Copies a backup out of the cluster, with retries, and reads a stored one back. Shows progress. */
+#ifndef SOUK_CLIENT_CLI_BACKUP_TRANSFER_H
+#define SOUK_CLIENT_CLI_BACKUP_TRANSFER_H
+
+#include "client/cli/backup/location.h"
+#include "client/cli/core/cli.h"
+#include "shard/backup/backup_format.h"
+
+struct backup_job {
+    /* In. */
+    struct cli *cli;
+    const struct location *location; /* NULL: standard output */
+    const char *file_name;           /* NULL: the partial form of `name` */
+    int64_t retry_ms;                /* the time left for waiting */
+    /* Out. */
+    struct backup_name name;
+    uint64_t bytes;
+    size_t shards;
+    int64_t pause_ms;
+    unsigned attempts;
+};
+
+/* A failure has been reported, and leaves no file if the location lets it delete one. */
+enum command_exit backup_download(struct backup_job *job);
+/* After a call that began at `started_us` has failed with cli->error. True: it may succeed if it is
+ * repeated, and this has said so and waited. */
+bool backup_retry(struct backup_job *job, uint64_t started_us);
+
+/* Reads and checks one file; a NULL location is standard input. `copy` may be NULL. Close the summary's
+ * header whatever the result. */
+MUST_USE enum status backup_check(const struct location *location, const char *name,
+                                  FILE *copy, struct backup_summary *out_summary,
+                                  struct problem *problem);
+struct backup_name backup_name_of(const struct backup_header *header);
+
+#endif

@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/cluster/last_backup.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "server/runtime/document_watch.h"
+#include "server/service/call/confirm.h"
+#include "server/service/call/document_change.h"
+#include "server/service/call/service_private.h"
+#include "server/service/convert/reply.h"
+#include "shard/base/memory.h"
+#include "shard/base/metric.h"
+#include "shard/replica/message.h"
+
+enum {
+    RECORD_NAME_BYTES_MAX = 128,
+    RECORD_SKEW_S = 60, /* another node may have dated the backup */
+    NANOS_PER_MS = 1000 * 1000,
+};
+
+struct last_backup {
+    struct document_watch watch;
+    pthread_mutex_t lock;
+    struct buffer packed; /* a VerifiedBackup */
+};
+
+/* NULL before the first version. */
+static Souk__V1__VerifiedBackup *last_backup_decode(struct slice packed,
+                                                    struct arena *arena)
+{
+    ProtobufCMessage *message = NULL;
+    if (message_unpack(&souk__v1__verified_backup__descriptor, packed, arena, &message) !=
+        STATUS_OK) {
+        return NULL;
+    }
+    Souk__V1__VerifiedBackup *backup = (void *)message;
+    return backup->create_time != NULL ? backup : NULL;
+}
+
+static void last_backup_changed(struct document_watch *watch,
+                                const struct document_row *row)
+{
+    struct last_backup *last = CONTAINER_OF(watch, struct last_backup, watch);
+    struct document_stored stored;
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    if (document_row_decode(buffer_slice(&row->bytes), &arena, &stored) == STATUS_OK) {
+        const Souk__V1__VerifiedBackup *backup = last_backup_decode(stored.spec, &arena);
+        pthread_mutex_lock(&last->lock);
+        buffer_clear(&last->packed);
+        buffer_append_slice(&last->packed, stored.spec);
+        pthread_mutex_unlock(&last->lock);
+        metric_gauge_set(METRIC_BACKUP_VERIFIED,
+                         backup != NULL ? backup->create_time->seconds : 0);
+    }
+    arena_close(&arena);
+}
+
+struct last_backup *last_backup_start(struct runtime *runtime)
+{
+    struct last_backup *last = memory_zalloc(sizeof *last);
+    pthread_mutex_init(&last->lock, NULL);
+    last->watch.document = DOCUMENT_LAST_BACKUP;
+    last->watch.changed = last_backup_changed;
+    document_watch_start(&last->watch, runtime);
+    return last;
+}
+
+void last_backup_stop(struct last_backup *last)
+{
+    document_watch_stop(&last->watch);
+}
+
+void last_backup_free(struct last_backup *last)
+{
+    pthread_mutex_destroy(&last->lock);
+    buffer_close(&last->packed);
+    free(last);
+}
+
+Souk__V1__VerifiedBackup *last_backup_get(struct last_backup *last, struct arena *arena)
+{
+    pthread_mutex_lock(&last->lock);
+    struct slice packed = arena_slice(arena, buffer_slice(&last->packed));
+    pthread_mutex_unlock(&last->lock);
+    return last_backup_decode(packed, arena);
+}
+
+/* --- RecordBackup ----------------------------------------------------------------------- */
+
+struct record_call {
+    struct edge edge;
+    struct document_change change;
+    struct confirm confirm;
+    Souk__V1__VerifiedBackup given;
+    Souk__V1__VerifiedBackup *newest;
+};
+
+static bool record_in_future(const Google__Protobuf__Timestamp *time)
+{
+    return time->seconds > service_now().wall_ms / 1000 + RECORD_SKEW_S;
+}
+
+static int64_t record_time_ms(const Google__Protobuf__Timestamp *time)
+{
+    return time->seconds * 1000 + time->nanos / NANOS_PER_MS;
+}
+
+static enum status record_check(const Souk__V1__RecordBackupRequest *request,
+                                struct problem *problem)
+{
+    const Google__Protobuf__Timestamp *time = request->create_time;
+    bool printable = strlen(request->name) <= RECORD_NAME_BYTES_MAX;
+    for (const char *c = request->name; printable && *c != '\0'; c++) {
+        printable = *c >= ' ' && *c <= '~';
+    }
+    if (!printable) {
+        return problem_set(problem, STATUS_INVALID, "name",
+                           "name must be at most %d bytes of printable ASCII",
+                           RECORD_NAME_BYTES_MAX);
+    }
+    if (time == NULL || time->seconds <= 0 || time->nanos < 0 ||
+        time->nanos / NANOS_PER_MS >= 1000 || record_in_future(time)) {
+        return problem_set(problem, STATUS_INVALID, "create_time",
+                           "create_time is required and must not be in the future; souk "
+                           "backup verify prints it");
+    }
+    return STATUS_OK;
+}
+
+/* A record from a clock that was ahead gives way, or it would hide all later backups. */
+static enum status record_edit(struct document_change *change, struct slice spec,
+                               const ProtobufCMessage **out_next)
+{
+    struct record_call *call = CONTAINER_OF(change, struct record_call, change);
+    call->newest = last_backup_decode(spec, call->edge.arena);
+    if (call->newest == NULL || record_in_future(call->newest->create_time) ||
+        record_time_ms(call->newest->create_time) <
+            record_time_ms(call->given.create_time)) {
+        call->newest = &call->given;
+        *out_next = &call->given.base;
+    }
+    return STATUS_OK;
+}
+
+static void record_confirmed(struct confirm *confirm)
+{
+    struct record_call *call = CONTAINER_OF(confirm, struct record_call, confirm);
+    Souk__V1__RecordBackupResponse response = SOUK__V1__RECORD_BACKUP_RESPONSE__INIT;
+    response.last_backup = call->newest;
+    souk__v1__backup_service__record_backup__reply(call->edge.rpc, &response);
+}
+
+/* Responds once the nodes have the record, so that GetCluster shows it on any of them. */
+static void record_changed(struct document_change *change)
+{
+    struct record_call *call = CONTAINER_OF(change, struct record_call, change);
+    if (!edge_failed(&call->edge, change->status)) {
+        call->confirm.edge = &call->edge;
+        call->confirm.shard_id = DIRECTORY_SHARD_ID;
+        call->confirm.index = change->log_index;
+        call->confirm.done = record_confirmed;
+        confirm_start(&call->confirm);
+    }
+}
+
+void last_backup_record(struct rpc_call *rpc,
+                        const Souk__V1__RecordBackupRequest *request, void *context)
+{
+    struct record_call *call = EDGE_NEW(call, context, rpc);
+    struct problem problem;
+    if (call == NULL) {
+        return;
+    }
+    if (service_require_level(context, FEATURE_LEVEL_3, "RecordBackup", &problem) !=
+            STATUS_OK ||
+        record_check(request, &problem) != STATUS_OK) {
+        edge_fail(&call->edge, &problem);
+        return;
+    }
+    souk__v1__verified_backup__init(&call->given);
+    call->given.name = request->name;
+    call->given.create_time = reply_time(&(struct reply){.arena = call->edge.arena},
+                                         record_time_ms(request->create_time));
+    if (call->given.create_time == NULL) {
+        edge_fail_memory(&call->edge);
+        return;
+    }
+    call->change.edge = &call->edge;
+    call->change.document = DOCUMENT_LAST_BACKUP;
+    call->change.edit = record_edit;
+    call->change.done = record_changed;
+    document_change_start(&call->change);
+}

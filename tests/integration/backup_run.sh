@@ -1,0 +1,69 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# targets: soukd souk
+# timeout: 120
+# parallel: yes
+# souk backup run, list and fetch on a directory; what the cluster then reports, also after a restore.
+# shellcheck source=tests/integration/cluster.bash
+. "$(dirname "$0")/cluster.bash"
+# shellcheck source=tests/integration/backup.bash
+. "$(dirname "$0")/backup.bash"
+cluster_begin "$1"
+kept=$folder/kept
+
+warns() { cluster_is "$1" "[(k['node_id'], k['reason']) for k in c['conditions']] == [(0, '$2')]"; }
+gauge_is() { curl -s "http://$loopback:$(port "$1" admin)/metrics" | grep -qx "$2 $3"; }
+
+node_up 1 --backup-max-age-s 3 --admin-listen "$loopback"
+souk_at 1 status | grep -q 'last.backup.time  *none' || fail "status hides that there is no backup"
+await "a warning of no backup" 20 warns 1 NO_BACKUP
+souk_at 1 status | grep -q '^warning: cluster: NO_BACKUP' || fail "the warning is not printed"
+await "the age limit as a metric" 20 gauge_is 1 souk_backup_max_age_seconds 3
+souk_at 1 location put berlin > /dev/null
+mkdir -p "$kept/souk-20200101T000000.000Z-00000000.souk"
+touch "$kept/notes.txt" "$kept/souk-20200102T000000.000Z-00000000.souk"
+first=$(souk_at 1 backup run "$kept" -o json | jq -r .name)
+touch "$kept/$first.saved" "$kept/${first/souk-2???/souk-2001}.partial"
+second=$(souk_at 1 backup run "$kept" --keep 2 -o json | jq -r .name)
+souk_at 1 backup run "$kept" --keep 2 -o json > "$folder/run.json"
+third=$(jq -r .name "$folder/run.json")
+made=$(jq -r .create_time "$folder/run.json")
+[ "$(jq -c '[.recorded, .pruned]' "$folder/run.json")" = "[true,[\"$first\"]]" ] || fail "$(< "$folder/run.json")"
+[ "$(names "$kept")" = "souk-20200102T000000.000Z-00000000.souk $second $third" ] || fail "listed: $(names "$kept")"
+[ "$(find "$kept" -mindepth 1 | wc -l)" = 6 ] || fail "left: $(ls "$kept")"
+echo "ok - a run prunes its own old backups and abandoned uploads, and nothing else"
+
+cluster_is 1 "(c['last_backup_time'], c['last_backup_name']) == ('$made', '$third')" > /dev/null || fail "not recorded"
+gauge_is 1 souk_backup_last_verified_timestamp_seconds "$(date -d "$made" +%s)" || fail "the metric"
+await "a warning of an old backup" 20 warns 1 BACKUP_OLD
+node_kill 1
+node_up 1
+await "the record to be back" 20 cluster_is 1 "c['last_backup_time'] == '$made' and not c['conditions']"
+echo "ok - the cluster remembers its last backup, and warns of none or an old one"
+
+"$bin/souk" backup fetch "$kept" "$folder/fetched" > /dev/null 2> "$folder/fetch.err" || fail "fetch"
+grep -q 'another store' "$folder/fetch.err" || fail "no warning of the other store"
+cmp "$kept/$third" "$folder/fetched/backup.souk" || fail "not the newest"
+"$bin/souk" backup fetch "$kept" "$folder/fetched" --name "$third" > /dev/null || fail "a repeated fetch"
+refused "already holds another backup" "$bin/souk" backup fetch "$kept" "$folder/fetched" --name "$second"
+refused "has no backup named" "$bin/souk" backup fetch "$kept" "$folder/none" --name notes.txt
+printf damage | dd of="$kept/$second" bs=1 seek=30 conv=notrunc status=none
+refused damaged "$bin/souk" backup fetch "$kept" "$folder/none" --name "$second"
+[ -z "$(ls -A "$folder/none")" ] || fail "a failed fetch left a file"
+echo "ok - fetch verifies, and replaces nothing"
+
+node_up 2 --restore "$folder/fetched"
+cluster_is 2 "c['last_backup_time'] == '$made' and c['last_backup_restored']" > /dev/null || fail "after a restore: $(< "$folder/status.json")"
+[ "$(souk_at 2 backup run "$kept" --keep 2 -o json | jq -r '.pruned[]')" = "$second" ] || fail "a restored store is another"
+cluster_is 2 "c['last_backup_time'] > '$made' and 'last_backup_restored' not in c" > /dev/null || fail "after its first backup"
+node_up 3
+[ "$(souk_at 3 backup run "$kept" --keep 1 -o json | jq -c .pruned)" = "[]" ] || fail "an empty store pruned the real backups"
+echo "ok - a restored cluster continues the series, and a new one leaves it alone"
+
+refused "keep" souk_at 1 backup run "$kept" --keep 0
+refused "rclone:REMOTE:PATH" souk_at 1 backup run rclone:/var
+refused "rclone:REMOTE:PATH" souk_at 1 backup run rclone:s3,secret_access_key=hush:bucket
+! grep -q hush "$folder/refused.out" || fail "a secret was repeated"
+refused "it is a file" souk_at 1 backup run "$kept/notes.txt"
+refused "install it" env PATH="$folder/none" "$bin/souk" backup list rclone:s3:bucket
+echo "ok - bad arguments are named"

@@ -1,0 +1,93 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# targets: soukd souk
+# timeout: 600
+# parallel: yes
+# all: only
+# Backups through rclone to a real S3 server (SeaweedFS), plain and encrypted; storage that fails.
+# shellcheck source=tests/integration/cluster.bash
+. "$(dirname "$0")/cluster.bash"
+# shellcheck source=tests/integration/backup.bash
+. "$(dirname "$0")/backup.bash"
+cluster_begin "$1"
+
+tools=$(cd "$1/.." && pwd)/tools/s3
+PATH=$PATH:$tools/bin
+if ! command -v weed > /dev/null || ! command -v rclone > /dev/null; then
+  command -v micromamba > /dev/null || skip "weed and rclone are missing, and so is micromamba"
+  micromamba create -qy -p "$tools" -c conda-forge seaweedfs rclone || skip "cannot install seaweedfs and rclone"
+fi
+
+mkdir "$folder/s3"
+echo '{"identities": [{"name": "souk", "credentials": [{"accessKey": "id", "secretKey": "key"}],
+  "actions": ["Admin", "Read", "Write", "List"]}]}' > "$folder/s3.json"
+weed server -dir "$folder/s3" -ip "$loopback" -master.telemetry=false -master.volumeSizeLimitMB 64 -volume.max 64 \
+  -volume.minFreeSpace 0 -filer.localSocket "$folder/filer.sock" \
+  -s3 -s3.config "$folder/s3.json" -s3.localSocket "$folder/s3.sock" > "$folder/weed.log" 2>&1 &
+export RCLONE_CONFIG=/dev/null NO_PROXY=$loopback AWS_EC2_METADATA_DISABLED=true
+export RCLONE_CONFIG_S3_TYPE=s3 RCLONE_CONFIG_S3_PROVIDER=SeaweedFS RCLONE_CONFIG_S3_ENDPOINT=http://$loopback:8333
+export RCLONE_CONFIG_S3_ACCESS_KEY_ID=id RCLONE_CONFIG_S3_SECRET_ACCESS_KEY=key
+
+node_up 1
+# Large enough for a multipart upload.
+python -c '
+import random
+print("sku_id,name")
+for n in range(60000):
+    print(f"S{n},{random.Random(n).randbytes(100).hex()}")' > "$folder/catalog.csv"
+souk_at 1 import catalog "$folder/catalog.csv" > /dev/null 2>&1 || fail "import"
+kept="rclone:s3:shop/a b;\$(c)" # no shell sees it
+await "the S3 server" 120 rclone touch --low-level-retries 1 --retries 1 "${kept#rclone:}/notes.txt"
+
+stored() { rclone lsf "${kept#rclone:}" | sort | xargs; }
+recorded() { souk_at 1 status -o json | jq -r .last_backup_name; }
+souk_at 1 backup run "$kept" --keep 2 > /dev/null || fail "a run"
+second=$(souk_at 1 backup run "$kept" --keep 2 -o json | jq -r .name)
+third=$(souk_at 1 backup run "$kept" --keep 2 -o json | jq -r 'select(.bytes > 5 * 1024 * 1024) | .name')
+[ "$(names "$kept")" = "$second $third" ] || fail "listed: $(names "$kept")"
+[ "$(stored)" = "notes.txt $second $third" ] || fail "stored: $(stored)"
+[ "$("$bin/souk" backup verify "$kept" -o json | jq -r .name)" = "$third" ] || fail "verify"
+"$bin/souk" backup verify "$kept/$second" > /dev/null || fail "verify of one object"
+souk_at 1 backup create rclone:s3:shop/single > /dev/null || fail "create"
+"$bin/souk" backup verify rclone:s3:shop/single > /dev/null || fail "verify after create"
+refused "already holds a backup" souk_at 1 backup create rclone:s3:shop/single
+refused "has no backup" "$bin/souk" backup fetch rclone:s3:shop/empty "$folder/none"
+echo "ok - backups are stored in S3, verified and pruned"
+
+# An rclone whose storage misbehaves as $FAULT says.
+mkdir "$folder/faulty"
+cat > "$folder/faulty/rclone" << END
+#!/bin/bash
+case \$FAULT:\$1 in
+damage:rcat) tr a b | $(command -v rclone) "\$@" ;;
+full:rcat) head -c 1000 > /dev/null; echo "Failed to rcat: bucket quota exceeded" >&2; exit 1 ;;
+kill:rcat) head -c 1000 | $(command -v rclone) "\$@"; kill -9 \$PPID ;;
+lose:moveto) ;;
+*) exec $(command -v rclone) "\$@" ;;
+esac
+END
+chmod +x "$folder/faulty/rclone"
+faulty() { FAULT=$1 PATH=$folder/faulty:$PATH souk_at 1 backup run "$kept" --keep 1; }
+refused "other bytes than were written" faulty damage
+refused "quota exceeded" faulty full
+RCLONE_CONFIG_S3_SECRET_ACCESS_KEY=wrong refused "403" souk_at 1 backup run "$kept" --keep 1
+refused "section in config file" souk_at 1 backup run rclone:unknown:shop
+[ "$(stored)" = "notes.txt $second $third" ] || fail "after failed runs: $(stored)"
+refused "does not list the new backup" faulty lose
+! faulty kill > /dev/null 2>&1 || fail "not killed"
+[[ $(stored) == *.partial*.partial ]] || fail "no partial uploads: $(stored)"
+[ "$(names "$kept")" = "$second $third" ] || fail "listed after failed runs: $(names "$kept")"
+[ "$(recorded)" = "$third" ] || fail "a failed run was recorded"
+echo "ok - a run that fails is not listed or recorded, and prunes nothing"
+
+export RCLONE_CONFIG_VAULT_TYPE=crypt RCLONE_CONFIG_VAULT_REMOTE=s3:shop/secret
+RCLONE_CONFIG_VAULT_PASSWORD=$(rclone obscure right)
+export RCLONE_CONFIG_VAULT_PASSWORD
+for _ in 1 2; do souk_at 1 backup run rclone:vault: --keep 1 > /dev/null || fail "an encrypted run"; done
+[ "$(names rclone:vault:)" = "$(recorded)" ] || fail "listed: $(names rclone:vault:)"
+[ "$(rclone cat --count 6 s3:shop/secret)" = RCLONE ] || fail "not one encrypted object"
+RCLONE_CONFIG_VAULT_PASSWORD=$(rclone obscure wrong) refused "has no backup" "$bin/souk" backup fetch rclone:vault: "$folder/none"
+"$bin/souk" backup fetch rclone:vault: "$folder/fetched" > /dev/null || fail "fetch"
+node_up 2 --restore "$folder/fetched"
+cluster_is 2 'c["skus"] == 60000' > /dev/null || fail "the restored catalogue"
+echo "ok - an encrypted backup is restored"

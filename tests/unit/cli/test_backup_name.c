@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include <string.h>
+
+#include "client/cli/backup/backup_name.h"
+#include "tests/lib/test.h"
+
+enum {
+    DAY_MS = 24 * 3600 * 1000,
+};
+
+TEST(backup_name, has_a_golden_form)
+{
+    static const char golden[] = "souk-20260301T020003.045Z-0a2b3c4d.souk";
+    char text[BACKUP_NAME_BYTES];
+    struct backup_name name;
+    EXPECT(backup_name_parse(golden, &name));
+    EXPECT_EQ(name.created_ms, 1772330403045);
+    EXPECT_EQ(name.store, 0x0a2b3c4d);
+    EXPECT(!name.partial);
+    name.partial = true;
+    backup_name_format(&name, text);
+    EXPECT(strcmp(text, "souk-20260301T020003.045Z-0a2b3c4d.souk.partial") == 0);
+    EXPECT(backup_name_parse(text, &name) && name.partial);
+}
+
+TEST(backup_name, rejects_what_only_resembles_one)
+{
+    static const char *const foreign[] = {"",
+                                          "backup.souk",
+                                          "souk-20260301T020003.",
+                                          "souk-20260301T020003.045Z",
+                                          "souk-20260301T020003.045Z-0a2b3c4d.souk.keep",
+                                          "souk-20260301T020003.045Z-0A2B3C4D.souk",
+                                          "souk-20260301T020003.45Z-0a2b3c4d.souk",
+                                          "souk-20260231T020003.045Z-0a2b3c4d.souk",
+                                          "souk-20260301T020003.045Z-10a2b3c4d.souk",
+                                          "old-souk-20260301T020003.045Z-0a2b3c4d.souk"};
+    struct backup_name name;
+    for (size_t i = 0; i < sizeof foreign / sizeof foreign[0]; i++) {
+        EXPECT(!backup_name_parse(foreign[i], &name));
+    }
+}
+
+/* One letter per day: b and p are backups and uploads of the run's store, B and P of another, and o is
+ * the run's own. The result has x for what is pruned. */
+static bool prunes(const char *days, size_t keep, const char *expected)
+{
+    struct backup_entry entries[16];
+    const struct backup_name own = {.created_ms = (strchr(days, 'o') - days) * DAY_MS};
+    size_t count = strlen(days);
+    bool equal = true;
+    for (size_t i = 0; i < count; i++) {
+        entries[count - 1 - i].name =
+            (struct backup_name){.created_ms = (int64_t)i * DAY_MS,
+                                 .store = days[i] < 'a',
+                                 .partial = strchr("pP", days[i]) != NULL};
+    }
+    backup_entries_sort(entries, count);
+    backup_entries_prune(entries, count, &own, keep);
+    for (size_t i = 0; i < count; i++) {
+        equal = equal && expected[i] == (entries[i].pruned ? 'x' : days[i]);
+    }
+    return equal;
+}
+
+TEST(backup_name, pruning_keeps_the_newest_of_its_own_store)
+{
+    EXPECT(prunes("bbbo", 2, "xxbo"));
+    EXPECT(prunes("bbbo", 1, "xxxo"));
+    EXPECT(prunes("bbbo", 4, "bbbo"));
+    EXPECT(prunes("bbbo", 0, "bbbo"));
+    EXPECT(prunes("BbPbBo", 2, "BxPbBo"));
+}
+
+TEST(backup_name, pruning_neither_counts_nor_deletes_later_backups)
+{
+    EXPECT(prunes("bbobbp", 2, "xbobbp"));
+}
+
+TEST(backup_name, pruning_deletes_uploads_after_a_day_and_never_counts_them)
+{
+    EXPECT(prunes("bppo", 2, "bxpo"));
+    EXPECT(prunes("bppo", 0, "bxpo"));
+}
