@@ -83,6 +83,13 @@ groups:
         annotations:
           summary: "Log syncs on {{ $labels.instance }} take {{ $value | humanizeDuration }} at p99."
           runbook: docs/monitoring.md#soukdiskslow
+      - alert: SoukStorageDamaged
+        expr: souk_scrub_damaged_files > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} damaged files; replace the node."
+          runbook: docs/monitoring.md#soukstoragedamaged
       - alert: SoukClockWrong
         expr: abs(souk_clock_step_seconds) > 30 or abs(souk_clock_error_seconds) > 30 or souk_clock_skew_seconds > 30
         labels: {severity: warning}

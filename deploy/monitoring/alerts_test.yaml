@@ -130,6 +130,16 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukDiskSlow",alertstate="firing"})
         eval_time: 12m
         exp_samples: [{labels: '{instance="a",severity="warning"}', value: 1}]
+  - name: SoukStorageDamaged
+    interval: 1m
+    input_series:
+      - {series: 'souk_scrub_damaged_files{instance="a"}', values: 0 1x10}
+      - {series: 'souk_scrub_damaged_files{instance="b"}', values: 0x10}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukStorageDamaged",alertstate="firing"}', eval_time: 1m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukStorageDamaged",alertstate="firing"})
+        eval_time: 4m
+        exp_samples: [{labels: '{instance="a",severity="critical"}', value: 1}]
   - name: SoukClockWrong
     interval: 1m
     input_series:

@@ -107,6 +107,7 @@ static const struct role_rule role_table[] = {
     {"PersonaService/DeletePreference",       RULE_STOREFRONT},
     {"PersonaService/DeleteSubProfile",       RULE_STOREFRONT},
     {"PurgeService/PurgeErased",             OPERATOR},
+    {"ScrubService/Scrub",                   OPERATOR},
     {"EvidenceService/RebuildEvidence",      OPERATOR},
     {"EvidenceService/GetEvidenceStatus",    RULE_ANALYST},
     {"RankerService/TrainRanker",            OPERATOR},

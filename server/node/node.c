@@ -36,6 +36,7 @@
 #include "server/node/splitter.h"
 #include "server/node/thread_counts.h"
 #include "server/runtime/runtime.h"
+#include "server/runtime/scrubber.h"
 #include "server/runtime/system_clock.h"
 #include "server/service/service.h"
 #include "shard/base/assert.h"
@@ -74,6 +75,7 @@ struct node {
     struct runtime_split_listener splits;
     struct key_cache *keys;
     struct key_watch *key_watch;
+    struct scrubber *scrubber;
     struct service *service;
     struct rpc_server *server;
     struct http_server *http; /* NULL: off */
@@ -384,6 +386,7 @@ static void node_make_service(struct node *node)
                                       .runtime = node->runtime,
                                       .node_id = identity->node_id,
                                       .keys = node->keys,
+                                      .scrubber = node->scrubber,
                                       .copy_bytes_max = node->budget.copy_bytes,
                                       .pseudonym_mask = identity->pseudonym_mask,
                                       .secrets = identity->secrets,
@@ -580,6 +583,7 @@ static enum status node_run(struct node *node, struct problem *problem)
                          &node->budget, problem, &node->store, &node->log));
     TRY(node_start_runtime(node, problem));
     TRY(cluster_run(node->cluster, node->runtime, problem));
+    node->scrubber = scrubber_start(&node->settings, node->store, node->log);
     node->liveness = liveness_start(node->runtime);
     node->gauges =
         gauges_start(node->runtime, &node->map, folder_identity(node->folder)->node_id);
@@ -741,6 +745,7 @@ void node_stop(struct node *node)
     service_free(node->service);
     key_watch_free(node->key_watch);
     key_cache_free(node->keys);
+    scrubber_stop(node->scrubber);
     clock_monitor_stop(node->clock_monitor);
     cluster_free(node->cluster);
     rpc_threads_free(node->threads);

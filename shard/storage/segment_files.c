@@ -23,11 +23,16 @@ void segment_files_path(const struct segment_files *files, const char *name,
     ASSERT(length > 0 && length < FILE_PATH_BYTES_MAX);
 }
 
+void segment_files_name(uint64_t sequence, char *out, size_t size)
+{
+    (void)snprintf(out, size, "%016" PRIx64 "%s", sequence, segment_suffix);
+}
+
 static void segment_live_path(const struct segment_files *files, uint64_t sequence,
                               char out_path[FILE_PATH_BYTES_MAX])
 {
     char name[SEGMENT_NAME_BYTES];
-    snprintf(name, sizeof name, "%016" PRIx64 "%s", sequence, segment_suffix);
+    segment_files_name(sequence, name, sizeof name);
     segment_files_path(files, name, out_path);
 }
 

@@ -80,6 +80,7 @@ MUST_USE enum status segment_files_grow_step(struct segment_files *files);
 struct segment *segment_files_find(const struct segment_files *files, uint64_t number);
 /* How many of the oldest segments hold only batches below `number`. */
 size_t segment_files_below(const struct segment_files *files, uint64_t number);
+void segment_files_name(uint64_t sequence, char *out, size_t size);
 /* A path below the log's folder. */
 void segment_files_path(const struct segment_files *files, const char *name,
                         char out_path[FILE_PATH_BYTES_MAX]);

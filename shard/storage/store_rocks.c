@@ -475,6 +475,7 @@ static rocksdb_block_based_table_options_t *rocks_table_options(rocksdb_cache_t 
         table, rocksdb_block_based_table_index_type_two_level_index_search);
     rocksdb_block_based_options_set_partition_filters(table, 1);
     rocksdb_block_based_options_set_pin_top_level_index_and_filter(table, 1);
+    /* scrub_table.c reads this version, with XXH3 checksums and LZ4. */
     rocksdb_block_based_options_set_format_version(table, 5);
     return table;
 }

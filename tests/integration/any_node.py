@@ -137,6 +137,8 @@ def the_cluster_is_looked_after(node):
     assert node.GetNodeActivity().node_id == 3
     node.OpenConsole()
     assert node.VerifyShard(shard_id=1).agree
+    assert [each.node_id for each in node.Scrub(start=True, node_ids=[2]).nodes] == [2]
+    assert refusal(node.Scrub, node_ids=[9]) == "NOT_FOUND"
     assert node.AddReplica(shard_id=1, node_id=2).replica_id
     spec = {"nodes": [{"name": str(number)} for number in (1, 2, 3)]}
     assert node.ApplyClusterSpec(spec=spec, validate_only=True).changed

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "client/cli/commands/cmd_scrub.h"
 #include "client/cli/commands/node_names.h"
 #include "shard/base/feature_level.h"
 
@@ -241,13 +242,14 @@ enum command_exit shard_show_verified(struct cli *cli, json_t *shown,
                                       const json_t *response)
 {
     json_t *object = with_arguments(cli, shown);
+    bool sound = scrub_replicas(cli, json_object_get(object, "replicas"));
     name_replicas(cli, json_object_get(object, "replicas"));
     view_print_member(&cli->output, &replica_digest_view, "replicas", object);
     json_decref(object);
     shard_tell_verdict(json_object_get(shown, "replicas"), field_flag(response, "agree"));
     fprintf(stderr, " at index %lld of shard %lld\n",
             (long long)field_number(response, "log_index"), number_at(cli, 0));
-    return field_flag(response, "agree") ? COMMAND_OK : COMMAND_UNHEALTHY;
+    return field_flag(response, "agree") && sound ? COMMAND_OK : COMMAND_UNHEALTHY;
 }
 
 bool shard_check_status(struct cli *cli, json_t *request)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "proto/souk/v1/cluster.grpc-c.h"
+#include "server/runtime/scrubber.h"
 #include "server/service/call/service_private.h"
 #include "server/service/cluster/last_backup.h"
 #include "server/service/convert/reply.h"
@@ -121,6 +122,17 @@ static void conditions_of_writes(const struct conditions_desk *desk,
     }
 }
 
+static void conditions_of_files(const struct service *service, struct conditions *list)
+{
+    struct scrubber_state state;
+    scrubber_look(service->options.scrubber, &state);
+    if (state.damaged_count > 0) {
+        conditions_add(list, "STORAGE_DAMAGED", true,
+                       "a scrub found damage in %s%s; " SCRUBBER_REMEDY, state.names[0],
+                       state.damaged_count > 1 ? " and other files" : "");
+    }
+}
+
 static void conditions_of_evidence(struct conditions *list)
 {
     long long percent = metric_value(METRIC_MEMORY_EVIDENCE_SHARE);
@@ -182,6 +194,7 @@ static enum status conditions_of_node(const struct conditions_desk *desk)
         conditions_add(&list, "NOT_READY", true, "%s", state.why_unready);
     }
     conditions_of_writes(desk, &list);
+    conditions_of_files(desk->service, &list);
     conditions_of_evidence(&list);
     conditions_of_clocks(&list);
     for (size_t i = 0; i < state.unreachable_count; i++) {
@@ -227,6 +240,36 @@ bool conditions_desk_serve(struct service *service, struct shard_call *call)
     desk->service = service;
     desk->call = call;
     runtime_post(service->runtime, 0, &desk->task);
+    return true;
+}
+
+struct node_answer {
+    struct runtime_task task;
+    struct shard_call *call;
+};
+
+static void node_answer_end(struct runtime_task *task, struct moment now)
+{
+    struct node_answer *pending = CONTAINER_OF(task, struct node_answer, task);
+    struct shard_call *call = pending->call;
+    (void)now;
+    free(pending);
+    call->done(call);
+}
+
+bool cluster_answer_node(struct service *service, struct shard_call *call,
+                         const char *prefix, cluster_node_answer *answer)
+{
+    size_t size = strlen(prefix);
+    if (call->question.size < size || memcmp(call->question.data, prefix, size) != 0) {
+        return false;
+    }
+    call->status = answer(
+        service, call, slice_of(call->question.data + size, call->question.size - size));
+    struct node_answer *pending = memory_zalloc(sizeof *pending);
+    pending->task.run = node_answer_end;
+    pending->call = call;
+    runtime_post(service->runtime, 0, &pending->task);
     return true;
 }
 

@@ -13,4 +13,11 @@ MUST_USE enum status cluster_ask_nodes(struct edge_many *many, struct slice ques
                                        const ProtobufCMessageDescriptor *response_type,
                                        uint64_t wait_max_us);
 
+/* The other end of such a question: sets call->reply from the bytes after the prefix. */
+typedef enum status cluster_node_answer(struct service *service, struct shard_call *call,
+                                        struct slice packed);
+/* As shard_call_desk.serve; false unless the question begins with `prefix`. */
+bool cluster_answer_node(struct service *service, struct shard_call *call,
+                         const char *prefix, cluster_node_answer *answer);
+
 #endif

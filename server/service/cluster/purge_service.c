@@ -5,7 +5,6 @@
  *
  * Nothing is remembered between calls, so any node can serve the next one.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "proto/souk/v1/purge.grpc-c.h"
@@ -27,12 +26,7 @@ enum {
 
 /* --- On each node ---------------------------------------------------------------------- */
 
-struct purge_desk {
-    struct runtime_task task;
-    struct shard_call *call;
-};
-
-static enum status purge_desk_answer(struct runtime *runtime, struct shard_call *call,
+static enum status purge_desk_answer(struct service *service, struct shard_call *call,
                                      struct slice packed)
 {
     ProtobufCMessage *message;
@@ -49,7 +43,8 @@ static enum status purge_desk_answer(struct runtime *runtime, struct shard_call 
         positions[i] = (struct purge_position){request->positions[i]->shard_id,
                                                request->positions[i]->log_index};
     }
-    const char *waiting_for = runtime_purge(runtime, positions, request->n_positions);
+    const char *waiting_for =
+        runtime_purge(service->runtime, positions, request->n_positions);
     Souk__V1__NodePurge node = SOUK__V1__NODE_PURGE__INIT;
     node.done = waiting_for == NULL;
     node.waiting_for =
@@ -58,30 +53,9 @@ static enum status purge_desk_answer(struct runtime *runtime, struct shard_call 
                         : message_pack(&node.base, call->arena, &call->reply);
 }
 
-static void purge_desk_end(struct runtime_task *task, struct moment now)
-{
-    struct purge_desk *desk = CONTAINER_OF(task, struct purge_desk, task);
-    struct shard_call *call = desk->call;
-    (void)now;
-    free(desk);
-    call->done(call);
-}
-
 bool purge_desk_serve(struct service *service, struct shard_call *call)
 {
-    size_t prefix = strlen(PURGE_QUESTION);
-    if (call->question.size < prefix ||
-        memcmp(call->question.data, PURGE_QUESTION, prefix) != 0) {
-        return false;
-    }
-    call->status = purge_desk_answer(
-        service->runtime, call,
-        slice_of(call->question.data + prefix, call->question.size - prefix));
-    struct purge_desk *desk = memory_zalloc(sizeof *desk);
-    desk->task.run = purge_desk_end;
-    desk->call = call;
-    runtime_post(service->runtime, 0, &desk->task);
-    return true;
+    return cluster_answer_node(service, call, PURGE_QUESTION, purge_desk_answer);
 }
 
 /* --- On the node that was called ------------------------------------------------------- */

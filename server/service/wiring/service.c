@@ -16,6 +16,7 @@
 #include "server/coordinator/scan_gate.h"
 #include "server/service/call/service_private.h"
 #include "server/service/cluster/last_backup.h"
+#include "server/service/cluster/scrub_service.h"
 #include "server/service/explain/answer_desk.h"
 #include "server/service/explain/answer_memory.h"
 #include "server/service/explain/erasures.h"
@@ -45,7 +46,8 @@ static void service_close_own(struct service *service)
 
 static void service_desk_serve(void *service, struct shard_call *call)
 {
-    if (!purge_desk_serve(service, call) && !conditions_desk_serve(service, call)) {
+    if (!purge_desk_serve(service, call) && !scrub_desk_serve(service, call) &&
+        !conditions_desk_serve(service, call)) {
         answer_desk_serve(service, call);
     }
 }
@@ -185,6 +187,7 @@ void service_register(struct service *service, struct rpc_server *server)
     shard_service_register(service, server);
     backup_service_register(service, server);
     purge_service_register(service, server);
+    scrub_service_register(service, server);
     evidence_service_register(service, server);
     ranker_service_register(service, server);
     import_service_register(service, server);

@@ -19,3 +19,4 @@ target_compile_definitions(test_storage_store PRIVATE
   STORAGE_KILL_CHILD="$<TARGET_FILE:storage_kill_child>")
 add_dependencies(test_storage_store storage_kill_child)
 souk_test(test_storage_purge SOURCES test_purge.c LINKS souk_test_log_world)
+souk_test(test_storage_scrub SOURCES test_scrub.c LINKS souk_test_log_world)

@@ -2,6 +2,7 @@
 /* Commands that start, inspect and operate a cluster. */
 #include "client/cli/commands/cmd_cluster.h"
 #include "client/cli/commands/cmd_limit.h"
+#include "client/cli/commands/cmd_scrub.h"
 #include "client/cli/commands/rows/rows.h"
 
 /* clang-format off */
@@ -88,6 +89,10 @@ static const struct command rows[] = {
      "  souk cluster init\n  soukd --dir /var/lib/souk --join 127.0.0.1:7401     on each further node\n",
      {{NULL, NULL, NULL}},
      RPC("ClusterService/InitCluster", NULL, &cluster_init_view, .show = cluster_show_init)},
+    {"cluster scrub", "", 0, 0, "check the table files and closed log segments of every node",
+     "Each node reads its files at scrub_bytes_per_s, as it does by itself every scrub_interval_s. Exits\n"
+     "with 3 if a file is damaged or a node was not checked. If you interrupt it, the nodes go on.\n",
+     "  souk cluster scrub\n", {{"status", NULL, "show the current or last scrub, and start none"}}, cli_cluster_scrub},
     {"cluster finalize", "", 0, 0, "end a rolling upgrade and enable the new release's features",
      "Run it once every node has the new release. Until then any node can be rolled back, and new\n"
      "features fail with UPGRADE_PENDING. It cannot be undone. It is safe to repeat.\n",
@@ -198,8 +203,9 @@ static const struct command rows[] = {
      "  souk shard split 5\n", {{NULL, NULL, NULL}},
      RPC("ShardService/SplitShard", .arguments = {SHARD})},
     {"shard verify", "SHARD", 1, 1, "check that a shard's replicas are identical, while it is online",
-     "Exits with 0 if all replicas respond with the same digest, otherwise with 3. Each replica scans\n"
-     "its whole state once.\n",
+     "Each replica hashes its state in memory, and its node begins a scrub of its files. Exits with 0 if\n"
+     "all replicas respond with the same digest and no damaged file is known, otherwise with 3. It waits\n"
+     "3 seconds for the scrub; souk cluster scrub waits until the end.\n",
      "  souk shard verify 1\n", {{NULL, NULL, NULL}},
      RPC("ClusterService/VerifyShard", NULL, &shard_verify_view, .arguments = {SHARD}, .show = shard_show_verified)},
 };

@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/cluster/scrub_service.h"
+
+#include <string.h>
+
+#include "proto/souk/v1/scrub.grpc-c.h"
+#include "server/runtime/scrubber.h"
+#include "server/service/call/service_private.h"
+#include "server/service/cluster/cluster_conditions.h"
+#include "server/service/convert/reply.h"
+#include "shard/replica/message.h"
+
+/* A question to a node is this and a ScrubRequest; the reply is a NodeScrub. An earlier release
+ * returns NOT_FOUND. */
+#define SCRUB_QUESTION "scrub:"
+
+enum {
+    SCRUB_NODE_WAIT_US = 1000 * 1000,
+};
+
+static bool scrub_includes(const Souk__V1__ScrubRequest *request, uint64_t node_id)
+{
+    bool included = request->n_node_ids == 0;
+    for (size_t i = 0; i < request->n_node_ids; i++) {
+        included = included || request->node_ids[i] == node_id;
+    }
+    return included;
+}
+
+/* --- On each node ---------------------------------------------------------------------- */
+
+static enum status scrub_desk_answer(struct service *service, struct shard_call *call,
+                                     struct slice packed)
+{
+    Souk__V1__NodeScrub node = SOUK__V1__NODE_SCRUB__INIT;
+    struct reply reply = {.arena = call->arena};
+    char *names[SCRUBBER_NAMES_MAX];
+    struct scrubber_state state;
+    ProtobufCMessage *message;
+    TRY(message_unpack(&souk__v1__scrub_request__descriptor, packed, call->arena,
+                       &message));
+    const Souk__V1__ScrubRequest *request = (const void *)message;
+    if (request->start && scrub_includes(request, service->options.node_id)) {
+        scrubber_request(service->options.scrubber);
+    }
+    scrubber_look(service->options.scrubber, &state);
+    node.running = state.running;
+    node.passes = state.passes;
+    node.read_bytes = state.read_bytes;
+    node.total_bytes = state.total_bytes;
+    node.complete_time =
+        state.completed_ms != 0 ? reply_time(&reply, state.completed_ms) : NULL;
+    node.damaged_count = state.damaged_count;
+    node.unchecked_count = state.unchecked_count;
+    node.damaged_files = names;
+    for (; node.n_damaged_files < state.name_count; node.n_damaged_files++) {
+        names[node.n_damaged_files] = state.names[node.n_damaged_files];
+    }
+    return reply.failed ? STATUS_TOO_LARGE
+                        : message_pack(&node.base, call->arena, &call->reply);
+}
+
+bool scrub_desk_serve(struct service *service, struct shard_call *call)
+{
+    return cluster_answer_node(service, call, SCRUB_QUESTION, scrub_desk_answer);
+}
+
+/* --- On the node that was called ------------------------------------------------------- */
+
+static bool scrub_asked(const struct scatter *scatter, uint64_t node_id)
+{
+    bool asked = false;
+    for (unsigned p = 0; p < scatter->part_count; p++) {
+        asked = asked || scatter->parts[p]->to.node_id == node_id;
+    }
+    return asked;
+}
+
+static void scrub_reply(struct edge_many *many)
+{
+    const Souk__V1__ScrubRequest *request = many->request;
+    Souk__V1__ScrubResponse response = SOUK__V1__SCRUB_RESPONSE__INIT;
+    struct reply reply = {.arena = many->edge.arena};
+    for (size_t i = 0; i < request->n_node_ids; i++) {
+        if (!scrub_asked(&many->scatter, request->node_ids[i])) {
+            struct problem problem;
+            problem_set(&problem, STATUS_NOT_FOUND, "node_ids",
+                        "there is no node %llu; souk status lists the nodes",
+                        (unsigned long long)request->node_ids[i]);
+            edge_fail(&many->edge, &problem);
+            return;
+        }
+    }
+    response.nodes = (Souk__V1__NodeScrub **)reply_array(&reply, many->scatter.part_count,
+                                                         sizeof **response.nodes);
+    for (unsigned p = 0; p < many->scatter.part_count && !reply.failed; p++) {
+        const struct shard_request *part = many->scatter.parts[p];
+        if (!scrub_includes(request, part->to.node_id)) {
+            continue;
+        }
+        Souk__V1__NodeScrub *node = response.nodes[response.n_nodes++];
+        souk__v1__node_scrub__init(node);
+        if (part->status == STATUS_OK) {
+            *node = *(const Souk__V1__NodeScrub *)part->response;
+        } else {
+            node->reason =
+                reply_text(&reply, slice_from_string(part->status == STATUS_NOT_FOUND
+                                                         ? "UNIMPLEMENTED"
+                                                         : "NO_RESPONSE"));
+        }
+        node->node_id = part->to.node_id;
+    }
+    if (reply.failed) {
+        edge_fail_memory(&many->edge);
+        return;
+    }
+    souk__v1__scrub_service__scrub__reply(many->edge.rpc, &response);
+}
+
+static void scrub_nodes_known(struct edge_many *many)
+{
+    const Souk__V1__ScrubRequest *request = many->request;
+    size_t prefix = sizeof SCRUB_QUESTION - 1;
+    size_t size = prefix + protobuf_c_message_get_packed_size(&request->base);
+    uint8_t *question = arena_alloc(many->edge.arena, size);
+    if (question == NULL) {
+        edge_fail_memory(&many->edge);
+        return;
+    }
+    memcpy(question, SCRUB_QUESTION, prefix);
+    (void)protobuf_c_message_pack(&request->base, question + prefix);
+    if (!edge_failed(&many->edge, cluster_ask_nodes(many, slice_of(question, size),
+                                                    &souk__v1__node_scrub__descriptor,
+                                                    SCRUB_NODE_WAIT_US))) {
+        edge_many_submit(many, scrub_reply);
+    }
+}
+
+static void scrub(struct rpc_call *rpc, const Souk__V1__ScrubRequest *request,
+                  void *context)
+{
+    struct edge_many *many = edge_many_new(context, rpc, request);
+    struct problem problem;
+    if (many == NULL) {
+        return;
+    }
+    if (request->n_node_ids > DIRECTORY_NODES_MAX) {
+        problem_set(&problem, STATUS_INVALID, "node_ids",
+                    "node_ids has more than %d entries; leave it empty for every node",
+                    DIRECTORY_NODES_MAX);
+        edge_fail(&many->edge, &problem);
+        return;
+    }
+    scatter_add(&many->scatter, to_metadata())->query.kind = REPLICA_QUERY_DIRECTORY;
+    edge_many_submit(many, scrub_nodes_known);
+}
+
+void scrub_service_register(struct service *service, struct rpc_server *server)
+{
+    static const struct souk__v1__scrub_service__handlers handlers = {.scrub = scrub};
+    souk__v1__scrub_service__register(server, &handlers, service);
+}
