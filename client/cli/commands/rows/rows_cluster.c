@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Commands that start, inspect and operate a cluster. */
+#include "client/cli/commands/can_stop.h"
 #include "client/cli/commands/cmd_cluster.h"
 #include "client/cli/commands/cmd_limit.h"
 #include "client/cli/commands/cmd_scrub.h"
@@ -93,6 +94,12 @@ static const struct command rows[] = {
      "Each node reads its files at scrub_bytes_per_s, as it does by itself every scrub_interval_s. Exits\n"
      "with 3 if a file is damaged or a node was not checked. If you interrupt it, the nodes go on.\n",
      "  souk cluster scrub\n", {{"status", NULL, "show the current or last scrub, and start none"}}, cli_cluster_scrub},
+    {"cluster can-stop", "NODE", 1, 1, "check that every shard keeps its majority without a node",
+     "NODE is a name or an id. Exits with 0 if each shard in which it votes, and the metadata group, has a\n"
+     "majority of other voters that are up and caught up; otherwise with 3. It reserves nothing, so stop\n"
+     "one node at a time. It works with nodes of every release.\n",
+     "  souk cluster can-stop n2 --wait 10m && ssh n2 systemctl restart souk\n",
+     {{"wait", "DURATION", "keep checking for up to this long"}}, cli_cluster_can_stop},
     {"cluster finalize", "", 0, 0, "end a rolling upgrade and enable the new release's features",
      "Run it once every node has the new release. Until then any node can be rolled back, and new\n"
      "features fail with UPGRADE_PENDING. It cannot be undone. It is safe to repeat.\n",
