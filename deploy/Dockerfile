@@ -17,9 +17,10 @@ RUN objdump -p /out/usr/bin/souk /out/usr/bin/soukd \
 
 FROM ${BASE}
 COPY --from=build /libraries /tmp/
-# curl is for health checks and, with jq, for the Job of deploy/kubernetes.
+# curl is for health checks and, with jq, for the controller of deploy/helm. rclone and the CA
+# certificates are for backups to an object store.
 RUN apt-get update \
-    && xargs apt-get install -y --no-install-recommends curl jq tzdata < /tmp/libraries \
+    && xargs apt-get install -y --no-install-recommends ca-certificates curl jq rclone tzdata < /tmp/libraries \
     && rm -rf /var/lib/apt/lists/* /tmp/libraries \
     && groupadd --system --gid 999 souk \
     && useradd --system --uid 999 --gid souk --home-dir /var/lib/souk souk \

@@ -7,7 +7,7 @@ import shutil
 import sys
 
 import yaml
-from sandbox import SOUK_UID, Container, Network, new_volume, until
+from sandbox import HUB_ADDRESS, SOUK_UID, Container, Network, new_volume, until
 
 COMPOSE = yaml.safe_load((pathlib.Path(__file__).parents[3] / "deploy/compose.yaml").read_text())
 NODES = ["node1", "node2", "node3"]
@@ -57,7 +57,7 @@ def souk(name, *words):
     command = ["souk", f"--address={name}:7400", *tls, *words, "-o", "json"]
     mounts = [(volumes / "certs/export", "/certs", True)]
     (network.folder / "client.log").unlink(missing_ok=True)
-    client = Container(network, "client", command, mounts=mounts, uid=0, own_network=False)
+    client = Container(network, "client", command, mounts=mounts, uid=0, address=HUB_ADDRESS)
     assert client.process.wait() == 0, client.log.read_text()
     return json.JSONDecoder().raw_decode(client.log.read_text())[0]
 

@@ -14,6 +14,8 @@ PORT = 6443
 SERVER = f"https://127.0.0.1:{PORT}"
 CONTROLLERS = [
     "statefulset",
+    "deployment",
+    "replicaset",
     "job",
     "disruption",
     "endpointslice",
@@ -77,7 +79,10 @@ class ControlPlane:
 
     def is_ready(self):
         try:
-            self.context = ssl.create_default_context(cafile=self.authority)
+            context = ssl.create_default_context(cafile=self.authority)
+            self.opener = urllib.request.build_opener(
+                urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context)
+            )
             return self.call("GET", "/readyz") == "ok"
         except OSError:
             return False
@@ -87,11 +92,8 @@ class ControlPlane:
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": kind}
         data = json.dumps(body).encode() if body is not None else None
-        opener = urllib.request.build_opener(
-            urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=self.context)
-        )
         try:
-            with opener.open(
+            with self.opener.open(
                 urllib.request.Request(SERVER + path, data, headers, method=method)
             ) as answer:
                 text = answer.read().decode()
@@ -111,12 +113,12 @@ class ControlPlane:
         )
 
     def add_machine(self, name, zone):
-        """With three volumes to claim."""
+        """With six volumes to claim."""
         labels = {"kubernetes.io/hostname": name, "topology.kubernetes.io/zone": zone}
         room = {"cpu": "8", "memory": "32Gi", "pods": "20"}
         node = {"metadata": {"name": name, "labels": labels}, "status": {"capacity": room}}
         self.call("POST", "/api/v1/nodes", node)
-        for path in (f"{name}-a", f"{name}-b", f"{name}-c"):
+        for path in (f"{name}-{letter}" for letter in "abcdef"):
             volume = {
                 "capacity": {"storage": "1Ti"},
                 "accessModes": ["ReadWriteOnce"],

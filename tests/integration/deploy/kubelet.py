@@ -1,20 +1,28 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a kubelet and cluster DNS do for the pods of one namespace: volumes, environment, command,
-probes and termination all come from the pod as the API server has it."""
+"""What a kubelet and cluster DNS do for the pods of one namespace: images, volumes, environment,
+commands, probes, restarts and termination all come from the pod as the API server has it."""
 
 import base64
 import os
 import re
+import sys
+import threading
 import time
+import traceback
 
 from control_plane import PORT
-from sandbox import Container, http_status, new_volume
+from sandbox import HUB_ADDRESS, Container, http_status, new_volume
 
 API = "/api/v1/namespaces/souk"
+RESTART_S = 3
+
+
+class Missing(Exception):
+    """An image, ConfigMap or Secret that a container needs. A kubelet waits for it."""
 
 
 def expand(text, env):
-    return re.sub(r"\$\((\w+)\)", lambda match: env[match[1]], text)
+    return re.sub(r"\$\$|\$\((\w+)\)", lambda m: env.get(m[1], m[0]) if m[1] else "$", text)
 
 
 def field(pod, path):
@@ -26,151 +34,235 @@ def field(pod, path):
     )
 
 
+def timestamp():
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+
+
 class Pod:
     def __init__(self, kubelet, pod):
         self.kubelet, self.api, self.pod = kubelet, kubelet.api, pod
         self.name, self.uid = pod["metadata"]["name"], pod["metadata"]["uid"]
         (self.spec,) = pod["spec"]["containers"]
-        self.is_job = pod["spec"]["restartPolicy"] == "Never"
-        self.reported = self.stop_at = None
-        self.signalled = False
+        self.to_run = [*pod["spec"].get("initContainers", []), self.spec]
+        self.is_node = "statefulset.kubernetes.io/pod-name" in pod["metadata"]["labels"]
+        self.tag = self.spec["image"].rpartition(":")[2]
+        # The API server listens on loopback.
+        self.address = kubelet.network.new_address() if self.is_node else HUB_ADDRESS
+        self.container = self.reported = self.stop_at = self.code = None
+        self.ready = self.signalled = self.ended = False
+        self.start_time = self.transition_time = timestamp()
+        self.start_at = self.crashes = 0
+        self.volumes = {}
+
+    def read(self, kind, source):
+        name = source.get("name") or source["secretName"]
+        found = self.api.call("GET", f"{API}/{kind.lower()}s/{name}")
+        if found is None and not source.get("optional"):
+            raise Missing(name)
+        data = (found or {}).get("data", {})
+        return {k: base64.b64decode(v).decode() if kind == "secret" else v for k, v in data.items()}
+
+    def environment(self, spec):
         env = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": str(PORT)}
-        for variable in self.spec.get("env", []):
-            source = variable.get("valueFrom")
-            env[variable["name"]] = (
-                field(pod, source["fieldRef"]["fieldPath"])
-                if source
-                else expand(variable["value"], env)
-            )
-        volumes = {volume["name"]: self.volume(volume) for volume in pod["spec"]["volumes"]}
-        self.container = Container(
-            kubelet.network,
-            self.name,
-            [expand(word, env) for word in self.spec["command"] + self.spec.get("args", [])],
-            mounts=[
-                (volumes[m["name"]], m["mountPath"], m.get("readOnly", False))
-                for m in self.spec["volumeMounts"]
-            ],
-            env=env,
-            uid=pod["spec"]["securityContext"]["runAsUser"],
-            own_network=not self.is_job,  # the API server listens on loopback
-        )
+        env["AWS_EC2_METADATA_DISABLED"] = "true"  # for rclone
+        for each in spec.get("envFrom", []):
+            ((kind, source),) = each.items()
+            env |= self.read(kind.removesuffix("Ref"), source)
+        for variable in spec.get("env", []):
+            name, source = variable["name"], variable.get("valueFrom", {})
+            if "fieldRef" in source:
+                env[name] = field(self.pod, source["fieldRef"]["fieldPath"])
+            elif reference := source.get("configMapKeyRef"):
+                if (value := self.read("configMap", reference).get(reference["key"])) is not None:
+                    env[name] = value
+                elif not reference.get("optional"):
+                    raise Missing(name)
+            else:
+                env[name] = expand(variable["value"], env)
+        return env
+
+    def files(self, kind, source):
+        if kind == "projected":  # a later source replaces the files of an earlier one
+            parts = [self.files(*next(iter(each.items()))) for each in source["sources"]]
+            return {name: text for part in parts for name, text in part.items()}
+        if kind == "serviceAccountToken":
+            account = self.pod["spec"]["serviceAccountName"]
+            token = self.api.call("POST", f"{API}/serviceaccounts/{account}/token", {"spec": {}})
+            return {"token": token["status"]["token"], "ca.crt": self.api.authority.read_text()}
+        if kind == "downwardAPI" or source.get("name") == "kube-root-ca.crt":
+            return {}
+        return self.read(kind, source)
 
     def volume(self, volume):
         group = self.pod["spec"]["securityContext"]["fsGroup"]
-        if "persistentVolumeClaim" in volume:
-            return new_volume(
-                self.kubelet.claims / volume["persistentVolumeClaim"]["claimName"], group
-            )
-        if "configMap" in volume:
-            source = volume["configMap"]
-            files = self.api.call("GET", f"{API}/configmaps/{source['name']}")["data"]
-        elif "secret" in volume:
-            source = volume["secret"]
-            data = self.api.call("GET", f"{API}/secrets/{source['secretName']}")["data"]
-            files = {name: base64.b64decode(text).decode() for name, text in data.items()}
-        else:
-            source = volume["projected"]
-            account = self.pod["spec"]["serviceAccountName"]
-            token = self.api.call("POST", f"{API}/serviceaccounts/{account}/token", {"spec": {}})
-            files = {"token": token["status"]["token"], "ca.crt": self.api.authority.read_text()}
-        folder = new_volume(self.kubelet.network.folder / "mounts" / self.uid / volume["name"], 0)
-        for name, text in files.items():
-            (folder / name).write_text(text)
-            (folder / name).chmod(source["defaultMode"])
-            os.chown(folder / name, 0, group)
+        ((kind, source),) = (item for item in volume.items() if item[0] != "name")
+        if kind == "persistentVolumeClaim":
+            return new_volume(self.kubelet.claims / source["claimName"], group)
+        folder = self.kubelet.network.folder / "mounts" / self.uid / volume["name"]
+        if kind == "emptyDir":
+            return new_volume(folder, group)
+        new_volume(folder, 0)
+        for name, text in self.files(kind, source).items():
+            (folder / ".new").write_text(text)
+            (folder / ".new").chmod(source["defaultMode"])
+            os.chown(folder / ".new", 0, group)
+            (folder / ".new").rename(folder / name)
         return folder
 
-    def probe(self, kind):
-        get = self.spec[kind]["httpGet"]
-        (port,) = (
-            port["containerPort"] for port in self.spec["ports"] if port["name"] == get["port"]
-        )
-        return http_status(f"http://{self.container.address}:{port}{get['path']}")
+    def mount(self):
+        """Again for a running pod, to pass on a changed Secret."""
+        self.volumes = {each["name"]: self.volume(each) for each in self.pod["spec"]["volumes"]}
 
-    def report(self, phase, ready, code=None):
-        if (phase, ready) == self.reported:
-            return
-        self.reported = (phase, ready)
-        now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
-        state = (
-            {"running": {}}
-            if code is None
-            else {"terminated": {"exitCode": code, "finishedAt": now}}
+    def start(self):
+        spec = self.to_run[0]
+        if self.tag not in self.kubelet.images:
+            raise Missing(spec["image"])
+        if not self.volumes and "volumes" in self.pod["spec"]:
+            self.mount()
+        env = self.environment(spec)
+        self.container = Container(
+            self.kubelet.network,
+            self.name,
+            [expand(word, env) for word in spec["command"] + spec.get("args", [])],
+            mounts=[
+                (self.volumes[m["name"]], m["mountPath"], m.get("readOnly", False))
+                for m in spec.get("volumeMounts", [])
+            ],
+            env=env,
+            uid=self.pod["spec"]["securityContext"]["runAsUser"],
+            address=self.address,
+            image=self.kubelet.images[self.tag],
         )
-        container = {"name": self.spec["name"], "ready": ready, "state": state}
+
+    def probe(self, kind):
+        """The HTTP status; None without a response."""
+        probe = self.spec[kind]
+        if "exec" in probe:
+            return 200 if self.container.succeeds(*probe["exec"]["command"]) else None
+        get = probe["httpGet"]
+        (port,) = (p["containerPort"] for p in self.spec["ports"] if p["name"] == get["port"])
+        return http_status(f"http://{self.address}:{port}{get['path']}")
+
+    def report(self, phase, state, ready=False):
+        if (phase, state, ready) == self.reported:
+            return
+        self.reported = (phase, state, ready)
+        if ready != self.ready:
+            self.ready, self.transition_time = ready, timestamp()
+        detail = {"exitCode": self.code, "finishedAt": timestamp()} if state == "terminated" else {}
+        condition = {"type": "Ready", "status": str(ready)}
         status = {
             "phase": phase,
-            "podIP": self.container.address,
-            "podIPs": [{"ip": self.container.address}],
-            "conditions": [{"type": "Ready", "status": str(ready), "lastTransitionTime": now}],
-            "containerStatuses": [container],
+            "startTime": self.start_time,
+            "podIP": self.address,
+            "podIPs": [{"ip": self.address}],
+            "conditions": [condition | {"lastTransitionTime": self.transition_time}],
+            "containerStatuses": [
+                {"name": self.spec["name"], "ready": ready, "state": {state: detail}}
+            ],
         }
-        self.api.call(
-            "PATCH",
-            f"{API}/pods/{self.name}/status",
-            {"metadata": {"uid": self.uid}, "status": status},
-        )
+        body = {"metadata": {"uid": self.uid}, "status": status}
+        self.api.call("PATCH", f"{API}/pods/{self.name}/status", body)
 
     def terminate(self):
         if self.stop_at is None:
             self.kubelet.on_delete(self)
             hook = self.spec.get("lifecycle", {}).get("preStop", {})
             self.stop_at = time.monotonic() + hook.get("sleep", {}).get("seconds", 0)
-        if time.monotonic() >= self.stop_at and not self.signalled:
+        if self.container is None:
+            options = {"gracePeriodSeconds": 0, "preconditions": {"uid": self.uid}}
+            self.api.call("DELETE", f"{API}/pods/{self.name}", options)
+        elif time.monotonic() >= self.stop_at and not self.signalled:
             self.signalled = True
             self.container.process.terminate()
 
+    def reap(self):
+        self.code, self.container = self.container.process.returncode, None
+        if self.code == 0 and len(self.to_run) > 1:
+            del self.to_run[0]
+        elif self.stop_at or self.pod["spec"]["restartPolicy"] == "Never":
+            self.ended = True
+            self.report("Succeeded" if self.code == 0 else "Failed", "terminated")
+        else:
+            self.crashes += 1
+            self.start_at = time.monotonic() + RESTART_S
+
+    def lose_machine(self):
+        """As the node controller leaves it: unready, and still listed as running."""
+        if self.container:
+            self.container.process.kill()
+            self.container.process.wait()
+            self.container = None
+        self.report("Running", "running")
+
     def step(self, deleted):
+        if self.name in self.kubelet.down:
+            return self.lose_machine()
+        if self.container and self.container.process.poll() is not None:
+            self.reap()
         if deleted:
             self.terminate()
-        code = self.container.process.poll()
-        if code is None:
-            assert self.is_job or self.probe("livenessProbe") in (200, None), (
-                f"{self.name} is not live"
-            )
-            self.report("Running", self.is_job or self.probe("readinessProbe") == 200)
-            return
-        assert self.is_job or (deleted and code == 0), f"{self.name} exited with {code}"
-        self.report("Succeeded" if code == 0 else "Failed", False, code)
-        if deleted:
-            options = {"gracePeriodSeconds": 0, "preconditions": {"uid": self.uid}}
-            self.api.call("DELETE", f"{API}/pods/{self.name}", options)
+        if self.ended:
+            return None
+        if self.container is None or len(self.to_run) > 1:
+            self.report("Running" if self.crashes else "Pending", "waiting")
+        else:
+            assert not self.is_node or self.probe("livenessProbe") in (200, None), self.name
+            ready = "readinessProbe" not in self.spec or self.probe("readinessProbe") == 200
+            self.report("Running", "running", ready)
+        if self.container is None and not deleted and time.monotonic() >= self.start_at:
+            try:
+                self.start()
+            except Missing:
+                self.start_at = time.monotonic() + RESTART_S
+        return None
 
 
 class Kubelet:
-    def __init__(self, api, network):
-        self.api, self.network = api, network
+    """Runs in its own thread. IMAGES maps a tag to a directory of programs."""
+
+    def __init__(self, api, network, images):
+        self.api, self.network, self.images = api, network, images
         self.claims = network.folder / "claims"
         self.started = {}
         self.pods = {}  # by name, those that exist now
+        self.down = set()  # names of pods whose machine is off
         self.on_delete = lambda pod: None
+        threading.Thread(target=self.run, daemon=True).start()
+
+    def run(self):
+        try:
+            while True:
+                self.step()
+                time.sleep(0.8)
+        finally:
+            traceback.print_exc()
+            sys.stderr.flush()
+            os._exit(1)
 
     def step(self):
-        listed = [
-            pod
+        listed = {
+            pod["metadata"]["uid"]: pod
             for pod in self.api.call("GET", f"{API}/pods")["items"]
             if pod["spec"].get("nodeName")
-        ]
-        for pod in listed:
-            if pod["metadata"]["uid"] not in self.started:
-                self.started[pod["metadata"]["uid"]] = Pod(self, pod)
-        self.pods = {
-            pod["metadata"]["name"]: self.started[pod["metadata"]["uid"]] for pod in listed
         }
-        for pod in listed:
-            self.started[pod["metadata"]["uid"]].step("deletionTimestamp" in pod["metadata"])
-        for endpoint in (each for each in self.endpoints("souk-peers") if "hostname" in each):
-            self.network.publish(
-                f"{endpoint['hostname']}.souk-peers.souk.svc", endpoint["addresses"][0]
-            )
+        for uid in listed.keys() - self.started.keys():
+            self.started[uid] = Pod(self, listed[uid])
+        self.pods = {self.started[uid].name: self.started[uid] for uid in listed}
+        for uid, pod in listed.items():
+            self.started[uid].step("deletionTimestamp" in pod["metadata"])
+        for service, endpoints in self.endpoints().items():
+            for each in endpoints:
+                host = f"{each.get('hostname')}." if service == "souk-peers" else ""
+                if host or each is endpoints[0]:
+                    self.network.publish(f"{host}{service}.souk.svc", each["addresses"][0])
 
-    def endpoints(self, service):
-        """Those that the Service sends traffic to."""
+    def endpoints(self):
+        """By Service, those that it sends traffic to."""
         path = "/apis/discovery.k8s.io/v1/namespaces/souk/endpointslices"
-        slices = self.api.call("GET", f"{path}?labelSelector=kubernetes.io/service-name={service}")[
-            "items"
-        ]
-        return [
-            each for one in slices for each in one["endpoints"] or [] if each["conditions"]["ready"]
-        ]
+        found = {}
+        for one in self.api.call("GET", path)["items"]:
+            found.setdefault(one["metadata"]["labels"]["kubernetes.io/service-name"], []).extend(
+                each for each in one["endpoints"] or [] if each["conditions"]["ready"] and one["ports"]
+            )
+        return found

@@ -5,6 +5,7 @@ The calling script is process 1 of private PID and network namespaces (sandbox.b
 reaches the machine's network and nothing outlives the test.
 """
 
+import ipaddress
 import itertools
 import os
 import pathlib
@@ -17,6 +18,8 @@ import urllib.request
 
 SOUK_UID = 999
 HUB_ADDRESS = "10.92.0.1"
+ETC_FILES = ("nsswitch.conf", "passwd", "group", "hosts")
+OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def run(*command, **options):
@@ -36,9 +39,8 @@ def until(what, seen, seconds=120):
 
 
 def http_status(url):
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        return opener.open(url, timeout=2).status
+        return OPENER.open(url, timeout=2).status
     except urllib.error.HTTPError as error:
         return error.code
     except OSError:
@@ -52,6 +54,7 @@ class Network:
         self.folder = pathlib.Path(folder)
         self.folder.chmod(0o755)
         self.numbers = itertools.count(2)
+        self.hosts = itertools.count(2)
         self.names = {}
         self.bin, self.etc = self.folder / "bin", self.folder / "etc"
         self.bin.mkdir()
@@ -64,10 +67,15 @@ class Network:
         self.publish("localhost", "127.0.0.1")
         run("ip", "link", "set", "lo", "up")
         run("ip", "link", "add", "switch", "type", "bridge")
-        run("ip", "address", "add", f"{HUB_ADDRESS}/24", "dev", "switch")
+        run("ip", "address", "add", f"{HUB_ADDRESS}/16", "dev", "switch")
         run("ip", "link", "set", "switch", "up")
 
+    def new_address(self):
+        return str(ipaddress.ip_address("10.92.0.0") + next(self.hosts))
+
     def publish(self, name, address):
+        if self.names.get(name) == address:
+            return
         self.names[name] = address
         fresh = self.etc / "hosts.new"
         fresh.write_text("".join(f"{address} {name}\n" for name, address in self.names.items()))
@@ -76,27 +84,31 @@ class Network:
 
 class Container:
     """Runs COMMAND. MOUNTS are (directory, path inside, read-only). Every container gets a new
-    address, unless it shares the network of the test."""
+    address, unless it is given one, or shares the network of the test at HUB_ADDRESS. IMAGE is a
+    directory of programs that replace those of the build."""
 
     def __init__(
-        self, network, name, command, *, mounts=(), env=None, uid=SOUK_UID, own_network=True
+        self, network, name, command, *, mounts=(), env=None, uid=SOUK_UID, address=None, image=None
     ):
         number = next(network.numbers)
-        self.address = f"10.92.0.{number}" if own_network else HUB_ADDRESS
+        self.address = address or network.new_address()
+        own_network = address != HUB_ADDRESS
+        mac = ":".join(f"{byte:02x}" for byte in ipaddress.ip_address(self.address).packed)
+        mounts = [*mounts, (image, "/image", True)] if image else mounts
         self.log = network.folder / f"{name}.log"
         steps = []
         if own_network:
             steps += [
-                f"ip link add eth0 type veth peer name port{number} netns 1",
+                f"ip link add eth0 address 02:00:{mac} type veth peer name port{number} netns 1",
                 f"nsenter -t 1 -n ip link set port{number} master switch up",
-                f"ip address add {self.address}/24 dev eth0",
+                f"ip address add {self.address}/16 dev eth0",
                 "ip link set eth0 up",
                 "ip link set lo up",
             ]
         steps += self.root_steps(network, number, mounts)
         user = f"setpriv --reuid {uid} --regid {uid} --clear-groups --no-new-privs"
         script = "\n".join([*steps, f'exec chroot "$root" {user} "$@"'])
-        self.env = {"PATH": f"{network.bin}:/usr/bin:/usr/sbin", **(env or {})}
+        self.env = {"PATH": "/image:/opt/bin:/usr/bin:/usr/sbin", **(env or {})}
         namespaces = ["--mount", "--net"] if own_network else ["--mount"]
         with self.log.open("a") as log:
             self.process = subprocess.Popen(
@@ -114,10 +126,10 @@ class Container:
         steps = [f"root={root}", 'mount -t tmpfs -o mode=755 none "$root"', 'cd "$root"']
         steps += ["mkdir -p etc var run", "ln -s /run var/run"]
         steps += [f"ln -s usr/{name} {name}" for name in ("bin", "sbin", "lib", "lib64")]
-        steps += [f"ln -s {file} etc/" for file in network.etc.glob("*") if file.suffix != ".new"]
-        shared = [(path, str(path), True) for path in ("/usr", network.bin, network.etc)]
+        steps += [f"ln -s /opt/etc/{name} etc/" for name in ETC_FILES]
+        shared = [("/usr", "/usr"), (network.bin, "/opt/bin"), (network.etc, "/opt/etc")]
         for source, path, read_only in [
-            *shared,
+            *((source, path, True) for source, path in shared),
             ("/dev", "/dev", False),
             ("/proc", "/proc", False),
             *mounts,

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-# Three voters and three readers, with mutual TLS for clients. To scale, edit cluster.yaml.
+# Three voters and three readers, with backups and mutual TLS for clients. To scale, edit cluster.yaml.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: souk
 resources: [../../base]
-components: [../../components/client-tls, ../../components/readers]
+components: [../../components/backup, ../../components/client-tls, ../../components/readers]
 images:
   - {name: souk, newName: registry.example/souk, newTag: dev}
 configMapGenerator:

@@ -31,7 +31,15 @@ spec:
       containers:
         - name: restore
           image: souk
-          command: [soukd, --config=/etc/souk/settings/soukd.yaml, --no-serve, --restore=/backups/latest]
+          # Release 0.2 named its newest backup "latest".
+          command:
+            - bash
+            - -euo
+            - pipefail
+            - -c
+            - |
+              name=$(souk backup list /backups -o json | jq -r '.backups[-1].name // "latest"')
+              exec soukd --config=/etc/souk/settings/soukd.yaml --no-serve --restore="/backups/$name"
           resources:
             requests: {cpu: "1", memory: 4Gi}
           securityContext:

@@ -1,8 +1,25 @@
 # SPDX-License-Identifier: Apache-2.0
+# A DNS name for each voter and reader, also before it is ready: nodes need each other to become so.
+apiVersion: v1
+kind: Service
+metadata:
+  name: souk-peers
+  labels: {app.kubernetes.io/name: souk}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: souk}
+  ports:
+    - {name: grpc, port: 7400, targetPort: grpc}
+    - {name: peer, port: 7401, targetPort: peer}
+    - {name: admin, port: 7402, targetPort: admin}
+{{- if .Values.networkPolicy }}
+---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: souk
+  labels: {app.kubernetes.io/name: souk}
 spec:
   podSelector:
     matchLabels: {app.kubernetes.io/name: souk}
@@ -25,3 +42,4 @@ spec:
       from:
         - namespaceSelector:
             matchLabels: {souk.dev/monitoring: "true"}
+{{- end }}

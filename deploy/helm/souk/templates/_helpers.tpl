@@ -1,0 +1,125 @@
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+
+{{/* The voters' StatefulSet. Its name is part of their claims' names, so a restore gets new volumes. */}}
+{{- define "souk.set" -}}
+souk{{ with int .Values.restore.generation }}-r{{ . }}{{ end }}
+{{- end }}
+
+{{- define "souk.image" -}}
+image: {{ printf "%s:%s" .Values.image.repository .Values.image.tag | quote }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end }}
+
+{{- define "souk.pod" -}}
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 999
+  runAsGroup: 999
+  fsGroup: 999
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- with .Values.nodeSelector }}
+nodeSelector: {{ toJson . }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{- define "souk.domainEnv" -}}
+- name: NAMESPACE
+  valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+- name: DOMAIN
+  value: souk-peers.$(NAMESPACE).svc
+{{- end }}
+
+{{/* The first three voters, which scaling in never removes. Takes (list $ PORT). */}}
+{{- define "souk.seeds" -}}
+{{- $set := include "souk.set" (first .) }}
+{{- range $i := until 3 }}{{ if $i }},{{ end }}{{ $set }}-{{ $i }}.$(DOMAIN):{{ last $ }}{{ end }}
+{{- end }}
+
+{{- define "souk.hosts" -}}
+{{- $domain := printf "%s.svc" .Release.Namespace }}
+{{- concat (list (print "souk." $domain) (print "souk-reader." $domain) (print "*.souk-peers." $domain) "localhost") .Values.tls.hosts | join "," }}
+{{- end }}
+
+{{- define "souk.clientEnv" -}}
+SOUK_TLS_AUTHORITY: /etc/souk/client-tls/ca.crt
+SOUK_TLS_CERTIFICATE: /etc/souk/client-tls/tls.crt
+SOUK_TLS_KEY: /etc/souk/client-tls/tls.key
+{{- end }}
+
+{{/* Scripts default to the claim, at /backups. */}}
+{{- define "souk.locationEnv" -}}
+{{- with .Values.backup.location -}}
+- {name: SOUK_BACKUP_LOCATION, value: {{ quote . }}}
+{{- end }}
+{{- end }}
+
+{{- define "souk.rcloneSecret" -}}
+- secretRef: {name: {{ quote .Values.backup.secret }}, optional: true}
+{{- end }}
+
+{{- define "souk.fixedSettings" -}}
+dir: /var/lib/souk
+port: 7400
+peer_port: 7401
+admin_port: 7402
+peer_tls_authority: /etc/souk/peer-tls/ca.crt
+peer_tls_certificate: /etc/souk/peer-tls/tls.crt
+peer_tls_key: /etc/souk/peer-tls/tls.key
+{{- end }}
+
+{{- define "souk.settings" -}}
+# The settings of every node. docs/reference.md lists the others.
+{{ include "souk.fixedSettings" . }}
+{{ toYaml .Values.settings }}
+{{ end }}
+
+{{- define "souk.manifest" -}}
+{{- $set := include "souk.set" . -}}
+# Nodes are named after their pods: {{ $set }}-0, {{ $set }}-1 and so on, without gaps.
+apiVersion: souk.dev/v1
+kind: Cluster
+spec:
+  replicationFactor: {{ .Values.replicationFactor }}
+  deadAfter: {{ .Values.deadAfter }}
+  {{- with .Values.shards }}
+  shards: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  nodes:
+    {{- range $i := until (int .Values.voters) }}
+    - {name: {{ $set }}-{{ $i }}{{ if lt $i (len $.Values.zones) }}, zone: {{ index $.Values.zones $i | quote }}{{ end }}}
+    {{- end }}
+    {{- range $i := until (int .Values.readers) }}
+    - {name: {{ $set }}-reader-{{ $i }}, role: reader{{ with int $.Values.readersPerGroup }}, group: g{{ div $i . }}{{ end }}}
+    {{- end }}
+{{ end }}
+
+{{- define "souk.manifestData" -}}
+cluster.yaml: {{ include "souk.manifest" . | toJson }}
+feature-level: {{ .Values.featureLevel | quote }}
+{{- with .Values.restore.backup }}
+restore: {{ quote . }}
+{{- end }}
+{{ (.Files.Glob "files/{api.bash,controller.sh,rollout.jq}").AsConfig }}
+{{- end }}
+
+{{/* Named after their content, so that a pod that has not been replaced never reads a newer one. */}}
+{{- define "souk.settingsName" -}}
+souk-settings-{{ include "souk.settings" . | sha256sum | trunc 10 }}
+{{- end }}
+{{- define "souk.manifestName" -}}
+souk-manifest-{{ include "souk.manifestData" . | sha256sum | trunc 10 }}
+{{- end }}

@@ -1,0 +1,45 @@
+{{- /* SPDX-License-Identifier: Apache-2.0 */}}
+{{- /* What values.schema.json cannot express. */}}
+{{- $v := .Values }}
+{{- if lt (int $v.voters) (int $v.replicationFactor) }}
+{{- fail "voters: must be at least replicationFactor" }}
+{{- end }}
+{{- if gt (add $v.voters $v.readers) 64 }}
+{{- fail "voters and readers: a cluster has at most 64 nodes" }}
+{{- end }}
+{{- if and $v.zones (lt (len $v.zones) (int $v.voters)) }}
+{{- fail "zones: must have an entry for each voter" }}
+{{- end }}
+{{- range $table := list "sku" "customer" }}
+{{- if and (hasKey $v.shards $table) (lt (int (get $v.shards $table)) (int (get $v.settings (print $table "_shards")))) }}
+{{- fail (printf "shards.%s: must be at least settings.%s_shards, because shards cannot be merged" $table $table) }}
+{{- end }}
+{{- end }}
+
+{{- $known := .Files.Get "files/default-settings.yaml" | fromYaml }}
+{{- $fixed := concat (include "souk.fixedSettings" . | fromYaml | keys) (list "name" "zone" "join" "peer_advertise") }}
+{{- if $v.tls.clients }}
+{{- $fixed = concat $fixed (list "tls_certificate" "tls_key" "tls_client_authority" "tls_client_crl" "require_roles") }}
+{{- end }}
+{{- range keys $v.settings }}
+{{- if not (hasKey $known .) }}
+{{- fail (printf "settings.%s: no such setting; docs/reference.md lists them" .) }}
+{{- else if has . $fixed }}
+{{- fail (printf "settings.%s: the chart sets it" .) }}
+{{- end }}
+{{- end }}
+
+{{- $generation := int $v.restore.generation }}
+{{- if and $v.restore.backup (not $generation) }}
+{{- fail "restore.backup: a restore needs new volumes; raise restore.generation by one" }}
+{{- end }}
+{{- /* lookup finds nothing under `helm template`, and so under Argo CD. */}}
+{{- with lookup "apps/v1" "Deployment" .Release.Namespace "souk-controller" }}
+{{- $live := dig "metadata" "annotations" "souk.dev/restore-generation" "0" . | int }}
+{{- if lt $generation $live }}
+{{- fail (printf "restore.generation: the cluster runs on generation %d; keep that value, or return to the earlier volumes with helm rollback" $live) }}
+{{- end }}
+{{- if and (gt $generation $live) (not $v.restore.backup) (not (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-0" (include "souk.set" $)))) }}
+{{- fail "restore.generation: new volumes would be empty; name a backup in restore.backup" }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,148 @@
+# SPDX-License-Identifier: Apache-2.0
+{{- $v := .Values }}
+{{- range $component := ternary (list "node" "reader") (list "node") (gt (int $v.readers) 0) }}
+{{- $voters := eq $component "node" }}
+{{- $suffix := ternary "" "-reader" $voters }}
+{{- $restores := and $voters $v.restore.backup }}
+{{- $labels := dict "app.kubernetes.io/name" "souk" "app.kubernetes.io/component" $component }}
+{{- with int $v.restore.generation }}{{ $_ := set $labels "souk.dev/restore-generation" (toString .) }}{{ end }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ include "souk.set" $ }}{{ $suffix }}
+  labels: {app.kubernetes.io/name: souk}
+spec:
+  # No replicas field: souk-controller sets it from the manifest, after draining.
+  serviceName: souk-peers
+  # A node is ready only together with a majority, so pods must not wait for each other.
+  podManagementPolicy: Parallel
+  # souk-controller replaces the pods. With Parallel, a RollingUpdate stops one while another is
+  # down. The null removes the default from a StatefulSet that had that strategy.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
+  minReadySeconds: {{ $v.minReadySeconds }}
+  selector:
+    matchLabels: {{ toJson $labels }}
+  template:
+    metadata:
+      labels: {{ toJson $labels }}
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "7402"
+    spec:
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 120
+      {{- include "souk.pod" $ | nindent 6 }}
+      {{- with $v.affinity }}
+      affinity: {{ toJson . }}
+      {{- end }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: {{ ternary $v.zoneSpread "ScheduleAnyway" $voters }}
+          labelSelector:
+            matchLabels: {{ toJson $labels }}
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{ toJson $labels }}
+      {{- if $restores }}
+      initContainers:
+        - {{- include "souk.restoreContainer" $ | nindent 10 }}
+      {{- end }}
+      containers:
+        - name: soukd
+          {{- include "souk.image" $ | nindent 10 }}
+          command: [soukd]
+          args:
+            {{- include "souk.nodeArgs" $ | nindent 12 }}
+            {{- if $v.tls.clients }}
+            - --tls-certificate=/etc/souk/server-tls/tls.crt
+            - --tls-key=/etc/souk/server-tls/tls.key
+            - --tls-client-authority=/etc/souk/server-tls/ca.crt
+            - --tls-client-crl=/etc/souk/server-tls/ca.crl
+            - --require-roles=true
+            {{- end }}
+          env: {{- include "souk.nodeEnv" $ | nindent 12 }}
+          ports:
+            - {name: grpc, containerPort: 7400}
+            - {name: peer, containerPort: 7401}
+            - {name: admin, containerPort: 7402}
+          # Liveness answers while the node joins and replays, so there is no startup probe.
+          livenessProbe:
+            httpGet: {path: /health/live, port: admin}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /health/ready, port: admin}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          lifecycle:
+            # Keeps serving until the Service has stopped sending new connections.
+            preStop: {sleep: {seconds: 5}}
+          resources: {{ ternary dict $v.readerResources $voters | default $v.resources | toJson }}
+          volumeMounts:
+            {{- include "souk.nodeMounts" $ | nindent 12 }}
+            {{- if $v.tls.clients }}
+            - {name: server-tls, mountPath: /etc/souk/server-tls, readOnly: true}
+            {{- end }}
+      volumes:
+        - name: settings
+          configMap: {name: {{ include "souk.settingsName" $ }}}
+        - name: peer-tls
+          secret: {secretName: souk-peer-tls, defaultMode: 288} # 0440
+        {{- if $v.tls.clients }}
+        # A node needs a revocation list. The Secret's ca.crl, if it has one, replaces the empty one.
+        - name: server-tls
+          projected:
+            defaultMode: 288
+            sources:
+              - configMap: {name: souk-empty-crl}
+              - secret: {name: souk-server-tls}
+        {{- end }}
+        {{- if $restores }}
+        - name: manifest
+          configMap: {name: {{ include "souk.manifestName" $ }}}
+        - {{ $v.restore.scratch | default (dict "emptyDir" dict) | merge (dict "name" "scratch") | toJson }}
+        {{- if not $v.backup.location }}
+        - name: backups
+          persistentVolumeClaim: {claimName: souk-backups, readOnly: true}
+        {{- end }}
+        {{- end }}
+  # Immutable, like the selector, serviceName and podManagementPolicy: keep them as release 0.2 had them.
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+        labels: {app.kubernetes.io/name: souk}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $v.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ quote $v.storage.size }}}
+---
+# For clients: ready pods only. Any node answers any request.
+apiVersion: v1
+kind: Service
+metadata:
+  name: souk{{ $suffix }}
+  labels: {app.kubernetes.io/name: souk}
+spec:
+  selector: {{ toJson $labels }}
+  ports:
+    - {name: grpc, port: 7400, targetPort: grpc}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: souk{{ $suffix }}
+  labels: {app.kubernetes.io/name: souk}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{ toJson $labels }}
+{{- end }}

@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: Apache-2.0
+# docs/kubernetes.md has the procedures. Install one release per namespace.
+
+image:
+  repository: registry.example/souk
+  tag: dev
+  pullSecrets: [] # names of Secrets
+
+# Nodes that store the shards and vote. Lowering it drains the highest pods first.
+voters: 3
+# Nodes that serve reads and never vote. Needs feature level 3.
+readers: 0
+# Readers per group, which holds every shard once. With 0, each reader holds every shard.
+readersPerGroup: 0
+replicationFactor: 3
+# sku, customer and maxBytes, as in a manifest. Raising a count splits shards.
+shards: {}
+# Silence after which a node's replicas are rebuilt elsewhere.
+deadAfter: 5m
+# Each voter's zone, in order, if Kubernetes does not copy the zone label to pods.
+zones: []
+# DoNotSchedule makes an even spread over zones mandatory.
+zoneSpread: ScheduleAnyway
+
+# Finalizes an upgrade to this level once every pod runs the image. That cannot be undone.
+# 0 finalizes nothing.
+featureLevel: 0
+# How long a restarted pod must be ready before the next one is stopped.
+minReadySeconds: 20
+
+# Settings of every node; docs/reference.md lists them. A change restarts the pods.
+settings:
+  log_format: json
+  # The counts of a new cluster. Change `shards` later, not these.
+  sku_shards: 12
+  customer_shards: 4
+  # The Service balances connections, not requests.
+  connection_age_max_s: 1800
+  # "::" if pods have only IPv6 addresses.
+  listen: 0.0.0.0
+  peer_listen: 0.0.0.0
+  admin_listen: 0.0.0.0
+
+resources:
+  requests: {cpu: "1", memory: 4Gi}
+  limits: {memory: 4Gi}
+# Replaces `resources` for readers, unless empty.
+readerResources: {}
+# Kubernetes refuses to change these on an installed release.
+storage:
+  size: 50Gi
+  className: ""
+nodeSelector: {}
+tolerations: []
+affinity: {}
+networkPolicy: true
+
+tls:
+  # generate: a hook issues the missing certificates from a CA in the Secret souk-authority.
+  # cert-manager: Certificate resources. existing: you create the Secrets.
+  source: generate
+  # Mutual TLS with roles on the client port. Nodes always use it with each other.
+  clients: true
+  # Further host names at which clients reach the cluster.
+  hosts: []
+  # For cert-manager: {name, kind, group} of a CA that only Souk uses. Empty creates one.
+  issuerRef: {}
+
+backup:
+  enabled: true
+  # rclone:REMOTE:PATH. Empty: the claim souk-backups, which is lost with the Kubernetes cluster.
+  location: ""
+  # The Secret whose keys are rclone's environment, such as RCLONE_CONFIG_STORE_TYPE.
+  secret: souk-backup
+  schedule: "17 3 * * *"
+  keep: 14
+  claim:
+    size: 200Gi
+    className: ""
+    accessMode: ReadWriteOnce
+
+restore:
+  # The set of volumes in use. Raise it by one for each restore, and keep it afterwards.
+  generation: 0
+  # The name of the backup to restore from backup.location, or "latest". Clear it afterwards.
+  backup: ""
+  # The volume to which each voter downloads the backup. Empty: an emptyDir.
+  scratch: {}
+
+monitoring:
+  # These two need the Prometheus Operator.
+  serviceMonitor: false
+  rules: false
+  # A ConfigMap for Grafana's dashboard sidecar.
+  dashboard: false
+  # Labels by which Prometheus selects the ServiceMonitor and the rules.
+  labels: {}

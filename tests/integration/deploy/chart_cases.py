@@ -1,0 +1,165 @@
+# SPDX-License-Identifier: Apache-2.0
+"""chart_cases.py FOLDER"""
+
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+
+import yaml
+from sandbox import run
+
+deploy = shutil.copytree(
+    pathlib.Path(__file__).parents[3] / "deploy", pathlib.Path(sys.argv[1], "deploy"), symlinks=True
+)
+chart = deploy / "helm/souk"
+TEMPLATE = ["helm", "template", "souk", chart, "--no-hooks", "--kube-version=1.30.0"]
+
+
+def fails(*command):
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert done.returncode != 0, command
+    return done.stderr
+
+
+def resources(text):
+    """By kind and name, without what only Helm or kustomize adds."""
+    text = re.sub(r"(souk-(?:settings|manifest))-[0-9a-z]{10}\b", r"\1", text)
+    found = {}
+    for each in filter(None, yaml.safe_load_all(text)):
+        each["metadata"].pop("namespace", None)
+        each["metadata"].pop("annotations", None)
+        for subject in each.get("subjects", []):
+            subject.pop("namespace", None)
+        if each["kind"] == "Deployment":
+            each["spec"]["template"]["metadata"].pop("annotations", None)
+        if "cluster.yaml" in (data := each.get("data", {})):
+            data["cluster.yaml"] = {"deadAfter": "5m"} | yaml.safe_load(data["cluster.yaml"])["spec"]
+        found[each["kind"], each["metadata"]["name"]] = each
+    return found
+
+
+def render(values):
+    return resources(run(*TEMPLATE, f"--set={values}"))
+
+
+def overlay(name):
+    return resources(run("kubectl", "kustomize", deploy / "kubernetes/overlays" / name))
+
+
+def overlays_match_the_chart():
+    run(deploy / "helm/kustomize.py", "--check")
+    for name, values in {
+        "three-nodes": "voters=3",
+        "six-nodes": "voters=6,zoneSpread=DoNotSchedule",
+        "readers": "readers=3",
+    }.items():
+        made, wanted = overlay(name), render(f"tls.source=existing,{values}")
+        assert made == wanted, [key for key in made | wanted if made.get(key) != wanted.get(key)]
+    print("ok - the overlays give the same resources as the chart")
+
+    before, path = overlay("readers"), deploy / "kubernetes/overlays/readers/kustomization.yaml"
+    document = yaml.safe_load(path.read_text())
+    document["components"].reverse()
+    path.write_text(yaml.safe_dump(document))
+    assert overlay("readers") == before
+    print("ok - the order of backup, client-tls and readers does not matter")
+
+    with (chart / "files/rollout.jq").open("a") as file:
+        file.write("\n")
+    assert "differs from the chart" in fails(deploy / "helm/kustomize.py", "--check")
+    print("ok - a change of the chart alone is noticed")
+
+
+def bad_values_are_refused():
+    for values, why in {
+        "votres=6": "votres",
+        "backup.kep=3": "kep",
+        "voters=2": "voters",
+        "replicationFactor=5": "at least replicationFactor",
+        "backup.location=s3://bucket": "location",
+        "settings.slow_cal_ms=5": "no such setting",
+        "settings.port=1": "the chart sets it",
+        "shards.sku=4": "cannot be merged",
+        "zones={a,b}": "an entry for each voter",
+        "restore.backup=latest": "needs new volumes",
+    }.items():
+        assert why in fails(*TEMPLATE, f"--set={values}"), values
+    print("ok - a misspelled or impossible value is an error")
+
+
+def options_render():
+    made = render(
+        "monitoring.serviceMonitor=true,monitoring.rules=true,monitoring.dashboard=true,"
+        "tls.source=cert-manager,readers=3,readersPerGroup=2,zones={a,b,c},"
+        "readerResources.limits.memory=1Gi,settings.memory_budget_bytes=3000000000"
+    )
+    monitoring = deploy / "monitoring"
+    rules = yaml.safe_load((monitoring / "alerts.yaml").read_text())
+    assert made["PrometheusRule", "souk"]["spec"] == rules
+    dashboard = made["ConfigMap", "souk-dashboard"]["data"]["souk.json"]
+    assert dashboard == (monitoring / "dashboard.json").read_text()
+    (endpoint,) = made["ServiceMonitor", "souk"]["spec"]["endpoints"]
+    assert endpoint["port"] in [p["name"] for p in made["Service", "souk-peers"]["spec"]["ports"]]
+    assert made["Certificate", "souk-client-tls"]["spec"]["uris"] == ["souk://role/operator"]
+    assert made["Certificate", "souk-peer-tls"]["spec"]["dnsNames"] == ["peer.souk"]
+    nodes = made["ConfigMap", "souk-manifest"]["data"]["cluster.yaml"]["nodes"]
+    assert [n.get("zone") or n["group"] for n in nodes] == ["a", "b", "c", "g0", "g0", "g1"]
+    (reader,) = made["StatefulSet", "souk-reader"]["spec"]["template"]["spec"]["containers"]
+    assert reader["resources"] == {"limits": {"memory": "1Gi"}}
+    settings = made["ConfigMap", "souk-settings"]["data"]["soukd.yaml"]
+    assert "memory_budget_bytes: 3000000000\n" in settings
+    print("ok - monitoring comes from deploy/monitoring, and the other options reach their resources")
+
+
+def next_step(*states, available=None, replicas=None, wanted=None):
+    """A pod is old or new, and ready, unready, crashing, stopping, or starting or pending since birth."""
+    pods = []
+    for number, (revision, state) in enumerate(each.split() for each in states):
+        since = 0 if state in ("starting", "pending") else 9
+        ready = {"type": "Ready", "status": str(state in ("ready", "stopping"))}
+        labels = {"controller-revision-hash": revision, "app.kubernetes.io/component": "node"}
+        metadata = {"name": f"souk-{number}", "uid": "u", "ownerReferences": [{"uid": "set"}]}
+        metadata |= {"deletionTimestamp": "now"} if state == "stopping" else {}
+        status = {
+            "startTime": "2026-01-01T00:00:00Z",
+            "conditions": [ready | {"lastTransitionTime": f"2026-01-01T00:00:0{since}Z"}],
+            "containerStatuses": [{"state": {"waiting" if state == "crashing" else "running": {}}}],
+        }
+        status = {} if state == "pending" else status
+        pods.append({"metadata": metadata | {"labels": labels}, "status": status})
+    status = {"updateRevision": "new", "availableReplicas": available or len(pods)}
+    one = {"metadata": {"uid": "set"}, "spec": {"replicas": replicas or len(pods)}, "status": status}
+    seen = {"pods": pods, "sets": [one | {"wanted": wanted or len(pods)}]}
+    step = run("jq", "-rf", chart / "files/rollout.jq", input=json.dumps(seen)).split()
+    return " ".join(step[: 1 if step[0] == "wait" else 2])
+
+
+def rollouts_keep_a_majority():
+    for step, *states in [
+        ("done", "new ready", "new ready", "new ready"),
+        ("evict souk-2", "old ready", "old ready", "old ready"),
+        ("evict souk-1", "old ready", "old ready", "new ready"),
+        ("delete souk-0", "old unready", "old ready", "old ready"),
+        ("wait", "old stopping", "old ready", "old ready"),
+        ("wait", "new pending", "old ready", "old ready"),
+        ("wait", "old ready", "old ready", "new crashing"),
+        ("wait", "old unready", "old crashing", "new crashing"),
+        ("force souk-2", "new ready", "new ready", "old crashing"),
+        ("force souk-1", "new unready", "old pending", "new starting"),
+        ("force souk-1", "old starting", "old starting", "new starting"),
+        ("delete souk-1", "old ready", "old starting", "old ready"),
+    ]:
+        assert next_step(*states) == step, states
+    assert next_step(*["old ready"] * 3, available=2) == "wait"
+    assert next_step(*["old ready"] * 3, replicas=4, available=4) == "wait"
+    assert next_step(*["old ready"] * 4, wanted=3) == "evict souk-2"
+    print("ok - a rollout stops a ready pod only while all are ready, and halts at a bad image")
+
+
+bad_values_are_refused()
+options_render()
+rollouts_keep_a_majority()
+overlays_match_the_chart()

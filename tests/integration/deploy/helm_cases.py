@@ -1,0 +1,185 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The chart, by the commands of docs/kubernetes.md: helm_cases.py FOLDER BUILD RELEASED [STAGE...]"""
+
+import collections
+import json
+import sys
+import time
+import urllib.error
+
+from kubelet import API
+from operator_site import Site, run_stages, until
+
+site = Site(*sys.argv[1:4])
+stages = sys.argv[4:]
+manual, shell = site.manual, site.shell
+UPGRADE = "helm upgrade souk deploy/helm/souk -n souk --reset-then-reuse-values"
+WAIT = "kubectl -n souk rollout status deployment/souk-controller"
+
+
+def voters():
+    return sum("reader" not in name for name in site.nodes())
+
+
+def install():
+    tag = "0.2" if not stages or "upgrade" in stages else "0.3"
+    site.create_namespace()
+    shell(manual("helm install", {"image.tag=0.3": f"image.tag={tag},minReadySeconds=1"}))
+    site.await_pods(3)
+    assert sorted(node["zone"] for node in site.members().values()) == ["a", "b", "c"]
+    assert "ca.crl" not in site.secret("souk-server-tls")
+    site.start_load()
+    print(f"ok - one command installs {tag} in three zones, with certificates and without ca.crl")
+
+
+def scale():
+    before, certificate = site.nodes(), site.secret("souk-server-tls")
+    shell(manual("voters=6"))
+    members = site.members().values()
+    assert collections.Counter(node["zone"] for node in members) == {"a": 2, "b": 2, "c": 2}
+    assert {(node["skuReplicas"], node["customerReplicas"]) for node in members} == {(6, 2)}
+    site.await_pods(6)
+    assert before.items() <= site.nodes().items(), "scaling restarted a pod"
+    assert site.secret("souk-server-tls") == certificate
+    print("ok - scaling from 3 to 6 spreads the replicas, and keeps the pods and certificates")
+
+    deleted = {}
+    site.kubelet.on_delete = lambda pod: (
+        pod.is_node and deleted.update({pod.name: pod.probe("readinessProbe")})
+    )
+    shell(manual("voters=6", {"=6": "=4"}))
+    site.await_pods(4)
+    assert deleted == {"souk-4": 503, "souk-5": 503}, deleted
+    assert sorted(site.members()) == [f"souk-{number}" for number in range(4)]
+    site.check_writes()
+    print("ok - scaling from 6 to 4 deletes pods only after their nodes have left")
+
+    before = dict(site.kubelet.pods)
+    shell(f"{UPGRADE} && {WAIT}")
+    assert before.items() <= site.kubelet.pods.items()
+    print("ok - a repeated upgrade restarts nothing")
+
+
+def upgrade():
+    count, stops = voters(), site.watch_stops()
+    site.kubelet.down.add("souk-0")
+    until("souk-0 to be unready", lambda: not site.nodes()["souk-0"].ready)
+    until("another endpoint", lambda: len(site.kubelet.endpoints()["souk"]) == count - 1)
+    verdict = site.souk("cluster", "can-stop", "souk-1", code=3)
+    assert verdict["obstacles"] and not verdict["can_stop"]
+    assert site.souk("cluster", "can-stop", "souk-0", "--wait=1m")["can_stop"]
+    upgrading = site.start(manual("--set image.tag=0.3\n"))
+    site.await_controller("0.3", "not ready: souk-0")
+    time.sleep(15)
+    assert upgrading.poll() is None and not stops
+    assert {pod.tag for pod in site.nodes().values()} == {"0.2"}
+    site.check_writes()
+    print("ok - an upgrade from 0.2 waits while one node is down")
+
+    site.kubelet.down.clear()
+    assert upgrading.wait(600) == 0
+    assert [pod.tag for pod in site.nodes().values()] == ["0.3"] * count
+    assert len(stops) == count and not any(down for _, down in stops), stops
+    assert site.souk("status")["feature_level"] == 2
+    shell(manual("featureLevel=3"))
+    assert site.souk("status")["feature_level"] == 3
+    site.check_writes()
+    print("ok - it then restarts one pod at a time, and finalizes only when told to")
+
+
+def bad_image():
+    count, stops = voters(), site.watch_stops()
+    shell(f"{UPGRADE} --set settings.slow_call_ms=never")
+    until("the controller to fail", lambda: site.controller() and site.controller().crashes)
+    site.refused(f"{UPGRADE} --set image.tag=absent --timeout 10s", "pre-upgrade")
+    shell(f"{UPGRADE} --set settings.slow_call_ms=null,image.tag=broken")
+    last = f"souk-{count - 1}"
+    site.await_controller("broken", f"not ready: {last}")
+    until("the node to fail repeatedly", lambda: last in site.nodes() and site.nodes()[last].crashes > 3)
+    assert stops == [(last, [])], stops
+    site.check_writes()
+    history = site.work / "history.json"
+    shell(f"helm history souk -n souk -o json > {history}")
+    good = json.loads(history.read_text())[-4]["revision"]
+    shell(manual("helm rollback", {"REVISION": str(good)}))
+    site.await_pods(count)
+    assert stops == [(last, [])] * 2, stops
+    print("ok - bad settings and a missing image stop no node, a broken one stops one until a rollback")
+
+
+def eviction():
+    def evict(name):
+        body = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}}
+        try:
+            return site.api.call("POST", f"{API}/pods/{name}/eviction", body) is not None
+        except urllib.error.HTTPError as error:
+            assert error.code == 429
+            return False
+
+    before = site.nodes()
+    until("the disruption budget to allow an eviction", lambda: evict("souk-1"))
+    assert not evict("souk-2")
+    until("the evicted pod to go", lambda: site.nodes().get("souk-1") is not before["souk-1"])
+    site.await_pods(len(before))
+    print("ok - one pod at a time may be evicted")
+
+
+def readers():
+    count = voters()
+    shell(manual("voters=6", {"voters=6": "readers=2"}))
+    site.await_pods(count, 2)
+    members = site.members().values()
+    assert [node["skuReplicas"] for node in members if node["role"] == "reader"] == [12, 12]
+    site.check_writes(service="souk-reader")
+    shell(manual("voters=6", {"voters=6": "readers=0,shards.sku=13"}))
+    site.await_pods(count)
+    assert len(site.members()) == count
+    assert sum(shard["table"] == "sku" for shard in site.souk("status")["shards"]) == 13
+    shell(manual("voters=6", {"voters=6": "readers=2"}))
+    site.await_pods(count, 2)
+    print("ok - readers go from 0 to 2 and back, behind their own Service; one value splits a shard")
+
+
+def restore():
+    count, reader_count = voters(), len(site.nodes()) - voters()
+    site.start_object_store()
+    written = site.acknowledged()
+    shell(manual("backup-now"))
+    until("writes after the backup", lambda: len(site.acknowledged()) > len(written) + 5)
+    site.load.process.kill()
+    (log,) = site.folder.glob("backup-now-*.log")
+    (name,) = {word for word in log.read_text().split() if word.endswith(".souk")}
+    old_cluster = site.souk("status")["cluster_id"]
+    site.lose_volumes(*site.nodes())
+    site.await_pods(count, reader_count)
+    assert site.souk("sku", "list")["skus"] == []
+
+    before, claims = site.nodes(), site.claims()
+    site.refused(manual("restore.generation=1", {"NAME": "souk-absent.souk"}), "souk-verify")
+    site.refused(f"{UPGRADE} --set restore.generation=1", "would be empty")
+    assert site.nodes() == before and site.claims() == claims
+    print("ok - a restore of a backup that cannot be verified changes nothing")
+
+    shell(manual("restore.generation=1", {"NAME": name}))
+    site.await_pods(count, reader_count, "souk-r1")
+    site.check_writes(written)
+    assert site.souk("status")["cluster_id"] != old_cluster
+    assert claims.items() < site.claims().items()
+    assert {pod.tag for pod in site.nodes().values()} == {"0.3"}
+    failed = site.load.log.read_text().count("failed\n")
+    print(f"ok - every volume is lost, and S3 restores all {len(written)} writes ({failed} failed)")
+
+    site.refused(f"{UPGRADE} --set restore.generation=0,restore.backup=", "runs on generation 1")
+    site.refused(f"{UPGRADE} --set restore.backup=latest", "souk-verify")
+    site.souk("sku", "put", "LATER", "--name", "Mug")
+    site.lose_volumes("souk-r1-0")
+    site.kubectl("delete", "pod", "souk-r1-0")
+    site.await_pods(count, reader_count, "souk-r1")
+    shell(manual("restore.backup=\n"))
+    assert not any("initContainers" in pod.pod["spec"] for pod in site.nodes().values())
+    site.check_writes(written | {"LATER"})
+    print("ok - afterwards an empty node joins instead of restoring, and the old volumes stay unused")
+
+
+install()
+run_stages([scale, upgrade, bad_image, eviction, readers, restore], stages)
