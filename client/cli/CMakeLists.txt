@@ -51,4 +51,4 @@ install(FILES ${CMAKE_SOURCE_DIR}/deploy/tour.py ${CMAKE_SOURCE_DIR}/deploy/tour
         DESTINATION ${CMAKE_INSTALL_DATADIR}/souk)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/deploy/tour_steps ${CMAKE_SOURCE_DIR}/deploy/shop
         DESTINATION ${CMAKE_INSTALL_DATADIR}/souk
-        FILES_MATCHING PATTERN *.py)
+        FILES_MATCHING PATTERN *.py PATTERN *.html PATTERN *.js)

@@ -6,8 +6,9 @@ trap 'echo "FAIL: line $LINENO: $BASH_COMMAND"' ERR
 cd /tmp
 as_service=(setpriv --reuid souk --regid souk --clear-groups --no-new-privs)
 unit=/usr/lib/systemd/system/souk.service
+backup=/usr/lib/systemd/system/souk-backup.service
 
-dpkg --install ./*.deb
+dpkg --path-include='/usr/share/*' --install ./*.deb # a slim system leaves out documentation
 [[ $(dpkg-query -W -f '${Depends}' souk-server) == *librocksdb* ]]
 [[ $(dpkg-query -W -f '${Depends}' souk-cli) != *librocksdb* ]]
 [[ $(getent passwd souk) == */var/lib/souk:/usr/sbin/nologin ]]
@@ -18,8 +19,16 @@ protoc -I /usr/share/souk/proto -o api.binpb /usr/share/souk/proto/souk/v1/*.pro
 grep -qa CreateHold api.binpb
 echo "ok - the installed proto files compile"
 
-systemd-analyze verify "$unit" > verify.txt 2>&1
-if grep souk.service verify.txt; then false; fi
+man souk | grep > /dev/null 'souk backup run'
+man soukd | grep > /dev/null -- --scrub-interval-s
+man souk-load | grep > /dev/null -- --rate
+[ -s /usr/share/doc/souk-cli/docs/backup.md ]
+[ -s /usr/share/doc/souk-cli/docs/../proto/souk/v1/backup.proto ]
+[ -s /usr/share/souk/shop/index.html ]
+echo "ok - the manual, the man pages and the demo's shop are installed"
+
+systemd-analyze verify "$unit" "$backup" "${backup%.*}.timer" > verify.txt 2>&1
+if grep souk verify.txt; then false; fi
 systemd-analyze security --offline=true --threshold=15 "$unit" > security.txt
 echo "ok - $(tail -n 1 security.txt)"
 
@@ -37,6 +46,15 @@ souk cert client /etc/souk/tls shop --role storefront > /dev/null
     souk location put bonn --tls-certificate /etc/souk/tls/shop.pem --tls-key /etc/souk/tls/shop.key \
         -o json | grep PERMISSION_DENIED > /dev/null
 )
+[ "$(systemctl --root=/ is-enabled souk-backup.timer)" = disabled ]
+# What systemd does for the backup unit: its directory, its credential, its environment, its command.
+install -d -o souk -m 700 /var/lib/souk-backup credentials
+install -o souk -m 400 "$(sed -n 's/^LoadCredential=admin.key://p' "$backup")" credentials/admin.key
+sed -n -e 's|%d|/tmp/credentials|' -e 's/^Environment=//p' -e 's/^EnvironmentFile=\//. \//p' -e 's/^ExecStart=//p' \
+    "$backup" > backup.sh
+"${as_service[@]}" sh -ea backup.sh | grep 'recorded *yes' > /dev/null
+souk backup verify /var/lib/souk-backup > /dev/null
+echo "ok - the backup timer is disabled, and its command backs up as the service user"
 (
     set -a
     # shellcheck source=/dev/null

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk souk-load souk_shared souk_static souk_pages
-# timeout: 400
+# timeout: 600
 # all: only
 # Builds the Debian packages and installs them with dpkg into a throwaway overlay of this
 # machine, which has its own network and cannot see the checkout. packages.bash runs in there.
@@ -25,6 +25,12 @@ cpack --config "$build/CPackConfig.cmake" -B "$folder/packages" > "$folder/log" 
     tail -n 20 "$folder/log"
     exit 1
 }
+
+lintian --fail-on error --no-override "$folder"/packages/*.deb > "$folder/log" 2>&1 || {
+    cat "$folder/log"
+    exit 1
+}
+echo "ok - lintian finds no error"
 
 mkdir "$folder/scratch"
 export folder top build
