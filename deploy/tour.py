@@ -16,6 +16,7 @@ import time
 import tour_cluster
 import tour_files
 import tour_scale
+import tour_shoppers
 from tour_node import POLL_S, Node, StepFailed, check, moment, stop_all
 
 IMPORT_LIMIT_S = 900
@@ -586,6 +587,7 @@ def main():
     try:
         code = Tour(options, nodes, work).walk()
         if code == 0 and not options.once:
+            tour_shoppers.start(nodes)
             code = stay(nodes)
         return code
     except KeyboardInterrupt as stopped:

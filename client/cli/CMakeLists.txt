@@ -47,7 +47,7 @@ install(PROGRAMS ${CMAKE_SOURCE_DIR}/deploy/demo DESTINATION ${CMAKE_INSTALL_DAT
 install(FILES ${CMAKE_SOURCE_DIR}/deploy/tour.py ${CMAKE_SOURCE_DIR}/deploy/tour_cluster.py
               ${CMAKE_SOURCE_DIR}/deploy/tour_load.py ${CMAKE_SOURCE_DIR}/deploy/tour_scale.py
               ${CMAKE_SOURCE_DIR}/deploy/tour_node.py ${CMAKE_SOURCE_DIR}/deploy/tour_files.py
-              ${CMAKE_SOURCE_DIR}/deploy/tour_shop.py
+              ${CMAKE_SOURCE_DIR}/deploy/tour_shop.py ${CMAKE_SOURCE_DIR}/deploy/tour_shoppers.py
         DESTINATION ${CMAKE_INSTALL_DATADIR}/souk)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/deploy/tour_steps ${CMAKE_SOURCE_DIR}/deploy/shop
         DESTINATION ${CMAKE_INSTALL_DATADIR}/souk
