@@ -457,6 +457,13 @@ bool access_is_public(const struct rpc_call *call)
     return state != NULL && state->public_key != NULL;
 }
 
+const struct credential *access_credential(const struct rpc_call *call)
+{
+    static const struct credential nobody = {.role = ROLE_NONE};
+    const struct access_call *state = rpc_call_guard_state(call);
+    return state != NULL ? &state->caller->credential : &nobody;
+}
+
 const struct warehouse *warehouse_of(const struct rpc_call *call)
 {
     const struct access_call *state = call != NULL ? rpc_call_guard_state(call) : NULL;

@@ -8,6 +8,7 @@
 
 struct access;
 
+struct credential;
 struct key_cache;
 
 /* All of these outlive the access. */
@@ -32,5 +33,7 @@ bool access_trusts(struct access *access, struct slice authorization,
 /* Whether the call has a publishable key, for what public_table.h cannot tell from a request. `call`
  * may be NULL. */
 bool access_is_public(const struct rpc_call *call);
+/* Who makes a call of an audited RPC. Any other caller may count as one without a role. */
+const struct credential *access_credential(const struct rpc_call *call);
 
 #endif

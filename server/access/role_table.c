@@ -41,6 +41,8 @@ static const struct role_rule role_table[] = {
     {"ClusterService/VerifyShard",           OPERATOR},
     {"ClusterService/ApplyClusterSpec",      OPERATOR},
     {"ConsoleService/OpenConsole",           OPERATOR},
+    {"ConsoleService/GetCaller",             EVERYONE | RULE_AUDITED},
+    {"ConsoleService/GetClusterHistory",     RULE_ANALYST},
     {"CustomerService/GetCustomer",          RULE_STOREFRONT | RULE_SUPPORT},
     {"CustomerService/UpsertCustomer",       RULE_STOREFRONT},
     {"CustomerService/ListCustomers",        OPERATOR},

@@ -57,26 +57,41 @@ static int64_t gauges_expiry(const char *path)
     return earliest;
 }
 
+size_t certificate_files_read(const struct settings *settings,
+                              struct certificate_file out_files[CERTIFICATE_FILES_MAX])
+{
+    const struct {
+        const char *setting;
+        const char *path;
+    } files[CERTIFICATE_FILES_MAX] = {
+        {"tls_certificate", settings->tls_certificate},
+        {"tls_client_authority", settings->tls_client_authority},
+        {"peer_tls_certificate", settings->peer_tls_certificate},
+        {"peer_tls_authority", settings->peer_tls_authority},
+    };
+    size_t count = 0;
+    for (size_t i = 0; i < CERTIFICATE_FILES_MAX; i++) {
+        if (files[i].path[0] != '\0') {
+            out_files[count++] =
+                (struct certificate_file){files[i].setting, gauges_expiry(files[i].path)};
+        }
+    }
+    return count;
+}
+
 static void gauges_render_certificates(const struct settings *settings,
                                        struct buffer *out)
 {
     static const char name[] = "souk_certificate_expiry_timestamp_seconds";
-    const struct {
-        const char *labels;
-        const char *path;
-    } files[] = {
-        {"setting=\"tls_certificate\"", settings->tls_certificate},
-        {"setting=\"tls_client_authority\"", settings->tls_client_authority},
-        {"setting=\"peer_tls_certificate\"", settings->peer_tls_certificate},
-        {"setting=\"peer_tls_authority\"", settings->peer_tls_authority},
-    };
+    struct certificate_file files[CERTIFICATE_FILES_MAX];
+    char labels[64];
+    size_t count = certificate_files_read(settings, files);
     exposition_family(out, name, METRIC_KIND_GAUGE,
                       "Earliest expiry among the certificates in the file that a setting "
                       "names, in Unix seconds; 0 if the file cannot be read");
-    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-        if (files[i].path[0] != '\0') {
-            exposition_sample(out, name, files[i].labels, gauges_expiry(files[i].path));
-        }
+    for (size_t i = 0; i < count; i++) {
+        snprintf(labels, sizeof labels, "setting=\"%s\"", files[i].setting);
+        exposition_sample(out, name, labels, files[i].expiry_s);
     }
 }
 

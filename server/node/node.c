@@ -27,6 +27,7 @@
 #include "server/node/gauges_files.h"
 #include "server/node/governor.h"
 #include "server/node/health.h"
+#include "server/node/history.h"
 #include "server/node/key_watch.h"
 #include "server/node/liveness.h"
 #include "server/node/memory_budget.h"
@@ -69,6 +70,7 @@ struct node {
     struct clock_monitor *clock_monitor;
     struct liveness *liveness;
     struct gauges *gauges;
+    struct history *history;
     struct memory_budget budget;
     struct governor *governor;
     struct splitter *splitter;
@@ -377,6 +379,12 @@ static void node_inspect(void *user, struct service_node_state *out_state)
         cluster_unreachable(node->cluster, out_state->unreachable_ids);
 }
 
+static void node_report_history(void *user, struct shard_call *call, struct slice request)
+{
+    const struct node *node = user;
+    history_serve(node->history, call, request);
+}
+
 static void node_make_service(struct node *node)
 {
     const struct folder_identity *identity = folder_identity(node->folder);
@@ -395,6 +403,7 @@ static void node_make_service(struct node *node)
                                       .begin_cluster = node_begin_cluster,
                                       .connected = node_is_connected,
                                       .inspect = node_inspect,
+                                      .report_history = node_report_history,
                                       .build_of = node_build_of,
                                       .label_of = node_label_of,
                                       .user = node};
@@ -543,8 +552,11 @@ static enum status node_start_doors(struct node *node, struct problem *problem)
 {
     node->keys = key_cache_new();
     node->key_watch = key_watch_start(node->runtime, node->keys);
+    node->history = history_new(&node->settings, node->runtime,
+                                folder_identity(node->folder)->node_id);
     node_make_service(node);
     TRY(node_start_server(node, problem));
+    history_start(node->history, node->server);
     TRY(node_start_http(node, problem));
     node->splits.split = node_split;
     runtime_listen_to_splits(node->runtime, &node->splits);
@@ -727,6 +739,7 @@ void node_stop(struct node *node)
     if (node->runtime != NULL) {
         liveness_stop(node->liveness);
         gauges_stop(node->gauges);
+        history_stop(node->history);
         governor_stop(node->governor);
         service_stop(node->service);
         key_watch_stop(node->key_watch);
@@ -737,6 +750,7 @@ void node_stop(struct node *node)
     health_free(node->health);
     liveness_free(node->liveness);
     gauges_free(node->gauges);
+    history_free(node->history);
     governor_free(node->governor);
     splitter_free(node->splitter);
     rpc_server_free(node->server);

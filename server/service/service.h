@@ -66,6 +66,8 @@ struct service_options {
     struct build_info (*build_of)(void *user, uint64_t node_id);
     struct node_label (*label_of)(void *user, uint64_t node_id);
     void (*inspect)(void *user, struct service_node_state *out_state); /* on loops */
+    /* As shard_call_desk.serve, for a packed NodeHistoryRequest. */
+    void (*report_history)(void *user, struct shard_call *call, struct slice request);
     void *user;
 };
 

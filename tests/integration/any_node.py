@@ -136,6 +136,8 @@ def customers_come_and_go(node):
 def the_cluster_is_looked_after(node):
     assert node.GetNodeActivity().node_id == 3
     node.OpenConsole()
+    assert "souk.v1.StockService/AdjustStock" in node.GetCaller().methods
+    assert [each.node_id for each in node.GetClusterHistory().nodes if each.memory_bytes] == [1, 2, 3]
     assert node.VerifyShard(shard_id=1).agree
     assert [each.node_id for each in node.Scrub(start=True, node_ids=[2]).nodes] == [2]
     assert refusal(node.Scrub, node_ids=[9]) == "NOT_FOUND"

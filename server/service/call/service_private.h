@@ -42,6 +42,8 @@ void purge_service_register(struct service *service, struct rpc_server *server);
 bool purge_desk_serve(struct service *service, struct shard_call *call);
 /* Likewise for the question about a node's conditions. */
 bool conditions_desk_serve(struct service *service, struct shard_call *call);
+/* Likewise for the question about a node's history. */
+bool history_desk_serve(struct service *service, struct shard_call *call);
 void import_service_register(struct service *service, struct rpc_server *server);
 void cluster_service_register(struct service *service, struct rpc_server *server);
 

@@ -1,8 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* souk.v1.ConsoleService. Its row in the table of roles makes the decision. */
-#include "proto/souk/v1/console.grpc-c.h"
-#include "server/service/call/service_private.h"
+/* souk.v1.ConsoleService. */
+#include <string.h>
 
+#include "proto/rpc/rpc_server.h"
+#include "server/access/access.h"
+#include "server/access/role_table.h"
+#include "server/service/call/service_private.h"
+#include "server/service/cluster/cluster_history.h"
+
+/* Its row in the table of roles makes the decision. */
 static void console_open(struct rpc_call *rpc,
                          const Souk__V1__OpenConsoleRequest *request, void *context)
 {
@@ -12,9 +18,64 @@ static void console_open(struct rpc_call *rpc,
     souk__v1__console_service__open_console__reply(rpc, &response);
 }
 
+static void caller_methods(const struct rpc_server *server,
+                           const struct credential *credential, struct reply *reply,
+                           Souk__V1__GetCallerResponse *out)
+{
+    struct rpc_method_count method;
+    size_t count = 0;
+    while (rpc_server_count(server, count, &method)) {
+        count++;
+    }
+    out->methods = reply_alloc(reply, (count + 1) * sizeof *out->methods);
+    for (size_t i = 0; !reply->failed && rpc_server_count(server, i, &method); i++) {
+        /* A caller without a role has come this far only if roles are not required. */
+        if (credential->role == ROLE_NONE ||
+            role_table_allows(role_table_find(method.path), credential)) {
+            out->methods[out->n_methods++] =
+                reply_text(reply, slice_from_string(method.path + 1));
+        }
+    }
+}
+
+static void console_get_caller(struct rpc_call *rpc,
+                               const Souk__V1__GetCallerRequest *request, void *context)
+{
+    const struct service *service = context;
+    const struct credential *credential = access_credential(rpc);
+    const struct buffer *locations = &credential->locations;
+    Souk__V1__GetCallerResponse response = SOUK__V1__GET_CALLER_RESPONSE__INIT;
+    struct edge edge;
+    (void)request;
+    if (!edge_begin(&edge, context, rpc)) {
+        return;
+    }
+    struct reply reply = {.arena = edge.arena};
+    if (credential->role != ROLE_NONE) {
+        response.role =
+            reply_text(&reply, slice_from_string(role_name(credential->role)));
+    }
+    response.name = reply_text(&reply, slice_from_string(credential->name));
+    response.location_ids = reply_alloc(&reply, (locations->size + 1) * sizeof(char *));
+    for (size_t at = 0; at < locations->size && !reply.failed;) {
+        const struct slice id = slice_from_string((const char *)locations->data + at);
+        response.location_ids[response.n_location_ids++] = reply_text(&reply, id);
+        at += id.size + 1;
+    }
+    caller_methods(service->server, credential, &reply, &response);
+    if (reply.failed) {
+        edge_fail_memory(&edge);
+    } else {
+        souk__v1__console_service__get_caller__reply(rpc, &response);
+    }
+}
+
 void console_service_register(struct service *service, struct rpc_server *server)
 {
-    static const struct souk__v1__console_service__handlers handlers = {.open_console =
-                                                                            console_open};
+    static const struct souk__v1__console_service__handlers handlers = {
+        .open_console = console_open,
+        .get_caller = console_get_caller,
+        .get_cluster_history = cluster_get_history,
+    };
     souk__v1__console_service__register(server, &handlers, service);
 }

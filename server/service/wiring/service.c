@@ -47,7 +47,7 @@ static void service_close_own(struct service *service)
 static void service_desk_serve(void *service, struct shard_call *call)
 {
     if (!purge_desk_serve(service, call) && !scrub_desk_serve(service, call) &&
-        !conditions_desk_serve(service, call)) {
+        !conditions_desk_serve(service, call) && !history_desk_serve(service, call)) {
         answer_desk_serve(service, call);
     }
 }
