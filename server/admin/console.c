@@ -19,9 +19,15 @@ enum {
 
 /* All that the console can call. None of them changes stored data. */
 static const char *const console_methods[] = {
-    "GetCluster",       "GetPlacement",    "GetNodeActivity", "ListSkus",
-    "GetSku",           "ListStockLevels", "ListMovements",   "Recommend",
-    "GetMerchandising", "GetReport",
+    "GetCaller",         "GetCluster",        "GetClusterHistory",
+    "GetEvidenceStatus", "GetPlacement",      "GetNodeActivity",
+    "ListLocations",     "ListSkus",          "GetSku",
+    "BatchGetSkus",      "ResolveIdentifier", "ListStockLevels",
+    "ListMovements",     "SearchOrders",      "ForecastStock",
+    "ReviewStock",       "Recommend",         "GetMerchandising",
+    "GetReport",         "ListRedemptions",   "ListSegmentMembers",
+    "GetCustomer",       "GetInsights",       "GetSegments",
+    "ListOrders",        "ListTimeline",
 };
 
 struct console {
@@ -88,6 +94,7 @@ static unsigned console_http_status(enum souk_code code)
         [SOUK_NOT_FOUND] = MHD_HTTP_NOT_FOUND,
         [SOUK_PERMISSION_DENIED] = MHD_HTTP_FORBIDDEN,
         [SOUK_UNAUTHENTICATED] = MHD_HTTP_FORBIDDEN,
+        [SOUK_UNIMPLEMENTED] = MHD_HTTP_NOT_IMPLEMENTED,
     };
     bool listed =
         (size_t)code < sizeof statuses / sizeof statuses[0] && statuses[code] != 0;
@@ -175,7 +182,7 @@ static void console_serve_api(struct console *console,
         console_fail(
             response, MHD_HTTP_FORBIDDEN,
             "The console serves data only to a browser on the node's own machine. "
-            "From elsewhere, run `souk console` with an operator certificate.");
+            "From elsewhere, run `souk console` with your certificate or API key.");
     } else if (console->token != NULL &&
                !console_token_matches(console->token, request->token)) {
         console_fail(

@@ -70,7 +70,17 @@ class Browser:
             meanwhile()
             time.sleep(0.2)
 
+    def click(self, selector, text):
+        self.wait_for(selector, text)
+        self.evaluate(f"[...document.querySelectorAll({json.dumps(selector)})]"
+                      f".find((node) => node.textContent.includes({json.dumps(text)})).click()")
+
+    def press(self, key, code, text=""):
+        for kind in "keyDown", "keyUp":
+            self.send("Input.dispatchKeyEvent", type=kind, key=key, windowsVirtualKeyCode=code, text=text)
+
     def submit(self, section, **fields):
+        self.wait_for(f"#{section} form", "")
         self.evaluate(f"""{{
             const form = document.querySelector("#{section} form");
             for (const [name, value] of Object.entries({json.dumps(fields)})) {{

@@ -1,47 +1,85 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cases of console_browser.sh."""
+import contextlib
 import json
 import os
+import pathlib
 import signal
 import subprocess
 import sys
+import time
 
 from browser import Browser
 
 SOUK, ADDRESS, ADMIN_PORT, FOLDER, SECOND_PID, THIRD_PID = sys.argv[1:]
+HOME = f"http://127.0.0.1:{ADMIN_PORT}/"
 SCRIPT = "<script>"
 IMAGE = '<img src=x onerror="window.injected=1">'
 ODD = "A&B #1+é"
+ANNA = "anna<i>"
+PROMOTIONS = 60
+PAGES = ["cluster", "stock", "stock/sku?id=CANDLE", "stock/orders", "stock/reorder", "merchandising",
+         *(f"merchandising/{tab}" for tab in ("rules", "promotions", "segments", "experiments", "more")),
+         f"customer?customer={ANNA}"]
+
+
+def souk(*words, text=None):
+    return json.loads(subprocess.run([SOUK, "--address", ADDRESS, *words, "-o", "json"], check=True, input=text,
+                                     text=True, stdout=subprocess.PIPE).stdout)
 
 
 def call(method, **request):
-    subprocess.run([SOUK, "--address", ADDRESS, "call", method, json.dumps(request)], check=True,
-                   stdout=subprocess.DEVNULL)
+    return souk("call", method, json.dumps(request))
 
 
-def souk(*words):
-    subprocess.run([SOUK, "--address", ADDRESS, *words], check=True, stdout=subprocess.DEVNULL)
+def ago(days):
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - days * 86400))
 
 
 def fill_shop():
     for location in ("berlin", "<b>"):
         souk("location", "put", location)
     for sku, name in ((SCRIPT, IMAGE), (ODD, "Odd mug"), ("TEA", "Tea")):
-        call("UpsertSku", sku={"sku_id": sku, "name": name, "brand": IMAGE if sku == "TEA" else "acme"})
+        call("UpsertSku", sku={"sku_id": sku, "name": name, "brand": IMAGE if sku == "TEA" else "acme",
+                               "price": {"currency": "EUR", "units": 10}})
         souk("stock", "adjust", sku, "berlin", "+30", "--reason", "receipt")
     souk("stock", "adjust", SCRIPT, "<b>", "+7", "--reason", "receipt", "--reference", IMAGE)
     souk("hold", "create", f"{SCRIPT}:2@berlin")
+    call("UpsertSku", sku={"sku_id": "CANDLE", "name": "Beeswax candles", "aliases": ["W-77"]})
+    souk("stock", "stream", "-", "--source", "history", "--rejects", os.devnull, text=(
+        f"sku_id,location_id,delta,reason,time\nCANDLE,berlin,88,receipt,{ago(21)}\n"
+        + "".join(f"CANDLE,berlin,-4,sale,{ago(days)}\n" for days in range(20, 0, -1))))
+    for number in range(30):
+        souk("sku", "put", f"BOLT-{number}", "--name", "Bolt")
+
+
+def steer_and_sell():
+    call("ApplyMerchandising", spec={
+        "placements": [{"name": "home", "extends": "trending"}],
+        "rules": [{"name": "tea-first", "placements": ["home"], "items": "sku_id = TEA", "pin": 1}],
+        "segments": [{"name": "club", "when": "customer.attributes.club = gold"}],
+        "promotions": [
+            {"name": "tea-time", "description": IMAGE, "percent": "20", "items": "sku_id = TEA", "limit_total": 5},
+            {"name": "mugs", "percent": "10", "items": 'name : "mug"'},
+            *({"name": f"other-{number}", "percent": "5", "items": "sku_id = NONE", "segments": ["club"]}
+              for number in range(2, PROMOTIONS))],
+        "content_slots": [{"name": "banner", "content": [{"name": "default", "title": IMAGE}]}],
+        "experiments": [{"name": "home", "start_time": "2020-01-01T00:00:00Z",
+                         "variants": [{"name": "a"}, {"name": "b"}]}]})
+    call("UpsertCustomer", customer={"customer_id": ANNA, "attributes": [
+        {"name": "club", "text": "gold"}, {"name": "note", "text": IMAGE}]})
+    for reference in (IMAGE, "shipped"):
+        lines = ("TEA:2@berlin", f"{ODD}:1@berlin")
+        quote = souk("price", "quote", "TEA:2", f"{ODD}:1", "--customer", ANNA, "--for-hold")["quote_token"]
+        hold = souk("hold", "create", *lines, "--quote", quote, "--customer", ANNA, "--reference", reference)
+        souk("hold", "commit", hold["hold_id"])
+    souk("hold", "fulfil", hold["hold_id"])
 
 
 def run_experiment():
     """Every visitor sees TEA, and those of the variant "b" all buy it."""
-    call("ApplyMerchandising", spec={"experiments": [{
-        "name": "home", "start_time": "2020-01-01T00:00:00Z",
-        "variants": [{"name": "a"}, {"name": "b"}]}]})
-    found = subprocess.run([SOUK, "--address", ADDRESS, "experiment", "variant", "--visitor", "-o", "json",
-                            *map(str, range(160))], check=True, capture_output=True)
     events = []
-    for each in json.loads(found.stdout)["assignments"]:
+    for each in souk("experiment", "variant", "--visitor", *map(str, range(160)))["assignments"]:
         actor = {"visitor_id": each["visitor_id"]}
         events.append({"event_id": "1", "kind": "EVENT_KIND_IMPRESSION", "sku_id": "TEA",
                        "answer_id": "01a2ae7e-80e2-7475-8000-4e8db1bb4872", **actor})
@@ -51,108 +89,270 @@ def run_experiment():
     call("RecordEvents", events=events)
 
 
-def shows_the_cluster(page):
+def visit(page, path, home=HOME):
+    """Loads the page afresh, and waits for all of its cards."""
+    page.send("Page.navigate", url="about:blank")
+    page.send("Page.navigate", url=f"{home}#{path}")
+    page.wait_for("body:has(#sections a):not(:has([aria-busy]))", "")
+
+
+def row(page, card, text):
+    page.wait_for(f"#{card} tr", text)
+    return page.evaluate(f"""[...[...document.querySelectorAll('#{card} tr')]
+        .find((row) => row.textContent.includes({json.dumps(text)})).cells].map((cell) => cell.textContent)""")
+
+
+def shows_empty_states(page):
+    for path, text in (("stock", "catalogue is empty"), ("stock/orders", "No such orders"),
+                       ("stock/reorder", "Nothing to reorder"), ("merchandising", "No item qualifies"),
+                       ("merchandising/promotions", "No promotions"), ("merchandising/experiments", "No events"),
+                       ("merchandising/more", "no other sections"), ("customer?customer=x", "Nothing on the timeline"),
+                       ("nowhere", "no such page")):
+        visit(page, f"/{path}")
+        page.wait_for(".empty", text)
+        assert not any(page.texts(".error")), (path, page.texts(".error"))
+
+
+def shows_the_cluster_with_its_past(page):
+    visit(page, "/cluster?minutes=5")
+    assert "UpsertSku" in page.texts("#methods td")  # called before the page opened
+    page.wait_for("#traffic svg:has(.stroke)", "")
     page.wait_for("#health", "Healthy")
     assert page.texts(".map .zone") == ["zone a", "zone b", "zone c"]
-    assert page.texts(".map b") == ["n1", "n2", "n3"]
+    assert page.texts(".map b") == page.texts("#nodes b") == ["n1", "n2", "n3"]
     assert len(page.texts(".map .leader")) == 6
-    page.wait_for("#cluster .line", "replication factor 3reached")
-    assert page.texts("#totals dd")[:3] == ["3", "97", "1"]
+    assert page.texts("#totals dd")[0] == "34"
+    assert "Manifest 1 was applied" in page.texts("#changes td")
+    assert all("iB of " in cell for cell in row(page, "nodes", "n3")[5:7])
+    page.click("#nodes a", "n2")
+    page.wait_for("#traffic", "Only n2")
 
 
-def shows_live_rates(page):
-    page.wait_for("#traffic td", "GetStockLevel", lambda: souk("stock", "get", "TEA", "berlin"))
-    assert len(page.texts("#traffic svg .stroke")) == 4
+def finds_skus_by_name_and_alias(page):
+    visit(page, "/stock")
+    for query in ("candle", "W-77"):
+        page.submit("catalogue", q=query)
+        page.wait_for("#catalogue td.number", "8")
+        assert page.texts("#catalogue td a") == ["Beeswax candles"]
+    page.submit("catalogue", q="bolt")
+    page.wait_for("#catalogue td", "Bolt")
+    page.wait_for("#catalogue .content:not(:has(button))", "Bolt",
+                  lambda: page.evaluate("document.querySelector('#catalogue .content button')?.click()"))
+    assert sorted(page.texts("#catalogue td small")) == sorted(f"BOLT-{number}" for number in range(30))
+
+
+def follows_links_and_goes_back(page):
+    visit(page, "/stock?q=odd")
+    page.click("#catalogue a", "Odd mug")
+    page.wait_for("#sku dd", ODD)
+    page.send("Page.reload")
+    page.wait_for("#sku h2", "Odd mug")
+    page.evaluate("history.back()")
+    page.wait_for("#catalogue a", "Odd mug")
+    assert page.evaluate("document.forms[0].elements.q.value") == "odd"
+    visit(page, "sku=TEA&placement=similar")  # an address of release 0.2
+    page.wait_for("#sku h2", "Tea")
 
 
 def shows_levels_and_movements(page):
-    page.submit("stock", sku=SCRIPT)
-    page.wait_for("#stock h3", IMAGE)
-    cells = page.texts("#stock td")
-    at = cells.index("berlin")
-    assert cells[at:at + 6] == ["berlin", "30", "2", "0", "0", "28"], cells
-    assert {"<b>", "+2 held", "+7 on hand", f"receipt · {IMAGE}"} <= set(cells), cells
-    assert page.texts("#stock figcaption span") == [
-        "All locations, 3 movements", "on hand 37", "reserved 2"]
-    path = page.evaluate("document.querySelector('#stock .series0 .stroke').getAttribute('d')")
-    heights = [float(step.split("H")[0]) for step in path.split("V")[1:]]
-    assert heights[0] > heights[1] == heights[2] == heights[3], path  # 30, then 37
+    visit(page, f"/stock/sku?id={SCRIPT}")
+    assert row(page, "levels", "berlin") == ["berlin", "30", "2", "0", "0", "28"]
+    assert row(page, "ledger", "<b>")[1:] == ["<b>", f"receipt{IMAGE}", "+7 on hand"]
+    page.wait_for("#ledger svg:has(.stroke)", "")
+    assert page.texts("#ledger .key") == ["available 35"]
 
 
-def recommends_with_reasons(page):
-    page.submit("recommend", placement="similar", seed=SCRIPT)
-    page.wait_for("#recommend td", f"Shares attributes with {SCRIPT}")
-    page.wait_for("#recommend .line", "Coverage 100%")
-    assert page.texts("#recommend .line .warn") == []
-    page.evaluate("[...document.querySelectorAll('#recommend a')]"
-                  ".find((link) => link.textContent === 'Odd mug').click()")
-    page.wait_for("#stock h3", "Odd mug")
-    assert page.evaluate("document.forms[0].elements.sku.value") == ODD
+def lists_orders_that_are_ready(page):
+    visit(page, "/stock/orders")
+    page.wait_for("#orders td", "2 × Tea · berlin · €8.00")
+    assert page.texts("#orders b") == [IMAGE]
+    page.submit("filter", show="fulfilled")
+    page.wait_for("#orders b", "shipped")
 
 
-def keeps_customers_out_of_the_address(page):
-    page.submit("recommend", placement="for-you", seed="TEA", customer="anna")
-    page.wait_for("#recommend a", IMAGE)
+def lists_what_to_reorder(page):
+    forecast = souk("stock", "forecast", "CANDLE")["forecasts"][0]
+    visit(page, "/stock/reorder")
+    cells = row(page, "reorder", "CANDLE")[2:]
+    assert cells == ["2 days", f"{round(forecast['daily_demand'], 1):g}", "8", "0", str(forecast["target_stock"]),
+                     str(forecast["reorder_quantity"])], cells
+    page.wait_for("#reorder svg:has(.dashed)", "")
+    page.click("#reorder a", "Beeswax")
+    page.wait_for("#forecast text", f"target {forecast['target_stock']}")
+
+
+def previews_the_shops_placements(page):
+    visit(page, "/merchandising")
+    cells = row(page, "recommend", "TEA")
+    assert cells[0] == "1" and "pinned by tea-first" in cells[2] and cells[3] == "€10.00 €8.00tea-time", cells
+    page.submit("placements", placement="similar", seed=SCRIPT)
+    page.wait_for("#recommend td", f"Shares attributes with {IMAGE}")
+    page.submit("placements", placement="buy-again", seed="", customer=ANNA)
+    page.wait_for("#recommend td", "Bought before")
     address = page.evaluate("location.href")
-    assert "for-you" in address and "anna" not in address, address
+    assert "buy-again" in address and "anna" not in address, address
+
+
+def counts_uses_for_one_page_of_promotions(page):
+    visit(page, "/merchandising/promotions")
+    page.wait_for("#promotions tbody:not(:has(.number > span > .muted:only-child))", "")
+    assert row(page, "promotions", "tea-time")[-1] == "2 of 5"
+    assert row(page, "promotions", "mugs")[-1] == "2"
+    assert page.evaluate("performance.getEntriesByType('resource')"
+                         ".filter((each) => each.name.includes('ListRedemptions')).length") == 25
+    page.click(".pages a", "Next")
+    page.wait_for(".pages", f"26 to 50 of {PROMOTIONS}")
+    page.submit("promotions", q="TEA-")
+    page.click("#promotions tbody:not(:has(tr + tr)) a", "2")
+    page.wait_for("#uses td", "€8.00 instead of €10.00")
+
+
+def shows_rules_segments_and_other_sections(page):
+    visit(page, "/merchandising/rules")
+    assert row(page, "rules", "tea-first") == ["tea-first", "pin at 1", "sku_id = TEA", "in home"]
+    page.click(".tabs a", "More")
+    page.wait_for("#more dd", f"title {IMAGE}")
+    page.click(".tabs a", "Segments")
+    assert row(page, "segments", "club")[2].endswith("and 53 more")
+    page.click("#segments a", "Members")
+    page.click("#members a", ANNA)
+    page.wait_for("#profile dd", IMAGE)
 
 
 def shows_experiment_results(page):
-    page.wait_for("#experiments .good", "significant")
-    assert len(page.texts("#experiments svg.lift.good")) == 3  # conversion, and revenue raw and capped
-    assert any(cell.startswith("100.00%") for cell in page.texts("#experiments td"))
+    visit(page, "/merchandising/experiments")
+    conversion = "#results .metric:nth-child(2)"
+    assert page.texts(f"{conversion} h3") == ["Conversion"]
+    assert page.texts(f"{conversion} b")[1] == "100.00%"
+    assert "significant" in page.texts(f"{conversion} .pill.good")[0]
+    assert page.texts("#results .interval .range")
     page.submit("experiments", exposure="brand")
-    page.wait_for("#experiments td", IMAGE)
-    page.submit("experiments", experiment="", retention="week")
-    page.wait_for("#experiments th", "First order")
-    page.submit("experiments", experiment="home", retention="")
-    assert "experiment=home" in page.evaluate("location.href")
+    page.wait_for("#results td", IMAGE)
+    page.submit("experiments", experiment="(none)", retention="week")
+    page.wait_for("#results th", "First order")
+
+
+def shows_a_timeline_without_the_id_in_the_address(page):
+    visit(page, f"/customer?customer={ANNA}")
+    assert page.evaluate("location.hash") == "#/customer"
+    assert {f"Order {IMAGE}", "Order shipped", "Discount tea-time"} <= set(page.texts("#timeline b"))
+    page.submit("person", customer="", visitor="7")
+    page.wait_for("#timeline b", "Saw recommendations")
+    page.evaluate("history.back()")
+    page.wait_for("#timeline b", "Order shipped")
+
+
+def works_from_the_keyboard(page):
+    visit(page, "/stock")
+    for _ in range(4):  # past the three tabs
+        page.press("Tab", 9)
+    page.send("Input.insertText", text="beeswax")
+    page.press("Enter", 13, "\r")
+    page.wait_for("#catalogue tbody:not(:has(tr + tr))", "Beeswax")
+    assert page.evaluate("document.activeElement.name") == "q"
+    page.press("Tab", 9)
+    page.press("Tab", 9)
+    page.press("Enter", 13, "\r")
+    page.wait_for("#ledger svg:has(.stroke)", "")
+    page.evaluate("document.querySelector('#ledger svg').focus()")
+    for _ in range(3):
+        page.press("ArrowLeft", 37)
+    assert page.texts("#ledger .key") == ["available 12"]
 
 
 def shows_errors(page):
-    page.submit("stock", sku="<i>none")
-    page.wait_for("#stock .error", "<i>none")
-    page.submit("recommend", filter="price <")
+    visit(page, "/stock/sku?id=<i>none")
+    page.wait_for("#sku .error", "<i>none")
+    visit(page, "/merchandising?filter=price <")
     page.wait_for("#recommend .error", "filter")
 
 
-def names_stay_text(page):
-    assert page.texts("main script, main img, main i, #stock b") == []
-    assert page.evaluate("window.injected") is None
+def every_page_fits_a_phone_keeps_text_and_stores_nothing(page):
+    before = call("GetCluster")["totals"]
+    page.send("Emulation.setDeviceMetricsOverride", width=375, height=700, deviceScaleFactor=1, mobile=False)
+    for path in [*PAGES, f"merchandising?customer={ANNA}", f"stock/sku?id={SCRIPT}"]:
+        visit(page, f"/{path}")
+        assert not any(page.texts(".error")), (path, page.texts(".error"))
+        assert page.evaluate("document.documentElement.scrollWidth") <= 375, path
+        assert page.texts("main script, main img, main i") == [] and page.evaluate("window.injected") is None
+    page.send("Emulation.clearDeviceMetricsOverride")
+    assert call("GetCluster")["totals"] == before
     assert not page.problems, page.problems
 
 
+@contextlib.contextmanager
+def console_of(*options):
+    key = pathlib.Path(FOLDER, "key")
+    key.write_text(souk("key", "create", "--role", *options)["secret"])
+    with subprocess.Popen([SOUK, "--address", ADDRESS, "console", "--api-key-file", key, "-o", "jsonl"],
+                          stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as console:
+        try:
+            yield json.loads(console.stdout.readline())["url"]
+        finally:
+            console.terminate()
+
+
+def each_role_gets_pages_that_work_for_it(page):
+    for options, sections, denied in (
+            (["analyst"], ["Cluster", "Stock", "Merchandising"], 1),
+            (["support"], ["Stock", "Customer"], 8),
+            (["storefront"], ["Stock", "Merchandising", "Customer"], 7),
+            (["warehouse", "--location", "berlin"], ["Stock"], 9)):
+        with console_of(*options) as home:
+            refusals = 0
+            for path in PAGES:
+                visit(page, f"/{path}", home)
+                assert page.texts("#sections a") == sections
+                assert not any(page.texts(".error")), (options, path, page.texts(".error"))
+                refusals += any(f"The role {options[0]} may not" in text for text in page.texts(".empty"))
+            assert refusals == denied, (options, refusals)
+
+
 def the_policy_is_enforced(page):
+    visit(page, "/cluster")
     assert page.evaluate("try { document.body.innerHTML = '<b>'; 'allowed' } "
                          "catch (error) { error.name }") == "TypeError"
 
 
 def shows_a_lost_node(page):
     os.kill(int(THIRD_PID), signal.SIGKILL)
-    page.wait_for("#health", "Degraded")
+    page.wait_for("#health", "Unhealthy")
+    page.wait_for("#problems li", "n3 NO_RESPONSE")
+    page.wait_for("#traffic", "Sum of 2 nodes. No figures from n3.")
+    page.wait_for("#nodes td", "No response")
     page.wait_for(".map .bad", "down · lag",
                   lambda: souk("stock", "adjust", "TEA", "berlin", "+1", "--reason", "receipt"))
 
 
 def shows_a_lost_majority(page):
     os.kill(int(SECOND_PID), signal.SIGKILL)
-    page.wait_for("#health", "Shards without a leader: 6")
+    visit(page, "/cluster")
+    page.wait_for("#problems li", "No leader answered for 6 of 6 shards")
+    page.wait_for("#traffic", "No figures from n2, n3.")
     assert "no leader" in page.texts(".map .bad")
 
 
 def main():
-    fill_shop()
-    run_experiment()
     page = Browser(f"{FOLDER}/node0")
-    try:
-        page.send("Page.navigate", url=f"http://127.0.0.1:{ADMIN_PORT}/")
-        page.wait_for("#skus option", "Tea")
-        for case in (shows_the_cluster, shows_live_rates, shows_levels_and_movements,
-                     recommends_with_reasons, keeps_customers_out_of_the_address,
-                     shows_experiment_results, shows_errors, names_stay_text,
-                     the_policy_is_enforced, shows_a_lost_node, shows_a_lost_majority):
+
+    def run(*cases):
+        for case in cases:
             case(page)
             print("ok -", case.__name__.replace("_", " "))
+
+    try:
+        run(shows_empty_states)
+        page.send("Page.navigate", url="about:blank")
+        fill_shop()
+        steer_and_sell()
+        run_experiment()
+        run(shows_the_cluster_with_its_past, finds_skus_by_name_and_alias, follows_links_and_goes_back,
+            shows_levels_and_movements, lists_orders_that_are_ready, lists_what_to_reorder,
+            previews_the_shops_placements, counts_uses_for_one_page_of_promotions,
+            shows_rules_segments_and_other_sections, shows_experiment_results,
+            shows_a_timeline_without_the_id_in_the_address, works_from_the_keyboard, shows_errors,
+            every_page_fits_a_phone_keeps_text_and_stores_nothing, each_role_gets_pages_that_work_for_it,
+            the_policy_is_enforced, shows_a_lost_node, shows_a_lost_majority)
     finally:
         page.close()
 

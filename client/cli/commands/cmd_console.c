@@ -10,12 +10,29 @@
 #include "server/admin/console.h"
 #include "shard/base/assert.h"
 
+/* Reports a wrong address or credential before the browser does. Nodes of release 0.2 admit
+ * operators only. */
+static enum command_exit console_check_caller(struct cli *cli)
+{
+    json_t *response = NULL;
+    enum command_exit result =
+        cli_rpc_try(cli, "ConsoleService/GetCaller", json_object(), &response);
+    if (result != COMMAND_OK && cli->error.code != SOUK_UNIMPLEMENTED) {
+        return cli_failed(cli);
+    }
+    if (result != COMMAND_OK) {
+        souk_error_clear(&cli->error);
+        result = cli_rpc(cli, "ConsoleService/OpenConsole", json_object(), &response);
+    }
+    json_decref(response);
+    return result;
+}
+
 enum command_exit cli_console(struct cli *cli)
 {
     const struct timespec pause = {.tv_nsec = 100000000};
     struct problem problem;
     struct admin *admin = NULL;
-    json_t *response = NULL;
     int64_t port = 0;
     uint64_t secret[2];
     char token[2 * sizeof secret + 1];
@@ -23,13 +40,10 @@ enum command_exit cli_console(struct cli *cli)
     if (!cli_option_number(cli, "port", 0, UINT16_MAX, &port)) {
         return COMMAND_USAGE;
     }
-    /* The cluster admits operators only. A wrong address is reported here too. */
-    enum command_exit result =
-        cli_rpc(cli, "ConsoleService/OpenConsole", json_object(), &response);
+    enum command_exit result = console_check_caller(cli);
     if (result != COMMAND_OK) {
         return result;
     }
-    json_decref(response);
     /* Other users of this machine can reach the port, but must not borrow the certificate. */
     ssize_t drawn = getrandom(secret, sizeof secret, 0);
     ASSERT(drawn == (ssize_t)sizeof secret);

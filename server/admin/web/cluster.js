@@ -1,95 +1,128 @@
 // SPDX-License-Identifier: Apache-2.0
-// The header's totals, and the map of shards by node and zone.
+// The Cluster page: problems, totals, requests, nodes, shards and recent changes.
 import { call } from "./api.js";
-import { count, html, panel, pill } from "./view.js";
+import { bytes, count, dateTime, DAY_MS, latency, percent, plural, relative, span, words } from "./format.js";
+import { shardMap } from "./shards.js";
+import { loadStatus, nodeName } from "./status.js";
+import { methodTable, nodeSparkline, trafficCharts } from "./traffic.js";
+import { ago, card, code, columns, empty, figures, html, link, meter, muted, note, pill, poll, replace, small, switcher,
+  table } from "./view.js";
 
-const show = panel("cluster");
-const TABLES = { SHARD_TABLE_SKU: "SKU", SHARD_TABLE_CUSTOMER: "Customer" };
+const POLL_MS = 3000;
+const CERTIFICATE_WARNING_MS = 30 * DAY_MS;
+const CLOCK_NOISE_MS = 500; // the offset includes the network's delay
 const TOTALS = { skus: "SKUs", units_on_hand: "Units on hand", holds_open: "Open holds",
-  movements: "Movements", customers: "Customers and visitors", events: "Events" };
+  customers: "Customers and visitors", events: "Events" };
+const WINDOWS = [["5", "5 min"], ["15", "15 min"], ["", "1 hour"]];
+const SILENCES = { NODE_HISTORY_STATE_NO_RESPONSE: "No response", NODE_HISTORY_STATE_UNSUPPORTED: "Its release reports no figures" };
+const CHANGES = {
+  add_node: (change) => `${change.node} joined`,
+  remove_node: (change) => `${change.node} was removed`,
+  node_dead: (change) => `${change.node} was declared dead`,
+  node_alive: (change) => `${change.node} is back`,
+  add_replica: (change) => `Shard ${change.shard_id} got a replica on ${change.node}`,
+  remove_replica: (change) => `Shard ${change.shard_id} left ${change.node}`,
+  move_replica: (change) => `Shard ${change.shard_id} moved from ${change.from_node} to ${change.node}`,
+  split_shard: (change) => `Shard ${change.shard_id} split into ${change.child_shard_ids.join(" and ")}`,
+  apply_manifest: (change) => `Manifest ${change.generation} was applied`,
+};
 
-const hasLeader = (shard) => shard.from_leader && shard.leader_node_id !== 0;
+const problemList = (problems) => problems.map(({ failing, subject, reason, message }) =>
+  html("li", { class: failing ? "bad" : "warn" }, pill(failing ? "bad" : "warn", failing ? "error" : "warning"),
+    html("span", {}, html("b", {}, subject), " ", code(reason), " ", message)));
 
-// Members, and the nodes of the manifest that have not joined, ordered by zone.
-function nodesOf(cluster, placement) {
-  const members = cluster.nodes.map((node) => ({
-    name: String(node.node_id), zone: "", state: "serving",
-    ...placement?.nodes.find((placed) => placed.node_id === node.node_id), ...node,
-  }));
-  const missing = placement?.nodes.filter((node) => node.node_id === 0) ?? [];
-  return [...members, ...missing].sort((a, b) => a.zone.localeCompare(b.zone));
+function backupFigure({ last_backup: backup }) {
+  if (!backup) return ["Last verified backup", muted("None")];
+  return ["Last verified backup", ago(backup.create_time), backup.restored ? "restored from it" : backup.name];
 }
 
-function replicaPill(shard, node) {
-  const replica = shard.replicas.find((one) => one.node_id === node.node_id);
-  if (!replica) return "";
-  if (!hasLeader(shard)) return pill("bad", "no leader");
-  if (replica.leader) return pill("leader", "leader");
-  const lag = replica.lag > 0 ? ` · lag ${count(replica.lag)}` : "";
-  if (!replica.active) return pill("bad", `down${lag}`);
-  if (replica.leaving) return pill("warn", `leaving${lag}`);
-  if (replica.reader) return pill("", `reader${lag}`);
-  if (replica.role === "REPLICA_ROLE_LEARNER") return pill("warn", `learner${lag}`);
-  return pill("", `follower${lag}`);
+const overview = ({ cluster }) => figures([
+  ...Object.entries(TOTALS).map(([key, label]) => [label, count(cluster.totals?.[key] ?? 0)]),
+  cluster.feature_level > 0 && ["Feature level", cluster.feature_level,
+    cluster.feature_level < cluster.newest_feature_level && `${cluster.newest_feature_level} after finalizing`],
+  backupFigure(cluster),
+]);
+
+function usage(used, size, limit = size) {
+  if (size === 0) return muted("unknown");
+  return [`${bytes(used)} `, muted(`of ${bytes(size)}`),
+    html("span", { title: percent(used / size) }, meter(used / size, used >= limit ? "bad" : used > 0.85 * limit ? "warn" : ""))];
 }
 
-function nodeHeading(node) {
+function certificateCell(certificates) {
+  const expiry = (file) => (file.expire_time ? Date.parse(file.expire_time) : 0);
+  const [first] = certificates.toSorted((a, b) => expiry(a) - expiry(b));
+  if (!first) return muted("none");
+  const left = expiry(first) - Date.now();
+  const text = !first.expire_time ? "unreadable" : `${left > 0 ? "expires" : "expired"} ${relative(first.expire_time)}`;
+  return [left < CERTIFICATE_WARNING_MS ? pill(left > 0 ? "warn" : "bad", text) : text, small(first.setting)];
+}
+
+const clockCell = (offset) => (Math.abs(offset) < CLOCK_NOISE_MS ? muted("in sync")
+  : `${Math.abs(offset) < 10000 ? latency(Math.abs(offset)) : span(Math.abs(offset))} ${offset > 0 ? "ahead" : "behind"}`);
+
+function nodeRow(node, history, params) {
+  const report = history?.nodes.find((each) => each.node_id === node.node_id);
   const state = node.state === "serving" && !node.ready ? "not ready" : node.state;
-  return html("th", { class: "node" },
-    html("b", {}, /^\d+$/.test(node.name) ? `node ${node.name}` : node.name),
-    html("small", {}, node.address), state !== "serving" && pill("warn", state));
-}
-
-function shardMap(shards, nodes) {
-  const zones = [...new Set(nodes.map((node) => node.zone))];
-  return html("table", { class: "map" },
-    zones.some(Boolean) && html("tr", {}, html("th", {}), zones.map((zone) => html("th",
-      { class: "zone", colspan: nodes.filter((node) => node.zone === zone).length },
-      zone ? `zone ${zone}` : "no zone"))),
-    html("tr", {}, html("th", {}, "Shard"), nodes.map(nodeHeading),
-      html("th", { class: "number" }, "Memory")),
-    shards.map((shard) => html("tr", {},
-      html("td", {}, TABLES[shard.table] ? `${TABLES[shard.table]} ${shard.shard_id}` : "Metadata"),
-      nodes.map((node) => html("td", { class: "node" }, replicaPill(shard, node))),
-      html("td", { class: "number muted" },
-        TABLES[shard.table] && `${count(shard.memory_bytes / 2 ** 20)} MiB`))));
-}
-
-function manifestLine(placement) {
-  if (placement instanceof Error) return `Manifest unavailable: ${placement.message}`;
-  if (placement.generation === 0) return "No manifest: every node holds every shard.";
-  const steps = `${placement.steps_remaining}${placement.more_steps ? "+" : ""}`;
-  return [
-    `Manifest ${placement.generation}, replication factor ${placement.spec.replication_factor}`,
-    placement.spec.paused && pill("warn", "paused"),
-    placement.reached ? pill("good", "reached") : [
-      pill("warn", `${placement.changing_shard_ids.length} shards moving, ${steps} steps left`),
-      html("span", {}, placement.waiting_for)],
+  const identity = [
+    [report ? link("cluster", { ...params, node: node.node_id }, html("b", {}, nodeName(node))) : html("b", {}, nodeName(node)),
+      small([node.zone && `zone ${node.zone}`, node.address].filter(Boolean).join(" · "))],
+    [pill(state === "serving" ? "good" : state === "not ready" || state === "dead" ? "bad" : "warn", state),
+      node.role === "reader" && [" ", pill("", "reader")],
+      small(report?.start_time && `up ${span(Math.max(0, Date.now() - Date.parse(report.start_time)))}`)],
+    [node.version || muted("unknown"), small(node.commit)],
   ];
+  if (report?.state !== "NODE_HISTORY_STATE_REPORTED") return [...identity, muted(SILENCES[report?.state]), "", "", "", "", ""];
+  const now = report.points.at(-1);
+  return [...identity,
+    html("span", { class: "beside" }, nodeSparkline(history, report), now && `${count(now.calls_per_second)}/s`),
+    now?.p99_ms > 0 ? latency(now.p99_ms) : muted("–"),
+    usage(report.memory_bytes, report.memory_budget_bytes),
+    usage(report.disk_used_bytes, report.disk_size_bytes, report.disk_limit_bytes),
+    clockCell(report.clock_offset_ms), certificateCell(report.certificates)];
 }
 
-function healthPill(cluster, placement) {
-  const leaderless = cluster.shards.filter((shard) => !hasLeader(shard)).length;
-  if (leaderless > 0) return pill("bad", `Shards without a leader: ${leaderless}`);
-  const degraded = placement?.under_replicated_shard_ids.length > 0 ||
-    cluster.nodes.some((node) => !node.ready) ||
-    cluster.shards.some((shard) => shard.replicas.some((one) => !one.leader && !one.active));
-  return degraded ? pill("warn", "Degraded") : pill("good", "Healthy");
+function changeTable({ changes }) {
+  if (changes.length === 0) return empty("No changes", "Moves, splits and new nodes appear here until every node has restarted.");
+  return table(["Change", "#When"], changes.map((change) => [
+    CHANGES[change.action]?.(change) ?? words(change.action), html("span", { title: dateTime(change.time) }, muted(relative(change.time)))]));
 }
 
-export const refreshCluster = () => show(async () => {
-  const health = document.getElementById("health");
-  // The map matters most when the metadata group has no quorum, so it must not need a placement.
-  const [cluster, placed] = await Promise.all([
-    call("GetCluster"), call("GetPlacement").catch((error) => error),
-  ]).catch((error) => {
-    health.replaceChildren(pill("bad", "No data"));
-    throw error;
+function requests(history, params) {
+  const chosen = history.nodes.find((node) => String(node.node_id) === params.node);
+  const silent = (chosen ? [chosen] : history.nodes).filter((node) => SILENCES[node.state]);
+  return [trafficCharts(history, (chosen ?? history).points), note(
+    chosen ? [`Only ${nodeName(chosen)}. `, link("cluster", { minutes: params.minutes }, "Show all nodes")]
+      : `Sum of ${plural(history.nodes.length - silent.length, "node")}.`,
+    silent.length > 0 && html("span", { class: "warn" }, ` No figures from ${silent.map(nodeName).join(", ")}.`))];
+}
+
+export function clusterPage(params) {
+  const problems = html("ul", { id: "problems" });
+  const cards = {
+    totals: card("totals"),
+    traffic: card("traffic", "Requests", switcher("Period", WINDOWS.map(([minutes, text]) =>
+      [text, "cluster", { ...params, minutes }, minutes === (params.minutes ?? "")]))),
+    nodes: card("nodes", "Nodes"),
+    shards: card("shards", "Shards"),
+    methods: card("methods", "Busiest methods", muted("last minute or two")),
+    changes: card("changes", "Recent changes"),
+  };
+  poll(problems, POLL_MS, () => {
+    const status = loadStatus();
+    const history = call("GetClusterHistory", { minutes: Number(params.minutes) || 0 });
+    const fill = (name, source, render) => cards[name].load(async () => render(await source), false);
+    status.then((loaded) => replace(problems, problemList(loaded.problems)), () => replace(problems));
+    fill("totals", status, overview);
+    fill("shards", status, shardMap);
+    fill("traffic", history, (loaded) => requests(loaded, params));
+    fill("methods", history, methodTable);
+    fill("changes", history, changeTable);
+    fill("nodes", Promise.all([status, history.catch(() => null)]), ([{ nodes }, loaded]) => table(
+      ["Node", "State", "Version", "Requests", "#p99", "Memory", "Disk", "Clock", "Certificate"],
+      nodes.map((node) => nodeRow(node, loaded, params))));
+    return Promise.allSettled([status, history]);
   });
-  const placement = placed instanceof Error ? null : placed;
-  health.replaceChildren(healthPill(cluster, placement));
-  document.getElementById("totals").replaceChildren(...Object.entries(TOTALS).map(([key, title]) =>
-    html("div", {}, html("dt", {}, title), html("dd", {}, count(cluster.totals?.[key] ?? 0)))));
-  return [shardMap(cluster.shards, nodesOf(cluster, placement)),
-    html("p", { class: "line muted" }, manifestLine(placed))];
-});
+  return [problems, cards.totals, cards.traffic, cards.nodes,
+    columns(cards.shards, html("div", { class: "stack" }, cards.methods, cards.changes))];
+}

@@ -1,60 +1,67 @@
 // SPDX-License-Identifier: Apache-2.0
-// Polls the live panels, and keeps the forms in the address so that a view can be shared.
-import { call } from "./api.js";
-import { refreshCluster } from "./cluster.js";
-import { listExperiments, showResults } from "./experiments.js";
-import { showRecommendations } from "./recommend.js";
-import { showStock } from "./stock.js";
-import { refreshTraffic } from "./traffic.js";
-import { html } from "./view.js";
+// The table of pages, and the frame around them.
+import { caller, identify, may } from "./api.js";
+import { clusterPage } from "./cluster.js";
+import { customerPage } from "./customer.js";
+import { experimentsPage } from "./experiments.js";
+import { morePage, promotionsPage, rulesPage, segmentsPage } from "./merchandising.js";
+import { ordersPage } from "./orders.js";
+import { placementsPage } from "./recommend.js";
+import { reorderPage } from "./reorder.js";
+import { current, listen } from "./route.js";
+import { skuPage } from "./sku.js";
+import { watchHealth } from "./status.js";
+import { searchPage } from "./stock.js";
+import { card, empty, html, link, pill, replace, tabs } from "./view.js";
 
-const POLL_MS = 2000;
-const SUGGESTIONS = 100;
-const [stockForm, recommendForm, resultsForm] = document.forms;
-const valuesOf = (form) => Object.fromEntries(new FormData(form));
+// Path, tab, the RPC without which it has nothing to show, and a function from the address's parameters
+// to nodes. A page without a tab belongs to the first of its section.
+const PAGES = [
+  ["cluster", "Cluster", "GetCluster", clusterPage],
+  ["stock", "Catalogue", "ListSkus", searchPage],
+  ["stock/sku", "", "GetSku", skuPage],
+  ["stock/orders", "Orders", "SearchOrders", ordersPage],
+  ["stock/reorder", "Reorder", "ReviewStock", reorderPage],
+  ["merchandising", "Placements", "Recommend", placementsPage],
+  ["merchandising/rules", "Rules", "GetMerchandising", rulesPage],
+  ["merchandising/promotions", "Promotions", "GetMerchandising", promotionsPage],
+  ["merchandising/segments", "Segments", "GetMerchandising", segmentsPage],
+  ["merchandising/experiments", "Experiments", "GetReport", experimentsPage],
+  ["merchandising/more", "More", "GetMerchandising", morePage],
+  ["customer", "Customer", "GetCustomer", customerPage],
+].map(([path, tab, needs, render]) => ({ path, tab, needs, render, section: path.split("/")[0] }));
+const SECTIONS = { cluster: "Cluster", stock: "Stock", merchandising: "Merchandising", customer: "Customer" };
+const main = document.querySelector("main");
 
-// A customer id stays out of the address, and so out of the browser's history.
-function address(changes) {
-  const values = Object.assign({}, ...[...document.forms].map(valuesOf), changes);
-  delete values.customer;
-  return `#${new URLSearchParams(Object.entries(values).filter(([, value]) => value))}`;
+function body(page, params, allowed) {
+  const home = link(allowed[0].path, {}, "Go to the first page");
+  if (!page) return html("section", {}, empty("There is no such page.", home));
+  if (!may(page.needs)) return html("section", {}, empty(`The role ${caller.role} may not call ${page.needs}.`, home));
+  const siblings = allowed.filter((other) => other.section === page.section && other.tab);
+  return [
+    html("div", { class: "top" }, html("h1", {}, SECTIONS[page.section]),
+      siblings.length > 1 && html("nav", { class: "tabs", "aria-label": SECTIONS[page.section] },
+        tabs(siblings.map((other, i) => [other.tab, other.path, {}, page.tab ? other === page : i === 0])))),
+    page.render(params),
+  ];
 }
 
-const stock = () => showStock(valuesOf(stockForm).sku);
-const recommend = () => showRecommendations(valuesOf(recommendForm), (sku) => address({ sku }));
-const results = () => showResults(valuesOf(resultsForm));
-
-function follow(defaults) {
-  const reported = JSON.stringify(valuesOf(resultsForm));
-  const values = { ...defaults, ...Object.fromEntries(new URLSearchParams(location.hash.slice(1))) };
-  for (const field of document.querySelectorAll("form [name]:not([name=customer])")) {
-    field.value = values[field.name] ?? field.options?.[0].value ?? "";
-  }
-  stock();
-  recommend();
-  // A report reads every customer's events, so it runs only when its own fields change.
-  if (JSON.stringify(valuesOf(resultsForm)) !== reported) results();
+function show() {
+  const allowed = PAGES.filter((page) => may(page.needs));
+  const { path, params } = current();
+  const page = path ? PAGES.find((each) => each.path === path) : allowed[0];
+  const field = document.activeElement.name;
+  replace(document.getElementById("sections"), tabs(allowed.filter((each) => each.path === each.section)
+    .map((each) => [SECTIONS[each.section], each.path, {}, each.section === page?.section])));
+  replace(main, body(page, params, allowed));
+  document.title = `${page ? `${page.tab || params.id} · ` : ""}Souk console`;
+  (main.querySelector(`form [name="${field}"]`) ?? main).focus({ preventScroll: true });
+  if (!field) scrollTo(0, 0);
 }
 
-async function poll(refresh) {
-  if (!document.hidden) await refresh();
-  setTimeout(poll, POLL_MS, refresh);
-}
-
-poll(refreshCluster);
-poll(refreshTraffic);
-for (const [form, show] of [[stockForm, stock], [recommendForm, recommend], [resultsForm, results]]) {
-  form.addEventListener("submit", (event) => {
-    event.preventDefault();
-    history.replaceState(null, "", address({}));
-    show();
-  });
-}
-addEventListener("hashchange", () => follow({}));
-
-// Suggestions are optional; the panels report the error if the node cannot be read.
-const { skus } = await call("ListSkus", { page_size: SUGGESTIONS }).catch(() => ({ skus: [] }));
-document.getElementById("skus").append(
-  ...skus.map((sku) => html("option", { value: sku.sku_id }, sku.name)));
-const experiment = await listExperiments(resultsForm.elements.experiment);
-follow(location.hash ? {} : { sku: skus[0]?.sku_id, seed: skus[0]?.sku_id, experiment });
+replace(main, card("start").load(async () => {
+  await identify();
+  replace(document.getElementById("caller"), caller.role && [caller.name, " ", pill("", caller.role)]);
+  listen(show);
+  if (may("GetCluster")) watchHealth();
+}));

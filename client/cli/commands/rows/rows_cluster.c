@@ -47,7 +47,7 @@ static const struct command rows[] = {
     {"console", "", 0, 0, "serve the web console on this machine",
      "Serves the read-only console on 127.0.0.1 until Ctrl-C, and prints its address. The console\n"
      "calls the cluster with this command's --address and TLS options, so it works from another\n"
-     "machine. Where the cluster asks for client certificates, it needs an operator's.\n",
+     "machine. It shows what the role of the certificate or API key may read.\n",
      "  souk console\n  souk console --address shop1.example:7400 --port 8080\n",
      {{"port", "N", "local port; 0 picks a free one (0)"}}, cli_console},
 
