@@ -151,6 +151,8 @@ def the_cluster_is_looked_after(node):
     key = node.CreateKey(key={"role": "analyst"}).key
     assert list(node.ListKeys().keys) == [key] and node.CreateVisitor().visitor_id
     assert 3 in node.RevokeKey(key_id=key.key_id).confirmed_node_ids
+    for token in node.BeginBackup().page_tokens:
+        assert node.ReadBackup(page_token=token).page
     assert node.RecordBackup(create_time={"seconds": 2000}, name="b").last_backup.name == "b"
     assert node.RecordBackup(create_time={"seconds": 1000}, name="a").last_backup.name == "b"
     assert node.GetCluster().last_backup.create_time.seconds == 2000

@@ -9,7 +9,6 @@
 . "$(dirname "$0")/cluster.bash"
 # shellcheck source=tests/integration/backup.bash
 . "$(dirname "$0")/backup.bash"
-cluster_begin "$1"
 
 tools=$(cd "$1/.." && pwd)/tools/s3
 PATH=$PATH:$tools/bin
@@ -18,12 +17,21 @@ if ! command -v weed > /dev/null || ! command -v rclone > /dev/null; then
   micromamba create -qy -p "$tools" -c conda-forge seaweedfs rclone || skip "cannot install seaweedfs and rclone"
 fi
 
+# In a network of its own: SeaweedFS has fixed ports, and looks for the machine's address.
+if [ "${2:-}" != isolated ]; then
+  unshare --map-root-user --net true || skip "no namespaces"
+  exec unshare --map-root-user --net "$0" "$1" isolated
+fi
+ip link set lo up
+cluster_begin "$1"
+
 mkdir "$folder/s3"
 echo '{"identities": [{"name": "souk", "credentials": [{"accessKey": "id", "secretKey": "key"}],
   "actions": ["Admin", "Read", "Write", "List"]}]}' > "$folder/s3.json"
 weed server -dir "$folder/s3" -ip "$loopback" -master.telemetry=false -master.volumeSizeLimitMB 64 -volume.max 64 \
   -volume.minFreeSpace 0 -filer.localSocket "$folder/filer.sock" \
   -s3 -s3.config "$folder/s3.json" -s3.localSocket "$folder/s3.sock" > "$folder/weed.log" 2>&1 &
+unset AWS_CA_BUNDLE # rclone 1.60 fails if it is set, even without TLS
 export RCLONE_CONFIG=/dev/null NO_PROXY=$loopback AWS_EC2_METADATA_DISABLED=true
 export RCLONE_CONFIG_S3_TYPE=s3 RCLONE_CONFIG_S3_PROVIDER=SeaweedFS RCLONE_CONFIG_S3_ENDPOINT=http://$loopback:8333
 export RCLONE_CONFIG_S3_ACCESS_KEY_ID=id RCLONE_CONFIG_S3_SECRET_ACCESS_KEY=key
@@ -88,6 +96,7 @@ for _ in 1 2; do souk_at 1 backup run rclone:vault: --keep 1 > /dev/null || fail
 [ "$(rclone cat --count 6 s3:shop/secret)" = RCLONE ] || fail "not one encrypted object"
 RCLONE_CONFIG_VAULT_PASSWORD=$(rclone obscure wrong) refused "has no backup" "$bin/souk" backup fetch rclone:vault: "$folder/none"
 "$bin/souk" backup fetch rclone:vault: "$folder/fetched" > /dev/null || fail "fetch"
-node_up 2 --restore "$folder/fetched"
+node_start 2 --restore "$folder/fetched"
+await "the restored node" 180 node_answers 2
 cluster_is 2 'c["skus"] == 60000' > /dev/null || fail "the restored catalogue"
 echo "ok - an encrypted backup is restored"
