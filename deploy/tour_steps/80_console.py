@@ -141,4 +141,6 @@ def step(tour: Any) -> None:
         kinds = {entry["kind"] for entry in souk.ask("customer", "timeline", CUSTOMER)["entries"]}
         check(kinds >= {"order", "discount", "variant", "recommendation"}, f"the timeline has only {kinds}")
     souk.ask("sku", "put", tour.lamp, "--name", "Reading lamp", "--price", "39.90 EUR")  # for a generated name
+    tour.show("backup run backups")
+    souk.ask("backup", "run", tour.work / "backups")
     tour.say(f'   In the console, search the stock for "candle", or look up the customer "{CUSTOMER}".')

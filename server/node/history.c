@@ -277,6 +277,7 @@ static void report_machine(struct history *history, struct reply *reply,
                                              (int64_t)history->total.duration_ms);
     node->memory_bytes = (uint64_t)metric_value(METRIC_MEMORY);
     node->memory_budget_bytes = (uint64_t)metric_value(METRIC_MEMORY_BUDGET);
+    node->scrub_time = reply_time(reply, metric_value(METRIC_SCRUB_COMPLETED) * 1000);
     node->disk_size_bytes = files.space.total_bytes;
     node->disk_used_bytes = files.space.total_bytes - files.space.free_bytes;
     node->disk_limit_bytes =

@@ -49,6 +49,7 @@ def fill_shop():
     souk("stock", "stream", "-", "--source", "history", "--rejects", os.devnull, text=(
         f"sku_id,location_id,delta,reason,time\nCANDLE,berlin,88,receipt,{ago(21)}\n"
         + "".join(f"CANDLE,berlin,-4,sale,{ago(days)}\n" for days in range(20, 0, -1))))
+    souk("sku", "put", "ODD-1", "--name", "Anchor")
     for number in range(30):
         souk("sku", "put", f"BOLT-{number}", "--name", "Bolt")
 
@@ -121,9 +122,12 @@ def shows_the_cluster_with_its_past(page):
     assert page.texts(".map .zone") == ["zone a", "zone b", "zone c"]
     assert page.texts(".map b") == page.texts("#nodes b") == ["n1", "n2", "n3"]
     assert len(page.texts(".map .leader")) == 6
-    assert page.texts("#totals dd")[0] == "34"
+    assert page.texts("#totals dd")[0] == "35"
     assert "Manifest 1 was applied" in page.texts("#changes td")
     assert all("iB of " in cell for cell in row(page, "nodes", "n3")[5:7])
+    assert page.texts("#totals dd")[-1] == "None"
+    souk("backup", "run", f"{FOLDER}/backups")
+    page.wait_for("#totals div:has(time)", "Last verified backup")
     page.click("#nodes a", "n2")
     page.wait_for("#traffic", "Only n2")
 
@@ -134,6 +138,9 @@ def finds_skus_by_name_and_alias(page):
         page.submit("catalogue", q=query)
         page.wait_for("#catalogue td.number", "8")
         assert page.texts("#catalogue td a") == ["Beeswax candles"]
+    page.submit("catalogue", q="odd")
+    page.wait_for("#catalogue td", "Anchor")
+    assert page.texts("#catalogue td a") == ["Odd mug", "Anchor"]  # by name, then by id
     page.submit("catalogue", q="bolt")
     page.wait_for("#catalogue td", "Bolt")
     page.wait_for("#catalogue .content:not(:has(button))", "Bolt",
@@ -211,7 +218,7 @@ def shows_rules_segments_and_other_sections(page):
     visit(page, "/merchandising/rules")
     assert row(page, "rules", "tea-first") == ["tea-first", "pin at 1", "sku_id = TEA", "in home"]
     page.click(".tabs a", "More")
-    page.wait_for("#more dd", f"title {IMAGE}")
+    page.wait_for("#more dd", f"title: {IMAGE}")
     page.click(".tabs a", "Segments")
     assert row(page, "segments", "club")[2].endswith("and 53 more")
     page.click("#segments a", "Members")

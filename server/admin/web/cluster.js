@@ -33,7 +33,7 @@ const problemList = (problems) => problems.map(({ failing, subject, reason, mess
 
 function backupFigure({ last_backup: backup }) {
   if (!backup) return ["Last verified backup", muted("None")];
-  return ["Last verified backup", ago(backup.create_time), backup.restored ? "restored from it" : backup.name];
+  return ["Last verified backup", ago(backup.create_time), backup.restored ? "restored from it" : dateTime(backup.create_time)];
 }
 
 const overview = ({ cluster }) => figures([
@@ -78,7 +78,8 @@ function nodeRow(node, history, params) {
     html("span", { class: "beside" }, nodeSparkline(history, report), now && `${count(now.calls_per_second)}/s`),
     now?.p99_ms > 0 ? latency(now.p99_ms) : muted("–"),
     usage(report.memory_bytes, report.memory_budget_bytes),
-    usage(report.disk_used_bytes, report.disk_size_bytes, report.disk_limit_bytes),
+    [usage(report.disk_used_bytes, report.disk_size_bytes, report.disk_limit_bytes),
+      small(report.scrub_time && `scrubbed ${relative(report.scrub_time)}`)],
     clockCell(report.clock_offset_ms), certificateCell(report.certificates)];
 }
 

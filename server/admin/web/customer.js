@@ -2,7 +2,7 @@
 // One person: their profile, what their events say, and their timeline.
 import { absent, call, may, pager } from "./api.js";
 import { skuLink } from "./catalog.js";
-import { attributeValue, count, date, dateTime, money, otherFields, percent, plain, relative, title, words } from "./format.js";
+import { attributeValue, count, date, dateTime, money, otherFields, percent, plain, relative, saving, title, words } from "./format.js";
 import { ORDER_TABLE, orderLines, statePill } from "./orders.js";
 import { card, empty, facts, feed, form, html, line, muted, pill, small } from "./view.js";
 
@@ -17,7 +17,7 @@ const ENTRIES = {
   order: (order) => [[html("b", {}, `Order ${order.reference || order.hold_id}`), statePill(order.state)], orderLines(order)],
   discount: (use) => [[html("b", {}, `Discount ${use.promotion}`), use.given_back && pill("", "given back")],
     use.prices.map((price) => html("div", {}, skuLink(price.sku_id),
-      muted(` · ${money(price.offered_price)} instead of ${money(price.list_price)}`)))],
+      muted(` · ${saving(price)}`)))],
   trigger: (trigger) => [[html("b", {}, `Trigger: ${words(trigger.kind, "TRIGGER_KIND_")}`),
     trigger.holdout && pill("", "holdout"), trigger.withdrawn && pill("", "withdrawn")], skuList(trigger.sku_ids)],
   variant: (each) => [[html("b", {}, `Joined the experiment ${each.experiment}`), pill("", each.variant)]],

@@ -47,12 +47,19 @@ export const isDefault = (value) => !value || value.length === 0 || /^[A-Z_]+_UN
 export const otherFields = (message, known = []) =>
   Object.entries(message ?? {}).filter(([key, value]) => !known.includes(key) && !isDefault(value));
 
-// Any value, for the fields that no page knows.
-export function plain(value) {
-  if (Array.isArray(value)) return value.map(plain).join(typeof value[0] === "object" ? "; " : ", ");
+// Any value, for the fields that no page knows. Lists are cut after `most` items.
+export function plain(value, most = 10) {
+  if (Array.isArray(value)) {
+    return value.slice(0, most).map((item) => plain(item, most)).join(typeof value[0] === "object" ? "; " : ", ") +
+      (value.length > most ? ` and ${count(value.length - most)} more` : "");
+  }
   if (typeof value !== "object") return value === true ? "yes" : String(value);
   if ("currency" in value && "nanos" in value) return money(value);
-  return otherFields(value).map(([key, inner]) => `${words(key)} ${plain(inner)}`).join(", ");
+  return otherFields(value).map(([key, inner]) => `${words(key)}: ${plain(inner, most)}`).join(" · ");
 }
+
+// Of an ItemPrice. Only the totals of a line include discounts on the cart.
+export const saving = ({ totals, offered_price: offered, list_price: list }) => (totals
+  ? `${money(totals.total)} in all instead of ${money(totals.subtotal)}` : `${money(offered)} instead of ${money(list)}`);
 
 export const attributeValue = (attribute) => String(attribute.text ?? attribute.number ?? attribute.flag ?? "");

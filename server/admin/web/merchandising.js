@@ -2,12 +2,13 @@
 // The merchandising document's lists. Fields and sections that no table knows are shown as they come.
 import { call, may, pager } from "./api.js";
 import { skuLink } from "./catalog.js";
-import { count, dateTime, money, otherFields, plain, span, title } from "./format.js";
+import { count, dateTime, otherFields, plain, saving, span, title } from "./format.js";
 import { statePill } from "./orders.js";
 import { card, code, empty, extras, facts, feed, form, html, later, link, meter, muted, note, otherFacts, paged, pill,
   small, switcher, table } from "./view.js";
 
 const OWN_PAGES = ["placements", "rules", "promotions", "segments", "experiments"];
+const LINES_MAX = 20;
 const CONDITIONS = ["placements", "segments", "when", "schedule"];
 const ACTIONS = {
   boost: (factor) => pill("good", `boost ×${factor}`),
@@ -45,7 +46,7 @@ function listCard(key, params, { titles, row, footnote }) {
     .load(async () => {
       const spec = await loadSpec();
       const all = spec[key] ?? [];
-      const found = all.filter((item) => plain(item).toLowerCase().includes(params.q?.trim().toLowerCase() ?? ""));
+      const found = all.filter((item) => plain(item, Infinity).toLowerCase().includes(params.q?.trim().toLowerCase() ?? ""));
       if (all.length === 0) return empty(`No ${key}`, "Add some to the merchandising document, and run souk apply.");
       if (found.length === 0) return empty(`Nothing matches “${params.q}”`);
       return [paged(found, path, params, (shown) => table(titles, shown.map((item) => row(item, spec)))), footnote];
@@ -70,9 +71,10 @@ function promotionRow(promotion) {
   const { name, description, percent, amount, currency, floor, limit_total: limit, limit_per_customer: each } = promotion;
   const discount = percent ? `${percent}% off` : amount && `${amount} ${currency} off`;
   return [
-    [html("b", {}, name), small(description), extras(promotion, ["name", "description", "percent", "amount", "currency",
-      "floor", "items", "limit_total", "limit_per_customer", ...CONDITIONS])],
-    [discount && pill("good", discount), small(floor && `not below ${floor}`), small(!amount && currency && `prices in ${currency}`)],
+    [html("b", {}, name), small(description)],
+    [discount && pill("good", discount), small(floor && `not below ${floor}`), small(!amount && currency && `prices in ${currency}`),
+      extras(promotion, ["name", "description", "percent", "amount", "currency", "floor", "items", "limit_total",
+        "limit_per_customer", ...CONDITIONS])],
     code(promotion.items) || muted("all"), conditions(promotion),
     [may("ListRedemptions") ? later(uses(promotion)) : limit && muted(`at most ${count(limit)}`),
       small(each && `${count(each)} per customer`)],
@@ -83,7 +85,7 @@ const redemptionRow = (use) => [
   [html("b", {}, use.reference || use.hold_id), small(dateTime(use.create_time))],
   use.customer_id ? customerLink(use.customer_id) : muted(use.customer_erased ? "erased" : "guest"),
   use.prices.map((price) => html("div", {}, `${count(price.quantity)} × `, skuLink(price.sku_id),
-    muted(` · ${money(price.offered_price)} instead of ${money(price.list_price)}`))),
+    muted(` · ${saving(price)}`))),
   [statePill(use.state), use.given_back && [" ", pill("", "given back")]],
 ];
 
@@ -122,7 +124,8 @@ export function segmentsPage(params) {
 }
 
 const anyRow = (item) => [html("b", {}, item.name), facts(otherFields(item, ["name"]).map(([key, value]) =>
-  [title(key), Array.isArray(value) && typeof value[0] === "object" ? value.map((each) => html("div", {}, plain(each))) : plain(value)]))];
+  [title(key), Array.isArray(value) && typeof value[0] === "object" && value.length <= LINES_MAX
+    ? value.map((each) => html("div", {}, plain(each))) : plain(value)]))];
 
 // Content slots, triggers, and whatever else the document has.
 export const morePage = (params) => card("more").load(async () => {

@@ -21,7 +21,8 @@ export const orderLines = (order) => order.lines.map((each) => {
   const price = order.prices.find(({ sku_id: id }) => id === each.sku_id);
   const progress = ["shipped", "backordered", "cancelled", "returned", "missing"]
     .filter((key) => each[key] > 0).map((key) => `${count(each[key])} ${key}`);
-  const remarks = [each.location_id, each.kit_sku_id && `part of ${each.kit_sku_id}`, money(price?.offered_price), ...progress];
+  const remarks = [each.location_id, each.kit_sku_id && `part of ${each.kit_sku_id}`,
+    price?.totals ? `${money(price.totals.total)} in all` : money(price?.offered_price), ...progress];
   return html("div", {}, `${count(each.granted)} × `, skuLink(each.sku_id),
     muted(remarks.filter(Boolean).map((text) => ` · ${text}`)));
 });
