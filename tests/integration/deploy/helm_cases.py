@@ -21,6 +21,11 @@ def voters():
     return sum("reader" not in name for name in site.nodes())
 
 
+def revision():
+    shell("helm history souk -n souk -o json > history.json")
+    return str(json.loads((site.work / "history.json").read_text())[-1]["revision"])
+
+
 def install():
     tag = "0.2" if not stages or "upgrade" in stages else "0.3"
     site.create_namespace()
@@ -88,7 +93,7 @@ def upgrade():
 
 
 def bad_image():
-    count, stops = voters(), site.watch_stops()
+    count, stops, good = voters(), site.watch_stops(), revision()
     shell(f"{UPGRADE} --set settings.slow_call_ms=never")
     until("the controller to fail", lambda: site.controller() and site.controller().crashes)
     site.refused(f"{UPGRADE} --set image.tag=absent --timeout 10s", "pre-upgrade")
@@ -98,10 +103,7 @@ def bad_image():
     until("the node to fail repeatedly", lambda: last in site.nodes() and site.nodes()[last].crashes > 3)
     assert stops == [(last, [])], stops
     site.check_writes()
-    history = site.work / "history.json"
-    shell(f"helm history souk -n souk -o json > {history}")
-    good = json.loads(history.read_text())[-4]["revision"]
-    shell(manual("helm rollback", {"REVISION": str(good)}))
+    shell(manual("helm rollback", {"REVISION": good}))
     site.await_pods(count)
     assert stops == [(last, [])] * 2, stops
     print("ok - bad settings and a missing image stop no node, a broken one stops one until a rollback")
@@ -121,7 +123,10 @@ def eviction():
     assert not evict("souk-2")
     until("the evicted pod to go", lambda: site.nodes().get("souk-1") is not before["souk-1"])
     site.await_pods(len(before))
-    print("ok - one pod at a time may be evicted")
+    site.kubectl("scale", "statefulset/souk", f"--replicas={voters() - 1}")
+    site.await_controller("0.3", f"scaling the StatefulSet souk to {len(before)} pods")
+    site.await_pods(len(before))
+    print("ok - one pod at a time may be evicted, and the controller undoes kubectl scale")
 
 
 def readers():
@@ -154,7 +159,8 @@ def restore():
     site.await_pods(count, reader_count)
     assert site.souk("sku", "list")["skus"] == []
 
-    before, claims = site.nodes(), site.claims()
+    before, claims, earlier = site.nodes(), site.claims(), revision()
+    empty_cluster = site.souk("status")["cluster_id"]
     site.refused(manual("restore.generation=1", {"NAME": "souk-absent.souk"}), "souk-verify")
     site.refused(f"{UPGRADE} --set restore.generation=1", "would be empty")
     assert site.nodes() == before and site.claims() == claims
@@ -179,6 +185,20 @@ def restore():
     assert not any("initContainers" in pod.pod["spec"] for pod in site.nodes().values())
     site.check_writes(written | {"LATER"})
     print("ok - afterwards an empty node joins instead of restoring, and the old volumes stay unused")
+
+    shell(manual("helm rollback", {"REVISION": earlier}))
+    site.await_pods(count, reader_count)
+    assert site.souk("status")["cluster_id"] == empty_cluster
+    print("ok - a rollback returns to the earlier volumes")
+
+    claims, certificate = site.claims(), site.secret("souk-client-tls")
+    shell("helm uninstall souk -n souk")
+    values = f"image.tag=0.3,restore.generation=2,restore.backup={name}"
+    shell(manual("helm install", {"image.tag=0.3": values}))
+    site.await_pods(3, prefix="souk-r2")
+    site.check_writes(written)
+    assert claims.items() < site.claims().items() and site.secret("souk-client-tls") == certificate
+    print("ok - uninstalling keeps volumes and certificates, and an install restores too")
 
 
 install()

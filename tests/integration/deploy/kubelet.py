@@ -170,6 +170,7 @@ class Pod:
             hook = self.spec.get("lifecycle", {}).get("preStop", {})
             self.stop_at = time.monotonic() + hook.get("sleep", {}).get("seconds", 0)
         if self.container is None:
+            self.ended = True  # the name may be another pod's from here on
             options = {"gracePeriodSeconds": 0, "preconditions": {"uid": self.uid}}
             self.api.call("DELETE", f"{API}/pods/{self.name}", options)
         elif time.monotonic() >= self.stop_at and not self.signalled:
