@@ -154,7 +154,8 @@ static const struct public_field coverage[] = {{"fraction"}, {NULL}};
 #define SHOPPER_FIELDS \
     {"visitor_id", .check = check_visitor}, {"session_items"}, {"seeds"}, {"no_personalization"}, \
     {"stock", FIELDS({"mode"}, {"location_ids"}, {"channel"}, {"allow_backorder"})}, \
-    {"context", FIELDS({"device"}, {"channel"}, {"location_id"}, {"utc_offset_minutes"})}, \
+    {"context", FIELDS({"device"}, {"channel"}, {"location_id"}, {"utc_offset_minutes"}, \
+                       {"market"}, {"currency"})}, \
     {"missing_ranges_only"}
 
 static const struct public_field recommend_request[] = {

@@ -117,6 +117,8 @@ static const struct role_rule role_table[] = {
     {"RankerService/SetRankerEnabled",       OPERATOR},
     {"PriceService/QuotePrices",             RULE_STOREFRONT},
     {"PriceService/ListRedemptions",         OPERATOR},
+    {"PriceService/IssueCodes",              OPERATOR},
+    {"PriceService/GetPriceHistory",         RULE_STOREFRONT | RULE_ANALYST},
     {"RecommendService/Recommend",           RULE_STOREFRONT | RULE_ANALYST | RULE_SHEDDABLE},
     {"RecommendService/BatchRecommend",      RULE_STOREFRONT | RULE_ANALYST},
     {"RecommendService/RecommendPage",       RULE_STOREFRONT | RULE_ANALYST | RULE_SHEDDABLE},

@@ -6,7 +6,7 @@
 
 WIRE_KNOWS(inventory_attribute, 48);
 WIRE_KNOWS(inventory_money, 24);
-WIRE_KNOWS(inventory_sku, 288);
+WIRE_KNOWS(inventory_sku, 352); /* what price_scope_apply sets does not travel */
 WIRE_KNOWS(inventory_location, 152);
 WIRE_KNOWS(inventory_level, 176);
 WIRE_KNOWS(inventory_expiry, 24);
@@ -15,14 +15,14 @@ WIRE_KNOWS(inventory_hold, 136);
 WIRE_KNOWS(inventory_hold_line, 96);
 WIRE_KNOWS(inventory_alias, 48);
 WIRE_KNOWS(inventory_movement, 496);
-WIRE_KNOWS(inventory_query, 392); /* location_set, slicing and now_ms do not travel */
-WIRE_KNOWS(inventory_availability, 56);
+WIRE_KNOWS(inventory_query, 408); /* location_set, slicing and now_ms do not travel */
+WIRE_KNOWS(inventory_availability, 64);
 WIRE_KNOWS(inventory_counters, 104);
 WIRE_KNOWS(inventory_answer, 456);
 WIRE_KNOWS(inventory_hold_event, 176);
 WIRE_KNOWS(inventory_open_count, 80);
 WIRE_KNOWS(inventory_counted, 32);
-WIRE_KNOWS(inventory_outcome, 1816);
+WIRE_KNOWS(inventory_outcome, 1904);
 WIRE_KNOWS(inventory_source_outcome, 80);
 WIRE_KNOWS(inventory_source_failure, 40);
 WIRE_KNOWS(inventory_product, 104);
@@ -66,8 +66,8 @@ static void wire_money(struct wire *wire, struct inventory_money *money)
     wire_i32(wire, &money->nanos);
 }
 
-/* One number for the state, the tracking, the lots and whether a kit and a release time follow: the
- * state alone for most SKUs. */
+/* One number for the state, the tracking, the lots and whether a kit, a release time and prices follow:
+ * the state alone for most SKUs. */
 static void wire_sku_state(struct wire *wire, struct inventory_sku *sku)
 {
     enum {
@@ -75,12 +75,15 @@ static void wire_sku_state(struct wire *wire, struct inventory_sku *sku)
         LOTS = 16,
         KIT = 64,
         RELEASE = 128,
+        PRICES = 256,
     };
-    uint32_t number = wire_number(wire,
-                                  sku->state + STATES * sku->tracking + LOTS * sku->lots +
-                                      (sku->kit.size > 0 ? KIT : 0) +
-                                      (sku->release_ms != 0 ? RELEASE : 0),
-                                  2 * RELEASE - 1);
+    bool prices = sku->list_prices.size + sku->price_history.size > 0;
+    uint32_t number =
+        wire_number(wire,
+                    sku->state + STATES * sku->tracking + LOTS * sku->lots +
+                        (sku->kit.size > 0 ? KIT : 0) +
+                        (sku->release_ms != 0 ? RELEASE : 0) + (prices ? PRICES : 0),
+                    2 * PRICES - 1);
     sku->state = (enum sku_state)(number % STATES);
     sku->tracking = (enum sku_tracking)(number % LOTS / STATES);
     sku->lots = (enum sku_lots)(number % KIT / LOTS);
@@ -92,6 +95,10 @@ static void wire_sku_state(struct wire *wire, struct inventory_sku *sku)
     }
     if ((number & RELEASE) != 0) {
         wire_i64(wire, &sku->release_ms);
+    }
+    if ((number & PRICES) != 0) {
+        wire_slice(wire, &sku->list_prices);
+        wire_slice(wire, &sku->price_history);
     }
 }
 
@@ -441,8 +448,10 @@ void wire_inventory_query(struct wire *wire, struct inventory_query *query)
     query->hold_ids = wire_hold_ids(wire, query->hold_ids, &query->hold_id_count);
     wire_slice(wire, &query->owner);
     wire_position(wire, &query->from);
-    wire_bool(wire, &query->homes_only);
-    wire_slice(wire, &query->identifier);
+    wire_bool(wire, query->kind == INVENTORY_QUERY_AVAILABILITY ? &query->with_held
+                                                                : &query->homes_only);
+    wire_slice(wire, query->kind == INVENTORY_QUERY_SKU_LIST ? &query->price_scope
+                                                             : &query->identifier);
     wire_slice(wire, query->kind == INVENTORY_QUERY_SKU_LIST ? &query->words
                                                              : &query->product_id);
     wire_check_lines(wire, query);
@@ -470,7 +479,9 @@ static void wire_availability(struct wire *wire, struct inventory_availability *
 {
     bool has_sku = item->sku != NULL;
     wire_bool(wire, &item->found);
-    wire_bool(wire, &item->sellable);
+    if (wire_bool_extended(wire, &item->sellable, item->expire_ms != 0)) {
+        wire_i64(wire, &item->expire_ms);
+    }
     wire_fixed(wire, &item->sku_hash);
     wire_bool(wire, &has_sku);
     if (has_sku) {
@@ -678,7 +689,10 @@ void wire_inventory_outcome(struct wire *wire, struct inventory_outcome *outcome
         wire_u32(wire, &outcome->next_attempt);
         wire_bool(wire, &outcome->superseded);
     }
-    wire_bool(wire, &outcome->replayed);
+    if (wire_bool_extended(wire, &outcome->replayed,
+                           outcome->refund.currency[0] != '\0')) {
+        wire_money(wire, &outcome->refund);
+    }
     wire_bool(wire, &outcome->duplicate);
     wire_made(wire, outcome);
     wire_bool(wire, &outcome->has_level);

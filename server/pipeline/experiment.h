@@ -14,7 +14,7 @@ struct recommend_trial {
 
 struct stage_enrollment {
     const struct stage_context *context;
-    struct recommend_plan *plan; /* final after this stage */
+    struct recommend_plan *plan; /* final after this stage, but for its price lists */
 
     struct recommend_trial trial;
 };

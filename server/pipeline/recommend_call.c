@@ -3,6 +3,7 @@
 
 #include "server/pipeline/context.h"
 #include "shard/base/assert.h"
+#include "shard/base/feature_level.h"
 #include "shard/merchandising/document.h"
 #include "shard/recommend/histories.h"
 #include "shard/replica/eligibility_message.h"
@@ -70,6 +71,17 @@ static enum status call_search(const struct recommend_plan *plan,
                                 call_message(query, REPLICA_METHOD_SIMILAR));
 }
 
+/* For a shard that evaluates a filter or a condition. */
+static enum status call_prices(const struct recommend_plan *plan, bool needed,
+                               struct arena *arena, struct slice *out_scope)
+{
+    if (!needed || plan->feature_level < FEATURE_LEVEL_3) {
+        return STATUS_OK;
+    }
+    *out_scope = price_scope_pack(&plan->prices, arena);
+    return out_scope->size > 0 ? STATUS_OK : STATUS_TOO_LARGE;
+}
+
 static void call_inventory(const struct recommend_plan *plan,
                            const struct recommend_ask *ask, struct replica_query *query)
 {
@@ -102,6 +114,8 @@ enum status recommend_call_query(const struct recommend_plan *plan,
     if (ask->eligibility != NULL) {
         struct eligibility_query eligibility = *ask->eligibility;
         eligibility.words = plan->query;
+        TRY(call_prices(plan, eligibility.filter.size + eligibility.condition_count > 0,
+                        arena, &eligibility.price_scope));
         return eligible_request_pack(&eligibility, arena,
                                      call_message(out_query, REPLICA_METHOD_ELIGIBLE));
     }
@@ -137,6 +151,8 @@ enum status recommend_call_query(const struct recommend_plan *plan,
     } else {
         ASSERT(ask->kind == RECOMMEND_RANK || ask->kind == RECOMMEND_CATALOGUE);
         call_inventory(plan, ask, out_query);
+        TRY(call_prices(plan, out_query->inventory.filter.size > 0, arena,
+                        &out_query->inventory.price_scope));
     }
     return STATUS_OK;
 }

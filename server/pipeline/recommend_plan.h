@@ -12,6 +12,7 @@
 
 #include "server/coordinator/shard_map.h"
 #include "shard/base/hash.h"
+#include "shard/inventory/price_book.h"
 #include "shard/inventory/query.h"
 #include "shard/merchandising/condition.h"
 #include "shard/ranker/ranker.h"
@@ -105,6 +106,7 @@ struct recommend_plan {
     const struct merchandising *merchandising; /* NULL: there is no document */
     const struct ranker *ranker;               /* NULL: the hand-set weights rank */
     struct visit_context context;
+    struct price_scope prices;              /* set by the stage `targeting` */
     const struct recommend_page_part *page; /* NULL: the request is not for a page */
     bool seeds_from_cart;
     bool only_exclusions;  /* other merchandising rules do not apply */

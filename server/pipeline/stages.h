@@ -32,7 +32,8 @@ enum stage_group {
     X(history,     PREPARE,   CONTEXT,   IN(context) IN(fallback)) \
     X(preferences, PREPARE,   CONTEXT,   IN(context) IN(fallback)) \
     X(seeds,       PREPARE,   CONTEXT,   IN(history)) \
-    X(targeting,   PREPARE,   CONTEXT,   IN(fallback) IN(history) IN(preferences)) \
+    X(targeting,   PREPARE,   CONTEXT,   IN(fallback) IN(history) IN(preferences) \
+                                         IN(plan)) \
     X(exclusions,  PREPARE,   CONTEXT,   IN(history) IN(seeds)) \
     X(references,  PREPARE,   CONTEXT,   IN(seeds) IN(targeting)) \
     X(tokens,      RETRIEVE,  TOKENS,    IN(tier) IN(seeds)) \

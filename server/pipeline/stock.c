@@ -100,6 +100,23 @@ static enum status stock_split(struct stage_env *env, const struct recommend_ask
     return STATUS_OK;
 }
 
+/* With the request's price, which every later stage then sees. NULL past the arena's limit. */
+static const struct inventory_availability *
+stock_priced(const struct inventory_availability *stock, const struct stage_env *env)
+{
+    if (stock->sku == NULL || !price_scope_concerns(&env->plan->prices, stock->sku)) {
+        return stock;
+    }
+    struct inventory_availability *copy = arena_copy(env->arena, stock, sizeof *copy);
+    struct inventory_sku *sku = arena_copy(env->arena, stock->sku, sizeof *sku);
+    if (copy == NULL || sku == NULL) {
+        return NULL;
+    }
+    price_scope_apply(&env->plan->prices, 1, sku);
+    copy->sku = sku;
+    return copy;
+}
+
 static enum status stock_reply(void *stage, struct stage_env *env,
                                const struct recommend_ask *ask,
                                const struct recommend_reply *reply,
@@ -129,7 +146,8 @@ static enum status stock_reply(void *stage, struct stage_env *env,
     for (uint32_t i = 0; i < ask->sku_hash_count; i++) {
         struct stock_item *item =
             &self->current.items[self->read_before + ask->indexes[i]];
-        item->stock = &reply->availabilities[i];
+        item->stock = stock_priced(&reply->availabilities[i], env);
+        TRY(stage_allocated(item->stock));
         item->sku = item->stock->found ? item->stock->sku : NULL;
         item->reply = copy;
         item->shard = ask->shard;

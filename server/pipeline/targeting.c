@@ -2,6 +2,7 @@
 #include "server/pipeline/targeting.h"
 
 #include "shard/merchandising/document.h"
+#include "shard/merchandising/price_lists.h"
 #include "shard/merchandising/segment.h"
 
 static bool rule_fits(const struct stage_history *history,
@@ -128,7 +129,7 @@ static enum status targeting_evaluate(struct stage_targeting *self,
         self->cost = document->item_cost;
     }
     self->reads_attributes = document->item_cost.attributes;
-    return STATUS_OK;
+    return price_lists_scope(&self->visit, env->arena, &self->plan->prices);
 }
 
 static enum status targeting_start(void *stage, struct stage_env *env)
@@ -138,6 +139,9 @@ static enum status targeting_start(void *stage, struct stage_env *env)
     const struct recommend_plan *plan = env->plan;
     if (plan->merchandising != NULL) {
         TRY(targeting_evaluate(self, env));
+    } else {
+        self->plan->prices = (struct price_scope){.now_ms = env->wall_ms};
+        memcpy(self->plan->prices.currency, plan->context.currency, 3);
     }
     /* Given items that fail a preference are not dropped, but reordered to the end. */
     self->reorders |=

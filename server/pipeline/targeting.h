@@ -12,6 +12,7 @@ struct stage_targeting {
     const struct stage_fallback *fallback;
     const struct stage_history *history;
     const struct stage_preferences *preferences;
+    struct recommend_plan *plan; /* gets its price lists */
 
     struct visit visit;        /* set only if there is a document */
     const struct rules *rules; /* NULL: none applies */

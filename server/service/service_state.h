@@ -55,6 +55,8 @@ struct service {
     struct merchandising_holder *merchandising;
     struct ranker_holder *ranker;
     struct last_backup *last_backup;
+    struct price_sampler *price_sampler;
+    struct code_limiter *code_limiter;
     struct shard_call_desk desk;
     struct hedge *hedges; /* one for each loop, which owns it */
     unsigned hedge_count;

@@ -54,6 +54,9 @@
     X(BUYERS_EVICTED,       COUNTER,   "souk_evidence_evicted_buyers_total", "Those of souk_evidence_evicted_total that had bought something") \
     X(ACTORS_RESTORED,      COUNTER,   "souk_evidence_restored_total",    "Evicted actors that a rebuild has brought back into this node's replicas") \
     X(DEMAND_PENDING,       GAUGE,     "souk_demand_forecast_pending",    "1 while the merchandising document uses days of cover and this node has not yet forecast the catalogue, else 0") \
+    X(PRICE_SAMPLE_PASSES,  COUNTER,   "souk_price_sample_passes_total",  "Passes over the catalogue in which this node has recorded public offers and days of cover") \
+    X(CODES_UNKNOWN,        COUNTER,   "souk_codes_unknown_total",        "Promotion codes in quotes that were checked and not found") \
+    X(CODES_RATE_LIMITED,   COUNTER,   "souk_codes_rate_limited_total",   "Promotion codes in quotes that were not checked, because too many were unknown") \
     X(RANKER_RUN,           GAUGE,     "souk_ranker_model_run",           "The training run of the learned models that this node has; 0: it has none, or the ranker is off") \
     X(RANKER_FAILURES,      COUNTER,   "souk_ranker_failures_total",      "Training runs of the ranker that failed on this node") \
     X(MEMORY_TRAINING,      GAUGE,     "souk_memory_training_bytes",      "Memory that a training run of the ranker may take, in bytes") \

@@ -9,6 +9,9 @@
 void catalog_sku_upsert(struct inventory *inventory,
                         const struct inventory_sku_upsert *command, struct arena *arena,
                         struct inventory_outcome *out);
+void catalog_price_sample(struct inventory *inventory,
+                          const struct inventory_price_sample *command,
+                          struct arena *arena, struct inventory_outcome *out);
 void catalog_sku_delete(struct inventory *inventory,
                         const struct inventory_sku_delete *command,
                         struct inventory_outcome *out);

@@ -75,8 +75,10 @@ enum {
     SKU_FIELD_TRACKING = 1u << 15,
     SKU_FIELD_KIT =
         1u << 20, /* level 3; not among ALL either, so older clients keep it */
-    SKU_FIELD_LOTS = 1u << 21,    /* likewise */
-    SKU_FIELD_RELEASE = 1u << 25, /* likewise */
+    SKU_FIELD_LOTS = 1u << 21,          /* likewise */
+    SKU_FIELD_RELEASE = 1u << 25,       /* likewise */
+    SKU_FIELD_PRICES = 1u << 26,        /* likewise */
+    SKU_FIELD_PRICE_ENTRIES = 1u << 27, /* likewise; the other list prices stay */
     SKU_FIELDS_ALL = ((1u << 12) - 1) | SKU_FIELD_ALIASES | SKU_FIELD_EMBEDDING,
 };
 
@@ -260,6 +262,12 @@ struct inventory_delivery_change {
     int64_t expire_ms;            /* receipts */
 };
 
+/* Level 3. The SKU's present public offers and days of cover (price_book.h). Its etag stays. */
+struct inventory_price_sample {
+    struct slice sku_id;
+    struct slice entries;
+};
+
 /* Level 3. How many of a level's units are in a lot, or which one has a serial number. */
 struct inventory_lot_label {
     struct slice sku_id;
@@ -430,6 +438,9 @@ struct inventory_order {
     struct slice to_location_id;
     int64_t occurred_ms; /* level 3; of shipments, returns and UNSHIP; 0: undated */
     bool on_hand_stays;  /* level 3; of UNSHIP */
+    /* Level 3. The quote for the ADD items, as in inventory_hold_create; empty: none. */
+    struct slice prices;
+    int64_t quote_expire_ms;
     struct inventory_hold_id donor; /* HOLD_MERGE */
     struct geo_point near;          /* for ADD without a location */
     uint32_t lines_max;
@@ -523,7 +534,7 @@ struct inventory_hold_message {
     struct inventory_hold_id donor;
     const struct inventory_order_item *items;
     uint32_t item_count;
-    /* PREPARE, STATE to the shard of a promotion (redemption.h): its discounted units. */
+    /* PREPARE, STATE and ORDER_STEP to the shard of a promotion (redemption.h): its discounted units. */
     struct slice prices;
     /* Level 3. ACK, ORDER_REPLY: of the SKU, for the purchase of a buyer. */
     struct inventory_money list_price;
@@ -678,6 +689,7 @@ struct inventory_command {
         struct inventory_stock_allot stock_allot;
         struct inventory_delivery_change delivery_change; /* all five */
         struct inventory_lot_label lot_label;
+        struct inventory_price_sample price_sample;
         struct inventory_count_start count_start;
         struct inventory_count_submit count_submit;
         struct inventory_count_close count_close;

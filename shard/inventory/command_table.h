@@ -82,6 +82,9 @@
     /* Level 3. A row of an import of lots. */ \
     X(INVENTORY_LOT_LABEL, 120, lot_label, lot_label, CLIENT, ID(sku_id), \
       check_lot_label, command_put_lot_label, lots_label) \
+    /* Level 3. What the price sampler has seen. */ \
+    X(INVENTORY_PRICE_SAMPLE, 130, price_sample, price_sample, NONE, ID(sku_id), \
+      check_price_sample, command_put_nothing, catalog_price_sample) \
     /* A hold over several shards. The coordinating shard sends PREPARE and STATE; the \
      * shards of its lines send VOTE, ACK and QUESTION. */ \
     X(INVENTORY_HOLD_PREPARE, 60, hold_message, hold_prepare, MESSAGE, GIVEN, \

@@ -27,7 +27,9 @@ enum {
 
 struct eligibility_query {
     struct slice filter; /* query/filter.h */
-    bool in_stock;       /* false: the locations and the demand do not restrict */
+    struct slice
+        price_scope; /* price_scope_pack, for it and the conditions; empty: Sku.price */
+    bool in_stock;   /* false: the locations and the demand do not restrict */
     const struct slice *location_ids; /* none: all */
     uint32_t location_count;
     struct inventory_demand demand;

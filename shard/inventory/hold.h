@@ -221,6 +221,9 @@ struct hold_row *state_hold_alloc(uint32_t line_count, struct slice reference,
                                   struct slice channel);
 /* Copies them; before the hold is linked. */
 void state_hold_price(struct hold_row *hold, struct slice prices);
+/* The same, in place of those of a linked hold. */
+void state_hold_reprice(struct inventory *inventory, struct hold_row *hold,
+                        struct slice prices);
 /* Into the map, the owner's list and, if HELD, the heaps. */
 void state_hold_link(struct inventory *inventory, struct hold_row *hold);
 /* Moves it within the heaps. */

@@ -111,6 +111,9 @@ void lots_expire_sku(struct inventory *inventory, struct sku_row *sku);
 void lots_expire_due(struct inventory *inventory, uint32_t count_max);
 /* When a lot that the level has, in any bucket, expires; 0: never, or it has no such lot. */
 int64_t lots_expiry(const struct level_row *level, struct slice name);
+/* When the level's sound unit of this number expires, in the order of leaving and from 1; 0: never, or
+ * it has fewer. */
+int64_t lots_unit_expiry(const struct level_row *level, wide number);
 /* Sets the view's expiries. */
 void lots_view_expiries(const struct inventory *inventory, const struct level_row *level,
                         struct arena *arena, struct inventory_level *view);

@@ -108,6 +108,8 @@ struct order_step {
     int64_t
         occurred_ms; /* for the items that are being made, as is the next; not stored */
     bool on_hand_stays;
+    /* Level 3. The quote for the added units or, at the shard of a promotion, its uses in that. */
+    struct slice prices;
     struct arena arena; /* of a stored step: all that it points at */
     /* The coordinator's. */
     struct hold_row *hold; /* NULL at a participant */

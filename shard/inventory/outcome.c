@@ -25,7 +25,7 @@ static void outcome_path(const struct inventory_outcome *outcome,
         outcome->status == STATUS_SKU_NOT_ACTIVE ||
         outcome->status == STATUS_PROMOTION_EXHAUSTED || outcome->line > 0 ||
         (outcome->shortage_count > 0 && outcome->field == INVENTORY_FIELD_QUANTITY);
-    if (outcome->status == STATUS_BAD_TOKEN) {
+    if (outcome->status == STATUS_BAD_TOKEN || outcome->field == INVENTORY_FIELD_QUOTE) {
         snprintf(out_path, OUTCOME_PATH_BYTES, "quote_token");
     } else if (outcome->field == INVENTORY_FIELD_CHANNEL) {
         snprintf(out_path, OUTCOME_PATH_BYTES, "allotments[%u].channel", outcome->line);
@@ -59,6 +59,18 @@ static const struct {
     {STATUS_BAD_TOKEN, INVENTORY_FIELD_NONE,
      "quote_token: not issued by this cluster, or altered; pass the token of "
      "QuotePrices unchanged"},
+    {STATUS_INVALID, INVENTORY_FIELD_QUOTE_TOTALS,
+     "quote_token: the order has totals, so added units need a quote with totals in its "
+     "currency; call QuotePrices with order_id"},
+    {STATUS_INVALID, INVENTORY_FIELD_QUOTE,
+     "quote_token: the order was quoted for another customer; quote for that one"},
+    {STATUS_PROMOTION_EXHAUSTED, INVENTORY_FIELD_QUOTE,
+     "quote_token: the order cannot use one of these promotions again; quote with "
+     "order_id"},
+    {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_QUOTE,
+     "quote_token: the order has too many prices; put the units in a new order"},
+    {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LIST_PRICES,
+     "sku.list_prices: a SKU has at most 256; remove some that have ended"},
     {STATUS_SKU_IN_USE, INVENTORY_FIELD_KIT,
      "a SKU with stock or open holds cannot become a kit; bring its levels to 0 "
      "first"},

@@ -45,7 +45,10 @@ enum inventory_field {
     INVENTORY_FIELD_DELIVERY_LOT = 55,
     INVENTORY_FIELD_DELIVERY_SERIALS = 56,
     INVENTORY_FIELD_TRANSFER_LOT = 57,
-    INVENTORY_FIELD_LAST = INVENTORY_FIELD_TRANSFER_LOT,
+    INVENTORY_FIELD_QUOTE = 58, /* of an edit */
+    INVENTORY_FIELD_QUOTE_TOTALS = 59,
+    INVENTORY_FIELD_LIST_PRICES = 60,
+    INVENTORY_FIELD_LAST = INVENTORY_FIELD_LIST_PRICES,
 };
 
 /* What a count became in one shard. */
@@ -123,7 +126,8 @@ struct inventory_outcome {
     struct inventory_level level_to;
     struct inventory_count_totals count;
     struct inventory_delivery delivery;
-    int64_t delivery_units; /* received or cancelled */
+    int64_t delivery_units;        /* received or cancelled */
+    struct inventory_money refund; /* level 3; of a return from an order with totals */
     /* A replay restores id, state, times and what was granted; the rest of a hold, a SKU
      * or a location is filled from the row as it is now, if it still stands. */
     struct inventory_hold hold;

@@ -1,11 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The prices that a hold freezes, and the promotion uses (redemptions) that they cause. Feature
- * level 2. A price list stays in one encoded form from the quote to the stored rows:
+ * level 2. They stay in one encoded form from the quote to the stored rows:
  *
- *     u8 version, be64 buyer (twice), item...
- *     item: bytes sku_id, varint quantity, money list, money offered, bytes promotion,
- *           [u8 personalized, varint limit_total, varint limit_per_customer]
+ *     u8 version, be64 buyer (twice), record...
+ *
+ * Version 1 has one record for each SKU:
+ *
+ *     bytes sku_id, varint quantity, money list, money offered, bytes promotion,
+ *     [u8 personalized, varint limit_total, varint limit_per_customer]
+ *
+ * Version 2 (feature level 3) has three kinds, which begin with a byte for the kind and its flags. A line
+ * with totals is followed by its pieces: units that have the same discounts, the cheapest first. Each piece,
+ * or a line without totals, is followed by the uses of its promotions.
+ *
+ *     line:  bytes sku_id, varint quantity, money list, money offered, bytes promotion, bytes price_list,
+ *            varint minor_unit, [price_units below], [price_units most]
+ *     piece: varint quantity, varint subtotal
+ *     use:   bytes promotion, bytes code, varint code_id, counted, amount, and the four limits
  */
 #ifndef SOUK_SHARD_INVENTORY_PRICES_H
 #define SOUK_SHARD_INVENTORY_PRICES_H
@@ -14,12 +26,14 @@
 #include "shard/base/buffer.h"
 #include "shard/base/encode.h"
 #include "shard/base/hash.h"
-#include "shard/inventory/types.h"
+#include "shard/inventory/money.h"
 
 struct inventory;
 
 enum {
-    PRICE_ITEMS_MAX = 1000,
+    PRICE_ITEMS_MAX = 1000,   /* lines of one quote */
+    PRICE_RECORDS_MAX = 8000, /* of version 2, with those of edits */
+    PRICE_USES_PER_PIECE_MAX = 17,
     PROMOTION_STRIPE_BITS = 6,
     REDEMPTION_PAGE_BYTES = 512 << 10, /* of prices; a page ends after so many */
 };
@@ -29,39 +43,114 @@ enum {
 /* Level 3: this long after its order has ended, a redemption is only on disk. */
 #define REDEMPTION_FINAL_MS (INT64_C(30) * 24 * 60 * 60 * 1000)
 
-/* The unit price of one SKU. */
+/* The largest subtotal, in minor units, and the most units of a line that has one. */
+#define PRICE_SUBTOTAL_MAX INT64_C(100000000000000)
+#define PRICE_QUANTITY_MAX INT64_C(1000000000000)
+
+/* What a record says. One of version 1 is a line, and a use too if it has a promotion. */
+enum {
+    PRICE_LINE = 1,
+    PRICE_PIECE = 2,
+    PRICE_USE = 4,
+};
+
+/*
+ * Three counts of a SKU's units in a hold. In each count the units form a stack: an edit puts those of its
+ * quote on top, and cancellations and returns take from the top.
+ */
+struct price_units {
+    int64_t sold;
+    int64_t ordered; /* sold, and not cancelled */
+    int64_t kept;    /* ordered, and not returned */
+};
+
+/* A record, with the members of the line and the piece that it follows. */
 struct price_item {
+    unsigned kind;
     struct slice sku_id;
-    int64_t quantity;
+    int64_t quantity;            /* of the line or, from a piece on, of that */
     struct inventory_money list; /* no currency: the SKU has no price */
     struct inventory_money offered;
-    struct slice promotion; /* empty: none, and the rest is 0 */
+    struct slice promotion; /* of the offered price, or of the use; empty: none */
     bool personalized;
-    uint64_t limit_total; /* 0: unlimited */
+    uint64_t limit_total; /* of a use; 0: unlimited */
     uint64_t limit_per_customer;
+
+    /* Version 2. */
+    struct slice price_list;
+    int64_t minor_unit;       /* in nanos; 0: the line has no totals */
+    struct price_units below; /* the SKU's units that the hold had before the line's */
+    struct price_units most;  /* the line's units when others were put on top of them */
+    bool covered;             /* `most` counts */
+    int64_t first_unit;       /* of the piece, within its line; not stored */
+    int64_t subtotal;         /* of the piece, in minor units */
+    int64_t amount;           /* of the use, likewise */
+    int64_t counted;          /* of the piece's units, those that count against limits */
+    uint64_t limit_units;
+    uint64_t limit_units_per_customer;
+    struct slice code;
+    uint64_t code_id; /* of a single-use code; else 0 */
+    bool per_order;   /* an edit cannot use the promotion again */
 };
+
+static inline bool price_item_limits_units(const struct price_item *item)
+{
+    return item->limit_units != 0 || item->limit_units_per_customer != 0;
+}
 
 static inline bool price_item_unlimited(const struct price_item *item)
 {
-    return item->limit_total == 0 && item->limit_per_customer == 0;
+    return item->limit_total == 0 && item->limit_per_customer == 0 &&
+           item->code_id == 0 && !price_item_limits_units(item);
 }
 
 /* `buyer` stands for the customer (shard/price/buyer.h); {0, 0} is a guest. */
 void prices_begin(struct buffer *out, struct hash128 buyer);
+void prices_begin_version_2(struct buffer *out, struct hash128 buyer);
+/* In version 2, it writes a record for each kind that the item has. */
 void prices_append(struct buffer *out, const struct price_item *item);
+bool prices_need_level_3(struct slice prices);
 
 struct price_reader {
     struct reader reader; /* `failed` after malformed bytes */
     struct hash128 buyer;
+    bool version_2;
+    struct price_item piece; /* the last line or piece */
 };
 void prices_open(struct price_reader *reader, struct slice prices);
 /* False at the end. The item borrows from the list. */
 bool prices_next(struct price_reader *reader, struct price_item *out_item);
-/* Whether the bytes are a list of valid items, none of them above its list price. */
+/* The next record of a kind. */
+bool prices_next_of(struct price_reader *reader, unsigned kind,
+                    struct price_item *out_item);
+/* Whether the bytes are a list of valid records, none of them above its list price. */
 bool prices_valid(struct slice prices);
+uint32_t prices_count(struct slice prices);
 /* Whether a valid list has exactly the SKUs and quantities of these lines. */
 bool prices_cover(struct slice prices, const struct inventory_hold_line *lines,
                   uint32_t line_count);
+/* The first line that has totals. False: there is none. `prices` may be empty. */
+bool prices_find_totals(struct slice prices, struct price_item *out_line);
+
+/* --- order_value.c: what the units of a hold cost ------------------------------------------- */
+
+struct price_units price_units_of(const struct inventory_hold *hold, struct slice sku_id);
+/* Of all units of the SKU, those of the item's line or piece. */
+struct price_units price_item_units(const struct price_item *item,
+                                    struct price_units all);
+
+/* A piece with its uses. */
+struct price_piece {
+    struct price_item item;
+    uint32_t use_count;
+    struct price_item uses[PRICE_USES_PER_PIECE_MAX];
+};
+/* After a line or a piece of a valid list. False: the line has no further piece. */
+bool prices_next_piece(struct price_reader *reader, struct price_piece *out);
+/* What so many of its units cost after its first `uses`. More units or fewer uses never cost less. */
+int64_t price_piece_value(const struct price_piece *piece, uint32_t uses, int64_t units);
+/* What the units cost that are neither cancelled nor returned. No currency: it has no totals. */
+struct inventory_money hold_kept_value(const struct inventory_hold *hold);
 
 static inline bool buyer_known(struct hash128 buyer)
 {
@@ -91,22 +180,37 @@ static inline bool promotion_has_stripe(uint64_t key, uint64_t stripe)
 
 /* --- Reads at the shard of a promotion -------------------------------------------------- */
 
-struct promotion_uses {
-    uint64_t total;
-    uint64_t by_buyer;
-    bool striped; /* its other stripes may have uses too */
+/* What limits are about. Nodes exchange them in this order. */
+enum promotion_count {
+    PROMOTION_USES,
+    PROMOTION_USES_BY_BUYER,
+    PROMOTION_USES_BY_CODE,
+    PROMOTION_UNITS,
+    PROMOTION_UNITS_BY_BUYER,
+    PROMOTION_COUNTS,
 };
-/* Uses under this key by open holds and by orders, except those of the `replaced` holds. */
+
+struct promotion_uses {
+    uint64_t decided[PROMOTION_COUNTS];
+    uint64_t undecided[PROMOTION_COUNTS]; /* of holds and edits that may still fail */
+    bool striped;                         /* its other stripes may have uses too */
+};
+
+struct promotion_user {
+    struct hash128 buyer;
+    uint64_t code_id;
+    const struct inventory_hold_id *replaced; /* holds whose uses do not count */
+    uint32_t replaced_count;
+};
+
+/* Uses under this key by open holds and by orders. */
 struct promotion_uses redemption_uses(const struct inventory *inventory, uint64_t key,
-                                      struct hash128 buyer,
-                                      const struct inventory_hold_id *replaced,
-                                      uint32_t replaced_count);
+                                      const struct promotion_user *user);
 /* Adds the uses in this shard's stripes of the promotion, other than its own key. Reads the store if
  * there is a buyer. IO, CHECKSUM. */
 MUST_USE enum status redemption_striped_uses(const struct inventory *inventory,
-                                             uint64_t key, struct hash128 buyer,
-                                             const struct inventory_hold_id *replaced,
-                                             uint32_t replaced_count,
+                                             uint64_t key,
+                                             const struct promotion_user *user,
                                              struct promotion_uses *uses);
 
 /* Identifies a redemption, and orders lists: newest first. */

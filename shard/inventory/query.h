@@ -29,10 +29,12 @@ enum inventory_query_kind {
     INVENTORY_QUERY_LEVEL_BATCH = 7, /* sku_ids, location_ids (none: all) */
     INVENTORY_QUERY_LEVEL_LIST =
         8, /* of sku_ids[0] or of all, paged, SKU then location id */
-    INVENTORY_QUERY_AVAILABILITY = 9, /* what the recommender's VERIFIED check needs */
-    INVENTORY_QUERY_HOLD = 10,        /* hold_id, owner (when not empty); NOT_FOUND */
-    INVENTORY_QUERY_HOLD_LIST = 11,   /* owner, paged, in order of creation */
-    INVENTORY_QUERY_MOVEMENTS = 12,   /* of sku_ids[0], newest first, paged; reads the
+    /* What the recommender's VERIFIED check and a quote need. The units that hold_ids have count as
+     * available, and check_lines, if there are any, give the quantities for `expire_ms`. */
+    INVENTORY_QUERY_AVAILABILITY = 9,
+    INVENTORY_QUERY_HOLD = 10,      /* hold_id, owner (when not empty); NOT_FOUND */
+    INVENTORY_QUERY_HOLD_LIST = 11, /* owner, paged, in order of creation */
+    INVENTORY_QUERY_MOVEMENTS = 12, /* of sku_ids[0], newest first, paged; reads the
                                        * store. What `wanted` and location_ids[0] name */
     /* Likewise from `from` on, oldest first, of all SKUs; or of sku_ids[0], also of those of
      * this id that are gone. */
@@ -122,6 +124,7 @@ struct inventory_query {
         as_known; /* AVAILABILITY: at once, from the state as it stands. A hold whose time
                     * has come counts until the shard's log says that it has ended. */
     bool brief;   /* AVAILABILITY: the SKUs may come without attributes and embedding */
+    bool with_held; /* AVAILABILITY, level 3: the units of all carts count as available */
     struct inventory_hold_id hold_id;
     const struct inventory_hold_id *hold_ids;
     uint32_t hold_id_count;
@@ -137,8 +140,10 @@ struct inventory_query {
     bool sellable;        /* SKU_LIST: those alone of which the demand is at a location */
     struct slice filter;  /* SKU_LIST: filter.h; those alone that it matches */
     struct slice words;   /* SKU_LIST: likewise, a packed query of words.h; level 3 */
-    uint32_t look_max;    /* SKU_LIST: a page ends when so many were looked at; 0: any */
-    uint32_t page_size;   /* 0: the default */
+    struct slice
+        price_scope;    /* SKU_LIST: whose prices the filter reads; empty: Sku.price */
+    uint32_t look_max;  /* SKU_LIST: a page ends when so many were looked at; 0: any */
+    uint32_t page_size; /* 0: the default */
     struct slice page_token;
     const struct inventory_command *asked; /* OUTCOME */
 };
@@ -152,6 +157,9 @@ struct inventory_availability {
     int64_t available;               /* summed over matching locations, never negative */
     int64_t best_available;          /* most at one location, never negative */
     struct slice best_location_id;
+    /* Level 3. By when all units that a line would get have expired, from whichever location has
+     * enough; 0: not known, or never. */
+    int64_t expire_ms;
 };
 
 /* One line of a CHECK, in its order. */

@@ -17,6 +17,9 @@
  * the promotion gets a limit later, quotes therefore know to add up the stripes, and they sign what
  * is left of the limit.
  *
+ * From feature level 3 on, a promotion may also limit units, and a single-use code is counted like a
+ * buyer. An edit that needs either pins them in a prepared step (order.h) until it is decided.
+ *
  * An order may be reopened after its use has been archived. The archive is on disk, and after a split
  * it may be another shard's, so the state is not acknowledged until the row is back (redemption_recall.c):
  *
@@ -34,6 +37,7 @@ enum redemption_index {
     REDEMPTIONS_OF_PROMOTION,
     REDEMPTIONS_OF_BUYER,
     REDEMPTIONS_OF_REFERENCE,
+    REDEMPTIONS_OF_CODE, /* level 3; only rows with a single-use code are in it */
     REDEMPTION_INDEXES,
 };
 
@@ -45,8 +49,12 @@ struct redemption_group {
     struct list rows; /* newest first */
     uint64_t used;
     uint64_t undecided; /* of `used`, TENTATIVE ones */
+    uint64_t units;     /* likewise, of the discounted units */
+    uint64_t undecided_units;
+    uint32_t pins; /* prepared edits; what they would add is undecided */
     /* Stored, in ROW_REDEMPTION_COUNT. */
     uint64_t archived; /* of `used`; by buyer only under the promotion's own key */
+    uint64_t archived_units;
     bool striped;
     uint64_t
         archive; /* none of those is archived under a lower hash; by promotion only */
@@ -60,6 +68,7 @@ struct redemption_row {
     struct redemption_group *groups[REDEMPTION_INDEXES];
     uint64_t version; /* of the hold; 0: recalled. While archiving, the entry's index */
     int64_t end_ms;   /* of its order; 0: open, or it ended before level 3 */
+    uint64_t units;   /* that count against limits; 0 once it is given back */
     struct redemption view; /* its slices follow the struct */
 };
 
@@ -76,7 +85,7 @@ void redemptions_init(struct redemptions *table);
 void redemptions_close(struct inventory *inventory);
 struct redemption_row *redemption_find(const struct inventory *inventory, uint64_t key,
                                        struct inventory_hold_id hold_id);
-/* `value` is 0, the buyer or the hash of the reference. NULL: it has no rows. */
+/* `value` is 0, the buyer, the hash of the reference or the code's id. NULL: it has no rows. */
 struct redemption_group *redemption_group_find(const struct inventory *inventory,
                                                enum redemption_index index, uint64_t key,
                                                struct hash128 value);
@@ -93,6 +102,17 @@ struct redemption_row *redemption_new(struct inventory *inventory,
                                       const struct redemption *view);
 void redemption_free(struct inventory *inventory, struct redemption_row *row);
 struct hash128 redemption_buyer(const struct redemption *view);
+/* What the prices of a message or a row ask of their promotion. */
+struct redemption_claim {
+    struct hash128 buyer;
+    struct price_item use; /* the first */
+    uint64_t units;
+};
+/* False: they have no use. */
+bool redemption_claim_of(struct slice prices, struct redemption_claim *out);
+/* Counts a prepared edit's claim as undecided (sign 1), or ends that (-1). */
+void redemption_pin(struct inventory *inventory, uint64_t key, struct slice prices,
+                    int sign);
 /* Records that the promotion, which has a row, may have uses in its stripes. */
 void redemption_mark_striped(struct inventory *inventory, uint64_t key);
 void redemptions_forget_old(struct inventory *inventory);
@@ -112,10 +132,10 @@ typedef bool redemption_visitor(void *context, const struct redemption *found);
 MUST_USE enum status redemption_archive_list(const struct inventory *inventory,
                                              const struct redemption_query *query,
                                              redemption_visitor *visit, void *context);
-/* Adds the buyer's archived uses in the other stripes of a promotion. */
+/* Adds the buyer's archived uses and units in the other stripes of a promotion. */
 MUST_USE enum status redemption_archive_count(const struct inventory *inventory,
                                               uint64_t key, struct hash128 buyer,
-                                              uint64_t *count);
+                                              struct promotion_uses *uses);
 
 /* --- redemption_recall.c ------------------------------------------------------------------- */
 /* `row` is the hold's, or NULL. True: the message has to wait for a search, which has begun. */
@@ -137,9 +157,16 @@ uint64_t redemption_buried(const struct inventory *inventory,
 /* A PREPARE or STATE message that has prices. */
 void redemption_take(struct inventory *inventory, enum inventory_command_kind kind,
                      const struct inventory_hold_message *message);
+/* The vote on the PREPARE of an edit, which has the added uses. */
+MUST_USE enum status
+redemption_edit_verdict(const struct inventory *inventory,
+                        const struct inventory_hold_message *message);
+/* Its APPLY, which has all uses of the order. */
+void redemption_edit_apply(struct inventory *inventory,
+                           const struct inventory_hold_message *message);
 
 /* --- hold_price.c: the hold's shard --------------------------------------------------------- */
-/* Appends a share for each promotion; the arrays have room for one per line. */
+/* Appends a share for each promotion; the arrays have room for prices_count of them. */
 uint32_t hold_price_shares(const struct inventory *inventory, const struct hold_row *hold,
                            uint64_t *hashes, uint32_t *first_lines);
 /* Level 3. The shard of a promotion has voted, and knows of its stripes. */
@@ -147,8 +174,19 @@ void hold_price_allow_stripes(struct inventory *inventory, const struct hold_row
                               uint64_t key);
 /* Level 3. An order that is back from the ledger gets those shares again. */
 void hold_price_revive(struct inventory *inventory, struct hold_row *hold);
-/* Tells the promotions of an order that has become COMMITTED again. */
-void hold_price_reopened(struct inventory *inventory, struct hold_row *hold);
+/* Tells the promotions of an order that is COMMITTED again, or whose discounted units have changed. */
+void hold_price_changed(struct inventory *inventory, struct hold_row *hold);
+/* Whether the use is recorded under this key. */
+bool hold_price_belongs(const struct inventory *inventory, const struct price_item *use,
+                        uint64_t key);
+/* The units of the use that the hold has, or has shipped. */
+int64_t hold_price_units(const struct inventory *inventory, const struct hold_row *hold,
+                         const struct price_item *item);
+/* The uses under a key, for the units that the hold has or, without one, for all. Empty: the key is no
+ * promotion's. */
+struct slice hold_price_uses_of(const struct inventory *inventory, struct slice prices,
+                                const struct hold_row *hold, uint64_t key,
+                                struct arena *arena);
 bool hold_price_promoted(const struct hold_row *hold);
 /* Whether the share is a promotion's, and the hold has units that it discounts. */
 bool hold_price_uses(const struct inventory *inventory, const struct hold_row *hold,
@@ -157,5 +195,21 @@ bool hold_price_uses(const struct inventory *inventory, const struct hold_row *h
 bool hold_price_message(const struct inventory *inventory, const struct hold_row *hold,
                         const struct hold_share *share, struct arena *arena,
                         struct inventory_hold_message *message);
+
+/* --- edit_price.c: steps of a hold, level 3 ------------------------------------------------- */
+/* False: refused in `out`. */
+bool edit_price_check(const struct inventory *inventory, const struct order_step *step,
+                      int64_t quote_expire_ms, struct inventory_outcome *out);
+/* `peers` has room for prices_count more. */
+void edit_price_add_peers(const struct inventory *inventory, struct order_step *step);
+/* Completes the message of a step, if it is for a promotion. */
+void edit_price_message(const struct inventory *inventory, const struct order_step *step,
+                        struct arena *arena, struct inventory_hold_message *message);
+/* Before a return is applied: what the order's units cost. No currency for other steps. */
+struct inventory_money edit_price_value(const struct order_step *step);
+/* After the lines have changed, with their number and that value from before. Sets the refund. */
+void edit_price_apply(struct inventory *inventory, const struct order_step *step,
+                      uint32_t line_count, const struct inventory_money *value,
+                      struct inventory_outcome *out);
 
 #endif

@@ -2,6 +2,7 @@
 #include "shard/inventory/sku_term.h"
 
 #include "shard/base/hash.h"
+#include "shard/inventory/price_book.h"
 
 /* Keep values of different kinds apart. */
 enum {
@@ -141,9 +142,29 @@ uint64_t sku_term_of(uint64_t seed, const struct inventory_sku *sku,
     case SKU_TERM_NAME_HEAD:
     case SKU_TERM_WORD_SEAM:
     case SKU_TERM_ID:
+    case SKU_TERM_LIST_PRICED:
         break;
     }
     return 0;
+}
+
+static void list_price_terms(uint64_t seed, const struct inventory_sku *sku,
+                             sku_term_visit *visit, void *context)
+{
+    const struct slice none = {0};
+    struct price_entry entry;
+    uint64_t bands = 0;
+    for (struct slice rest = sku->list_prices; price_entry_next(&rest, &entry);) {
+        bands |= (uint64_t)(entry.kind == PRICE_KIND_LIST)
+                 << sku_price_band(entry.price.units, entry.price.nanos);
+    }
+    if (bands != 0) {
+        visit(context, sku_term_present(seed, SKU_TERM_LIST_PRICED, none));
+    }
+    for (; bands != 0; bands &= bands - 1) {
+        visit(context, sku_term_number(sku_term_present(seed, SKU_TERM_PRICE_BAND, none),
+                                       __builtin_ctzll(bands), 0));
+    }
 }
 
 void sku_terms_each(uint64_t seed, const struct inventory_sku *sku, sku_term_visit *visit,
@@ -165,6 +186,7 @@ void sku_terms_each(uint64_t seed, const struct inventory_sku *sku, sku_term_vis
             visit(context, term);
         }
     }
+    list_price_terms(seed, sku, visit, context);
     for (uint32_t i = 0; i < sku->category_count; i++) {
         if (i == 0) {
             visit(context, category);

@@ -35,6 +35,7 @@ enum sku_term_field {
     SKU_TERM_NAME_HEAD = 32,
     SKU_TERM_WORD_SEAM = 33,
     SKU_TERM_ID = 34,
+    SKU_TERM_LIST_PRICED = 40, /* it has list prices, whose bands it is in too */
 };
 
 enum {

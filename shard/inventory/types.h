@@ -112,7 +112,13 @@ struct inventory_sku {
     struct slice
         embedding;    /* numbers of 4 bytes (IEEE 754, little-endian): never read here */
     struct slice kit; /* level 3; its parts, as in kit.h; empty: it is no kit */
-    int64_t release_ms; /* level 3; 0: none */
+    int64_t release_ms;       /* level 3; 0: none */
+    struct slice list_prices; /* level 3, as is the next; price_book.h */
+    struct slice price_history;
+    /* Not stored. Whether price_scope_apply has chosen `price`, and from where. */
+    bool repriced;
+    struct slice price_list;
+    bool price_personal;
     uint64_t etag;
     int64_t create_ms;
     int64_t update_ms;

@@ -94,6 +94,17 @@ enum status compiler_time(struct compiler *compiler, const char *field,
     return STATUS_OK;
 }
 
+enum status compiler_currency(struct compiler *compiler, const char *text,
+                              char out_currency[static 4])
+{
+    if (strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != 3 || text[3] != '\0') {
+        return compiler_fail(compiler, "currency",
+                             "expected three capital letters, such as EUR");
+    }
+    memcpy(out_currency, text, 4);
+    return STATUS_OK;
+}
+
 enum status compiler_condition(struct compiler *compiler, const char *field,
                                const char *text, unsigned scopes,
                                const struct filter **out_condition)

@@ -47,6 +47,10 @@ MUST_USE enum status compiler_time(struct compiler *compiler, const char *field,
                                    const struct Google__Protobuf__Timestamp *time,
                                    int64_t *out_ms);
 
+/* The entry's field `currency`. */
+MUST_USE enum status compiler_currency(struct compiler *compiler, const char *text,
+                                       char out_currency[static 4]);
+
 /* `scopes` is a sum of enum condition_scope. An empty text gives NULL, which always holds. */
 MUST_USE enum status compiler_condition(struct compiler *compiler, const char *field,
                                         const char *text, unsigned scopes,

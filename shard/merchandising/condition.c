@@ -68,6 +68,8 @@ void visit_init(struct visit *visit, const struct merchandising *document,
     visit->facts[FACT_CONTEXT_DEVICE] = filter_fact_text(context->device);
     visit->facts[FACT_CONTEXT_CHANNEL] = filter_fact_text(context->channel);
     visit->facts[FACT_CONTEXT_LOCATION] = filter_fact_text(context->location);
+    visit->facts[FACT_CONTEXT_MARKET] = filter_fact_text(context->market);
+    memcpy(visit->currency, context->currency, sizeof visit->currency);
     visit->facts[FACT_CONTEXT_HOUR] = filter_fact_number(visit->minute / 60, 0);
     visit->facts[FACT_CONTEXT_DAY] =
         filter_fact_text(slice_from_string(visit_day_names[visit->day]));
@@ -77,7 +79,7 @@ void visit_set_item(struct visit *visit, const struct inventory_sku *sku,
                     int64_t available)
 {
     uint64_t used = visit->document != NULL ? visit->document->facts_used : 0;
-    visit->facts[FACT_STOCK_AVAILABLE] = filter_fact_number(available, 0);
+    visit->facts[FACT_STOCK_AVAILABLE] = item_facts_available(available);
     if ((used >> FACT_MARGIN & 1) != 0) {
         visit->facts[FACT_MARGIN] = item_facts_margin(sku);
     }

@@ -14,6 +14,7 @@ enum condition_scope {
     CONDITION_CONTEXT = 2,
     CONDITION_SHOPPER = 4,
     CONDITION_DEMAND = 8, /* of an item; nodes may differ on it, so it decides no price */
+    CONDITION_PRICE = 16, /* of an item, for promotions */
 };
 
 /* X(NAME, "field", scope, kind). The field of ATTRIBUTES or MONEY is a prefix with its dot. */
@@ -50,7 +51,11 @@ enum condition_scope {
     X(CUSTOMER_YEARS_SINCE,    "customer.years_since.",           SHOPPER, ATTRIBUTES)   \
     X(MARGIN,           "margin",              ITEM,   NUMBER)                           \
     X(MARGIN_PERCENT,   "margin_percent",      ITEM,   NUMBER)                           \
-    X(STOCK_COVER,      "stock.days_of_cover", DEMAND, NUMBER)
+    X(STOCK_COVER,      "stock.days_of_cover", DEMAND, NUMBER)                           \
+    X(CONTEXT_MARKET,   "context.market",       CONTEXT, TEXT)                           \
+    X(PRICE_COVER,      "stock.days_of_cover",  PRICE,   NUMBER)                         \
+    X(PRICE_EXPIRY,     "stock.days_to_expiry", PRICE,   NUMBER)                         \
+    X(PRICE_AGE,        "age_days",             PRICE,   NUMBER)
 /* clang-format on */
 
 enum fact {
@@ -96,6 +101,8 @@ struct visit_context {
     struct slice device;
     struct slice channel;
     struct slice location;
+    struct slice market;
+    char currency[4]; /* empty: the request names none */
     bool has_offset;
     int32_t offset_minutes;
 };
@@ -105,8 +112,9 @@ struct visit {
     const struct merchandising *document; /* may be NULL */
     struct demand_places places;          /* whose stock counts */
     int64_t now_ms;
-    uint32_t day;    /* local; 0 is Monday */
-    uint32_t minute; /* of the local day */
+    uint32_t day;     /* local; 0 is Monday */
+    uint32_t minute;  /* of the local day */
+    char currency[4]; /* of the context */
     struct filter_fact facts[FACT_COUNT];
     /* The shopper's facts and segments are filled in. False without consent to
      * personalization: then no entry that asks about the shopper applies. */

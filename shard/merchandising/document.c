@@ -9,6 +9,8 @@
 #include "shard/merchandising/content_slots.h"
 #include "shard/merchandising/experiments.h"
 #include "shard/merchandising/placements.h"
+#include "shard/merchandising/price_lists.h"
+#include "shard/merchandising/promotion_codes.h"
 #include "shard/merchandising/promotions.h"
 #include "shard/merchandising/rules.h"
 #include "shard/merchandising/segment.h"
@@ -18,8 +20,9 @@
 
 /* A section may refer to those before it. */
 static enum status (*const sections[])(struct compiler *compiler) = {
-    placements_compile, steering_compile, segments_compile,   content_slots_compile,
-    triggers_compile,   rules_compile,    promotions_compile, experiments_compile,
+    placements_compile,  steering_compile,    segments_compile,   content_slots_compile,
+    triggers_compile,    rules_compile,       promotions_compile, promotion_codes_compile,
+    price_lists_compile, experiments_compile,
 };
 
 static void *document_alloc(void *arena, size_t size)

@@ -26,8 +26,10 @@ struct merchandising {
     const struct rules *rules; /* NULL: none */
     const struct experiments *experiments;
     const struct promotions *promotions; /* NULL: none */
-    const struct zone *zone;             /* NULL: UTC */
-    struct slice calendar;               /* of the zone; shard/insight/calendar.h */
+    const struct promotion_codes *codes;
+    const struct price_lists *price_lists; /* NULL: none */
+    const struct zone *zone;               /* NULL: UTC */
+    struct slice calendar;                 /* of the zone; shard/insight/calendar.h */
 
     const struct triggers *triggers; /* NULL: none are made */
 

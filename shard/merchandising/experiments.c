@@ -30,27 +30,23 @@ static uint32_t variant_weight(const Souk__V1__ExperimentVariant *variant)
 static enum status variant_promotion(struct compiler *compiler,
                                      const Souk__V1__ExperimentVariant *spec,
                                      size_t index, const struct experiment *experiment,
-                                     uint64_t *promotions)
+                                     struct promotion_set *promotions)
 {
     const char *field = compiler_element(compiler, "promotions", index);
-    size_t found = 0;
-    while (found < compiler->spec->n_promotions &&
-           strcmp(compiler->spec->promotions[found]->name, spec->promotions[index]) !=
-               0) {
-        found++;
-    }
-    if (found == compiler->spec->n_promotions) {
+    uint32_t found = promotions_find(compiler->document->promotions,
+                                     slice_from_string(spec->promotions[index]));
+    if (found == PROMOTIONS_MAX) {
         return compiler_fail(compiler, field, "there is no promotion '%.64s'",
                              spec->promotions[index]);
     }
     for (const struct experiment *other = compiler->document->experiments->entries;
          other < experiment; other++) {
-        if ((other->promotions >> found & 1) != 0) {
+        if (promotion_set_has(&other->promotions, found)) {
             return compiler_fail(compiler, field, "is in the experiment '%s' already",
                                  other->name);
         }
     }
-    *promotions |= UINT64_C(1) << found;
+    promotion_set_put(promotions, found, true);
     return STATUS_OK;
 }
 
@@ -108,7 +104,7 @@ static enum status variant_compile(struct compiler *compiler,
     for (size_t i = 0; i < spec->n_promotions; i++) {
         TRY(variant_promotion(compiler, spec, i, experiment, &arm->promotions));
     }
-    experiment->promotions |= arm->promotions;
+    promotion_set_unite(&experiment->promotions, &arm->promotions);
     TRY(experiment_placement(compiler, spec->placement, &arm->placement));
     return variant_content(compiler, spec, experiment, arm);
 }
@@ -217,14 +213,15 @@ static enum status experiments_check_tags(struct compiler *compiler)
 }
 
 /* A price under test depends on who asks, so it needs consent and is flagged as personalized. */
-static void experiments_personalize(struct compiler *compiler, uint64_t tested)
+static void experiments_personalize(struct compiler *compiler,
+                                    const struct promotion_set *tested)
 {
     struct merchandising *document = compiler->document;
     struct promotions *promotions = arena_copy(
         compiler->arena, document->promotions,
         sizeof *promotions + document->promotions->count * sizeof promotions->all[0]);
     for (uint32_t i = 0; i < promotions->count; i++) {
-        promotions->all[i].targeting.personal |= (tested >> i & 1) != 0;
+        promotions->all[i].targeting.personal |= promotion_set_has(tested, i);
     }
     document->promotions = promotions;
     document->personal = true;
@@ -234,7 +231,7 @@ static void experiments_personalize(struct compiler *compiler, uint64_t tested)
 enum status experiments_compile(struct compiler *compiler)
 {
     size_t count = compiler->spec->n_experiments;
-    uint64_t tested = 0;
+    struct promotion_set tested = {0};
     TRY(experiments_check_tags(compiler));
     TRY(compiler_section(compiler, "experiments", compiler->spec->experiments, count,
                          EXPERIMENTS_MAX));
@@ -245,10 +242,10 @@ enum status experiments_compile(struct compiler *compiler)
     compiler->document->experiments = experiments;
     for (size_t i = 0; i < count; i++) {
         TRY(experiment_compile(compiler, i, &entries[i]));
-        tested |= entries[i].promotions;
+        promotion_set_unite(&tested, &entries[i].promotions);
     }
-    if (tested != 0) {
-        experiments_personalize(compiler, tested);
+    if (!promotion_set_empty(&tested)) {
+        experiments_personalize(compiler, &tested);
     }
     return STATUS_OK;
 }
@@ -277,16 +274,18 @@ const struct experiment *experiments_on(const struct merchandising *document,
     return NULL;
 }
 
-uint64_t experiments_promotions(const struct merchandising *document, uint64_t actor,
-                                int64_t now_ms)
+struct promotion_set experiments_withheld(const struct merchandising *document,
+                                          uint64_t actor, int64_t now_ms)
 {
-    uint64_t allowed = UINT64_MAX;
+    struct promotion_set withheld = {0};
     for (uint32_t i = 0; document != NULL && i < document->experiments->count; i++) {
         const struct experiment *experiment = &document->experiments->entries[i];
-        allowed &= ~experiment->promotions;
-        if (experiment->promotions != 0 && experiment_runs(experiment, now_ms)) {
-            allowed |= experiment_arm(experiment, actor)->promotions;
+        promotion_set_unite(&withheld, &experiment->promotions);
+        if (!promotion_set_empty(&experiment->promotions) &&
+            experiment_runs(experiment, now_ms)) {
+            promotion_set_subtract(&withheld,
+                                   &experiment_arm(experiment, actor)->promotions);
         }
     }
-    return allowed;
+    return withheld;
 }

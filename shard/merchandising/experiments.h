@@ -5,6 +5,7 @@
 
 #include "shard/experiment/assignment.h"
 #include "shard/merchandising/placements.h"
+#include "shard/merchandising/promotion_set.h"
 
 enum {
     EXPERIMENTS_MAX = 50,
@@ -13,9 +14,9 @@ enum {
 struct experiment_arm {
     const char *name;
     const struct named_placement
-        *placement;      /* NULL: the holdout, or no placement takes part */
-    uint64_t promotions; /* bit i: the spec's promotion i */
-    uint32_t content;    /* bit i: choice i of the experiment's slot */
+        *placement; /* NULL: the holdout, or no placement takes part */
+    struct promotion_set promotions;
+    uint32_t content; /* bit i: choice i of the experiment's slot */
 };
 
 struct experiment {
@@ -23,7 +24,7 @@ struct experiment {
     int64_t start_ms;
     int64_t end_ms;                          /* exclusive; INT64_MAX: never */
     const struct named_placement *placement; /* NULL: none takes part */
-    uint64_t promotions;                     /* of all arms */
+    struct promotion_set promotions;         /* of all arms */
     uint32_t content;                        /* likewise */
     struct assignment assignment;
     struct experiment_arm arms[ASSIGNMENT_ARMS_MAX];
@@ -54,9 +55,9 @@ const struct experiment *experiments_find(const struct merchandising *document,
 const struct experiment *experiments_on(const struct merchandising *document,
                                         const char *placement, int64_t now_ms);
 
-/* The promotions that no experiment withholds from the actor. Those under test also need a known
+/* The promotions that experiments withhold from the actor. The others under test also need a known
  * shopper, which promotions_open checks. `document` may be NULL. */
-uint64_t experiments_promotions(const struct merchandising *document, uint64_t actor,
-                                int64_t now_ms);
+struct promotion_set experiments_withheld(const struct merchandising *document,
+                                          uint64_t actor, int64_t now_ms);
 
 #endif

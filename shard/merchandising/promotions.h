@@ -1,55 +1,90 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The document's promotions, and which of them prices an item. A set of promotions is a uint64_t
- * whose bit i stands for the document's promotion i. */
+/* The document's promotions, and which of them prices an item. */
 #ifndef SOUK_SHARD_MERCHANDISING_PROMOTIONS_H
 #define SOUK_SHARD_MERCHANDISING_PROMOTIONS_H
 
+#include "shard/inventory/prices.h"
+#include "shard/merchandising/promotion_set.h"
 #include "shard/merchandising/targeting.h"
-#include "shard/price/discount.h"
+#include "shard/price/cart.h"
 
 struct compiler;
 
-enum {
-    PROMOTIONS_MAX = 64,
+struct markdown_step {
+    const struct filter *items;
+    uint32_t basis_points;
 };
 
 struct promotion {
+    struct cart_terms terms;
+    const struct filter *items;
+    const struct markdown_step *steps;
+    uint32_t step_count;
+    bool qualifies_others; /* `qualifying` counts instead of `items` */
+    const struct filter *qualifying;
+    uint64_t
+        limits[PROMOTION_COUNTS]; /* 0: unlimited. That of a code is left to its quote */
+    int64_t units_per_order;      /* likewise */
     const char *name;
     const char *description;
     const char *why; /* its discount and conditions, in words */
-    struct discount discount;
-    const struct filter *items;
     struct targeting targeting;
-    uint64_t limit_total; /* 0: unlimited */
-    uint64_t limit_per_customer;
 };
+
+/* Whether an order can get it only once, so that an edit cannot use it again. */
+static inline bool promotion_is_per_order(const struct promotion *promotion)
+{
+    return promotion->terms.order_amount != 0 || promotion->units_per_order != 0;
+}
 
 struct promotions {
     uint32_t count;
-    uint64_t limited;      /* by either limit */
-    uint64_t per_customer; /* those with a limit per customer */
+    struct promotion_set limited;      /* a shard counts their uses or units */
+    struct promotion_set per_customer; /* they have such a limit for each customer */
+    struct promotion_set of_cart;
+    struct promotion_set with_code;
     struct promotion all[];
 };
 
 /* Sets document->promotions, unless there are none. */
 MUST_USE enum status promotions_compile(struct compiler *compiler);
+/* Its position; PROMOTIONS_MAX: there is none. `promotions` may be NULL. */
+uint32_t promotions_find(const struct promotions *promotions, struct slice name);
 
-/* Those whose schedule, segments and condition hold. A limit per customer needs a customer. */
-uint64_t promotions_open(const struct promotions *promotions, const struct visit *visit,
-                         bool is_customer);
+/* Those whose schedule, segments and condition hold, whether or not they need a code or a cart. A limit per
+ * customer needs a customer. */
+struct promotion_set promotions_open(const struct promotions *promotions,
+                                     const struct visit *visit, bool is_customer);
+
+/* A SKU with the request's price, and its stock. */
+struct priced_item {
+    const struct inventory_sku *sku;
+    int64_t available;
+    int64_t expire_ms; /* as in struct inventory_availability */
+};
+
+/* Call before the next two. Sets the visit's facts of the item. */
+struct unit_price promotions_visit(struct visit *visit, const struct priced_item *item);
+
+/* Bits of CART_MARK_*. */
+uint16_t promotion_mark(const struct promotion *promotion, const struct visit *visit,
+                        const struct inventory_sku *sku, const struct unit_price *unit);
 
 struct offer {
     const struct promotion *promotion; /* NULL: the list price stands */
     struct discounted discounted;
-    uint64_t matching; /* all that would lower the price */
+    uint16_t mark;
 };
 
-/* The lowest price that one of `open` gives. A tie goes to a promotion that is not personalized,
- * then to the first. The visit has the item's stock. */
-struct offer promotions_best(const struct promotions *promotions, uint64_t open,
-                             const struct visit *visit, const struct inventory_sku *sku);
-/* The same among promotions whose conditions are known to hold. */
-struct offer promotions_best_of(const struct promotions *promotions, uint64_t matching,
-                                const struct inventory_sku *sku);
+/* Whether a promotion on the unit price lowers it. It replaces `best` if its price is lower. A tie goes to a
+ * promotion that is not personalized, then to the earlier one. */
+bool offer_consider(struct offer *best, const struct promotion *promotion, uint16_t mark,
+                    const struct unit_price *unit);
+/* Of the open promotions, which must be on the unit price. `promotions` may be NULL. */
+struct offer promotions_best(const struct promotions *promotions,
+                             const struct promotion_set *open, struct visit *visit,
+                             const struct priced_item *item);
+struct inventory_money offer_price(const struct offer *offer,
+                                   const struct inventory_sku *sku);
 
 #endif

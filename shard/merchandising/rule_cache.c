@@ -30,8 +30,9 @@ uint32_t rule_cache_match(struct rule_cache *cache, const struct rule_match *mat
                           uint16_t *out_rules)
 {
     const struct rules *rules = match->document->rules;
-    const struct rule_cache_entry *entry =
-        cache != NULL ? cache_entry(cache, match, out_rules) : NULL;
+    const struct rule_cache_entry *entry = cache != NULL && !match->sku->repriced
+                                               ? cache_entry(cache, match, out_rules)
+                                               : NULL;
     uint32_t count = 0, next = 0;
     if (entry == NULL || entry->count > RULE_CACHE_RULES_MAX) {
         return rules_match(rules, match->set, match->visit, match->sku, out_rules);

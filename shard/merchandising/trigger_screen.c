@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/customer/persona.h"
+#include "shard/merchandising/price_lists.h"
 #include "shard/merchandising/promotions.h"
 #include "shard/merchandising/rules.h"
 #include "shard/merchandising/segment.h"
@@ -11,7 +12,8 @@ struct screen {
     const struct merchandising *document;
     struct visit visit;
     struct rule_set exclusions;
-    uint64_t offers; /* of promotions */
+    struct price_scope scope;
+    struct promotion_set offers;
     struct persona persona;
     const struct filter *preferences[PERSONA_PREFERENCES_MAX];
     const struct trigger_item *dismissed;
@@ -20,9 +22,12 @@ struct screen {
 
 uint32_t triggers_facts_wanted(const struct merchandising *document)
 {
-    return document->personal || document->triggers->audience.personal
-               ? segments_wants(document)
-               : 0;
+    bool personal = document->personal || document->triggers->audience.personal;
+    bool priced = document->triggers->rules.back_in_stock ||
+                  document->triggers->rules.price_drop_percent != 0 ||
+                  document->triggers->rules.replenishment_purchases != 0;
+    return (personal ? segments_wants(document) : 0) |
+           (priced || document->price_lists != NULL ? FACTS_PROFILE : 0U);
 }
 
 /* A trigger has no placement, so it obeys the rules that name none. */
@@ -68,15 +73,16 @@ static struct trigger_stock screen_item(struct screen *screen,
     if (item->sku == NULL) {
         return stock;
     }
-    visit_set_item(&screen->visit, item->sku, item->available);
-    stock.excluded = screen_excludes(screen, item->sku);
+    struct inventory_sku sku = *item->sku;
+    const struct priced_item priced = {&sku, item->available, item->expire_ms};
+    price_scope_apply(&screen->scope, 1, &sku);
     const struct offer offer = promotions_best(screen->document->promotions,
-                                               screen->offers, &screen->visit, item->sku);
-    const struct inventory_money *price =
-        offer.promotion != NULL ? &offer.discounted.price : &item->sku->price;
-    memcpy(stock.price.currency, price->currency, sizeof stock.price.currency);
-    stock.price.units = price->units;
-    stock.price.nanos = price->nanos;
+                                               &screen->offers, &screen->visit, &priced);
+    const struct inventory_money price = offer_price(&offer, &sku);
+    stock.excluded = screen_excludes(screen, &sku);
+    memcpy(stock.price.currency, price.currency, sizeof stock.price.currency);
+    stock.price.units = price.units;
+    stock.price.nanos = price.nanos;
     return stock;
 }
 
@@ -109,6 +115,23 @@ static enum status screen_read_preferences(struct screen *screen, struct slice r
     return STATUS_OK;
 }
 
+/* A trigger has no request, so the customer's attributes stand in for its context. */
+static struct visit_context subject_context(const struct trigger_subject *subject)
+{
+    const struct customer_profile *profile = &subject->facts.profile;
+    struct visit_context context = {0};
+    for (uint32_t i = 0; i < profile->attribute_count; i++) {
+        const struct customer_attribute *attribute = &profile->attributes[i];
+        if (slice_equal(attribute->name, slice_from_string("market"))) {
+            context.market = attribute->text;
+        } else if (slice_equal(attribute->name, slice_from_string("currency")) &&
+                   attribute->text.size == 3) {
+            memcpy(context.currency, attribute->text.data, 3);
+        }
+    }
+    return context;
+}
+
 enum status triggers_screen(const struct merchandising *document,
                             struct trigger_subject *subject,
                             const struct trigger_item *items, int64_t now_ms,
@@ -120,15 +143,19 @@ enum status triggers_screen(const struct merchandising *document,
                             .dismissed_count = subject->dismissed_count};
     uint32_t count = trigger_state_sku_count(&subject->candidates);
     screen.dismissed = items + count;
-    visit_init(&screen.visit, document, &(const struct visit_context){0}, now_ms);
+    const struct visit_context context = subject_context(subject);
+    visit_init(&screen.visit, document, &context, now_ms);
     if (triggers->offers && promotions != NULL) {
         /* While the shopper is unknown, only public promotions are open. */
-        screen.offers =
-            promotions_open(promotions, &screen.visit, false) & ~promotions->limited;
+        screen.offers = promotions_open(promotions, &screen.visit, false);
+        promotion_set_subtract(&screen.offers, &promotions->limited);
+        promotion_set_subtract(&screen.offers, &promotions->of_cart);
+        promotion_set_subtract(&screen.offers, &promotions->with_code);
     }
     TRY(triggers_facts_wanted(document) != 0
             ? segments_visit(document, &subject->facts, arena, &screen.visit)
             : STATUS_OK);
+    TRY(price_lists_scope(&screen.visit, arena, &screen.scope));
     TRY(screen_read_preferences(&screen, subject->restrictions, arena));
     screen_select_exclusions(&screen);
     subject->waits = !targeting_matches(&triggers->audience, &screen.visit) ||

@@ -86,8 +86,7 @@ static enum status triggers_check(struct compiler *compiler,
     return STATUS_OK;
 }
 
-/* Bit i stands for enum trigger_kind i. `spec` may be NULL. */
-static uint32_t triggers_kinds(const Souk__V1__TriggerSpec *spec)
+uint32_t triggers_kinds(const Souk__V1__TriggerSpec *spec)
 {
     if (spec == NULL) {
         return 0;

@@ -8,6 +8,7 @@
 #include "shard/trigger/decision.h"
 
 struct compiler;
+struct Souk__V1__TriggerSpec;
 
 struct triggers {
     struct trigger_rules rules;
@@ -19,6 +20,9 @@ struct triggers {
 
 /* Leaves document->triggers NULL if no kind is on. */
 MUST_USE enum status triggers_compile(struct compiler *compiler);
+
+/* Those that are switched on: bit i stands for enum trigger_kind i. `spec` may be NULL. */
+uint32_t triggers_kinds(const struct Souk__V1__TriggerSpec *spec);
 
 /* Brings the times at which the kinds were switched on from one document to the next. */
 void triggers_switch(const struct Souk__V1__MerchandisingSpec *previous,
@@ -34,6 +38,7 @@ struct trigger_item {
     bool sellable;
     bool held; /* as in struct trigger_stock */
     int64_t available;
+    int64_t expire_ms;               /* as in struct inventory_availability */
     const struct inventory_sku *sku; /* NULL: there is none */
 };
 

@@ -23,6 +23,12 @@ struct hash128 buyer_key(struct hash128 pseudonym, int64_t profile_create_ms)
                             .low = (pseudonym.low & KEPT.low) | (mixed.low & ~KEPT.low)};
 }
 
+uint32_t buyer_kept_bits(struct hash128 pseudonym_or_key)
+{
+    return (uint32_t)((pseudonym_or_key.high & KEPT.high) >> 32 |
+                      (pseudonym_or_key.low & KEPT.low));
+}
+
 static void keys_add(void *context, struct hash128 holder,
                      const struct persona_link *link)
 {

@@ -14,6 +14,9 @@
 
 struct hash128 buyer_key(struct hash128 pseudonym, int64_t profile_create_ms);
 
+/* The 32 bits that a pseudonym and its keys have in common. */
+uint32_t buyer_kept_bits(struct hash128 pseudonym_or_key);
+
 /* A customer's key, and those of the accounts that were merged into theirs. */
 struct buyer_keys {
     struct hash128 own; /* zero without a profile */

@@ -3,11 +3,8 @@
 
 #include <string.h>
 
-__extension__ typedef __int128 nanos;
-
 enum {
     DECIMAL_DIGITS_MAX = 9,
-    CODE_BYTES = 3,
 };
 
 bool decimal_parse(const char *text, unsigned decimals, int64_t *out_scaled)
@@ -30,63 +27,74 @@ bool decimal_parse(const char *text, unsigned decimals, int64_t *out_scaled)
     return true;
 }
 
-/* In nanos. */
-static int32_t minor_unit(const char *currency)
+int32_t currency_minor_unit(const char *currency)
 {
     static const struct {
         const char *codes;
         int32_t unit;
     } exceptions[] = {
         {"BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF",
-         DISCOUNT_NANOS},
-        {"BHD IQD JOD KWD LYD OMR TND", DISCOUNT_NANOS / 1000},
-        {"CLF UYW", DISCOUNT_NANOS / 10000},
+         MONEY_NANOS},
+        {"BHD IQD JOD KWD LYD OMR TND", MONEY_NANOS / 1000},
+        {"CLF UYW", MONEY_NANOS / 10000},
     };
     for (size_t i = 0; i < sizeof exceptions / sizeof exceptions[0]; i++) {
         if (strstr(exceptions[i].codes, currency) != NULL) {
             return exceptions[i].unit;
         }
     }
-    return DISCOUNT_NANOS / 100;
+    return MONEY_NANOS / 100;
 }
 
-static nanos nanos_of(const struct inventory_money *money)
+struct unit_price unit_price_of(const struct inventory_money *list,
+                                const struct inventory_money *cost, wide_money competitor)
 {
-    return (nanos)money->units * DISCOUNT_NANOS + money->nanos;
+    struct unit_price unit = {
+        .step = money_given(list) ? currency_minor_unit(list->currency) : 1,
+        .list = money_nanos(list),
+        .cost = currency_equal(cost->currency, list->currency) ? money_nanos(cost) : -1,
+        .competitor = competitor};
+    memcpy(unit.currency, list->currency, sizeof unit.currency);
+    while (list->nanos % unit.step != 0) {
+        unit.step /= 10;
+    }
+    return unit;
 }
 
-static bool same_currency(const char *a, const char *b)
+bool discount_fits(const struct discount *discount, const struct unit_price *unit)
 {
-    return memcmp(a, b, CODE_BYTES) == 0;
+    return unit->currency[0] != '\0' &&
+           (discount->currency[0] == '\0' ||
+            currency_equal(discount->currency, unit->currency)) &&
+           (!discount->floor_is_cost || unit->cost >= 0) &&
+           (!discount->matches_competitor ||
+            (unit->competitor > 0 && unit->competitor < unit->list));
 }
 
-bool discount_apply(const struct discount *discount, const struct inventory_money *list,
-                    const struct inventory_money *cost, struct discounted *out)
+wide_money discount_floor(const struct discount *discount, const struct unit_price *unit)
 {
-    if (list->currency[0] == '\0' ||
-        (discount->currency[0] != '\0' &&
-         !same_currency(discount->currency, list->currency)) ||
-        (discount->floor_is_cost && !same_currency(cost->currency, list->currency))) {
-        return false;
+    wide_money floor = discount->floor_is_cost ? unit->cost : discount->floor;
+    return floor < unit->list ? floor : unit->list;
+}
+
+wide_money discount_steps(const struct discount *discount, uint32_t basis_points,
+                          wide_money nanos, int64_t units, int32_t step)
+{
+    wide_money scale = (wide_money)step * DISCOUNT_WHOLE;
+    wide_money exact = nanos * (DISCOUNT_WHOLE - basis_points) -
+                       (wide_money)discount->amount * units * DISCOUNT_WHOLE;
+    return exact > 0 ? money_divide(exact + scale / 2 - 1, scale) : 0;
+}
+
+bool discount_apply(const struct discount *discount, uint32_t basis_points,
+                    const struct unit_price *unit, struct discounted *out)
+{
+    wide_money from = discount->matches_competitor ? unit->competitor : unit->list;
+    wide_money floor = discount_floor(discount, unit);
+    out->price = discount_steps(discount, basis_points, from, 1, unit->step) * unit->step;
+    out->floored = out->price < floor;
+    if (out->floored) {
+        out->price = money_divide(floor + unit->step - 1, unit->step) * unit->step;
     }
-    int32_t step = minor_unit(list->currency);
-    while (list->nanos % step != 0) {
-        step /= 10;
-    }
-    nanos full = nanos_of(list), scale = (nanos)step * DISCOUNT_WHOLE;
-    nanos exact = full * (DISCOUNT_WHOLE - discount->basis_points) -
-                  (nanos)discount->amount * DISCOUNT_WHOLE;
-    nanos floor = discount->floor_is_cost ? nanos_of(cost) : discount->floor;
-    nanos price = exact > 0 ? (exact + scale / 2 - 1) / scale * step : 0;
-    bool floored = price < floor;
-    if (floored) {
-        price = (floor + step - 1) / step * step;
-    }
-    if (price >= full) {
-        return false;
-    }
-    *out = (struct discounted){.price = *list, .floored = floored};
-    out->price.units = (int64_t)(price / DISCOUNT_NANOS);
-    out->price.nanos = (int32_t)(price % DISCOUNT_NANOS);
-    return true;
+    return out->price < unit->list;
 }

@@ -28,6 +28,7 @@ CODEC(sku_upsert, SkuUpsert, struct inventory_sku_upsert,
     (BYTES, kit, sku.kit)
     (ENUM, lots, sku.lots)
     (NUMBER, release_ms, sku.release_ms)
+    (BYTES, list_prices, sku.list_prices)
     (BYTES, embedding, sku.embedding)
     (SLICES, merged_names, merged_names, merged_count, INVENTORY_ATTRIBUTES_MAX)
     (SLICES, reserved, reserved, reserved_count, INVENTORY_GTINS_MAX + INVENTORY_ALIASES_MAX)
@@ -155,6 +156,8 @@ CODEC(delivery_change, DeliveryChange, struct inventory_delivery_change,
     (NUMBER, received) (NUMBER, already_incoming) (NUMBER, imported) (NUMBER, transfer)
     (NUMBER, occurred_ms) (NUMBER, expire_ms) TRACE_ROWS)
 
+CODEC(price_sample, PriceSample, struct inventory_price_sample, (BYTES, sku_id) (BYTES, entries))
+
 CODEC(lot_label, LotLabel, struct inventory_lot_label,
     (BYTES, sku_id) (BYTES, location_id) (NUMBER, expire_ms) (NUMBER, on_hand) (NUMBER, damaged)
     (NUMBER, quality_control) (NUMBER, incoming) TRACE_ROWS)
@@ -184,7 +187,8 @@ CODEC(order, Order, struct inventory_order,
     (HOLD_ID, hold, hold_id) (HOLD_ID, donor, donor)
     (LIST, items, items, item_count, INVENTORY_ORDER_ITEMS_MAX, order_item)
     (NUMBER, close_all) (NUMBER, lines_max) (NUMBER, prepare_ms) (BYTES, copy)
-    (ENUM, all) (BYTES, to_location_id) (NUMBER, occurred_ms) (NUMBER, on_hand_stays) NEAR_ROWS)
+    (ENUM, all) (BYTES, to_location_id) (NUMBER, occurred_ms) (NUMBER, on_hand_stays)
+    (BYTES, prices) (NUMBER, quote_expire_ms) NEAR_ROWS)
 
 CODEC(hold_message_line, HoldMessageLine, struct inventory_message_line,
     (NUMBER, place) (BYTES, location_id) (NUMBER, quantity) (NUMBER, backordered) (NUMBER, missing))

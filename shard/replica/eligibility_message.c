@@ -31,7 +31,7 @@ CODEC_FRAMED(message, eligible_request, EligibleRequest, struct eligibility_quer
     (SLICES, location_ids, location_ids, location_count, UINT32_MAX)
     (NUMBERS, without_terms, without, without_count, UINT32_MAX)
     (BYTES, channel, demand.channel)
-    (BYTES, words) (NUMBER, best_matches)
+    (BYTES, price_scope) (BYTES, words) (NUMBER, best_matches)
     (NUMBERS, favoured, favoured, favoured_count, MATCHES_FAVOURED_MAX)
     (NUMBER, quantity, demand.quantity)
     (NUMBER, allow_backorder, demand.allow_backorder)

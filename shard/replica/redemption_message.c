@@ -31,6 +31,8 @@ enum status uses_request_pack(const struct uses_query *query, struct arena *aren
     request.replaced = replaced;
     request.keys = (uint64_t *)(uintptr_t)query->keys;
     request.n_keys = query->key_count;
+    request.codes = (uint64_t *)(uintptr_t)query->codes;
+    request.n_codes = query->codes != NULL ? query->key_count : 0;
     request.stripes = query->stripes;
     request.buyer_high = query->buyer->own.high;
     request.buyer_low = query->buyer->own.low;
@@ -42,17 +44,36 @@ enum status uses_request_pack(const struct uses_query *query, struct arena *aren
                         codec_query(REPLICA_METHOD_PROMOTION_USES, out_query));
 }
 
-static enum status uses_of_buyer(const struct inventory *inventory,
-                                 const struct uses_query *query, uint64_t key,
-                                 struct hash128 buyer, struct promotion_uses *out_uses)
+static enum status uses_of_user(const struct inventory *inventory, bool stripes,
+                                uint64_t key, const struct promotion_user *user,
+                                struct promotion_uses *out_uses)
 {
     *out_uses = (struct promotion_uses){0};
-    if (query->stripes) {
-        return redemption_striped_uses(inventory, key, buyer, query->replaced,
-                                       query->replaced_count, out_uses);
+    if (stripes) {
+        return redemption_striped_uses(inventory, key, user, out_uses);
     }
-    *out_uses =
-        redemption_uses(inventory, key, buyer, query->replaced, query->replaced_count);
+    *out_uses = redemption_uses(inventory, key, user);
+    return STATUS_OK;
+}
+
+/* Those of the accounts that were merged into the buyer's count as theirs. */
+static enum status uses_of_key(const struct inventory *inventory,
+                               const PB(PromotionUsesRequest) * in, size_t index,
+                               struct promotion_user user, struct promotion_uses *out)
+{
+    static const enum promotion_count own[] = {PROMOTION_USES_BY_BUYER,
+                                               PROMOTION_UNITS_BY_BUYER};
+    struct promotion_uses more;
+    user.code_id = index < in->n_codes ? in->codes[index] : 0;
+    TRY(uses_of_user(inventory, in->stripes, in->keys[index], &user, out));
+    for (size_t m = 0; m + 1 < in->n_merged; m += 2) {
+        user.buyer = (struct hash128){in->merged[m], in->merged[m + 1]};
+        TRY(uses_of_user(inventory, in->stripes, in->keys[index], &user, &more));
+        for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
+            out->decided[own[i]] += more.decided[own[i]];
+            out->undecided[own[i]] += more.undecided[own[i]];
+        }
+    }
     return STATUS_OK;
 }
 
@@ -62,36 +83,36 @@ enum status uses_serve(const struct inventory *inventory, struct slice request,
     PB(PromotionUsesResponse)
     response = SOUK__INTERNAL__V1__PROMOTION_USES_RESPONSE__INIT;
     struct inventory_hold_id replaced[INVENTORY_REPLACES_MAX];
-    uint32_t count = 0;
     ProtobufCMessage *message;
     TRY(message_unpack(&souk__internal__v1__promotion_uses_request__descriptor, request,
                        arena, &message));
     const PB(PromotionUsesRequest) *in = (const void *)message;
-    const struct hash128 buyer = {.high = in->buyer_high, .low = in->buyer_low};
-    for (size_t i = 0; i + 1 < in->n_replaced && count < INVENTORY_REPLACES_MAX; i += 2) {
-        replaced[count++] =
+    struct promotion_user user = {.buyer = {in->buyer_high, in->buyer_low},
+                                  .replaced = replaced};
+    for (size_t i = 0;
+         i + 1 < in->n_replaced && user.replaced_count < INVENTORY_REPLACES_MAX; i += 2) {
+        replaced[user.replaced_count++] =
             (struct inventory_hold_id){in->replaced[i], in->replaced[i + 1]};
     }
     response.uses = mapping_array(arena, 2 * in->n_keys, sizeof *response.uses);
+    response.counts =
+        mapping_array(arena, 2 * in->n_keys * PROMOTION_COUNTS, sizeof *response.counts);
     response.striped = mapping_array(arena, in->n_keys, sizeof *response.striped);
-    if (response.uses == NULL || response.striped == NULL) {
+    if (response.uses == NULL || response.counts == NULL || response.striped == NULL) {
         return STATUS_TOO_LARGE;
     }
-    const struct uses_query query = {
-        .replaced = replaced, .replaced_count = count, .stripes = in->stripes};
     for (uint32_t i = 0; i < in->n_keys; i++) {
-        struct promotion_uses uses, more;
-        TRY(uses_of_buyer(inventory, &query, in->keys[i], buyer, &uses));
-        for (size_t m = 0; m + 1 < in->n_merged; m += 2) {
-            const struct hash128 merged = {in->merged[m], in->merged[m + 1]};
-            TRY(uses_of_buyer(inventory, &query, in->keys[i], merged, &more));
-            uses.by_buyer += more.by_buyer;
-        }
+        struct promotion_uses uses;
+        TRY(uses_of_key(inventory, in, i, user, &uses));
         if (uses.striped) {
             response.striped[response.n_striped++] = i;
         }
-        response.uses[response.n_uses++] = uses.total;
-        response.uses[response.n_uses++] = uses.by_buyer;
+        response.uses[response.n_uses++] = uses.decided[PROMOTION_USES];
+        response.uses[response.n_uses++] = uses.decided[PROMOTION_USES_BY_BUYER];
+        for (unsigned count = 0; count < PROMOTION_COUNTS; count++) {
+            response.counts[response.n_counts++] = uses.decided[count];
+            response.counts[response.n_counts++] = uses.undecided[count];
+        }
     }
     return message_pack(&response.base, arena, out_response);
 }
@@ -103,12 +124,19 @@ enum status uses_response_unpack(struct slice response, struct arena *arena,
     TRY(message_unpack(&souk__internal__v1__promotion_uses_response__descriptor, response,
                        arena, &message));
     const PB(PromotionUsesResponse) *in = (const void *)message;
-    if (in->n_uses != 2 * (size_t)key_count) {
+    const uint64_t *counts = in->counts;
+    if (in->n_uses != 2 * (size_t)key_count ||
+        (in->n_counts != 0 && in->n_counts != in->n_uses * PROMOTION_COUNTS)) {
         return STATUS_CHECKSUM;
     }
     for (size_t i = 0; i < key_count; i++) {
-        out_uses[i] = (struct promotion_uses){.total = in->uses[2 * i],
-                                              .by_buyer = in->uses[2 * i + 1]};
+        out_uses[i] = (struct promotion_uses){
+            .decided = {[PROMOTION_USES] = in->uses[2 * i],
+                        [PROMOTION_USES_BY_BUYER] = in->uses[2 * i + 1]}};
+        for (unsigned count = 0; in->n_counts > 0 && count < PROMOTION_COUNTS; count++) {
+            out_uses[i].decided[count] = *counts++;
+            out_uses[i].undecided[count] = *counts++;
+        }
     }
     for (size_t i = 0; i < in->n_striped; i++) {
         if (in->striped[i] >= key_count) {
@@ -161,7 +189,7 @@ CODEC(stored_redemption, StoredRedemption, struct redemption,
 CODEC_FRAMED(message, redemptions_response, RedemptionsResponse, struct redemption_page,
     (CHECK, !in->more || in->n_redemptions > 0, STATUS_CHECKSUM)
     (LIST, redemptions, found, count, UINT32_MAX, stored_redemption)
-    (NUMBER, more) (NUMBER, total_uses))
+    (NUMBER, more) (NUMBER, total_uses) (NUMBER, total_units))
 /* clang-format on */
 
 enum status redemptions_request_pack(const struct redemption_query *query,
@@ -186,10 +214,11 @@ enum status redemptions_serve(const struct inventory *inventory, struct slice re
         bytes += page.found[page.count].prices.size;
     }
     page.more = page.count < found;
-    const struct hash128 nobody = {0};
-    struct promotion_uses uses = redemption_uses(inventory, query.key, nobody, NULL, 0);
-    TRY(redemption_striped_uses(inventory, query.key, nobody, NULL, 0, &uses));
-    page.total_uses = uses.total;
+    const struct promotion_user nobody = {0};
+    struct promotion_uses uses = redemption_uses(inventory, query.key, &nobody);
+    TRY(redemption_striped_uses(inventory, query.key, &nobody, &uses));
+    page.total_uses = uses.decided[PROMOTION_USES];
+    page.total_units = uses.decided[PROMOTION_UNITS];
     return redemptions_response_to_bytes(&page, arena, out_response);
 }
 

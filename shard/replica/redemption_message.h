@@ -24,6 +24,8 @@ struct uses_query {
     const struct inventory_hold_id *replaced;
     uint32_t replaced_count;
     bool stripes; /* redemption_striped_uses, of any shard */
+    const uint64_t
+        *codes; /* of each key, the id of a single-use code or 0; may be NULL */
 };
 MUST_USE enum status uses_request_pack(const struct uses_query *query,
                                        struct arena *arena,
@@ -44,6 +46,7 @@ struct redemption_page {
     uint32_t count;
     bool more;           /* then there is at least one */
     uint64_t total_uses; /* of the query's promotion */
+    uint64_t total_units;
 };
 MUST_USE enum status redemptions_request_pack(const struct redemption_query *query,
                                               struct arena *arena,

@@ -379,6 +379,8 @@ def a_promotion_is_used_once(node):
     assert node.CreateHold(**hold).hold.prices[0].offered_price.units == 8
     assert refusal(node.CreateHold, **hold) == "FAILED_PRECONDITION"
     assert node.ListRedemptions(promotion="once").redemptions[0].customer_id == "pia"
+    assert refusal(node.IssueCodes, promotion="once", count=1) == "NOT_FOUND"
+    assert node.GetPriceHistory(sku_id="S0").periods
     node.ApplyMerchandising(spec={})
 
 

@@ -46,6 +46,7 @@ static enum status round_fill(struct shard_request *part, void *user)
     part->query.inventory.sku_ids = ids;
     part->query.inventory.sku_count = part->item_count;
     part->query.inventory.sku_hash_count = 0;
+    part->query.inventory.check_lines = NULL;
     return STATUS_OK;
 }
 

@@ -63,7 +63,8 @@ static struct inventory_sku_upsert generate_sku(const struct generate *generate,
     if (upsert.sku.state == SKU_STATE_UNSPECIFIED) {
         upsert.sku.state = SKU_STATE_ACTIVE;
     }
-    upsert.update_mask = SKU_FIELDS_ALL | (upsert.update_mask & SKU_FIELD_RELEASE);
+    upsert.update_mask =
+        SKU_FIELDS_ALL | (upsert.update_mask & (SKU_FIELD_RELEASE | SKU_FIELD_PRICES));
     upsert.if_absent = true;
     upsert.claim = true;
     return upsert;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* SKUs, products and locations. */
 #include "server/service/convert/intake.h"
+#include "server/service/convert/intake_price.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -138,6 +139,8 @@ static const struct intake_path intake_sku_paths[] = {
     {"kit.parts", SKU_FIELD_KIT},
     {"lot_tracking", SKU_FIELD_LOTS},
     {"release_time", SKU_FIELD_RELEASE},
+    {"list_prices", SKU_FIELD_PRICES},
+    {"list_prices.entries", SKU_FIELD_PRICE_ENTRIES},
     {"sku_id", 0}, /* names the row; written by no update */
     {"*", SKU_FIELDS_ALL},
     {NULL, 0},
@@ -233,17 +236,6 @@ static enum status intake_texts(char **texts, size_t count,
         }
     }
     *out = (struct intake_texts){.items = items, .count = (uint32_t)count};
-    return STATUS_OK;
-}
-
-static enum status intake_money(const char *field, const Souk__V1__Money *money,
-                                struct inventory_money *out, struct problem *problem)
-{
-    struct check_money checked;
-    TRY(check_money(field, money, false, &checked, problem));
-    memcpy(out->currency, checked.currency, sizeof out->currency);
-    out->units = checked.units;
-    out->nanos = checked.nanos;
     return STATUS_OK;
 }
 
@@ -447,6 +439,7 @@ enum status intake_sku(const Souk__V1__Sku *sku, const Google__Protobuf__FieldMa
     TRY(intake_kit(sku->kit, arena, out, problem));
     intake_lots(sku->lot_tracking, whole, out);
     TRY(intake_release(sku->release_time, whole, out, problem));
+    TRY(intake_list_prices(sku, whole, arena, out, problem));
     TRY(intake_money("sku.price", sku->price, &plain->price, problem));
     TRY(intake_money("sku.cost", sku->cost, &plain->cost, problem));
     TRY(intake_sku_lists(sku, out->attributes_max, arena, plain, problem));

@@ -233,6 +233,8 @@ Souk__V1__Sku *reply_sku(struct reply *reply, const struct inventory_sku *sku)
     }
     message->etag = reply_etag(reply, sku->etag);
     message->release_time = reply_time(reply, sku->release_ms);
+    message->list_prices =
+        reply_list_prices(reply, sku->list_prices, &message->n_list_prices);
     message->create_time = reply_time(reply, sku->create_ms);
     message->update_time = reply_time(reply, sku->update_ms);
     return message;
@@ -397,7 +399,10 @@ Souk__V1__Hold *reply_hold(struct reply *reply, const struct inventory_hold *hol
     message->end_time = reply_time(reply, hold->end_ms);
     message->allow_backorder = hold->allow_backorder;
     message->channel = reply_text(reply, hold->channel);
-    message->prices = reply_prices(reply, hold->prices, &message->n_prices);
+    const struct reply_prices prices = reply_prices(reply, hold->prices, hold);
+    message->prices = prices.lines;
+    message->n_prices = prices.count;
+    message->totals = prices.totals;
     return message;
 }
 

@@ -49,6 +49,7 @@ Souk__V1__Hold *warehouse_reply_hold(const struct warehouse *warehouse,
             message->prices[kept++] = message->prices[i];
         }
     }
+    message->totals = kept == message->n_prices ? message->totals : NULL;
     message->n_prices = kept;
     kept = 0;
     for (size_t i = 0; i < message->n_lines; i++) {

@@ -21,7 +21,8 @@ enum status hold_intake_one(struct edge *edge, const Souk__V1__CreateHoldRequest
     TRY(intake_hold(request, service->settings, edge->arena, &out->hold_create, problem));
     TRY(intake_buyer(service, request->buyer, edge->arena, &out->hold_create.buyer,
                      problem));
-    return quote_token_read(service, request->quote_token, edge->arena, &out->hold_create,
+    return quote_token_read(service, request->quote_token, edge->arena,
+                            &out->hold_create.prices, &out->hold_create.quote_expire_ms,
                             problem);
 }
 

@@ -6,11 +6,11 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/hold/hold_change.h"
+#include "server/service/price/quote_token.h"
 
 HOLD_CHANGE_REPLY(fulfil_hold, FulfilHold, FULFIL_HOLD)
 HOLD_CHANGE_REPLY(cancel_hold, CancelHold, CANCEL_HOLD)
 HOLD_CHANGE_REPLY(edit_hold, EditHold, EDIT_HOLD)
-HOLD_CHANGE_REPLY(return_hold, ReturnHold, RETURN_HOLD)
 HOLD_CHANGE_REPLY(merge_holds, MergeHolds, MERGE_HOLDS)
 HOLD_CHANGE_REPLY(move_hold, MoveHold, MOVE_HOLD)
 HOLD_CHANGE_REPLY(undo_shipment, UndoShipment, UNDO_SHIPMENT)
@@ -36,6 +36,7 @@ struct order_lines {
     struct order_line (*get)(const void *request, size_t index);
     uint32_t level;
     const Google__Protobuf__Timestamp *occurred_time; /* may be NULL */
+    const char *quote_token;                          /* likewise */
 };
 
 static enum status order_take_location(size_t index, const char *leaf, const char *text,
@@ -97,6 +98,12 @@ static enum status order_take(struct edge *edge, const struct order_lines *lines
                                   problem));
         TRY(check_time("occurred_time", lines->occurred_time, &out->occurred_ms,
                        problem));
+    }
+    if (lines->quote_token != NULL && lines->quote_token[0] != '\0') {
+        TRY(service_require_level(edge->service, FEATURE_LEVEL_3, "quote_token",
+                                  problem));
+        TRY(quote_token_read(edge->service, lines->quote_token, edge->arena, &out->prices,
+                             &out->quote_expire_ms, problem));
     }
     TRY(check_count("lines", lines->count, out->close_all || out->all != 0 ? 0 : 1,
                     (size_t)settings->hold_lines_max, problem));
@@ -184,12 +191,13 @@ void order_service_fulfil(struct rpc_call *rpc,
                           const Souk__V1__FulfilHoldRequest *request, void *context)
 {
     struct service *service = context;
-    const struct order_lines lines = {"FulfilHold with lines or already_deducted",
-                                      request,
-                                      request->n_lines,
-                                      order_shipment_line,
-                                      FEATURE_LEVEL_2,
-                                      request->occurred_time};
+    const struct order_lines lines = {.feature =
+                                          "FulfilHold with lines or already_deducted",
+                                      .request = request,
+                                      .count = request->n_lines,
+                                      .get = order_shipment_line,
+                                      .level = FEATURE_LEVEL_2,
+                                      .occurred_time = request->occurred_time};
     bool whole = request->n_lines == 0 && !request->already_deducted &&
                  request->occurred_time == NULL;
     struct inventory_command command = {.kind = whole ? INVENTORY_HOLD_FULFIL
@@ -223,9 +231,11 @@ static struct order_line order_cancel_line(const void *message, size_t index)
 void order_service_cancel(struct rpc_call *rpc,
                           const Souk__V1__CancelHoldRequest *request, void *context)
 {
-    const struct order_lines lines = {"CancelHold with lines", request,
-                                      request->n_lines,        order_cancel_line,
-                                      FEATURE_LEVEL_2,         NULL};
+    const struct order_lines lines = {.feature = "CancelHold with lines",
+                                      .request = request,
+                                      .count = request->n_lines,
+                                      .get = order_cancel_line,
+                                      .level = FEATURE_LEVEL_2};
     bool whole = request->n_lines == 0;
     struct inventory_command command = {.kind = whole ? INVENTORY_HOLD_CANCEL
                                                       : INVENTORY_ORDER_CHANGE};
@@ -254,8 +264,12 @@ static struct order_line order_edit_line(const void *message, size_t index)
 void order_service_edit(struct rpc_call *rpc, const Souk__V1__EditHoldRequest *request,
                         void *context)
 {
-    const struct order_lines lines = {"EditHold",      request,         request->n_lines,
-                                      order_edit_line, FEATURE_LEVEL_2, NULL};
+    const struct order_lines lines = {.feature = "EditHold",
+                                      .request = request,
+                                      .count = request->n_lines,
+                                      .get = order_edit_line,
+                                      .level = FEATURE_LEVEL_2,
+                                      .quote_token = request->quote_token};
     struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE};
     struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
                                              request->request_time, request->hold_id);
@@ -286,8 +300,11 @@ static struct order_line order_move_line(const void *message, size_t index)
 void order_service_move(struct rpc_call *rpc, const Souk__V1__MoveHoldRequest *request,
                         void *context)
 {
-    const struct order_lines lines = {"MoveHold",      request,         request->n_lines,
-                                      order_move_line, FEATURE_LEVEL_3, NULL};
+    const struct order_lines lines = {.feature = "MoveHold",
+                                      .request = request,
+                                      .count = request->n_lines,
+                                      .get = order_move_line,
+                                      .level = FEATURE_LEVEL_3};
     struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE,
                                         .order.all =
                                             request->n_lines == 0 ? ORDER_MOVE : 0};
@@ -324,6 +341,13 @@ static enum order_action order_return_action(const Souk__V1__ReturnLine *line)
 static struct order_line order_return_line(const void *message, size_t index)
 {
     const Souk__V1__ReturnHoldRequest *request = message;
+    if (index >= request->n_lines) {
+        const Souk__V1__HoldLine *added = request->exchange[index - request->n_lines];
+        return (struct order_line){.action = ORDER_ADD,
+                                   .sku_id = added->sku_id,
+                                   .location_id = added->location_id,
+                                   .quantity = added->quantity};
+    }
     const Souk__V1__ReturnLine *line = request->lines[index];
     return (struct order_line){.action = order_return_action(line),
                                .sku_id = line->sku_id,
@@ -335,18 +359,62 @@ static struct order_line order_return_line(const void *message, size_t index)
                                .to_location_id = line->to_location_id};
 }
 
+static void return_hold_done(struct edge_one *one)
+{
+    Souk__V1__ReturnHoldResponse response = SOUK__V1__RETURN_HOLD_RESPONSE__INIT;
+    const struct hold_one *held = one->user;
+    struct inventory_money refund = one->outcome->inventory.refund;
+    Souk__V1__Money money = SOUK__V1__MONEY__INIT;
+    money.currency = refund.currency;
+    money.units = refund.units;
+    money.nanos = refund.nanos;
+    response.refund = refund.currency[0] != '\0' ? &money : NULL;
+    response.hold = hold_changed(one, &response.stamp);
+    response.pending_shards = (uint64_t *)(uintptr_t)held->run.pending_shards;
+    response.n_pending_shards = held->run.pending_count;
+    if (response.hold != NULL) {
+        souk__v1__hold_service__return_hold__reply(one->edge.rpc, &response);
+    }
+}
+
+static enum status order_check_exchange(const struct rpc_call *rpc,
+                                        const Souk__V1__ReturnHoldRequest *request,
+                                        struct problem *problem)
+{
+    if (warehouse_of(rpc) != NULL || !warehouse_may_speak_for(rpc, slice_of(NULL, 0))) {
+        return problem_set(problem, STATUS_PERMISSION_DENIED, "exchange",
+                           "exchange: a warehouse may take returns, but only an operator "
+                           "may sell other units for them");
+    }
+    return request->n_lines > 0
+               ? STATUS_OK
+               : problem_set(problem, STATUS_INVALID, "lines",
+                             "lines: an exchange needs units that come back; to add "
+                             "units, use EditHold");
+}
+
 /* The order may have left memory by the time the command is applied, and applying never reads
  * the disk. So the order is read first, and the command carries a copy of it. */
 void order_service_return(struct rpc_call *rpc,
                           const Souk__V1__ReturnHoldRequest *request, void *context)
 {
-    const struct order_lines lines = {"ReturnHold",     request,
-                                      request->n_lines, order_return_line,
-                                      FEATURE_LEVEL_2,  request->occurred_time};
+    bool exchanges = request->n_exchange > 0;
+    struct problem problem;
+    const struct order_lines lines = {.feature = exchanges ? "exchange" : "ReturnHold",
+                                      .request = request,
+                                      .count = request->n_lines + request->n_exchange,
+                                      .get = order_return_line,
+                                      .level =
+                                          exchanges ? FEATURE_LEVEL_3 : FEATURE_LEVEL_2,
+                                      .occurred_time = request->occurred_time,
+                                      .quote_token = request->quote_token};
     struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE};
     struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
                                              request->request_time, request->hold_id);
-    if (one != NULL) {
+    if (one != NULL && exchanges &&
+        order_check_exchange(rpc, request, &problem) != STATUS_OK) {
+        edge_fail(&one->edge, &problem);
+    } else if (one != NULL) {
         order_read_first(one, &command, &lines, INVENTORY_QUERY_ORDER, return_hold_done);
     }
 }
@@ -367,9 +435,12 @@ static struct order_line order_undo_line(const void *message, size_t index)
 void order_service_undo(struct rpc_call *rpc,
                         const Souk__V1__UndoShipmentRequest *request, void *context)
 {
-    const struct order_lines lines = {"UndoShipment",   request,
-                                      request->n_lines, order_undo_line,
-                                      FEATURE_LEVEL_3,  request->occurred_time};
+    const struct order_lines lines = {.feature = "UndoShipment",
+                                      .request = request,
+                                      .count = request->n_lines,
+                                      .get = order_undo_line,
+                                      .level = FEATURE_LEVEL_3,
+                                      .occurred_time = request->occurred_time};
     struct inventory_command command = {
         .kind = INVENTORY_ORDER_CHANGE,
         .order = {.all = request->n_lines == 0 ? ORDER_UNSHIP : 0,

@@ -58,8 +58,9 @@ static void holder_changed(struct document_watch *watch, const struct document_r
         return;
     }
     label_loader_keep(holder->labels, segments_need_labels(document->facts_used));
-    atomic_store(&holder->demand->wanted,
-                 (document->facts_used >> FACT_STOCK_COVER & 1) != 0);
+    atomic_store(&holder->demand->wanted, ((document->facts_used >> FACT_STOCK_COVER |
+                                            document->facts_used >> FACT_PRICE_COVER) &
+                                           1) != 0);
     pthread_mutex_lock(&holder->lock);
     document = atomic_exchange(&holder->current, document);
     pthread_mutex_unlock(&holder->lock);

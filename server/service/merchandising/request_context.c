@@ -2,6 +2,8 @@
 #include "server/service/merchandising/request_context.h"
 
 #include "server/service/convert/check.h"
+#include "server/service/service_state.h"
+#include "shard/base/feature_level.h"
 #include "shard/base/identifier.h"
 
 static enum status context_text(const char *field, const char *text, struct slice *out,
@@ -11,7 +13,29 @@ static enum status context_text(const char *field, const char *text, struct slic
                            : check_text(field, text, IDENTIFIER_BYTES_MAX, out, problem);
 }
 
-enum status request_context_read(const Souk__V1__RequestContext *message,
+static enum status context_prices(const struct service *service,
+                                  const Souk__V1__RequestContext *message,
+                                  struct visit_context *context, struct problem *problem)
+{
+    const char *currency = message->currency;
+    if (message->market[0] == '\0' && currency[0] == '\0') {
+        return STATUS_OK;
+    }
+    TRY(service_require_level(service, FEATURE_LEVEL_3,
+                              currency[0] != '\0' ? "context.currency" : "context.market",
+                              problem));
+    if (currency[0] != '\0' &&
+        (strspn(currency, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != 3 || currency[3] != '\0')) {
+        return problem_set(
+            problem, STATUS_INVALID, "context.currency",
+            "context.currency: expected three capital letters, such as EUR");
+    }
+    memcpy(context->currency, currency, strlen(currency));
+    return context_text("context.market", message->market, &context->market, problem);
+}
+
+enum status request_context_read(const struct service *service,
+                                 const Souk__V1__RequestContext *message,
                                  struct visit_context *context, struct problem *problem)
 {
     if (message == NULL) {
@@ -21,6 +45,7 @@ enum status request_context_read(const Souk__V1__RequestContext *message,
     TRY(context_text("context.channel", message->channel, &context->channel, problem));
     TRY(context_text("context.location_id", message->location_id, &context->location,
                      problem));
+    TRY(context_prices(service, message, context, problem));
     if (message->_utc_offset_minutes_case == 0) {
         return STATUS_OK;
     }

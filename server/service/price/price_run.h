@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Prices the items of a quote or a recommendation. Shards are asked only if a limited promotion
+ * Prices the items of a quote, a recommendation or a sample. Shards are asked only if a limited promotion
  * would set a price: first for the customer's buyer key, then for the uses, and then, if it once had no
  * limit, all of them for the uses from that time. A promotion whose uses could not be read is not offered.
  */
@@ -11,74 +11,119 @@
 #include "server/runtime/runtime.h"
 #include "server/service/call/scatter.h"
 #include "server/service/convert/reply.h"
-#include "shard/inventory/prices.h"
 #include "shard/merchandising/document.h"
 #include "shard/merchandising/promotions.h"
 #include "shard/price/buyer.h"
 
 struct price_line {
-    const struct inventory_sku *sku; /* NULL: it is not priced */
-    int64_t available;
+    struct priced_item item; /* without a SKU, it is not priced */
+    int64_t quantity;        /* 0 in a recommendation */
     struct offer offer;
-    struct promotion_uses earlier; /* of the offer's promotion: those in its stripes */
+};
+
+/* The code that opens a promotion. */
+struct price_code {
+    uint32_t promotion;
+    struct slice text;
+    uint64_t id; /* of a single-use one; else 0 */
+};
+
+/* What the shards have counted of one promotion. */
+struct price_uses {
+    uint32_t promotion;
+    bool unread;
+    struct promotion_uses own;     /* under the promotion's key */
+    struct promotion_uses earlier; /* in its other stripes */
 };
 
 struct price_run {
     /* In. */
     struct scatter scatter;
-    const struct promotions *promotions; /* NULL: none */
+    const struct merchandising *document; /* may be NULL */
     struct visit *visit;
-    uint64_t allowed;      /* the promotions that this actor may get */
+    struct promotion_set withheld; /* from this actor or order */
+    struct promotion_set in_order; /* the order that gets the lines has a use of these */
+    const struct price_code *codes;
+    uint32_t code_count;
     uint64_t shopper_work; /* segments_work of the visit's shopper */
     bool is_customer;
+    bool waits; /* briefly, for holds whose uses are undecided and would matter */
     struct hash128 actor; /* that of a merged account gives way to its owner */
     const struct inventory_hold_id *replaced;
     uint32_t replaced_count;
     struct price_line *lines;
     uint32_t line_count;
+    struct cart_line *cart_lines; /* for totals, each line's; they fit. NULL: no totals */
+    const struct rpc_call *caller; /* a job stops if it gives up; may be NULL */
     void (*finish)(struct price_run *run);
     /* In, if it is known; else out, if it was needed. */
     bool buyer_read;
     struct buyer_keys buyer;
-    /* Out: of the first read that failed. */
-    enum status status;
+    /* Out. */
+    enum status status; /* of the first read that failed */
+    struct cart cart;   /* the ids of its shares are positions of promotions */
+    struct promotion_set exhausted;
 
     bool owner_taken;
-    uint64_t open;
-    uint64_t unchecked;      /* limited promotions that would lower a price */
-    uint64_t *keys;          /* of those, in order */
-    struct price_uses *uses; /* likewise */
-    uint32_t chosen_count;   /* lines that have their offer */
+    bool checked;
+    unsigned rereads;
+    struct promotion_set open;
+    struct promotion_set candidates; /* limited promotions that could lower a price */
+    struct price_uses *uses;         /* of those, in order */
+    uint64_t *keys;                  /* likewise */
+    uint32_t use_count;
+    uint16_t **marks;      /* for totals: of each promotion that marks a line */
+    uint32_t chosen_count; /* lines that have their offer */
     struct runtime_job job;
-    const struct merchandising *document; /* of the job, as are the next two */
-    const struct rpc_call *caller;
     void (*chosen)(struct price_run *run);
 };
 
-/* Sets each line's offer. True: they are final. False: call price_run_check. */
-bool price_run_choose(struct price_run *run);
+/* --- price_run.c ---------------------------------------------------------------------------- */
+static inline const struct promotions *price_run_promotions(const struct price_run *run)
+{
+    return run->document != NULL ? run->document->promotions : NULL;
+}
 /* Whether choosing takes too long for a shard loop. */
-bool price_run_is_costly(const struct price_run *run,
-                         const struct merchandising *document);
-/* price_run_choose as a job, which then calls `chosen`; the offers are final if `unchecked` is 0.
- * If the caller gives up, the job sets `status` and prices no further line. */
-void price_run_offload(struct price_run *run, const struct merchandising *document,
-                       const struct rpc_call *caller,
-                       void (*chosen)(struct price_run *run));
-/* Checks the limits and corrects the offers. `finish` runs once, on any thread. */
+bool price_run_is_costly(const struct price_run *run);
+/* Sets each line's offer, and the cart. Only totals need the scatter for that. */
+void price_run_choose(struct price_run *run);
+/* The same as a job, which then calls `chosen`. If the caller gives up, it sets `status`. */
+void price_run_offload(struct price_run *run, void (*chosen)(struct price_run *run));
+/* After either: whether the prices stand without price_run_check. */
+bool price_run_is_final(const struct price_run *run);
+/* Chooses and checks, as each is needed. `finish` runs once, on any thread. */
+void price_run_start(struct price_run *run);
+/* NULL: it has none. */
+const struct price_code *price_run_code(const struct price_run *run, uint32_t promotion);
+/* Whether a line has its discount: in the cart or, without totals, in its offer. */
+bool price_run_applies(const struct price_run *run, uint32_t promotion);
+
+/* --- price_limits.c ------------------------------------------------------------------------- */
+/* Checks the limits and corrects the prices. `finish` runs once, on any thread. */
 void price_run_check(struct price_run *run);
+/* The units that the promotion may discount, as far as its limits have been read. */
+int64_t price_run_units_left(const struct price_run *run, uint32_t promotion);
+/* Sets the limits that a hold's use of the promotion is checked against. */
+void price_run_sign_limits(const struct price_run *run, uint32_t promotion,
+                           struct price_item *use);
 
 /* Adds a read of the customer's keys to the round, and takes them from its answer. */
 struct shard_request *price_buyer_ask(struct scatter *scatter, struct hash128 customer);
 MUST_USE enum status price_buyer_take(const struct shard_request *call,
                                       struct buyer_keys *out_buyer);
-
 /* Once, if `buyer` says that the account was merged: makes its owner the actor, whose keys are yet to be read. */
 bool price_run_take_owner(struct price_run *run);
 
-/* The line as a hold stores it. It borrows from the SKU and the document. */
-struct price_item price_line_item(const struct price_line *line, int64_t quantity);
-Souk__V1__ItemPrice *price_line_reply(struct reply *reply, const struct price_line *line,
-                                      int64_t quantity);
+/* --- price_result.c ------------------------------------------------------------------------- */
+bool price_line_is_personal(const struct price_line *line);
+/* Whether a hold of these lines would use a promotion. */
+bool price_run_has_uses(const struct price_run *run);
+/* Appends the prices as a hold stores them. */
+void price_run_encode(const struct price_run *run, struct buffer *out);
+/* Without totals. */
+Souk__V1__ItemPrice *price_line_reply(struct reply *reply, const struct price_line *line);
+/* Adds the reasons, which a hold does not keep, to the messages made of price_run_encode. */
+void price_run_explain(const struct price_run *run, struct reply *reply,
+                       Souk__V1__ItemPrice **lines);
 
 #endif

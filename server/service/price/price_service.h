@@ -11,5 +11,9 @@ void price_quote(struct rpc_call *rpc, const Souk__V1__QuotePricesRequest *reque
 void price_list_redemptions(struct rpc_call *rpc,
                             const Souk__V1__ListRedemptionsRequest *request,
                             void *context);
+void price_issue_codes(struct rpc_call *rpc, const Souk__V1__IssueCodesRequest *request,
+                       void *context);
+void price_get_history(struct rpc_call *rpc,
+                       const Souk__V1__GetPriceHistoryRequest *request, void *context);
 
 #endif

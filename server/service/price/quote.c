@@ -1,47 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* QuotePrices: reads the SKUs and the shopper, prices the lines, and signs the result. */
+/* QuotePrices: reads the SKUs, the shopper and the order, and has the lines priced. */
+#include "server/service/price/quote.h"
+
 #include "server/service/call/kit_read.h"
-#include "server/service/convert/intake.h"
 #include "server/service/merchandising/holder.h"
-#include "server/service/merchandising/request_context.h"
 #include "server/service/price/linked_facts.h"
-#include "server/service/price/price_run.h"
-#include "server/service/price/price_service.h"
-#include "server/service/price/quote_token.h"
 #include "shard/base/feature_level.h"
-#include "shard/merchandising/experiments.h"
 #include "shard/merchandising/segment.h"
-#include "shard/price/buyer.h"
 #include "shard/replica/command.h"
-#include "shard/replica/facts_message.h"
 
 enum {
-    QUOTE_VALID_MS = 10 * 60 * 1000,
     QUOTE_LINES_ON_LOOP_MAX = 200,
-};
-
-struct quote {
-    struct edge edge;
-    struct price_run run;
-    const Souk__V1__QuotePricesRequest *request;
-    const struct merchandising *document; /* pinned; NULL: none */
-    struct visit visit;
-    bool has_actor;
-    /* Of each line of the run. */
-    struct slice *sku_ids;
-    uint64_t *hashes;
-    int64_t *quantities;
-    /* The lines whose SKUs the round reads: all, unless a shard's answer was too large. */
-    uint32_t *asked;
-    uint32_t asked_max;
-    struct slice *location_ids;
-    struct slice channel;
-    struct inventory_hold_id replaced[INVENTORY_REPLACES_MAX];
-    struct shard_request *facts; /* NULL: not asked */
-    struct shard_request *buyer;
-    struct facts_query query;
-    struct facts shopper;
-    uint64_t variant_key; /* of the id in the request, also if its account was merged */
 };
 
 static struct quote *quote_of(struct scatter *scatter)
@@ -49,69 +18,16 @@ static struct quote *quote_of(struct scatter *scatter)
     return CONTAINER_OF(scatter, struct quote, run.scatter);
 }
 
-static void quote_fail(struct quote *quote, const struct problem *problem)
+void quote_fail(struct quote *quote, const struct problem *problem)
 {
-    merchandising_unpin(quote->document);
+    merchandising_unpin(quote->run.document);
     edge_fail(&quote->edge, problem);
 }
 
 static void quote_fail_status(struct quote *quote, enum status status)
 {
-    merchandising_unpin(quote->document);
+    merchandising_unpin(quote->run.document);
     edge_fail_status(&quote->edge, status);
-}
-
-/* --- The response -------------------------------------------------------------------------- */
-
-static bool quote_promoted(const struct quote *quote)
-{
-    for (uint32_t i = 0; i < quote->run.line_count; i++) {
-        if (quote->run.lines[i].offer.promotion != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static char *quote_sign(const struct quote *quote, int64_t expire_ms)
-{
-    struct buffer prices = {0};
-    prices_begin(&prices,
-                 quote_promoted(quote) ? quote->run.buyer.own : (struct hash128){0});
-    for (uint32_t i = 0; i < quote->run.line_count; i++) {
-        const struct price_item item =
-            price_line_item(&quote->run.lines[i], quote->quantities[i]);
-        prices_append(&prices, &item);
-    }
-    char *token = quote_token_make(quote->edge.service, buffer_slice(&prices), expire_ms,
-                                   quote->edge.arena);
-    buffer_close(&prices);
-    return token;
-}
-
-static void quote_reply(struct quote *quote)
-{
-    Souk__V1__QuotePricesResponse response = SOUK__V1__QUOTE_PRICES_RESPONSE__INIT;
-    struct reply reply = {.arena = quote->edge.arena};
-    response.prices = reply_alloc(&reply, quote->run.line_count * sizeof(void *));
-    for (uint32_t i = 0; i < quote->run.line_count && !reply.failed; i++) {
-        response.prices[response.n_prices++] =
-            price_line_reply(&reply, &quote->run.lines[i], quote->quantities[i]);
-    }
-    if (quote->request->for_hold) {
-        int64_t expire_ms = service_now().wall_ms + QUOTE_VALID_MS;
-        response.quote_token = quote_sign(quote, expire_ms);
-        response.expire_time = reply_time(&reply, expire_ms);
-    }
-    response.merchandising_version =
-        quote->document != NULL ? quote->document->version : 0;
-    merchandising_unpin(quote->document);
-    if (reply.failed || response.quote_token == NULL) {
-        edge_fail_memory(&quote->edge);
-        return;
-    }
-    edge_trailers(&quote->edge, NULL, 0, false);
-    souk__v1__price_service__quote_prices__reply(quote->edge.rpc, &response);
 }
 
 /* --- A profile to trace the redemption through --------------------------------------------- */
@@ -161,7 +77,7 @@ static void quote_priced(struct price_run *run)
     if (run->status != STATUS_OK) {
         quote_fail_status(quote, run->status);
     } else if (quote->request->for_hold && run->is_customer &&
-               !buyer_known(run->buyer.own) && quote_promoted(quote)) {
+               !buyer_known(run->buyer.own) && price_run_has_uses(run)) {
         quote_make_profile(quote);
     } else {
         quote_reply(quote);
@@ -185,8 +101,9 @@ static enum status quote_take_skus(struct quote *quote, const struct shard_reque
                                    quote->sku_ids[quote->asked[call->items[i]]],
                                    "UpsertSku");
         }
-        line->sku = answer->availabilities[i].sku;
-        line->available = answer->availabilities[i].available;
+        quote->stored[quote->asked[call->items[i]]] = answer->availabilities[i].sku;
+        line->item.available = answer->availabilities[i].available;
+        line->item.expire_ms = answer->availabilities[i].expire_ms;
     }
     return STATUS_OK;
 }
@@ -205,6 +122,11 @@ static enum status quote_take(struct quote *quote, const struct shard_request *c
     if (call == quote->buyer) {
         status = price_buyer_take(call, &quote->run.buyer);
         quote->run.buyer_read = true;
+    } else if (call == quote->order_read && status == STATUS_NOT_FOUND) {
+        return problem_set(problem, status, "order_id",
+                           "order_id: there is no such order, or it is no longer kept");
+    } else if (call == quote->order_read) {
+        quote->order = call->answer.inventory.holds;
     } else if (call == quote->facts) {
         status = quote_take_facts(quote);
     } else if (status == STATUS_OK || status == STATUS_NOT_FOUND) {
@@ -218,39 +140,28 @@ static enum status quote_take(struct quote *quote, const struct shard_request *c
                : problem_set(problem, status, "", "%s", status_text(status));
 }
 
-static void quote_chosen(struct price_run *run)
-{
-    if (run->unchecked == 0) {
-        quote_priced(run);
-    } else {
-        price_run_check(run);
-    }
-}
-
 static void quote_visit(void *user)
 {
     struct quote *quote = user;
     struct scatter *scatter = &quote->run.scatter;
+    struct problem problem;
     enum status status = quote->shopper.digest != NULL
                              ? linked_facts_take(scatter, &quote->query, &quote->shopper)
                              : STATUS_OK;
     if (status == STATUS_OK && quote->facts != NULL) {
-        status = segments_visit(quote->document, &quote->shopper, scatter->arena,
+        status = segments_visit(quote->run.document, &quote->shopper, scatter->arena,
                                 &quote->visit);
     }
     if (status != STATUS_OK) {
         quote_fail_status(quote, status);
         return;
     }
-    quote->run.allowed =
-        experiments_promotions(quote->document, quote->variant_key, quote->visit.now_ms);
-    quote->run.shopper_work = segments_work(quote->document, &quote->shopper);
-    if (price_run_is_costly(&quote->run, quote->document)) {
-        price_run_offload(&quote->run, quote->document, quote->edge.rpc, quote_chosen);
-    } else {
-        (void)price_run_choose(&quote->run);
-        quote_chosen(&quote->run);
+    if (quote_set_terms(quote, &problem) != STATUS_OK) {
+        quote_fail(quote, &problem);
+        return;
     }
+    quote->run.shopper_work = segments_work(quote->run.document, &quote->shopper);
+    price_run_start(&quote->run);
 }
 
 static void quote_choose(struct scatter *scatter)
@@ -258,7 +169,7 @@ static void quote_choose(struct scatter *scatter)
     struct quote *quote = quote_of(scatter);
     bool costly = quote->run.line_count > QUOTE_LINES_ON_LOOP_MAX ||
                   quote->shopper.digest != NULL ||
-                  segments_work(quote->document, &quote->shopper) > FILTER_SLICE_WORK;
+                  segments_work(quote->run.document, &quote->shopper) > FILTER_SLICE_WORK;
     edge_continue(&quote->edge, costly, quote_visit, quote);
 }
 
@@ -266,16 +177,22 @@ static enum status quote_fill_skus(struct shard_request *part, void *user)
 {
     const struct quote *quote = user;
     struct slice *ids = arena_alloc(part->arena, part->item_count * sizeof *ids);
+    struct inventory_check_line *lines =
+        arena_zalloc(part->arena, part->item_count * sizeof *lines);
     for (uint32_t i = 0; i < part->item_count; i++) {
         ids[i] = quote->sku_ids[quote->asked[part->items[i]]];
+        lines[i].quantity = quote->run.lines[quote->asked[part->items[i]]].quantity;
     }
     part->query = (struct replica_query){
         .kind = REPLICA_QUERY_INVENTORY,
         .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
-                      .brief = quote->document == NULL ||
-                               !quote->document->item_cost.attributes,
+                      .brief = quote->run.document == NULL ||
+                               !quote->run.document->item_cost.attributes,
                       .sku_ids = ids,
                       .sku_count = part->item_count,
+                      .check_lines = lines,
+                      .hold_ids = quote->replaced,
+                      .hold_id_count = quote->run.replaced_count,
                       .location_ids = quote->location_ids,
                       .location_count = (uint32_t)quote->request->n_location_ids,
                       .demand.channel = quote->channel}};
@@ -290,7 +207,7 @@ static bool quote_ask_skus(struct quote *quote)
     uint32_t count = 0;
     quote->asked = arena_alloc(scatter->arena, quote->asked_max * sizeof *quote->asked);
     for (uint32_t i = 0; i < quote->run.line_count && count < quote->asked_max; i++) {
-        if (quote->run.lines[i].sku == NULL) {
+        if (quote->stored[i] == NULL) {
             hashes[count] = quote->hashes[i];
             quote->asked[count++] = i;
         }
@@ -305,14 +222,17 @@ static bool quote_ask_skus(struct quote *quote)
 static enum status quote_ask_shopper(struct quote *quote)
 {
     struct price_run *run = &quote->run;
-    if (run->promotions == NULL || !quote->has_actor) {
+    const struct promotions *promotions = price_run_promotions(run);
+    if (!quote->has_actor || run->document == NULL ||
+        (promotions == NULL && run->document->price_lists == NULL)) {
         return STATUS_OK;
     }
-    uint32_t wants = segments_wants(quote->document);
+    uint32_t wants = segments_wants(quote->run.document);
     bool may_be_merged =
         wants != 0 && service_cluster_level(quote->edge.service) >= FEATURE_LEVEL_3;
-    if (run->is_customer && (quote->request->for_hold ||
-                             run->promotions->per_customer != 0 || may_be_merged)) {
+    if (run->is_customer &&
+        (quote->request->for_hold || quote->request->n_codes > 0 || may_be_merged ||
+         (promotions != NULL && !promotion_set_empty(&promotions->per_customer)))) {
         quote->buyer = price_buyer_ask(&run->scatter, run->actor);
     }
     if (wants == 0) {
@@ -321,7 +241,7 @@ static enum status quote_ask_shopper(struct quote *quote)
     quote->query = (struct facts_query){.customer = run->actor,
                                         .now_ms = quote->visit.now_ms,
                                         .wants = wants | FACTS_LINKED,
-                                        .calendar = quote->document->calendar};
+                                        .calendar = quote->run.document->calendar};
     quote->facts = scatter_add(&run->scatter, to_customer(run->actor));
     return facts_request_pack(&quote->query, run->scatter.arena, &quote->facts->query);
 }
@@ -372,99 +292,19 @@ static void quote_ask(struct quote *quote)
     struct scatter *scatter = &quote->run.scatter;
     quote->asked_max = quote->run.line_count;
     (void)quote_ask_skus(quote);
+    if (quote->request->order_id[0] != '\0') {
+        quote->order_read =
+            scatter_add(scatter, to_key(SHARD_MAP_SKU, quote->order_id.anchor));
+        quote->order_read->query = (struct replica_query){
+            .kind = REPLICA_QUERY_INVENTORY,
+            .inventory = {.kind = INVENTORY_QUERY_HOLD, .hold_id = quote->order_id}};
+    }
     enum status status = quote_ask_shopper(quote);
     if (status != STATUS_OK) {
         quote_fail_status(quote, status);
         return;
     }
     scatter_run(scatter, quote_got_inputs);
-}
-
-/* --- The request --------------------------------------------------------------------------- */
-
-static enum status quote_check_lines(struct quote *quote, struct problem *problem)
-{
-    const Souk__V1__QuotePricesRequest *request = quote->request;
-    struct price_run *run = &quote->run;
-    struct arena *arena = run->scatter.arena;
-    size_t count = request->n_lines;
-    TRY(check_count("lines", count, 1, PRICE_ITEMS_MAX, problem));
-    run->lines = arena_zalloc(arena, count * sizeof *run->lines);
-    quote->sku_ids = arena_alloc(arena, count * sizeof *quote->sku_ids);
-    quote->hashes = arena_alloc(arena, count * sizeof *quote->hashes);
-    quote->quantities = arena_zalloc(arena, count * sizeof *quote->quantities);
-    for (size_t i = 0; i < count; i++) {
-        int64_t quantity = request->lines[i]->quantity;
-        struct slice id;
-        uint32_t at = 0;
-        TRY(check_id_at((struct check_place){"lines", i, ".sku_id"},
-                        request->lines[i]->sku_id, &id, problem));
-        while (at < run->line_count && !slice_equal(quote->sku_ids[at], id)) {
-            at++;
-        }
-        run->line_count += at == run->line_count;
-        quote->sku_ids[at] = id;
-        quote->hashes[at] = key_hash(id, quote->edge.service->map->hash_seed);
-        if (quantity < 0 ||
-            __builtin_add_overflow(quote->quantities[at], quantity > 0 ? quantity : 1,
-                                   &quote->quantities[at])) {
-            return problem_set(problem, STATUS_INVALID, "lines",
-                               "lines[%zu].quantity: negative, or too large", i);
-        }
-    }
-    return STATUS_OK;
-}
-
-static enum status quote_check_stock(struct quote *quote, struct problem *problem)
-{
-    const Souk__V1__QuotePricesRequest *request = quote->request;
-    size_t count = request->n_location_ids;
-    TRY(check_count("location_ids", count, 0, INVENTORY_QUERY_IDS_MAX, problem));
-    quote->location_ids =
-        arena_zalloc(quote->run.scatter.arena, (count + 1) * sizeof(struct slice));
-    for (size_t i = 0; i < count; i++) {
-        TRY(check_id_at((struct check_place){"location_ids", i, ""},
-                        request->location_ids[i], &quote->location_ids[i], problem));
-    }
-    if (request->channel[0] != '\0') {
-        TRY(check_plain_id("channel", request->channel, &quote->channel, problem));
-    }
-    struct visit_context context = {.channel = quote->channel};
-    if (count == 1) {
-        context.location = quote->location_ids[0];
-    }
-    TRY(request_context_read(request->context, &context, problem));
-    visit_init(&quote->visit, quote->document, &context, service_now().wall_ms);
-    return STATUS_OK;
-}
-
-static enum status quote_check(struct quote *quote, struct problem *problem)
-{
-    const Souk__V1__QuotePricesRequest *request = quote->request;
-    const struct service *service = quote->edge.service;
-    struct price_run *run = &quote->run;
-    TRY(service_require_level(service, FEATURE_LEVEL_2, "QuotePrices", problem));
-    TRY(quote_check_lines(quote, problem));
-    TRY(quote_check_stock(quote, problem));
-    TRY(check_count("replaces", request->n_replaces, 0, INVENTORY_REPLACES_MAX, problem));
-    for (size_t i = 0; i < request->n_replaces; i++) {
-        if (inventory_hold_id_parse(slice_from_string(request->replaces[i]),
-                                    &quote->replaced[i]) != STATUS_OK) {
-            return problem_set(problem, STATUS_INVALID, "replaces",
-                               "replaces[%zu]: not a hold id", i);
-        }
-    }
-    run->replaced = quote->replaced;
-    run->replaced_count = (uint32_t)request->n_replaces;
-    run->is_customer =
-        request->actor_case == SOUK__V1__QUOTE_PRICES_REQUEST__ACTOR_CUSTOMER_ID;
-    quote->has_actor =
-        request->actor_case != SOUK__V1__QUOTE_PRICES_REQUEST__ACTOR__NOT_SET;
-    return quote->has_actor
-               ? intake_person(service, run->is_customer ? request->customer_id : NULL,
-                               run->is_customer ? NULL : request->visitor_id, &run->actor,
-                               problem)
-               : STATUS_OK;
 }
 
 void price_quote(struct rpc_call *rpc, const Souk__V1__QuotePricesRequest *request,
@@ -477,21 +317,26 @@ void price_quote(struct rpc_call *rpc, const Souk__V1__QuotePricesRequest *reque
         return;
     }
     quote->request = request;
-    quote->document = merchandising_pin(service->merchandising);
+    quote->run.document = merchandising_pin(service->merchandising);
     scatter_init(&quote->run.scatter, &quote->edge);
-    quote->run.promotions = quote->document != NULL ? quote->document->promotions : NULL;
+    quote->run.caller = rpc;
+    quote->run.waits = true;
     quote->run.visit = &quote->visit;
     quote->run.finish = quote_priced;
     if (quote_check(quote, &problem) != STATUS_OK) {
         quote_fail(quote, &problem);
         return;
     }
+    quote->named = quote->run.actor;
     quote_ask(quote);
 }
 
 void price_service_register(struct service *service, struct rpc_server *server)
 {
     static const struct souk__v1__price_service__handlers handlers = {
-        .quote_prices = price_quote, .list_redemptions = price_list_redemptions};
+        .quote_prices = price_quote,
+        .list_redemptions = price_list_redemptions,
+        .issue_codes = price_issue_codes,
+        .get_price_history = price_get_history};
     souk__v1__price_service__register(server, &handlers, service);
 }

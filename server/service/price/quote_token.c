@@ -39,8 +39,8 @@ char *quote_token_make(const struct service *service, struct slice prices,
 }
 
 enum status quote_token_read(const struct service *service, const char *text,
-                             struct arena *arena, struct inventory_hold_create *hold,
-                             struct problem *problem)
+                             struct arena *arena, struct slice *out_prices,
+                             int64_t *out_expire_ms, struct problem *problem)
 {
     struct slice body = slice_from_string(text);
     uint8_t mac[MAC_BYTES];
@@ -65,10 +65,10 @@ enum status quote_token_read(const struct service *service, const char *text,
         size -= TOKEN_MAC_BYTES;
         quote_check(service, slice_of(bytes, size), mac);
         if (CRYPTO_memcmp(mac, bytes + size, TOKEN_MAC_BYTES) == 0) {
-            hold->quote_expire_ms = unverified ? INVENTORY_QUOTE_UNVERIFIED
-                                    : retired  ? 0
-                                               : (int64_t)load_be64(bytes);
-            hold->prices = slice_of(bytes + TOKEN_TIME_BYTES, size - TOKEN_TIME_BYTES);
+            *out_expire_ms = unverified ? INVENTORY_QUOTE_UNVERIFIED
+                             : retired  ? 0
+                                        : (int64_t)load_be64(bytes);
+            *out_prices = slice_of(bytes + TOKEN_TIME_BYTES, size - TOKEN_TIME_BYTES);
             return STATUS_OK;
         }
     }

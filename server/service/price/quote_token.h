@@ -13,12 +13,11 @@
 /* NULL past the arena's limit. */
 char *quote_token_make(const struct service *service, struct slice prices,
                        int64_t expire_ms, struct arena *arena);
-/* Sets the prices of `hold`, unless the text is empty. BAD_TOKEN if it was not made by this
+/* Sets the prices and when they expire, unless the text is empty. BAD_TOKEN if it was not made by this
  * cluster. Expiry is left to apply, so that a retry still gets the first outcome. A quote of a
  * retired secret has expired. */
 MUST_USE enum status quote_token_read(const struct service *service, const char *text,
-                                      struct arena *arena,
-                                      struct inventory_hold_create *hold,
-                                      struct problem *problem);
+                                      struct arena *arena, struct slice *out_prices,
+                                      int64_t *out_expire_ms, struct problem *problem);
 
 #endif

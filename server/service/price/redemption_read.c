@@ -37,6 +37,7 @@ static enum status read_merge(struct redemption_read *read)
         }
         page->more = page->more || part.more;
         page->total_uses += call->user == read->asking ? part.total_uses : 0;
+        page->total_units += call->user == read->asking ? part.total_units : 0;
     }
     qsort(page->found, count, sizeof *page->found, read_compare);
     for (size_t bytes = 0; page->count < count && page->count < read->query.count &&
@@ -92,7 +93,7 @@ Souk__V1__Redemption *redemption_reply(struct reply *reply,
         return NULL;
     }
     prices_open(&reader, found->prices);
-    (void)prices_next(&reader, &item);
+    (void)prices_next_of(&reader, PRICE_USE, &item);
     souk__v1__redemption__init(message);
     message->promotion = reply_text(reply, item.promotion);
     message->hold_id = reply_hold_id(reply, found->id.hold_id);
@@ -101,7 +102,10 @@ Souk__V1__Redemption *redemption_reply(struct reply *reply,
     message->customer_erased = buyer_known(reader.buyer) && customer_id.size == 0;
     message->state = (Souk__V1__HoldState)found->state;
     message->given_back = found->given_back;
-    message->prices = reply_prices(reply, found->prices, &message->n_prices);
+    const struct reply_prices uses = reply_uses(reply, found->prices);
+    message->prices = uses.lines;
+    message->n_prices = uses.count;
+    message->code = reply_text(reply, item.code);
     message->create_time = reply_time(reply, found->id.create_ms);
     return message;
 }

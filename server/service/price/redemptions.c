@@ -47,6 +47,7 @@ static void listing_reply(struct listing *listing)
             reply.arena);
     }
     response.total_uses = page->total_uses;
+    response.total_units = page->total_units;
     if (reply.failed || response.next_page_token == NULL) {
         edge_fail_memory(&listing->edge);
         return;
@@ -118,7 +119,8 @@ static void listing_got_page(struct redemption_read *read)
     struct listing *listing = listing_of(&read->scatter);
     enum status status = read->status;
     if (listing->nobody) {
-        read->page = (struct redemption_page){.total_uses = read->page.total_uses};
+        read->page.count = 0;
+        read->page.more = false;
     }
     if (status == STATUS_OK) {
         status = listing_ask_customers(listing);

@@ -440,7 +440,8 @@ static enum status recommend_common(struct recommend_run *run,
     if (run->plan.location_count == 1) {
         run->plan.context.location = run->plan.location_ids[0];
     }
-    TRY(request_context_read(common->context, &run->plan.context, problem));
+    TRY(request_context_read(run->edge.service, common->context, &run->plan.context,
+                             problem));
     TRY(recommend_budget(run, common->budget, problem));
     run->wants_fresh =
         common->read != NULL &&

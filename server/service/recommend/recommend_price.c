@@ -52,8 +52,9 @@ static struct recommend_prices *prices_new(struct recommend_run *run)
 {
     const struct merchandising *document = run->plan.merchandising;
     struct recommend_flow *flow = &run->flow;
-    if (document == NULL || document->promotions == NULL || run->plan.only_exclusions ||
-        flow->status != STATUS_OK) {
+    if (document == NULL ||
+        (document->promotions == NULL && document->price_lists == NULL) ||
+        run->plan.only_exclusions || flow->status != STATUS_OK) {
         return NULL;
     }
     struct recommend_prices *state = arena_zalloc(
@@ -62,10 +63,11 @@ static struct recommend_prices *prices_new(struct recommend_run *run)
         return NULL;
     }
     state->run = run;
-    state->prices.promotions = document->promotions;
+    state->prices.document = document;
+    state->prices.caller = run->caller;
     state->prices.visit = &flow->targeting.visit;
-    state->prices.allowed =
-        experiments_promotions(document, flow->context.variant_key, flow->env.wall_ms);
+    state->prices.withheld =
+        experiments_withheld(document, flow->context.variant_key, flow->env.wall_ms);
     state->prices.shopper_work = segments_work(document, flow->history.facts);
     state->prices.is_customer = run->plan.is_customer;
     state->prices.actor = flow->plan.actor;
@@ -73,9 +75,10 @@ static struct recommend_prices *prices_new(struct recommend_run *run)
     state->prices.line_count = flow->answer.count;
     state->prices.finish = prices_checked;
     for (uint32_t i = 0; i < flow->answer.count; i++) {
-        if (flow->answer.items[i].stock != NULL) {
-            state->lines[i].sku = flow->answer.items[i].stock->sku;
-            state->lines[i].available = flow->answer.items[i].stock->available;
+        const struct inventory_availability *stock = flow->answer.items[i].stock;
+        if (stock != NULL) {
+            state->lines[i].item =
+                (struct priced_item){stock->sku, stock->available, stock->expire_ms};
         }
     }
     return state;
@@ -90,7 +93,7 @@ static void prices_check(struct recommend_prices *state, uint64_t now_us)
 
 static void prices_chosen(struct price_run *prices)
 {
-    if (prices->unchecked == 0) {
+    if (price_run_is_final(prices)) {
         prices_checked(prices);
     } else {
         prices_check(CONTAINER_OF(prices, struct recommend_prices, prices),
@@ -100,11 +103,13 @@ static void prices_chosen(struct price_run *prices)
 
 void recommend_price_finish(struct recommend_run *run, struct moment now)
 {
-    const struct merchandising *document = run->plan.merchandising;
     run->prices = prices_new(run);
     struct price_run *prices = run->prices != NULL ? &run->prices->prices : NULL;
-    bool costly = prices != NULL && price_run_is_costly(prices, document);
-    if (prices == NULL || (!costly && price_run_choose(prices))) {
+    bool costly = prices != NULL && price_run_is_costly(prices);
+    if (prices != NULL && !costly) {
+        price_run_choose(prices);
+    }
+    if (prices == NULL || (!costly && price_run_is_final(prices))) {
         recommend_job_finish(run);
         return;
     }
@@ -113,7 +118,7 @@ void recommend_price_finish(struct recommend_run *run, struct moment now)
         (struct edge){.service = run->edge.service, .arena = run->edge.arena};
     scatter_init(&prices->scatter, &run->prices->edge);
     if (costly) {
-        price_run_offload(prices, document, run->caller, prices_chosen);
+        price_run_offload(prices, prices_chosen);
     } else {
         prices_check(run->prices, now.monotonic_us);
     }
@@ -122,16 +127,17 @@ void recommend_price_finish(struct recommend_run *run, struct moment now)
 Souk__V1__ItemPrice *recommend_price_reply(const struct recommend_run *run,
                                            uint32_t place, struct reply *reply)
 {
-    return run->prices != NULL && run->prices->lines[place].offer.promotion != NULL
-               ? price_line_reply(reply, &run->prices->lines[place], 0)
+    const struct price_line *line =
+        run->prices != NULL ? &run->prices->lines[place] : NULL;
+    return line != NULL && (line->offer.promotion != NULL || price_line_is_personal(line))
+               ? price_line_reply(reply, line)
                : NULL;
 }
 
 bool recommend_price_personalized(const struct recommend_run *run)
 {
     for (uint32_t i = 0; run->prices != NULL && i < run->flow.answer.count; i++) {
-        const struct promotion *promotion = run->prices->lines[i].offer.promotion;
-        if (promotion != NULL && promotion->targeting.personal) {
+        if (price_line_is_personal(&run->prices->lines[i])) {
             return true;
         }
     }

@@ -55,6 +55,7 @@ static void items_take_stock(struct trigger_items *read, const struct shard_requ
             (struct trigger_item){.known = true,
                                   .sellable = one->sellable,
                                   .available = one->available,
+                                  .expire_ms = one->expire_ms,
                                   .sku = one->sku};
     }
 }

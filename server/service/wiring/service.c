@@ -23,6 +23,8 @@
 #include "server/service/forecast/demand_loader.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/merchandising/label_loader.h"
+#include "server/service/price/codes.h"
+#include "server/service/price/sampler.h"
 #include "server/service/ranker/ranker_holder.h"
 #include "server/service/token.h"
 #include "server/service/trigger/trigger_scanner.h"
@@ -89,6 +91,8 @@ struct service *service_new(const struct service_options *options)
     service->trigger_scanners = trigger_scanners_start(service);
     service->ranker = ranker_holder_start(service);
     service->last_backup = last_backup_start(service->runtime);
+    service->code_limiter = code_limiter_new();
+    service->price_sampler = price_sampler_start(service);
     return service;
 }
 
@@ -130,6 +134,8 @@ void service_free(struct service *service)
         service_close_own(service);
         ranker_holder_free(service->ranker);
         last_backup_free(service->last_backup);
+        price_sampler_free(service->price_sampler);
+        code_limiter_free(service->code_limiter);
         merchandising_holder_free(service->merchandising);
         token_signer_free(service->signer);
         label_loader_free(service->labels);

@@ -4,6 +4,7 @@
 
 #include "shard/base/attribute_name.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/price_book.h"
 #include "shard/inventory/state/rows.h"
 
 /* Takes from `from` the fields that the mask names. */
@@ -199,24 +200,30 @@ static bool catalog_lots_misplaced(const struct inventory_sku *stored,
            (merged.tracking == SKU_TRACKING_UNTRACKED || merged.kit.size > 0);
 }
 
-static void catalog_sku_store(struct inventory *inventory, struct sku_row *row,
-                              const struct inventory_sku *sku)
+static void catalog_sku_encode(struct inventory *inventory, struct sku_row *row,
+                               const struct inventory_sku *sku)
 {
     struct buffer document;
     buffer_init(&document);
     rows_sku_encode(&document, sku);
-    sku_index_forget(inventory->index, row);
     inventory->row_bytes -= row->document_size;
     free(row->document);
     row->document = memory_copy(document.data, document.size);
     row->document_size = document.size;
     inventory->row_bytes += row->document_size;
+    buffer_close(&document);
+}
+
+static void catalog_sku_store(struct inventory *inventory, struct sku_row *row,
+                              const struct inventory_sku *sku)
+{
+    sku_index_forget(inventory->index, row);
+    catalog_sku_encode(inventory, row, sku);
     row->state = sku->state;
     row->kit = sku->kit.size > 0;
     row->untracked = sku->tracking == SKU_TRACKING_UNTRACKED || row->kit;
     row->etag = sku->etag;
     lots_configure(inventory, row, sku->lots);
-    buffer_close(&document);
     state_dirty(inventory, &inventory->dirty_skus, &row->dirty, row->document_size);
     sku_index_put(inventory->index, row, sku);
     state_tell_put(inventory, row, sku);
@@ -289,12 +296,43 @@ static void catalog_sku_show(const struct inventory_sku *sku,
     out->etag = sku->etag;
 }
 
+static uint32_t catalog_mask(const struct inventory_sku_upsert *command)
+{
+    return command->update_mask != 0 ? command->update_mask : SKU_FIELDS_ALL;
+}
+
+/* Combines the attributes and the list prices of the write with the stored ones. False: refused in `out`. */
+static bool catalog_merge_lists(const struct inventory *inventory,
+                                const struct inventory_sku_upsert *command,
+                                struct inventory_sku *merged,
+                                struct inventory_sku *written, struct arena *arena,
+                                struct inventory_outcome *out)
+{
+    uint32_t mask = catalog_mask(command);
+    if (catalog_lots_misplaced(merged, written, mask)) {
+        outcome_refuse(out, STATUS_SKU_UNTRACKED, INVENTORY_FIELD_LOT_TRACKING);
+    } else if (command->merged_count > 0 && state_level_3(inventory) &&
+               catalog_mask_misspelled(command, merged)) {
+        outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_UPDATE_MASK);
+    } else if (command->merged_count > 0 &&
+               !catalog_merge_attributes(command, merged, arena, written)) {
+        outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_OTHER);
+    } else if (mask & (SKU_FIELD_PRICES | SKU_FIELD_PRICE_ENTRIES) &&
+               !price_book_write(merged, written->list_prices, !(mask & SKU_FIELD_PRICES),
+                                 inventory->log_ms, arena)) {
+        outcome_refuse(out, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LIST_PRICES);
+    } else {
+        return true;
+    }
+    return false;
+}
+
 void catalog_sku_upsert(struct inventory *inventory,
                         const struct inventory_sku_upsert *command, struct arena *arena,
                         struct inventory_outcome *out)
 {
     uint64_t hash = state_hash(inventory, command->sku.sku_id);
-    uint32_t mask = command->update_mask != 0 ? command->update_mask : SKU_FIELDS_ALL;
+    uint32_t mask = catalog_mask(command);
     struct inventory_sku merged = {.state = SKU_STATE_ACTIVE};
     struct inventory_sku written = command->sku;
     struct sku_row *row;
@@ -322,18 +360,8 @@ void catalog_sku_upsert(struct inventory *inventory,
             return;
         }
     }
-    if (catalog_lots_misplaced(&merged, &written, mask)) {
-        outcome_refuse(out, STATUS_SKU_UNTRACKED, INVENTORY_FIELD_LOT_TRACKING);
-        return;
-    }
-    if (command->merged_count > 0 && state_level_3(inventory) &&
-        catalog_mask_misspelled(command, &merged)) {
-        outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_UPDATE_MASK);
-        return;
-    }
-    if (command->merged_count > 0 &&
-        !catalog_merge_attributes(command, &merged, arena, &written)) {
-        outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_OTHER);
+    const struct inventory_sku before = merged;
+    if (!catalog_merge_lists(inventory, command, &merged, &written, arena, out)) {
         return;
     }
     if (row == NULL) {
@@ -342,6 +370,9 @@ void catalog_sku_upsert(struct inventory *inventory,
         out->created = true;
     }
     catalog_merge(&merged, &written, mask);
+    if (state_level_3(inventory)) {
+        price_book_remember(&merged, &before, inventory->log_ms, arena);
+    }
     merged.etag = state_etag_mint(inventory);
     merged.update_ms = inventory->log_ms;
     catalog_sku_store(inventory, row, &merged);
@@ -351,6 +382,25 @@ void catalog_sku_upsert(struct inventory *inventory,
         catalog_sku_show(&merged, out);
     }
     out->etag = row->etag;
+}
+
+/* Nothing that is indexed changes. */
+void catalog_price_sample(struct inventory *inventory,
+                          const struct inventory_price_sample *command,
+                          struct arena *arena, struct inventory_outcome *out)
+{
+    struct sku_row *row;
+    struct inventory_sku sku;
+    if (!catalog_sku_place(inventory, command->sku_id,
+                           state_hash(inventory, command->sku_id), &row, out)) {
+        return;
+    }
+    out->status = row != NULL ? view_sku(row, arena, &sku) : STATUS_NOT_FOUND;
+    if (out->status == STATUS_OK && price_sample_differs(&sku, command->entries)) {
+        price_sample_take(&sku, command->entries, inventory->log_ms, arena);
+        catalog_sku_encode(inventory, row, &sku);
+        state_dirty(inventory, &inventory->dirty_skus, &row->dirty, row->document_size);
+    }
 }
 
 void catalog_sku_delete(struct inventory *inventory,

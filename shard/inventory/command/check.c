@@ -293,6 +293,8 @@ static bool check_prices(const struct inventory_hold_create *command,
         return true;
     }
     return check_level_2(true, "quote_token", fault) &&
+           (!prices_need_level_3(command->prices) ||
+            check_level_3("quote_token", fault)) &&
            ((prices_valid(command->prices) &&
              prices_cover(command->prices, command->lines, command->line_count)) ||
             check_refuse(fault, INVENTORY_FIELD_OTHER, "quote_token",
@@ -461,6 +463,8 @@ bool check_message(enum inventory_command_kind kind,
     }
     if (message->prices.size > 0 && (prepares || states)) {
         return check_level_2(true, "prices", fault) &&
+               (!prices_need_level_3(message->prices) ||
+                check_level_3("prices", fault)) &&
                ((prices_valid(message->prices) &&
                  check_utf8(message->reference, INVENTORY_REFERENCE_BYTES_MAX)) ||
                 check_refuse(fault, INVENTORY_FIELD_OTHER, "prices", "malformed"));
@@ -639,6 +643,11 @@ const char *check_field_path(enum inventory_field field)
         return "quantity";
     case INVENTORY_FIELD_DELIVERY:
         return "reference";
+    case INVENTORY_FIELD_QUOTE:
+    case INVENTORY_FIELD_QUOTE_TOTALS:
+        return "quote_token";
+    case INVENTORY_FIELD_LIST_PRICES:
+        return "sku.list_prices";
     case INVENTORY_FIELD_HOLD_ID:
         return "hold_id";
     case INVENTORY_FIELD_OWNER:

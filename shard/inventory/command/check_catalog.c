@@ -5,6 +5,7 @@
 #include "shard/inventory/command/check_private.h"
 #include "shard/inventory/geo.h"
 #include "shard/inventory/kit.h"
+#include "shard/inventory/price_book.h"
 
 enum {
     CHECK_NANOS_MAX = 999999999,
@@ -99,7 +100,8 @@ static bool check_sku_update(const struct inventory_sku_upsert *command,
         (command->update_mask != SKU_FIELDS_NONE &&
          (command->update_mask &
           ~(uint32_t)(SKU_FIELDS_ALL | SKU_FIELD_TRACKING | SKU_FIELD_KIT |
-                      SKU_FIELD_LOTS | SKU_FIELD_RELEASE)) != 0)) {
+                      SKU_FIELD_LOTS | SKU_FIELD_RELEASE | SKU_FIELD_PRICES |
+                      SKU_FIELD_PRICE_ENTRIES)) != 0)) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "update_mask",
                             "names an unknown field");
     }
@@ -111,8 +113,22 @@ static bool check_sku_update(const struct inventory_sku_upsert *command,
         !check_level_3("sku.release_time", fault)) {
         return false;
     }
+    if (command->update_mask & (SKU_FIELD_PRICES | SKU_FIELD_PRICE_ENTRIES) &&
+        !(check_level_3("sku.list_prices", fault) &&
+          (price_entries_valid(command->sku.list_prices, false) ||
+           check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.list_prices", "malformed")))) {
+        return false;
+    }
     return !(command->update_mask & SKU_FIELD_LOTS) ||
            check_level_3("sku.lot_tracking", fault);
+}
+
+bool check_price_sample(const struct inventory_price_sample *command,
+                        struct check_fault *fault)
+{
+    return check_level_3("entries", fault) &&
+           (price_entries_valid(command->entries, true) ||
+            check_refuse(fault, INVENTORY_FIELD_OTHER, "entries", "malformed"));
 }
 
 /* How the SKU's stock is counted. */

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 
 #include "shard/base/identifier.h"
+#include "shard/base/memory.h"
 #include "shard/inventory/command/check_private.h"
+#include "shard/inventory/prices.h"
 
 static int check_serial_order(const void *a, const void *b)
 {
@@ -121,6 +123,32 @@ static bool check_items(const struct inventory_order_item *items, uint32_t count
     return true;
 }
 
+static bool check_edit_quote(const struct inventory_order *command,
+                             struct check_fault *fault)
+{
+    if (command->prices.size == 0) {
+        return true;
+    }
+    struct inventory_hold_line *added =
+        memory_zalloc((command->item_count + 1) * sizeof *added);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < command->item_count; i++) {
+        const struct inventory_order_item *item = &command->items[i];
+        if (item->action == ORDER_ADD) {
+            added[count++] = (struct inventory_hold_line){.sku_id = item->sku_id,
+                                                          .quantity = item->quantity,
+                                                          .kit_role = item->kit_role};
+        }
+    }
+    bool covers = count > 0 && prices_valid(command->prices) &&
+                  prices_cover(command->prices, added, count);
+    free(added);
+    return check_level_3("quote_token", fault) &&
+           (covers || check_refuse(fault, INVENTORY_FIELD_OTHER, "quote_token",
+                                   "the quote is for other SKUs or quantities; quote "
+                                   "exactly the units that are added"));
+}
+
 bool check_order(const struct inventory_order *command, struct check_fault *fault)
 {
     if ((command->item_count > 0) + command->close_all + (command->all != 0) != 1 ||
@@ -141,7 +169,8 @@ bool check_order(const struct inventory_order *command, struct check_fault *faul
            (command->occurred_ms == 0 || check_level_3("occurred_time", fault)) &&
            (command->all == 0 || check_level_3("lines", fault)) &&
            (!command->on_hand_stays || check_level_3("already_on_hand", fault)) &&
-           check_items(command->items, command->item_count, false, fault);
+           check_items(command->items, command->item_count, false, fault) &&
+           check_edit_quote(command, fault);
 }
 
 bool check_merge(const struct inventory_order *command, struct check_fault *fault)
@@ -160,6 +189,12 @@ bool check_step(const struct inventory_hold_message *message, struct check_fault
         !check_utf8(message->reference, INVENTORY_REFERENCE_BYTES_MAX) ||
         !check_utf8(message->channel, INVENTORY_ID_BYTES_MAX)) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "step", "malformed");
+    }
+    if (message->prices.size > 0 &&
+        !(check_level_3("prices", fault) &&
+          (prices_valid(message->prices) ||
+           check_refuse(fault, INVENTORY_FIELD_OTHER, "prices", "malformed")))) {
+        return false;
     }
     /* Its sender is at level 2, which this shard may be about to reach. */
     fault->feature_level = FEATURE_LEVEL_2;

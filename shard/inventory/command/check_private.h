@@ -36,6 +36,8 @@ bool check_delivery_all(const struct inventory_delivery_change *command,
 /* `arrives`: the units may get their lot with this change. */
 bool check_expiry(int64_t expire_ms, struct slice lot, bool arrives,
                   struct check_fault *fault);
+bool check_price_sample(const struct inventory_price_sample *command,
+                        struct check_fault *fault);
 bool check_lot_label(const struct inventory_lot_label *command,
                      struct check_fault *fault);
 

@@ -129,6 +129,9 @@ static void command_put_sku(struct buffer *out,
     if (mask & SKU_FIELD_RELEASE) {
         encode_zigzag(out, sku->release_ms);
     }
+    if (mask & (SKU_FIELD_PRICES | SKU_FIELD_PRICE_ENTRIES)) {
+        encode_bytes(out, sku->list_prices);
+    }
 }
 
 static void command_put_product(struct buffer *out,
@@ -393,6 +396,10 @@ static void command_put_order(struct buffer *out, const struct inventory_order *
     }
     if (command->on_hand_stays) {
         encode_u8(out, UINT8_MAX); /* no action either */
+    }
+    if (command->prices.size > 0) {
+        encode_u8(out, UINT8_MAX - 1); /* nor this */
+        encode_bytes(out, command->prices);
     }
 }
 

@@ -4,6 +4,7 @@
  * is the same by its fingerprint.
  */
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/state/rows.h"
 
 /* Numbers of statuses in stored results. Never changed, only added to. */
 #define RESULT_CODES(X)                                                                  \
@@ -53,7 +54,7 @@ enum {
     RESULT_HOLD_LINES = 16, /* a refusal counts lines as the hold does */
     RESULT_SUPERSEDED = 32,
     RESULT_DELIVERY = 64,
-    RESULT_MORE_FLAGS = 127,
+    RESULT_REFUND = 128,
     RESULT_PENDING = 42, /* in the place of a code: OK, and not decided yet */
     /* of a hold's line */
     RESULT_LINE_FULL = 1,     /* granted what was asked */
@@ -231,6 +232,7 @@ void result_encode(struct buffer *out, const struct inventory_command *command,
                   (outcome->has_count ? RESULT_COUNT : 0) |
                   (outcome->has_product ? RESULT_PRODUCT : 0) |
                   (outcome->has_delivery ? RESULT_DELIVERY : 0) |
+                  (money_given(&outcome->refund) ? RESULT_REFUND : 0) |
                   (outcome->retaken ? RESULT_RETAKEN : 0) |
                   (outcome->superseded ? RESULT_SUPERSEDED : 0) |
                   (result_by_hold_lines(command, outcome) ? RESULT_HOLD_LINES : 0));
@@ -275,6 +277,9 @@ void result_encode(struct buffer *out, const struct inventory_command *command,
             encode_zigzag(out, outcome->shortages[i].available);
         }
         encode_varint(out, outcome->shortages_omitted);
+    }
+    if (money_given(&outcome->refund)) {
+        rows_put_money(out, &outcome->refund);
     }
 }
 
@@ -503,8 +508,11 @@ enum status result_decode(const struct inventory *inventory, struct slice result
     if (flags & RESULT_SHORTAGES) {
         result_get_shortages(&reader, out);
     }
-    if (flags & ~RESULT_FLAGS || more & ~RESULT_MORE_FLAGS ||
-        (more == 0) != !(flags & RESULT_MORE) || out->field > INVENTORY_FIELD_LAST) {
+    if (more & RESULT_REFUND) {
+        rows_get_money(&reader, &out->refund);
+    }
+    if (flags & ~RESULT_FLAGS || (more == 0) != !(flags & RESULT_MORE) ||
+        out->field > INVENTORY_FIELD_LAST) {
         return STATUS_CHECKSUM;
     }
     TRY(reader_finish(&reader));

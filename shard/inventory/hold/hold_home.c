@@ -123,7 +123,7 @@ static uint32_t home_count_shares(const struct hold_row *hold,
 void hold_home_begin(struct inventory *inventory, struct hold_row *hold,
                      const struct inventory_hold_create *command)
 {
-    size_t most = 2 * (size_t)hold->line_count; /* its SKU, and a promotion */
+    size_t most = (size_t)hold->line_count + prices_count(hold->prices);
     uint64_t *hashes = memory_alloc(most * sizeof *hashes);
     uint32_t *first_lines = memory_alloc(most * sizeof *first_lines);
     uint32_t count = home_count_shares(hold, inventory, hashes, first_lines);

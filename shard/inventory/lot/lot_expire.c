@@ -93,6 +93,20 @@ int64_t lots_expiry(const struct level_row *level, struct slice name)
     return lot != NULL ? lot->expire_ms : 0;
 }
 
+int64_t lots_unit_expiry(const struct level_row *level, wide number)
+{
+    const struct inventory *inventory = level->location->inventory;
+    const struct lot_place *place = lot_place_find(
+        inventory, lot_book(inventory, level->sku), level->location->node.id);
+    for (size_t i = 0; place != NULL && i < place->count; i++) {
+        number -= place->lots[i]->units[STOCK_BUCKET_ON_HAND];
+        if (number <= 0) {
+            return place->lots[i]->expire_ms;
+        }
+    }
+    return 0;
+}
+
 void lots_view_expiries(const struct inventory *inventory, const struct level_row *level,
                         struct arena *arena, struct inventory_level *view)
 {

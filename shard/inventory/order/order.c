@@ -374,6 +374,13 @@ static bool order_only_returns(const struct inventory_order *command)
     return command->item_count > 0;
 }
 
+/* Level 3: returns, and then the units that replace them. */
+static bool order_exchanges(const struct inventory_order *command)
+{
+    return command->item_count > 0 && order_returns(command->items[0].action) &&
+           command->items[command->item_count - 1].action == ORDER_ADD;
+}
+
 static bool order_unships(const struct inventory_order *command)
 {
     return command->all == ORDER_UNSHIP ||
@@ -386,7 +393,7 @@ static enum status order_verdict(const struct hold_row *hold,
     enum hold_state state = state_hold_told(hold);
     bool ended = state == HOLD_STATE_FULFILLED || state == HOLD_STATE_CANCELLED;
     bool returns = order_only_returns(command);
-    bool after_sale = returns || order_unships(command);
+    bool after_sale = returns || order_unships(command) || order_exchanges(command);
     if (state == HOLD_STATE_FULFILLED && !after_sale) {
         return command->close_all || command->all == ORDER_SHIP
                    ? STATUS_OK
@@ -422,6 +429,7 @@ void order_change(struct inventory *inventory, const struct inventory_order *com
     step.occurred_ms = command->occurred_ms;
     step.on_hand_stays = command->on_hand_stays;
     step.lines_max = command->lines_max;
+    step.prices = command->prices;
     out->status = order_verdict(hold, command);
     if (out->status != STATUS_OK) {
         out->field = INVENTORY_FIELD_HOLD_ID;
@@ -433,7 +441,9 @@ void order_change(struct inventory *inventory, const struct inventory_order *com
     } else if (command->all != 0 ? order_deal_whole(&step, command, arena, out)
                                  : order_deal_all(&step, command, arena, out)) {
         step.lines_max = 0; /* only a merge stores it */
-        order_step_begin(inventory, &step, arena, out);
+        if (edit_price_check(inventory, &step, command->quote_expire_ms, out)) {
+            order_step_begin(inventory, &step, arena, out);
+        }
     }
     view_hold(hold, arena, &out->hold);
     out->has_hold = true;

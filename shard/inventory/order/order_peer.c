@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A participant of a step: the shard of one SKU, or of a merge's donor. order.h has the protocol. */
+/* A participant of a step: the shard of one SKU, of a promotion, or of a merge's donor. order.h has the protocol. */
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/state/rows.h"
 
@@ -33,6 +33,9 @@ bool order_peer_link(struct inventory *inventory, struct order_step *step)
     }
     map_insert(&inventory->prepared, &step->node, hash_mix(step->id ^ step->key));
     order_items_pin(inventory, step, 1);
+    if (step->prices.size > 0) {
+        redemption_pin(inventory, step->key, step->prices, 1);
+    }
     return true;
 }
 
@@ -55,6 +58,7 @@ static struct order_step peer_step_of(const struct inventory_hold_message *messa
                               .allow_backorder = message->allow_backorder,
                               .allow_preorder = message->allow_preorder,
                               .near = message->near,
+                              .prices = message->prices,
                               .item_count = message->item_count};
     step.items = arena_alloc(arena, (message->item_count + 1) * sizeof *step.items);
     ASSERT(step.items != NULL);
@@ -121,6 +125,11 @@ static bool peer_prepare(struct inventory *inventory,
     }
     if (message->request_ms <= inventory->floor_ms) {
         outcome_refuse(vote, STATUS_REQUEST_ID_EXPIRED, INVENTORY_FIELD_REQUEST_ID);
+    } else if (step.prices.size > 0) {
+        vote->status = redemption_edit_verdict(inventory, message);
+        vote->field =
+            vote->status == STATUS_OK ? INVENTORY_FIELD_NONE : INVENTORY_FIELD_SKU_ID;
+        vote->line = message->line;
     } else if (!order_id_given(step.donor)) {
         (void)order_items_check(inventory, &step, arena, vote);
     } else if (!peer_check_donor(inventory, &step, arena, vote)) {
@@ -236,7 +245,10 @@ static void peer_decide(struct inventory *inventory,
         return;
     }
     order_items_pin(inventory, step, -1);
-    if (order_id_given(step->donor)) {
+    if (step->prices.size > 0) {
+        redemption_pin(inventory, step->key, step->prices, -1);
+        redemption_edit_apply(inventory, message); /* an ABORT has no uses */
+    } else if (order_id_given(step->donor)) {
         peer_unlock(inventory, step, message->phase == ORDER_PHASE_RELEASE);
     } else if (message->phase == ORDER_PHASE_APPLY) {
         peer_apply(inventory, step, message, arena);

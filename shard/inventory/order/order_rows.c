@@ -15,6 +15,7 @@ enum {
     STEP_BACKORDER = 1,
     STEP_PREORDER = 2,
     STEP_WINDOWS = 4, /* each item is followed by `zigzag ready_ms, zigzag lapse_ms` */
+    STEP_PRICES = 8,  /* `bytes prices` follow the flags */
 };
 
 static int64_t get_number(struct reader *reader, int64_t most)
@@ -95,7 +96,11 @@ void order_step_encode(struct buffer *out, const struct order_step *step)
     encode_bytes(out, step->channel);
     encode_u8(out, (step->allow_backorder ? STEP_BACKORDER : 0) |
                        (step->allow_preorder ? STEP_PREORDER : 0) |
-                       (step->windows != NULL ? STEP_WINDOWS : 0));
+                       (step->windows != NULL ? STEP_WINDOWS : 0) |
+                       (step->prices.size > 0 ? STEP_PRICES : 0));
+    if (step->prices.size > 0) {
+        encode_bytes(out, step->prices);
+    }
     encode_le32(out, (uint32_t)step->near.latitude_e7);
     encode_le32(out, (uint32_t)step->near.longitude_e7);
     encode_varint(out, step->item_count);
@@ -149,7 +154,11 @@ struct order_step *order_step_decode(struct slice bytes)
     }
     step->reference = read_bytes(&reader);
     step->channel = read_bytes(&reader);
-    uint32_t flags = get_u32(&reader, STEP_BACKORDER | STEP_PREORDER | STEP_WINDOWS);
+    uint32_t flags =
+        get_u32(&reader, STEP_BACKORDER | STEP_PREORDER | STEP_WINDOWS | STEP_PRICES);
+    if (flags & STEP_PRICES && !prices_valid(step->prices = read_bytes(&reader))) {
+        reader_fail(&reader);
+    }
     step->allow_backorder = flags & STEP_BACKORDER;
     step->allow_preorder = flags & STEP_PREORDER;
     step->near.latitude_e7 = (int32_t)read_le32(&reader);

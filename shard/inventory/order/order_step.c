@@ -49,7 +49,8 @@ static void step_choose_peers(const struct inventory *inventory, struct order_st
         }
         return;
     }
-    step->peers = arena_zalloc(arena, (step->item_count + 1) * sizeof *step->peers);
+    step->peers = arena_zalloc(
+        arena, (step->item_count + prices_count(step->prices) + 1) * sizeof *step->peers);
     step->peer_count = 0;
     ASSERT(step->peers != NULL);
     if (step_merges(step) && step->phase != ORDER_PHASE_APPLY) {
@@ -63,6 +64,7 @@ static void step_choose_peers(const struct inventory *inventory, struct order_st
             step->peers[step->peer_count++].key = key;
         }
     }
+    edit_price_add_peers(inventory, step);
 }
 
 static void step_message_items(const struct inventory *inventory,
@@ -116,6 +118,7 @@ bool order_step_message(const struct inventory *inventory, struct order_step *st
     if (step->phase == (step_merges(step) ? ORDER_PHASE_APPLY : ORDER_PHASE_PREPARE)) {
         step_message_items(inventory, step, arena, out);
     }
+    edit_price_message(inventory, step, arena, out);
     return true;
 }
 
@@ -179,10 +182,15 @@ static void step_count(struct hold_line_row *line,
     }
 }
 
+/* An undone shipment or an exchange. */
 static bool step_reopens(const struct order_step *step)
 {
-    return step->hold->end_ms != 0 && step->item_count > 0 &&
-           step->items[0].action == ORDER_UNSHIP;
+    for (uint32_t i = 0; step->hold->end_ms != 0 && i < step->item_count; i++) {
+        if (order_item_adds(&step->items[i])) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* An order that has ended is COMMITTED again. Its lines now count what its state implied. */
@@ -203,7 +211,7 @@ static void step_reopen(struct inventory *inventory, struct hold_row *hold)
     hold->state = HOLD_STATE_COMMITTED;
     hold->owner->open_count++;
     inventory->holds_open++;
-    hold_price_reopened(inventory, hold);
+    hold_price_changed(inventory, hold);
 }
 
 static void step_announce(struct inventory *inventory, struct hold_row *hold,
@@ -239,9 +247,12 @@ static void step_announce(struct inventory *inventory, struct hold_row *hold,
     }
 }
 
-static void step_apply(struct inventory *inventory, const struct order_step *step)
+static void step_apply(struct inventory *inventory, const struct order_step *step,
+                       struct inventory_outcome *out)
 {
     struct hold_row *hold = step->hold;
+    const struct inventory_money value = edit_price_value(step);
+    const uint32_t line_count = hold->line_count;
     if (step_reopens(step)) {
         step_reopen(inventory, hold);
     }
@@ -251,6 +262,7 @@ static void step_apply(struct inventory *inventory, const struct order_step *ste
         step_count(&hold->lines[step->items[i].line], &step->items[i]);
     }
     kit_follow(hold);
+    edit_price_apply(inventory, step, line_count, &value, out);
     enum order_action action = step->item_count > 0 ? step->items[0].action : ORDER_SHIP;
     if (action == ORDER_UNSHIP) { /* watchers hear first that the order is open again */
         step_announce(inventory, hold, action);
@@ -305,7 +317,7 @@ void order_step_begin(struct inventory *inventory, struct order_step *step,
     step_keep(inventory, hold, step->peer_count > 0);
     order_items_hold(inventory, step, STOCK_REASON_HOLD);
     if (step->peer_count == 0) {
-        step_apply(inventory, step);
+        step_apply(inventory, step, out);
         return;
     }
     step->id = state_etag_mint(inventory);
@@ -344,7 +356,7 @@ static void step_decide(struct inventory *inventory, struct order_step *step,
     order_items_pin(inventory, step, -1);
     if (outcome->status == STATUS_OK) {
         step_enter(inventory, step, ORDER_PHASE_APPLY);
-        step_apply(inventory, step);
+        step_apply(inventory, step, outcome);
     } else {
         step_enter(inventory, step, ORDER_PHASE_ABORT);
         order_items_hold(inventory, step, STOCK_REASON_RELEASE);

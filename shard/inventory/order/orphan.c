@@ -86,14 +86,15 @@ static bool claim_of_redemption(const struct map_node *node, struct arena *arena
     struct price_item item;
     (void)arena;
     prices_open(&reader, row->view.prices);
-    *out = (struct inventory_claim){
-        .kind = CLAIM_PROMOTION,
-        .hold_id = row->view.id.hold_id,
-        .key = row->view.id.key,
-        .fingerprint = row->version,
-        .state = row->view.state,
-        .name = prices_next(&reader, &item) ? item.promotion : slice_of(NULL, 0),
-        .reference = row->view.reference};
+    *out = (struct inventory_claim){.kind = CLAIM_PROMOTION,
+                                    .hold_id = row->view.id.hold_id,
+                                    .key = row->view.id.key,
+                                    .fingerprint = row->version,
+                                    .state = row->view.state,
+                                    .name = prices_next_of(&reader, PRICE_USE, &item)
+                                                ? item.promotion
+                                                : slice_of(NULL, 0),
+                                    .reference = row->view.reference};
     return orphan_state_open(row->view.state);
 }
 

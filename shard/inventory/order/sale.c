@@ -126,22 +126,64 @@ static void sale_add_line(struct sale_row *sale, struct sale_line line, int64_t 
     }
 }
 
-/* The first units of a SKU have the prices of the quote, in its order, and the rest its list price. */
+/* Units that together cost so many minor units. If that does not divide, the last ones cost one more. */
+static void sale_add_value(struct sale_row *sale, struct sale_line line,
+                           const struct price_item *item, int64_t value, int64_t units)
+{
+    wide_money nanos = (wide_money)value * item->minor_unit;
+    wide_money step = value >= units && nanos % units != 0 ? item->minor_unit : 1;
+    int64_t dearer = (int64_t)(nanos / step % units);
+    for (int64_t more = 0; more < 2; more++) {
+        const struct inventory_money price =
+            money_of(item->list.currency, (nanos / step / units + more) * step);
+        line.price = sale_price_of(&price);
+        sale_add_line(sale, line, more ? dearer : units - dearer);
+    }
+}
+
+/* Adds the units of a quoted line from `from` to `to`, which count the SKU's. */
+static void sale_add_quoted(struct sale_row *sale, struct sale_line line,
+                            struct price_reader *reader, int64_t from, int64_t to)
+{
+    const struct price_units start = {.sold = from}, end = {.sold = to};
+    struct price_piece piece;
+    while (prices_next_piece(reader, &piece)) {
+        int64_t first = price_item_units(&piece.item, start).sold;
+        int64_t last = price_item_units(&piece.item, end).sold;
+        if (last > first) {
+            sale_add_value(sale, line, &piece.item,
+                           price_piece_value(&piece, piece.use_count, last) -
+                               price_piece_value(&piece, piece.use_count, first),
+                           last - first);
+        }
+    }
+}
+
+/* Units cost what their quote says, and those without one the SKU's list price. */
 static void sale_add_bought(struct sale_row *sale, const struct sale_sku *sku,
                             struct sale_line line, int64_t to)
 {
+    const struct price_units all = {.sold = to};
     struct price_reader reader;
     struct price_item item;
-    int64_t from = sku->units[SALE_BOUGHT], quoted = 0;
+    int64_t from = sku->units[SALE_BOUGHT];
     prices_open(&reader, sale->hold->prices);
-    while (sale->hold->prices.size > 0 && from < to && prices_next(&reader, &item)) {
-        if (slice_equal(item.sku_id, line.sku_id)) {
-            quoted = level_clip((wide)quoted + item.quantity);
-            int64_t units = (quoted < to ? quoted : to) - from;
-            line.price = sale_price_of(&item.offered);
-            sale_add_line(sale, line, units);
-            from += units > 0 ? units : 0;
+    while (from < to && prices_next_of(&reader, PRICE_LINE, &item)) {
+        int64_t first = item.below.sold > from ? item.below.sold : from;
+        int64_t end =
+            level_clip((wide)item.below.sold + price_item_units(&item, all).sold);
+        if (!slice_equal(item.sku_id, line.sku_id) || end <= first || end > to) {
+            continue;
         }
+        line.price = sku->list;
+        sale_add_line(sale, line, first - from);
+        if (item.minor_unit != 0) {
+            sale_add_quoted(sale, line, &reader, first, end);
+        } else {
+            line.price = sale_price_of(&item.offered);
+            sale_add_line(sale, line, end - first);
+        }
+        from = end;
     }
     line.price = sku->list;
     sale_add_line(sale, line, to - from);

@@ -8,12 +8,12 @@ enum {
     VERSION_INDEX_SHIFT = 8, /* no entry changes a hold this often */
 };
 
-static bool item_of(const struct inventory *inventory, const struct price_item *item,
-                    uint64_t key)
+/* An edit may add a use with a limit to a hold whose earlier uses are in a stripe. */
+bool hold_price_belongs(const struct inventory *inventory, const struct price_item *use,
+                        uint64_t key)
 {
-    return item->promotion.size > 0 &&
-           promotion_has_stripe(
-               promotion_key(item->promotion, inventory->options.hash_seed), key);
+    uint64_t own = promotion_key(use->promotion, inventory->options.hash_seed);
+    return price_item_unlimited(use) ? promotion_has_stripe(own, key) : own == key;
 }
 
 bool hold_price_promoted(const struct hold_row *hold)
@@ -23,12 +23,8 @@ bool hold_price_promoted(const struct hold_row *hold)
     if (hold->prices.size == 0) {
         return false;
     }
-    for (prices_open(&reader, hold->prices); prices_next(&reader, &item);) {
-        if (item.promotion.size > 0) {
-            return true;
-        }
-    }
-    return false;
+    prices_open(&reader, hold->prices);
+    return prices_next_of(&reader, PRICE_USE, &item);
 }
 
 /* The permission lives in the idempotency window. Once it has left, one use goes to the promotion's
@@ -64,13 +60,13 @@ static uint32_t shares_at(const struct inventory *inventory, const struct hold_r
     struct price_reader reader;
     struct price_item item;
     uint32_t count = 0;
-    for (prices_open(&reader, hold->prices); prices_next(&reader, &item);) {
+    for (prices_open(&reader, hold->prices); prices_next_of(&reader, PRICE_USE, &item);) {
         uint64_t key = promotion_key(item.promotion, inventory->options.hash_seed);
         uint32_t at = 0, line = 0;
-        while (at < count && !promotion_has_stripe(key, hashes[at])) {
+        while (at < count && !hold_price_belongs(inventory, &item, hashes[at])) {
             at++;
         }
-        if (item.promotion.size == 0 || at < count || count == hold->line_count) {
+        if (at < count) {
             continue;
         }
         while (line + 1 < hold->line_count &&
@@ -98,9 +94,9 @@ void hold_price_revive(struct inventory *inventory, struct hold_row *hold)
     if (!hold_price_promoted(hold)) {
         return;
     }
-    uint64_t *hashes = memory_alloc(2 * (size_t)hold->line_count * sizeof *hashes);
-    uint32_t *first_lines =
-        memory_alloc(2 * (size_t)hold->line_count * sizeof *first_lines);
+    size_t most = 2 * (size_t)prices_count(hold->prices);
+    uint64_t *hashes = memory_alloc(most * sizeof *hashes);
+    uint32_t *first_lines = memory_alloc(most * sizeof *first_lines);
     uint32_t count = shares_at(inventory, hold, UNLIMITED_OWN_KEY, hashes, first_lines);
     count +=
         shares_at(inventory, hold, UNLIMITED_STRIPE, hashes + count, first_lines + count);
@@ -127,8 +123,8 @@ static bool share_of_promotion(const struct inventory *inventory,
 {
     struct price_reader reader;
     struct price_item item;
-    for (prices_open(&reader, hold->prices); prices_next(&reader, &item);) {
-        if (item_of(inventory, &item, share->sku_hash)) {
+    for (prices_open(&reader, hold->prices); prices_next_of(&reader, PRICE_USE, &item);) {
+        if (hold_price_belongs(inventory, &item, share->sku_hash)) {
             return true;
         }
     }
@@ -136,7 +132,7 @@ static bool share_of_promotion(const struct inventory *inventory,
 }
 
 /* The shards of its SKUs learn all that they need from the step. */
-void hold_price_reopened(struct inventory *inventory, struct hold_row *hold)
+void hold_price_changed(struct inventory *inventory, struct hold_row *hold)
 {
     if (!hold_price_promoted(hold)) {
         return;
@@ -152,11 +148,11 @@ void hold_price_reopened(struct inventory *inventory, struct hold_row *hold)
     }
 }
 
-/* The item's units that the hold has, or has shipped. Those beyond the quoted quantity came later, by a
- * merge or an edit, and have no frozen price. From feature level 3 on they are the first to be cancelled,
+/* Units beyond the quoted quantity came later, by a merge or an edit, and have another price or none.
+ * From feature level 3 on they are the first to be cancelled,
  * whichever line the cancellation took them from. */
-static int64_t item_units(const struct inventory *inventory, const struct hold_row *hold,
-                          const struct price_item *item)
+int64_t hold_price_units(const struct inventory *inventory, const struct hold_row *hold,
+                         const struct price_item *item)
 {
     bool pooled = state_level_3(inventory);
     int64_t quoted = item->quantity;
@@ -175,7 +171,8 @@ static int64_t item_units(const struct inventory *inventory, const struct hold_r
                          : line->granted - line->cancelled;
         }
     }
-    return units < item->quantity ? (int64_t)units : item->quantity;
+    return price_item_units(item, (struct price_units){.ordered = level_clip(units)})
+        .ordered;
 }
 
 bool hold_price_uses(const struct inventory *inventory, const struct hold_row *hold,
@@ -183,42 +180,60 @@ bool hold_price_uses(const struct inventory *inventory, const struct hold_row *h
 {
     struct price_reader reader;
     struct price_item item;
-    for (prices_open(&reader, hold->prices); prices_next(&reader, &item);) {
-        if (item_of(inventory, &item, share->sku_hash) &&
-            item_units(inventory, hold, &item) > 0) {
+    for (prices_open(&reader, hold->prices); prices_next_of(&reader, PRICE_USE, &item);) {
+        if (hold_price_belongs(inventory, &item, share->sku_hash) &&
+            hold_price_units(inventory, hold, &item) > 0) {
             return true;
         }
     }
     return false;
 }
 
-bool hold_price_message(const struct inventory *inventory, const struct hold_row *hold,
-                        const struct hold_share *share, struct arena *arena,
-                        struct inventory_hold_message *message)
+struct slice hold_price_uses_of(const struct inventory *inventory, struct slice prices,
+                                const struct hold_row *hold, uint64_t key,
+                                struct arena *arena)
 {
     struct price_reader reader;
     struct price_item item;
     struct buffer used = {0};
-    if (hold->prices.size == 0) {
-        return false;
-    }
-    for (prices_open(&reader, hold->prices); prices_next(&reader, &item);) {
-        if (!item_of(inventory, &item, share->sku_hash)) {
+    for (prices_open(&reader, prices); prices_next_of(&reader, PRICE_USE, &item);) {
+        if (!hold_price_belongs(inventory, &item, key)) {
             continue;
         }
         if (used.size == 0) {
-            prices_begin(&used, reader.buyer);
+            (reader.version_2 ? prices_begin_version_2 : prices_begin)(&used,
+                                                                       reader.buyer);
         }
-        item.quantity = item_units(inventory, hold, &item);
-        if (item.quantity > 0) {
+        int64_t units =
+            hold != NULL ? hold_price_units(inventory, hold, &item) : item.quantity;
+        item.kind = PRICE_LINE | (item.minor_unit != 0 ? PRICE_PIECE : 0) | PRICE_USE;
+        item.subtotal = money_share(item.subtotal, units, item.quantity);
+        item.amount = money_share(item.amount, units, item.quantity);
+        item.counted = item.counted < units ? item.counted : units;
+        item.quantity = units;
+        item.below = (struct price_units){0};
+        item.covered = false;
+        if (units > 0) {
             prices_append(&used, &item);
         }
     }
-    if (used.size == 0) {
+    struct slice uses = arena_slice(arena, buffer_slice(&used));
+    buffer_close(&used);
+    return uses;
+}
+
+bool hold_price_message(const struct inventory *inventory, const struct hold_row *hold,
+                        const struct hold_share *share, struct arena *arena,
+                        struct inventory_hold_message *message)
+{
+    if (hold->prices.size == 0) {
         return false;
     }
-    message->prices = arena_slice(arena, buffer_slice(&used));
-    buffer_close(&used);
+    message->prices =
+        hold_price_uses_of(inventory, hold->prices, hold, share->sku_hash, arena);
+    if (message->prices.size == 0) {
+        return false;
+    }
     message->line = share->first_line;
     message->reference = hold->reference;
     message->request_ms = hold->home->ask.request_ms;

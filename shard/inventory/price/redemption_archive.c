@@ -242,8 +242,16 @@ static bool use_is_striped(const struct redemption *use, uint64_t key)
            promotion_has_stripe(key, use->id.key);
 }
 
+static void use_count(const struct redemption *use, struct promotion_uses *uses)
+{
+    struct redemption_claim claim;
+    (void)redemption_claim_of(use->prices, &claim);
+    uses->decided[PROMOTION_USES_BY_BUYER]++;
+    uses->decided[PROMOTION_UNITS_BY_BUYER] += claim.units;
+}
+
 enum status redemption_archive_count(const struct inventory *inventory, uint64_t key,
-                                     struct hash128 buyer, uint64_t *count)
+                                     struct hash128 buyer, struct promotion_uses *uses)
 {
     const struct list *archiving = &inventory->redemptions.archiving;
     const struct redemption_query query = {.key = key, .buyer = buyer};
@@ -251,13 +259,18 @@ enum status redemption_archive_count(const struct inventory *inventory, uint64_t
     for (const struct list *link = archiving->next; link != archiving;
          link = link->next) {
         const struct redemption *use = &redemption_of_link(link, 0)->view;
-        *count += use_is_striped(use, key) && buyer_equal(redemption_buyer(use), buyer);
+        if (use_is_striped(use, key) && buyer_equal(redemption_buyer(use), buyer)) {
+            use_count(use, uses);
+        }
     }
     enum status status =
         inventory->options.store != NULL ? walk_open(&walk) : STATUS_NOT_FOUND;
     while (status == STATUS_OK && (status = walk_find(&walk)) == STATUS_OK) {
-        *count += use_is_striped(&walk.found, key) &&
-                  archiving_find(inventory, &walk.found.id) == NULL;
+        if (use_is_striped(&walk.found, key) &&
+            archiving_find(inventory, &walk.found.id) == NULL &&
+            (status = walk_read(&walk)) == STATUS_OK) {
+            use_count(&walk.found, uses);
+        }
         store_cursor_next(walk.cursor);
     }
     return walk_close(&walk, status);

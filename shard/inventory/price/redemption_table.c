@@ -9,7 +9,7 @@
  * What archived redemptions still count for (level 3):
  *
  *     key:   ROW_REDEMPTION_COUNT under the same key; u8 index, be64 value (twice)
- *     value: u8 version, varint archived, u8 striped, [be64 archive, unless it is 0]
+ *     value: u8 version, varint archived, u8 striped, [be64 archive, [varint archived_units]]
  */
 #include <stdlib.h>
 
@@ -115,6 +115,23 @@ struct hash128 redemption_buyer(const struct redemption *view)
     return reader.buyer;
 }
 
+bool redemption_claim_of(struct slice prices, struct redemption_claim *out)
+{
+    struct price_reader reader;
+    struct price_item use;
+    prices_open(&reader, prices);
+    *out = (struct redemption_claim){.buyer = reader.buyer};
+    if (!prices_next_of(&reader, PRICE_USE, &out->use)) {
+        return false;
+    }
+    wide units = out->use.counted;
+    while (prices_next_of(&reader, PRICE_USE, &use)) {
+        units += use.counted;
+    }
+    out->units = (uint64_t)(units < UINT32_MAX ? units : UINT32_MAX); /* as limits are */
+    return true;
+}
+
 /* --- Memory -------------------------------------------------------------------------------- */
 
 static size_t row_bytes(const struct redemption *view)
@@ -152,6 +169,41 @@ static bool group_is_stored(const struct redemption_group *group)
     return group->archived > 0 || group->striped;
 }
 
+static void group_release(struct inventory *inventory, enum redemption_index index,
+                          struct redemption_group *group)
+{
+    if (list_empty(&group->rows) && !group_is_stored(group) && group->pins == 0) {
+        group_free(inventory, index, group);
+    }
+}
+
+static void group_add(struct redemption_group *group, uint64_t uses, uint64_t units,
+                      bool undecided)
+{
+    group->used += uses;
+    group->units += units;
+    group->undecided += undecided ? uses : 0;
+    group->undecided_units += undecided ? units : 0;
+}
+
+void redemption_pin(struct inventory *inventory, uint64_t key, struct slice prices,
+                    int sign)
+{
+    struct redemption_claim claim;
+    (void)redemption_claim_of(prices, &claim);
+    const struct hash128 values[REDEMPTION_INDEXES] = {
+        [REDEMPTIONS_OF_BUYER] = claim.buyer,
+        [REDEMPTIONS_OF_CODE] = {.low = claim.use.code_id}};
+    for (unsigned i = 0; i < REDEMPTION_INDEXES; i++) {
+        if (i == REDEMPTIONS_OF_PROMOTION || buyer_known(values[i])) {
+            struct redemption_group *group = group_get(inventory, i, key, values[i]);
+            group->pins += (uint32_t)sign;
+            group_add(group, (uint64_t)sign, (uint64_t)sign * claim.units, true);
+            group_release(inventory, i, group);
+        }
+    }
+}
+
 /* After `place`, or, without one, where its id belongs. */
 static void row_join(struct inventory *inventory, struct redemption_row *row,
                      enum redemption_index index, struct hash128 value,
@@ -166,8 +218,8 @@ static void row_join(struct inventory *inventory, struct redemption_row *row,
     }
     list_append(next, &row->links[index]); /* a list is a ring: this is before `next` */
     row->groups[index] = group;
-    group->used += !row->view.given_back;
-    group->undecided += row->view.state == HOLD_STATE_TENTATIVE;
+    group_add(group, !row->view.given_back, row->units,
+              row->view.state == HOLD_STATE_TENTATIVE);
 }
 
 static void row_leave(struct inventory *inventory, struct redemption_row *row)
@@ -175,11 +227,11 @@ static void row_leave(struct inventory *inventory, struct redemption_row *row)
     struct redemptions *table = &inventory->redemptions;
     for (unsigned i = 0; i < REDEMPTION_INDEXES; i++) {
         struct redemption_group *group = row->groups[i];
-        list_remove(&row->links[i]);
-        group->used -= !row->view.given_back;
-        group->undecided -= row->view.state == HOLD_STATE_TENTATIVE;
-        if (list_empty(&group->rows) && !group_is_stored(group)) {
-            group_free(inventory, i, group);
+        if (group != NULL) {
+            list_remove(&row->links[i]);
+            group_add(group, -(uint64_t)!row->view.given_back, -row->units,
+                      row->view.state == HOLD_STATE_TENTATIVE);
+            group_release(inventory, i, group);
         }
     }
     heap_remove(&table->aging, &row->aging);
@@ -235,18 +287,21 @@ static struct redemption_row *row_set(struct inventory *inventory,
     struct redemption_row *old =
         redemption_find(inventory, view->id.key, view->id.hold_id);
     struct redemption_row *row = redemption_new(inventory, view);
-    struct price_reader reader;
-    struct price_item item = {0};
+    struct redemption_claim claim;
+    (void)redemption_claim_of(row->view.prices, &claim);
     row->version = version;
     row->end_ms = end_ms;
-    prices_open(&reader, row->view.prices);
-    (void)prices_next(&reader, &item);
+    row->units = view->given_back ? 0 : claim.units;
     const struct hash128 values[REDEMPTION_INDEXES] = {
-        [REDEMPTIONS_OF_BUYER] = reader.buyer,
-        [REDEMPTIONS_OF_REFERENCE] = hash128(view->reference, 0)};
+        [REDEMPTIONS_OF_BUYER] = claim.buyer,
+        [REDEMPTIONS_OF_REFERENCE] = hash128(view->reference, 0),
+        [REDEMPTIONS_OF_CODE] = {.low = claim.use.code_id}};
     for (unsigned i = 0; i < REDEMPTION_INDEXES; i++) {
-        bool stays = old != NULL && buyer_equal(old->groups[i]->value, values[i]);
-        row_join(inventory, row, i, values[i], stays ? &old->links[i] : NULL);
+        bool stays = old != NULL && old->groups[i] != NULL &&
+                     buyer_equal(old->groups[i]->value, values[i]);
+        if (i != REDEMPTIONS_OF_CODE || claim.use.code_id != 0) {
+            row_join(inventory, row, i, values[i], stays ? &old->links[i] : NULL);
+        }
     }
     bool ended = view_ended(view);
     if (old != NULL) {
@@ -255,7 +310,7 @@ static struct redemption_row *row_set(struct inventory *inventory,
     if (ended) {
         heap_push(&table->ended, &row->ended);
     }
-    if (ended && (row->view.given_back || price_item_unlimited(&item))) {
+    if (ended && (row->view.given_back || price_item_unlimited(&claim.use))) {
         heap_push(&table->aging, &row->aging);
     }
     map_insert(&table->rows, &row->node,
@@ -326,8 +381,11 @@ static void count_encode(const struct redemption_group *group,
     encode_u8(value, ROW_VERSION);
     encode_varint(value, group->archived);
     encode_u8(value, group->striped);
-    if (group->archive != 0) {
+    if (group->archive != 0 || group->archived_units != 0) {
         encode_be64(value, group->archive);
+    }
+    if (group->archived_units != 0) {
+        encode_varint(value, group->archived_units);
     }
 }
 
@@ -377,20 +435,21 @@ void redemption_delete(struct inventory *inventory, struct redemption_row *row)
     row_free(inventory, row);
 }
 
-/* Apply checks limits under the promotion's own key, so only there does each buyer keep a count. */
-static unsigned row_counts(const struct inventory *inventory,
-                           const struct redemption_row *row)
+/* Whether the row's group keeps a count of it in the archive. Apply checks limits under the promotion's
+ * own key, so only there does each buyer keep one. */
+static bool row_counts(const struct inventory *inventory,
+                       const struct redemption_row *row, enum redemption_index index)
 {
-    struct price_reader reader;
-    struct price_item item = {0};
-    prices_open(&reader, row->view.prices);
-    (void)prices_next(&reader, &item);
-    bool by_buyer =
-        buyer_known(reader.buyer) &&
-        promotion_key(item.promotion, inventory->options.hash_seed) == row->view.id.key;
-    return row->view.given_back ? 0
-           : by_buyer           ? REDEMPTIONS_OF_BUYER + 1
-                                : REDEMPTIONS_OF_PROMOTION + 1;
+    struct redemption_claim claim;
+    if (row->view.given_back || row->groups[index] == NULL ||
+        index == REDEMPTIONS_OF_REFERENCE) {
+        return false;
+    }
+    (void)redemption_claim_of(row->view.prices, &claim);
+    return index != REDEMPTIONS_OF_BUYER ||
+           (buyer_known(claim.buyer) &&
+            promotion_key(claim.use.promotion, inventory->options.hash_seed) ==
+                row->view.id.key);
 }
 
 void redemption_unarchive(struct inventory *inventory, const struct redemption *view)
@@ -398,10 +457,14 @@ void redemption_unarchive(struct inventory *inventory, const struct redemption *
     redemption_put(inventory, view, 0);
     const struct redemption_row *row =
         redemption_find(inventory, view->id.key, view->id.hold_id);
-    for (unsigned i = 0; i < row_counts(inventory, row); i++) {
+    for (unsigned i = 0; i < REDEMPTION_INDEXES; i++) {
         struct redemption_group *group = row->groups[i];
-        if (group->archived > 0) {
-            group->used--;
+        if (row_counts(inventory, row, i) && group->archived > 0) {
+            uint64_t units = row->units < group->archived_units && group->archived > 1
+                                 ? row->units
+                                 : group->archived_units;
+            group_add(group, -(uint64_t)1, -units, false);
+            group->archived_units -= units;
             group->archive = --group->archived > 0 ? group->archive : 0;
             count_put(inventory, group, i);
         }
@@ -410,12 +473,16 @@ void redemption_unarchive(struct inventory *inventory, const struct redemption *
 
 static void row_archive(struct inventory *inventory, struct redemption_row *row)
 {
-    for (unsigned i = 0; i < row_counts(inventory, row); i++) {
+    for (unsigned i = 0; i < REDEMPTION_INDEXES; i++) {
         struct redemption_group *group = row->groups[i];
+        if (!row_counts(inventory, row, i)) {
+            continue;
+        }
         if (group->archived++ == 0 && i == REDEMPTIONS_OF_PROMOTION) {
             group->archive = inventory->options.range.start;
         }
-        group->used++; /* the row takes its own use along */
+        group->archived_units += row->units;
+        group_add(group, 1, row->units, false); /* the row takes its own along */
         count_put(inventory, group, i);
     }
     row_key(&inventory->scratch.key, &row->view.id);
@@ -470,14 +537,15 @@ static enum status count_load(struct inventory *inventory, const struct key_stat
     if (read_u8(&reader) > ROW_VERSION) {
         return STATUS_VERSION;
     }
-    if (index > REDEMPTIONS_OF_BUYER) {
+    if (index >= REDEMPTION_INDEXES || index == REDEMPTIONS_OF_REFERENCE) {
         return STATUS_CHECKSUM;
     }
     struct redemption_group *group = group_get(inventory, index, key->hash, buyer);
     group->archived = read_varint(&reader);
     group->striped = read_u8(&reader) != 0;
     group->archive = reader_left(&reader) > 0 ? read_be64(&reader) : 0;
-    group->used += group->archived;
+    group->archived_units = reader_left(&reader) > 0 ? read_varint(&reader) : 0;
+    group_add(group, group->archived, group->archived_units, false);
     return reader_finish(&reader);
 }
 
@@ -530,7 +598,7 @@ uint64_t redemptions_digest(const struct inventory *inventory)
         row_encode(&bytes, row);
         sum += hash64(buffer_slice(&bytes), ROW_REDEMPTION);
     }
-    for (unsigned i = REDEMPTIONS_OF_PROMOTION; i <= REDEMPTIONS_OF_BUYER; i++) {
+    for (unsigned i = 0; i < REDEMPTION_INDEXES; i++) {
         const struct map *groups = &inventory->redemptions.groups[i];
         for (const struct map_node *node = map_next(groups, NULL); node != NULL;
              node = map_next(groups, node)) {

@@ -152,7 +152,8 @@ static void candidates_select(struct reading *reading)
                     reading->candidates);
     if (reading->scan.filter != NULL) {
         reading->out->filtered = candidates_intersect(
-            reading, filter_candidates(reading->scan.filter, inventory, &reading->exact));
+            reading, filter_candidates(reading->scan.filter, inventory,
+                                       &reading->scan.scope, &reading->exact));
     }
     if (query->in_stock) {
         reading->out->not_sellable =
@@ -199,7 +200,7 @@ static bool slice_meets_condition(struct reading *reading, const struct sku_row 
     struct inventory_sku sku;
     row_scan_decode(&reading->scan, row, &sku);
     const struct filter_fact facts[ITEM_FACTS] = {
-        [ITEM_FACT_AVAILABLE] = filter_fact_number(available, 0),
+        [ITEM_FACT_AVAILABLE] = item_facts_available(available),
         [ITEM_FACT_MARGIN] = item_facts_margin(&sku),
         [ITEM_FACT_MARGIN_PERCENT] = item_facts_margin_percent(&sku),
         [ITEM_FACT_COVER] =
@@ -357,7 +358,8 @@ static enum status group_read(struct reading *reading, struct slice text,
     if (condition == NULL) {
         return STATUS_BAD_FILTER;
     }
-    reading->candidates = filter_candidates(condition, reading->inventory, &exact);
+    reading->candidates =
+        filter_candidates(condition, reading->inventory, &reading->scan.scope, &exact);
     roaring_bitmap_and_inplace(reading->candidates, all);
     bool undecidable = reading->query->demand_count == 0 &&
                        (filter_measure(condition).facts >> ITEM_FACT_COVER & 1) != 0;
@@ -448,7 +450,7 @@ static enum status eligibility_read(const struct inventory *inventory,
     ASSERT(reading.candidates != NULL);
     location_set_attach(&locations, inventory->options.hash_seed, &reading.stock);
     *out = (struct eligibility_slice){0};
-    enum status status = row_scan_init(&reading.scan, query->filter);
+    enum status status = row_scan_init(&reading.scan, query->filter, query->price_scope);
     status =
         status == STATUS_OK ? row_scan_set_words(&reading.scan, query->words) : status;
     struct arena parsed;

@@ -85,6 +85,7 @@ struct planning {
     const struct inventory *inventory;
     size_t trigrams_max; /* per test */
     bool price_bands;
+    bool other_currency; /* the request names one, in which a SKU may have no price */
 };
 
 /* Adds the SKUs whose names have the substring's trigrams; of a long one, its first and last
@@ -136,6 +137,21 @@ static void test_fact(const struct filter *test, const struct inventory *invento
     }
 }
 
+/* Adds the SKUs whose price may be another than the indexed one. */
+static void test_list_prices(const struct planning *planning, roaring_bitmap_t *bitmap,
+                             bool *exact)
+{
+    const struct inventory *inventory = planning->inventory;
+    roaring_bitmap_t *priced = bitmap_new();
+    sku_index_unite(inventory->index,
+                    sku_term_present(inventory->options.hash_seed, SKU_TERM_LIST_PRICED,
+                                     (struct slice){0}),
+                    priced);
+    *exact = *exact && !planning->other_currency && roaring_bitmap_is_empty(priced);
+    roaring_bitmap_or_inplace(bitmap, priced);
+    roaring_bitmap_free(priced);
+}
+
 static roaring_bitmap_t *test_candidates(const struct filter *test,
                                          const struct planning *planning, bool *exact)
 {
@@ -159,9 +175,13 @@ static roaring_bitmap_t *test_candidates(const struct filter *test,
                planning->price_bands) {
         test_price_range(test, inventory, bitmap);
         *exact = false;
+        return bitmap;
     } else {
         sku_index_unite(inventory->index, present, bitmap);
         *exact = *exact && test->compare == FILTER_PRESENT;
+    }
+    if (test->field == FILTER_PRICE || test->field == FILTER_CURRENCY) {
+        test_list_prices(planning, bitmap, exact);
     }
     return bitmap;
 }
@@ -199,12 +219,14 @@ static roaring_bitmap_t *node_candidates(const struct filter *filter,
 }
 
 roaring_bitmap_t *filter_candidates(const struct filter *filter,
-                                    const struct inventory *inventory, bool *exact)
+                                    const struct inventory *inventory,
+                                    const struct price_scope *scope, bool *exact)
 {
     uint32_t tests = filter_measure(filter).tests;
     size_t share = 1 + (FILTER_TRIGRAMS_MAX - 1) / tests;
     const struct planning planning = {
         .inventory = inventory,
+        .other_currency = scope->currency[0] != '\0',
         .price_bands = tests <= FILTER_BAND_TESTS_MAX,
         .trigrams_max = share < TEST_TRIGRAMS_MAX ? share : TEST_TRIGRAMS_MAX};
     return node_candidates(filter, &planning, exact);

@@ -3,6 +3,7 @@
 #ifndef SOUK_SHARD_INVENTORY_QUERY_FILTER_PRIVATE_H
 #define SOUK_SHARD_INVENTORY_QUERY_FILTER_PRIVATE_H
 
+#include "shard/inventory/price_book.h"
 #include "shard/inventory/query/filter.h"
 
 struct inventory;
@@ -70,6 +71,6 @@ struct filter {
  * Clears *exact if it may also have ACTIVE SKUs that do not match. */
 struct roaring_bitmap_s *filter_candidates(const struct filter *filter,
                                            const struct inventory *inventory,
-                                           bool *exact);
+                                           const struct price_scope *scope, bool *exact);
 
 #endif

@@ -1,21 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/inventory/query/item_facts.h"
 
-__extension__ typedef __int128 nanos;
+#include "shard/inventory/money.h"
 
-#define NANOS_PER_UNIT 1000000000
-
-static nanos money_nanos(const struct inventory_money *money)
+static struct filter_fact fact_of_nanos(wide_money value)
 {
-    return (nanos)money->units * NANOS_PER_UNIT + money->nanos;
-}
-
-static struct filter_fact fact_of_nanos(nanos value)
-{
-    nanos most = (nanos)INT64_MAX * NANOS_PER_UNIT;
+    wide_money most = (wide_money)INT64_MAX * MONEY_NANOS;
     value = value > most ? most : value < -most ? -most : value;
-    return filter_fact_number((int64_t)(value / NANOS_PER_UNIT),
-                              (int32_t)(value % NANOS_PER_UNIT));
+    return filter_fact_number((int64_t)(value / MONEY_NANOS),
+                              (int32_t)(value % MONEY_NANOS));
 }
 
 struct filter_fact item_facts_margin(const struct inventory_sku *sku)
@@ -29,26 +22,25 @@ struct filter_fact item_facts_margin(const struct inventory_sku *sku)
 /* In two steps, since the margin times 10^11 may not fit. */
 struct filter_fact item_facts_margin_percent(const struct inventory_sku *sku)
 {
-    nanos price = money_nanos(&sku->price);
-    nanos scaled = (price - money_nanos(&sku->cost)) * 100;
+    wide_money price = money_nanos(&sku->price);
+    wide_money scaled = (price - money_nanos(&sku->cost)) * 100;
     if (price <= 0 || !item_facts_margin(sku).present) {
         return (struct filter_fact){0};
     }
-    nanos whole = scaled / price > -INT64_MAX ? scaled / price : -INT64_MAX;
-    return fact_of_nanos(whole * NANOS_PER_UNIT +
-                         scaled % price * NANOS_PER_UNIT / price);
+    wide_money whole = scaled / price > -INT64_MAX ? scaled / price : -INT64_MAX;
+    return fact_of_nanos(whole * MONEY_NANOS + scaled % price * MONEY_NANOS / price);
 }
 
 struct filter_fact item_facts_cover(int64_t available, int64_t daily_demand)
 {
-    nanos most = (nanos)ITEM_COVER_DAYS_MAX * NANOS_PER_UNIT;
+    wide_money most = (wide_money)ITEM_COVER_DAYS_MAX * MONEY_NANOS;
     if (daily_demand < 0) {
         return (struct filter_fact){0};
     }
-    nanos days = available <= 0 ? 0
-                 : daily_demand == 0
-                     ? most
-                     : (nanos)available * ITEM_DEMAND_ONE * NANOS_PER_UNIT / daily_demand;
+    wide_money days = available <= 0      ? 0
+                      : daily_demand == 0 ? most
+                                          : (wide_money)available * ITEM_DEMAND_ONE *
+                                                MONEY_NANOS / daily_demand;
     return fact_of_nanos(days < most ? days : most);
 }
 

@@ -19,6 +19,12 @@ enum {
     ITEM_COVER_DAYS_MAX = 9999, /* also that of stock without demand */
 };
 
+/* Missing for a SKU whose stock is not tracked, which has INT64_MAX units. */
+static inline struct filter_fact item_facts_available(int64_t available)
+{
+    return available != INT64_MAX ? filter_fact_number(available, 0)
+                                  : (struct filter_fact){0};
+}
 /* Price minus cost, and that in percent of the price. Missing unless both have one currency. */
 struct filter_fact item_facts_margin(const struct inventory_sku *sku);
 struct filter_fact item_facts_margin_percent(const struct inventory_sku *sku);

@@ -235,9 +235,69 @@ static enum status read_sku_brief(const struct sku_row *row, struct arena *arena
     return STATUS_OK;
 }
 
+/* The units that one cart holds at the level. */
+static wide read_cart_units(const struct inventory *inventory,
+                            struct inventory_hold_id id, const struct level_row *level)
+{
+    const struct hold_row *hold = state_hold_find(inventory, id);
+    const struct part_row *part = state_part_find(inventory, id, level->sku->node.hash);
+    wide units = 0;
+    for (uint32_t i = 0;
+         hold != NULL && hold->state == HOLD_STATE_HELD && i < hold->line_count; i++) {
+        units += hold->lines[i].level == level ? hold_line_open(&hold->lines[i]) : 0;
+    }
+    /* Whoever knows a hold's id knows that it was decided. */
+    for (uint32_t i = 0;
+         part != NULL && part->state != HOLD_STATE_COMMITTED && i < part->line_count;
+         i++) {
+        units += part->lines[i].level == level ? part->lines[i].quantity : 0;
+    }
+    return units;
+}
+
+/* The held units of the level that count as available to the query. */
+static wide read_own_units(const struct inventory_query *query,
+                           const struct level_row *level)
+{
+    wide units = query->with_held ? level->buckets[STOCK_BUCKET_HELD] : 0;
+    for (uint32_t i = 0; i < query->hold_id_count; i++) {
+        bool repeated = false;
+        for (uint32_t k = 0; k < i; k++) {
+            repeated = repeated || order_id_equal(query->hold_ids[k], query->hold_ids[i]);
+        }
+        units += repeated ? 0
+                          : read_cart_units(level->location->inventory,
+                                            query->hold_ids[i], level);
+    }
+    return units;
+}
+
+/* Earlier holds and orders get the units that expire first. */
+static int64_t read_expiry(const struct sku_row *sku, const struct inventory_query *query,
+                           int64_t quantity)
+{
+    int64_t latest_ms = 0;
+    for (uint32_t i = 0; i < sku->level_count; i++) {
+        const struct level_row *level = sku->levels[i];
+        wide own = read_own_units(query, level);
+        if (!read_location_sells(query, level) ||
+            level_room(level, query->demand.channel, false) + own < quantity) {
+            continue;
+        }
+        int64_t expire_ms = lots_unit_expiry(
+            level, level->buckets[STOCK_BUCKET_HELD] - own +
+                       level->buckets[STOCK_BUCKET_COMMITTED] + quantity);
+        if (expire_ms == 0) {
+            return 0;
+        }
+        latest_ms = expire_ms > latest_ms ? expire_ms : latest_ms;
+    }
+    return latest_ms;
+}
+
 static enum status read_availability_of(const struct sku_row *sku,
                                         const struct inventory_query *query,
-                                        struct arena *arena,
+                                        uint32_t index, struct arena *arena,
                                         struct inventory_availability *out)
 {
     const struct inventory_demand *demand = &query->demand;
@@ -255,7 +315,8 @@ static enum status read_availability_of(const struct sku_row *sku,
         if (!read_location_sells(query, level)) {
             continue;
         }
-        room = level_clip(level_room(level, demand->channel, demand->allow_backorder));
+        room = level_clip(level_room(level, demand->channel, demand->allow_backorder) +
+                          read_own_units(query, level));
         sum += room;
         if (room > out->best_available) {
             out->best_available = room;
@@ -265,6 +326,11 @@ static enum status read_availability_of(const struct sku_row *sku,
     if (sku->untracked) {
         sum = out->best_available = INT64_MAX;
         out->best_location_id = slice_of(NULL, 0);
+    }
+    if (sku->lots != SKU_LOTS_NONE) {
+        bool given = query->check_lines != NULL && index < query->sku_count;
+        out->expire_ms =
+            read_expiry(sku, query, given ? query->check_lines[index].quantity : wanted);
     }
     out->available = level_clip(sum);
     out->sellable = sku->state == SKU_STATE_ACTIVE && out->best_available >= wanted;
@@ -358,7 +424,7 @@ enum status read_availability(const struct inventory *inventory,
         read_prefetch(i + READ_SKUS_AHEAD < count ? read.rows[i + READ_SKUS_AHEAD]
                                                   : NULL);
         if (read.rows[i] != NULL) {
-            TRY(read_availability_of(read.rows[i], query, arena, &read.items[i]));
+            TRY(read_availability_of(read.rows[i], query, i, arena, &read.items[i]));
             levels += read.rows[i]->level_count;
         }
         if (count > 1 &&

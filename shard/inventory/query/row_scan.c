@@ -9,10 +9,12 @@
 enum {
     WORK_ROW = 8, /* the cache misses of reaching a row's levels or document */
     WORK_LEVEL = 2,
+    WORK_PRICE_BYTES_PER_UNIT = 8,
     WORK_BYTES_PER_UNIT = 128, /* of a document, decoded once */
 };
 
-enum status row_scan_init(struct row_scan *scan, struct slice filter)
+enum status row_scan_init(struct row_scan *scan, struct slice filter,
+                          struct slice price_scope)
 {
     struct problem problem;
     scan->filter = NULL;
@@ -24,7 +26,11 @@ enum status row_scan_init(struct row_scan *scan, struct slice filter)
     enum status status = filter_parse(filter, &scan->parsed, &scan->filter, &problem);
     scan->cost = (struct filter_cost){0};
     filter_cost_add(&scan->cost, filter);
-    return status;
+    scan->scope = (struct price_scope){0};
+    scan->has_scope = price_scope.size > 0;
+    return status == STATUS_OK && scan->has_scope
+               ? price_scope_unpack(price_scope, &scan->parsed, &scan->scope)
+               : status;
 }
 
 enum status row_scan_set_words(struct row_scan *scan, struct slice words)
@@ -94,6 +100,10 @@ void row_scan_decode(struct row_scan *scan, const struct sku_row *row,
                                          &scan->scratch, out_sku);
     ASSERT(status == STATUS_OK); /* it was decoded or encoded when it was put */
     out_sku->sku_id = row->node.id;
+    if (scan->has_scope) {
+        price_scope_apply(&scan->scope, 1, out_sku);
+        scan->work += out_sku->list_prices.size / WORK_PRICE_BYTES_PER_UNIT;
+    }
     scan->work += WORK_ROW + document_work(row, out_sku);
 }
 

@@ -7,6 +7,7 @@
 #define SOUK_SHARD_INVENTORY_QUERY_ROW_SCAN_H
 
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/price_book.h"
 #include "shard/inventory/query/filter.h"
 #include "shard/inventory/words.h"
 
@@ -15,6 +16,8 @@ enum {
 };
 
 struct row_scan {
+    struct price_scope scope; /* of the decoded SKUs, if it has one */
+    bool has_scope;
     const struct filter *filter;
     struct filter_cost cost;
     uint64_t work;
@@ -28,7 +31,8 @@ struct row_scan {
 };
 
 /* BAD_FILTER. Close the scan whatever this returns. */
-MUST_USE enum status row_scan_init(struct row_scan *scan, struct slice filter);
+MUST_USE enum status row_scan_init(struct row_scan *scan, struct slice filter,
+                                   struct slice price_scope);
 /* A packed query (words.h), or none. INVALID. */
 MUST_USE enum status row_scan_set_words(struct row_scan *scan, struct slice words);
 void row_scan_close(struct row_scan *scan);

@@ -159,15 +159,17 @@ enum {
     SKU_UNTRACKED = 0x10, /* beside the state */
     SKU_KIT = 0x80,       /* likewise; `bytes kit` follow */
     SKU_RELEASE = 0x08,   /* likewise; `zigzag release_ms` follows the kit */
+    SKU_PRICES = 0x04,    /* likewise; then `bytes list_prices, price_history` */
     SKU_LOTS_SHIFT = 5,   /* likewise, two bits for enum sku_lots */
     SKU_LOTS = 3 << SKU_LOTS_SHIFT,
 };
 
 void rows_sku_encode(struct buffer *out, const struct inventory_sku *sku)
 {
+    bool prices = sku->list_prices.size + sku->price_history.size > 0;
     encode_u8(out, ROW_VERSION);
     encode_u8(out,
-              (uint8_t)(sku->state |
+              (uint8_t)(sku->state | (prices ? SKU_PRICES : 0) |
                         (sku->tracking == SKU_TRACKING_UNTRACKED ? SKU_UNTRACKED : 0) |
                         (sku->release_ms != 0 ? SKU_RELEASE : 0) |
                         (sku->kit.size > 0 ? SKU_KIT : 0) | sku->lots << SKU_LOTS_SHIFT));
@@ -176,6 +178,10 @@ void rows_sku_encode(struct buffer *out, const struct inventory_sku *sku)
     }
     if (sku->release_ms != 0) {
         encode_zigzag(out, sku->release_ms);
+    }
+    if (prices) {
+        encode_bytes(out, sku->list_prices);
+        encode_bytes(out, sku->price_history);
     }
     encode_le64(out, sku->etag);
     encode_zigzag(out, sku->create_ms);
@@ -207,13 +213,20 @@ enum status rows_sku_decode(struct slice value, struct arena *arena,
     struct reader reader;
     TRY(rows_open(&reader, value));
     uint8_t state = read_u8(&reader);
-    sku.state =
-        (enum sku_state)(state & ~(SKU_UNTRACKED | SKU_KIT | SKU_LOTS | SKU_RELEASE));
+    sku.state = (enum sku_state)(
+        state & ~(SKU_UNTRACKED | SKU_KIT | SKU_LOTS | SKU_RELEASE | SKU_PRICES));
     sku.lots = (enum sku_lots)((state & SKU_LOTS) >> SKU_LOTS_SHIFT);
     if (sku.lots > SKU_LOTS_SERIALS ||
         (state & SKU_KIT && (sku.kit = read_bytes(&reader)).size == 0) ||
         (state & SKU_RELEASE && (sku.release_ms = read_zigzag(&reader)) == 0)) {
         reader_fail(&reader);
+    }
+    if (state & SKU_PRICES) {
+        sku.list_prices = read_bytes(&reader);
+        sku.price_history = read_bytes(&reader);
+        if (sku.list_prices.size + sku.price_history.size == 0) {
+            reader_fail(&reader);
+        }
     }
     sku.tracking =
         state & SKU_UNTRACKED ? SKU_TRACKING_UNTRACKED : SKU_TRACKING_UNSPECIFIED;

@@ -483,6 +483,16 @@ void state_hold_price(struct hold_row *hold, struct slice prices)
     }
 }
 
+void state_hold_reprice(struct inventory *inventory, struct hold_row *hold,
+                        struct slice prices)
+{
+    size_t more = state_hold_size(0, prices.size) - state_hold_size(0, hold->prices.size);
+    inventory->row_bytes += more;
+    inventory->retention.hold_bytes += more;
+    free((void *)(uintptr_t)hold->prices.data);
+    state_hold_price(hold, prices);
+}
+
 void state_hold_link(struct inventory *inventory, struct hold_row *hold)
 {
     map_insert(&inventory->holds, &hold->node, hash_mix(hold->id.unique));

@@ -83,9 +83,10 @@ TEST(experiments, a_promotion_under_test_is_for_its_variant_while_the_experiment
         bool offered =
             strcmp(experiment_arm(experiments_find(document, "x"), actor)->name, "b") ==
             0;
-        EXPECT_EQ(experiments_promotions(document, actor, START_MS) & 3, offered ? 3 : 1);
-        EXPECT_EQ(experiments_promotions(document, actor, START_MS - 1) & 3, 1);
-        EXPECT_EQ(experiments_promotions(document, actor, START_MS + DAY_MS) & 3, 1);
+        EXPECT_EQ(experiments_withheld(document, actor, START_MS).words[0],
+                  offered ? 0 : 2);
+        EXPECT_EQ(experiments_withheld(document, actor, START_MS - 1).words[0], 2);
+        EXPECT_EQ(experiments_withheld(document, actor, START_MS + DAY_MS).words[0], 2);
     }
     merchandising_unpin(document);
 }

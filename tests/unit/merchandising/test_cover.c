@@ -101,9 +101,8 @@ TEST(cover, a_refusal_names_the_field)
         {"{'placements': [{'name': 'a', 'extends': 'new', 'steering': "
          "{'maxRelevanceLoss': 0.1, 'lowCoverDays': 60}}]}",
          "spec.placements[0].steering.high_cover_days"},
-        {"{'promotions': [{'name': 'a', 'percent': '5', 'items': 'stock.days_of_cover > "
-         "9'}]}",
-         "spec.promotions[0].items"},
+        {"{'rules': [{'name': 'a', 'boost': 2, 'items': 'stock.days_to_expiry > 9'}]}",
+         "spec.rules[0].items"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct problem problem;

@@ -7,8 +7,8 @@
 
 static struct inventory_money money(const char *currency, int64_t nanos)
 {
-    struct inventory_money made = {.units = nanos / DISCOUNT_NANOS,
-                                   .nanos = (int32_t)(nanos % DISCOUNT_NANOS)};
+    struct inventory_money made = {.units = nanos / MONEY_NANOS,
+                                   .nanos = (int32_t)(nanos % MONEY_NANOS)};
     memcpy(made.currency, currency, strlen(currency) + 1);
     return made;
 }
@@ -18,12 +18,12 @@ static int64_t offered(struct discount discount, const char *currency, int64_t l
 {
     const struct inventory_money price = money(currency, list),
                                  cost = money("EUR", 700 * CENT + 1);
+    const struct unit_price unit = unit_price_of(&price, &cost, 0);
     struct discounted result;
-    if (!discount_apply(&discount, &price, &cost, &result)) {
-        return -1;
-    }
-    EXPECT_STRING(result.price.currency, currency);
-    return result.price.units * DISCOUNT_NANOS + result.price.nanos;
+    return discount_fits(&discount, &unit) &&
+                   discount_apply(&discount, discount.basis_points, &unit, &result)
+               ? (int64_t)result.price
+               : -1;
 }
 
 TEST(discount, prices_round_to_the_minor_unit_and_a_half_rounds_down)
@@ -57,11 +57,31 @@ TEST(discount, amounts_and_floors_keep_to_their_currency_and_never_pass_zero_or_
 TEST(discount, the_largest_price_does_not_overflow)
 {
     const struct inventory_money list = {"EUR", INT64_MAX, 990000000};
+    const struct unit_price unit = unit_price_of(&list, &list, 0);
     struct discounted result;
-    EXPECT(
-        discount_apply(&(struct discount){.basis_points = 5000}, &list, &list, &result));
-    EXPECT_EQ(result.price.units, INT64_MAX / 2);
-    EXPECT_EQ(result.price.nanos, 990000000);
+    EXPECT(discount_apply(&(struct discount){0}, 5000, &unit, &result));
+    EXPECT_EQ(money_of("EUR", result.price).units, INT64_MAX / 2);
+    EXPECT_EQ(money_of("EUR", result.price).nanos, 990000000);
+}
+
+TEST(discount, a_competitor_is_matched_only_below_the_list_price_and_above_the_floor)
+{
+    const struct discount match = {.floor_is_cost = true, .matches_competitor = true};
+    const struct inventory_money list = {"EUR", 10, 0}, cost = {"EUR", 7, 0};
+    static const int64_t cases[][3] = {/* competitor, basis points, price; in cents */
+                                       {900, 0, 900},
+                                       {900, 1000, 810},
+                                       {1, 0, 700},
+                                       {1000, 1000, -1},
+                                       {0, 0, -1}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct unit_price unit =
+            unit_price_of(&list, &cost, (wide_money)cases[i][0] * CENT);
+        struct discounted result;
+        bool applies = discount_fits(&match, &unit) &&
+                       discount_apply(&match, (uint32_t)cases[i][1], &unit, &result);
+        EXPECT_EQ(applies ? (int64_t)result.price / CENT : -1, cases[i][2]);
+    }
 }
 
 TEST(discount, any_result_is_the_nearest_cent_between_floor_and_list)
@@ -75,7 +95,8 @@ TEST(discount, any_result_is_the_nearest_cent_between_floor_and_list)
         int64_t exact = list * (DISCOUNT_WHOLE - points), wanted = exact / DISCOUNT_WHOLE;
         wanted += exact % DISCOUNT_WHOLE > DISCOUNT_WHOLE / 2;
         wanted = wanted < floor ? floor : wanted;
-        const struct discount discount = {"EUR", points, 0, floor * CENT, false};
+        const struct discount discount = {
+            .currency = "EUR", .basis_points = points, .floor = floor * CENT};
         EXPECT_EQ(offered(discount, "EUR", list * CENT),
                   wanted < list ? wanted * CENT : -1);
     }

@@ -6,6 +6,7 @@
 #include "tests/unit/merchandising/document_json.h"
 
 #define NOON_MS INT64_C(1798200000000) /* Friday 2026-12-25 12:00 UTC */
+#define DAY_MS  INT64_C(86400000)
 
 static const struct merchandising *compiled(const char *promotions,
                                             struct problem *problem)
@@ -19,6 +20,7 @@ struct shopper {
     bool is_customer;
     bool consents;
     int64_t available;
+    int64_t expire_ms;
 };
 
 /* The name of the promotion that prices a mug of 10 EUR; "" for none. */
@@ -27,16 +29,18 @@ static struct slice winner(const char *promotions, struct shopper shopper)
     static char name[80];
     const struct inventory_sku mug = {.sku_id = slice_from_string("MUG"),
                                       .brand = slice_from_string("acme"),
-                                      .price = {"EUR", 10, 0}};
+                                      .price = {"EUR", 10, 0},
+                                      .create_ms = NOON_MS - 45 * DAY_MS};
     struct problem problem;
     struct visit visit;
     const struct merchandising *document = compiled(promotions, &problem);
     EXPECT(document != NULL);
     visit_init(&visit, document, &(struct visit_context){0}, NOON_MS);
     visit.shopper_known = shopper.consents;
-    visit_set_item(&visit, &mug, shopper.available);
-    uint64_t open = promotions_open(document->promotions, &visit, shopper.is_customer);
-    struct offer offer = promotions_best(document->promotions, open, &visit, &mug);
+    const struct priced_item item = {&mug, shopper.available, shopper.expire_ms};
+    const struct promotion_set open =
+        promotions_open(document->promotions, &visit, shopper.is_customer);
+    struct offer offer = promotions_best(document->promotions, &open, &visit, &item);
     EXPECT(snprintf(name, sizeof name, "%s",
                     offer.promotion != NULL ? offer.promotion->name : "") >= 0);
     merchandising_unpin(document);
@@ -46,7 +50,7 @@ static struct slice winner(const char *promotions, struct shopper shopper)
 #define EXPECT_WINNER(promotions, shopper, name)                                         \
     EXPECT_SLICE(winner(promotions, shopper), slice_from_string(name))
 
-static const struct shopper GUEST = {0}, MEMBER = {true, true, 0};
+static const struct shopper GUEST = {0}, MEMBER = {.is_customer = true, .consents = true};
 
 TEST(promotions, the_lowest_price_wins_and_then_the_first)
 {
@@ -67,6 +71,30 @@ TEST(promotions, items_stock_and_schedule_must_all_hold)
     EXPECT_WINNER("{'name': 'a', 'percent': '9', 'schedule': {'days': ['sat']}}, "
                   "{'name': 'b', 'percent': '5', 'schedule': {'days': ['fri']}}",
                   GUEST, "b");
+}
+
+TEST(promotions, an_untracked_sku_is_not_overstocked)
+{
+    EXPECT_WINNER("{'name': 'a', 'percent': '40', 'items': 'stock.available > 100'}",
+                  ((struct shopper){.available = INT64_MAX}), "");
+}
+
+TEST(promotions, an_item_gets_its_deepest_markdown_step)
+{
+    const char *steps = "{'name': 'steps', 'steps': [{'items': 'stock.days_to_expiry <= "
+                        "1', 'percent': '50'}, "
+                        "{'items': 'age_days >= 45', 'percent': '10'}, {'items': "
+                        "'age_days > 45', 'percent': '90'}]}, "
+                        "{'name': 'flat', 'percent': '20'}";
+    EXPECT_WINNER(steps, GUEST, "flat");
+    EXPECT_WINNER(steps, ((struct shopper){.expire_ms = NOON_MS + DAY_MS}), "steps");
+    EXPECT_WINNER(steps, ((struct shopper){.expire_ms = NOON_MS + DAY_MS + 1}), "flat");
+    EXPECT_WINNER(
+        "{'name': 'a', 'steps': [{'items': 'age_days >= 45', 'percent': '10'}]}", GUEST,
+        "a");
+    EXPECT_WINNER("{'name': 'a', 'steps': [{'items': 'stock.days_of_cover >= 0', "
+                  "'percent': '10'}]}",
+                  GUEST, "");
 }
 
 TEST(promotions, a_personalized_one_needs_consent_and_loses_a_tie)
@@ -104,6 +132,19 @@ TEST(promotions, a_bad_entry_is_refused_with_its_field)
         {", 'percent': '5', 'items': 'context.device = tv'", ".items"},
         {", 'percent': '5', 'limit_total': 0", ".limit_total"},
         {", 'percent': '5', 'limit_per_customer': 0", ".limit_per_customer"},
+        {", 'percent': '5', 'limit_units': 0", ".limit_units"},
+        {", 'match_competitor': true", ".match_competitor"},
+        {", 'steps': [{'percent': '5'}]", ".steps[0].items"},
+        {", 'steps': [{'items': 'age_days > 1'}]", ".steps[0].percent"},
+        {", 'percent': '5', 'buy': 2", ".buy"},
+        {", 'percent': '5', 'min_subtotal': '50'", ".min_subtotal"},
+        {", 'percent': '5', 'qualifying_items': 'brand = a'", ".qualifying_items"},
+        {", 'order_amount': '1.005', 'currency': 'EUR'", ".order_amount"},
+        {", 'order_amount': '1', 'currency': 'EUR', 'limit_units': 3", ".order_amount"},
+        {", 'percent': '5', 'codes': ['A B C']", ".codes[0]"},
+        {", 'percent': '5', 'code_prefix': 'vip'", ".code_prefix"},
+        {", 'percent': '5', 'code_prefix': 'VIP', 'revoked_codes': ['x']",
+         ".revoked_codes[0]"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char entry[128], field[64];

@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/price/codes.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+
+#include "server/service/service_state.h"
+#include "shard/base/memory.h"
+#include "shard/base/metric.h"
+#include "shard/price/code_guard.h"
+
+#define STATUS(NAME) SOUK__V1__CODE_STATUS__CODE_STATUS_##NAME
+
+enum {
+    CODE_DOMAIN =
+        'p', /* apart from pseudonyms, seals and quotes, which have the same key */
+};
+
+struct code_limiter {
+    pthread_mutex_t lock;
+    struct code_guard guard;
+};
+
+struct code_limiter *code_limiter_new(void)
+{
+    struct code_limiter *limiter = memory_zalloc(sizeof *limiter);
+    pthread_mutex_init(&limiter->lock, NULL);
+    return limiter;
+}
+
+void code_limiter_free(struct code_limiter *limiter)
+{
+    pthread_mutex_destroy(&limiter->lock);
+    free(limiter);
+}
+
+/* --- Issuing ------------------------------------------------------------------------------- */
+
+/* The pseudonym key is never rotated and outlasts a restore, and so do codes. */
+static uint64_t code_signature(const struct service *service, const char *promotion,
+                               const struct single_use_code *code, uint32_t customer)
+{
+    struct buffer text = {0};
+    uint8_t mac[MAC_BYTES];
+    encode_bytes(&text, slice_from_string(promotion));
+    encode_bytes(&text, slice_from_string(code->prefix));
+    encode_u8(&text, code->tied);
+    encode_le32(&text, code->day);
+    encode_le64(&text, code->serial);
+    encode_le32(&text, customer);
+    mac_compute(&service->pseudonym_key, CODE_DOMAIN, buffer_slice(&text), mac);
+    buffer_close(&text);
+    return load_be64(mac) >> (64 - CODE_SIGNATURE_BITS);
+}
+
+static const char *promotion_name(const struct merchandising *document,
+                                  uint32_t promotion)
+{
+    return document->promotions->all[promotion].name;
+}
+
+void code_issue(const struct service *service, const struct code_order *order,
+                char out[static CODE_TEXT_BYTES])
+{
+    struct single_use_code code = {.tied = order->customer != NULL,
+                                   .day = order->day,
+                                   .serial = order->serial &
+                                             ((UINT64_C(1) << CODE_SERIAL_BITS) - 1)};
+    memcpy(code.prefix, order->prefix->text, sizeof code.prefix - 1);
+    code.signature =
+        code_signature(service, promotion_name(order->document, order->prefix->promotion),
+                       &code, code.tied ? buyer_kept_bits(*order->customer) : 0);
+    code_format(&code, out);
+}
+
+void code_attach(const struct service *service, const struct merchandising *document,
+                 const struct trigger *trigger, struct reply *reply,
+                 Souk__V1__Trigger *message)
+{
+    const struct trigger_code *terms =
+        document != NULL ? &document->codes->triggers[trigger->kind] : NULL;
+    char text[CODE_TEXT_BYTES];
+    if (terms == NULL || terms->prefix == NULL || trigger->holdout || message == NULL) {
+        return;
+    }
+    const struct hash128 customer = service_pseudonym(
+        service, SERVICE_ACTOR_CUSTOMER, slice_from_string(message->customer_id));
+    int64_t day =
+        terms->valid_ms != 0 ? code_day(trigger->created_ms + terms->valid_ms) : 0;
+    const struct code_order order = {document, terms->prefix, trigger->id.low,
+                                     (uint32_t)(day < CODE_DAY_MAX ? day : CODE_DAY_MAX),
+                                     &customer};
+    code_issue(service, &order, text);
+    message->code = reply_text(reply, slice_from_string(text));
+    message->code_expire_time = reply_time(reply, code_expire_ms(order.day));
+}
+
+/* --- Checking ------------------------------------------------------------------------------ */
+
+/* Those whom a code may be tied to: the account that was named, its owner, and those merged into that. */
+static uint32_t code_holders(const struct price_run *run, const struct hash128 *named,
+                             uint32_t out[static PERSONA_ACCOUNTS_MAX + 2])
+{
+    uint32_t count = 0;
+    if (run->is_customer) {
+        out[count++] = buyer_kept_bits(*named);
+        out[count++] = buyer_kept_bits(run->actor);
+    }
+    for (uint32_t i = 0; i < run->buyer.merged_count; i++) {
+        out[count++] = buyer_kept_bits(run->buyer.merged[i]);
+    }
+    return count;
+}
+
+/* False: it is not written like a single-use code of a promotion. */
+static bool enter_single_use(const struct price_run *run, const struct hash128 *named,
+                             struct slice text, struct entered_code *out)
+{
+    const struct promotion_codes *codes = run->document->codes;
+    struct single_use_code code;
+    uint32_t holders[PERSONA_ACCOUNTS_MAX + 2] = {0};
+    const struct promotion_code *prefix =
+        code_parse(text, &code) ? promotion_codes_find_prefix(codes, code.prefix) : NULL;
+    if (prefix == NULL) {
+        return false;
+    }
+    for (uint32_t i = 0, count = code.tied ? code_holders(run, named, holders) : 1;
+         i < count && !promotion_codes_revoked(codes, code.serial); i++) {
+        if (code.signature ==
+            code_signature(run->scatter.edge->service,
+                           promotion_name(run->document, prefix->promotion), &code,
+                           holders[i])) {
+            bool expired =
+                code.day != 0 && code_expire_ms(code.day) <= run->visit->now_ms;
+            promotion_set_put(&out->promotions, prefix->promotion, true);
+            out->status = expired ? STATUS(EXPIRED) : STATUS(NOT_APPLICABLE);
+            out->id = code_id(&code, holders[i]);
+            code_format(&code, out->text);
+        }
+    }
+    return true;
+}
+
+void code_enter(const struct price_run *run, const struct hash128 *named,
+                const char *text, struct entered_code *out)
+{
+    struct code_limiter *limiter = run->scatter.edge->service->code_limiter;
+    struct code_guess guess = {.shopper =
+                                   named != NULL ? named->high | UINT64_C(1) << 63 : 0,
+                               .is_customer = run->is_customer,
+                               .code = hash64(slice_from_string(text), 0),
+                               .now_ms = (int64_t)(service_now().monotonic_us / 1000)};
+    *out = (struct entered_code){.status = STATUS(UNKNOWN)};
+    if (run->document != NULL && code_shared_parse(slice_from_string(text), out->text)) {
+        promotion_codes_find_shared(run->document->codes, out->text, &out->promotions);
+    }
+    if (!promotion_set_empty(&out->promotions)) {
+        out->status = STATUS(NOT_APPLICABLE);
+    } else if (run->document != NULL) {
+        guess.is_signed = enter_single_use(run, named, slice_from_string(text), out);
+    }
+    pthread_mutex_lock(&limiter->lock);
+    bool admitted =
+        code_guard_admit(&limiter->guard, &guess, out->status != STATUS(UNKNOWN));
+    pthread_mutex_unlock(&limiter->lock);
+    metric_add(METRIC_CODES_UNKNOWN, admitted && out->status == STATUS(UNKNOWN));
+    metric_add(METRIC_CODES_RATE_LIMITED, !admitted);
+    if (!admitted) {
+        *out = (struct entered_code){.status = STATUS(RATE_LIMITED)};
+    }
+}
+
+static Souk__V1__CodeStatus code_status(const struct price_run *run,
+                                        const struct entered_code *code,
+                                        uint32_t promotion)
+{
+    const struct price_code *used = price_run_code(run, promotion);
+    if (code->status != STATUS(NOT_APPLICABLE) || used == NULL ||
+        !slice_equal(used->text, slice_from_string(code->text))) {
+        return code->status;
+    }
+    if (price_run_applies(run, promotion)) {
+        return STATUS(APPLIED);
+    }
+    if (run->document->promotions->all[promotion].targeting.schedule.end_ms <=
+        run->visit->now_ms) {
+        return STATUS(EXPIRED);
+    }
+    return promotion_set_has(&run->exhausted, promotion) ? STATUS(USED_UP) : code->status;
+}
+
+/* Of a code for several promotions, it reports the one that came closest to applying. */
+Souk__V1__CodeResult *code_result(const struct price_run *run,
+                                  const struct entered_code *code, struct reply *reply)
+{
+    Souk__V1__CodeResult *message = reply_alloc(reply, sizeof *message);
+    if (message == NULL) {
+        return NULL;
+    }
+    souk__v1__code_result__init(message);
+    message->status = code->status;
+    for (uint32_t i = 0, seen = 0;
+         (i = promotion_set_next(&code->promotions, i)) < PROMOTIONS_MAX; i++, seen++) {
+        Souk__V1__CodeStatus status = code_status(run, code, i);
+        if (seen == 0 || status < message->status) {
+            message->status = status;
+            message->promotion =
+                reply_text(reply, slice_from_string(promotion_name(run->document, i)));
+        }
+    }
+    return message;
+}

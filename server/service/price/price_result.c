@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A run's prices as a hold stores them, and as messages. */
+#include "server/service/convert/reply_price.h"
+#include "server/service/price/price_run.h"
+
+bool price_line_is_personal(const struct price_line *line)
+{
+    return line->item.sku != NULL &&
+           (line->item.sku->price_personal ||
+            (line->offer.promotion != NULL && line->offer.promotion->targeting.personal));
+}
+
+/* It borrows from the SKU and the document. */
+static struct price_item line_item(const struct price_line *line)
+{
+    const struct inventory_sku *sku = line->item.sku;
+    const struct promotion *promotion = line->offer.promotion;
+    return (struct price_item){
+        .kind = PRICE_LINE,
+        .sku_id = sku->sku_id,
+        .quantity = line->quantity,
+        .list = sku->price,
+        .offered = offer_price(&line->offer, sku),
+        .promotion = slice_from_string(promotion != NULL ? promotion->name : ""),
+        .personalized = price_line_is_personal(line),
+        .price_list = sku->price_list};
+}
+
+static void item_set_use(const struct price_run *run, uint32_t index,
+                         struct price_item *item)
+{
+    const struct promotion *promotion = &run->document->promotions->all[index];
+    const struct price_code *code = price_run_code(run, index);
+    item->promotion = slice_from_string(promotion->name);
+    item->per_order = promotion_is_per_order(promotion);
+    item->code = code != NULL ? code->text : slice_of(NULL, 0);
+    item->code_id = code != NULL ? code->id : 0;
+    price_run_sign_limits(run, index, item);
+}
+
+/* Version 1 is for everything that release 0.2 could quote. */
+static bool run_needs_version_2(const struct price_run *run)
+{
+    for (uint32_t i = 0; i < run->line_count; i++) {
+        if (run->lines[i].item.sku->price_list.size > 0) {
+            return true;
+        }
+    }
+    return run->cart_lines != NULL || run->code_count > 0;
+}
+
+static bool share_is_personal(const struct price_run *run, const struct cart_share *share)
+{
+    return run->document->promotions->all[share->id].targeting.personal;
+}
+
+/* Returns the first piece of the next line. */
+static const struct cart_piece *encode_totals(const struct price_run *run,
+                                              const struct cart_piece *first,
+                                              struct price_item item, struct buffer *out)
+{
+    const struct cart_piece *end = first;
+    for (; end < run->cart.pieces + run->cart.piece_count && end->line == first->line;
+         end++) {
+        for (uint32_t i = 0; i < end->share_count; i++) {
+            item.personalized |= share_is_personal(run, &end->shares[i]);
+        }
+    }
+    item.minor_unit = run->cart.minor_unit;
+    prices_append(out, &item);
+    for (const struct cart_piece *piece = first; piece < end; piece++) {
+        item.kind = PRICE_PIECE;
+        item.quantity = piece->quantity;
+        item.subtotal = piece->subtotal;
+        prices_append(out, &item);
+        for (uint32_t i = 0; i < piece->share_count; i++) {
+            item_set_use(run, piece->shares[i].id, &item);
+            item.kind = PRICE_USE;
+            item.personalized = share_is_personal(run, &piece->shares[i]);
+            item.amount = piece->shares[i].amount;
+            item.counted = piece->shares[i].counted;
+            prices_append(out, &item);
+        }
+    }
+    return end;
+}
+
+void price_run_encode(const struct price_run *run, struct buffer *out)
+{
+    const struct cart_piece *piece = run->cart.pieces;
+    (run_needs_version_2(run) ? prices_begin_version_2 : prices_begin)(
+        out, price_run_has_uses(run) ? run->buyer.own : (struct hash128){0});
+    for (uint32_t i = 0; i < run->line_count; i++) {
+        const struct promotion *promotion = run->lines[i].offer.promotion;
+        struct price_item item = line_item(&run->lines[i]);
+        if (run->cart_lines != NULL) {
+            piece = encode_totals(run, piece, item, out);
+            continue;
+        }
+        if (promotion != NULL) {
+            item.kind |= PRICE_USE;
+            item.counted = item.quantity;
+            item_set_use(run, (uint32_t)(promotion - run->document->promotions->all),
+                         &item);
+        }
+        prices_append(out, &item);
+    }
+}
+
+/* --- Messages ------------------------------------------------------------------------------ */
+
+static void line_explain(struct reply *reply, const struct price_line *line,
+                         Souk__V1__ItemPrice *message)
+{
+    const struct promotion *promotion = line->offer.promotion;
+    if (message != NULL && promotion != NULL) {
+        message->description =
+            reply_text(reply, slice_from_string(promotion->description));
+        message->why = reply_text(reply, slice_from_string(promotion->why));
+        message->floored = line->offer.discounted.floored;
+    }
+}
+
+Souk__V1__ItemPrice *price_line_reply(struct reply *reply, const struct price_line *line)
+{
+    const struct price_item item = line_item(line);
+    Souk__V1__ItemPrice *message = reply_price(reply, &item);
+    line_explain(reply, line, message);
+    return message;
+}
+
+static void share_explain(const struct price_run *run, struct reply *reply,
+                          const struct cart_share *share, const Souk__V1__Totals *totals)
+{
+    const struct promotion *promotion = &run->document->promotions->all[share->id];
+    for (size_t i = 0; i < totals->n_discounts; i++) {
+        Souk__V1__Discount *discount = totals->discounts[i];
+        if (strcmp(discount->promotion, promotion->name) == 0) {
+            discount->description =
+                reply_text(reply, slice_from_string(promotion->description));
+            discount->why = reply_text(reply, slice_from_string(promotion->why));
+            discount->floored |= share->floored;
+        }
+    }
+}
+
+void price_run_explain(const struct price_run *run, struct reply *reply,
+                       Souk__V1__ItemPrice **lines)
+{
+    for (uint32_t i = 0; i < run->line_count && !reply->failed; i++) {
+        line_explain(reply, &run->lines[i], lines[i]);
+    }
+    for (uint32_t i = 0; i < run->cart.piece_count && !reply->failed; i++) {
+        const struct cart_piece *piece = &run->cart.pieces[i];
+        for (uint32_t k = 0; k < piece->share_count; k++) {
+            share_explain(run, reply, &piece->shares[k], lines[piece->line]->totals);
+        }
+    }
+}

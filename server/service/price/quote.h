@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The state of one QuotePrices call. Private to this directory. */
+#ifndef SOUK_SERVER_SERVICE_PRICE_QUOTE_H
+#define SOUK_SERVER_SERVICE_PRICE_QUOTE_H
+
+#include "server/service/price/codes.h"
+#include "server/service/price/price_service.h"
+#include "shard/inventory/price_book.h"
+#include "shard/replica/facts_message.h"
+
+struct quote {
+    struct edge edge;
+    struct price_run run; /* its document is pinned */
+    const Souk__V1__QuotePricesRequest *request;
+    struct visit visit;
+    bool has_actor;
+    struct hash128 named; /* the pseudonym of the request's own id */
+    bool totals;
+    /* Of each line of the run. */
+    struct slice *sku_ids;
+    uint64_t *hashes;
+    const struct inventory_sku **stored; /* before the request's prices are applied */
+    /* The lines whose SKUs the round reads: all, unless a shard's answer was too large. */
+    uint32_t *asked;
+    uint32_t asked_max;
+    struct slice *location_ids;
+    struct slice channel;
+    struct inventory_hold_id replaced[INVENTORY_REPLACES_MAX];
+    struct inventory_hold_id order_id;
+    const struct inventory_hold *order; /* NULL: the request names none */
+    struct shard_request *order_read;   /* NULL: not asked, as for the next two */
+    struct shard_request *facts;
+    struct shard_request *buyer;
+    struct facts_query query;
+    struct facts shopper;
+    uint64_t variant_key; /* of the id in the request, also if its account was merged */
+    struct price_scope scope;
+    struct entered_code *entered; /* of each code of the request */
+};
+
+/* --- quote.c: the reads --------------------------------------------------------------------- */
+void quote_fail(struct quote *quote, const struct problem *problem);
+
+/* --- quote_request.c ------------------------------------------------------------------------ */
+MUST_USE enum status quote_check(struct quote *quote, struct problem *problem);
+
+/* --- quote_terms.c -------------------------------------------------------------------------- */
+/* Once the SKUs, the shopper and the order are read: sets the run's prices, codes and cart. */
+MUST_USE enum status quote_set_terms(struct quote *quote, struct problem *problem);
+
+/* --- quote_reply.c -------------------------------------------------------------------------- */
+void quote_reply(struct quote *quote);
+
+#endif

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The response of a quote. It is made of the bytes that a hold would store, so that the two agree. */
+#include "server/service/convert/reply_price.h"
+#include "server/service/price/quote.h"
+#include "server/service/price/quote_token.h"
+#include "shard/merchandising/price_lists.h"
+
+enum {
+    QUOTE_VALID_MS = 10 * 60 * 1000,
+    ON_LOOP_LINES_MAX = 200,
+    ON_LOOP_HISTORY_BYTES_MAX = 4096,
+};
+
+/* Whether every visitor would get the line's price for one unit. Another context's promotion is public too. */
+static bool line_is_public(const struct quote *quote, uint32_t index)
+{
+    const struct price_line *line = &quote->run.lines[index];
+    const struct promotions *promotions = price_run_promotions(&quote->run);
+    struct inventory_sku single = *quote->stored[index];
+    price_scope_apply(&quote->scope, 1, &single);
+    if (line->offer.promotion == NULL || price_line_is_personal(line) ||
+        !money_equal(&single.price, &line->item.sku->price)) {
+        return false;
+    }
+    uint32_t promotion = (uint32_t)(line->offer.promotion - promotions->all);
+    return !promotion_set_has(&promotions->with_code, promotion) &&
+           !promotion_set_has(&promotions->per_customer, promotion);
+}
+
+static void line_add_lowest(const struct quote *quote, uint32_t index,
+                            struct reply *reply, Souk__V1__ItemPrice *message)
+{
+    const struct price_line *line = &quote->run.lines[index];
+    const int64_t now_ms = quote->visit.now_ms;
+    struct price_history history;
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    if (price_history_read(quote->stored[index], &quote->scope,
+                           price_lists_series(&quote->visit), &arena,
+                           &history) == STATUS_OK) {
+        if (line_is_public(quote, index)) {
+            price_history_correct(
+                &history, &(const struct price_period){
+                              .start_ms = now_ms,
+                              .price = offer_price(&line->offer, line->item.sku)});
+        }
+        const struct inventory_money lowest = price_history_lowest(&history, now_ms);
+        const struct inventory_money prior = price_history_prior(&history, now_ms);
+        message->lowest_price = reply_money(reply, &lowest);
+        message->prior_price = reply_money(reply, &prior);
+    }
+    arena_close(&arena);
+}
+
+static void response_add_lines(struct quote *quote, struct slice prices,
+                               struct reply *reply,
+                               Souk__V1__QuotePricesResponse *response)
+{
+    const struct reply_prices made = reply_prices(reply, prices, NULL);
+    response->prices = made.lines;
+    response->n_prices = made.count;
+    response->totals = made.totals;
+    price_run_explain(&quote->run, reply, made.lines);
+    for (uint32_t i = 0;
+         quote->request->lowest_prices && !reply->failed && i < made.count; i++) {
+        line_add_lowest(quote, i, reply, made.lines[i]);
+    }
+}
+
+static void response_add_codes(const struct quote *quote, struct reply *reply,
+                               Souk__V1__QuotePricesResponse *response)
+{
+    const Souk__V1__QuotePricesRequest *request = quote->request;
+    response->codes = reply_alloc(reply, (request->n_codes + 1) * sizeof(void *));
+    for (size_t i = 0; i < request->n_codes && !reply->failed; i++) {
+        Souk__V1__CodeResult *result =
+            code_result(&quote->run, &quote->entered[i], reply);
+        if (result != NULL) {
+            result->code = request->codes[i];
+            response->codes[response->n_codes++] = result;
+        }
+    }
+}
+
+static void quote_send(void *user)
+{
+    struct quote *quote = user;
+    const struct merchandising *document = quote->run.document;
+    Souk__V1__QuotePricesResponse response = SOUK__V1__QUOTE_PRICES_RESPONSE__INIT;
+    struct reply reply = {.arena = quote->edge.arena};
+    struct buffer prices = {0};
+    struct problem problem;
+    price_run_encode(&quote->run, &prices);
+    if (quote->totals && prices_count(buffer_slice(&prices)) > PRICE_RECORDS_MAX) {
+        buffer_close(&prices);
+        (void)problem_set(
+            &problem, STATUS_TOO_LARGE, "lines",
+            "lines: they have more than %d prices and discounts; quote fewer",
+            PRICE_RECORDS_MAX);
+        quote_fail(quote, &problem);
+        return;
+    }
+    response_add_lines(quote, buffer_slice(&prices), &reply, &response);
+    response_add_codes(quote, &reply, &response);
+    if (quote->request->for_hold) {
+        int64_t expire_ms = service_now().wall_ms + QUOTE_VALID_MS;
+        response.quote_token = quote_token_make(
+            quote->edge.service, buffer_slice(&prices), expire_ms, quote->edge.arena);
+        response.expire_time = reply_time(&reply, expire_ms);
+    }
+    response.merchandising_version = document != NULL ? document->version : 0;
+    buffer_close(&prices);
+    merchandising_unpin(document);
+    if (reply.failed || response.quote_token == NULL) {
+        edge_fail_memory(&quote->edge);
+        return;
+    }
+    edge_trailers(&quote->edge, NULL, 0, false);
+    souk__v1__price_service__quote_prices__reply(quote->edge.rpc, &response);
+}
+
+void quote_reply(struct quote *quote)
+{
+    size_t bytes = 0;
+    for (uint32_t i = 0; quote->request->lowest_prices && i < quote->run.line_count;
+         i++) {
+        bytes +=
+            quote->stored[i]->price_history.size + quote->stored[i]->list_prices.size;
+    }
+    edge_continue(&quote->edge,
+                  bytes > ON_LOOP_HISTORY_BYTES_MAX ||
+                      quote->run.line_count > ON_LOOP_LINES_MAX,
+                  quote_send, quote);
+}

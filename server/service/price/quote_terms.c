@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a quote is priced under: its price lists, its codes, and what its order uses already. */
+#include "server/service/price/quote.h"
+#include "shard/merchandising/experiments.h"
+#include "shard/merchandising/price_lists.h"
+
+/* The first code for a promotion counts. */
+static void terms_add_code(struct quote *quote, struct price_code *codes,
+                           struct price_code code)
+{
+    if (price_run_code(&quote->run, code.promotion) == NULL) {
+        codes[quote->run.code_count++] = code;
+    }
+}
+
+static void terms_follow_order(struct quote *quote, struct price_code *codes)
+{
+    const struct promotions *promotions = price_run_promotions(&quote->run);
+    const struct inventory_hold *order = quote->order;
+    struct price_reader reader;
+    struct price_item item;
+    if (prices_find_totals(order->prices, &item)) {
+        quote->totals = true;
+        if (quote->visit.currency[0] == '\0') {
+            memcpy(quote->visit.currency, item.list.currency, sizeof item.list.currency);
+        }
+    }
+    for (prices_open(&reader, order->prices);
+         prices_next_of(&reader, PRICE_USE, &item);) {
+        uint32_t index = promotions_find(promotions, item.promotion);
+        if (index == PROMOTIONS_MAX ||
+            price_item_units(&item, price_units_of(order, item.sku_id)).ordered == 0) {
+            continue;
+        }
+        promotion_set_put(promotion_is_per_order(&promotions->all[index])
+                              ? &quote->run.withheld
+                              : &quote->run.in_order,
+                          index, true);
+        if (item.code.size > 0) {
+            terms_add_code(quote, codes,
+                           (struct price_code){index, item.code, item.code_id});
+        }
+    }
+}
+
+static void terms_enter_codes(struct quote *quote, struct price_code *codes)
+{
+    const Souk__V1__QuotePricesRequest *request = quote->request;
+    quote->entered = arena_alloc(quote->run.scatter.arena,
+                                 (request->n_codes + 1) * sizeof *quote->entered);
+    for (size_t i = 0; i < request->n_codes; i++) {
+        struct entered_code *entered = &quote->entered[i];
+        code_enter(&quote->run, quote->has_actor ? &quote->named : NULL,
+                   request->codes[i], entered);
+        for (uint32_t k = 0;
+             entered->status == SOUK__V1__CODE_STATUS__CODE_STATUS_NOT_APPLICABLE &&
+             (k = promotion_set_next(&entered->promotions, k)) < PROMOTIONS_MAX;
+             k++) {
+            terms_add_code(
+                quote, codes,
+                (struct price_code){k, slice_from_string(entered->text), entered->id});
+        }
+    }
+}
+
+static void terms_price_lines(struct quote *quote)
+{
+    for (uint32_t i = 0; i < quote->run.line_count; i++) {
+        struct price_line *line = &quote->run.lines[i];
+        line->item.sku = quote->stored[i];
+        if (price_scope_concerns(&quote->scope, line->item.sku)) {
+            struct inventory_sku *own =
+                arena_copy(quote->run.scatter.arena, line->item.sku, sizeof *own);
+            price_scope_apply(&quote->scope, line->quantity, own);
+            line->item.sku = own;
+        }
+    }
+}
+
+static enum status terms_fill_cart(struct quote *quote, struct problem *problem)
+{
+    struct price_run *run = &quote->run;
+    struct cart_line *lines =
+        arena_alloc(run->scatter.arena, run->line_count * sizeof *lines);
+    for (uint32_t i = 0; i < run->line_count; i++) {
+        const struct inventory_sku *sku = run->lines[i].item.sku;
+        const int size = (int)sku->sku_id.size;
+        lines[i] = (struct cart_line){
+            run->lines[i].quantity,
+            unit_price_of(&sku->price, &sku->cost,
+                          price_of_competitors(sku, quote->visit.now_ms))};
+        if (!money_given(&sku->price)) {
+            return problem_set(
+                problem, STATUS_INVALID, "lines",
+                "lines: totals need a price%s%s for '%.*s'; give the SKU one",
+                quote->scope.currency[0] != '\0' ? " in " : "", quote->scope.currency,
+                size, sku->sku_id.data);
+        }
+        if (!currency_equal(sku->price.currency, lines[0].unit.currency)) {
+            return problem_set(problem, STATUS_INVALID, "lines",
+                               "lines: totals need one currency, but '%.*s' is in %s and "
+                               "the first line in %s; set context.currency",
+                               size, sku->sku_id.data, sku->price.currency,
+                               lines[0].unit.currency);
+        }
+    }
+    run->cart_lines = lines;
+    return cart_fits(lines, run->line_count)
+               ? STATUS_OK
+               : problem_set(problem, STATUS_INVALID, "lines",
+                             "lines: totals allow up to 10^12 units in a line, and 10^14 "
+                             "minor units in all");
+}
+
+enum status quote_set_terms(struct quote *quote, struct problem *problem)
+{
+    struct price_run *run = &quote->run;
+    const struct promotions *promotions = price_run_promotions(run);
+    struct price_code *codes =
+        promotions != NULL && (quote->order != NULL || quote->request->n_codes > 0)
+            ? arena_alloc(run->scatter.arena, promotions->count * sizeof *codes)
+            : NULL;
+    run->codes = codes;
+    run->withheld =
+        experiments_withheld(run->document, quote->variant_key, quote->visit.now_ms);
+    if (quote->order != NULL) {
+        terms_follow_order(quote, codes);
+    }
+    terms_enter_codes(quote, codes);
+    if (price_lists_scope(&quote->visit, run->scatter.arena, &quote->scope) !=
+        STATUS_OK) {
+        return problem_set(problem, STATUS_TOO_LARGE, "", "%s",
+                           status_text(STATUS_TOO_LARGE));
+    }
+    terms_price_lines(quote);
+    return quote->totals ? terms_fill_cart(quote, problem) : STATUS_OK;
+}

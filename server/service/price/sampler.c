@@ -1,0 +1,481 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/price/sampler.h"
+
+#include <stdlib.h>
+
+#include "server/service/call/kit_read.h"
+#include "server/service/merchandising/holder.h"
+#include "server/service/price/price_run.h"
+#include "server/service/service_state.h"
+#include "shard/base/feature_level.h"
+#include "shard/base/memory.h"
+#include "shard/base/metric.h"
+#include "shard/merchandising/price_lists.h"
+#include "shard/replica/command.h"
+
+enum {
+    TICK_US = 250 * 1000,
+    RETRY_US = 1000 * 1000,
+    PAUSE_MIN_US = 10 * 1000 * 1000,
+    PAUSE_MAX_US = 10 * 60 * 1000 * 1000,
+    PAUSE_FACTOR = 50,
+    CALL_DEADLINE_US = 5 * 1000 * 1000,
+    PAGE_SKUS = 100,
+    CURRENCIES_MAX = 200, /* of one page; ISO 4217 has fewer */
+};
+
+_Static_assert(PRICE_SERIES_MAX + CURRENCIES_MAX + 2 <= PRICE_SAMPLE_ENTRIES_MAX,
+               "a sample has room for every series");
+
+struct sampled_sku {
+    struct inventory_sku stored;
+    struct inventory_sku priced; /* in the present series, with the new days of cover */
+    struct inventory_availability stock;
+    struct buffer cover;   /* its entry, or nothing */
+    struct buffer entries; /* of struct price_entry */
+};
+
+struct price_sampler {
+    struct service *service;
+    struct runtime_task start;
+    struct runtime_timer timer; /* of loop 0 */
+    /* While set, all that follows belongs to the chain of calls; otherwise to the timer. */
+    _Atomic(bool) busy;
+    uint64_t
+        version; /* of the document of the last complete pass; 0: none while leading */
+    uint64_t began_us;
+    uint64_t due_us;
+    uint64_t retry_us;
+    const struct merchandising *document;
+    unsigned shard;
+    struct buffer page_token;
+    /* One page. */
+    struct arena arena;
+    struct edge edge;
+    struct scatter scatter;
+    uint32_t count;
+    struct slice ids[PAGE_SKUS];
+    struct sampled_sku skus[PAGE_SKUS];
+    struct price_line lines[PAGE_SKUS];
+    struct price_series *series;
+    uint32_t series_count;
+    uint32_t series_index;
+    struct visit visit;
+    struct price_scope scope;
+    struct price_run run;
+};
+
+static struct price_sampler *sampler_of(struct scatter *scatter)
+{
+    return CONTAINER_OF(scatter, struct price_sampler, scatter);
+}
+
+static bool document_uses(const struct merchandising *document, enum fact fact)
+{
+    return (document->facts_used >> fact & 1) != 0;
+}
+
+/* Whether public prices may change while neither the document nor a SKU does. */
+static bool document_has_offers(const struct merchandising *document)
+{
+    const struct promotions *promotions = document->promotions;
+    for (uint32_t i = 0; promotions != NULL && i < promotions->count; i++) {
+        if (!promotions->all[i].targeting.personal && !promotions->all[i].terms.of_cart &&
+            !promotion_set_has(&promotions->with_code, i) &&
+            !promotion_set_has(&promotions->per_customer, i)) {
+            return true;
+        }
+    }
+    return document_uses(document, FACT_PRICE_COVER) ||
+           (document->price_lists != NULL && document->price_lists->dated);
+}
+
+static void page_close(struct price_sampler *sampler)
+{
+    for (uint32_t i = 0; i < sampler->count; i++) {
+        buffer_close(&sampler->skus[i].cover);
+        buffer_close(&sampler->skus[i].entries);
+    }
+    sampler->count = 0;
+    arena_reset(&sampler->arena);
+}
+
+static void pass_end(struct price_sampler *sampler, bool complete)
+{
+    uint64_t now_us = service_now().monotonic_us;
+    uint64_t pause_us = (now_us - sampler->began_us) * PAUSE_FACTOR;
+    pause_us = pause_us < PAUSE_MIN_US ? PAUSE_MIN_US : pause_us;
+    sampler->due_us = document_has_offers(sampler->document)
+                          ? now_us + (pause_us < PAUSE_MAX_US ? pause_us : PAUSE_MAX_US)
+                          : UINT64_MAX;
+    sampler->retry_us = complete ? 0 : now_us + RETRY_US;
+    sampler->version = complete ? sampler->document->version : 0;
+    metric_add(METRIC_PRICE_SAMPLE_PASSES, complete);
+    page_close(sampler);
+    merchandising_unpin(sampler->document);
+    sampler->document = NULL;
+    atomic_store(&sampler->busy, false);
+}
+
+/* Ends the pass unless the round has succeeded. */
+static bool round_failed(struct scatter *scatter)
+{
+    struct price_sampler *sampler = sampler_of(scatter);
+    bool failed = scatter_status(scatter) != STATUS_OK;
+    if (failed) {
+        pass_end(sampler, false);
+    } else {
+        sampler->edge.deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
+    }
+    return failed;
+}
+
+static struct shard_request *page_ask(struct price_sampler *sampler)
+{
+    return scatter_add(&sampler->scatter,
+                       to_shard(shard_map_range(sampler->edge.service->map, SHARD_MAP_SKU,
+                                                sampler->shard)
+                                    ->shard_id));
+}
+
+static void page_read(struct price_sampler *sampler);
+
+/* --- Writing ------------------------------------------------------------------------------- */
+
+static void page_next(struct price_sampler *sampler)
+{
+    sampler->shard += sampler->page_token.size == 0;
+    if (sampler->shard == shard_map_count(sampler->edge.service->map, SHARD_MAP_SKU)) {
+        pass_end(sampler, true);
+    } else {
+        page_close(sampler);
+        page_read(sampler);
+    }
+}
+
+/* A SKU that was deleted meanwhile is no failure. */
+static void page_written(struct scatter *scatter)
+{
+    if (scatter_status(scatter) == STATUS_NOT_FOUND || !round_failed(scatter)) {
+        page_next(sampler_of(scatter));
+    }
+}
+
+static struct slice sku_sample(struct sampled_sku *sku, struct arena *arena)
+{
+    struct price_entry *entries = (void *)sku->entries.data;
+    size_t count = sku->entries.size / sizeof *entries;
+    struct buffer bytes = {0};
+    if (count > 0) {
+        price_entries_sort(entries, count);
+    }
+    for (size_t i = 0; i < count; i++) {
+        price_entry_append(&bytes, &entries[i]);
+    }
+    buffer_append_slice(&bytes, buffer_slice(&sku->cover));
+    struct slice sample = arena_slice(arena, buffer_slice(&bytes));
+    buffer_close(&bytes);
+    return sample;
+}
+
+static void page_write(struct price_sampler *sampler)
+{
+    struct inventory_command command = {.kind = INVENTORY_PRICE_SAMPLE};
+    struct arena *arena = sampler->scatter.arena;
+    struct slice commands[PAGE_SKUS];
+    enum status status = STATUS_OK;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < sampler->count && status == STATUS_OK; i++) {
+        command.price_sample = (struct inventory_price_sample){
+            sampler->ids[i], sku_sample(&sampler->skus[i], arena)};
+        if (price_sample_differs(&sampler->skus[i].stored,
+                                 command.price_sample.entries)) {
+            status = command_encode_sku(&command, arena, &commands[count++]);
+        }
+    }
+    if (count == 0) {
+        page_next(sampler);
+        return;
+    }
+    struct shard_request *part = page_ask(sampler);
+    memcpy(shard_request_commands(part, count), commands, count * sizeof *commands);
+    part->status = status;
+    sampler->edge.deadline_us = part->deadline_us =
+        service_now().monotonic_us + CALL_DEADLINE_US;
+    scatter_run(&sampler->scatter, page_written);
+}
+
+/* --- Pricing, one series after the other ----------------------------------------------------- */
+
+/* The SKU's own entries tell when those of other lists applied, but this one may be removed when it ends. */
+static bool scope_dates(const struct price_scope *scope, struct slice list)
+{
+    for (uint32_t i = 0; i < scope->list_count; i++) {
+        if (slice_equal(scope->lists[i].name, list)) {
+            return (scope->lists[i].start_ms | scope->lists[i].end_ms) != 0;
+        }
+    }
+    return false;
+}
+
+static void series_price(struct price_sampler *sampler);
+
+static void series_priced(struct price_run *run)
+{
+    struct price_sampler *sampler = CONTAINER_OF(run, struct price_sampler, run);
+    if (run->status != STATUS_OK) {
+        pass_end(sampler, false);
+        return;
+    }
+    for (uint32_t i = 0; i < sampler->count; i++) {
+        const struct price_line *line = &sampler->lines[i];
+        const struct promotion *promotion = line->offer.promotion;
+        if (line->item.sku != NULL &&
+            (promotion != NULL ||
+             scope_dates(&sampler->scope, line->item.sku->price_list))) {
+            const struct price_entry entry = {
+                .kind = PRICE_KIND_OFFER,
+                .name = sampler->series[sampler->series_index].name,
+                .promotion = slice_from_string(promotion != NULL ? promotion->name : ""),
+                .price = offer_price(&line->offer, line->item.sku),
+                .quantity = 1};
+            buffer_append(&sampler->skus[i].entries, &entry, sizeof entry);
+        }
+    }
+    if (++sampler->series_index < sampler->series_count) {
+        series_price(sampler);
+    } else {
+        page_write(sampler);
+    }
+}
+
+static void series_chosen(struct price_run *run)
+{
+    if (price_run_is_final(run)) {
+        series_priced(run);
+    } else {
+        price_run_check(run);
+    }
+}
+
+static void series_price(struct price_sampler *sampler)
+{
+    const struct price_series *series = &sampler->series[sampler->series_index];
+    struct price_run *run = &sampler->run;
+    struct scatter scatter = run->scatter;
+    sampler->edge.deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
+    *run = (struct price_run){.scatter = scatter,
+                              .document = sampler->document,
+                              .visit = &sampler->visit,
+                              .lines = sampler->lines,
+                              .line_count = sampler->count,
+                              .finish = series_priced};
+    scatter_reset(&run->scatter);
+    visit_init(&sampler->visit, sampler->document, &series->context,
+               service_now().wall_ms);
+    run->status = price_lists_scope(&sampler->visit, run->scatter.arena, &sampler->scope);
+    for (uint32_t i = 0; i < sampler->count; i++) {
+        struct sampled_sku *sku = &sampler->skus[i];
+        /* The first series has each SKU in its own currency. */
+        bool repeats =
+            series->name.size == 0 && sampler->series_index > 0 &&
+            currency_equal(series->context.currency, sku->stored.price.currency);
+        sku->priced = sku->stored;
+        sku->priced.price_history = buffer_slice(&sku->cover);
+        price_scope_apply(&sampler->scope, 1, &sku->priced);
+        bool sold = sku->stored.state == SKU_STATE_ACTIVE && !repeats;
+        sampler->lines[i] =
+            (struct price_line){.item = {sold ? &sku->priced : NULL, sku->stock.available,
+                                         sku->stock.expire_ms},
+                                .quantity = 1};
+    }
+    price_run_offload(run, series_chosen);
+}
+
+static void series_add_currency(struct price_sampler *sampler, uint32_t first,
+                                const char *currency)
+{
+    uint32_t at = first;
+    while (at < sampler->series_count &&
+           !currency_equal(sampler->series[at].context.currency, currency)) {
+        at++;
+    }
+    if (at == sampler->series_count && at < first + CURRENCIES_MAX) {
+        sampler->series[sampler->series_count++] = (struct price_series){0};
+        memcpy(sampler->series[at].context.currency, currency, 3);
+    }
+}
+
+static void page_price(struct price_sampler *sampler)
+{
+    const struct price_lists *lists = sampler->document->price_lists;
+    uint32_t first = 1 + (lists != NULL ? lists->series_count : 0);
+    struct price_entry entry;
+    sampler->series = arena_zalloc(sampler->scatter.arena,
+                                   (first + CURRENCIES_MAX) * sizeof *sampler->series);
+    for (uint32_t i = 1; i < first; i++) {
+        sampler->series[i] = lists->series[i - 1];
+    }
+    sampler->series_count = first;
+    sampler->series_index = 0;
+    for (uint32_t i = 0; i < sampler->count; i++) {
+        for (struct slice rest = sampler->skus[i].stored.list_prices;
+             price_entry_next(&rest, &entry);) {
+            series_add_currency(sampler, first, entry.price.currency);
+        }
+    }
+    scatter_init(&sampler->run.scatter, &sampler->edge);
+    series_price(sampler);
+}
+
+/* --- Reading ------------------------------------------------------------------------------- */
+
+static void page_ask_stock(struct price_sampler *sampler, bool with_held,
+                           scatter_finish *finish)
+{
+    page_ask(sampler)->query =
+        (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
+                               .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
+                                             .brief = true,
+                                             .with_held = with_held,
+                                             .sku_ids = sampler->ids,
+                                             .sku_count = sampler->count}};
+    scatter_run(&sampler->scatter, finish);
+}
+
+/* Units in carts count, so that filling a cart does not raise its price. While the demand is not known, as
+ * after a restart, the last value stays. */
+static void page_got_cover(struct scatter *scatter)
+{
+    struct price_sampler *sampler = sampler_of(scatter);
+    struct demand_source *demand = sampler->document->demand;
+    if (round_failed(scatter)) {
+        return;
+    }
+    for (uint32_t i = 0; i < sampler->count; i++) {
+        const struct inventory_availability *stock =
+            &scatter->parts[0]->answer.inventory.availabilities[i];
+        const struct filter_fact days = item_facts_cover(
+            stock->available,
+            demand->daily(demand, hash64(sampler->ids[i], demand->hash_seed),
+                          (struct demand_places){0}));
+        const struct price_entry entry = {
+            .kind = PRICE_KIND_COVER,
+            .quantity = days.present ? days.units
+                                     : price_sampled_cover(&sampler->skus[i].stored)};
+        if (entry.quantity >= 0 && stock->available != INT64_MAX) {
+            price_entry_append(&sampler->skus[i].cover, &entry);
+        }
+    }
+    page_price(sampler);
+}
+
+static void page_got_stock(struct scatter *scatter)
+{
+    struct price_sampler *sampler = sampler_of(scatter);
+    if (round_failed(scatter) || kit_read_stock(scatter, page_got_stock)) {
+        return;
+    }
+    for (uint32_t i = 0; i < sampler->count; i++) {
+        sampler->skus[i].stock = scatter->parts[0]->answer.inventory.availabilities[i];
+    }
+    if (document_uses(sampler->document, FACT_PRICE_COVER)) {
+        page_ask_stock(sampler, true, page_got_cover);
+    } else {
+        page_price(sampler);
+    }
+}
+
+static void page_got_skus(struct scatter *scatter)
+{
+    struct price_sampler *sampler = sampler_of(scatter);
+    const struct inventory_answer *page = &scatter->parts[0]->answer.inventory;
+    if (round_failed(scatter)) {
+        return;
+    }
+    for (; sampler->count < page->sku_count && sampler->count < PAGE_SKUS;
+         sampler->count++) {
+        sampler->skus[sampler->count] =
+            (struct sampled_sku){.stored = page->skus[sampler->count]};
+        sampler->ids[sampler->count] = page->skus[sampler->count].sku_id;
+    }
+    buffer_clear(&sampler->page_token);
+    buffer_append_slice(&sampler->page_token, page->next_page_token);
+    if (sampler->count == 0 || !document_has_offers(sampler->document)) {
+        page_write(sampler);
+    } else if (document_uses(sampler->document, FACT_STOCK_AVAILABLE) ||
+               document_uses(sampler->document, FACT_PRICE_EXPIRY) ||
+               document_uses(sampler->document, FACT_PRICE_COVER)) {
+        page_ask_stock(sampler, false, page_got_stock);
+    } else {
+        page_price(sampler);
+    }
+}
+
+static void page_read(struct price_sampler *sampler)
+{
+    sampler->edge.deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
+    scatter_init(&sampler->scatter, &sampler->edge);
+    page_ask(sampler)->query = (struct replica_query){
+        .kind = REPLICA_QUERY_INVENTORY,
+        .inventory = {.kind = INVENTORY_QUERY_SKU_LIST,
+                      .page_size = PAGE_SKUS,
+                      .page_token = buffer_slice(&sampler->page_token)}};
+    scatter_run(&sampler->scatter, page_got_skus);
+}
+
+/* --- When ---------------------------------------------------------------------------------- */
+
+static void sampler_fire(struct runtime_timer *timer, struct moment now)
+{
+    struct price_sampler *sampler = CONTAINER_OF(timer, struct price_sampler, timer);
+    struct service *service = service_newest(sampler->service);
+    runtime_timer_set(service->runtime, 0, timer, now.monotonic_us + TICK_US);
+    if (atomic_load(&sampler->busy)) {
+        return;
+    }
+    if (!runtime_leads(service->runtime, DIRECTORY_SHARD_ID) ||
+        service_cluster_level(service) < FEATURE_LEVEL_3) {
+        sampler->version = 0;
+        return;
+    }
+    const struct merchandising *document = merchandising_pin(service->merchandising);
+    if (document == NULL || now.monotonic_us < sampler->retry_us ||
+        (document->version == sampler->version && now.monotonic_us < sampler->due_us)) {
+        merchandising_unpin(document);
+        return;
+    }
+    atomic_store(&sampler->busy, true);
+    sampler->document = document;
+    sampler->began_us = now.monotonic_us;
+    sampler->edge = (struct edge){.service = service, .arena = &sampler->arena};
+    sampler->shard = 0;
+    buffer_clear(&sampler->page_token);
+    page_read(sampler);
+}
+
+static void sampler_start(struct runtime_task *task, struct moment now)
+{
+    sampler_fire(&CONTAINER_OF(task, struct price_sampler, start)->timer, now);
+}
+
+struct price_sampler *price_sampler_start(struct service *service)
+{
+    struct price_sampler *sampler = memory_zalloc(sizeof *sampler);
+    sampler->service = service;
+    sampler->start.run = sampler_start;
+    sampler->timer.fire = sampler_fire;
+    sampler->timer.lazy = true;
+    arena_init(&sampler->arena, NULL, 0, 0);
+    runtime_post(service->runtime, 0, &sampler->start);
+    return sampler;
+}
+
+void price_sampler_free(struct price_sampler *sampler)
+{
+    page_close(sampler);
+    merchandising_unpin(sampler->document);
+    buffer_close(&sampler->page_token);
+    arena_close(&sampler->arena);
+    free(sampler);
+}

@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The quote of an edit or an exchange, at the hold's shard (feature level 3). A promotion that the order
+ * does not use yet, or whose units are limited, is one more participant of the step.
+ */
+#include <stdlib.h>
+
+#include "shard/inventory/inventory_private.h"
+
+/* The hold's first use of the promotion that still has units. */
+static bool hold_use_of(const struct inventory *inventory, const struct hold_row *hold,
+                        struct slice promotion, struct price_item *out_use)
+{
+    struct price_reader reader;
+    for (prices_open(&reader, hold->prices);
+         prices_next_of(&reader, PRICE_USE, out_use);) {
+        if (slice_equal(out_use->promotion, promotion) &&
+            hold_price_units(inventory, hold, out_use) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool step_adds(const struct order_step *step)
+{
+    for (uint32_t i = 0; i < step->item_count; i++) {
+        enum order_action action = step->items[i].action;
+        if (action == ORDER_MOVE || action == ORDER_UNSHIP) {
+            return false; /* their new lines have no new units */
+        }
+        if (order_item_adds(&step->items[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct hash128 buyer_of(struct slice prices)
+{
+    struct price_reader reader;
+    prices_open(&reader, prices);
+    return reader.buyer;
+}
+
+/* --- Checking ------------------------------------------------------------------------------ */
+
+static bool quote_repeats_use(const struct inventory *inventory,
+                              const struct order_step *step)
+{
+    struct price_reader reader;
+    struct price_item use, earlier;
+    for (prices_open(&reader, step->prices); prices_next_of(&reader, PRICE_USE, &use);) {
+        if (hold_use_of(inventory, step->hold, use.promotion, &earlier) &&
+            (use.per_order || use.code_id != earlier.code_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum status quote_verdict(const struct inventory *inventory,
+                                 const struct order_step *step, int64_t expire_ms,
+                                 enum inventory_field *out_field)
+{
+    const struct slice frozen = step->hold->prices;
+    const struct hash128 buyer = buyer_of(frozen), quoted = buyer_of(step->prices);
+    struct price_item old, added;
+    if (step->prices.size > 0 && expire_ms <= inventory->log_ms) {
+        return expire_ms == INVENTORY_QUOTE_UNVERIFIED ? STATUS_BAD_TOKEN
+                                                       : STATUS_QUOTE_EXPIRED;
+    }
+    *out_field = INVENTORY_FIELD_QUOTE_TOTALS;
+    if (prices_find_totals(frozen, &old) &&
+        !(prices_find_totals(step->prices, &added) &&
+          currency_equal(old.list.currency, added.list.currency) &&
+          old.minor_unit == added.minor_unit)) {
+        return STATUS_INVALID;
+    }
+    *out_field = INVENTORY_FIELD_QUOTE;
+    if (buyer_known(buyer) && buyer_known(quoted) && !buyer_equal(buyer, quoted)) {
+        return STATUS_INVALID;
+    }
+    if (step->prices.size > 0 &&
+        2 * prices_count(frozen) + 2 * prices_count(step->prices) > PRICE_RECORDS_MAX) {
+        return STATUS_QUANTITY_LIMIT; /* a record of version 1 becomes up to two */
+    }
+    return quote_repeats_use(inventory, step) ? STATUS_PROMOTION_EXHAUSTED : STATUS_OK;
+}
+
+bool edit_price_check(const struct inventory *inventory, const struct order_step *step,
+                      int64_t quote_expire_ms, struct inventory_outcome *out)
+{
+    enum inventory_field field = INVENTORY_FIELD_NONE;
+    enum status status = step_adds(step)
+                             ? quote_verdict(inventory, step, quote_expire_ms, &field)
+                             : STATUS_OK;
+    if (status != STATUS_OK) {
+        outcome_refuse(out, status, field);
+    }
+    return status == STATUS_OK;
+}
+
+/* --- Participants -------------------------------------------------------------------------- */
+
+static uint64_t use_key(const struct inventory *inventory, const struct hold_row *hold,
+                        const struct price_item *use)
+{
+    uint64_t key = promotion_key(use->promotion, inventory->options.hash_seed);
+    for (uint32_t i = 0; hold->home != NULL && i < hold->home->share_count; i++) {
+        if (hold_price_belongs(inventory, use, hold->home->shares[i].sku_hash)) {
+            return hold->home->shares[i].sku_hash;
+        }
+    }
+    return key;
+}
+
+void edit_price_add_peers(const struct inventory *inventory, struct order_step *step)
+{
+    struct price_reader reader;
+    struct price_item use, earlier;
+    for (prices_open(&reader, step->prices); prices_next_of(&reader, PRICE_USE, &use);) {
+        uint64_t key = use_key(inventory, step->hold, &use);
+        uint32_t at = 0;
+        while (at < step->peer_count && step->peers[at].key != key) {
+            at++;
+        }
+        if (at == step->peer_count &&
+            (price_item_limits_units(&use) ||
+             !hold_use_of(inventory, step->hold, use.promotion, &earlier))) {
+            step->peers[step->peer_count++].key = key;
+        }
+    }
+}
+
+/* The item that adds the first SKU with a use under this key. NULL: the key is no promotion's. */
+static const struct inventory_order_item *step_item_of(const struct inventory *inventory,
+                                                       const struct order_step *step,
+                                                       uint64_t key)
+{
+    struct price_reader reader;
+    struct price_item use;
+    for (prices_open(&reader, step->prices); prices_next_of(&reader, PRICE_USE, &use);) {
+        for (uint32_t i = 0;
+             hold_price_belongs(inventory, &use, key) && i < step->item_count; i++) {
+            if (step->items[i].action == ORDER_ADD &&
+                slice_equal(step->items[i].sku_id, use.sku_id)) {
+                return &step->items[i];
+            }
+        }
+    }
+    return NULL;
+}
+
+void edit_price_message(const struct inventory *inventory, const struct order_step *step,
+                        struct arena *arena, struct inventory_hold_message *message)
+{
+    const struct inventory_order_item *item =
+        step_item_of(inventory, step, message->sku_hash);
+    if (item != NULL && step->phase != ORDER_PHASE_ABORT) {
+        bool prepares = step->phase == ORDER_PHASE_PREPARE;
+        message->line = item->asked;
+        message->prices =
+            hold_price_uses_of(inventory, prepares ? step->prices : step->hold->prices,
+                               prepares ? NULL : step->hold, message->sku_hash, arena);
+    }
+}
+
+/* --- Applying ------------------------------------------------------------------------------ */
+
+/* Appends the hold's prices so far, closed at their present units, or those of the quote on top of them. */
+static void prices_stack(struct buffer *out, struct slice prices,
+                         const struct inventory_hold *before, bool on_top)
+{
+    struct price_reader reader;
+    struct price_item item;
+    for (prices_open(&reader, prices); prices_next(&reader, &item);) {
+        if (item.kind & PRICE_LINE) {
+            const struct price_units all = price_units_of(before, item.sku_id);
+            item.most = price_item_units(&item, all);
+            item.covered = !on_top;
+            item.below = on_top ? all : item.below;
+        }
+        prices_append(out, &item);
+    }
+}
+
+static void hold_reprice(struct inventory *inventory, const struct order_step *step,
+                         const struct inventory_hold *before)
+{
+    struct hold_row *hold = step->hold;
+    const struct hash128 buyer = buyer_of(hold->prices);
+    struct buffer prices = {0};
+    prices_begin_version_2(&prices, buyer_known(buyer) ? buyer : buyer_of(step->prices));
+    prices_stack(&prices, hold->prices, before, false);
+    prices_stack(&prices, step->prices, before, true);
+    state_hold_reprice(inventory, hold, buffer_slice(&prices));
+    buffer_close(&prices);
+    for (uint32_t i = 0; i < step->peer_count; i++) {
+        uint64_t key = step->peers[i].key;
+        const struct inventory_order_item *item = step_item_of(inventory, step, key);
+        if (item != NULL && hold_home_share(hold, key) == NULL) {
+            hold_home_add_share(
+                inventory, hold,
+                (struct hold_share){.sku_hash = key, .first_line = item->line},
+                step->ask.request_ms);
+        }
+    }
+}
+
+static bool step_frees_limited_units(const struct order_step *step)
+{
+    struct price_reader reader;
+    struct price_item use;
+    bool cancels = false;
+    for (uint32_t i = 0; i < step->item_count; i++) {
+        cancels = cancels || step->items[i].action == ORDER_CANCEL;
+    }
+    for (prices_open(&reader, step->hold->prices);
+         cancels && prices_next_of(&reader, PRICE_USE, &use);) {
+        if (price_item_limits_units(&use)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool step_returns(const struct order_step *step)
+{
+    return step->item_count > 0 && order_returns(step->items[0].action);
+}
+
+struct inventory_money edit_price_value(const struct order_step *step)
+{
+    struct inventory_money value = {0};
+    if (step_returns(step) && prices_need_level_3(step->hold->prices)) {
+        struct inventory_hold view;
+        struct arena arena;
+        arena_init(&arena, NULL, 0, 0);
+        view_hold_row(step->hold, &arena, &view);
+        value = hold_kept_value(&view);
+        arena_close(&arena);
+    }
+    return value;
+}
+
+void edit_price_apply(struct inventory *inventory, const struct order_step *step,
+                      uint32_t line_count, const struct inventory_money *value,
+                      struct inventory_outcome *out)
+{
+    struct hold_row *hold = step->hold;
+    struct inventory_hold before;
+    struct arena arena;
+    if (step->prices.size == 0 && !prices_need_level_3(hold->prices)) {
+        return;
+    }
+    bool adds = step_adds(step);
+    if (adds || money_given(value)) {
+        arena_init(&arena, NULL, 0, 0);
+        view_hold_row(hold, &arena, &before);
+        before.line_count = line_count;
+        if (money_given(value)) {
+            const struct inventory_money kept = hold_kept_value(&before);
+            out->refund =
+                money_of(value->currency, money_nanos(value) - money_nanos(&kept));
+        }
+        if (adds) {
+            hold_reprice(inventory, step, &before);
+        }
+        arena_close(&arena);
+    }
+    if (step->prices.size > 0 || step_frees_limited_units(step)) {
+        hold_price_changed(inventory, hold);
+    }
+}

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the units of a hold cost, as they are sold, cancelled and returned. */
+#include "shard/inventory/inventory_private.h"
+
+struct price_units price_units_of(const struct inventory_hold *hold, struct slice sku_id)
+{
+    wide sold = 0, cancelled = 0, returned = 0;
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        const struct inventory_hold_line *line = &hold->lines[i];
+        if (line->kit_role < KIT_ROLE_PART && slice_equal(line->sku_id, sku_id)) {
+            sold += line->granted;
+            cancelled += inventory_line_cancelled(line, hold->state);
+            returned += line->returned;
+        }
+    }
+    return (struct price_units){level_clip(sold), level_clip(sold - cancelled),
+                                level_clip(sold - cancelled - returned)};
+}
+
+static int64_t units_within(const struct price_item *item, int64_t all, int64_t below,
+                            int64_t most)
+{
+    wide units = (wide)all - below;
+    units = (item->covered && units > most ? most : units) - item->first_unit;
+    return units < 0 ? 0 : units < item->quantity ? (int64_t)units : item->quantity;
+}
+
+struct price_units price_item_units(const struct price_item *item, struct price_units all)
+{
+    return (struct price_units){
+        units_within(item, all.sold, item->below.sold, item->most.sold),
+        units_within(item, all.ordered, item->below.ordered, item->most.ordered),
+        units_within(item, all.kept, item->below.kept, item->most.kept)};
+}
+
+static bool next_is(const struct price_reader *reader, unsigned kind)
+{
+    struct reader ahead = reader->reader;
+    return reader->version_2 && reader_left(&ahead) > 0 &&
+           (read_u8(&ahead) & (PRICE_LINE | PRICE_PIECE | PRICE_USE)) == kind;
+}
+
+bool prices_next_piece(struct price_reader *reader, struct price_piece *out)
+{
+    if (!next_is(reader, PRICE_PIECE) || !prices_next(reader, &out->item)) {
+        return false;
+    }
+    out->use_count = 0;
+    while (out->use_count < PRICE_USES_PER_PIECE_MAX && next_is(reader, PRICE_USE) &&
+           prices_next(reader, &out->uses[out->use_count])) {
+        out->use_count++;
+    }
+    return true;
+}
+
+int64_t price_piece_value(const struct price_piece *piece, uint32_t uses, int64_t units)
+{
+    int64_t total = piece->item.subtotal;
+    for (uint32_t i = 0; i < uses; i++) {
+        total -= piece->uses[i].amount;
+    }
+    return money_share(total, units, piece->item.quantity);
+}
+
+struct inventory_money hold_kept_value(const struct inventory_hold *hold)
+{
+    struct price_reader reader;
+    struct price_piece piece;
+    struct price_item first, line;
+    wide_money nanos = 0;
+    if (!prices_find_totals(hold->prices, &first)) {
+        return (struct inventory_money){0};
+    }
+    for (prices_open(&reader, hold->prices);
+         prices_next_of(&reader, PRICE_LINE, &line);) {
+        const struct price_units all = price_units_of(hold, line.sku_id);
+        while (prices_next_piece(&reader, &piece)) {
+            int64_t units = price_item_units(&piece.item, all).kept;
+            nanos += (wide_money)price_piece_value(&piece, piece.use_count, units) *
+                     line.minor_unit;
+        }
+    }
+    return money_of(first.list.currency, nanos);
+}

@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which of a SKU's prices a request gets. */
+#include "shard/base/encode.h"
+#include "shard/inventory/price_book.h"
+
+enum {
+    RANK_NONE = PRICE_LISTS_MAX + 1,
+};
+
+/* Is given entries in sorted order, so that those of a tier are adjacent, by their start. */
+struct choice {
+    uint32_t rank; /* of the list so far; the scope's list_count stands for no list */
+    bool has_earlier_tier;
+    struct price_entry earlier_tier; /* the cheapest */
+    struct price_entry tier;
+};
+
+static const struct price_entry *choice_entry(const struct choice *choice)
+{
+    if (choice->rank == RANK_NONE) {
+        return NULL;
+    }
+    return choice->has_earlier_tier &&
+                   money_less(&choice->earlier_tier.price, &choice->tier.price)
+               ? &choice->earlier_tier
+               : &choice->tier;
+}
+
+static void choice_offer(struct choice *choice, uint32_t rank,
+                         const struct price_entry *entry)
+{
+    if (rank > choice->rank) {
+        return;
+    }
+    if (rank < choice->rank) {
+        choice->has_earlier_tier = false;
+    } else if (entry->quantity != choice->tier.quantity) {
+        if (!choice->has_earlier_tier ||
+            !money_less(&choice->earlier_tier.price, &choice->tier.price)) {
+            choice->earlier_tier = choice->tier;
+        }
+        choice->has_earlier_tier = true;
+    }
+    choice->rank = rank;
+    choice->tier = *entry;
+}
+
+/* Of an entry that is in effect. */
+static uint32_t scope_rank(const struct price_scope *scope, const char *currency,
+                           const struct price_entry *entry, int64_t at_ms)
+{
+    if ((entry->kind != PRICE_KIND_LIST && entry->kind != PRICE_KIND_BASE) ||
+        !currency_equal(entry->price.currency, currency)) {
+        return RANK_NONE;
+    }
+    if (entry->name.size == 0) {
+        return scope->list_count;
+    }
+    for (uint32_t i = 0; i < scope->list_count; i++) {
+        const struct scope_list *list = &scope->lists[i];
+        if (slice_equal(list->name, entry->name)) {
+            bool applies = currency_equal(list->currency, currency) &&
+                           list->start_ms <= at_ms &&
+                           (list->end_ms == 0 || at_ms < list->end_ms);
+            return applies ? i : RANK_NONE;
+        }
+    }
+    return RANK_NONE;
+}
+
+static bool rank_is_personal(const struct price_scope *scope, uint32_t rank)
+{
+    return rank < scope->list_count && scope->lists[rank].personal;
+}
+
+void price_scope_apply(const struct price_scope *scope, int64_t quantity,
+                       struct inventory_sku *sku)
+{
+    if (!price_scope_concerns(scope, sku)) {
+        return;
+    }
+    const char *currency =
+        scope->currency[0] != '\0' ? scope->currency : sku->price.currency;
+    struct choice public = {.rank = RANK_NONE}, personal = {.rank = RANK_NONE};
+    struct price_entry entry = {.price = sku->price, .quantity = 1};
+    if (money_given(&sku->price) && currency_equal(sku->price.currency, currency)) {
+        choice_offer(&public, scope->list_count, &entry);
+    }
+    for (struct slice rest = sku->list_prices; price_entry_next(&rest, &entry);) {
+        uint32_t rank =
+            entry.quantity <= quantity && price_entry_in_effect(&entry, scope->now_ms)
+                ? scope_rank(scope, currency, &entry, scope->now_ms)
+                : RANK_NONE;
+        if (rank != RANK_NONE) {
+            choice_offer(rank_is_personal(scope, rank) ? &personal : &public, rank,
+                         &entry);
+        }
+    }
+    const struct price_entry *chosen = choice_entry(&public),
+                             *own = choice_entry(&personal);
+    sku->repriced = true;
+    sku->price_personal =
+        own != NULL && (chosen == NULL || money_less(&own->price, &chosen->price));
+    chosen = sku->price_personal ? own : chosen;
+    sku->price = chosen != NULL ? chosen->price : (struct inventory_money){0};
+    sku->price_list = chosen != NULL ? chosen->name : slice_of(NULL, 0);
+    if (chosen != NULL && money_given(&chosen->cost)) {
+        sku->cost = chosen->cost;
+    }
+}
+
+const struct price_entry *price_scope_find(const struct price_scope *scope,
+                                           const struct price_entry *entries,
+                                           size_t count, int64_t at_ms)
+{
+    const struct price_entry *found = NULL;
+    uint32_t best = RANK_NONE;
+    for (size_t i = 0; i < count; i++) {
+        const struct price_entry *entry = &entries[i];
+        uint32_t rank = entry->quantity == 1 && entry->since_ms <= at_ms &&
+                                price_entry_in_effect(entry, at_ms)
+                            ? scope_rank(scope, scope->currency, entry, at_ms)
+                            : RANK_NONE;
+        if (rank != RANK_NONE && rank <= best && !rank_is_personal(scope, rank)) {
+            best = rank;
+            found = entry;
+        }
+    }
+    return found;
+}
+
+wide_money price_of_competitors(const struct inventory_sku *sku, int64_t now_ms)
+{
+    struct price_entry entry, latest = {0};
+    wide_money lowest = 0;
+    bool more = true;
+    /* Of one competitor's prices, the one that starts last counts. */
+    for (struct slice rest = sku->list_prices; more;) {
+        more = price_entry_next(&rest, &entry);
+        if (more && (entry.kind != PRICE_KIND_COMPETITOR ||
+                     !currency_equal(entry.price.currency, sku->price.currency) ||
+                     !price_entry_in_effect(&entry, now_ms))) {
+            continue;
+        }
+        wide_money price = money_nanos(&latest.price);
+        if ((!more || !slice_equal(entry.name, latest.name)) && price > 0 &&
+            (lowest == 0 || price < lowest)) {
+            lowest = price;
+        }
+        latest = more ? entry : latest;
+    }
+    return lowest;
+}
+
+/* --- Between nodes ------------------------------------------------------------------------- */
+
+struct slice price_scope_pack(const struct price_scope *scope, struct arena *arena)
+{
+    struct buffer out = {0};
+    buffer_append(&out, scope->currency, 3);
+    encode_zigzag(&out, scope->now_ms);
+    encode_varint(&out, scope->list_count);
+    for (uint32_t i = 0; i < scope->list_count; i++) {
+        const struct scope_list *list = &scope->lists[i];
+        encode_bytes(&out, list->name);
+        buffer_append(&out, list->currency, 3);
+        encode_u8(&out, list->personal);
+        encode_zigzag(&out, list->start_ms);
+        encode_zigzag(&out, list->end_ms);
+    }
+    struct slice packed = arena_slice(arena, buffer_slice(&out));
+    buffer_close(&out);
+    return packed;
+}
+
+static void read_currency(struct reader *in, char *out)
+{
+    for (int i = 0; i < 3; i++) {
+        out[i] = (char)read_u8(in);
+    }
+}
+
+enum status price_scope_unpack(struct slice bytes, struct arena *arena,
+                               struct price_scope *out)
+{
+    struct reader in;
+    reader_init(&in, bytes);
+    *out = (struct price_scope){0};
+    read_currency(&in, out->currency);
+    out->now_ms = read_zigzag(&in);
+    uint64_t count = read_varint(&in);
+    if (count > PRICE_LISTS_MAX) {
+        return STATUS_CHECKSUM;
+    }
+    struct scope_list *lists = arena_zalloc(arena, (count + 1) * sizeof *lists);
+    if (lists == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (out->lists = lists; out->list_count < count; out->list_count++, lists++) {
+        lists->name = read_bytes(&in);
+        read_currency(&in, lists->currency);
+        lists->personal = read_u8(&in) != 0;
+        lists->start_ms = read_zigzag(&in);
+        lists->end_ms = read_zigzag(&in);
+    }
+    return reader_finish(&in);
+}

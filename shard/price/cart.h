@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The totals of a cart. docs/totals.md states the rules. Amounts are whole minor units, so that lines add
+ * up exactly.
+ *
+ * A line is cut into pieces wherever a promotion covers only some of its units. All units of a piece have
+ * the same discounts, and a piece never costs less than its floor.
+ */
+#ifndef SOUK_SHARD_PRICE_CART_H
+#define SOUK_SHARD_PRICE_CART_H
+
+#include "shard/base/arena.h"
+#include "shard/price/discount.h"
+
+enum {
+    CART_PROMOTIONS_MAX = 16, /* cart promotions that apply to one order */
+};
+
+/* The numbers of souk.v1.Stacking. */
+enum cart_stacking {
+    CART_BEST = 1,
+    CART_STACK = 2,
+    CART_EXCLUSIVE = 3,
+};
+
+/* A promotion's terms. Amounts are in nanos, and 0 means none. */
+struct cart_terms {
+    struct discount discount;
+    bool of_cart; /* false: a promotion on the unit price, without any of the rest */
+    enum cart_stacking stacking;
+    int32_t priority;
+    int64_t order_amount;
+    int64_t min_subtotal;
+    int64_t min_quantity;
+    int64_t buy;
+    int64_t get;
+};
+
+/* What a promotion's conditions say of one line; 0: nothing. */
+enum {
+    CART_MARK_POINTS = 0x3fff, /* the basis points that it gets */
+    CART_MARK_DISCOUNTED = 0x4000,
+    CART_MARK_QUALIFIES = 0x8000,
+};
+
+struct cart_offer {
+    const struct cart_terms *terms;
+    const uint16_t *marks; /* of each line; only one that fits is DISCOUNTED */
+    int64_t units_max;     /* that it may discount */
+    uint32_t id;           /* the caller's */
+    bool personal;         /* it loses a tie */
+};
+
+struct cart_line {
+    int64_t quantity;
+    struct unit_price unit;
+};
+
+/* What one promotion takes off a piece. */
+struct cart_share {
+    uint32_t id;
+    bool floored;
+    int64_t amount;
+    int64_t counted; /* the units that it discounts, without those that only qualify */
+};
+
+struct cart_piece {
+    uint32_t line;
+    bool taken; /* by a cart promotion */
+    int64_t quantity;
+    int64_t subtotal;
+    int64_t total;
+    wide_money floor;          /* of one unit, in nanos */
+    struct cart_share *shares; /* in the order of applying */
+    uint32_t share_count;
+};
+
+struct cart {
+    const struct cart_line *lines;
+    uint32_t line_count;
+    int32_t minor_unit;
+    struct cart_piece *pieces; /* in the end by line, and then the cheapest first */
+    uint32_t piece_count;
+    struct arena *arena;
+};
+
+/* Whether the lines are within PRICE_SUBTOTAL_MAX and PRICE_QUANTITY_MAX. They have one currency. */
+bool cart_fits(const struct cart_line *lines, uint32_t line_count);
+/* Of lines that fit. `offers` are in the order of the document. The arena has no limit. */
+struct cart cart_total(const struct cart_line *lines, uint32_t line_count,
+                       const struct cart_offer *offers, uint32_t offer_count,
+                       struct arena *arena);
+
+#endif

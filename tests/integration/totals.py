@@ -1,0 +1,306 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The cases of totals.sh."""
+import itertools
+import time
+from concurrent.futures import ThreadPoolExecutor
+from decimal import Decimal
+
+import grpc
+from nodes import given, once, refusal, run, until
+from souk.v1.price_pb2 import CodeStatus
+
+DAY = 86400
+NODES = itertools.cycle(given())
+ENTRIES = {"paths": ["list_prices.entries"]}
+
+
+class Shop:
+    """Each call goes to the next node."""
+
+    def __getattr__(self, name):
+        return getattr(next(NODES), name)
+
+
+shop = Shop()
+
+
+def money(text, currency="EUR"):
+    return {"currency": currency, "units": int(Decimal(text)), "nanos": int(Decimal(text) % 1 * 10**9)}
+
+
+def amount(value):
+    return f"{value.units + Decimal(value.nanos) / 10**9:.2f}" if value.currency else None
+
+
+def in_days(days):
+    return {"seconds": int(time.time() + days * DAY)}
+
+
+def sell(sku, price, stock=1000, **fields):
+    shop.UpsertSku(sku={"sku_id": sku, "price": money(price), **fields})
+    if stock:
+        shop.SetStock(sku_id=sku, location_id="a", on_hand=stock)
+
+
+def apply(**spec):
+    shop.ApplyMerchandising(spec=spec)
+
+
+def lines(cart):
+    return [{"sku_id": sku, "quantity": quantity} for sku, quantity in cart.items()]
+
+
+def quote(cart, **fields):
+    return shop.QuotePrices(lines=lines(cart), for_hold=True, **fields)
+
+
+def offered(cart, **fields):
+    return amount(quote(cart, **fields).prices[0].offered_price)
+
+
+def total(cart, **fields):
+    return amount(quote(cart, totals=True, **fields).totals.total)
+
+
+def hold(cart, quoted, **fields):
+    return shop.CreateHold(lines=lines(cart), quote_token=quoted.quote_token, **fields).hold
+
+
+def order(cart, customer, **fields):
+    made = hold(cart, quote(cart, totals=True, customer_id=customer, **fields))
+    return shop.CommitHold(hold_id=made.hold_id, buyer={"customer_id": customer}).hold
+
+
+def status(code, cart, **fields):
+    [result] = quote(cart, totals=True, codes=[code], **fields).codes
+    return CodeStatus.Name(result.status).removeprefix("CODE_STATUS_")
+
+
+def spent(customer):
+    return amount(shop.GetInsights(customer_id=customer).insights.spend[0].total)
+
+
+def recommended(**fields):
+    found = shop.Recommend(placement="new", count=50, separate_variants=True, **fields)
+    return {item.sku_id: amount(item.price) for item in found.items}
+
+
+def overstock_spares_untracked_skus_and_counts_the_carts_own_units():
+    sell("GIFT", "100", 0, tracking="SKU_TRACKING_UNTRACKED")
+    for sku in "MUG", "CUP", "JUG", "POT":
+        sell(sku, "10", 105)
+    sell("SET", "10", 0, kit={"parts": [{"sku_id": "POT", "quantity": 1}]})
+    apply(promotions=[{"name": "overstock", "percent": "40", "items": "stock.available > 100"}])
+    assert offered({"GIFT": 1}) == "100.00"
+    cart = {"MUG": 5, "CUP": 5, "JUG": 5, "SET": 5}
+    held = hold(cart, quote(cart), owner="o")
+    assert [amount(each.offered_price) for each in quote(cart, replaces=[held.hold_id]).prices] == ["6.00"] * 4
+    assert offered(cart) == "10.00"
+
+
+def a_used_promotion_is_gone_at_once_and_a_failed_hold_leaves_it():
+    apply(promotions=[{"name": "once", "percent": "50", "limit_per_customer": 1}])
+    sell("RARE", "10", 1)
+    for number in range(20):
+        who = {"customer_id": f"once{number}"}
+        short = {"CUP": 1, "RARE": 2}
+        assert refusal(hold, cart=short, quoted=quote(short, **who)) == "FAILED_PRECONDITION"
+        quoted = quote({"MUG": 1}, **who)
+        assert quoted.prices[0].promotion == "once"
+        hold({"MUG": 1}, quoted)
+        assert offered({"MUG": 1}, **who) == "10.00"
+
+
+def quotes_recommendations_and_filters_use_the_requests_list():
+    apply(segments=[{"name": "trade", "when": "customer.attributes.trade = true"}],
+          price_lists=[{"name": "us", "currency": "USD", "markets": ["us"]},
+                       {"name": "trade", "currency": "EUR", "segments": ["trade"]}],
+          rules=[{"name": "hide", "items": "price = 77", "exclude": True}])
+    shop.UpsertCustomer(customer={"customer_id": "firm", "attributes": [{"name": "trade", "flag": True}]})
+    sell("LAMP", "30", list_prices=[{"price_list": "us", "price": money("3", "USD")},
+                                    {"price_list": "trade", "price": money("25")}])
+    sell("DESK", "77", list_prices=[{"price_list": "us", "price": money("90", "USD")}])
+    shop.UpsertSku(sku={"sku_id": "LAMP", "list_prices": [{"price": money("20"), "min_quantity": 10}]},
+                   update_mask=ENTRIES)
+    sell("LAMP", "30")
+    assert len(shop.GetSku(sku_id="LAMP").sku.list_prices) == 3
+    us = {"context": {"market": "us"}}
+    assert [offered({"LAMP": 1}), offered({"LAMP": 10}), offered({"LAMP": 1}, **us)] == ["30.00", "20.00", "3.00"]
+    [price] = hold({"LAMP": 1}, quote({"LAMP": 1}, customer_id="firm")).prices
+    assert (amount(price.list_price), price.price_list, price.personalized) == ("25.00", "trade", True)
+    assert recommended(filter="price < 5", **us) == {"LAMP": "3.00"}
+    assert recommended(filter="price:*", **us) == {"LAMP": "3.00", "DESK": "90.00"}
+    assert recommended(filter="price = 25", customer_id="firm") == {"LAMP": "25.00"}
+    assert recommended(filter="price > 20 AND price < 80") == {"LAMP": "30.00"}
+    assert "MUG" in recommended(filter="NOT price = 10", **us)
+    assert refusal(quote, cart={"LAMP": 1, "MUG": 1}, totals=True, **us) == "INVALID_ARGUMENT"
+
+
+def totals_are_rounded_per_line_and_leave_the_offered_price_alone():
+    sell("SCREW", "0.04", 5000)
+    apply(promotions=[{"name": "tenth", "percent": "10"},
+                      {"name": "five", "order_amount": "5", "min_subtotal": "40", "currency": "EUR",
+                       "stacking": "STACKING_STACK"}])
+    quoted = quote({"SCREW": 1000}, totals=True)
+    assert (amount(quoted.prices[0].offered_price), amount(quoted.totals.total)) == ("0.04", "36.00")
+    assert not quote({"SCREW": 2000}).HasField("totals")
+    made = order({"SCREW": 1000, "LAMP": 1}, "rounder")
+    assert [amount(each.totals.total) for each in made.prices] == ["33.15", "24.85"]
+    assert amount(made.totals.total) == spent("rounder") == "58.00"
+
+
+def a_flash_sale_discounts_exactly_its_units():
+    sell("TV", "400")
+    apply(promotions=[{"name": "flash", "percent": "50", "items": "sku_id = TV", "limit_units": 10}])
+    assert total({"TV": 500}) == "198000.00"
+
+    def buy(number):
+        cart = {"TV": 1 + number % 3}
+        for _ in range(100):
+            try:
+                return hold(cart, quote(cart, totals=True))
+            except grpc.RpcError as error:
+                assert "limit" in error.details() or error.code().name == "ABORTED", error
+        raise AssertionError("no quote was honoured")
+
+    with ThreadPoolExecutor(6) as pool:
+        holds = list(pool.map(buy, range(18)))
+    assert sum(each.quantity for held in holds for each in held.prices[0].totals.discounts) == 10
+    for held in holds:
+        shop.ReleaseHold(hold_id=held.hold_id)
+    made = order({"TV": 12}, "dealer")
+    assert (total({"TV": 1}), shop.ListRedemptions(promotion="flash").total_units) == ("400.00", 10)
+    cancelled = shop.CancelHold(hold_id=made.hold_id, lines=lines({"TV": 3})).hold
+    assert (amount(cancelled.totals.refund), total({"TV": 2})) == ("1000.00", "600.00")
+    assert refusal(shop.EditHold, hold_id=made.hold_id, lines=lines({"TV": 1})) == "INVALID_ARGUMENT"
+    first, second = (quote({"TV": 2}, order_id=made.hold_id, customer_id="dealer") for _ in range(2))
+    edited = shop.EditHold(hold_id=made.hold_id, lines=lines({"TV": 2}), quote_token=first.quote_token).hold
+    assert (amount(edited.totals.total), amount(edited.totals.refund)) == ("3400.00", "1000.00")
+    assert refusal(shop.EditHold, hold_id=made.hold_id, lines=lines({"TV": 2}),
+                   quote_token=second.quote_token) == "FAILED_PRECONDITION"
+    assert shop.ListRedemptions(promotion="flash").total_units == 10
+
+
+def a_return_refunds_its_share_and_an_exchange_keeps_the_code():
+    for sku in "SHIRT-M", "SHIRT-L":
+        sell(sku, "20", brand="shirts")
+    apply(promotions=[{"name": "third", "percent": "100", "buy": 2, "get": 1, "items": "brand = shirts"},
+                      {"name": "vip", "percent": "10", "code_prefix": "VIP", "stacking": "STACKING_STACK"}])
+    [issued] = shop.IssueCodes(promotion="vip", count=1).codes
+    made = order({"SHIRT-M": 3}, "ben", codes=[issued.code])
+    assert amount(made.totals.total) == "36.00"
+    shop.FulfilHold(hold_id=made.hold_id)
+    back = {"hold_id": made.hold_id, "lines": lines({"SHIRT-M": 1})}
+    first = once()
+    assert amount(shop.ReturnHold(**back, **first).refund) == "12.00"
+    swap = quote({"SHIRT-L": 1}, order_id=made.hold_id, customer_id="ben")
+    exchanged = shop.ReturnHold(**back, exchange=lines({"SHIRT-L": 1}), quote_token=swap.quote_token)
+    assert (amount(swap.totals.total), amount(exchanged.refund)) == ("18.00", "12.00")
+    totals = shop.FulfilHold(hold_id=made.hold_id).hold.totals
+    assert (amount(totals.total), amount(totals.refund), spent("ben")) == ("54.00", "24.00", "30.00")
+    assert amount(shop.ReturnHold(**back, **first).refund) == "12.00"
+    [use] = shop.ListRedemptions(promotion="vip").redemptions
+    assert use.code == issued.code and not shop.ListOrphans().orphans
+
+
+def a_single_use_code_is_used_once():
+    apply(promotions=[{"name": "vip", "percent": "10", "code_prefix": "VIP"},
+                      {"name": "summer", "percent": "20", "codes": ["Summer"]}])
+    cart, request = {"LAMP": 1}, {"batch_id": "batch", "promotion": "vip", "count": 3}
+    codes = [each.code for each in shop.IssueCodes(**request).codes]
+    assert len(set(codes)) == 3 and codes == [each.code for each in shop.IssueCodes(**request).codes]
+    assert [offered(cart), offered(cart, codes=["summer"]), offered(cart, codes=[codes[0].lower()])] == [
+        "30.00", "24.00", "27.00"]
+    quotes = [quote(cart, codes=[codes[0]]) for _ in range(8)]
+    with ThreadPoolExecutor(8) as pool:
+        ended = list(pool.map(lambda quoted: refusal(hold, cart=cart, quoted=quoted), quotes))
+    assert ended.count(None) == 1, ended
+    assert (status(codes[0], cart), status(codes[1], cart)) == ("USED_UP", "APPLIED")
+    assert status(codes[1][:-1] + ("0" if codes[1][-1] != "0" else "1"), cart) == "UNKNOWN"
+    [own] = shop.IssueCodes(promotion="vip", customer_ids=["ada"], expire_time=in_days(1)).codes
+    assert [status(own.code, cart, **who) for who in ({"customer_id": "ada"}, {"customer_id": "bo"}, {})] == [
+        "APPLIED", "UNKNOWN", "UNKNOWN"]
+    guesses = [status(f"GUESS{number}", cart, visitor_id="guesser") for number in range(36)]
+    assert guesses.count("UNKNOWN") == 30 and status("SUMMER", cart, visitor_id="guesser") == "RATE_LIMITED"
+    apply(promotions=[{"name": "vip", "percent": "10", "code_prefix": "VIP", "revoked_codes": [codes[1]]}])
+    assert (status(codes[1], cart), status(codes[2], cart)) == ("UNKNOWN", "APPLIED")
+
+
+def a_trigger_has_the_customers_price_and_a_code_of_their_own():
+    apply(price_lists=[{"name": "us", "currency": "USD", "markets": ["us"]}],
+          promotions=[{"name": "back", "percent": "10", "code_prefix": "BACK"}],
+          triggers={"price_drop_percent": 10, "scan_duration": {"nanos": 10**8},
+                    "codes": [{"kind": "TRIGGER_KIND_PRICE_DROP", "promotion": "back",
+                               "valid_duration": {"seconds": DAY}}]})
+    shop.UpsertCustomer(customer={"customer_id": "sam", "attributes": [{"name": "market", "text": "us"}],
+                                  "consent": {"marketing_granted": True}})
+    shop.RecordEvents(events=[{"event_id": "w", "customer_id": "sam", "kind": "EVENT_KIND_WISHLIST",
+                               "sku_id": "DESK", "price": money("100", "USD")}])
+    first, again = (next(each for message in shop.WatchTriggers() for each in message.triggers) for _ in range(2))
+    assert (amount(first.price), first.price.currency, first.code) == ("90.00", "USD", again.code)
+    assert [status(first.code, {"LAMP": 1}, customer_id=who) for who in ("sam", "ada")] == ["APPLIED", "UNKNOWN"]
+
+
+def markdowns_follow_expiry_age_and_competitors_within_their_floor():
+    sell("MILK", "2", 0, lot_tracking="LOT_TRACKING_LOTS")
+    for lot, days in ("old", 1), ("new", 9):
+        shop.AdjustStock(adjustment={"sku_id": "MILK", "location_id": "a", "quantity": 3, "lot": lot,
+                                     "expire_time": in_days(days)})
+    sell("COAT", "100", release_time=in_days(-100))
+    sell("DRILL", "100", cost=money("70"), list_prices=[{"competitor": "rival", "price": money("90")}])
+    apply(promotions=[
+        {"name": "stale", "steps": [{"items": "stock.days_to_expiry <= 2", "percent": "50"},
+                                    {"items": "age_days >= 90", "percent": "30"}]},
+        {"name": "match", "match_competitor": True, "percent": "1", "floor": "cost"}])
+    assert [offered({"MILK": 3}), offered({"MILK": 4}), offered({"COAT": 1})] == ["1.00", "2.00", "70.00"]
+    held = hold({"MILK": 3}, quote({"MILK": 3}))
+    assert [offered({"MILK": 1}), offered({"MILK": 1}, replaces=[held.hold_id])] == ["2.00", "1.00"]
+    assert offered({"DRILL": 1}) == "89.10"
+    shop.UpsertSku(sku={"sku_id": "DRILL", "list_prices": [{"competitor": "rival", "price": money("1")}]},
+                   update_mask=ENTRIES)
+    assert offered({"DRILL": 1}) == "70.00"
+
+
+def the_history_has_promotions_that_nobody_was_quoted():
+    def history(**context):
+        return [(amount(each.price), each.promotion)
+                for each in shop.GetPriceHistory(sku_id="SOFA", context=context).periods]
+
+    lists = [{"name": "us", "currency": "USD", "markets": ["us"]}]
+    apply(price_lists=lists)
+    sell("SOFA", "500", list_prices=[{"price_list": "us", "price": money("600", "USD")}])
+    etag = shop.GetSku(sku_id="SOFA").sku.etag
+    apply(price_lists=lists, promotions=[{"name": "spring", "percent": "10", "items": "sku_id = SOFA"},
+                                         {"name": "coded", "percent": "90", "codes": ["SECRET"]}])
+    until(lambda: history(market="us") == [("600.00", ""), ("540.00", "spring")])
+    apply(price_lists=lists)
+    until(lambda: history() == [("500.00", ""), ("450.00", "spring"), ("500.00", "")])
+    assert shop.GetSku(sku_id="SOFA").sku.etag == etag
+    sell("SOFA", "800")
+    apply(promotions=[{"name": "half", "percent": "50", "items": "sku_id = SOFA"}])
+    [price] = quote({"SOFA": 1}, lowest_prices=True).prices
+    assert (amount(price.lowest_price), amount(price.prior_price)) == ("400.00", "450.00")
+
+
+def a_thousand_promotions_are_allowed():
+    promotions = [{"name": f"p{number}", "percent": f"{1 + number / 100:.2f}", "limit_total": 1}
+                  for number in range(1000)]
+    apply(promotions=promotions)
+    hold({"TV": 1}, quote({"TV": 1}))
+    assert quote({"TV": 1}).prices[0].promotion == "p998"
+    assert refusal(apply, promotions=[*promotions, {"name": "more", "percent": "1"}]) == "INVALID_ARGUMENT"
+
+
+shop.UpsertLocation(location={"location_id": "a"})
+for case in (overstock_spares_untracked_skus_and_counts_the_carts_own_units,
+             a_used_promotion_is_gone_at_once_and_a_failed_hold_leaves_it,
+             quotes_recommendations_and_filters_use_the_requests_list,
+             totals_are_rounded_per_line_and_leave_the_offered_price_alone,
+             a_flash_sale_discounts_exactly_its_units,
+             a_return_refunds_its_share_and_an_exchange_keeps_the_code,
+             a_single_use_code_is_used_once,
+             a_trigger_has_the_customers_price_and_a_code_of_their_own,
+             markdowns_follow_expiry_age_and_competitors_within_their_floor,
+             the_history_has_promotions_that_nobody_was_quoted,
+             a_thousand_promotions_are_allowed):
+    run(case)
