@@ -93,6 +93,15 @@ bool hold_check_buyer(struct cli *cli, json_t *request)
     return true;
 }
 
+bool hold_check_quote(struct cli *cli, json_t *request)
+{
+    if (cli_switch(cli, "quote") && field_is(request, "quote_token", "")) {
+        cli_usage(cli, "--quote is the token that souk price quote --for-hold prints");
+        return false;
+    }
+    return true;
+}
+
 bool hold_check_create(struct cli *cli, json_t *request)
 {
     if (json_array_size(json_object_get(request, "replaces")) > SOUK_HOLD_REPLACES_MAX) {
@@ -100,11 +109,7 @@ bool hold_check_create(struct cli *cli, json_t *request)
                   SOUK_HOLD_REPLACES_MAX);
         return false;
     }
-    if (cli_switch(cli, "quote") && cli_option(cli, "quote")[0] == '\0') {
-        cli_usage(cli, "--quote is the token that souk price quote --for-hold prints");
-        return false;
-    }
-    return hold_check_buyer(cli, request);
+    return hold_check_quote(cli, request) && hold_check_buyer(cli, request);
 }
 
 bool hold_check_extend(struct cli *cli, json_t *request)
@@ -130,7 +135,7 @@ bool hold_check_lines(struct cli *cli, json_t *request)
         json_object_update(json_array_get(lines, i), json_object_get(request, "line"));
     }
     json_object_del(request, "line");
-    return true;
+    return hold_check_quote(cli, request);
 }
 
 bool hold_check_list(struct cli *cli, json_t *request)

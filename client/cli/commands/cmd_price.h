@@ -6,7 +6,11 @@
 #include "client/cli/commands/rpc_command.h"
 
 binding_reader bind_quote_line; /* SKU[:QTY] */
-rpc_command_check price_check_quote, price_check_redemptions;
-rpc_command_show price_show_quote, price_show_redemptions;
+binding_reader bind_removed_currency;
+rpc_command_check price_check_quote, price_check_redemptions, price_check_write;
+rpc_command_show price_show_quote, price_show_redemptions, price_show_list,
+    price_show_history;
+
+enum command_exit cli_price_codes(struct cli *cli);
 
 #endif

@@ -43,6 +43,9 @@ static void trigger_line(const json_t *trigger)
         printf(" (%s, was %s)", field_text(trigger, "price"),
                field_text(trigger, "previous_price"));
     }
+    if (!field_is(trigger, "code", "")) {
+        printf(" (code %s)", field_text(trigger, "code"));
+    }
     putchar('\n');
 }
 

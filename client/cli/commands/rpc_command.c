@@ -76,6 +76,24 @@ static void builder_bind_argument(struct request_builder *builder,
                                         .text = cli_argument(builder->cli, index)});
 }
 
+static void builder_bind_option(struct request_builder *builder,
+                                const struct command_option *option)
+{
+    const struct command_line *line = &builder->cli->line;
+    struct binding_input input = {.binding = option->binding, .option = option->name};
+    if (option->binding == NULL || !option->binding->repeats) {
+        input.text = command_option(line, option->name);
+        builder_bind(builder, input);
+        return;
+    }
+    for (size_t i = 0; i < line->option_count; i++) {
+        if (strcmp(line->options[i].name, option->name) == 0) {
+            input.text = line->options[i].value;
+            builder_bind(builder, input);
+        }
+    }
+}
+
 /* The order fixes that of the mask, which a retry must repeat exactly. */
 enum command_exit rpc_command_bind(struct cli *cli, const struct rpc_command *rpc,
                                    json_t *request)
@@ -91,10 +109,7 @@ enum command_exit rpc_command_bind(struct cli *cli, const struct rpc_command *rp
     }
     for (const struct command_option *option = cli->line.command->options;
          option->name != NULL; option++) {
-        builder_bind(&builder,
-                     (struct binding_input){.binding = option->binding,
-                                            .option = option->name,
-                                            .text = cli_option(cli, option->name)});
+        builder_bind_option(&builder, option);
     }
     for (; index < cli->line.argument_count; index++) {
         builder_bind_argument(&builder, &rpc->rest, index);

@@ -111,10 +111,20 @@ bool bind_time_or_none(const struct binding_input *input)
 bool bind_money(const struct binding_input *input)
 {
     struct souk_money money = {0};
-    return cli_option_money(input->cli, input->option, &money) &&
-           binding_set(input,
-                       json_pack("{s:s,s:I,s:i}", "currency", money.currency, "units",
-                                 (json_int_t)money.units, "nanos", money.nanos));
+    const char *currency = strchr(input->text, ' ');
+    char number[TEXT_MONEY_BYTES];
+    (void)snprintf(number, sizeof number, "%.*s", (int)strcspn(input->text, " "),
+                   input->text);
+    if (currency == NULL || strlen(++currency) != sizeof money.currency - 1 ||
+        !text_money(number, &money)) {
+        cli_usage(input->cli,
+                  "%s%s wants an amount and its currency, like '2.55 EUR', not '%s'",
+                  input->option != NULL ? "--" : "",
+                  input->option != NULL ? input->option : input->key, input->text);
+        return false;
+    }
+    return binding_set(input, json_pack("{s:s,s:I,s:i}", "currency", currency, "units",
+                                        (json_int_t)money.units, "nanos", money.nanos));
 }
 
 bool bind_utc_offset(const struct binding_input *input)

@@ -26,6 +26,7 @@ struct binding {
     const char *prefix;   /* of bind_enum: "SKU_STATE_" */
     const char *words;    /* of bind_enum: "draft, active or retired"; of bind_switch: the
                            * enum value to store instead of true */
+    bool repeats;         /* every use of the option is bound; otherwise the last one */
 };
 
 /* Applies a binding, creating the messages on the path to its field. */
@@ -43,12 +44,12 @@ binding_reader bind_enum;
 binding_reader bind_duration;
 binding_reader bind_time;
 binding_reader bind_time_or_none; /* an empty text clears the field */
-binding_reader bind_money;
-binding_reader bind_utc_offset; /* +HH:MM, as minutes */
-binding_reader bind_place;      /* LATITUDE,LONGITUDE */
-binding_reader bind_ids;        /* ID,..., with the escapes of text_split */
-binding_reader bind_items;      /* TEXT,..., without escapes or a limit */
-/* A reader of arguments: appends each to a repeated field. */
+binding_reader bind_money;        /* also of an argument */
+binding_reader bind_utc_offset;   /* +HH:MM, as minutes */
+binding_reader bind_place;        /* LATITUDE,LONGITUDE */
+binding_reader bind_ids;          /* ID,..., with the escapes of text_split */
+binding_reader bind_items;        /* TEXT,..., without escapes or a limit */
+/* A reader of arguments and repeated options: appends each to a repeated field. */
 binding_reader bind_each;
 
 /* Returns a google.protobuf.Duration. */

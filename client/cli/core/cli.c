@@ -149,26 +149,6 @@ bool cli_option_place(struct cli *cli, const char *name, bool *out_given,
 }
 
 /* "2.55" or "2.55 EUR". */
-bool cli_option_money(struct cli *cli, const char *name, struct souk_money *out)
-{
-    const char *text = cli_option(cli, name);
-    char number[TEXT_MONEY_BYTES];
-    size_t size;
-    if (text == NULL) {
-        return true;
-    }
-    size = strcspn(text, " ");
-    snprintf(number, sizeof number, "%.*s", (int)size, text);
-    if (text[size] == '\0' || strlen(text + size + 1) != sizeof out->currency - 1 ||
-        !text_money(number, out)) {
-        cli_usage(cli, "--%s wants an amount and its currency, like '2.55 EUR', not '%s'",
-                  name, text);
-        return false;
-    }
-    memcpy(out->currency, text + size + 1, sizeof out->currency);
-    return true;
-}
-
 bool cli_option_list(struct cli *cli, const char *name, size_t least, size_t most,
                      struct cli_list *list)
 {

@@ -62,7 +62,6 @@ bool cli_option_duration(struct cli *cli, const char *name, int64_t *out_ms);
 /* "52.52,13.40". */
 bool cli_option_place(struct cli *cli, const char *name, bool *out_given,
                       int32_t *out_latitude_e7, int32_t *out_longitude_e7);
-bool cli_option_money(struct cli *cli, const char *name, struct souk_money *out);
 
 /* What an option lists with commas between; `copy` is to be freed, whatever was said. */
 struct cli_list {

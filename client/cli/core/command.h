@@ -11,7 +11,7 @@
 #include <stdio.h>
 
 enum {
-    COMMAND_OPTIONS_MAX = 32,
+    COMMAND_OPTIONS_MAX = 40,
     COMMAND_ARGUMENTS_MAX = 256,
 };
 

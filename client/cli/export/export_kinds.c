@@ -449,7 +449,7 @@ static const struct export_kind export_kinds[] = {
       "create_time", "end_time",    "line",       "sku_id",        "kit_sku_id",
       "location_id", "quantity",    "granted",    "shipped",       "cancelled",
       "returned",    "backordered", "list_price", "offered_price", "currency",
-      "promotion"},
+      "promotion",   "subtotal",    "discount",   "total",         "refund"},
      export_orders,
      NULL,
      false},

@@ -1,8 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/export/export_orders.h"
 
+#include <string.h>
+
 #include "client/cli/core/field.h"
 #include "client/cli/views/views.h"
+
+enum {
+    NANOS_PER_UNIT = 1000000000,
+};
 
 void export_kit(json_t *sku, json_t *rows)
 {
@@ -20,23 +26,46 @@ void export_kit(json_t *sku, json_t *rows)
     }
 }
 
-/* A line has the frozen price of its SKU, unless it is a part of a kit. */
-static void export_price(const json_t *prices, json_t *row)
+/* An edit or an exchange appends prices, so a SKU may have several. */
+static void export_sum(const json_t *prices, const char *key, json_t *row)
+{
+    struct souk_money sum = {0};
+    for (size_t i = 0; i < json_array_size(prices); i++) {
+        const json_t *price = json_array_get(prices, i);
+        const struct souk_money part = field_money(json_object_get(price, "totals"), key);
+        if (part.currency[0] != '\0' &&
+            field_is(price, "sku_id", field_text(row, "sku_id"))) {
+            memcpy(sum.currency, part.currency, sizeof sum.currency);
+            sum.units += part.units + (sum.nanos + part.nanos) / NANOS_PER_UNIT;
+            sum.nanos = (sum.nanos + part.nanos) % NANOS_PER_UNIT;
+        }
+    }
+    output_money(row, key, &sum);
+}
+
+/* A line has the frozen price of its SKU. The first line of a SKU has its totals, so that a column
+ * sums to the order's; `summed` has the SKUs of the earlier lines. */
+static void export_price(const json_t *hold, const json_t *prices, json_t *summed,
+                         json_t *row)
 {
     static const char *const keys[] = {"list_price", "offered_price", "currency",
                                        "promotion"};
-    for (size_t i = 0;
-         i < json_array_size(prices) && json_object_get(row, "kit_sku_id") == NULL; i++) {
-        const json_t *price = json_array_get(prices, i);
-        if (!json_equal(json_object_get(price, "sku_id"),
-                        json_object_get(row, "sku_id"))) {
-            continue;
-        }
-        for (size_t k = 0; k < sizeof keys / sizeof keys[0]; k++) {
-            json_object_set(row, keys[k], json_object_get(price, keys[k]));
-        }
-        return;
+    static const char *const sums[] = {"subtotal", "discount", "total", "refund"};
+    const char *sku_id = field_text(row, "sku_id");
+    size_t i = 0;
+    while (i < json_array_size(prices) &&
+           !field_is(json_array_get(prices, i), "sku_id", sku_id)) {
+        i++;
     }
+    for (size_t k = 0; k < sizeof keys / sizeof keys[0]; k++) {
+        field_copy(row, json_array_get(prices, i), keys[k]);
+    }
+    for (size_t k = 0;
+         json_object_get(summed, sku_id) == NULL && k < sizeof sums / sizeof sums[0];
+         k++) {
+        export_sum(json_object_get(hold, "prices"), sums[k], row);
+    }
+    json_object_set_new(summed, sku_id, json_true());
 }
 
 void export_order(json_t *hold, json_t *rows)
@@ -46,14 +75,19 @@ void export_order(json_t *hold, json_t *rows)
     json_t *lines = json_incref(json_object_get(order, "lines")),
            *prices = json_incref(json_object_get(order, "prices"));
     json_object_del(order, "lines");
+    json_t *summed = json_object();
     json_object_del(order, "prices");
+    json_object_del(order, "totals");
     for (size_t i = 0; i < json_array_size(lines); i++) {
         json_t *row = json_copy(order);
         json_object_set_new(row, "line", json_integer((json_int_t)i));
         json_object_update(row, json_array_get(lines, i));
-        export_price(prices, row);
+        if (json_object_get(row, "kit_sku_id") == NULL) {
+            export_price(hold, prices, summed, row);
+        }
         json_array_append_new(rows, row);
     }
+    json_decref(summed);
     json_decref(lines);
     json_decref(prices);
     json_decref(order);

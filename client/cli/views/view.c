@@ -95,7 +95,9 @@ void view_money(const struct view_cell *cell)
     char amount[TEXT_MONEY_BYTES];
     text_money_format(&money, amount);
     output_text(cell->shown, cell->key, amount);
-    output_text(cell->shown, cell->row->text, money.currency);
+    if (cell->row->text != NULL) {
+        output_text(cell->shown, cell->row->text, money.currency);
+    }
 }
 
 void view_constant(const struct view_cell *cell)

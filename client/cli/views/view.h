@@ -48,7 +48,7 @@ view_format view_flag;   /* always; a missing one is false */
 view_format view_real;   /* always, and as a real number even if it is whole */
 view_format view_enum;   /* as field_word, with the prefix in `text` */
 view_format view_time;   /* to the millisecond */
-view_format view_money;  /* a decimal amount; the currency goes under the key in `text` */
+view_format view_money; /* a decimal amount; `text` is the key of the currency, or NULL */
 view_format view_constant;    /* `text` */
 view_format view_inline;      /* adds the keys of a nested message */
 view_format view_object;      /* a nested message, also a missing one */

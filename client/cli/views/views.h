@@ -8,6 +8,8 @@
 /* For the definitions of views. */
 #define VIEW_FIELDS(...)  .fields = ((const struct view_field[]){__VA_ARGS__, {0}})
 #define VIEW_COLUMNS(...) .columns = ((const struct output_column[]){__VA_ARGS__, {0}})
+#define VIEW_RARE_COLUMNS(...)                                                           \
+    .rare_columns = ((const struct output_column[]){__VA_ARGS__, {0}})
 
 /* views_catalog.c */
 extern const struct view sku_view, generated_sku_view, resolved_sku_view, product_view,
@@ -22,8 +24,16 @@ extern const struct view level_view, level_response_view, level_move_view,
 extern const struct view delivery_view, delivery_put_view, delivery_end_view;
 
 /* views_hold.c */
-extern const struct view hold_view, hold_response_view, hold_watch_view, price_view,
-    quote_view, redemption_view, order_view;
+extern const struct view hold_view, hold_response_view, hold_watch_view, redemption_view,
+    order_view;
+
+/* views_price.c */
+extern const struct view price_view, line_total_view, totals_view, discount_view,
+    code_result_view, quote_view, list_price_view, price_period_view, price_history_view,
+    issued_code_view;
+/* Formats of a list of prices. In a table they make a text of each price of a redemption, and of each
+ * price of a hold that has totals. */
+view_format view_redeemed_prices, view_frozen_prices;
 
 /* views_cluster.c */
 extern const struct view cluster_view, node_view, shard_view, limit_view,

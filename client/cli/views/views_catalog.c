@@ -122,6 +122,7 @@ const struct view sku_view = {
         {"aliases", view_value},
         {"embedding", format_embedding},
         {"cost", view_money, .text = "cost_currency"},
+        {"list_prices", view_list, .view = &list_price_view},
         {"unit", view_value},
         {"unit_exponent", view_value},
         {"tracking", format_tracking},

@@ -1,23 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The views of holds, their prices and the promotions that they redeem. */
+/* The views of holds and the promotions that they redeem. */
 #include "client/cli/views/views.h"
-
-/* In a table: "MUG:2 at 9.00 of 12.00 EUR". */
-static void format_redeemed(const struct view_cell *cell)
-{
-    json_t *prices = view_render_all(cell->output, cell->row->view, cell->value);
-    bool table = cell->output->format == OUTPUT_TABLE;
-    for (size_t i = 0; table && i < json_array_size(prices); i++) {
-        const json_t *price = json_array_get(prices, i);
-        json_array_set_new(
-            prices, i,
-            json_sprintf("%s:%lld at %s of %s %s", field_text(price, "sku_id"),
-                         (long long)field_number(price, "quantity"),
-                         field_text(price, "offered_price"),
-                         field_text(price, "list_price"), field_text(price, "currency")));
-    }
-    view_set(cell, prices);
-}
 
 static void format_erased(const struct view_cell *cell)
 {
@@ -28,30 +11,6 @@ static void format_erased(const struct view_cell *cell)
 }
 
 /* clang-format off */
-const struct view price_view = {
-    VIEW_FIELDS(
-        {"sku_id", view_value},
-        {"quantity", view_value},
-        {"list_price", view_money, .text = "currency"},
-        {"offered_price", view_money, .text = "currency"},
-        {"promotion", view_value},
-        {"personalized", view_value},
-        {"floored", view_value},
-        {"description", view_value},
-        {"why", view_value}),
-    VIEW_COLUMNS({"SKU", "sku_id"}, {"QTY", "quantity", true}, {"LIST", "list_price", true},
-                 {"OFFERED", "offered_price", true}, {"CURRENCY", "currency"}, {"PROMOTION", "promotion"},
-                 {"PERSONALIZED", "personalized"}, {"FLOORED", "floored"}, {"WHY", "why"}),
-};
-
-const struct view quote_view = {
-    VIEW_FIELDS(
-        {"prices", view_list_always, .view = &price_view},
-        {"quote_token", view_value},
-        {"expire_time", view_time},
-        {"merchandising_version", view_omit}),
-};
-
 const struct view redemption_view = {
     VIEW_FIELDS(
         {"create_time", view_time},
@@ -62,10 +21,12 @@ const struct view redemption_view = {
         {"customer_erased", format_erased},
         {"given_back", view_value},
         {"state", view_enum, .text = "HOLD_STATE_"},
-        {"prices", format_redeemed, .view = &price_view}),
+        {"code", view_value},
+        {"prices", view_redeemed_prices, .view = &price_view}),
     VIEW_COLUMNS({"TIME", "create_time"}, {"PROMOTION", "promotion"}, {"CUSTOMER", "customer_id"},
                  {"HOLD", "hold_id"}, {"REFERENCE", "reference"}, {"STATE", "state"},
                  {"GIVEN BACK", "given_back"}, {"PRICES", "prices"}),
+    VIEW_RARE_COLUMNS({"CODE", "code"}),
 };
 
 static const struct view hold_line_view = {
@@ -93,24 +54,28 @@ const struct view hold_view = {
         {"channel", view_value},
         {"allow_backorder", view_value},
         {"lines", view_list_always, .view = &hold_line_view},
-        {"prices", view_list, .view = &price_view},
+        {"prices", view_frozen_prices, .view = &price_view},
+        {"totals", view_optional, .view = &totals_view},
         {"create_time", view_time},
         {"expire_time", view_time},
         {"end_time", view_time}),
     VIEW_COLUMNS({"HOLD", "hold_id"}, {"STATE", "state"}, {"OWNER", "owner"}, {"LINES", "lines"},
                  {"EXPIRES", "expire_time"}),
+    VIEW_RARE_COLUMNS({"TOTALS", "totals"}),
 };
 
 const struct view order_view = {
     VIEW_FIELDS({"", view_inline, .view = &hold_view}),
     VIEW_COLUMNS({"CREATED", "create_time"}, {"HOLD", "hold_id"}, {"REFERENCE", "reference"}, {"STATE", "state"},
                  {"LINES", "lines"}),
+    VIEW_RARE_COLUMNS({"TOTALS", "totals"}),
 };
 
 const struct view hold_response_view = {
     VIEW_FIELDS(
         {"hold", view_inline, .view = &hold_view},
         {"retaken", view_value},
+        {"refund", view_money, .text = "currency"},
         {"pending_shards", view_value},
         {"stamp", view_omit}),
 };

@@ -33,13 +33,23 @@ static void describe_order(FILE *line, const json_t *order)
             }
         }
     }
+    const json_t *totals = json_object_get(order, "totals");
+    if (totals != NULL) {
+        (void)fprintf(line, "; total %s %s", field_text(totals, "total"),
+                      field_text(totals, "currency"));
+    }
+    if (strtod(field_text(totals, "refund"), NULL) > 0) {
+        (void)fprintf(line, ", refund %s", field_text(totals, "refund"));
+    }
 }
 
 /* In a table, redemption_view has made each price a text. */
 static void describe_discount(FILE *line, const json_t *discount)
 {
     const json_t *prices = json_object_get(discount, "prices");
-    (void)fprintf(line, "%s%s:", field_text(discount, "promotion"),
+    (void)fprintf(line, "%s%s%s%s:", field_text(discount, "promotion"),
+                  field_is(discount, "code", "") ? "" : " with code ",
+                  field_text(discount, "code"),
                   field_flag(discount, "given_back") ? " (given back)" : "");
     for (size_t i = 0; i < json_array_size(prices); i++) {
         (void)fprintf(line, "%s %s", i > 0 ? "," : "",

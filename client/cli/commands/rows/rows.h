@@ -70,11 +70,15 @@ COMMAND_AREAS(COMMAND_ROWS_DECLARE)
      BIND("read.max_staleness", bind_duration)}
 #define OPTION_LIMIT {"limit", "N", "maximum number of rows (all)"}
 
+#define PRICE_LIST_OPTIONS \
+    {"market", "MARKET", "country or region, such as us, which selects price lists", BIND("context.market")}, \
+    {"currency", "CODE", "currency of the prices (that of the market's list, or each SKU's own)", BIND("context.currency")}
 #define CONTEXT_OPTIONS \
     {"device", "DEVICE", "context.device of merchandising conditions, such as mobile", BIND("context.device")}, \
     {"context-channel", "CHANNEL", "their context.channel (--channel)", BIND("context.channel")}, \
     {"context-location", "LOCATION", "their context.location (a single --location)", BIND("context.location_id")}, \
-    {"utc-offset", "+HH:MM", "their local time (the document's time zone)", BIND("context.utc_offset_minutes", bind_utc_offset)}
+    {"utc-offset", "+HH:MM", "their local time (the document's time zone)", BIND("context.utc_offset_minutes", bind_utc_offset)}, \
+    PRICE_LIST_OPTIONS
 
 /* Of every command that reads rows from a file. */
 #define NOTATION_OPTIONS \

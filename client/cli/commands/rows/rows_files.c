@@ -201,7 +201,8 @@ static const struct command rows[] = {
      {{"since", "TIME", "that occurred at this time or later"}, {"until", "TIME", "that occurred before this time"}, EXPORT_OPTIONS}, cli_export},
     {"export orders", "FILE|-", 1, 1, "export the orders, one row per line",
      "Open and ended orders, as souk hold find lists them. An order that ends during the export may be\n"
-     "there twice, and its later rows are right. Prices are those that a quote froze.\n",
+     "there twice, and its later rows are right. Prices are those that a quote froze. An order with\n"
+     "totals has no offered_price; the first row of each SKU has its subtotal, discount, total and refund.\n",
      "  souk export orders orders.csv\n  souk export orders november.csv --since 2026-11-01 --until 2026-12-01\n",
      {{"since", "TIME", "created at this time or later"}, {"until", "TIME", "created before this time"},
       {"location", "LOCATION", "only orders with a line at this location"}, {"reference", "TEXT", "with exactly this reference"}, EXPORT_OPTIONS}, cli_export},

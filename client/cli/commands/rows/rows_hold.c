@@ -14,6 +14,8 @@
     {"profile", "PROFILE", "the customer's sub-profile that the purchase is for", BIND("buyer.profile_id")}, \
     {"session", "SESSION", "session id of the purchase", BIND("buyer.session_id")}, \
     {"answer", "ANSWER_ID", "the recommendation that led to the purchase", BIND("buyer.answer_id")}
+#define OPTION_ORDER_QUOTE \
+    {"quote", "TOKEN", "prices of the added units, from souk price quote --order HOLD --for-hold", BIND("quote_token")}
 
 static const struct command rows[] = {
     {"hold", "", 0, 0, "reserve stock and take the reservation through checkout",
@@ -95,11 +97,12 @@ static const struct command rows[] = {
      RPC_HOLD("CancelHold", HOLD_AND_LINES)},
     {"hold edit", "HOLD add|remove SKU[:QTY][@LOCATION]...", 3, 1 + SOUK_HOLD_LINES_MAX, "add units to a committed hold and remove others",
      "All of the edit happens, or none. To change a hold that is not committed yet, use\n"
-     "souk hold create --replaces.\n",
+     "souk hold create --replaces. Adding units to an order that has totals requires --quote.\n",
      "  souk hold edit HOLD remove MUG-RED:1 add MUG-BLUE:1\n",
      {{"near", "LATITUDE,LONGITUDE", "delivery point in degrees; pick the nearest location", BIND("near", bind_place)},
-      OPTION_REQUEST_ID},
-     RPC_HOLD("EditHold", .arguments = {{"hold_id"}}, .rest = {"lines", bind_edit_line}, .strict_text = true)},
+      OPTION_ORDER_QUOTE, OPTION_REQUEST_ID},
+     RPC_HOLD("EditHold", .arguments = {{"hold_id"}}, .rest = {"lines", bind_edit_line}, .strict_text = true,
+         .check = hold_check_quote)},
     {"hold move", "HOLD [SKU[:QTY][@LOCATION]...]", 1, 1 + SOUK_HOLD_LINES_MAX, "move open units of an order to another location",
      "The other location must have them in stock. They keep their price and promotion. LOCATION is\n"
      "where they are now. Without lines, all open units move to --to; without --to as well, the\n"
@@ -116,12 +119,16 @@ static const struct command rows[] = {
       OPTION_OCCURRED(""), OPTIONS_TRACE("line."), OPTION_REQUEST_ID},
      RPC_HOLD("UndoShipment", HOLD_AND_LINES, .check = hold_check_lines)},
     {"hold return", "HOLD SKU[:QTY][@LOCATION]...", 2, 1 + SOUK_HOLD_LINES_MAX, "take shipped units back into stock",
-     "An order cannot take back more than it shipped. LOCATION is the one that shipped the units.\n",
-     "  souk hold return HOLD MUG-RED:1\n  souk hold return HOLD MUG-RED:1 --damaged --to hamburg\n",
+     "An order cannot take back more than it shipped. LOCATION is the one that shipped the units.\n"
+     "If the order has totals, refund is what was paid for these units.\n",
+     "  souk hold return HOLD MUG-RED:1\n  souk hold return HOLD MUG-RED:1 --damaged --to hamburg\n"
+     "  souk hold return HOLD MUG-RED:1 --exchange MUG-BLUE:1 --quote TOKEN\n",
      {{"damaged", NULL, "the units are not sellable", BIND("line.damaged", bind_switch)},
       {"inspect", NULL, "the units go to quality_control", BIND("line.inspect", bind_switch)},
       {"lost", NULL, "the units count as returned, but do not come back", BIND("line.lost", bind_switch)},
       {"to", "LOCATION", "where they arrive (where they shipped from)", BIND("line.to_location_id")},
+      {"exchange", "SKU[:QTY][@LOCATION]", "atomically add these units to the order; may be repeated", BIND("exchange", bind_hold_line, .repeats = true)},
+      OPTION_ORDER_QUOTE,
       OPTION_OCCURRED(""), OPTIONS_TRACE("line."), OPTION_REQUEST_ID},
      RPC_HOLD("ReturnHold", HOLD_AND_LINES, .check = hold_check_lines)},
     {"hold merge", "HOLD OTHER", 2, 2, "move all lines of OTHER into HOLD",
