@@ -45,7 +45,25 @@ API(location, Location, souk_location,
     (TEXTS, channels, channels, channel_count)
     (TEXT, location_id) (TEXT, name) (ENUM, type) (TEXT, address) (NUMBER, latitude_e7)
     (NUMBER, longitude_e7) (TEXT, time_zone) (TEXT, etag) TIMES_ROWS)
+
+API_ENCODER(list_price, ListPrice, souk_import_list_price,
+    (TEXT, price_list) (TEXT, competitor) (MONEY, price) (MONEY, cost) (NUMBER, min_quantity)
+    (TIME, start_time) (TIME, end_time) (NUMBER, remove))
 /* clang-format on */
+
+/* A write of one list price to a SKU that exists. */
+static inline Souk__V1__Sku *sku_price_message(struct arena *arena,
+                                               const struct souk_import_list_price *price,
+                                               Google__Protobuf__FieldMask **out_mask)
+{
+    static const char *const mask[] = {"list_prices.entries"};
+    Souk__V1__Sku *out =
+        sku_message(arena, &(struct souk_sku){.sku_id = price->sku_id, .etag = "*"});
+    out->list_prices = arena_alloc(arena, sizeof(void *));
+    out->list_prices[out->n_list_prices++] = list_price_message(arena, price);
+    *out_mask = convert_mask(arena, mask, 1);
+    return out;
+}
 
 /* The message of an import row or a stream update. See souk_sku.create_time_ms. */
 static inline Souk__V1__Sku *sku_tracked_message(struct arena *arena,

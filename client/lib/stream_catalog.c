@@ -110,10 +110,38 @@ static void catalog_update(struct arena *arena, const struct souk_catalog_update
         convert_mask(arena, update->update_mask, update->update_mask_count);
 }
 
-/* One of `plain` and `tracked` is NULL. */
+/* Encodes one of the caller's updates, and returns its mark. */
+typedef uint64_t catalog_encoder(struct arena *arena, const void *updates, size_t index,
+                                 Souk__V1__CatalogUpdate *out);
+
+static uint64_t encode_plain(struct arena *arena, const void *updates, size_t index,
+                             Souk__V1__CatalogUpdate *out)
+{
+    const struct souk_catalog_update *plain = updates;
+    catalog_update(arena, &plain[index], SOUK_IMPORT_SKU, out);
+    return plain[index].mark;
+}
+
+static uint64_t encode_tracked(struct arena *arena, const void *updates, size_t index,
+                               Souk__V1__CatalogUpdate *out)
+{
+    const struct souk_catalog_tracked_update *tracked = updates;
+    catalog_update(arena, &tracked[index].update, tracked[index].kind, out);
+    return tracked[index].update.mark;
+}
+
+static uint64_t encode_price(struct arena *arena, const void *updates, size_t index,
+                             Souk__V1__CatalogUpdate *out)
+{
+    const struct souk_catalog_price_update *prices = updates;
+    souk__v1__catalog_update__init(out);
+    out->change_case = SOUK__V1__CATALOG_UPDATE__CHANGE_SKU;
+    out->sku = sku_price_message(arena, &prices[index].price, &out->update_mask);
+    return prices[index].mark;
+}
+
 static enum souk_code catalog_send(struct souk_catalog_stream *stream,
-                                   const struct souk_catalog_update *plain,
-                                   const struct souk_catalog_tracked_update *tracked,
+                                   catalog_encoder *encode, const void *updates,
                                    const uint64_t *sequences, size_t update_count,
                                    struct souk_error *out_error)
 {
@@ -131,11 +159,7 @@ static enum souk_code catalog_send(struct souk_catalog_stream *stream,
     arena_init(&arena, NULL, 0, 0);
     out = convert_array(&arena, update_count, sizeof *out, &pointers);
     for (size_t i = 0; i < update_count; i++) {
-        const struct souk_catalog_update *update =
-            tracked != NULL ? &tracked[i].update : &plain[i];
-        catalog_update(&arena, update,
-                       tracked != NULL ? tracked[i].kind : SOUK_IMPORT_SKU, &out[i]);
-        marks[i] = update->mark;
+        marks[i] = encode(&arena, updates, i, &out[i]);
         all |= marks[i];
     }
     batch.first_sequence = sequences != NULL ? 0 : stream->source.next;
@@ -157,14 +181,23 @@ enum souk_code souk_catalog_stream_send(struct souk_catalog_stream *stream,
                                         const struct souk_catalog_update *updates,
                                         size_t update_count, struct souk_error *out_error)
 {
-    return catalog_send(stream, updates, NULL, NULL, update_count, out_error);
+    return catalog_send(stream, encode_plain, updates, NULL, update_count, out_error);
 }
 
 enum souk_code souk_catalog_stream_send_numbered(
     struct souk_catalog_stream *stream, const struct souk_catalog_tracked_update *updates,
     const uint64_t *sequences, size_t update_count, struct souk_error *out_error)
 {
-    return catalog_send(stream, NULL, updates, sequences, update_count, out_error);
+    return catalog_send(stream, encode_tracked, updates, sequences, update_count,
+                        out_error);
+}
+
+enum souk_code souk_catalog_stream_send_prices(
+    struct souk_catalog_stream *stream, const struct souk_catalog_price_update *updates,
+    const uint64_t *sequences, size_t update_count, struct souk_error *out_error)
+{
+    return catalog_send(stream, encode_price, updates, sequences, update_count,
+                        out_error);
 }
 
 enum souk_code souk_catalog_stream_skip(struct souk_catalog_stream *stream,

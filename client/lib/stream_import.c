@@ -186,6 +186,7 @@ API_ENCODER(lot, Lot, souk_import_lot,
 _Static_assert(sizeof(struct souk_import_full_event) <= sizeof(struct souk_sku) &&
                    sizeof(struct souk_import_routed_location) <=
                        sizeof(struct souk_sku) &&
+                   sizeof(struct souk_import_list_price) <= sizeof(struct souk_sku) &&
                    sizeof(struct souk_persona_record) <= sizeof(struct souk_sku),
                "souk_import_row keeps its size");
 
@@ -287,6 +288,10 @@ static void import_row(struct arena *arena, const struct souk_import_row *row,
         break;
     case SOUK_IMPORT_KIT:
         import_kit(arena, &row->record.kit, out);
+        break;
+    case SOUK_IMPORT_LIST_PRICE:
+        out->record_case = SOUK__V1__IMPORT_ROW__RECORD_SKU;
+        out->sku = sku_price_message(arena, &row->record.list_price, &out->update_mask);
         break;
     case SOUK_IMPORT_LOT:
         out->lot = lot_message(arena, &row->record.lot);

@@ -169,6 +169,12 @@ static bool export_kits(struct export_job *job)
                             export_kit);
 }
 
+static bool export_prices(struct export_job *job)
+{
+    return export_json_page(job, "CatalogService/ListSkus", json_object(), "skus",
+                            export_list_prices);
+}
+
 static bool export_orders(struct export_job *job)
 {
     json_t *request = json_object();
@@ -444,6 +450,12 @@ static const struct export_kind export_kinds[] = {
      NULL,
      false},
     {"kits", {"sku_id", "parts"}, export_kits, NULL, false},
+    {"prices",
+     {"sku_id", "price_list", "price", "currency", "min_quantity", "start_time",
+      "end_time", "cost", "competitor"},
+     export_prices,
+     NULL,
+     false},
     {"orders",
      {"hold_id",     "reference",   "state",      "owner",         "channel",
       "create_time", "end_time",    "line",       "sku_id",        "kit_sku_id",

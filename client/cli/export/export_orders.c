@@ -26,6 +26,18 @@ void export_kit(json_t *sku, json_t *rows)
     }
 }
 
+void export_list_prices(json_t *sku, json_t *rows)
+{
+    const struct output output = {.format = OUTPUT_JSONL};
+    const json_t *prices = json_object_get(sku, "list_prices");
+    for (size_t i = 0; i < json_array_size(prices); i++) {
+        json_t *row = json_pack("{s:s}", "sku_id", field_text(sku, "sku_id"));
+        json_object_update_new(
+            row, view_render(&output, &list_price_view, json_array_get(prices, i)));
+        json_array_append_new(rows, row);
+    }
+}
+
 /* An edit or an exchange appends prices, so a SKU may have several. */
 static void export_sum(const json_t *prices, const char *key, json_t *row)
 {

@@ -60,6 +60,14 @@ static uint64_t identity_of_lot(const struct souk_import_lot *lot)
                : identity_text(identity_text(sku, lot->location_id), lot->lot);
 }
 
+static uint64_t identity_of_price(const struct souk_import_list_price *price)
+{
+    uint64_t hash = identity_text(identity_text(0, price->sku_id), price->price_list);
+    hash = identity_text(identity_text(hash, price->competitor), price->price.currency);
+    hash = identity_number(hash, price->min_quantity > 0 ? price->min_quantity : 1);
+    return identity_number(hash, price->start_time_ms);
+}
+
 /* What the record writes; 0 for an event without an id. */
 static uint64_t identity_key(const struct souk_import_row *row)
 {
@@ -91,6 +99,8 @@ static uint64_t identity_key(const struct souk_import_row *row)
         return identity_text(identity_text(identity_text(0, row->record.delivery.sku_id),
                                            row->record.delivery.location_id),
                              row->record.delivery.reference);
+    case SOUK_IMPORT_LIST_PRICE:
+        return identity_of_price(&row->record.list_price);
     case SOUK_IMPORT_LOT:
         return identity_of_lot(&row->record.lot);
     case SOUK_IMPORT_EVENT:
@@ -336,7 +346,11 @@ enum import_lane import_identity_settle(struct import_identity *identity, struct
             record->record.sku.sku_id, (unsigned)entry->count);
     } else if (entry != NULL) {
         if (entry->seen > 1) {
-            row_warn(row, "has the id of an earlier row, and overwrites its values");
+            row_warn(row,
+                     record->kind == SOUK_IMPORT_LIST_PRICE
+                         ? "has the SKU, list, currency, min_quantity and start of an "
+                           "earlier row, and replaces its price"
+                         : "has the id of an earlier row, and overwrites its values");
         }
         /* Lanes are sent one after the other, and the later row must still win. */
         if (entry->lane < import_identity_lane(row)) {

@@ -9,6 +9,7 @@
 #include "client/cli/core/output.h"
 #include "client/cli/core/text.h"
 #include "client/cli/import/import_catalog.h"
+#include "client/cli/import/import_prices.h"
 #include "client/cli/import/import_value.h"
 #include "client/cli/reader/mapping.h"
 #include "shard/base/feature_level.h"
@@ -74,6 +75,15 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
                      "occurred_at|original_timestamp|ts"),
         MAY("detail"),
         ALSO("location_id", "store_id"), MAY("answer_id"), MAY("profile_id"), MAY("hold_id")}},
+    {.kind = "prices", .fields = {
+        MUST("sku_id", SCHEMA_SKU "|id"), ALSO("price_list", "list|price_list_name|price_list_id|price_book|catalog_name|preisliste"),
+        {"price", SCHEMA_EITHER, "unit_price|list_price|tier_price|competitor_price|amount|preis"},
+        ALSO("currency", "currency_code|waehrung|währung"),
+        ALSO("min_quantity", "minimum_quantity|min_qty|from_quantity|quantity_from|tier_price_qty|quantity|qty|ab_menge"),
+        ALSO("start_time", "start|start_date|starts_at|valid_from|effective_from|from|gültig_ab"),
+        ALSO("end_time", "end|end_date|ends_at|valid_until|valid_to|effective_to|until|to|gültig_bis"),
+        ALSO("cost", "unit_cost|cost_price"), ALSO("competitor", "competitor_name"),
+        {"remove", SCHEMA_EITHER, "delete|deleted"}}},
 };
 /* clang-format on */
 
@@ -702,7 +712,7 @@ bool import_record_convert(struct import_rules *rules, struct row *row,
         import_location_row,  import_product_row,    import_catalog_row,
         import_kit_row,       import_identifier_row, import_stock_row,
         import_allotment_row, import_delivery_row,   import_lot_row,
-        import_customer_row,  import_event_row};
+        import_customer_row,  import_event_row,      import_price_row};
     memset(out, 0, sizeof *out);
     out->line = row->line;
     return converters[rules->kind](rules, row, out);

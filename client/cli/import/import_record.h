@@ -18,6 +18,7 @@ enum import_kind {
     IMPORT_LOTS,
     IMPORT_CUSTOMERS,
     IMPORT_EVENTS,
+    IMPORT_PRICES,
     IMPORT_KINDS,
 };
 

@@ -410,6 +410,11 @@ static const char *import_mistaken_kind(const struct import *import)
         mapping_column(mapping, "location_id|location") >= 0) {
         return "stock";
     }
+    if (mapping_column(mapping, "price_list") >= 0 &&
+        mapping_column(mapping, "min_quantity") >= 0 &&
+        mapping_column(mapping, "start_time") >= 0) {
+        return "prices";
+    }
     return mapping_column(mapping, "kind") >= 0 &&
                    mapping_column(mapping, "customer_id|visitor_id") >= 0
                ? "events"

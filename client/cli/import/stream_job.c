@@ -719,5 +719,5 @@ enum command_exit cli_stock_stream(struct cli *cli)
 
 enum command_exit cli_sku_stream(struct cli *cli)
 {
-    return stream_job(cli, &stream_skus);
+    return stream_job(cli, cli_switch(cli, "prices") ? &stream_prices : &stream_skus);
 }

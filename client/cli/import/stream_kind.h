@@ -31,8 +31,9 @@ struct stream_kind {
     void (*close)(void *stream);
 };
 
-extern const struct stream_kind stream_stock; /* struct souk_stock_lot_update */
-extern const struct stream_kind stream_skus;  /* struct souk_catalog_tracked_update */
+extern const struct stream_kind stream_stock;  /* struct souk_stock_lot_update */
+extern const struct stream_kind stream_skus;   /* struct souk_catalog_tracked_update */
+extern const struct stream_kind stream_prices; /* struct souk_catalog_price_update */
 /* struct souk_import_full_event, which has no mark. It needs both flags of souk_stream_flag and
  * `sequences`, and a `skip` to its last one before each barrier. */
 extern const struct stream_kind stream_events;

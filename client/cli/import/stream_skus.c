@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rows as updates of StreamCatalog: the columns of souk import catalog, and one that says what is deleted. */
+/* Rows as updates of StreamCatalog: those of souk import catalog, with a column that says what is deleted,
+ * or those of souk import prices. */
 #include <string.h>
 
 #include "client/cli/import/import_job.h"
@@ -99,6 +100,47 @@ const struct stream_kind stream_skus = {
     .convert = sku_convert,
     .open = sku_open,
     .send = sku_send,
+    .skip = sku_skip,
+    .drain = sku_drain,
+    .barrier = sku_barrier,
+    .mark = sku_mark,
+    .status = sku_status,
+    .close = sku_close,
+};
+
+static bool price_convert(struct import_rules *rules, struct row *row, void *out_update)
+{
+    struct souk_catalog_price_update *out = out_update;
+    struct souk_import_row record;
+    memset(out, 0, sizeof *out);
+    if (!import_record_convert(rules, row, &record)) {
+        return false;
+    }
+    out->price = record.record.list_price;
+    return true;
+}
+
+static enum souk_code price_send(void *stream, const void *updates,
+                                 const uint64_t *sequences, size_t count,
+                                 struct souk_error *out_error)
+{
+    return souk_catalog_stream_send_prices(stream, updates, sequences, count, out_error);
+}
+
+static void price_describe(struct schema *out_schema, struct import_rules *out_rules)
+{
+    *out_rules = (struct import_rules){
+        .kind = IMPORT_PRICES, .changes = true, .feature_level = FEATURE_LEVEL_NEWEST};
+    *out_schema = *import_schema(IMPORT_PRICES);
+}
+
+const struct stream_kind stream_prices = {
+    .update_size = sizeof(struct souk_catalog_price_update),
+    .mark_at = offsetof(struct souk_catalog_price_update, mark),
+    .describe = price_describe,
+    .convert = price_convert,
+    .open = sku_open,
+    .send = price_send,
     .skip = sku_skip,
     .drain = sku_drain,
     .barrier = sku_barrier,

@@ -30,6 +30,11 @@ struct souk_catalog_tracked_update {
     enum souk_import_kind kind;
 };
 
+struct souk_catalog_price_update {
+    struct souk_import_list_price price;
+    uint64_t mark; /* as in souk_stock_update */
+};
+
 struct souk_catalog_stream;
 
 /* Waits for the server's Opened. `*out_last_sequence`: go on behind it. on_missing is of
@@ -52,6 +57,10 @@ souk_catalog_stream_send(struct souk_catalog_stream *stream,
 /* The same, with tracking. `sequences` may be NULL; else it needs SOUK_STREAM_ALLOW_GAPS. */
 SOUK_API enum souk_code souk_catalog_stream_send_numbered(
     struct souk_catalog_stream *stream, const struct souk_catalog_tracked_update *updates,
+    const uint64_t *sequences, size_t update_count, struct souk_error *out_error);
+/* The same, for updates that each write one list price; feature level 3. */
+SOUK_API enum souk_code souk_catalog_stream_send_prices(
+    struct souk_catalog_stream *stream, const struct souk_catalog_price_update *updates,
     const uint64_t *sequences, size_t update_count, struct souk_error *out_error);
 SOUK_API enum souk_code souk_catalog_stream_skip(struct souk_catalog_stream *stream,
                                                  uint64_t through_sequence,

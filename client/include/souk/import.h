@@ -40,6 +40,7 @@ enum souk_import_kind {
     /* record.sku, tracked, and its Sku.lot_tracking; feature level 3 */
     SOUK_IMPORT_SKU_BY_LOT = 303,
     SOUK_IMPORT_SKU_BY_SERIAL = 304,
+    SOUK_IMPORT_LIST_PRICE = 403, /* sent as ImportRow.sku, which must exist; likewise */
 };
 
 /* Opening stock: writes on_hand of a level, and what else is set. */
@@ -129,6 +130,19 @@ struct souk_import_kit {
     size_t part_count;
 };
 
+/* Writes or removes one souk.v1.ListPrice of a SKU, and keeps the others. */
+struct souk_import_list_price {
+    const char *sku_id;
+    const char *price_list;
+    const char *competitor;
+    struct souk_money price; /* its currency is required, also to remove it */
+    struct souk_money cost;
+    int64_t min_quantity;
+    int64_t start_time_ms;
+    int64_t end_time_ms;
+    bool remove;
+};
+
 struct souk_import_row {
     uint64_t line; /* greater than the row before it */
     enum souk_import_kind kind;
@@ -149,6 +163,7 @@ struct souk_import_row {
         struct souk_persona_record persona;
         struct souk_import_delivery delivery;
         struct souk_import_lot lot;
+        struct souk_import_list_price list_price;
     } record;
     const char *const
         *update_mask; /* SKU, product, location, customer; empty: all fields */

@@ -56,10 +56,11 @@ static const struct command rows[] = {
      "Reads CSV with the columns of souk import catalog; only sku_id is required. Fields without a\n"
      "column, and an empty name or state, are unchanged. A row with yes in the column 'deleted'\n"
      "deletes its SKU. As in souk stock stream, a row's number is its sequence number, so running the\n"
-     "command again resumes where it stopped.\n",
+     "command again resumes where it stopped. With --prices, use a --source of its own.\n",
      "  souk sku stream changes.csv --source erp\n"
      "  souk sku stream changes.csv --source erp --follow     as the file grows, until Ctrl-C\n",
      {{"source", "ID", "id of the sending system (required)"}, {"follow", NULL, "keep reading as the file grows"},
+      {"prices", NULL, "the rows are list prices, with the columns of souk import prices"},
       {"epoch", "N", "raise it to restart row numbering at 1 (1)"},
       {"on-missing", "RULE", "for deleting an unknown SKU: refuse (default), skip"},
       {"stop-on-error", NULL, "stop at the first rejected row; much slower"},

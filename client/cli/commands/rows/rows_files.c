@@ -59,11 +59,18 @@ static const struct command rows[] = {
      "(separated by ';'), attributes and options (JSON objects). category is a path with '/' or '>'.\n"
      "Any other column sets the text attribute of its name. A field without a column is unchanged, and\n"
      "so is a blank name or state. A row with neither updates an existing SKU, as in a price list.\n"
+     "List prices are kept; souk import prices writes them.\n"
      "Also reads Shopify, WooCommerce and Magento product exports, and Google Merchant feeds.\n",
      "  souk import catalog catalog.csv.gz\n"
      "  souk import catalog products_export.csv --set currency=USD --dry-run\n"
      "  souk import catalog artikel.csv --map sku_id=Nummer --map price=Preis --decimal comma\n",
      {{"repeated", "RULE", "for a code that different products have: reject (default), last"}, IMPORT_OPTIONS}, cli_import},
+    {"import prices", "FILE", 1, 1, "import list prices and competitors' prices",
+     "Columns: sku_id,price_list,price,currency,min_quantity,start_time,end_time,cost,competitor,remove\n"
+     "Each row is a souk price set: it replaces one price of an existing SKU and keeps the others. A row\n"
+     "with yes in remove is a souk price unset, and needs no amount. end_time is exclusive.\n",
+     "  souk import prices prices.csv\n  souk import prices us.xlsx --set price_list=us --set currency=USD\n"
+     "  souk import prices feed.csv --set competitor=mugworld --set end_time=2027-02-01\n", {IMPORT_OPTIONS}, cli_import},
     {"import kits", "FILE", 1, 1, "import the parts of kits",
      "Columns: sku_id,parts\n"
      "parts is a JSON object such as {\"MUG\": 2, \"TEA\": 1}; a blank one makes the SKU a plain one. Import\n"
@@ -164,7 +171,7 @@ static const struct command rows[] = {
      "\n"
      "An export is not a backup: it has no holds, ledger history or visitor ids. To copy the rest into\n"
      "an empty node, use this order:\n"
-     "  kinds='locations products catalog kits identifiers stock allotments lots deliveries customers events'\n"
+     "  kinds='locations products catalog prices kits identifiers stock allotments lots deliveries customers events'\n"
      "  for kind in $kinds; do souk export $kind $kind.csv; done\n"
      "  for kind in $kinds; do souk --address NEW import $kind $kind.csv; done\n",
      NULL, {{NULL, NULL, NULL}}, NULL},
@@ -172,6 +179,9 @@ static const struct command rows[] = {
      "  souk export locations locations.csv\n", {EXPORT_OPTIONS}, cli_export},
     {"export products", "FILE|-", 1, 1, "export all products with their axes", NULL,
      "  souk export products products.csv\n", {EXPORT_SINCE, EXPORT_OPTIONS}, cli_export},
+    {"export prices", "FILE|-", 1, 1, "export all list prices and competitors' prices",
+     "Base prices are in souk export catalog. Price histories are not exported.\n",
+     "  souk export prices prices.csv\n", {EXPORT_OPTIONS}, cli_export},
     {"export kits", "FILE|-", 1, 1, "export the parts of all kits", NULL, "  souk export kits kits.csv\n", {EXPORT_OPTIONS}, cli_export},
     {"export identifiers", "FILE|-", 1, 1, "export every alias and GTIN ever assigned",
      "Includes retired identifiers and those of deleted SKUs, so that they stay reserved in a copy.\n",

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/cli/import/import_prices.h"
+
+#include <string.h>
+
+#include "client/cli/import/import_value.h"
+
+/* The catalogue's currency is never assumed, because list prices are often in another one. */
+static bool price_amount(struct import_rules *rules, struct row *row,
+                         struct souk_import_list_price *out)
+{
+    if (row_value(row, "price") == NULL && !out->remove) {
+        return row_bad(row, "price",
+                       "is missing; to delete a price, put yes in a column named remove");
+    }
+    if (row_value(row, "price") == NULL) {
+        row_set(row, "price", "0");
+    }
+    if (row_value(row, "currency") != NULL) {
+        return import_price(rules, row, "price", "currency", &out->price);
+    }
+    return row_amount(row, "price", &out->price) &&
+           (out->price.currency[0] != '\0' ||
+            row_bad(row, "currency",
+                    "is missing; add the column, or pass --set currency=CODE"));
+}
+
+static bool price_cost(struct row *row, struct souk_import_list_price *out)
+{
+    if (row_value(row, "cost") == NULL) {
+        return true;
+    }
+    if (!row_price(row, "cost", out->price.currency, &out->cost)) {
+        return false;
+    }
+    if (out->cost.currency[0] == '\0') {
+        memcpy(out->cost.currency, out->price.currency, sizeof out->cost.currency);
+    }
+    return strcmp(out->cost.currency, out->price.currency) == 0 ||
+           row_bad(row, "cost", "is in %s, but the price is in %s", out->cost.currency,
+                   out->price.currency);
+}
+
+static bool price_period(struct row *row, struct souk_import_list_price *out)
+{
+    const char *end = row_value(row, "end_time");
+    if (!row_time(row, "start_time", &out->start_time_ms) ||
+        !row_time(row, "end_time", &out->end_time_ms)) {
+        return false;
+    }
+    if (end != NULL && out->end_time_ms <= out->start_time_ms) {
+        return row_bad(
+            row, "end_time",
+            "must be after the start, and is exclusive; leave it blank for no end");
+    }
+    if (end != NULL && strchr(end, ':') == NULL &&
+        end[strspn(end, "0123456789")] != '\0') {
+        row_warn(row,
+                 "an end without a time of day is the midnight at which that day begins");
+    }
+    return true;
+}
+
+bool import_price_row(struct import_rules *rules, struct row *row,
+                      struct souk_import_row *out)
+{
+    struct souk_import_list_price *price = &out->record.list_price;
+    out->kind = SOUK_IMPORT_LIST_PRICE;
+    return row_id(row, "sku_id", true, &price->sku_id) &&
+           row_id(row, "price_list", false, &price->price_list) &&
+           row_text(row, "competitor", &price->competitor) &&
+           row_flag(row, "remove", &price->remove) &&
+           row_number(row, "min_quantity", 0, &price->min_quantity) &&
+           price_amount(rules, row, price) && price_cost(row, price) &&
+           price_period(row, price);
+}
