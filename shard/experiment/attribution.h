@@ -19,6 +19,9 @@ struct attribution_sums {
     uint64_t clicks;
     uint64_t orders;
     attribution_nanos revenue;
+    /* Of the purchases with a known cost. The responding node adds these two. */
+    attribution_nanos costed_revenue;
+    attribution_nanos margin;
 };
 
 struct attribution {

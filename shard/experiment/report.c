@@ -80,6 +80,9 @@ bool report_add(struct report *report, struct report_key key,
     row->sums.clicks += sums->clicks;
     row->sums.orders += sums->orders;
     row->sums.revenue += sums->revenue;
+    row->sums.costed_revenue += sums->costed_revenue;
+    row->sums.margin += sums->margin;
+    ratio_add(&row->metrics[REPORT_MARGIN_PER_CUSTOMER], (double)sums->margin / 1e9, 1);
     ratio_add(&row->metrics[REPORT_CLICK_THROUGH], (double)sums->clicks,
               (double)sums->impressions);
     ratio_add(&row->metrics[REPORT_CONVERSION], sums->orders > 0, 1);

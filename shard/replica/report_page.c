@@ -28,7 +28,7 @@ CODEC_FRAMED(message, report_page_request, ReportPageRequest, struct report_quer
     (NUMBERS, tags, tags, tag_count, ATTRIBUTION_PLACEMENTS_MAX)
     (NUMBER, first) (NUMBER, start_ms) (NUMBER, end_ms) (NUMBER, window_ms) (BYTES, currency)
     (NUMBER, by_placement) (NUMBER, items) (NUMBER, facts_wants) (NUMBER, facts_ms)
-    (BYTES, facts_calendar)
+    (BYTES, facts_calendar) (NUMBER, sales)
     (NUMBER, salt) (NUMBER, holdout_percent) (NUMBERS, weights, weights, variant_count, ASSIGNMENT_VARIANTS_MAX)
     (NUMBER, exposure_tag) (NUMBERS, cohort_starts, cohort_starts, cohort_count, COHORT_PERIODS_MAX))
 /* clang-format on */
@@ -226,6 +226,28 @@ static void scan_items(struct scan *scan, PB(ReportCustomer) * out)
     }
 }
 
+static void scan_sales(struct scan *scan, PB(ReportCustomer) * out)
+{
+    out->sales = mapping_array(&scan->job.arena, scan->kept[true], sizeof(void *));
+    for (size_t i = 0; i < scan->count; i++) {
+        const struct activity_event *event = &scan->events[i];
+        struct customer_money revenue = {0};
+        if (event->sku_id.size == 0 || event->at_ms < scan->seen.first_ms ||
+            !activity_next_spend(event, 1, &revenue)) {
+            continue;
+        }
+        PB(ReportSale) *sale = arena_alloc(&scan->job.arena, sizeof *sale);
+        souk__internal__v1__report_sale__init(sale);
+        sale->sku_id = mapping_bytes(arena_slice(&scan->job.arena, event->sku_id));
+        sale->placement = scan->placements[event->order];
+        sale->quantity = event->quantity;
+        sale->at_ms = event->at_ms;
+        sale->revenue_units = revenue.units;
+        sale->revenue_nanos = revenue.nanos;
+        out->sales[out->n_sales++] = sale;
+    }
+}
+
 static enum status scan_facts(struct scan *scan, PB(ReportCustomer) * out)
 {
     struct slice facts;
@@ -272,6 +294,9 @@ static enum status scan_emit(struct scan *scan)
     }
     if (scan->request.items) {
         scan_items(scan, out);
+    }
+    if (scan->request.sales) {
+        scan_sales(scan, out);
     }
     scan->response.customers[scan->response.n_customers++] = out;
     scan->response.truncated += scan->truncated;
@@ -412,8 +437,10 @@ enum status report_page_serve(const struct customer_shard *shard, struct slice r
 static struct attribution_sums page_sums(const PB(ReportSums) * in)
 {
     return (struct attribution_sums){
-        in->impressions, in->clicks, in->orders,
-        attribution_nanos_of(in->revenue_units, in->revenue_nanos)};
+        .impressions = in->impressions,
+        .clicks = in->clicks,
+        .orders = in->orders,
+        .revenue = attribution_nanos_of(in->revenue_units, in->revenue_nanos)};
 }
 
 static enum status page_customer(const PB(ReportCustomer) * in, uint32_t tag_count,
@@ -431,8 +458,10 @@ static enum status page_customer(const PB(ReportCustomer) * in, uint32_t tag_cou
         .placement_count = in->n_placements,
         .items = mapping_array(arena, in->n_item_ids, sizeof *out->items),
         .item_count = in->n_item_ids,
+        .sales = mapping_array(arena, in->n_sales, sizeof *out->sales),
+        .sale_count = in->n_sales,
         .facts = mapping_slice(in->facts)};
-    if (out->placements == NULL || out->items == NULL) {
+    if (out->placements == NULL || out->items == NULL || out->sales == NULL) {
         return STATUS_TOO_LARGE;
     }
     for (size_t i = 0; i < in->n_placements; i++) {
@@ -444,6 +473,12 @@ static enum status page_customer(const PB(ReportCustomer) * in, uint32_t tag_cou
         TRY(in->item_kinds[i] < EXPOSURE_COUNTS ? STATUS_OK : STATUS_CHECKSUM);
         out->items[i] = (struct report_item){mapping_slice(in->item_ids[i]),
                                              (enum exposure_count)in->item_kinds[i]};
+    }
+    for (size_t i = 0; i < in->n_sales; i++) {
+        const PB(ReportSale) *sale = in->sales[i];
+        out->sales[i] = (struct report_sale){
+            mapping_slice(sale->sku_id), sale->placement, sale->quantity, sale->at_ms,
+            attribution_nanos_of(sale->revenue_units, sale->revenue_nanos)};
     }
     return STATUS_OK;
 }

@@ -28,6 +28,7 @@ struct report_query {
     uint32_t *tags;     /* of the placements; any other tag is placement `tag_count` */
     uint32_t tag_count; /* below ATTRIBUTION_PLACEMENTS_MAX */
     bool items;
+    bool sales;
     uint32_t facts_wants; /* as of facts_ms; 0: none */
     int64_t facts_ms;
     struct slice facts_calendar;
@@ -53,6 +54,15 @@ struct report_item {
     enum exposure_count what;
 };
 
+/* A purchase that has a price, less its returns. */
+struct report_sale {
+    struct slice sku_id;
+    uint32_t placement; /* that is credited with it, or ATTRIBUTION_NONE */
+    int64_t quantity;
+    int64_t at_ms;
+    attribution_nanos revenue;
+};
+
 struct report_customer {
     uint64_t variant_key;   /* of the id under which they were seen first */
     bool mixed;             /* they were also seen in another arm */
@@ -62,6 +72,8 @@ struct report_customer {
     size_t placement_count;
     struct report_item *items;
     size_t item_count;
+    struct report_sale *sales; /* release 0.2 sends none */
+    size_t sale_count;
     struct slice facts; /* for facts_response_unpack */
 };
 

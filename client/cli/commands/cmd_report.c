@@ -25,6 +25,7 @@ static const struct metric {
     {"order_value", "order value", 1, ""},
     {"revenue_per_customer", "revenue per customer", 1, ""},
     {"capped_revenue_per_customer", "capped revenue", 1, ""},
+    {"margin_per_customer", "margin per customer", 1, ""},
 };
 
 static const char *const cohort_columns[REPORT_COHORT_PERIODS_MAX] = {
@@ -75,10 +76,17 @@ static void print_counts(struct cli *cli, const json_t *rows)
                                                    {"BUYERS", "buyers", true},
                                                    {"ORDERS", "orders", true},
                                                    {"REVENUE", "revenue", true},
+                                                   {"MARGIN", "margin", true},
+                                                   {"UNCOSTED", "uncosted_revenue", true},
                                                    {NULL, NULL, false}};
     json_t *lines = json_deep_copy(rows);
     for (size_t i = 0; i < json_array_size(lines); i++) {
-        field_format_money(json_array_get(lines, i), "revenue");
+        json_t *line = json_array_get(lines, i);
+        field_format_money(line, "revenue");
+        field_format_money(line, "margin");
+        if (json_is_string(json_object_get(line, "margin"))) {
+            field_format_money(line, "uncosted_revenue");
+        }
     }
     print_table(cli, columns, lines);
 }
@@ -268,6 +276,11 @@ static void print_report(struct cli *cli, const json_t *report, bool brands)
                                          number_at(report, "revenue_cap"),
                                          number_at(report, "capped_customers")));
     }
+    if (json_is_object(json_object_get(json_array_get(rows, 0), "margin"))) {
+        output_text(head, "margin",
+                    "at the catalogue's present costs; UNCOSTED revenue has none, and "
+                    "adds no margin");
+    }
     output_object(&cli->output, head);
     print_counts(cli, rows);
     print_estimates(cli, rows);
@@ -408,6 +421,7 @@ enum command_exit cli_report(struct cli *cli)
     }
     json_object_set_new(request, "exposed_only",
                         json_boolean(cli_switch(cli, "exposed")));
+    json_object_set_new(request, "margin", json_boolean(!cli_switch(cli, "no-margin")));
     json_object_set_new(request, "revenue_cap", json_real((double)cap));
     if (!report_option_by(cli, request) || !report_option_retention(cli, request) ||
         !report_option_time(cli, "since", request, "start_time") ||

@@ -103,13 +103,14 @@ async function results(params) {
     experiment: params.experiment === NONE ? "" : params.experiment, currency: params.currency?.toUpperCase(),
     by_placement: params.by === "placement", by_segment: params.by === "segment",
     exposure: params.exposure && `EXPOSURE_GROUPING_${params.exposure.toUpperCase()}`,
-    exposed_only: params.count === "exposed",
+    margin: true, exposed_only: params.count === "exposed",
     retention: params.retention && `RETENTION_PERIOD_${params.retention.toUpperCase()}`,
   });
   return [summaryLine(report), extras(report, REPORT_FIELDS),
     report.rows.length === 0 ? empty("No events in this period") : [
       paged(groupsOf(report.rows), PATH, params, (shown) => shown.map(groupResults), GROUPS_SHOWN),
-      note("Bars are 95% intervals by person. The intervals of lifts are wider, because they hold however often you look.")],
+      note("Bars are 95% intervals by person. The intervals of lifts are wider, because they hold however often you look.",
+        report.rows[0].margin && " Margin is at the catalogue's present costs. Uncosted revenue has no known cost, and adds no margin.")],
     report.exposure.length > 0 && exposureTable(report.exposure, title(params.exposure)),
     report.cohorts.length > 0 && cohortTable(report.cohorts)];
 }

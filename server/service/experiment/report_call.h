@@ -40,6 +40,7 @@ struct report_call {
     struct cohorts *cohorts; /* by arm; NULL: not wanted */
     uint64_t arm_customers[ASSIGNMENT_ARMS_MAX];
     uint64_t mixed;
+    bool costed; /* some purchase has a known cost */
     char currency[4];
     uint64_t truncated;
     double coverage;

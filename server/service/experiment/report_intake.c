@@ -173,6 +173,7 @@ enum status report_intake(struct report_call *call, struct problem *problem)
             "currency: must be three capital letters (ISO 4217), such as EUR");
     }
     memcpy(call->currency, request->currency, query->currency.size);
+    query->sales = request->margin;
     query->items =
         request->exposure != SOUK__V1__EXPOSURE_GROUPING__EXPOSURE_GROUPING_UNSPECIFIED;
     if (request->by_placement) {

@@ -93,11 +93,18 @@ static Souk__V1__Estimate *report_metric(const struct report_call *call,
     return out;
 }
 
+static Souk__V1__Money *report_money(const struct report_call *call, struct reply *reply,
+                                     attribution_nanos nanos)
+{
+    const struct customer_money sum = attribution_money(nanos);
+    struct inventory_money money = {.units = sum.units, .nanos = sum.nanos};
+    memcpy(money.currency, call->currency, sizeof money.currency);
+    return reply_money(reply, &money);
+}
+
 static void report_fill_row(const struct report_call *call, struct reply *reply,
                             const struct report_row *row, Souk__V1__ReportRow *out)
 {
-    struct customer_money sum = attribution_money(row->sums.revenue);
-    struct inventory_money revenue = {.units = sum.units, .nanos = sum.nanos};
     souk__v1__report_row__init(out);
     if (call->request->by_placement) {
         out->placement = report_text(reply, call->placements[row->key.placement]);
@@ -117,13 +124,21 @@ static void report_fill_row(const struct report_call *call, struct reply *reply,
     out->click_through = report_metric(call, reply, row, REPORT_CLICK_THROUGH);
     out->conversion = report_metric(call, reply, row, REPORT_CONVERSION);
     if (call->currency[0] != '\0') {
-        memcpy(revenue.currency, call->currency, sizeof revenue.currency);
-        out->revenue = reply_money(reply, &revenue);
+        out->revenue = report_money(call, reply, row->sums.revenue);
         out->order_value = report_metric(call, reply, row, REPORT_ORDER_VALUE);
         out->revenue_per_customer =
             report_metric(call, reply, row, REPORT_REVENUE_PER_CUSTOMER);
         out->capped_revenue_per_customer =
             report_metric(call, reply, row, REPORT_CAPPED_REVENUE_PER_CUSTOMER);
+    }
+    if (call->request->margin) {
+        out->uncosted_revenue =
+            report_money(call, reply, row->sums.revenue - row->sums.costed_revenue);
+    }
+    if (call->costed) {
+        out->margin = report_money(call, reply, row->sums.margin);
+        out->margin_per_customer =
+            report_metric(call, reply, row, REPORT_MARGIN_PER_CUSTOMER);
     }
 }
 

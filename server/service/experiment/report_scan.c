@@ -45,6 +45,35 @@ static void report_fail_status(struct report_call *call, enum status status)
 
 /* --- Adding a page --------------------------------------------------------------------- */
 
+static void report_add_sale(struct report_customer *customer,
+                            const struct report_sale *sale, attribution_nanos cost)
+{
+    customer->total.costed_revenue += sale->revenue;
+    customer->total.margin += sale->revenue - cost;
+    for (size_t i = 0; i < customer->placement_count; i++) {
+        if (customer->placements[i].placement == sale->placement) {
+            customer->placements[i].sums.costed_revenue += sale->revenue;
+            customer->placements[i].sums.margin += sale->revenue - cost;
+        }
+    }
+}
+
+/* A cost beyond the range of Money counts as unknown. */
+static void report_add_margins(struct report_call *call, struct report_customer *customer)
+{
+    for (size_t i = 0; i < customer->sale_count; i++) {
+        const struct report_sale *sale = &customer->sales[i];
+        const struct inventory_money unit = cached_sku_cost(
+            sku_cache_get(&call->skus, sale->sku_id), call->currency, sale->at_ms);
+        const attribution_nanos nanos = attribution_nanos_of(unit.units, unit.nanos);
+        if (unit.currency[0] != '\0' && sale->quantity > 0 &&
+            nanos <= attribution_nanos_of(INT64_MAX, 0) / sale->quantity) {
+            report_add_sale(customer, sale, nanos * sale->quantity);
+            call->costed = true;
+        }
+    }
+}
+
 static bool report_add_rows(struct report_call *call,
                             const struct report_customer *customer, struct report_key key)
 {
@@ -89,13 +118,14 @@ static enum status report_add_page(struct report_call *call, struct problem *pro
         }
     }
     for (size_t i = 0; i < call->page.count; i++) {
-        const struct report_customer *customer = &call->page.customers[i];
+        struct report_customer *customer = &call->page.customers[i];
         const struct report_key key = {
             .arm =
                 call->experiment != NULL
                     ? assignment_arm(&call->experiment->assignment, customer->variant_key)
                     : 0};
         call->arm_customers[key.arm]++;
+        report_add_margins(call, customer);
         call->mixed += customer->mixed;
         report_add_customer(&call->report, &customer->total);
         if (call->cohorts != NULL) {
@@ -148,6 +178,9 @@ static enum status report_take_page(struct report_call *call)
         }
         for (size_t n = 0; n < customer->item_count; n++) {
             (void)sku_cache_get(&call->skus, customer->items[n].sku_id);
+        }
+        for (size_t n = 0; n < customer->sale_count; n++) {
+            (void)sku_cache_get(&call->skus, customer->sales[n].sku_id);
         }
     }
     return STATUS_OK;

@@ -5,6 +5,7 @@
 
 #include "shard/base/buffer.h"
 #include "shard/base/memory.h"
+#include "shard/inventory/price_book.h"
 
 enum {
     ASK_SKUS_MAX = 128,
@@ -81,6 +82,20 @@ bool sku_cache_ask_less(struct sku_cache *cache)
     return cache->ask_max > 0;
 }
 
+static struct slice costed_prices(struct slice prices, struct arena *arena)
+{
+    struct buffer costed = {0};
+    struct price_entry entry;
+    while (price_entry_next(&prices, &entry)) {
+        if (money_given(&entry.cost)) {
+            price_entry_append(&costed, &entry);
+        }
+    }
+    struct slice copy = arena_slice(arena, buffer_slice(&costed));
+    buffer_close(&costed);
+    return copy;
+}
+
 void sku_cache_take(struct sku_cache *cache, const struct inventory_answer *answer)
 {
     struct buffer path = {0};
@@ -93,10 +108,36 @@ void sku_cache_take(struct sku_cache *cache, const struct inventory_answer *answ
             buffer_append_slice(&path, found->categories[level]);
         }
         if (sku != NULL) {
+            sku->cost = found->cost;
+            sku->costed_prices = costed_prices(found->list_prices, &cache->arena);
             sku->brand = arena_slice(&cache->arena, found->brand);
             sku->category = arena_slice(&cache->arena, buffer_slice(&path));
         }
     }
     buffer_close(&path);
     cache->pending_count -= cache->asked;
+}
+
+struct inventory_money cached_sku_cost(const struct cached_sku *sku, const char *currency,
+                                       int64_t at_ms)
+{
+    struct price_entry entry, general = {0};
+    struct inventory_money highest = {0};
+    for (struct slice rest = sku->costed_prices; price_entry_next(&rest, &entry);) {
+        if (!currency_equal(entry.cost.currency, currency) ||
+            !price_entry_in_effect(&entry, at_ms)) {
+            continue;
+        }
+        if (entry.name.size == 0 && entry.quantity == 1 &&
+            entry.start_ms >= general.start_ms) {
+            general = entry;
+        }
+        if (!money_given(&highest) || money_less(&highest, &entry.cost)) {
+            highest = entry.cost;
+        }
+    }
+    if (money_given(&general.cost)) {
+        return general.cost;
+    }
+    return currency_equal(sku->cost.currency, currency) ? sku->cost : highest;
 }

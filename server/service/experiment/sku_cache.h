@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The brands and categories of the SKUs that one report meets, each looked up once. */
+/* The brands, categories and costs of the SKUs that one report meets, each looked up once. */
 #ifndef SOUK_SERVER_SERVICE_EXPERIMENT_SKU_CACHE_H
 #define SOUK_SERVER_SERVICE_EXPERIMENT_SKU_CACHE_H
 
@@ -7,12 +7,14 @@
 #include "shard/base/map.h"
 #include "shard/replica/work.h"
 
-/* Both are empty for an unknown SKU. */
+/* An unknown SKU has only its id. */
 struct cached_sku {
     struct map_node node;
     struct slice sku_id;
     struct slice brand;
     struct slice category; /* the path, joined by " > " */
+    struct inventory_money cost;
+    struct slice costed_prices; /* its list prices that have a cost; price_book.h */
 };
 
 struct sku_cache {
@@ -37,5 +39,10 @@ uint64_t sku_cache_ask(struct sku_cache *cache, const struct shard_map *map,
 /* Halves the later queries, after an answer was too large. False if it had one SKU. */
 bool sku_cache_ask_less(struct sku_cache *cache);
 void sku_cache_take(struct sku_cache *cache, const struct inventory_answer *answer);
+
+/* The cost of one unit that was sold at a time; it has no currency if it is not known. A purchase does not
+ * name its price list, so docs/experiments.md states which cost counts. */
+struct inventory_money cached_sku_cost(const struct cached_sku *sku, const char *currency,
+                                       int64_t at_ms);
 
 #endif

@@ -5,7 +5,7 @@
 
 /* clang-format off */
 static const struct command rows[] = {
-    {"report", "[EXPERIMENT]", 0, 1, "show click-through, conversion, order value and revenue",
+    {"report", "[EXPERIMENT]", 0, 1, "show click-through, conversion, order value, revenue and margin",
      "Reads the events of the last 30 days, or of an experiment, whose variants it compares with\n"
      "the control. Intervals are 95%, by person, and those against the control hold however often\n"
      "you look. Record impressions and clicks with the answer_id of their recommendation.\n"
@@ -20,6 +20,7 @@ static const struct command rows[] = {
       {"exposed", NULL, "count only those who saw the experiment's placement, from then on"},
       {"fixed-horizon", NULL, "show the narrower intervals that hold for one look at a planned end"},
       {"revenue-cap", "AMOUNT", "most that a customer adds to capped revenue (about the 99th percentile)"},
+      {"no-margin", NULL, "do not look up costs, which is faster with a large catalogue"},
       {"retention", "PERIOD", "also show repeat orders by day, week or month of the first order"}}, cli_report},
     {"experiment", "", 0, 0, "look at A/B experiments; souk apply defines them", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"experiment variant", "ID...", 1, 200, "show which variant of each running experiment a customer is in",
