@@ -9,12 +9,14 @@ SKU = "DEMO-EBOOK"
 
 
 def step(tour: Any) -> None:
-    """A promotion for the first customer only: quoted, frozen in a hold, and traced"""
+    """Prices: a promotion for the first customer only, a second currency, a code and totals"""
     souk = tour.souk
     souk.ask("sku", "put", SKU, "--price", "20.00 EUR")
     souk.ask("sku", "tracking", SKU, "untracked")
     promotion = {"name": "early-bird", "percent": "25", "items": f"sku_id = {SKU}", "limitTotal": 1}
-    with merchandising(tour, {"promotions": [promotion]}):
+    coupon = {"name": "coupon", "orderAmount": "5", "currency": "USD", "codes": ["HELLO"]}
+    lists = [{"name": "us", "currency": "USD", "markets": ["us"]}]
+    with merchandising(tour, {"promotions": [promotion, coupon], "priceLists": lists}):
         tour.show(f"price quote {SKU} --for-hold")
         quote = souk.ask("price", "quote", SKU, "--for-hold")
         hold = souk.ask("hold", "create", SKU, "--quote", quote["quote_token"])
@@ -24,5 +26,12 @@ def step(tour: Any) -> None:
         tour.show("price redemptions --promotion early-bird")
         used = souk.ask("price", "redemptions", "--promotion", "early-bird")["redemptions"]
         check([each["hold_id"] for each in used] == [hold["hold_id"]], f"the redemptions are {used}")
+        tour.show(f"price set {SKU} '24.00 USD' --list us")
+        souk.ask("price", "set", SKU, "24.00 USD", "--list", "us")
+        cart = ("price", "quote", f"{SKU}:2", "--market", "us", "--code", "HELLO", "--totals")
+        tour.show(*cart)
+        totals = souk.ask(*cart)["totals"]
+        tour.say(f"   {totals['subtotal']} - {totals['discount']} = {totals['total']} {totals['currency']}")
+        check((totals["total"], totals["currency"]) == ("43.00", "USD"), f"the totals are {totals}")
         souk.ask("hold", "release", hold["hold_id"])
     souk.ask("sku", "delete", SKU)

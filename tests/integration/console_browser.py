@@ -17,9 +17,9 @@ SCRIPT = "<script>"
 IMAGE = '<img src=x onerror="window.injected=1">'
 ODD = "A&B #1+é"
 ANNA = "anna<i>"
-PROMOTIONS = 60
+PROMOTIONS = 1000
 PAGES = ["cluster", "stock", "stock/sku?id=CANDLE", "stock/orders", "stock/reorder", "merchandising",
-         *(f"merchandising/{tab}" for tab in ("rules", "promotions", "segments", "experiments", "more")),
+         *(f"merchandising/{tab}" for tab in ("rules", "promotions", "price_lists", "segments", "experiments", "more")),
          f"customer?customer={ANNA}"]
 
 
@@ -41,7 +41,7 @@ def fill_shop():
         souk("location", "put", location)
     for sku, name in ((SCRIPT, IMAGE), (ODD, "Odd mug"), ("TEA", "Tea")):
         call("UpsertSku", sku={"sku_id": sku, "name": name, "brand": IMAGE if sku == "TEA" else "acme",
-                               "price": {"currency": "EUR", "units": 10}})
+                               "price": {"currency": "EUR", "units": 10}, "cost": {"currency": "EUR", "units": 3}})
         souk("stock", "adjust", sku, "berlin", "+30", "--reason", "receipt")
     souk("stock", "adjust", SCRIPT, "<b>", "+7", "--reason", "receipt", "--reference", IMAGE)
     souk("hold", "create", f"{SCRIPT}:2@berlin")
@@ -62,8 +62,11 @@ def steer_and_sell():
         "promotions": [
             {"name": "tea-time", "description": IMAGE, "percent": "20", "items": "sku_id = TEA", "limit_total": 5},
             {"name": "mugs", "percent": "10", "items": 'name : "mug"'},
+            {"name": "cart", "order_amount": "5", "min_subtotal": "20", "currency": "USD", "codes": ["FIVE"],
+             "stacking": "STACKING_STACK"},
             *({"name": f"other-{number}", "percent": "5", "items": "sku_id = NONE", "segments": ["club"]}
-              for number in range(2, PROMOTIONS))],
+              for number in range(3, PROMOTIONS))],
+        "price_lists": [{"name": "us", "currency": "USD", "markets": ["us"]}],
         "content_slots": [{"name": "banner", "content": [{"name": "default", "title": IMAGE}]}],
         "experiments": [{"name": "home", "start_time": "2020-01-01T00:00:00Z",
                          "variants": [{"name": "a"}, {"name": "b"}]}]})
@@ -208,10 +211,30 @@ def counts_uses_for_one_page_of_promotions(page):
     assert page.evaluate("performance.getEntriesByType('resource')"
                          ".filter((each) => each.name.includes('ListRedemptions')).length") == 25
     page.click(".pages a", "Next")
-    page.wait_for(".pages", f"26 to 50 of {PROMOTIONS}")
+    page.wait_for(".pages", f"26 to 50 of {PROMOTIONS:,}")
     page.submit("promotions", q="TEA-")
     page.click("#promotions tbody:not(:has(tr + tr)) a", "2")
     page.wait_for("#uses td", "€8.00 instead of €10.00")
+
+
+def shows_price_lists_cart_promotions_and_totals(page):
+    souk("price", "set", "TEA", "12.00 USD", "--list", "us")
+    quote = souk("price", "quote", "TEA:3", "--market", "us", "--totals", "--code", "FIVE", "--for-hold")
+    hold = souk("hold", "create", "TEA:3", "--quote", quote["quote_token"], "--reference", "abroad")["hold_id"]
+    souk("hold", "commit", hold)
+    visit(page, "/stock/orders?reference=abroad")
+    assert row(page, "orders", "abroad")[1] == (
+        "3 × Tea · berlin · 3 for $23.80 · tea-time −$7.20 · cart (FIVE) −$5.00Total $23.80 · $12.20 off")
+    visit(page, "/merchandising/promotions?uses=cart")
+    assert row(page, "uses", "code FIVE")[2] == "3 × Tea · $5.00 off"
+    visit(page, "/merchandising/promotions")
+    assert row(page, "promotions", "FIVE")[1:4] == ["5 USD off the orderfrom 20 USDstacks", "all", "alwayscode FIVE"]
+    page.click(".tabs a", "Price lists")
+    assert row(page, "price_lists", "USD") == ["us", "USD", "us", "all", "always"]
+    visit(page, "/stock/sku?id=TEA")
+    assert row(page, "prices", "$") == ["us", "1", "always", "$12.00", ""]
+    visit(page, "/merchandising?market=us")
+    assert row(page, "recommend", "TEA")[3] == "$12.00 $9.60tea-time"
 
 
 def shows_rules_segments_and_other_sections(page):
@@ -220,7 +243,7 @@ def shows_rules_segments_and_other_sections(page):
     page.click(".tabs a", "More")
     page.wait_for("#more dd", f"title: {IMAGE}")
     page.click(".tabs a", "Segments")
-    assert row(page, "segments", "club")[2].endswith("and 53 more")
+    assert row(page, "segments", "club")[2].endswith(f"and {PROMOTIONS - 8} more")
     page.click("#segments a", "Members")
     page.click("#members a", ANNA)
     page.wait_for("#profile dd", IMAGE)
@@ -358,6 +381,7 @@ def main():
             previews_the_shops_placements, counts_uses_for_one_page_of_promotions,
             shows_rules_segments_and_other_sections, shows_experiment_results,
             shows_a_timeline_without_the_id_in_the_address, works_from_the_keyboard, shows_errors,
+            shows_price_lists_cart_promotions_and_totals,
             every_page_fits_a_phone_keeps_text_and_stores_nothing, each_role_gets_pages_that_work_for_it,
             the_policy_is_enforced, shows_a_lost_node, shows_a_lost_majority)
     finally:

@@ -15,7 +15,8 @@ const skuList = (ids) => html("div", {}, ids.slice(0, SKUS_SHOWN).map((id, i) =>
 // Each returns a headline and details.
 const ENTRIES = {
   order: (order) => [[html("b", {}, `Order ${order.reference || order.hold_id}`), statePill(order.state)], orderLines(order)],
-  discount: (use) => [[html("b", {}, `Discount ${use.promotion}`), use.given_back && pill("", "given back")],
+  discount: (use) => [[html("b", {}, `Discount ${use.promotion}`), use.code && pill("", use.code),
+    use.given_back && pill("", "given back")],
     use.prices.map((price) => html("div", {}, skuLink(price.sku_id),
       muted(` · ${saving(price)}`)))],
   trigger: (trigger) => [[html("b", {}, `Trigger: ${words(trigger.kind, "TRIGGER_KIND_")}`),

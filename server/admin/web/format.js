@@ -58,8 +58,8 @@ export function plain(value, most = 10) {
   return otherFields(value).map(([key, inner]) => `${words(key)}: ${plain(inner, most)}`).join(" · ");
 }
 
-// Of an ItemPrice. Only the totals of a line include discounts on the cart.
+// Of an ItemPrice in a redemption, whose totals have only the promotion's discount.
 export const saving = ({ totals, offered_price: offered, list_price: list }) => (totals
-  ? `${money(totals.total)} in all instead of ${money(totals.subtotal)}` : `${money(offered)} instead of ${money(list)}`);
+  ? `${money(totals.discount)} off` : `${money(offered)} instead of ${money(list)}`);
 
 export const attributeValue = (attribute) => String(attribute.text ?? attribute.number ?? attribute.flag ?? "");

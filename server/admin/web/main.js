@@ -4,7 +4,7 @@ import { caller, identify, may } from "./api.js";
 import { clusterPage } from "./cluster.js";
 import { customerPage } from "./customer.js";
 import { experimentsPage } from "./experiments.js";
-import { morePage, promotionsPage, rulesPage, segmentsPage } from "./merchandising.js";
+import { morePage, priceListsPage, promotionsPage, rulesPage, segmentsPage } from "./merchandising.js";
 import { ordersPage } from "./orders.js";
 import { placementsPage } from "./recommend.js";
 import { reorderPage } from "./reorder.js";
@@ -25,6 +25,7 @@ const PAGES = [
   ["merchandising", "Placements", "Recommend", placementsPage],
   ["merchandising/rules", "Rules", "GetMerchandising", rulesPage],
   ["merchandising/promotions", "Promotions", "GetMerchandising", promotionsPage],
+  ["merchandising/price_lists", "Price lists", "GetMerchandising", priceListsPage],
   ["merchandising/segments", "Segments", "GetMerchandising", segmentsPage],
   ["merchandising/experiments", "Experiments", "GetReport", experimentsPage],
   ["merchandising/more", "More", "GetMerchandising", morePage],

@@ -2,14 +2,19 @@
 // The merchandising document's lists. Fields and sections that no table knows are shown as they come.
 import { call, may, pager } from "./api.js";
 import { skuLink } from "./catalog.js";
-import { count, dateTime, otherFields, plain, saving, span, title } from "./format.js";
+import { count, dateTime, otherFields, plain, saving, span, title, words } from "./format.js";
 import { statePill } from "./orders.js";
 import { card, code, empty, extras, facts, feed, form, html, later, link, meter, muted, note, otherFacts, paged, pill,
   small, switcher, table } from "./view.js";
 
-const OWN_PAGES = ["placements", "rules", "promotions", "segments", "experiments"];
+const OWN_PAGES = ["placements", "rules", "promotions", "price_lists", "segments", "experiments"];
 const LINES_MAX = 20;
 const CONDITIONS = ["placements", "segments", "when", "schedule"];
+const STACKING = { STACKING_STACK: "stacks", STACKING_EXCLUSIVE: "exclusive" };
+const LIMITS = { limit_per_customer: "per customer", limit_units_per_customer: "units per customer", limit_units_per_order: "units per order" };
+const PROMOTION_FIELDS = ["name", "description", "percent", "amount", "order_amount", "currency", "floor", "items", "steps",
+  "match_competitor", "codes", "code_prefix", "revoked_codes", "min_subtotal", "min_quantity", "qualifying_items", "buy", "get",
+  "priority", "stacking", "limit_total", "limit_units", ...Object.keys(LIMITS), ...CONDITIONS];
 const ACTIONS = {
   boost: (factor) => pill("good", `boost ×${factor}`),
   bury: (factor) => pill("warn", `bury ×${factor}`),
@@ -47,7 +52,7 @@ function listCard(key, params, { titles, row, footnote }) {
       const spec = await loadSpec();
       const all = spec[key] ?? [];
       const found = all.filter((item) => plain(item, Infinity).toLowerCase().includes(params.q?.trim().toLowerCase() ?? ""));
-      if (all.length === 0) return empty(`No ${key}`, "Add some to the merchandising document, and run souk apply.");
+      if (all.length === 0) return empty(`No ${words(key)}`, "Add some to the merchandising document, and run souk apply.");
       if (found.length === 0) return empty(`Nothing matches “${params.q}”`);
       return [paged(found, path, params, (shown) => table(titles, shown.map((item) => row(item, spec)))), footnote];
     });
@@ -61,28 +66,57 @@ export const rulesPage = (params) => listCard("rules", params, {
     code(rule.items) || muted("all"), conditions(rule)],
 });
 
-async function uses({ name, limit_total: limit }) {
-  const { total_uses: used } = await call("ListRedemptions", { promotion: name, page_size: 1 });
-  return [link("merchandising/promotions", { uses: name }, count(used)),
-    limit && [muted(` of ${count(limit)}`), meter(used / limit, used >= limit ? "bad" : "")]];
+const share = (used, limit) => limit && [muted(` of ${count(limit)}`), meter(used / limit, used >= limit ? "bad" : "")];
+
+async function uses({ name, limit_total: limit, limit_units: unitLimit }) {
+  const { total_uses: used, total_units: units } = await call("ListRedemptions", { promotion: name, page_size: 1 });
+  return [link("merchandising/promotions", { uses: name }, count(used)), share(used, limit),
+    unitLimit && html("div", {}, muted("units: "), count(units), share(units, unitLimit))];
 }
 
+function discountText({ percent, amount, order_amount: orderAmount, currency, steps = [], buy, get, match_competitor: match }) {
+  const off = percent ? `${percent}% off` : amount ? `${amount} ${currency} off`
+    : orderAmount ? `${orderAmount} ${currency} off the order` : steps.length > 0 && "markdown";
+  return [match && "competitor's price", buy > 0 && `buy ${buy}, get ${get}`, off].filter(Boolean).join(", ");
+}
+
+const promotionTerms = (each) => [
+  ...(each.steps ?? []).map((step) => [`${step.percent}% if `, code(step.items)]),
+  each.min_subtotal && `from ${each.min_subtotal} ${each.currency}`, each.min_quantity > 0 && `from ${count(each.min_quantity)} units`,
+  each.qualifying_items && ["qualifying: ", code(each.qualifying_items)], each.floor && `not below ${each.floor}`,
+  !(each.amount || each.order_amount || each.min_subtotal) && each.currency && `prices in ${each.currency}`,
+  each.priority !== undefined && `priority ${each.priority}`, STACKING[each.stacking]];
+
+const codeTerms = ({ codes = [], code_prefix: prefix, revoked_codes: revoked = [] }) => [
+  codes.length > 0 && `code ${plain(codes, 3)}`, prefix && `single-use codes ${prefix}-…`,
+  revoked.length > 0 && `${count(revoked.length)} revoked`];
+
+const limitTerms = (promotion) => Object.entries(LIMITS).map(([key, text]) => promotion[key] && `${count(promotion[key])} ${text}`);
+
 function promotionRow(promotion) {
-  const { name, description, percent, amount, currency, floor, limit_total: limit, limit_per_customer: each } = promotion;
-  const discount = percent ? `${percent}% off` : amount && `${amount} ${currency} off`;
+  const { name, description, limit_total: limit, limit_units: units } = promotion;
+  const smalls = (terms) => terms.filter(Boolean).map((term) => small(term));
+  const discount = discountText(promotion);
   return [
     [html("b", {}, name), small(description)],
-    [discount && pill("good", discount), small(floor && `not below ${floor}`), small(!amount && currency && `prices in ${currency}`),
-      extras(promotion, ["name", "description", "percent", "amount", "currency", "floor", "items", "limit_total",
-        "limit_per_customer", ...CONDITIONS])],
-    code(promotion.items) || muted("all"), conditions(promotion),
-    [may("ListRedemptions") ? later(uses(promotion)) : limit && muted(`at most ${count(limit)}`),
-      small(each && `${count(each)} per customer`)],
+    [discount && pill("good", discount), smalls(promotionTerms(promotion)), extras(promotion, PROMOTION_FIELDS)],
+    code(promotion.items) || muted("all"), [conditions(promotion), smalls(codeTerms(promotion))],
+    [may("ListRedemptions") ? later(uses(promotion))
+      : smalls([limit && `at most ${count(limit)}`, units && `at most ${count(units)} units`]), smalls(limitTerms(promotion))],
   ];
 }
 
+export const priceListsPage = (params) => listCard("price_lists", params, {
+  titles: ["Price list", "Currency", "Markets", "Channels", "Applies"],
+  row: (list) => [
+    [html("b", {}, list.name), extras(list, ["name", "currency", "markets", "channels", "segments", "start_time", "end_time"])],
+    list.currency, list.markets.join(", ") || muted("all"), list.channels.join(", ") || muted("all"),
+    conditions({ segments: list.segments, schedule: (list.start_time || list.end_time) && { ...list, days: [] } })],
+  footnote: note("A SKU's price comes from the first matching list that has one. Each SKU's page shows its prices."),
+});
+
 const redemptionRow = (use) => [
-  [html("b", {}, use.reference || use.hold_id), small(dateTime(use.create_time))],
+  [html("b", {}, use.reference || use.hold_id), small(dateTime(use.create_time)), small(use.code && `code ${use.code}`)],
   use.customer_id ? customerLink(use.customer_id) : muted(use.customer_erased ? "erased" : "guest"),
   use.prices.map((price) => html("div", {}, `${count(price.quantity)} × `, skuLink(price.sku_id),
     muted(` · ${saving(price)}`))),

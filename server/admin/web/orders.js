@@ -2,7 +2,7 @@
 // Orders: those that are ready to ship, or any.
 import { caller, pager } from "./api.js";
 import { locationChoices, skuLink } from "./catalog.js";
-import { count, dateTime, money, relative, words } from "./format.js";
+import { amount, count, dateTime, money, relative, words } from "./format.js";
 import { card, empty, feed, form, html, muted, pill, small } from "./view.js";
 
 const PATH = "stock/orders";
@@ -17,15 +17,31 @@ const STATE_KINDS = { HOLD_STATE_COMMITTED: "info", HOLD_STATE_FULFILLED: "good"
 
 export const statePill = (state) => pill(STATE_KINDS[state] ?? "", words(state, "HOLD_STATE_"));
 
-export const orderLines = (order) => order.lines.map((each) => {
-  const price = order.prices.find(({ sku_id: id }) => id === each.sku_id);
+const discountText = ({ promotion, code, amount: off }) => `${promotion}${code && ` (${code})`} −${money(off)}`;
+
+// Totals are for all units of a SKU, so only its first line shows them.
+function priceTexts(order, line) {
+  const sold = (each) => each.sku_id === line.sku_id && !each.kit_sku_id;
+  const prices = sold(line) ? order.prices.filter(sold) : [];
+  if (!prices.some((price) => price.totals)) return [...new Set(prices.map((price) => money(price.offered_price)))];
+  return order.lines.find(sold) !== line ? [] : prices.flatMap(({ quantity, totals, offered_price: offered }) => (totals
+    ? [`${count(quantity)} for ${money(totals.total)}`, ...totals.discounts.map(discountText)]
+    : `${count(quantity)} at ${money(offered)}`));
+}
+
+const totalsLine = ({ total, discount, refund, unpriced_quantity: unpriced }) => html("div", { class: "totals" },
+  `Total ${money(total)}`, muted([amount(discount) > 0 && `${money(discount)} off`,
+    refund && amount(refund) > 0 && `${money(refund)} to refund`, unpriced > 0 && `${count(unpriced)} more without a price`]
+    .filter(Boolean).map((text) => ` · ${text}`)));
+
+export const orderLines = (order) => [order.lines.map((each) => {
   const progress = ["shipped", "backordered", "cancelled", "returned", "missing"]
     .filter((key) => each[key] > 0).map((key) => `${count(each[key])} ${key}`);
   const remarks = [each.location_id, each.kit_sku_id && `part of ${each.kit_sku_id}`,
-    price?.totals ? `${money(price.totals.total)} in all` : money(price?.offered_price), ...progress];
+    ...priceTexts(order, each), ...progress];
   return html("div", {}, `${count(each.granted)} × `, skuLink(each.sku_id),
     muted(remarks.filter(Boolean).map((text) => ` · ${text}`)));
-});
+}), order.totals && totalsLine(order.totals)];
 
 export const ORDER_TABLE = {
   titles: ["Order", "Items", "State", "#Created"],

@@ -55,6 +55,7 @@ async function preview(params) {
   const response = await call("Recommend", {
     placement: params.placement, count: ITEMS, filter: params.filter, query: params.query,
     customer_id: params.customer, exclude_current: Boolean(params.seed),
+    context: params.market || params.currency ? { market: params.market, currency: params.currency?.toUpperCase() } : undefined,
     [params.placement === "session" ? "session_items" : "seeds"]: params.seed ? [params.seed] : [],
   });
   return [summary(response), response.items.length > 0
@@ -78,7 +79,8 @@ export function placementsPage(params) {
       const { own, chosen } = await state;
       return [own.length > 0 && placementList(own, chosen), form(PATH, chosen, "Preview", [
         ["placement", "Placement", [...own.map((each) => each.name), ...BUILT_IN]], ["seed", "Current SKU id"],
-        ["customer", "Customer id"], ["query", "Search words"], ["filter", "Filter, such as price < 20"]])];
+        ["customer", "Customer id"], ["query", "Search words"], ["filter", "Filter, such as price < 20"],
+        ["market", "Market"], ["currency", "Currency", { maxlength: 3 }]])];
     }),
     card("recommend", "Preview").load(async () => preview((await state).chosen)),
   ];

@@ -11,7 +11,7 @@ const LEDGER_MAX = 1000;
 const BUCKETS = { on_hand: "on hand", held: "held", committed: "committed", damaged: "damaged",
   quality_control: "in quality control", safety_stock: "safety stock", incoming: "incoming" };
 const KNOWN = ["sku_id", "name", "state", "brand", "category_path", "price", "cost", "attributes", "options",
-  "etag", "create_time", "update_time", "embedding"];
+  "etag", "create_time", "update_time", "embedding", "list_prices"];
 
 const description = (sku) => [
   html("h2", {}, sku.name || sku.sku_id),
@@ -26,6 +26,13 @@ const levelTable = (levels) => (levels.length === 0 ? empty("No stock levels") :
   ["Location", "#On hand", "#Held", "#Committed", "#Incoming", "#Available"],
   levels.map((level) => [level.location_id,
     ...["on_hand", "held", "committed", "incoming", "available"].map((key) => count(level[key]))])));
+
+const priceTable = (prices) => table(["List", "#From units", "Valid", "#Price", "#Cost"], prices.map((each) => [
+  each.competitor ? [muted("competitor "), each.competitor] : each.price_list || muted("every request"),
+  count(each.min_quantity || 1),
+  [each.start_time && `from ${dateTime(each.start_time)}`, each.end_time && `until ${dateTime(each.end_time)}`]
+    .filter(Boolean).join(", ") || muted("always"),
+  money(each.price), money(each.cost)]));
 
 function movementRow(movement) {
   const changes = Object.entries(BUCKETS).flatMap(([key, label]) => {
@@ -82,6 +89,7 @@ export function skuPage(params) {
     about.after(card("levels", "Levels").load(async () => (sku.kit
       ? [muted("A kit has the stock of its parts."), sku.kit.parts?.map((part) => line(skuLink(part.sku_id)))]
       : levelTable(await levels))));
+    if (sku.list_prices?.length > 0) page.append(card("prices", "List prices").load(async () => priceTable(sku.list_prices)));
     if (may("ForecastStock") && !sku.kit) page.append(card("forecast", "Forecast").load(() => outlook(params)));
     if (may("ListMovements") && !sku.kit) page.append(card("ledger", "Movements").load(() => ledger(id, levels)));
     return description(sku);
