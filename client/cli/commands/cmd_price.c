@@ -66,13 +66,25 @@ static void quote_print_sections(struct output *output, const json_t *prices,
     json_t *totals = json_object_get(quote, "totals");
     bool any = totals != NULL || json_object_get(quote, "codes") != NULL;
     quote_print_section(output, &discount_view, quote_discounts(prices));
-    quote_print_section(output, &totals_view, json_pack("[O*]", totals));
+    quote_print_section(output, &price_totals_view, json_pack("[O*]", totals));
     quote_print_section(output, &code_result_view,
                         json_incref(json_object_get(quote, "codes")));
     json_object_del(quote, "totals");
     json_object_del(quote, "codes");
     if (any && json_object_size(quote) > 0) {
         (void)fputc('\n', output->data);
+    }
+}
+
+static void quote_hint_totals(struct cli *cli, const json_t *codes)
+{
+    for (size_t i = 0; i < json_array_size(codes); i++) {
+        if (field_is(json_array_get(codes, i), "status", "CODE_STATUS_NOT_APPLICABLE")) {
+            (void)output_flush(&cli->output);
+            (void)fputs("souk: the code of a cart promotion applies only with --totals\n",
+                        stderr);
+            return;
+        }
     }
 }
 
@@ -92,6 +104,9 @@ enum command_exit price_show_quote(struct cli *cli, json_t *quote, const json_t 
     }
     if (cli->output.format != OUTPUT_JSON && json_object_size(quote) > 0) {
         output_object(&cli->output, json_incref(quote));
+    }
+    if (!totals) {
+        quote_hint_totals(cli, json_object_get(response, "codes"));
     }
     json_decref(prices);
     return COMMAND_OK;

@@ -151,7 +151,9 @@ static void rec_word_rules(json_t *item)
             item, "because",
             json_sprintf("%s; offered at %s by %s%s", field_text(item, "because"),
                          field_text(offer, "offered_price"),
-                         field_text(offer, "promotion"),
+                         field_text(offer, field_is(offer, "promotion", "")
+                                               ? "price_list"
+                                               : "promotion"),
                          field_flag(offer, "personalized") ? " (personalized)" : ""));
     }
 }

@@ -54,7 +54,9 @@ static bool reader_bind_headless(struct file_reader *reader, const struct table_
     for (; schema->fields[count].need == SCHEMA_REQUIRED; count++) {
         names[count] = schema->fields[count].name;
     }
-    return row->count == count && strpbrk(row->cells[count - 1], "0123456789") != NULL &&
+    /* A list of ids has no quantity by which to tell a row from a header. */
+    return row->count == count &&
+           (count == 1 || strpbrk(row->cells[count - 1], "0123456789") != NULL) &&
            mapping_bind(&reader->mapping, names, count, false) == MAPPING_BOUND;
 }
 

@@ -9,7 +9,7 @@
 #include "client/cli/reader/row.h"
 
 enum {
-    MAPPING_RULES_MAX = 64,
+    MAPPING_RULES_MAX = 80,
     MAPPING_CHOICES_MAX = 4,
     MAPPING_INFERENCES_MAX = 64,
     MAPPING_ALIAS_BYTES = 32,

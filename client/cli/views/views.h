@@ -28,7 +28,7 @@ extern const struct view hold_view, hold_response_view, hold_watch_view, redempt
     order_view;
 
 /* views_price.c */
-extern const struct view price_view, line_total_view, totals_view, discount_view,
+extern const struct view price_view, line_total_view, price_totals_view, discount_view,
     code_result_view, quote_view, list_price_view, price_period_view, price_history_view,
     issued_code_view;
 /* Formats of a list of prices. In a table they make a text of each price of a redemption, and of each

@@ -55,7 +55,7 @@ const struct view hold_view = {
         {"allow_backorder", view_value},
         {"lines", view_list_always, .view = &hold_line_view},
         {"prices", view_frozen_prices, .view = &price_view},
-        {"totals", view_optional, .view = &totals_view},
+        {"totals", view_optional, .view = &price_totals_view},
         {"create_time", view_time},
         {"expire_time", view_time},
         {"end_time", view_time}),

@@ -115,7 +115,7 @@ const struct view discount_view = {
     VIEW_RARE_COLUMNS({"CODE", "code"}, {"PERSONALIZED", "personalized"}, {"FLOORED", "floored"}),
 };
 
-const struct view totals_view = {
+const struct view price_totals_view = {
     VIEW_FIELDS(
         {"subtotal", view_money},
         {"discount", view_money},
@@ -141,7 +141,7 @@ const struct view price_view = {
         {"price_list", view_value},
         {"lowest_price", view_money},
         {"prior_price", view_money},
-        {"totals", format_line_totals, .view = &totals_view}),
+        {"totals", format_line_totals, .view = &price_totals_view}),
     VIEW_COLUMNS({"SKU", "sku_id"}, {"QTY", "quantity", true}, {"LIST", "list_price", true},
                  {"OFFERED", "offered_price", true}, {"CURRENCY", "currency"}, {"PROMOTION", "promotion"},
                  {"PERSONALIZED", "personalized"}, {"FLOORED", "floored"}, {"WHY", "why"}),
@@ -164,7 +164,7 @@ const struct view code_result_view = {
 const struct view quote_view = {
     VIEW_FIELDS(
         {"prices", view_list_always, .view = &price_view},
-        {"totals", view_optional, .view = &totals_view},
+        {"totals", view_optional, .view = &price_totals_view},
         {"codes", view_list, .view = &code_result_view},
         {"quote_token", view_value},
         {"expire_time", view_time},

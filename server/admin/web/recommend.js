@@ -31,7 +31,7 @@ function reasonText(reason) {
 const priceCell = ({ price, offer }) => (!offer?.offered_price ? money(price) : [
   money(offer.offered_price) !== money(price) && [html("s", { class: "muted" }, money(price)), " "],
   html("b", {}, money(offer.offered_price)),
-  html("small", { title: offer.why }, offer.promotion, offer.personalized && " · personalized")]);
+  html("small", { title: offer.why }, offer.promotion || offer.price_list, offer.personalized && " · personalized")]);
 
 const itemRow = (item) => [
   muted(item.rank), [skuLink(item.sku_id, item.name), small(item.name && item.sku_id)],
