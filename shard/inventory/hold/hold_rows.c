@@ -269,8 +269,7 @@ struct hold_home *rows_home_decode(struct reader *reader, uint32_t line_count)
     rows_waiter_decode(reader, &head.ask);
     get_waiters(reader, &head, get_count(reader, ROWS_WAITERS_MAX));
     get_shortages(reader, &head);
-    head.share_count = get_count(
-        reader, 3 * (uint64_t)line_count); /* with promotions, and their stripes */
+    head.share_count = get_count(reader, reader_left(reader));
     home = hold_home_new(head.share_count);
     *home = head;
     home->fulfilling = flags & HOME_FULFILLING;
