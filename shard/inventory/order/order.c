@@ -387,13 +387,15 @@ static bool order_unships(const struct inventory_order *command)
            (command->item_count > 0 && command->items[0].action == ORDER_UNSHIP);
 }
 
-static enum status order_verdict(const struct hold_row *hold,
+static enum status order_verdict(const struct inventory *inventory,
+                                 const struct hold_row *hold,
                                  const struct inventory_order *command)
 {
     enum hold_state state = state_hold_told(hold);
     bool ended = state == HOLD_STATE_FULFILLED || state == HOLD_STATE_CANCELLED;
     bool returns = order_only_returns(command);
-    bool after_sale = returns || order_unships(command) || order_exchanges(command);
+    bool after_sale = returns || order_unships(command) ||
+                      (state_level_3(inventory) && order_exchanges(command));
     if (state == HOLD_STATE_FULFILLED && !after_sale) {
         return command->close_all || command->all == ORDER_SHIP
                    ? STATUS_OK
@@ -430,7 +432,7 @@ void order_change(struct inventory *inventory, const struct inventory_order *com
     step.on_hand_stays = command->on_hand_stays;
     step.lines_max = command->lines_max;
     step.prices = command->prices;
-    out->status = order_verdict(hold, command);
+    out->status = order_verdict(inventory, hold, command);
     if (out->status != STATUS_OK) {
         out->field = INVENTORY_FIELD_HOLD_ID;
     } else if (command->close_all || command->all == ORDER_SHIP) {
