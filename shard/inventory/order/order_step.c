@@ -320,6 +320,10 @@ void order_step_begin(struct inventory *inventory, struct order_step *step,
         step_apply(inventory, step, out);
         return;
     }
+    /* Its uses may have been archived. Their shards recall them before they acknowledge, and so before they vote. */
+    if (step->prices.size > 0 && step_reopens(step)) {
+        hold_price_changed(inventory, hold);
+    }
     step->id = state_etag_mint(inventory);
     hold->step = order_step_copy(step);
     hold->step->hold = hold;
