@@ -66,6 +66,10 @@ static bool claim_of_step(const struct map_node *node, struct arena *arena,
                                     .step = step->id,
                                     .reference = step->reference,
                                     .lines = lines};
+    struct redemption_claim pinned;
+    if (redemption_claim_of(step->prices, &pinned)) {
+        out->name = pinned.use.promotion;
+    }
     for (uint32_t i = 0; i < step->item_count && !order_id_given(step->donor); i++) {
         const struct inventory_order_item *item = &step->items[i];
         out->name = item->sku_id;
