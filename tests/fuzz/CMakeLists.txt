@@ -18,6 +18,7 @@ souk_fuzz(fuzz_connect SOURCES fuzz_connect.c LINKS souk_http souk_json souk_jso
 souk_fuzz(fuzz_keys SOURCES fuzz_keys.c LINKS souk_access)
 souk_fuzz(fuzz_inventory_rows SOURCES fuzz_inventory_rows.c LINKS souk_inventory)
 souk_fuzz(fuzz_inventory_load SOURCES fuzz_inventory_load.c LINKS souk_inventory souk_test_storage)
+souk_fuzz(fuzz_prices SOURCES fuzz_prices.c LINKS souk_inventory)
 souk_fuzz(fuzz_filter SOURCES fuzz_filter.c LINKS souk_inventory)
 souk_fuzz(fuzz_command_sku SOURCES fuzz_command_sku.c LINKS souk_replica)
 souk_fuzz(fuzz_command_customer SOURCES fuzz_command_customer.c LINKS souk_replica)
@@ -38,7 +39,7 @@ souk_fuzz(fuzz_tokens
   LINKS souk_base)
 souk_fuzz(fuzz_config SOURCES fuzz_config.c LINKS souk_config)
 souk_fuzz(fuzz_intake SOURCES fuzz_intake.c ${SERVICE}/convert/intake_catalog.c ${SERVICE}/convert/intake_stock.c
-          ${SERVICE}/convert/check.c ${SERVICE}/convert/refusal.c ${SERVICE}/convert/time_zone.c
+          ${SERVICE}/convert/intake_price.c ${SERVICE}/convert/check.c ${SERVICE}/convert/refusal.c ${SERVICE}/convert/time_zone.c
           LINKS souk_replica souk_rpc souk_stubs)
 souk_fuzz(fuzz_csv
   SOURCES fuzz_csv.c ${CLI}/formats/csv_reader.c

@@ -216,8 +216,8 @@ static void check_promotion(struct mixed *mixed)
         SEEN(promotion, uses[buyer] > 0);
         RULE(uses[buyer] <= 1, "the limit of a promotion is exact");
         RULE(redemption_uses(shards->worlds[shards_owner(shards, key)].inventory, key,
-                             (struct hash128){buyer, buyer}, NULL, 0)
-                     .by_buyer == uses[buyer],
+                             &(struct promotion_user){.buyer = {buyer, buyer}})
+                     .decided[PROMOTION_USES_BY_BUYER] == uses[buyer],
              "a use stays until its hold ends without shipping a discounted unit");
     }
 }

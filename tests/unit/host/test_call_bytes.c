@@ -3,6 +3,7 @@
 #include "server/host/multi_read.h"
 #include "shard/base/working_memory.h"
 #include "shard/inventory/command.h"
+#include "shard/inventory/money.h"
 #include "shard/recommend/sources.h"
 #include "tests/lib/test.h"
 
@@ -244,6 +245,50 @@ TEST(call_bytes, what_became_of_a_hold_and_who_has_not_applied_it)
     EXPECT(answer.inventory.outcome->pending && answer.inventory.outcome->hold.unsettled);
     EXPECT_EQ(answer.inventory.outcome->hold.state, HOLD_STATE_TENTATIVE);
     EXPECT_EQ(answer.inventory.pending_hashes[1], UINT64_MAX);
+    world_close(&world);
+}
+
+TEST(call_bytes, a_quote_reads_list_prices_and_expiry_and_a_return_has_its_refund)
+{
+    struct world world;
+    world_open(&world);
+    const struct inventory_hold_id cart = {3, 4};
+    const struct inventory_sku sku = {.sku_id = slice_from_string("MUG"),
+                                      .list_prices = slice_from_string("list"),
+                                      .price_history = slice_from_string("history")};
+    const struct inventory_check_line line = {.quantity = 7};
+    struct replica_query query = {.kind = REPLICA_QUERY_INVENTORY,
+                                  .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
+                                                .sku_ids = &sku.sku_id,
+                                                .sku_count = 1,
+                                                .check_lines = &line,
+                                                .hold_ids = &cart,
+                                                .hold_id_count = 1,
+                                                .with_held = true}};
+    struct replica_answer answer;
+    shard_call_init_read(&world.call, 1, &query, &answer);
+    go(&world);
+    const struct inventory_query *there = &world.served.query->inventory;
+    EXPECT(there->with_held && !there->homes_only && there->hold_ids[0].unique == 4);
+    EXPECT(there->check_lines != NULL && there->check_lines[0].quantity == 7);
+    struct inventory_availability item = {.sellable = true, .sku = &sku, .expire_ms = 99};
+    const struct inventory_outcome outcome = {.replayed = true, .refund = {"EUR", 9, 5}};
+    world.served.answer->inventory.availabilities = &item;
+    world.served.answer->inventory.availability_count = 1;
+    world.served.answer->inventory.outcome = &outcome;
+    come_back(&world);
+    item = answer.inventory.availabilities[0];
+    EXPECT(item.sellable && item.expire_ms == 99);
+    EXPECT_SLICE(item.sku->list_prices, sku.list_prices);
+    EXPECT_SLICE(item.sku->price_history, sku.price_history);
+    EXPECT(answer.inventory.outcome->replayed);
+    EXPECT(money_equal(&answer.inventory.outcome->refund, &outcome.refund));
+
+    query.inventory = (struct inventory_query){.kind = INVENTORY_QUERY_SKU_LIST,
+                                               .price_scope = slice_from_string("scope")};
+    shard_call_init_read(&world.call, 1, &query, &answer);
+    go(&world);
+    EXPECT_SLICE(world.served.query->inventory.price_scope, query.inventory.price_scope);
     world_close(&world);
 }
 

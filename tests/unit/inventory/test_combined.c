@@ -223,8 +223,8 @@ static uint64_t uses(struct shop *shop)
     uint64_t key = promotion_key(S("once"), shop->shards.worlds[0].options.hash_seed);
     return redemption_uses(
                shop->shards.worlds[shards_owner(&shop->shards, key)].inventory, key,
-               (struct hash128){1, 1}, NULL, 0)
-        .total;
+               &(struct promotion_user){.buyer = {1, 1}})
+        .decided[PROMOTION_USES];
 }
 
 SHOP_TEST(an_order_from_the_ledger_gives_its_promotion_back)

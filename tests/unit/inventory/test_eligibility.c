@@ -5,6 +5,7 @@
 #include "shard/base/hash.h"
 #include "shard/base/rng.h"
 #include "shard/inventory/eligibility.h"
+#include "shard/inventory/price_book.h"
 #include "shard/inventory/query/item_facts.h"
 #include "shard/inventory/sku_term.h"
 #include "tests/lib/test.h"
@@ -42,6 +43,39 @@ static struct inventory_attribute random_attribute(struct rng *rng, const char *
     return attribute;
 }
 
+static const char *const currencies[] = {"EUR", "USD"};
+
+static struct slice random_list_prices(struct world *world, struct rng *rng)
+{
+    static const char *const names[] = {"", "outlet", "trade"};
+    struct buffer bytes = {0};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        struct price_entry entry = {.name = S(names[i]), .quantity = 1};
+        memcpy(entry.price.currency, PICK(rng, currencies), 3);
+        entry.price.units = PICK(rng, units);
+        if (rng_below(rng, 4) == 0) {
+            price_entry_append(&bytes, &entry);
+        }
+    }
+    const struct slice entries = arena_slice(&world->arena, buffer_slice(&bytes));
+    buffer_close(&bytes);
+    return entries;
+}
+
+static struct slice random_scope(struct world *world, struct rng *rng,
+                                 struct arena *arena)
+{
+    struct scope_list list = {.name = S("outlet")};
+    struct price_scope scope = {.now_ms = world->now_ms,
+                                .lists = &list,
+                                .list_count = (uint32_t)rng_below(rng, 2)};
+    memcpy(list.currency, PICK(rng, currencies), 3);
+    if (rng_below(rng, 3) > 0) {
+        memcpy(scope.currency, PICK(rng, currencies), 3);
+    }
+    return price_scope_pack(&scope, arena);
+}
+
 static void random_sku(struct world *world, struct rng *rng, const char *id)
 {
     const struct inventory_attribute attributes[] = {random_attribute(rng, "a"),
@@ -66,6 +100,11 @@ static void random_sku(struct world *world, struct rng *rng, const char *id)
     if (rng_below(rng, 4) > 0) {
         sku->price = (struct inventory_money){"EUR", PICK(rng, units),
                                               rng_below(rng, 2) == 0 ? 500000000 : 0};
+    }
+    if (world->feature_level >= FEATURE_LEVEL_3) {
+        command.sku_upsert.update_mask =
+            SKU_FIELDS_ALL | SKU_FIELD_TRACKING | SKU_FIELD_PRICES;
+        sku->list_prices = random_list_prices(world, rng);
     }
     enum status status = world_apply(world, command)->status;
     EXPECT(status == STATUS_OK || status == STATUS_SKU_IN_USE);
@@ -175,9 +214,14 @@ static uint32_t expect_as_one_by_one(struct world *world,
                                                 .location_count = query->location_count,
                                                 .demand = query->demand})
                 ->availabilities;
-        bool eligible = one->found && one->sku->state == SKU_STATE_ACTIVE &&
-                        (one->sellable || !query->in_stock) &&
-                        filter_match(filter, one->sku);
+        struct inventory_sku sku = one->found ? *one->sku : (struct inventory_sku){0};
+        struct price_scope scope;
+        if (query->price_scope.size > 0) {
+            EXPECT_OK(price_scope_unpack(query->price_scope, &world->arena, &scope));
+            price_scope_apply(&scope, 1, &sku);
+        }
+        bool eligible = one->found && sku.state == SKU_STATE_ACTIVE &&
+                        (one->sellable || !query->in_stock) && filter_match(filter, &sku);
         bool listed = false;
         for (uint32_t i = 0; i < count; i++) {
             listed = listed || found[i] == one->sku_hash;
@@ -236,6 +280,45 @@ TEST(eligibility, agrees_with_a_look_at_every_sku_after_any_changes_and_a_reload
     world_close(&world);
 }
 
+TEST(eligibility, price_filters_agree_with_the_rows_under_any_price_scope)
+{
+    static const char *const filters[] = {"price = 42",
+                                          "price < 41.5",
+                                          "price >= 42",
+                                          "price != 7",
+                                          "NOT price < 42",
+                                          "price:*",
+                                          "NOT price:*",
+                                          "price.currency = USD",
+                                          "price.currency != USD",
+                                          "NOT price.currency = EUR",
+                                          "price.currency:*",
+                                          "price > 0 AND NOT price > 50"};
+    struct world world;
+    struct arena arena;
+    struct rng rng;
+    uint32_t eligible = 0;
+    rng_init(&rng, 39);
+    arena_init(&arena, NULL, 0, 0);
+    world_open(&world);
+    world.feature_level = FEATURE_LEVEL_3;
+    for (unsigned round = 0; round < 600; round++) {
+        char id[ID_BYTES];
+        random_sku(&world, &rng, sku_id((unsigned)rng_below(&rng, SKUS), id));
+        if (round % 200 == 199) {
+            world_reload(&world);
+        }
+        const struct eligibility_query query = {
+            .filter = S(PICK(&rng, filters)),
+            .price_scope = round % 5 > 0 ? random_scope(&world, &rng, &arena) : S(""),
+            .limit = 20};
+        eligible += expect_as_one_by_one(&world, &query);
+    }
+    EXPECT(eligible > 3000);
+    arena_close(&arena);
+    world_close(&world);
+}
+
 /* Reads all slices of the query's groups. Bit n of out[c]: SKU n meets condition c. */
 static void read_groups(struct world *world, struct eligibility_query query,
                         uint64_t *out)
@@ -279,7 +362,9 @@ static uint64_t meet_one_by_one(struct world *world,
                                                 .demand = query->demand})
                 ->availabilities;
         const struct filter_fact facts[ITEM_FACTS] = {
-            filter_fact_number(one->available, 0)};
+            one->sku != NULL && one->sku->tracking == SKU_TRACKING_UNTRACKED
+                ? (struct filter_fact){0}
+                : filter_fact_number(one->available, 0)};
         set |=
             (uint64_t)(one->sellable && filter_match_facts(condition, one->sku, facts) &&
                        (query->among_count == 0 || n % 2 == 0))

@@ -2,12 +2,8 @@
 /* Holds across shards after a recovery has lost one shard, or its recent writes. */
 #include <stdlib.h>
 
-#include "shard/inventory/inventory_private.h"
 #include "shard/inventory/orphan.h"
-#include "shard/inventory/prices.h"
-#include "shard/replica/command.h"
-#include "tests/lib/test.h"
-#include "tests/unit/inventory/shop.h"
+#include "tests/unit/inventory/price_shop.h"
 
 #define EXPECT_LEVEL(level, text) EXPECT_SLICE(shop_buckets(shop, level), S(text))
 
@@ -257,6 +253,32 @@ TEST(orphan, promotion_uses_come_back_unless_the_order_shipped)
         }
         shop_close(shop);
     }
+}
+
+TEST(orphan, a_code_that_a_lost_edit_has_pinned_comes_back)
+{
+    struct shop *shop = stocked();
+    struct shards *shards = &shop->shards;
+    const struct offer code = {.code = 5};
+    bool away = shop_world(shop, 'B') != world_of(shop, key_of(shop, "first"));
+    const struct inventory_hold_id id = shop_sell(shop, away ? "B:1" : "C:1");
+    struct store_batch before = copy_of(owner(shop, id.anchor));
+    struct inventory_command edit = quoted_edit(shop, id, "add A:1", code);
+    EXPECT(shards_apply(shards, &edit)->pending);
+    shards_pull(shards);
+    for (unsigned i = 0; i < shards->parcel_count; i++) {
+        shards_deliver(shards, i);
+    }
+    go_back(shop, owner(shop, id.anchor), &before);
+    const struct claims found = orphans(shop);
+    unsigned named = 0;
+    for (unsigned i = 0; i < found.count; i++) {
+        named += slice_equal(found.at[i].name, S("first"));
+    }
+    EXPECT_EQ(named, 1);
+    EXPECT_EQ(release(shop, false), 2);
+    EXPECT_OK(shop_ask(shop, quoted_hold(shop, "A:1", code)));
+    shop_close(shop);
 }
 
 TEST(orphan, a_hold_that_lost_versions_overtakes_its_part)

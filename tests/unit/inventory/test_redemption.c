@@ -1,16 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Frozen prices and promotion limits, through every turn of a hold's life. */
-#include <stdio.h>
-#include <stdlib.h>
-
-#include "shard/inventory/inventory_private.h"
-#include "shard/replica/command.h"
-#include "tests/lib/test.h"
-#include "tests/unit/inventory/shop.h"
+#include "tests/unit/inventory/price_shop.h"
 
 enum {
-    UNITS = 1000,
-    QUOTE_MS = 600000,
     BUYERS = 4,
     HOLDS_MAX = 64,
 };
@@ -29,11 +21,6 @@ static struct shop *store_open(unsigned shard_count)
     shop_set(shop, "B@L1", UNITS);
     shop_set(shop, "C@L1", UNITS);
     return shop;
-}
-
-static struct hash128 buyer_of(uint64_t number)
-{
-    return (struct hash128){number, number};
 }
 
 static struct inventory_command priced(struct shop *shop, const char *lines,
@@ -69,30 +56,17 @@ static struct inventory_hold_id take(struct shop *shop, const char *lines,
     return shop->outcome.hold.hold_id;
 }
 
-static uint64_t key_of(const struct shop *shop, const char *promotion)
-{
-    return promotion_key(S(promotion), shop->shards.worlds[0].options.hash_seed);
-}
-
-static struct world *world_of(struct shop *shop, uint64_t hash)
-{
-    struct world *world = shop->shards.worlds;
-    while (!key_range_contains(world->options.range, hash)) {
-        world++;
-    }
-    return world;
-}
-
 /* As a quote counts them. */
 static struct promotion_uses uses(struct shop *shop, const char *promotion,
                                   uint64_t buyer)
 {
     uint64_t key = key_of(shop, promotion);
+    const struct promotion_user user = {.buyer = buyer_of(buyer)};
     struct promotion_uses sum =
-        redemption_uses(world_of(shop, key)->inventory, key, buyer_of(buyer), NULL, 0);
+        redemption_uses(world_of(shop, key)->inventory, key, &user);
     for (unsigned i = 0; sum.striped && i < shop->shards.count; i++) {
-        EXPECT_OK(redemption_striped_uses(shop->shards.worlds[i].inventory, key,
-                                          buyer_of(buyer), NULL, 0, &sum));
+        EXPECT_OK(
+            redemption_striped_uses(shop->shards.worlds[i].inventory, key, &user, &sum));
     }
     return sum;
 }
@@ -133,15 +107,6 @@ static int64_t first_quantity(struct slice prices)
     return item.quantity;
 }
 
-static void expire(struct shop *shop)
-{
-    shards_later(&shop->shards, WORLD_TTL_MS);
-    for (unsigned i = 0; i < shop->shards.count; i++) {
-        world_tick(&shop->shards.worlds[i]);
-    }
-    shards_carry(&shop->shards);
-}
-
 TEST(redemption, a_hold_keeps_its_prices_and_a_retry_returns_them)
 {
     struct shop *shop = store_open(2);
@@ -178,10 +143,10 @@ SHOP_CASE(redemption, FEATURE_LEVEL_3, a_use_lasts_through_edits_and_moves)
     move.order.to_location_id = S("L2");
     EXPECT_OK(shop_ask(shop, move));
     EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, id));
-    EXPECT_EQ(uses(shop, "first", 1).total, 1);
+    EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES], 1);
     EXPECT_OK(shop_order(shop, id, "unship A:1"));
     EXPECT_OK(shop_change(shop, INVENTORY_HOLD_CANCEL, id));
-    EXPECT_EQ(uses(shop, "first", 1).total, 0);
+    EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES], 0);
 }
 
 TEST(redemption, prices_must_be_those_of_the_lines_and_need_level_2)
@@ -213,7 +178,7 @@ TEST(redemption, limits_refuse_the_whole_hold_and_ends_give_the_use_back)
         EXPECT_STATUS(shop_ask(shop, priced(shop, "B:1 A:1", anna)),
                       STATUS_PROMOTION_EXHAUSTED);
         EXPECT_EQ(shop->outcome.line, 1);
-        EXPECT_EQ(uses(shop, "second", 1).total, 0);
+        EXPECT_EQ(uses(shop, "second", 1).decided[PROMOTION_USES], 0);
         EXPECT_SLICE(shop_buckets(shop, "B@L1"), S("1000/0/0"));
         EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, take(shop, "A:5", ben)));
         EXPECT_STATUS(shop_ask(shop, priced(shop, "A:1", cleo)),
@@ -224,8 +189,8 @@ TEST(redemption, limits_refuse_the_whole_hold_and_ends_give_the_use_back)
         id = take(shop, "A:1", anna);
         EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, id));
         EXPECT_OK(shop_change(shop, INVENTORY_HOLD_CANCEL, id));
-        EXPECT_EQ(uses(shop, "first", 1).total, 1);
-        EXPECT_EQ(uses(shop, "first", 1).by_buyer, 0);
+        EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES], 1);
+        EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES_BY_BUYER], 0);
         struct redemption *found;
         EXPECT_EQ(listed(shop, (struct redemption_query){.hold_id = id}, &found), 1);
         EXPECT(found[0].given_back && found[0].state == HOLD_STATE_CANCELLED);
@@ -243,10 +208,10 @@ TEST(redemption, a_changed_cart_keeps_the_last_use_and_a_merged_one_loses_it)
     command.hold_create.replace_count = 1;
     EXPECT_OK(shop_ask(shop, command));
     const struct inventory_hold_id id = shop->outcome.hold.hold_id;
-    EXPECT_EQ(uses(shop, "first", 1).total, 1);
+    EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES], 1);
     EXPECT_OK(shop_ask(shop, shop_merge_command(shop_hold(shop, "B:1"), id)));
     EXPECT_EQ(shop->outcome.hold.prices.size, 0);
-    EXPECT_EQ(uses(shop, "first", 1).total, 0);
+    EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES], 0);
     shop_close(shop);
 }
 
@@ -262,7 +227,7 @@ TEST(redemption, a_late_commit_takes_the_use_again_or_fails)
     EXPECT_STATUS(shop_ask(shop, commit), STATUS_PROMOTION_EXHAUSTED);
     EXPECT_OK(shop_change(shop, INVENTORY_HOLD_RELEASE, other));
     EXPECT_OK(shop_ask(shop, commit));
-    EXPECT_EQ(uses(shop, "first", 1).by_buyer, 1);
+    EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES_BY_BUYER], 1);
     shop_close(shop);
 }
 
@@ -275,14 +240,14 @@ TEST(redemption, an_order_uses_a_promotion_while_it_has_or_shipped_a_discounted_
     commit.hold_change.lines = shop_hold_command(shop, "A:2 C:1").hold_create.lines;
     commit.hold_change.line_count = 2;
     EXPECT_OK(shop_ask(shop, commit));
-    EXPECT_EQ(uses(shop, "second", 1).total, 0);
+    EXPECT_EQ(uses(shop, "second", 1).decided[PROMOTION_USES], 0);
     EXPECT_EQ(listed(shop, (struct redemption_query){0}, &found), 1);
     EXPECT_EQ(first_quantity(found[0].prices), 2);
     EXPECT_OK(shop_order(shop, id, "add A:4"));
     EXPECT_OK(shop_order(shop, id, "ship A:1"));
     EXPECT_OK(shop_change(shop, INVENTORY_HOLD_CANCEL, id));
     EXPECT_OK(shop_order(shop, id, "return A:1"));
-    EXPECT_EQ(uses(shop, "first", 1).total, 1);
+    EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES], 1);
     EXPECT_EQ(listed(shop, (struct redemption_query){0}, &found), 1);
     EXPECT_EQ(first_quantity(found[0].prices), 1);
     shop_close(shop);
@@ -301,7 +266,7 @@ TEST(redemption, best_effort_and_split_lines_use_a_promotion_for_what_was_grante
         command.hold_create.mode = HOLD_MODE_BEST_EFFORT;
         command.hold_create.allow_split = true;
         EXPECT_OK(shop_ask(shop, command));
-        EXPECT_EQ(uses(shop, "second", 1).total, 0);
+        EXPECT_EQ(uses(shop, "second", 1).decided[PROMOTION_USES], 0);
         EXPECT_EQ(listed(shop, (struct redemption_query){0}, &found), 1);
         EXPECT_EQ(first_quantity(found[0].prices), 3);
         shop_close(shop);
@@ -342,16 +307,6 @@ TEST(redemption, lists_page_newest_first_and_old_unlimited_ones_are_deleted)
 
 /* --- Stripes and the archive ---------------------------------------------------------------- */
 
-static struct shop *level_3_open(unsigned shard_count)
-{
-    struct shop *shop = shop_open_at(shard_count, FEATURE_LEVEL_3);
-    static const char *const levels[] = {"A@L1", "B@L1", "C@L1", "D@L1"};
-    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
-        shop_set(shop, levels[i], UNITS);
-    }
-    return shop;
-}
-
 static struct inventory_hold_id ship(struct shop *shop, const char *lines,
                                      struct deal deal, const char *reference)
 {
@@ -363,22 +318,6 @@ static struct inventory_hold_id ship(struct shop *shop, const char *lines,
     EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, id));
     EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, id));
     return id;
-}
-
-static size_t rows_in_memory(const struct shop *shop)
-{
-    size_t count = 0;
-    for (unsigned i = 0; i < shop->shards.count; i++) {
-        count += shop->shards.worlds[i].inventory->redemptions.rows.count;
-    }
-    return count;
-}
-
-static void archive(struct shop *shop)
-{
-    shards_later(&shop->shards, REDEMPTION_FINAL_MS);
-    expire(shop);
-    EXPECT_EQ(rows_in_memory(shop), 0);
 }
 
 TEST(redemption, uses_without_a_limit_stay_on_the_shard_of_their_hold)
@@ -394,8 +333,8 @@ TEST(redemption, uses_without_a_limit_stay_on_the_shard_of_their_hold)
         EXPECT(world_of(shop, found[i].id.key) ==
                world_of(shop, found[i].id.hold_id.anchor));
     }
-    EXPECT_EQ(uses(shop, "first", 1).total, 30);
-    EXPECT_EQ(uses(shop, "first", 1).by_buyer, 15);
+    EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES], 30);
+    EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES_BY_BUYER], 15);
     EXPECT(!uses(shop, "second", 1).striped);
     shop_close(shop);
 }
@@ -409,7 +348,7 @@ TEST(redemption, a_striped_use_is_given_back_by_an_order_from_the_ledger)
     shards_later(&shop->shards, INVENTORY_ENDED_KEEP_MS);
     expire(shop);
     for (unsigned i = 0; i < 2; i++) {
-        EXPECT_EQ(uses(shop, "first", 1).by_buyer, 2 - i);
+        EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES_BY_BUYER], 2 - i);
         struct inventory_command undo = shop_order_command(shop, ids[i], "unship A:1");
         undo.order.copy =
             arena_slice(&shop->shards.arena,
@@ -417,7 +356,7 @@ TEST(redemption, a_striped_use_is_given_back_by_an_order_from_the_ledger)
         EXPECT_OK(shop_ask(shop, undo));
         EXPECT_OK(shop_change(shop, INVENTORY_HOLD_CANCEL, ids[i]));
     }
-    EXPECT_EQ(uses(shop, "first", 1).total, 0);
+    EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES], 0);
     shop_close(shop);
 }
 
@@ -438,8 +377,8 @@ static void expect_six_listed(struct shop *shop, const struct inventory_hold_id 
     EXPECT(found[0].state == HOLD_STATE_FULFILLED &&
            first_quantity(found[0].prices) == 2);
     EXPECT_EQ(listed(shop, (struct redemption_query){0}, &found), 6);
-    EXPECT_EQ(uses(shop, "first", 2).total, 6);
-    EXPECT_EQ(uses(shop, "first", 2).by_buyer, 3);
+    EXPECT_EQ(uses(shop, "first", 2).decided[PROMOTION_USES], 6);
+    EXPECT_EQ(uses(shop, "first", 2).decided[PROMOTION_USES_BY_BUYER], 3);
 }
 
 TEST(redemption, old_ones_leave_memory_and_are_still_listed_and_counted)
@@ -526,7 +465,7 @@ TEST(redemption, a_use_follows_its_reopened_order)
         EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, next));
         EXPECT_OK(shop_order(shop, next, "return A:1"));
         expect_use(shop, next, HOLD_STATE_FULFILLED, false);
-        EXPECT_EQ(uses(shop, "first", 1).by_buyer, 1);
+        EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES_BY_BUYER], 1);
         EXPECT_EQ(shards_unsettled(&shop->shards), 0);
         shop_close(shop);
     }
@@ -543,11 +482,11 @@ TEST(redemption, an_archived_use_is_given_back_once)
     reopen(shop, kept);
     EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, kept));
     reopen(shop, undone);
-    EXPECT_EQ(uses(shop, "first", 1).total, 2);
+    EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES], 2);
     EXPECT_OK(shop_change(shop, INVENTORY_HOLD_CANCEL, undone));
     for (int round = 0; round < 2; round++) {
-        EXPECT_EQ(uses(shop, "first", 1).total, 1);
-        EXPECT_EQ(uses(shop, "first", 1).by_buyer, 0);
+        EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES], 1);
+        EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES_BY_BUYER], 0);
         EXPECT_EQ(listed(shop, (struct redemption_query){0}, &found), 2);
         EXPECT(!found[0].given_back && found[1].given_back);
         EXPECT_SLICE(found[1].reference, S("order-1"));
@@ -595,8 +534,8 @@ TEST(redemption, archived_uses_are_given_back_despite_splits_lost_messages_and_r
                 shop_order_command(shop, ids[i], "cancel A:1");
             EXPECT_OK(shop_ask(shop, cancel));
             shards_come_clean(&shop->shards);
-            EXPECT_EQ(uses(shop, "first", 1).total, 3 - i);
-            EXPECT_EQ(uses(shop, "first", 1).by_buyer, 3 - i);
+            EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES], 3 - i);
+            EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES_BY_BUYER], 3 - i);
         }
         struct inventory_command undo = reopen_command(shop, ids[3]);
         EXPECT_OK(shards_apply(&shop->shards, &undo)->status);
@@ -607,8 +546,8 @@ TEST(redemption, archived_uses_are_given_back_despite_splits_lost_messages_and_r
         shards_come_clean(&shop->shards);
         EXPECT_EQ(listed(shop, (struct redemption_query){.hold_id = ids[3]}, &found), 1);
         EXPECT(found[0].given_back && found[0].state == HOLD_STATE_CANCELLED);
-        EXPECT_EQ(uses(shop, "first", 1).total, 0);
-        EXPECT_EQ(uses(shop, "first", 1).by_buyer, 0);
+        EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES], 0);
+        EXPECT_EQ(uses(shop, "first", 1).decided[PROMOTION_USES_BY_BUYER], 0);
         shop_close(shop);
     }
 }
@@ -698,9 +637,10 @@ TEST(redemption, limits_hold_and_nothing_leaks_despite_lost_messages_restarts_an
         shards_come_clean(shards);
         crowd_count(&crowd, live);
         EXPECT_EQ(shards_unsettled(shards), 0);
-        EXPECT_EQ(uses(crowd.shop, "first", 0).total, live[0]);
+        EXPECT_EQ(uses(crowd.shop, "first", 0).decided[PROMOTION_USES], live[0]);
         for (unsigned buyer = 1; buyer <= BUYERS; buyer++) {
-            EXPECT_EQ(uses(crowd.shop, "first", buyer).by_buyer, live[buyer]);
+            EXPECT_EQ(uses(crowd.shop, "first", buyer).decided[PROMOTION_USES_BY_BUYER],
+                      live[buyer]);
         }
         for (; live[0] < 5; live[0]++) { /* so no undecided use is left either */
             (void)take(crowd.shop, "A:1", (struct deal){0, 5, 0});
@@ -727,32 +667,6 @@ TEST(redemption, a_prepare_that_arrives_after_the_abort_takes_no_use)
 }
 
 /* --- Golden bytes --------------------------------------------------------------------------- */
-
-static void put_hex(FILE *out, struct slice bytes, char after)
-{
-    for (size_t i = 0; i < bytes.size; i++) {
-        EXPECT(fprintf(out, "%02x", bytes.data[i]) == 2);
-    }
-    EXPECT(fputc(after, out) == after);
-}
-
-static void put_rows(FILE *out, struct world *world, uint8_t least_kind,
-                     uint8_t most_kind)
-{
-    const struct store_scan scan = {.descending = false};
-    struct store_cursor *cursor;
-    world_flush(world);
-    EXPECT_OK(store_cursor_open(world->store, &scan, &cursor));
-    for (; cursor->valid; store_cursor_next(cursor)) {
-        struct key_state key;
-        uint8_t kind = key_parse_state(cursor->key, &key) ? key.kind : 0;
-        if (kind >= least_kind && kind <= most_kind) {
-            put_hex(out, cursor->key, ' ');
-            put_hex(out, cursor->value, '\n');
-        }
-    }
-    store_cursor_close(cursor);
-}
 
 static void put_life(FILE *out)
 {
@@ -803,23 +717,6 @@ static void put_recall(FILE *out)
     put_rows(out, world_of(shop, key_of(shop, "first")), ROW_REDEMPTION_COUNT,
              ROW_REDEMPTION);
     shop_close(shop);
-}
-
-static void expect_golden(const char *name, void (*put)(FILE *out))
-{
-    static char now[1 << 14], golden[1 << 14];
-    bool writes = getenv("SOUK_GOLDEN_WRITE") != NULL;
-    FILE *file = fmemopen(now, sizeof now, "w");
-    put(file);
-    EXPECT_EQ(fclose(file), 0);
-    file = fopen(test_source(name), writes ? "w+b" : "rb");
-    EXPECT(file != NULL);
-    if (writes) {
-        EXPECT(fputs(now, file) >= 0 && fseek(file, 0, SEEK_SET) == 0);
-    }
-    size_t size = fread(golden, 1, sizeof golden, file);
-    EXPECT_EQ(fclose(file), 0);
-    EXPECT_SLICE(S(now), slice_of(golden, size));
 }
 
 TEST(redemption, prices_are_logged_sent_and_stored_in_their_golden_bytes)

@@ -4,11 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "shard/inventory/prices.h"
-#include "shard/replica/command.h"
-#include "tests/lib/test.h"
 #include "tests/unit/customer/golden.h"
-#include "tests/unit/inventory/shop.h"
+#include "tests/unit/inventory/price_shop.h"
 
 enum {
     ANNA = 0xa1,
@@ -28,6 +25,7 @@ static struct {
     } orders[ORDERS_MAX];
     unsigned order_count;
     char text[TEXT_BYTES]; /* lines that were new */
+    wide_money nanos;      /* of all purchases */
     bool down;
     bool named; /* the last report had a buyer */
 } buyers;
@@ -65,6 +63,8 @@ static void hear(struct shards *shards, const struct sale_report *report)
                      at > 0 ? ", " : "", order->buyer == ANNA ? "anna" : "ben",
                      actions[line.action], line.sku_id.data[0], line.quantity,
                      line.price.units);
+            buyers.nanos += line.quantity * ((wide_money)line.price.units * MONEY_NANOS +
+                                             line.price.nanos);
         }
     }
     order->version = line.version > order->version ? line.version : order->version;
@@ -118,7 +118,7 @@ static struct shop *store_open(unsigned shard_count)
     static void case_##name(struct shop *shop)
 
 /* 0 is nobody. */
-static struct slice buyer_of(struct shop *shop, uint64_t who)
+static struct slice named_buyer(struct shop *shop, uint64_t who)
 {
     struct buffer bytes = {0};
     if (who != 0) {
@@ -137,7 +137,7 @@ static struct inventory_hold_id hold_for(struct shop *shop, const char *lines,
                                          uint64_t who)
 {
     struct inventory_command command = shop_hold_command(shop, lines);
-    command.hold_create.buyer = buyer_of(shop, who);
+    command.hold_create.buyer = named_buyer(shop, who);
     EXPECT_OK(shop_ask(shop, command));
     return shop->outcome.hold.hold_id;
 }
@@ -146,7 +146,7 @@ static struct inventory_command commit_of(struct shop *shop, struct inventory_ho
                                           uint64_t who)
 {
     struct inventory_command command = world_change_command(INVENTORY_HOLD_COMMIT, id);
-    command.hold_change.buyer = buyer_of(shop, who);
+    command.hold_change.buyer = named_buyer(shop, who);
     command.hold_change.prepare_ms = SHARDS_PREPARE_MS;
     command.hold_change.life_max_ms = WORLD_LIFE_MS;
     return command;
@@ -240,14 +240,14 @@ SALE_TEST(quoted_units_have_the_quoted_price_and_added_ones_the_list_price)
     struct inventory_command command = shop_hold_command(shop, "A:1 B:2");
     struct buffer prices = {0};
     prices_begin(&prices, (struct hash128){0});
-    prices_append(
-        &prices,
-        &(struct price_item){
-            shop_sku(shop, 'A'), 1, {"EUR", 9, 0}, {"EUR", 9, 0}, .promotion = {0}});
-    prices_append(&prices, &(struct price_item){shop_sku(shop, 'B'),
-                                                2,
-                                                {"EUR", 20, 0},
-                                                {"EUR", 15, 0},
+    prices_append(&prices, &(struct price_item){.sku_id = shop_sku(shop, 'A'),
+                                                .quantity = 1,
+                                                .list = {"EUR", 9, 0},
+                                                .offered = {"EUR", 9, 0}});
+    prices_append(&prices, &(struct price_item){.sku_id = shop_sku(shop, 'B'),
+                                                .quantity = 2,
+                                                .list = {"EUR", 20, 0},
+                                                .offered = {"EUR", 15, 0},
                                                 .promotion = S("sale")});
     command.hold_create.prices = buffer_slice(&prices);
     command.hold_create.quote_expire_ms = shop->shards.now_ms + WORLD_TTL_MS;
@@ -258,6 +258,22 @@ SALE_TEST(quoted_units_have_the_quoted_price_and_added_ones_the_list_price)
     EXPECT_HEARD("anna bought A:1@9, anna bought B:2@15");
     EXPECT_OK(shop_order(shop, id, "add B:1 C:2"));
     EXPECT_HEARD("anna bought B:1@20, anna bought C:2@30");
+}
+
+SALE_TEST(purchases_add_up_to_the_totals_of_their_quotes)
+{
+    EXPECT_OK(shop_ask(shop, quoted_hold(shop, "B:1 A:3", (struct offer){0})));
+    const struct inventory_hold_id id = shop->outcome.hold.hold_id;
+    commit(shop, id, ANNA);
+    EXPECT_HEARD("anna bought B:1@10, anna bought A:1@9, anna bought A:2@9");
+    EXPECT(buyers.nanos == (wide_money)3900 * CENT);
+    EXPECT_OK(
+        shop_ask(shop, quoted_edit(shop, id, "cancel A:1 add A:7", (struct offer){0})));
+    EXPECT(buyers.nanos == (wide_money)(3900 + 6900) * CENT);
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, id));
+    EXPECT_OK(
+        shop_ask(shop, quoted_edit(shop, id, "return A:1 add A:1", (struct offer){0})));
+    EXPECT(buyers.nanos == (wide_money)(3900 + 6900 + 900) * CENT);
 }
 
 SALE_TEST(edits_cancellations_and_returns_correct_the_purchase_without_naming_the_buyer)
@@ -365,7 +381,7 @@ TEST(sale, a_buyer_needs_level_3_and_well_formed_bytes)
         struct shop *shop = shop_open_at(1, level);
         struct inventory_command command = shop_hold_command(shop, "A:1");
         shop_set(shop, "A@L1", 1);
-        command.hold_create.buyer = buyer_of(shop, ANNA);
+        command.hold_create.buyer = named_buyer(shop, ANNA);
         command.hold_create.buyer.size -= level == FEATURE_LEVEL_3;
         EXPECT_STATUS(shop_ask(shop, command), STATUS_INVALID);
         shop_close(shop);

@@ -466,6 +466,40 @@ TEST(command, carries_every_field_of_a_persona)
     arena_close(&arena);
 }
 
+static struct inventory_command carried(struct inventory_command command,
+                                        struct arena *arena)
+{
+    struct slice bytes;
+    EXPECT_OK(command_encode_sku(&command, arena, &bytes));
+    EXPECT_OK(command_decode_sku(bytes, arena, &command));
+    return command;
+}
+
+TEST(command, carries_list_prices_samples_and_the_quote_of_an_edit)
+{
+    const struct slice prices = slice_from_string("prices"),
+                       mug = slice_from_string("MUG");
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    struct inventory_command back =
+        carried((struct inventory_command){.kind = INVENTORY_SKU_UPSERT,
+                                           .sku_upsert.sku.list_prices = prices},
+                &arena);
+    EXPECT_SLICE(back.sku_upsert.sku.list_prices, prices);
+    back = carried((struct inventory_command){.kind = INVENTORY_PRICE_SAMPLE,
+                                              .price_sample = {mug, prices}},
+                   &arena);
+    EXPECT_SLICE(back.price_sample.sku_id, mug);
+    EXPECT_SLICE(back.price_sample.entries, prices);
+    back = carried(
+        (struct inventory_command){.kind = INVENTORY_ORDER_CHANGE,
+                                   .order = {.prices = prices, .quote_expire_ms = -1}},
+        &arena);
+    EXPECT_SLICE(back.order.prices, prices);
+    EXPECT_EQ(back.order.quote_expire_ms, -1);
+    arena_close(&arena);
+}
+
 TEST(command, carries_the_mask_of_a_location)
 {
     struct inventory_command place = sample_sku(INVENTORY_LOCATION_UPSERT), back;
