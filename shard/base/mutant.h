@@ -59,6 +59,7 @@
     X(lost_return_uncounted, "units that are returned as lost can be returned again")   \
     X(code_reused,       "a single-use code is accepted again")                         \
     X(units_undecided_free, "the units of undecided holds do not count against a limit") \
+    X(edit_unpinned,     "the promotion uses of a prepared edit do not count against a limit") \
     X(lot_never_expires, "an expired lot stays sellable")                               \
     X(lot_newest_first,  "the lot that expires last leaves first")                      \
     X(serial_unchecked,  "a named serial number ships or returns wherever it is")       \

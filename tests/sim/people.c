@@ -10,8 +10,6 @@
 #include "shard/replica/trigger_message.h"
 #include "tests/sim/world.h"
 
-#define QUOTE_EXPIRE_MS (SIM_WALL_START_MS + INT64_C(4000) * 24 * 60 * 60 * 1000)
-
 enum {
     PRICED_ONE_IN = 3,
     CART_MS = 300,
@@ -55,6 +53,7 @@ static bool is_priced(const struct sim_world *world,
                       const struct sim_operation *operation)
 {
     return hash_mix(operation->request + 1) % PRICED_ONE_IN == 0 &&
+           !trade_is_quoted(operation) &&
            (operation->trade != NULL || operation->sku < world->sku_count) &&
            operation->mode == HOLD_MODE_ALL_OR_NOTHING;
 }
@@ -104,7 +103,7 @@ void people_extend(const struct sim_world *world, const struct sim_operation *op
     }
     if (creates(operation) && is_priced(world, operation)) {
         command->hold_create.prices = price_bytes(world, operation, arena);
-        command->hold_create.quote_expire_ms = QUOTE_EXPIRE_MS;
+        command->hold_create.quote_expire_ms = PEOPLE_QUOTE_EXPIRE_MS;
     }
 }
 

@@ -17,6 +17,8 @@ struct inventory_command;
 struct sim_node;
 struct sim_world;
 
+#define PEOPLE_QUOTE_EXPIRE_MS (SIM_WALL_START_MS + INT64_C(4000) * 24 * 60 * 60 * 1000)
+
 enum {
     PEOPLE_CUSTOMERS = 4, /* the first of the people; the others are visitors */
     PEOPLE = 12,

@@ -13,6 +13,7 @@
  */
 #include <stdlib.h>
 
+#include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
 
 enum {
@@ -198,7 +199,8 @@ void redemption_pin(struct inventory *inventory, uint64_t key, struct slice pric
         if (i == REDEMPTIONS_OF_PROMOTION || buyer_known(values[i])) {
             struct redemption_group *group = group_get(inventory, i, key, values[i]);
             group->pins += (uint32_t)sign;
-            group_add(group, (uint64_t)sign, (uint64_t)sign * claim.units, true);
+            uint64_t uses = MUTANT(edit_unpinned) ? 0 : (uint64_t)sign;
+            group_add(group, uses, uses * claim.units, true);
             group_release(inventory, i, group);
         }
     }

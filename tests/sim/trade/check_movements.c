@@ -240,4 +240,5 @@ void trade_finish(struct trade *trade)
 {
     books_finish(trade);
     arrival_finish(trade);
+    prices_finish(trade);
 }

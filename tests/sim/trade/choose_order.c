@@ -123,6 +123,7 @@ static void choose_create(struct trade_choice *choice)
         create->replaces = &old->id;
         create->replace_count = 1;
     }
+    choose_trade_quote(choice, old);
     expand_kits(choice);
 }
 
@@ -244,17 +245,34 @@ static void choose_items(struct trade_choice *choice, enum order_action action)
         arena_copy(&choice->trade->arena, items, command->item_count * sizeof *items);
 }
 
+/* After the items that the command has. */
+static void append_add(struct trade_choice *choice)
+{
+    struct inventory_order *command = &choice->command->order;
+    struct inventory_order_item *items =
+        arena_zalloc(&choice->trade->arena, (command->item_count + 1) * sizeof *items);
+    for (uint32_t i = 0; i < command->item_count; i++) {
+        items[i] = command->items[i];
+    }
+    struct inventory_order_item *item = &items[command->item_count++];
+    item->action = ORDER_ADD;
+    item->sku_id =
+        trade_sku_id(choice->trade, (unsigned)rng_below(choice->rng, TRADE_KIT + 1));
+    item->location_id = any_location(choice, 40);
+    item->quantity = (int64_t)sim_between(choice->rng, 1, 2);
+    command->items = items;
+    choose_trade_quote(choice, choice->call->order);
+    expand_kits(choice);
+}
+
 static void choose_add(struct trade_choice *choice)
 {
-    struct inventory_order *command = begin_order(choice);
-    struct inventory_order_item item = {.action = ORDER_ADD};
-    item.sku_id =
-        trade_sku_id(choice->trade, (unsigned)rng_below(choice->rng, TRADE_KIT + 1));
-    item.location_id = any_location(choice, 40);
-    item.quantity = (int64_t)sim_between(choice->rng, 1, 2);
-    command->items = arena_copy(&choice->trade->arena, &item, sizeof item);
-    command->item_count = 1;
-    expand_kits(choice);
+    if (percent(choice, 25)) {
+        choose_items(choice, ORDER_CANCEL);
+    } else {
+        (void)begin_order(choice);
+    }
+    append_add(choice);
 }
 
 static void choose_after_sale(struct trade_choice *choice)
@@ -266,9 +284,13 @@ static void choose_after_sale(struct trade_choice *choice)
         struct inventory_order *command = begin_order(choice);
         command->all = ORDER_UNSHIP;
         command->occurred_ms = choose_order_time(choice, 40);
-    } else {
-        choose_items(choice,
-                     actions[rng_below(choice->rng, sizeof actions / sizeof *actions)]);
+        return;
+    }
+    enum order_action action =
+        actions[rng_below(choice->rng, sizeof actions / sizeof *actions)];
+    choose_items(choice, action);
+    if (action != ORDER_UNSHIP && percent(choice, 50)) { /* an exchange */
+        append_add(choice);
     }
 }
 
@@ -277,19 +299,19 @@ static void choose_for_order(struct trade_choice *choice)
     uint64_t pick = rng_below(choice->rng, 100);
     if (pick < 30) {
         choose_items(choice, ORDER_SHIP);
-    } else if (pick < 55) {
+    } else if (pick < 52) {
         (void)begin_change(choice, SIM_MULTI_FULFIL, INVENTORY_HOLD_FULFIL);
-    } else if (pick < 60) {
+    } else if (pick < 57) {
         struct inventory_order *command = begin_order(choice);
         command->all = ORDER_SHIP;
         command->occurred_ms = choose_order_time(choice, 100);
-    } else if (pick < 63) {
+    } else if (pick < 60) {
         choose_items(choice, ORDER_CLOSE);
-    } else if (pick < 70) {
+    } else if (pick < 66) {
         choose_items(choice, ORDER_CANCEL);
-    } else if (pick < 75) {
+    } else if (pick < 71) {
         (void)begin_change(choice, SIM_MULTI_CANCEL, INVENTORY_HOLD_CANCEL);
-    } else if (pick < 82) {
+    } else if (pick < 83) {
         choose_add(choice);
     } else if (pick < 89) {
         choose_items(choice, ORDER_MOVE);

@@ -265,9 +265,9 @@ void choose_trade_stock(struct trade_choice *choice)
     static const struct {
         int64_t percent;
         void (*choose)(struct trade_choice *choice);
-    } kinds[] = {{36, choose_adjust}, {9, choose_value},    {6, choose_set_apart},
-                 {3, choose_safety},  {4, choose_allot},    {15, choose_move},
-                 {12, choose_count},  {15, choose_delivery}};
+    } kinds[] = {{33, choose_adjust}, {9, choose_value},     {6, choose_set_apart},
+                 {3, choose_safety},  {4, choose_allot},     {15, choose_move},
+                 {12, choose_count},  {15, choose_delivery}, {3, choose_trade_prices}};
     int64_t pick = between(choice, 0, 99);
     size_t kind = 0;
     while (pick >= kinds[kind].percent) {

@@ -171,6 +171,11 @@ const struct inventory_command *trade_command(const struct sim_operation *operat
                : NULL;
 }
 
+bool trade_is_quoted(const struct sim_operation *operation)
+{
+    return operation->trade != NULL && operation->trade->quote != NULL;
+}
+
 /* --- Being told -------------------------------------------------------------------------- */
 
 static void order_created(struct trade *trade, struct trade_call *call,
@@ -180,6 +185,7 @@ static void order_created(struct trade *trade, struct trade_call *call,
     bool waits = false;
     order->id = hold->hold_id;
     order->created = &call->command.hold_create;
+    order->quote = call->quote;
     order->inherits = order->created->replace_count > 0;
     for (uint32_t i = 0; i < hold->line_count; i++) {
         const struct inventory_hold_line *line = &hold->lines[i];
@@ -227,6 +233,7 @@ static void order_decided(struct trade *trade, struct trade_call *call,
     if (command->kind == INVENTORY_HOLD_CREATE && call->done) {
         order_created(trade, call, &outcome->hold);
     }
+    prices_decided(trade, call, outcome);
     if (outcome->has_hold && !outcome->replayed) { /* a replay mixes then and now */
         books_kits(trade, &outcome->hold);
     }

@@ -27,7 +27,12 @@ enum {
     X(dated_levels)                                                                      \
     X(kit_orders)                                                                        \
     X(preorders)                                                                         \
-    X(lot_shipments)
+    X(lot_shipments)                                                                     \
+    X(code_uses)                                                                         \
+    X(limit_refusals)                                                                    \
+    X(quoted_edits)                                                                      \
+    X(exchanges)                                                                         \
+    X(refunds)
 
 struct trade_totals {
 #define TRADE_TOTAL_FIELD(name) uint64_t name;
@@ -51,6 +56,8 @@ bool trade_rests(struct trade *trade);
 bool trade_choose(struct sim_client *client);
 /* NULL: the operation is encoded like any client's. */
 const struct inventory_command *trade_command(const struct sim_operation *operation);
+/* Whether a trader has given the operation its own prices. */
+bool trade_is_quoted(const struct sim_operation *operation);
 /* `answer` is the call that has told the outcome. */
 void trade_decided(struct trade *trade, const struct sim_operation *operation,
                    const struct sim_result *result, const struct node_call *answer);

@@ -4,6 +4,7 @@
 #define SOUK_TESTS_SIM_TRADE_TRADE_PRIVATE_H
 
 #include "shard/inventory/outcome.h"
+#include "shard/inventory/prices.h"
 #include "tests/sim/trade/trade.h"
 #include "tests/sim/world.h"
 
@@ -32,6 +33,47 @@ static inline bool trade_action_returns(enum order_action action)
            action == ORDER_RETURN_INSPECTED || action == ORDER_RETURN_LOST;
 }
 
+/* Each campaign has one promotion of each kind. Shipped orders use them up, so campaigns are short. */
+enum trade_offer {
+    OFFER_UNITS,
+    OFFER_USES,
+    OFFER_CODES,
+    OFFER_UNLIMITED,
+    TRADE_OFFERS,
+};
+
+enum {
+    TRADE_BUYERS = 3, /* they and the codes are numbered from 1 */
+    TRADE_CODES = 3,
+    TRADE_PIECES_MAX = 6,
+    CENT_NANOS = 10000000,
+};
+
+/* 0: unlimited. */
+static inline uint64_t trade_limit(enum trade_offer offer, enum promotion_count count)
+{
+    static const uint64_t limits[TRADE_OFFERS][PROMOTION_COUNTS] = {
+        [OFFER_UNITS] = {[PROMOTION_UNITS] = 9, [PROMOTION_UNITS_BY_BUYER] = 5},
+        [OFFER_USES] = {[PROMOTION_USES] = 2, [PROMOTION_USES_BY_BUYER] = 1},
+        [OFFER_CODES] = {[PROMOTION_USES_BY_CODE] = 1}};
+    return limits[offer][count];
+}
+
+/* Units of a SKU that have the same promotions. */
+struct trade_piece {
+    unsigned sku;
+    int64_t first_unit, quantity;
+    unsigned offers; /* 1 << each */
+};
+
+struct trade_quote {
+    unsigned campaign, buyer, code;
+    bool totals;
+    int64_t total; /* in cents */
+    struct trade_piece pieces[TRADE_PIECES_MAX];
+    unsigned piece_count;
+};
+
 struct trade_line {
     unsigned sku;
     struct slice location_id;
@@ -50,6 +92,7 @@ struct trade_account {
 struct trade_order {
     struct map_node node;
     const struct inventory_hold_create *created;
+    const struct trade_quote *quote; /* of its creation; may be NULL */
     struct inventory_hold_id id;
     bool
         inherits; /* it took part in a replacement or a merge, where units keep their rights */
@@ -64,6 +107,10 @@ struct trade_order {
     bool
         shipped_unnumbered; /* such a unit may return with a serial number that is not in use */
     struct trade_account accounts[TRADE_SKUS][TRADE_LOCATIONS];
+    int64_t paid, refunded; /* in cents */
+    bool committed;
+    uint64_t retaken_us;             /* when a late commit was acknowledged */
+    const struct trade_call *shrunk; /* the last call that may have taken units from it */
 };
 
 struct trade_call {
@@ -71,6 +118,7 @@ struct trade_call {
     uint64_t request;
     struct inventory_command command;
     struct trade_order *order;
+    const struct trade_quote *quote;  /* may be NULL */
     uint64_t after_index[TRADE_SKUS]; /* it takes effect later in the log */
     /* Its outcome. */
     uint64_t invoked_us, completed_us;
@@ -79,9 +127,12 @@ struct trade_call {
     bool has_level;
     unsigned sku, location;
     int64_t buckets[STOCK_BUCKET_COUNT];
-    int64_t units;    /* that a delivery has brought, or a count found */
-    int64_t value_ms; /* of a count's baseline or an undated value, */
-    bool value_vague; /* or only a time after that */
+    int64_t units;                  /* that a delivery has brought, or a count found */
+    int64_t value_ms;               /* of a count's baseline or an undated value, */
+    bool value_vague;               /* or only a time after that */
+    int64_t granted[TRADE_KIT + 1]; /* of a new hold, without the parts of kits */
+    struct inventory_money refund;
+    const struct trade_call *shrunk_before; /* the order's previous `shrunk` */
     /* Its movements. */
     int64_t committed[TRADE_SKUS][TRADE_LOCATIONS];
     int64_t logged_ms[TRADE_SKUS];
@@ -195,6 +246,14 @@ int64_t choose_trade_time(struct trade_choice *choice, unsigned sku);
 /* choose_order.c */
 void choose_trade_order(struct trade_choice *choice);
 
+/* choose_price.c */
+struct slice trade_promotion(struct trade *trade, unsigned campaign,
+                             enum trade_offer offer);
+/* May give the new hold or the added units a quote. `order` is the replaced or edited one, or NULL. */
+void choose_trade_quote(struct trade_choice *choice, const struct trade_order *order);
+/* A write of list prices, or a sample. */
+void choose_trade_prices(struct trade_choice *choice);
+
 /* choose_lot.c */
 /* 0: never. */
 int64_t trade_lot_expiry(const struct trade *trade, unsigned lot);
@@ -231,6 +290,10 @@ const char *lots_level(struct trade *trade, const struct inventory_level *level,
 void arrival_movement(struct trade *trade, const struct trade_call *call,
                       const struct inventory_movement *movement);
 void arrival_finish(struct trade *trade);
+/* check_prices.c */
+void prices_decided(struct trade *trade, struct trade_call *call,
+                    const struct inventory_outcome *outcome);
+void prices_finish(struct trade *trade);
 /* check_books.c */
 void books_kits(struct trade *trade, const struct inventory_hold *hold);
 void books_finish(struct trade *trade);
