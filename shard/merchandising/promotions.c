@@ -2,6 +2,7 @@
 #include "shard/merchandising/promotions.h"
 
 #include "shard/inventory/price_book.h"
+#include "shard/merchandising/condition_index.h"
 
 uint32_t promotions_find(const struct promotions *promotions, struct slice name)
 {
@@ -25,6 +26,22 @@ struct promotion_set promotions_open(const struct promotions *promotions,
         promotion_set_subtract(&open, &promotions->per_customer);
     }
     return open;
+}
+
+struct promotion_set promotions_for_sku(const struct promotions *promotions,
+                                        const struct promotion_set *open,
+                                        const struct inventory_sku *sku)
+{
+    _Static_assert((int)PROMOTION_SET_WORDS == CONDITION_INDEX_WORDS,
+                   "the index fills a set");
+    struct promotion_set possible = {0};
+    if (promotions != NULL) {
+        condition_index_find(promotions->index, sku, possible.words);
+    }
+    for (unsigned i = 0; i < PROMOTION_SET_WORDS; i++) {
+        possible.words[i] &= open->words[i];
+    }
+    return possible;
 }
 
 struct unit_price promotions_visit(struct visit *visit, const struct priced_item *item)
@@ -98,8 +115,9 @@ struct offer promotions_best(const struct promotions *promotions,
                              const struct priced_item *item)
 {
     const struct unit_price unit = promotions_visit(visit, item);
+    const struct promotion_set possible = promotions_for_sku(promotions, open, item->sku);
     struct offer best = {0};
-    for (uint32_t i = 0; (i = promotion_set_next(open, i)) < PROMOTIONS_MAX; i++) {
+    for (uint32_t i = 0; (i = promotion_set_next(&possible, i)) < PROMOTIONS_MAX; i++) {
         const struct promotion *promotion = &promotions->all[i];
         (void)offer_consider(&best, promotion,
                              promotion_mark(promotion, visit, item->sku, &unit), &unit);

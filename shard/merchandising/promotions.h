@@ -9,6 +9,7 @@
 #include "shard/price/cart.h"
 
 struct compiler;
+struct condition_index;
 
 struct markdown_step {
     const struct filter *items;
@@ -43,6 +44,7 @@ struct promotions {
     struct promotion_set per_customer; /* they have such a limit for each customer */
     struct promotion_set of_cart;
     struct promotion_set with_code;
+    const struct condition_index *index;
     struct promotion all[];
 };
 
@@ -55,6 +57,11 @@ uint32_t promotions_find(const struct promotions *promotions, struct slice name)
  * customer needs a customer. */
 struct promotion_set promotions_open(const struct promotions *promotions,
                                      const struct visit *visit, bool is_customer);
+
+/* Of the open promotions, at least those for which the SKU has a mark. */
+struct promotion_set promotions_for_sku(const struct promotions *promotions,
+                                        const struct promotion_set *open,
+                                        const struct inventory_sku *sku);
 
 /* A SKU with the request's price, and its stock. */
 struct priced_item {

@@ -6,6 +6,7 @@
 #include "proto/souk/v1/merchandising.pb-c.h"
 #include "shard/base/buffer.h"
 #include "shard/merchandising/compiler.h"
+#include "shard/merchandising/condition_index.h"
 #include "shard/merchandising/promotions.h"
 
 enum {
@@ -316,6 +317,24 @@ static void promotions_classify(struct promotions *promotions, uint32_t index,
                                                        : *level_3_field;
 }
 
+static void promotions_index(struct promotions *promotions, struct arena *arena)
+{
+    const struct promotion *all = promotions->all;
+    uint64_t tests = 0;
+    for (uint32_t i = 0; i < promotions->count; i++) {
+        tests +=
+            filter_measure(all[i].items).tests + filter_measure(all[i].qualifying).tests;
+    }
+    struct condition_index *index = condition_index_new(tests, arena);
+    for (uint32_t i = 0; i < promotions->count; i++) {
+        condition_index_add(index, i, all[i].items, arena);
+        if (all[i].qualifies_others) {
+            condition_index_add(index, i, all[i].qualifying, arena);
+        }
+    }
+    promotions->index = index;
+}
+
 enum status promotions_compile(struct compiler *compiler)
 {
     size_t count = compiler->spec->n_promotions;
@@ -333,6 +352,7 @@ enum status promotions_compile(struct compiler *compiler)
         TRY(compile_promotion(compiler, spec, &promotions->all[i]));
         promotions_classify(promotions, i, spec, &compiler->document->level_3_field);
     }
+    promotions_index(promotions, compiler->arena);
     compiler->document->promotions = promotions;
     return STATUS_OK;
 }

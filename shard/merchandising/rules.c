@@ -3,8 +3,8 @@
 
 #include "proto/souk/v1/merchandising.pb-c.h"
 #include "shard/merchandising/compiler.h"
+#include "shard/merchandising/condition_index.h"
 #include "shard/merchandising/placements.h"
-#include "shard/merchandising/rule_index.h"
 
 enum {
     DAY_S = 24 * 60 * 60,
@@ -131,6 +131,22 @@ static enum status rule_place(struct compiler *compiler, uint32_t rule,
     return STATUS_OK;
 }
 
+static const struct condition_index *rules_index(const struct rule *rules, uint32_t count,
+                                                 struct arena *arena)
+{
+    _Static_assert((int)RULE_WORDS_MAX == CONDITION_INDEX_WORDS,
+                   "the index fills a rule_set");
+    uint64_t tests = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        tests += filter_measure(rules[i].items).tests;
+    }
+    struct condition_index *index = condition_index_new(tests, arena);
+    for (uint32_t i = 0; i < count; i++) {
+        condition_index_add(index, i, rules[i].items, arena);
+    }
+    return index;
+}
+
 enum status rules_compile(struct compiler *compiler)
 {
     const Souk__V1__MerchandisingSpec *spec = compiler->spec;
@@ -156,7 +172,7 @@ enum status rules_compile(struct compiler *compiler)
     rules->entries = entries;
     rules->count = (uint32_t)spec->n_rules;
     rules->of_placement = of_placement;
-    rules->index = rule_index_new(entries, rules->count, compiler->arena);
+    rules->index = rules_index(entries, rules->count, compiler->arena);
     compiler->document->rules = rules;
     return STATUS_OK;
 }
@@ -175,7 +191,7 @@ uint32_t rules_match(const struct rules *rules, const struct rule_set *set,
 {
     struct rule_set possible;
     uint32_t count = 0;
-    rule_index_find(rules->index, sku, &possible);
+    condition_index_find(rules->index, sku, possible.words);
     for (uint32_t first = 0; first < rules->count; first += 64) {
         for (uint64_t left = possible.words[first / 64] & set->words[first / 64];
              left != 0; left &= left - 1) {

@@ -9,7 +9,7 @@
 #include "shard/merchandising/targeting.h"
 
 struct compiler;
-struct rule_index;
+struct condition_index;
 
 enum {
     RULES_MAX = 1000,
@@ -56,7 +56,7 @@ struct rules {
     struct rule_set of_all_placements;
     struct rule_set without_stock; /* their `items` depend on the SKU alone */
     int64_t cap_window_ms;         /* the longest; 0 without caps */
-    const struct rule_index *index;
+    const struct condition_index *index;
 };
 
 static inline void rule_set_add(struct rule_set *set, uint32_t rule)
