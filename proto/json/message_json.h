@@ -30,7 +30,8 @@ enum message_json_format {
 
 /*
  * Parses `text` into a message in `arena`, which must have no limit. Accepts both
- * spellings of a field name, numbers with or without quotes, enums by name or number,
+ * spellings of a field name, numbers with or without quotes, enums by number or by name,
+ * also without its prefix ("stack" for STACKING_STACK),
  * either base64 alphabet, and null for an absent field. Integers above 2^63 - 1 need
  * quotes. Returns INVALID, with the path of the field in `problem`, for anything else: an
  * unknown or repeated field, two members of a oneof, a value out of range.

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "proto/json/field_mask.h"
 #include "proto/json/message_field.h"
@@ -158,6 +159,21 @@ static enum status read_real(struct reader *reader, bool single, const json_t *j
     return STATUS_OK;
 }
 
+/* The value whose name is `text` without the prefix of the type's UNSPECIFIED, in lower case. */
+static const ProtobufCEnumValue *enum_by_short_name(const ProtobufCEnumDescriptor *type,
+                                                    const char *text)
+{
+    const char *first = type->values[0].name, *end = strstr(first, "UNSPECIFIED");
+    for (unsigned i = 1; end != NULL && *text >= 'a' && i < type->n_values; i++) {
+        const char *name = type->values[i].name;
+        size_t prefix = (size_t)(end - first);
+        if (strncmp(name, first, prefix) == 0 && strcasecmp(name + prefix, text) == 0) {
+            return &type->values[i];
+        }
+    }
+    return NULL;
+}
+
 static enum status read_enum(struct reader *reader, const ProtobufCFieldDescriptor *field,
                              const json_t *json, void *out_value)
 {
@@ -169,6 +185,7 @@ static enum status read_enum(struct reader *reader, const ProtobufCFieldDescript
     if (json_is_string(json)) {
         named =
             protobuf_c_enum_descriptor_get_value_by_name(type, json_string_value(json));
+        named = named != NULL ? named : enum_by_short_name(type, json_string_value(json));
     }
     if (named == NULL) {
         for (unsigned i = 0; i < type->n_values; i++) {

@@ -96,6 +96,7 @@ TEST(message_json, other_spellings_become_canonical)
         {"{'i32':0,'flag':false,'numbers':[],'time':null,'word':null}", "{}"},
         {"\xef\xbb\xbf{}\r\n", "{}"},
         {"{'token':'-_8','colour':1}", "{'token':'+/8=','colour':'COLOUR_RED'}"},
+        {"{'token':'-_8','colour':'red'}", "{'token':'+/8=','colour':'COLOUR_RED'}"},
         {"{'time':'2024-03-01T01:00:00.5+02:00'}", "{'time':'2024-02-29T23:00:00.500Z'}"},
         {"{'mask':'attributes.`fitSize`'}", "{'mask':'attributes.fitSize'}"},
         {"{'ttl':'1.5s','mask':'sku_id'}", "{'ttl':'1.500s','mask':'skuId'}"},
