@@ -81,7 +81,8 @@ static void quote_hint_totals(struct cli *cli, const json_t *codes)
     for (size_t i = 0; i < json_array_size(codes); i++) {
         if (field_is(json_array_get(codes, i), "status", "CODE_STATUS_NOT_APPLICABLE")) {
             (void)output_flush(&cli->output);
-            (void)fputs("souk: the code of a cart promotion applies only with --totals\n",
+            (void)fputs("souk: a code did not apply; if it is for a cart promotion, add "
+                        "--totals\n",
                         stderr);
             return;
         }
