@@ -223,10 +223,11 @@ def shows_price_lists_cart_promotions_and_totals(page):
     hold = souk("hold", "create", "TEA:3", "--quote", quote["quote_token"], "--reference", "abroad")["hold_id"]
     souk("hold", "commit", hold)
     visit(page, "/stock/orders?reference=abroad")
-    assert row(page, "orders", "abroad")[1] == (
-        "3 × Tea · berlin · 3 for $23.80 · tea-time −$7.20 · cart (FIVE) −$5.00Total $23.80 · $12.20 off")
+    page.wait_for("#orders td",
+                  "3 × Tea · berlin · 3 for $23.80 · tea-time −$7.20 · cart (FIVE) −$5.00Total $23.80 · $12.20 off")
     visit(page, "/merchandising/promotions?uses=cart")
-    assert row(page, "uses", "code FIVE")[2] == "3 × Tea · $5.00 off"
+    page.wait_for("#uses td", "3 × Tea · $5.00 off")
+    page.wait_for("#uses small", "code FIVE")
     visit(page, "/merchandising/promotions")
     assert row(page, "promotions", "FIVE")[1:4] == ["5 USD off the orderfrom 20 USDstacks", "all", "alwayscode FIVE"]
     page.click(".tabs a", "Price lists")
@@ -251,6 +252,7 @@ def shows_rules_segments_and_other_sections(page):
 
 def shows_experiment_results(page):
     visit(page, "/merchandising/experiments")
+    page.wait_for("#results h3", "Margin per customer")
     conversion = "#results .metric:nth-child(2)"
     assert page.texts(f"{conversion} h3") == ["Conversion"]
     assert page.texts(f"{conversion} b")[1] == "100.00%"
@@ -325,9 +327,9 @@ def console_of(*options):
 def each_role_gets_pages_that_work_for_it(page):
     for options, sections, denied in (
             (["analyst"], ["Cluster", "Stock", "Merchandising"], 1),
-            (["support"], ["Stock", "Customer"], 8),
-            (["storefront"], ["Stock", "Merchandising", "Customer"], 7),
-            (["warehouse", "--location", "berlin"], ["Stock"], 9)):
+            (["support"], ["Stock", "Customer"], 9),
+            (["storefront"], ["Stock", "Merchandising", "Customer"], 8),
+            (["warehouse", "--location", "berlin"], ["Stock"], 10)):
         with console_of(*options) as home:
             refusals = 0
             for path in PAGES:
