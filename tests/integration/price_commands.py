@@ -122,6 +122,8 @@ def a_row_writes_one_price():
         {"price_list": "us", "price": "12.50", "currency": "USD", "min_quantity": 5, "start_time": "2030-12-24T00:00:00Z", "cost": "4.10"},
         {"competitor": "Mug World", "price": "11.00", "currency": "EUR"}]
     assert souk("import", "prices", path, code=1)["applied"] == 0
+    assert "no price list" not in str(result)
+    assert "no price list" in str(souk("import", "prices", path, "--set", "price_list=US", "--dry-run", code=1))
     feed = file_of("feed.csv", "sku_id,price,currency,remove\nSCREW,0.055,USD,\nNONE,1,USD,\nSCREW,1,CHF,\nSCREW,,CHF,yes\n")
     souk_text(SHOP, "sku", "stream", feed, "--prices", "--source", "prices", code=1)
     assert prices("SCREW") == [{"price": "0.055", "currency": "USD"}]

@@ -3,7 +3,42 @@
 
 #include <string.h>
 
+#include "client/cli/core/cli_rpc.h"
+#include "client/cli/core/field.h"
 #include "client/cli/import/import_value.h"
+
+void import_find_price_lists(struct cli *cli, struct import_rules *rules)
+{
+    json_t *document = NULL;
+    if (cli_rpc_try(cli, "MerchandisingService/GetMerchandising", json_object(),
+                    &document) == COMMAND_OK) {
+        rules->price_lists = json_array();
+        json_array_extend(
+            rules->price_lists,
+            json_object_get(json_object_get(document, "spec"), "price_lists"));
+    }
+    souk_error_clear(&cli->error);
+    json_decref(document);
+}
+
+/* Prices may come before their list, so this is no error. */
+static void price_check_list(const struct import_rules *rules, struct row *row,
+                             const struct souk_import_list_price *price)
+{
+    if (rules->price_lists == NULL || row_value(row, "price_list") == NULL ||
+        price->remove) {
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(rules->price_lists); i++) {
+        const json_t *list = json_array_get(rules->price_lists, i);
+        if (field_is(list, "name", price->price_list) &&
+            field_is(list, "currency", price->price.currency)) {
+            return;
+        }
+    }
+    row_warn(row, "the merchandising document has no price list of this name and "
+                  "currency, so no request gets the price yet; names are case-sensitive");
+}
 
 /* The catalogue's currency is never assumed, because list prices are often in another one. */
 static bool price_amount(struct import_rules *rules, struct row *row,
@@ -66,11 +101,15 @@ bool import_price_row(struct import_rules *rules, struct row *row,
 {
     struct souk_import_list_price *price = &out->record.list_price;
     out->kind = SOUK_IMPORT_LIST_PRICE;
-    return row_id(row, "sku_id", true, &price->sku_id) &&
-           row_id(row, "price_list", false, &price->price_list) &&
-           row_text(row, "competitor", &price->competitor) &&
-           row_flag(row, "remove", &price->remove) &&
-           row_number(row, "min_quantity", 0, &price->min_quantity) &&
-           price_amount(rules, row, price) && price_cost(row, price) &&
-           price_period(row, price);
+    bool valid = row_id(row, "sku_id", true, &price->sku_id) &&
+                 row_id(row, "price_list", false, &price->price_list) &&
+                 row_text(row, "competitor", &price->competitor) &&
+                 row_flag(row, "remove", &price->remove) &&
+                 row_number(row, "min_quantity", 0, &price->min_quantity) &&
+                 price_amount(rules, row, price) && price_cost(row, price) &&
+                 price_period(row, price);
+    if (valid) {
+        price_check_list(rules, row, price);
+    }
+    return valid;
 }

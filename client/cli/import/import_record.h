@@ -40,10 +40,11 @@ struct import_rules {
      * that several have maps to null. May be NULL. */
     json_t *locations;
     /* These two are filled by import_catalog.h, and may be NULL. */
-    json_t *units;     /* of the SKUs that have one: their id to [unit, exponent] */
-    json_t *items;     /* the names of order lines without a SKU, to its id or to null */
-    bool units_wanted; /* set when a row has named a unit */
-    bool unit_unknown; /* the last movement named one for a SKU that does not exist */
+    json_t *units; /* of the SKUs that have one: their id to [unit, exponent] */
+    json_t *items; /* the names of order lines without a SKU, to its id or to null */
+    json_t *price_lists; /* of the merchandising document; NULL: not known */
+    bool units_wanted;   /* set when a row has named a unit */
+    bool unit_unknown;   /* the last movement named one for a SKU that does not exist */
 };
 
 /* "catalog"; it must be one. */

@@ -14,6 +14,7 @@
 #include "client/cli/import/import_identity.h"
 #include "client/cli/import/import_job.h"
 #include "client/cli/import/import_person.h"
+#include "client/cli/import/import_prices.h"
 #include "client/cli/import/import_value.h"
 #include "client/cli/reader/reader_cli.h"
 #include "shard/base/feature_level.h"
@@ -694,6 +695,9 @@ static enum command_exit import_run(struct import *import, const char *kind)
         import->rules.kind == IMPORT_DELIVERIES || import->rules.kind == IMPORT_LOTS) {
         result = import_find_locations(import);
     }
+    if (import->rules.kind == IMPORT_PRICES) {
+        import_find_price_lists(job->cli, &import->rules);
+    }
     if (result == COMMAND_OK) {
         result = import_understand(import);
     }
@@ -746,5 +750,6 @@ enum command_exit import_souk(struct import_job *job, const char *kind)
     json_decref(import.rules.locations);
     json_decref(import.rules.units);
     json_decref(import.rules.items);
+    json_decref(import.rules.price_lists);
     return result;
 }
