@@ -78,9 +78,23 @@ echo "ok - a background scrub finds a damaged log segment"
 
 node_stop 4
 node_up 4 --scrub-interval-s 0 --scrub-bytes-per-s 65536
-told=$(souk_at 4 shard verify 1 2>&1) || fail "verify: $told"
-grep -q 'still being scrubbed' <<< "$told" || fail "verify claims a scrub that has not ended"
-souk_at 4 cluster scrub --status -o json | jq -e '.nodes[0] | .running and .read_bytes > 0 and .read_bytes < .total_bytes' > /dev/null ||
-  fail "no progress: $(souk_at 4 cluster scrub --status)"
+scrubbing() {
+  souk_at 4 cluster scrub --status -o json |
+    jq -e '.nodes[0] | .running and .read_bytes > 0 and .read_bytes < .total_bytes'
+}
+souk_at 4 shard verify 1 > "$folder/verify.out" 2>&1 &
+verifying=$!
+await "verify to show progress" 20 grep -q 'still being scrubbed' "$folder/verify.out"
+scrubbing > /dev/null || fail "no progress: $(souk_at 4 cluster scrub --status)"
 node_stop 4
-echo "ok - the rate is limited, progress shows, and a node stops during a scrub"
+code=0
+wait $verifying || code=$?
+[ $code = 3 ] || fail "verify ended with $code without a whole scrub: $(< "$folder/verify.out")"
+echo "ok - the rate is limited, verify waits with progress, and fails if the node stops meanwhile"
+
+node_up 4 --scrub-interval-s 0
+souk_at 4 shard verify 1 --no-scrub -o json | jq -e '.replicas[0].scrubbed == false' > /dev/null || fail "--no-scrub"
+souk_at 4 cluster scrub --status -o json | jq -e '.nodes[0] | (.running | not) and .read_bytes == 0' > /dev/null ||
+  fail "--no-scrub started a scrub"
+souk_at 4 shard verify 1 -o json | jq -e '.replicas[0].scrubbed' > /dev/null || fail "a whole scrub"
+echo "ok - verify says whether it checked the files"

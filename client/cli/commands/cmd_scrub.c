@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/commands/cmd_scrub.h"
 
+#include <string.h>
 #include <unistd.h>
 
 #include "client/cli/commands/node_names.h"
@@ -9,7 +10,7 @@
 #include "client/cli/core/progress.h"
 
 enum {
-    SCRUB_VERIFY_WAIT_US = 3 * 1000 * 1000,
+    SCRUB_SILENT_POLLS_MAX = 5, /* in a row, before a node is given up */
     SCRUB_POLL_FIRST_US = 10 * 1000,
     SCRUB_POLL_MAX_US = 500 * 1000,
     MEBIBYTE = 1 << 20,
@@ -71,14 +72,40 @@ static bool scrub_progress(const struct scrub *scrub, bool shows)
     return running;
 }
 
-static enum command_exit scrub_run(struct scrub *scrub, uint64_t end_us)
+static bool scrub_has_reason(const json_t *node, const char *reason)
+{
+    return strcmp(field_text(node, "reason"), reason) == 0;
+}
+
+/* True if a node that has started is silent now. One that missed the start keeps that reason,
+ * because what it reports later is an earlier pass. */
+static bool scrub_lost_node(struct scrub *scrub, json_t *started)
+{
+    bool lost = false;
+    for (size_t i = 0; i < json_array_size(scrub->nodes); i++) {
+        const json_t *node = json_array_get(scrub->nodes, i);
+        json_t *first = field_find(started, "node_id", field_number(node, "node_id"));
+        if (first != NULL && field_text(first, "reason")[0] != '\0') {
+            json_array_set(scrub->nodes, i, first);
+        } else {
+            lost = lost || scrub_has_reason(node, "NO_RESPONSE");
+        }
+    }
+    return lost;
+}
+
+static enum command_exit scrub_run(struct scrub *scrub)
 {
     uint64_t shown_us = progress_now_us();
     enum command_exit result = scrub_ask(scrub, true);
+    json_t *started = json_incref(scrub->nodes);
+    unsigned silent_polls = 0;
     for (useconds_t pause_us = SCRUB_POLL_FIRST_US; result == COMMAND_OK;) {
         uint64_t now_us = progress_now_us();
-        bool shows = now_us >= end_us || now_us - shown_us >= PROGRESS_PLAIN_US;
-        if (!scrub_progress(scrub, shows) || now_us >= end_us) {
+        bool shows = now_us - shown_us >= PROGRESS_PLAIN_US;
+        silent_polls = scrub_lost_node(scrub, started) ? silent_polls + 1 : 0;
+        if (!scrub_progress(scrub, shows) &&
+            (silent_polls == 0 || silent_polls >= SCRUB_SILENT_POLLS_MAX)) {
             break;
         }
         shown_us = shows ? now_us : shown_us;
@@ -86,6 +113,7 @@ static enum command_exit scrub_run(struct scrub *scrub, uint64_t end_us)
         pause_us = pause_us < SCRUB_POLL_MAX_US / 2 ? pause_us * 2 : SCRUB_POLL_MAX_US;
         result = scrub_ask(scrub, false);
     }
+    json_decref(started);
     return result;
 }
 
@@ -136,8 +164,7 @@ enum command_exit cli_cluster_scrub(struct cli *cli)
     struct scrub scrub = {
         .cli = cli, .node_ids = json_array(), .names = node_names_fetch(cli)};
     bool starts = !cli_switch(cli, "status");
-    enum command_exit result =
-        starts ? scrub_run(&scrub, UINT64_MAX) : scrub_ask(&scrub, false);
+    enum command_exit result = starts ? scrub_run(&scrub) : scrub_ask(&scrub, false);
     result = result == COMMAND_FAILED ? cli_failed(cli) : result;
     for (size_t i = 0; i < json_array_size(scrub.nodes); i++) {
         const json_t *node = json_array_get(scrub.nodes, i);
@@ -155,6 +182,12 @@ enum command_exit cli_cluster_scrub(struct cli *cli)
 
 bool scrub_replicas(struct cli *cli, json_t *replicas)
 {
+    for (size_t i = 0; i < json_array_size(replicas); i++) {
+        json_object_set_new(json_array_get(replicas, i), "scrubbed", json_false());
+    }
+    if (cli_switch(cli, "no-scrub")) {
+        return true;
+    }
     struct scrub scrub = {
         .cli = cli, .node_ids = json_array(), .names = node_names_fetch(cli)};
     bool sound = true;
@@ -162,19 +195,22 @@ bool scrub_replicas(struct cli *cli, json_t *replicas)
         json_array_append(scrub.node_ids,
                           json_object_get(json_array_get(replicas, i), "node_id"));
     }
-    if (scrub_run(&scrub, progress_now_us() + SCRUB_VERIFY_WAIT_US) != COMMAND_OK) {
+    if (scrub_run(&scrub) != COMMAND_OK) {
         (void)fprintf(stderr, "the files were not scrubbed: %s\n", cli->error.message);
+        sound = cli->error.code == SOUK_UNIMPLEMENTED;
         souk_error_clear(&cli->error);
     }
     for (size_t i = 0; i < json_array_size(scrub.nodes); i++) {
         const json_t *node = json_array_get(scrub.nodes, i);
+        json_t *row = field_find(replicas, "node_id", field_number(node, "node_id"));
         if (scrub_is_damaged(&scrub, node)) {
             sound = false;
-            json_object_set(
-                field_find(replicas, "node_id", field_number(node, "node_id")),
-                "damaged_files", json_object_get(node, "damaged_files"));
+            json_object_set(row, "damaged_files", json_object_get(node, "damaged_files"));
+        }
+        if (scrub_is_unchecked(&scrub, node, true)) {
+            sound = sound && scrub_has_reason(node, "UNIMPLEMENTED");
         } else {
-            (void)scrub_is_unchecked(&scrub, node, true);
+            json_object_set_new(row, "scrubbed", json_true());
         }
     }
     scrub_close(&scrub);

@@ -6,8 +6,8 @@
 #include "client/cli/core/cli.h"
 
 enum command_exit cli_cluster_scrub(struct cli *cli);
-/* Scrubs the nodes of these rows for a few seconds, and adds "damaged_files" to the rows of those with
- * damage. Says what is damaged or not yet checked. False if anything is damaged. */
+/* Scrubs the nodes of these rows unless --no-scrub is given, and adds "scrubbed" and any "damaged_files"
+ * to the rows. False if a file is damaged, or a node whose release can scrub did not finish. */
 bool scrub_replicas(struct cli *cli, json_t *replicas);
 
 #endif

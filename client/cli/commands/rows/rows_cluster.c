@@ -143,12 +143,12 @@ static const struct command rows[] = {
      "It needs no server.\n", "  souk backup list rclone:s3:shop-backups/souk\n", {{NULL, NULL, NULL}}, cli_backup_list},
     {"backup verify", "LOCATION|FILE|-", 1, 1, "check that a backup is complete and undamaged",
      "Reads the whole backup: the location's backup.souk, or else its newest. It needs no server.\n",
-     "  souk backup verify /backups/2026-03-01\n", {{"name", "NAME", "a backup from souk backup list"}}, cli_backup_verify},
+     "  souk backup verify /backups/2026-03-01\n", {{"name", "NAME", "a file in the location; see souk backup list"}}, cli_backup_verify},
     {"backup fetch", "LOCATION DIR", 2, 2, "download and verify a backup, for soukd --restore DIR",
      "DIR/backup.souk appears only once it is verified. Repeating the command is harmless, and it never\n"
      "replaces another backup. It needs no server.\n",
      "  souk backup fetch rclone:s3:shop-backups/souk ./restore\n",
-     {{"name", "NAME", "a backup from souk backup list (the newest)"}}, cli_backup_fetch},
+     {{"name", "NAME", "a file in the location; see souk backup list (the newest)"}}, cli_backup_fetch},
 
     {"cert", "", 0, 0, "create TLS certificates for nodes and clients", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"cert authority", "DIR", 1, 1, "create a certificate authority (CA) for a cluster",
@@ -210,10 +210,10 @@ static const struct command rows[] = {
      "  souk shard split 5\n", {{NULL, NULL, NULL}},
      RPC("ShardService/SplitShard", .arguments = {SHARD})},
     {"shard verify", "SHARD", 1, 1, "check that a shard's replicas are identical, while it is online",
-     "Each replica hashes its state in memory, and its node begins a scrub of its files. Exits with 0 if\n"
-     "all replicas respond with the same digest and no damaged file is known, otherwise with 3. It waits\n"
-     "3 seconds for the scrub; souk cluster scrub waits until the end.\n",
-     "  souk shard verify 1\n", {{NULL, NULL, NULL}},
+     "Each replica hashes its state in memory, and its node then scrubs all its files. Exits with 0 if all\n"
+     "replicas respond with the same digest and every scrub ends without damage, otherwise with 3. Nodes of\n"
+     "releases 0.1 and 0.2 are only compared. For many shards, use --no-scrub and one souk cluster scrub.\n",
+     "  souk shard verify 1\n", {{"no-scrub", NULL, "compare the replicas, and read no files"}},
      RPC("ClusterService/VerifyShard", NULL, &shard_verify_view, .arguments = {SHARD}, .show = shard_show_verified)},
 };
 /* clang-format on */
