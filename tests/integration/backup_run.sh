@@ -41,12 +41,24 @@ node_up 1
 await "the record to be back" 20 cluster_is 1 "c['last_backup_time'] == '$made' and not c['conditions']"
 echo "ok - the cluster remembers its last backup, and warns of none or an old one"
 
-"$bin/souk" backup fetch "$kept" "$folder/fetched" > /dev/null 2> "$folder/fetch.err" || fail "fetch"
-grep -q 'another store' "$folder/fetch.err" || fail "no warning of the other store"
+refused "$third.*00000000.souk.*--name" "$bin/souk" backup fetch "$kept" "$folder/fetched"
+refused "different stores" "$bin/souk" backup verify "$kept"
+rm "$kept/souk-20200102T000000.000Z-00000000.souk"
+later=${first/souk-2???/souk-2999}
+cp "$kept/$second" "$kept/$later"
+refused "$later is dated in the future" "$bin/souk" backup fetch "$kept" "$folder/fetched"
+renamed=kept-for-good-before-the-winter-sale-$second
+mv "$kept/$later" "$kept/$renamed"
+"$bin/souk" backup fetch "$kept" "$folder/renamed" --name "$renamed" > /dev/null || fail "fetch of a renamed backup"
+cmp "$kept/$second" "$folder/renamed/backup.souk" || fail "not the renamed backup"
+echo "ok - the newest backup is the default only if there is no doubt, and a renamed one can be named"
+
+"$bin/souk" backup fetch "$kept" "$folder/fetched" > /dev/null || fail "fetch"
 cmp "$kept/$third" "$folder/fetched/backup.souk" || fail "not the newest"
 "$bin/souk" backup fetch "$kept" "$folder/fetched" --name "$third" > /dev/null || fail "a repeated fetch"
 refused "already holds another backup" "$bin/souk" backup fetch "$kept" "$folder/fetched" --name "$second"
-refused "has no backup named" "$bin/souk" backup fetch "$kept" "$folder/none" --name notes.txt
+refused "has no backup named" "$bin/souk" backup fetch "$kept" "$folder/none" --name absent.souk
+refused "has no backup named" "$bin/souk" backup fetch "$kept" "$folder/none" --name ../renamed/backup.souk
 printf damage | dd of="$kept/$second" bs=1 seek=30 conv=notrunc status=none
 refused damaged "$bin/souk" backup fetch "$kept" "$folder/none" --name "$second"
 [ -z "$(ls -A "$folder/none")" ] || fail "a failed fetch left a file"
@@ -64,6 +76,11 @@ refused "keep" souk_at 1 backup run "$kept" --keep 0
 refused "rclone:REMOTE:PATH" souk_at 1 backup run rclone:/var
 refused "rclone:REMOTE:PATH" souk_at 1 backup run rclone:s3,secret_access_key=hush:bucket
 ! grep -q hush "$folder/refused.out" || fail "a secret was repeated"
+bin=$(realpath "$bin")
+for mistaken in vault: s3:bucket s3://bucket/souk; do
+  (cd "$folder" && refused "rclone:REMOTE:PATH" souk_at 1 backup run "$mistaken")
+done
+(cd "$folder" && souk_at 1 backup create 03:00 && souk_at 1 backup run ./04:00) > /dev/null || fail "a directory with a colon"
 refused "it is a file" souk_at 1 backup run "$kept/notes.txt"
 refused "install it" env PATH="$folder/none" "$bin/souk" backup list rclone:s3:bucket
 echo "ok - bad arguments are named"

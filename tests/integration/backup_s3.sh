@@ -56,6 +56,9 @@ third=$(souk_at 1 backup run "$kept" --keep 2 -o json | jq -r 'select(.bytes > 5
 [ "$(stored)" = "notes.txt $second $third" ] || fail "stored: $(stored)"
 [ "$("$bin/souk" backup verify "$kept" -o json | jq -r .name)" = "$third" ] || fail "verify"
 "$bin/souk" backup verify "$kept/$second" > /dev/null || fail "verify of one object"
+rclone copyto "${kept#rclone:}/$second" s3:shop/renamed/for-good.souk
+"$bin/souk" backup verify rclone:s3:shop/renamed --name for-good.souk > /dev/null || fail "verify of a renamed backup"
+refused "has no backup named" "$bin/souk" backup verify rclone:s3:shop/renamed --name absent.souk
 souk_at 1 backup create rclone:s3:shop/single > /dev/null || fail "create"
 "$bin/souk" backup verify rclone:s3:shop/single > /dev/null || fail "verify after create"
 refused "already holds a backup" souk_at 1 backup create rclone:s3:shop/single
@@ -71,6 +74,7 @@ damage:rcat) tr a b | $(command -v rclone) "\$@" ;;
 full:rcat) head -c 1000 > /dev/null; echo "Failed to rcat: bucket quota exceeded" >&2; exit 1 ;;
 kill:rcat) head -c 1000 | $(command -v rclone) "\$@"; kill -9 \$PPID ;;
 lose:moveto) ;;
+silent:lsf) sleep 7; echo "Failed to lsf: connection refused" >&2; exit 1 ;;
 *) exec $(command -v rclone) "\$@" ;;
 esac
 END
@@ -78,6 +82,7 @@ chmod +x "$folder/faulty/rclone"
 faulty() { FAULT=$1 PATH=$folder/faulty:$PATH souk_at 1 backup run "$kept" --keep 1; }
 refused "other bytes than were written" faulty damage
 refused "quota exceeded" faulty full
+refused "still waiting for rclone" faulty silent
 RCLONE_CONFIG_S3_SECRET_ACCESS_KEY=wrong refused "403" souk_at 1 backup run "$kept" --keep 1
 refused "section in config file" souk_at 1 backup run rclone:unknown:shop
 [ "$(stored)" = "notes.txt $second $third" ] || fail "after failed runs: $(stored)"

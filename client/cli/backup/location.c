@@ -4,11 +4,13 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/cli/core/progress.h"
 #include "shard/backup/backup_format.h"
 #include "shard/base/memory.h"
 
@@ -19,7 +21,7 @@ enum status location_parse(const char *text, struct location *out_location,
 {
     *out_location = (struct location){.text = text};
     if (text[0] == '\0' || strcmp(text, "-") == 0 ||
-        strlen(text) >= PATH_MAX - BACKUP_NAME_BYTES) {
+        strlen(text) >= PATH_MAX - LOCATION_NAME_BYTES) {
         return problem_set(problem, STATUS_INVALID, "",
                            "the location is a directory or rclone:REMOTE:PATH");
     }
@@ -39,7 +41,7 @@ enum status location_parse(const char *text, struct location *out_location,
     return STATUS_OK;
 }
 
-/* Names are shorter than BACKUP_NAME_BYTES, so location_parse has left room. */
+/* Names are shorter than LOCATION_NAME_BYTES, so location_parse has left room. */
 static const char *location_path(const struct location *location, const char *name,
                                  char out[static PATH_MAX])
 {
@@ -66,6 +68,8 @@ static bool listing_add(struct location_listing *listing, const char *text,
 {
     struct backup_entry entry = {.bytes = bytes};
     listing->has_single = listing->has_single || strcmp(text, BACKUP_FILE_NAME) == 0;
+    listing->has_wanted = listing->has_wanted ||
+                          (listing->wanted != NULL && strcmp(text, listing->wanted) == 0);
     if (backup_name_parse(text, &entry.name)) {
         if ((listing->count & (listing->count + 1)) == 0) {
             listing->entries =
@@ -99,6 +103,17 @@ static enum status list_directory(const char *path, struct location_listing *lis
     return status;
 }
 
+/* rclone retries unreachable storage for minutes, and says nothing meanwhile. */
+static void list_await(const struct rclone *rclone, const char *remote)
+{
+    struct pollfd output = {.fd = fileno(rclone->pipe), .events = POLLIN};
+    while (poll(&output, 1, PROGRESS_PLAIN_US / 1000) == 0) {
+        (void)fprintf(stderr,
+                      "still waiting for rclone to list %s; is the storage reachable?\n",
+                      remote);
+    }
+}
+
 /* Given a file, rclone lists just that file. */
 static enum status list_remote(const char *remote, struct location_listing *listing,
                                struct problem *problem)
@@ -111,6 +126,7 @@ static enum status list_remote(const char *remote, struct location_listing *list
     bool room = true;
     base = (base != NULL ? base : strchr(remote, ':')) + 1;
     TRY(rclone_start(&rclone, words, false, problem));
+    list_await(&rclone, remote);
     for (size_t count = 0; room && fgets(line, sizeof line, rclone.pipe) != NULL;
          count++) {
         char *name;
@@ -124,10 +140,10 @@ static enum status list_remote(const char *remote, struct location_listing *list
     return rclone_finish(&rclone, problem);
 }
 
-enum status location_list(const struct location *location,
+enum status location_list(const struct location *location, const char *wanted,
                           struct location_listing *out_listing, struct problem *problem)
 {
-    struct location_listing listing = {0};
+    struct location_listing listing = {.wanted = wanted};
     enum status status = location->remote != NULL
                              ? list_remote(location->remote, &listing, problem)
                              : list_directory(location->text, &listing, problem);

@@ -10,6 +10,7 @@
 
 enum {
     LOCATION_ENTRIES_MAX = 1000 * 1000,
+    LOCATION_NAME_BYTES = NAME_MAX + 1,
 };
 
 struct location {
@@ -20,6 +21,8 @@ struct location {
 struct location_listing {
     struct backup_entry *entries; /* sorted; the caller frees them */
     size_t count;
+    const char *wanted; /* any file name, or NULL */
+    bool has_wanted;
     bool has_single; /* BACKUP_FILE_NAME, which souk backup create writes */
     bool is_file;    /* the location itself is a file */
 };
@@ -35,7 +38,7 @@ struct location_file {
 MUST_USE enum status location_parse(const char *text, struct location *out_location,
                                     struct problem *problem);
 /* NOT_FOUND, IO, TOO_LARGE; the listing is then empty. */
-MUST_USE enum status location_list(const struct location *location,
+MUST_USE enum status location_list(const struct location *location, const char *wanted,
                                    struct location_listing *out_listing,
                                    struct problem *problem);
 /* An empty name reads the location itself. Writing creates the directory, but not its parents. */

@@ -2,6 +2,7 @@
 /* souk backup create, run, list, verify and fetch */
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "client/cli/backup/transfer.h"
@@ -10,6 +11,7 @@
 
 enum {
     BACKUP_RETRY_MS = 2 * 60 * 1000,
+    BACKUP_SKEW_S = 3600,
 };
 
 static const char backup_partial[] = BACKUP_FILE_NAME BACKUP_PARTIAL;
@@ -38,7 +40,7 @@ static enum status backup_probe(const struct location *location, bool *out_has_s
                                 struct problem *problem)
 {
     struct location_listing listing;
-    enum status status = location_list(location, &listing, problem);
+    enum status status = location_list(location, NULL, &listing, problem);
     free(listing.entries);
     *out_has_single = listing.has_single;
     if (listing.is_file) {
@@ -140,7 +142,7 @@ static enum status run_publish(const struct backup_job *job, const char *name,
         return status;
     }
     TRY(location_rename(job->location, partial, name, problem));
-    TRY(location_list(job->location, out_listing, problem));
+    TRY(location_list(job->location, NULL, out_listing, problem));
     for (size_t i = 0; i < out_listing->count; i++) {
         if (backup_same(&out_listing->entries[i].name, &job->name) &&
             out_listing->entries[i].bytes == job->bytes) {
@@ -229,6 +231,11 @@ enum command_exit cli_backup_run(struct cli *cli)
         !cli_option_duration(cli, "retry-for", &job.retry_ms)) {
         return COMMAND_USAGE;
     }
+    /* Else "s3:bucket" would become a local directory, and count as a verified backup. */
+    if (location.remote == NULL && location.text[strcspn(location.text, ":/")] == ':') {
+        return cli_usage(cli, "write rclone:REMOTE:PATH for remote storage, or put ./ "
+                              "before a directory whose name has a colon");
+    }
     enum command_exit result =
         backup_exit(cli, backup_probe(&location, &has_single, &problem), &problem);
     result = result == COMMAND_OK ? backup_download(&job) : result;
@@ -266,7 +273,7 @@ enum command_exit cli_backup_list(struct cli *cli)
     if (!backup_location(cli, 0, &location)) {
         return COMMAND_USAGE;
     }
-    if (location_list(&location, &listing, &problem) != STATUS_OK) {
+    if (location_list(&location, NULL, &listing, &problem) != STATUS_OK) {
         return cli_problem(cli, "%s", problem.message);
     }
     json_t *rows = json_array();
@@ -287,58 +294,68 @@ enum command_exit cli_backup_list(struct cli *cli)
     return COMMAND_OK;
 }
 
-/* The newest backup, or the one that is `wanted`. A cluster that lost its data may have backed up its
- * emptiness since, so this warns of an earlier store. */
-static bool backup_find(const struct location_listing *listing, const char *wanted,
-                        char out[static BACKUP_NAME_BYTES])
+/* Refuses to guess: a cluster that lost its data may have backed up its emptiness since, and a wrong
+ * clock makes an old backup the newest. Leaves `out` empty if there is no backup. */
+static enum status backup_newest(const struct location_listing *listing,
+                                 char out[static LOCATION_NAME_BYTES],
+                                 struct problem *problem)
 {
-    const struct backup_name *found = NULL;
+    const struct backup_name *newest = NULL;
     for (size_t i = listing->count; i-- > 0;) {
         const struct backup_name *name = &listing->entries[i].name;
-        char text[BACKUP_NAME_BYTES];
-        backup_name_format(name, text);
-        if (name->partial || (wanted != NULL && strcmp(text, wanted) != 0)) {
+        char other[BACKUP_NAME_BYTES];
+        if (name->partial) {
             continue;
         }
-        if (found == NULL) {
-            found = name;
-            memcpy(out, text, sizeof text);
-        } else if (name->store != found->store) {
-            fprintf(stderr,
-                    "warning: the location also has backups of another store, most "
-                    "recently %s; choose with --name\n",
-                    text);
-            break;
+        if (newest == NULL) {
+            newest = name;
+            backup_name_format(name, out);
+        } else if (name->store != newest->store) {
+            backup_name_format(name, other);
+            return problem_set(problem, STATUS_INVALID, "",
+                               "%.63s and %s are backups of different stores, and the "
+                               "newer may be of an empty cluster; choose with --name",
+                               out, other);
         }
     }
-    return found != NULL;
+    if (newest != NULL && newest->created_ms / 1000 > time(NULL) + BACKUP_SKEW_S) {
+        return problem_set(problem, STATUS_INVALID, "",
+                           "%.63s is dated in the future, so it may not be the newest; "
+                           "choose with --name",
+                           out);
+    }
+    return STATUS_OK;
 }
 
 /* The file to read; "" is the location itself. */
 static enum status backup_choose(struct cli *cli, const struct location *location,
-                                 bool prefers_single, char out[static BACKUP_NAME_BYTES],
+                                 bool prefers_single,
+                                 char out[static LOCATION_NAME_BYTES],
                                  struct problem *problem)
 {
     const char *wanted = cli_option(cli, "name");
     struct location_listing listing;
-    TRY(location_list(location, &listing, problem));
-    bool single = wanted == NULL
-                      ? listing.has_single
-                      : listing.has_single && strcmp(wanted, BACKUP_FILE_NAME) == 0;
-    bool found = true;
-    if (listing.is_file) {
-        out[0] = '\0';
-        found = wanted == NULL;
-    } else if ((single && prefers_single) || !backup_find(&listing, wanted, out)) {
-        (void)snprintf(out, BACKUP_NAME_BYTES, BACKUP_FILE_NAME);
-        found = single;
+    TRY(location_list(location, wanted, &listing, problem));
+    enum status status = STATUS_OK;
+    out[0] = '\0';
+    if (wanted != NULL) {
+        (void)snprintf(out, LOCATION_NAME_BYTES, "%s",
+                       listing.has_wanted && !listing.is_file ? wanted : "");
+    } else if (!listing.is_file) {
+        if (!listing.has_single || !prefers_single) {
+            status = backup_newest(&listing, out, problem);
+        }
+        if (out[0] == '\0' && listing.has_single) {
+            (void)snprintf(out, LOCATION_NAME_BYTES, BACKUP_FILE_NAME);
+        }
     }
     free(listing.entries);
-    return found ? STATUS_OK
-                 : problem_set(problem, STATUS_NOT_FOUND, "",
-                               "%.120s has no backup%s%.60s; see souk backup list",
-                               location->text, wanted != NULL ? " named " : "",
-                               wanted != NULL ? wanted : "");
+    return out[0] != '\0' || (listing.is_file && wanted == NULL)
+               ? status
+               : problem_set(problem, STATUS_NOT_FOUND, "",
+                             "%.120s has no backup%s%.60s; see souk backup list",
+                             location->text, wanted != NULL ? " named " : "",
+                             wanted != NULL ? wanted : "");
 }
 
 /* Closes the summary. */
@@ -366,7 +383,7 @@ enum command_exit cli_backup_verify(struct cli *cli)
 {
     bool piped = strcmp(cli_argument(cli, 0), "-") == 0;
     struct backup_summary summary = {0};
-    char name[BACKUP_NAME_BYTES] = "";
+    char name[LOCATION_NAME_BYTES] = "";
     struct location location;
     struct problem problem;
     if (piped && cli_option(cli, "name") != NULL) {
@@ -432,7 +449,7 @@ static enum status fetch_into(const struct location *source, const char *name,
 enum command_exit cli_backup_fetch(struct cli *cli)
 {
     struct backup_summary summary = {0};
-    char name[BACKUP_NAME_BYTES] = "";
+    char name[LOCATION_NAME_BYTES] = "";
     struct location source, target;
     struct problem problem;
     if (!backup_location(cli, 0, &source) || !backup_location(cli, 1, &target)) {

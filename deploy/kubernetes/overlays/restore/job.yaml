@@ -38,7 +38,10 @@ spec:
             - pipefail
             - -c
             - |
-              name=$(souk backup list /backups -o json | jq -r '.backups[-1].name // "latest"')
+              name=latest
+              count=$(souk backup list /backups -o json | jq '.backups | length')
+              # If this cannot tell which is meant, add --name.
+              [ "$count" = 0 ] || name=$(souk backup verify /backups -o json | jq -r .name)
               exec soukd --config=/etc/souk/settings/soukd.yaml --no-serve --restore="/backups/$name"
           resources:
             requests: {cpu: "1", memory: 4Gi}
