@@ -61,7 +61,7 @@ tls:
   source: generate
   # Mutual TLS with roles on the client port. Nodes always use it with each other.
   clients: true
-  # Further host names at which clients reach the cluster.
+  # Further host names or IP addresses at which clients reach the cluster.
   hosts: []
   # For cert-manager: {name, kind, group} of a CA that only Souk uses. Empty creates one.
   issuerRef: {}
@@ -82,7 +82,8 @@ backup:
 restore:
   # The set of volumes in use. Raise it by one for each restore, and keep it afterwards.
   generation: 0
-  # The name of the backup to restore from backup.location, or "latest". Clear it afterwards.
+  # The name of the backup to restore from backup.location, or "latest" if all there are of one
+  # store. Clear it afterwards.
   backup: ""
   # The volume to which each voter downloads the backup. Empty: an emptyDir.
   scratch: {}

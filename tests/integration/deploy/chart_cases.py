@@ -85,6 +85,12 @@ def bad_values_are_refused():
         "shards.sku=4": "cannot be merged",
         "zones={a,b}": "an entry for each voter",
         "restore.backup=latest": "needs new volumes",
+        "tls.issuerRef.name=ca": "needs tls.source=cert-manager",
+        "tls.source=cert-manager,tls.issuerRef.kind=ClusterIssuer": "needs a name",
+        "tls.source=existing,tls.hosts={shop.example}": "tls.hosts",
+        "tls.hosts={https://shop.example}": "hosts",
+        "settings.http_port=0": "settings.http_port",
+        "settings.http_port=7402": "settings.http_port",
     }.items():
         assert why in fails(*TEMPLATE, f"--set={values}"), values
     print("ok - a misspelled or impossible value is an error")
@@ -94,7 +100,9 @@ def options_render():
     made = render(
         "monitoring.serviceMonitor=true,monitoring.rules=true,monitoring.dashboard=true,"
         "tls.source=cert-manager,readers=3,readersPerGroup=2,zones={a,b,c},"
-        "readerResources.limits.memory=1Gi,settings.memory_budget_bytes=3000000000"
+        "readerResources.limits.memory=1Gi,settings.memory_budget_bytes=3000000000,"
+        "tls.hosts={shop.example,192.0.2.1,2001:db8::1},settings.http_port=7480,"
+        "settings.require_peer_tls=true,settings.console=false"
     )
     monitoring = deploy / "monitoring"
     rules = yaml.safe_load((monitoring / "alerts.yaml").read_text())
@@ -111,6 +119,13 @@ def options_render():
     assert reader["resources"] == {"limits": {"memory": "1Gi"}}
     settings = made["ConfigMap", "souk-settings"]["data"]["soukd.yaml"]
     assert "memory_budget_bytes: 3000000000\n" in settings
+    assert {"require_peer_tls": "true", "console": "off"}.items() <= yaml.safe_load(settings).items()
+    server = made["Certificate", "souk-server-tls"]["spec"]
+    assert (server["dnsNames"][-1], server["ipAddresses"]) == ("shop.example", ["192.0.2.1", "2001:db8::1"])
+    assert {"name": "http", "containerPort": 7480} in reader["ports"]
+    assert {"name": "http", "port": 7480, "targetPort": "http"} in made["Service", "souk"]["spec"]["ports"]
+    admitted = [rule["ports"] for rule in made["NetworkPolicy", "souk"]["spec"]["ingress"]]
+    assert [{"port": "grpc"}, {"port": "http"}] in admitted
     print("ok - monitoring comes from deploy/monitoring, and the other options reach their resources")
 
 

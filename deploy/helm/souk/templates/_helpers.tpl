@@ -81,10 +81,25 @@ peer_tls_certificate: /etc/souk/peer-tls/tls.crt
 peer_tls_key: /etc/souk/peer-tls/tls.key
 {{- end }}
 
+{{/* Empty if JSON over HTTP is off. */}}
+{{- define "souk.httpPort" -}}
+{{- $port := dig "http_port" -1 .Values.settings | int }}
+{{- if ge $port 0 }}{{ $port }}{{ end }}
+{{- end }}
+
+{{/* Helm reads on, off, true and false as booleans, and each setting takes only one pair. */}}
 {{- define "souk.settings" -}}
+{{- $defaults := .Files.Get "files/default-settings.yaml" | fromYaml }}
+{{- $settings := deepCopy .Values.settings }}
+{{- range $name, $value := .Values.settings }}
+{{- if kindIs "bool" $value }}
+{{- $switch := has (get $defaults $name) (list "on" "off") }}
+{{- $_ := set $settings $name (ternary (ternary "on" "off" $value) (toString $value) $switch) }}
+{{- end }}
+{{- end -}}
 # The settings of every node. docs/reference.md lists the others.
 {{ include "souk.fixedSettings" . }}
-{{ toYaml .Values.settings }}
+{{ toYaml $settings }}
 {{ end }}
 
 {{- define "souk.manifest" -}}

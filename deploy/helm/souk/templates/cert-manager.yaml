@@ -31,9 +31,14 @@ metadata:
 spec:
   ca: {secretName: souk-ca}
 {{- end }}
+{{- $server := dict }}
+{{- range include "souk.hosts" . | splitList "," }}
+{{- $key := ternary "ipAddresses" "dnsNames" (regexMatch ":|^[0-9.]+$" .) }}
+{{- $_ := set $server $key (append (get $server $key | default list) .) }}
+{{- end }}
 {{- range $name, $names := dict
   "peer" (dict "dnsNames" (list "peer.souk"))
-  "server" (dict "dnsNames" (include "souk.hosts" . | splitList ","))
+  "server" $server
   "client" (dict "uris" (list "souk://role/operator")) }}
 ---
 apiVersion: cert-manager.io/v1

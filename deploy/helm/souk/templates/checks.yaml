@@ -15,6 +15,17 @@
 {{- fail (printf "shards.%s: must be at least settings.%s_shards, because shards cannot be merged" $table $table) }}
 {{- end }}
 {{- end }}
+{{- if and $v.tls.issuerRef (ne $v.tls.source "cert-manager") }}
+{{- fail "tls.issuerRef: needs tls.source=cert-manager" }}
+{{- else if and $v.tls.issuerRef (not $v.tls.issuerRef.name) }}
+{{- fail "tls.issuerRef: needs a name" }}
+{{- end }}
+{{- if and $v.tls.hosts (eq $v.tls.source "existing") }}
+{{- fail "tls.hosts: with tls.source=existing, put them into your own certificate" }}
+{{- end }}
+{{- if has (include "souk.httpPort" .) (list "0" "7400" "7401" "7402") }}
+{{- fail "settings.http_port: must be a fixed port other than 7400, 7401 and 7402" }}
+{{- end }}
 
 {{- $known := .Files.Get "files/default-settings.yaml" | fromYaml }}
 {{- $fixed := concat (include "souk.fixedSettings" . | fromYaml | keys) (list "name" "zone" "join" "peer_advertise") }}

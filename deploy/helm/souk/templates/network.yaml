@@ -32,7 +32,7 @@ spec:
             matchLabels: {app.kubernetes.io/name: souk}
             matchExpressions:
               - {key: app.kubernetes.io/component, operator: In, values: [node, reader]}
-    - ports: [{port: grpc}]
+    - ports: [{port: grpc}{{ if include "souk.httpPort" . }}, {port: http}{{ end }}]
       from:
         - podSelector:
             matchLabels: {souk.dev/client: "true"}

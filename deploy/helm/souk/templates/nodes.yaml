@@ -69,6 +69,9 @@ spec:
             - {name: grpc, containerPort: 7400}
             - {name: peer, containerPort: 7401}
             - {name: admin, containerPort: 7402}
+            {{- with include "souk.httpPort" $ }}
+            - {name: http, containerPort: {{ . }}}
+            {{- end }}
           # Liveness answers while the node joins and replays, so there is no startup probe.
           livenessProbe:
             httpGet: {path: /health/live, port: admin}
@@ -135,6 +138,9 @@ spec:
   selector: {{ toJson $labels }}
   ports:
     - {name: grpc, port: 7400, targetPort: grpc}
+    {{- with include "souk.httpPort" $ }}
+    - {name: http, port: {{ . }}, targetPort: http}
+    {{- end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
