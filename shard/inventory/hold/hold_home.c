@@ -568,7 +568,9 @@ static void home_round_over(struct inventory *inventory, struct hold_row *hold)
  * one at once. */
 void hold_home_settle(struct inventory *inventory, struct hold_row *hold)
 {
-    hold_outbox_drop(inventory, hold);
+    if (hold->home != NULL) { /* else it had a step with participants */
+        hold_outbox_drop(inventory, hold);
+    }
     if (hold->state == HOLD_STATE_ABORTED) {
         flush_delete_hold(inventory, hold);
         state_hold_forget(inventory, hold);

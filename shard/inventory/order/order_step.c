@@ -398,7 +398,7 @@ static void step_finish(struct inventory *inventory, struct hold_row *hold)
     hold_dirty(inventory, hold);
     if (!hold_home_acked(hold)) {
         hold_outbox_put(inventory, hold);
-    } else if (hold->home != NULL) {
+    } else {
         hold_home_settle(inventory, hold);
     }
 }

@@ -386,6 +386,11 @@ static enum status load_hold_enter(struct inventory *inventory, struct hold_row 
     }
     state_hold_link(inventory, hold);
     TRY(order_hold_load(inventory, hold, stored->order));
+    /* An ended hold is off the list of ended ones only while it waits for other shards. */
+    if (hold->state != HOLD_STATE_HELD && hold->state != HOLD_STATE_COMMITTED &&
+        hold->end_sequence == 0 && hold->home == NULL && hold->step == NULL) {
+        return STATUS_CHECKSUM;
+    }
     order_index_follow(inventory, hold);
     if (hold->step != NULL && hold->step->phase != ORDER_PHASE_PREPARE &&
         hold->home != NULL) {
@@ -408,7 +413,7 @@ static enum status load_hold_link(struct load *load, const struct key_state *key
     ended = stored.hold.state != HOLD_STATE_HELD &&
             stored.hold.state != HOLD_STATE_COMMITTED &&
             stored.hold.state != HOLD_STATE_TENTATIVE;
-    if ((ended != (stored.end_sequence != 0) && (stored.home == NULL || !ended)) ||
+    if ((!ended && stored.end_sequence != 0) ||
         stored.end_sequence > inventory->end_sequence ||
         stored.sequence > inventory->hold_sequence) {
         hold_home_free(stored.home);

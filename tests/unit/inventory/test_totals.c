@@ -242,6 +242,26 @@ TEST(totals, an_exchange_on_an_archived_order_counts_its_use_once)
     }
 }
 
+TEST(totals, an_order_on_one_shard_survives_an_exchange_that_another_refuses)
+{
+    struct shop *shop = level_3_open(SHOP_SKUS);
+    struct shards *shards = &shop->shards;
+    const struct inventory_hold_id id = ship(shop, "B:1", (struct offer){0});
+    struct inventory_command exchange =
+        quoted_edit(shop, id, "return B:1 add C:2000", (struct offer){0});
+    EXPECT(shards_apply(shards, &exchange)->pending);
+    shards_die(shards, shards_owner(shards, id.anchor));
+    shards_carry(shards);
+    EXPECT_STATUS(shards_outcome(shards, &exchange)->outcome->status,
+                  STATUS_INSUFFICIENT_STOCK);
+    shards_die(shards, shards_owner(shards, id.anchor));
+    EXPECT_HOLD(id, "fulfilled B:1@L1 shipped=1");
+    shards_later(shards, INVENTORY_ENDED_KEEP_MS);
+    expire(shop);
+    EXPECT(state_hold_find(world_of(shop, id.anchor)->inventory, id) == NULL);
+    shop_close(shop);
+}
+
 TEST(totals, and_exchanges_need_level_3)
 {
     struct shop *shop = shop_open_at(1, FEATURE_LEVEL_2);
