@@ -94,7 +94,7 @@ void inventory_expect(const struct inventory *inventory, const uint64_t *sku_has
 /* Expires up to INVENTORY_EXPIRE_PER_ENTRY_MAX due holds and closes the ledger block.
  * Also for entries without commands (an election's no-op). */
 void inventory_entry_end(struct inventory *inventory);
-/* Between entries. Reads follow the rules of a level that no entry has had since a load or an upgrade. */
+/* Between entries. Reads and messages follow the rules of a level that no entry has had since a load or an upgrade. */
 void inventory_raise_level(struct inventory *inventory, uint32_t feature_level);
 
 /* --- Before append (the leader) ------------------------------------------------------

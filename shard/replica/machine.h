@@ -68,6 +68,8 @@ struct machine_ops {
     /* What the replica that leads tells other shards (inventory_take_parcel); NULL in
      * tables that tell nothing. */
     void (*set_leads)(struct machine *machine, bool leads);
+    /* A new leader may send before it has applied an entry, and so before it knows the level. May be NULL. */
+    void (*raise_level)(struct machine *machine, uint32_t feature_level);
     bool (*take_parcel)(struct machine *machine, struct moment now, int64_t bounded_ms,
                         struct arena *scratch, struct replica_parcel *out_parcel);
     uint64_t (*parcel_due_us)(const struct machine *machine, struct moment now,

@@ -325,6 +325,11 @@ static void sku_set_leads(struct machine *machine, bool leads)
     inventory_set_leads(sku_of(machine)->inventory, leads);
 }
 
+static void sku_raise_level(struct machine *machine, uint32_t feature_level)
+{
+    inventory_raise_level(sku_of(machine)->inventory, feature_level);
+}
+
 static bool sku_take_parcel(struct machine *machine, struct moment now,
                             int64_t bounded_ms, struct arena *scratch,
                             struct replica_parcel *out_parcel)
@@ -478,6 +483,7 @@ static const struct machine_ops sku_ops = {
     .query_due = sku_query_due,
     .tick_make = sku_tick_make,
     .set_leads = sku_set_leads,
+    .raise_level = sku_raise_level,
     .take_parcel = sku_take_parcel,
     .parcel_due_us = sku_parcel_due_us,
     .query_waits = sku_query_waits,

@@ -568,6 +568,9 @@ bool replica_take_parcel(struct replica *replica, struct moment now,
     }
     arena_reset(&replica->scratch);
     replica->machine->ops->set_leads(replica->machine, true);
+    if (replica->machine->ops->raise_level != NULL) {
+        replica->machine->ops->raise_level(replica->machine, replica->feature_level);
+    }
     return replica->machine->ops->take_parcel(replica->machine, now,
                                               replica_bounded_ms(replica, now),
                                               &replica->scratch, out_parcel);
