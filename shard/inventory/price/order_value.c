@@ -2,19 +2,42 @@
 /* What the units of a hold cost, as they are sold, cancelled and returned. */
 #include "shard/inventory/inventory_private.h"
 
+/* The kits of a line of which the buyer has any part. */
+static wide kits_with_buyer(const struct inventory_hold *hold, uint32_t kit)
+{
+    const struct inventory_hold_line *lines = hold->lines;
+    wide most = 0;
+    for (uint32_t part = kit + 1; part < hold->line_count; part++) {
+        wide units = 0, out = 0;
+        for (uint32_t i = kit + 1;
+             lines[part].kit_role == KIT_ROLE_PART + kit && i < hold->line_count; i++) {
+            bool same = lines[i].kit_role == lines[part].kit_role &&
+                        slice_equal(lines[i].sku_id, lines[part].sku_id);
+            units += same ? lines[i].quantity : 0;
+            out += same ? inventory_line_shipped(&lines[i]) - lines[i].returned : 0;
+        }
+        wide kits = units > 0 ? (out * lines[kit].quantity + units - 1) / units : 0;
+        most = kits > most ? kits : most;
+    }
+    return most;
+}
+
 struct price_units price_units_of(const struct inventory_hold *hold, struct slice sku_id)
 {
-    wide sold = 0, cancelled = 0, returned = 0;
+    wide sold = 0, ordered = 0, kept = 0;
     for (uint32_t i = 0; i < hold->line_count; i++) {
         const struct inventory_hold_line *line = &hold->lines[i];
         if (line->kit_role < KIT_ROLE_PART && slice_equal(line->sku_id, sku_id)) {
+            int64_t left = line->granted - inventory_line_cancelled(line, hold->state);
+            wide opened = line->kit_role == KIT_ROLE_KIT && left < line->granted
+                              ? kits_with_buyer(hold, i)
+                              : 0;
             sold += line->granted;
-            cancelled += inventory_line_cancelled(line, hold->state);
-            returned += line->returned;
+            ordered += left;
+            kept += opened > left - line->returned ? opened : left - line->returned;
         }
     }
-    return (struct price_units){level_clip(sold), level_clip(sold - cancelled),
-                                level_clip(sold - cancelled - returned)};
+    return (struct price_units){level_clip(sold), level_clip(ordered), level_clip(kept)};
 }
 
 static int64_t units_within(const struct price_item *item, int64_t all, int64_t below,
