@@ -98,8 +98,7 @@ void view_frozen_prices(const struct view_cell *cell)
 }
 
 /* clang-format off */
-#define RARE_PRICE_COLUMNS \
-    VIEW_RARE_COLUMNS({"PRICE LIST", "price_list"}, {"LOWEST", "lowest_price", true}, {"PRIOR", "prior_price", true})
+#define RARE_PRICE_COLUMNS {"PRICE LIST", "price_list"}, {"LOWEST", "lowest_price", true}, {"PRIOR", "prior_price", true}
 
 const struct view discount_view = {
     VIEW_FIELDS(
@@ -145,7 +144,7 @@ const struct view price_view = {
     VIEW_COLUMNS({"SKU", "sku_id"}, {"QTY", "quantity", true}, {"LIST", "list_price", true},
                  {"OFFERED", "offered_price", true}, {"CURRENCY", "currency"}, {"PROMOTION", "promotion"},
                  {"PERSONALIZED", "personalized"}, {"FLOORED", "floored"}, {"WHY", "why"}),
-    RARE_PRICE_COLUMNS,
+    VIEW_RARE_COLUMNS(RARE_PRICE_COLUMNS),
 };
 
 const struct view line_total_view = {
@@ -153,7 +152,7 @@ const struct view line_total_view = {
     VIEW_COLUMNS({"SKU", "sku_id"}, {"QTY", "quantity", true}, {"LIST", "list_price", true},
                  {"SUBTOTAL", "subtotal", true}, {"DISCOUNT", "discount", true}, {"TOTAL", "total", true},
                  {"CURRENCY", "currency"}),
-    RARE_PRICE_COLUMNS,
+    VIEW_RARE_COLUMNS({"PERSONALIZED", "personalized"}, RARE_PRICE_COLUMNS),
 };
 
 const struct view code_result_view = {
