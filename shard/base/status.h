@@ -65,7 +65,7 @@ enum status_retry {
     X(SKU_IN_USE,             FAILED_PRECONDITION, NEVER,  "the SKU still has stock or open holds; retire it instead") \
     X(SKU_UNTRACKED,          FAILED_PRECONDITION, NEVER,  "the SKU is untracked and has no stock levels; set its tracking to TRACKED first") \
     X(EXCEEDS_ORDER,          FAILED_PRECONDITION, NEVER,  "the order has fewer units to ship, cancel or return than requested; GetHold shows its lines") \
-    X(PROMOTION_EXHAUSTED,    FAILED_PRECONDITION, NEVER,  "a promotion of the quote has reached its limit, in total or for this customer; get a new quote") \
+    X(PROMOTION_EXHAUSTED,    FAILED_PRECONDITION, NEVER,  "a promotion of the quote has reached its limit, in total or for this customer, or its code was used; get a new quote") \
     X(QUOTE_EXPIRED,          FAILED_PRECONDITION, NEVER,  "the quote has expired; get a new one with QuotePrices") \
     X(SEQUENCE_GAP,           FAILED_PRECONDITION, REREAD, "an earlier sequence number is missing; the message says where to resume") \
     X(CONSENT_MISSING,        FAILED_PRECONDITION, NEVER,  "the customer did not consent to this purpose") \

@@ -61,7 +61,8 @@ enum {
 struct price_units {
     int64_t sold;
     int64_t ordered; /* sold, and not cancelled */
-    int64_t kept;    /* ordered, and not returned */
+    int64_t
+        kept; /* ordered and not returned, or a cancelled kit of which a part is out */
 };
 
 /* A record, with the members of the line and the piece that it follows. */
@@ -91,6 +92,8 @@ struct price_item {
     struct slice code;
     uint64_t code_id; /* of a single-use code; else 0 */
     bool per_order;   /* an edit cannot use the promotion again */
+    bool
+        whole_cart; /* the cart earned it together, so a best-effort hold may not keep it */
 };
 
 static inline bool price_item_limits_units(const struct price_item *item)
@@ -129,6 +132,8 @@ uint32_t prices_count(struct slice prices);
 /* Whether a valid list has exactly the SKUs and quantities of these lines. */
 bool prices_cover(struct slice prices, const struct inventory_hold_line *lines,
                   uint32_t line_count);
+/* Whether a use is for the whole cart. `prices` may be empty. */
+bool prices_need_whole_cart(struct slice prices);
 /* The first line that has totals. False: there is none. `prices` may be empty. */
 bool prices_find_totals(struct slice prices, struct price_item *out_line);
 

@@ -44,6 +44,14 @@ struct promotion_set promotions_for_sku(const struct promotions *promotions,
     return possible;
 }
 
+struct unit_price promotions_unit(const struct inventory_sku *sku, int64_t now_ms)
+{
+    struct unit_price unit =
+        unit_price_of(&sku->price, &sku->cost, price_of_competitors(sku, now_ms));
+    unit.measured = sku->unit_exponent > 0;
+    return unit;
+}
+
 struct unit_price promotions_visit(struct visit *visit, const struct priced_item *item)
 {
     const struct inventory_sku *sku = item->sku;
@@ -60,8 +68,7 @@ struct unit_price promotions_visit(struct visit *visit, const struct priced_item
                                                   (int32_t)(left_ms % PRICE_DAY_MS *
                                                             MONEY_NANOS / PRICE_DAY_MS))
                              : (struct filter_fact){0};
-    return unit_price_of(&sku->price, &sku->cost,
-                         price_of_competitors(sku, visit->now_ms));
+    return promotions_unit(sku, visit->now_ms);
 }
 
 static uint16_t discount_mark(const struct promotion *promotion,

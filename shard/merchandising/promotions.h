@@ -70,6 +70,7 @@ struct priced_item {
     int64_t expire_ms; /* as in struct inventory_availability */
 };
 
+struct unit_price promotions_unit(const struct inventory_sku *sku, int64_t now_ms);
 /* Call before the next two. Sets the visit's facts of the item. */
 struct unit_price promotions_visit(struct visit *visit, const struct priced_item *item);
 

@@ -49,11 +49,13 @@ struct cart_offer {
     int64_t units_max;     /* that it may discount */
     uint32_t id;           /* the caller's */
     bool personal;         /* it loses a tie */
+    bool coded;            /* it applies only if the order costs less than without it */
 };
 
 struct cart_line {
     int64_t quantity;
     struct unit_price unit;
+    uint64_t key; /* breaks ties, so that the order of the lines does not */
 };
 
 /* What one promotion takes off a piece. */
@@ -66,7 +68,8 @@ struct cart_share {
 
 struct cart_piece {
     uint32_t line;
-    bool taken; /* by a cart promotion */
+    uint64_t key; /* of the line */
+    bool taken;   /* by a cart promotion */
     int64_t quantity;
     int64_t subtotal;
     int64_t total;

@@ -197,6 +197,12 @@ static void plan_buy_get(const struct cart *cart, struct plan *plan, bool undisc
     int64_t discountable = 0, qualifying = 0, all = 0;
     plan_gather(cart, plan, CART_MARK_DISCOUNTED | CART_MARK_QUALIFIES, undiscounted);
     for (uint32_t i = 0; i < plan->part_count; i++) {
+        if (cart->lines[cart->pieces[plan->parts[i].piece].line].unit.measured) {
+            plan->parts[i].units = 0;
+        }
+    }
+    plan_drop_empty(plan);
+    for (uint32_t i = 0; i < plan->part_count; i++) {
         struct plan_part *part = &plan->parts[i];
         const struct cart_piece *piece = &cart->pieces[part->piece];
         part->rank =
@@ -231,6 +237,37 @@ static void plan_buy_get(const struct cart *cart, struct plan *plan, bool undisc
     plan_drop_empty(plan);
 }
 
+/* What the qualifying lines cost with the earlier discounts that the plan leaves them. */
+static bool plan_reaches_subtotal(const struct cart *cart, const struct plan *plan)
+{
+    const struct cart_offer *offer = plan->offer;
+    const enum cart_stacking stacking = offer->terms->stacking;
+    int64_t amount = 0;
+    for (uint32_t i = 0; i < cart->piece_count; i++) {
+        if (piece_has(cart, offer, i, CART_MARK_QUALIFIES)) {
+            amount += stacking == CART_EXCLUSIVE ? cart->pieces[i].subtotal
+                                                 : cart->pieces[i].total;
+        }
+    }
+    for (uint32_t i = 0; stacking == CART_BEST && i < plan->part_count; i++) {
+        const struct plan_part *part = &plan->parts[i];
+        const struct cart_piece *piece = &cart->pieces[part->piece];
+        if (piece_has(cart, offer, part->piece, CART_MARK_QUALIFIES)) {
+            amount +=
+                part->base - money_share(piece->total, part->units, piece->quantity);
+        }
+    }
+    return (wide_money)amount * cart->minor_unit >= offer->terms->min_subtotal;
+}
+
+static void plan_judge(const struct cart *cart, struct plan *plan)
+{
+    cart_plan_measure(cart, plan);
+    if (plan->offer->terms->min_subtotal > 0 && !plan_reaches_subtotal(cart, plan)) {
+        plan->saving = 0;
+    }
+}
+
 static void plan_together(const struct cart *cart, struct plan *plan, bool undiscounted)
 {
     if (plan->offer->terms->get > 0) {
@@ -238,9 +275,10 @@ static void plan_together(const struct cart *cart, struct plan *plan, bool undis
     } else {
         plan_gather(cart, plan, CART_MARK_DISCOUNTED, undiscounted);
     }
-    cart_plan_measure(cart, plan);
+    plan_judge(cart, plan);
 }
 
+/* Whether it can apply at all, judged at list prices. */
 static bool plan_qualifies(const struct cart *cart, const struct cart_offer *offer)
 {
     const struct cart_terms *terms = offer->terms;
@@ -251,8 +289,12 @@ static bool plan_qualifies(const struct cart *cart, const struct cart_offer *off
             return false;
         }
         if (piece_has(cart, offer, i, CART_MARK_QUALIFIES)) {
-            amount += terms->stacking == CART_EXCLUSIVE ? piece->subtotal : piece->total;
-            units += piece->quantity;
+            amount += piece->subtotal;
+        }
+    }
+    for (uint32_t i = 0; terms->min_quantity > 0 && i < cart->line_count; i++) {
+        if (offer->marks[i] & CART_MARK_QUALIFIES) {
+            units += cart->lines[i].unit.measured ? 1 : cart->lines[i].quantity;
         }
     }
     return (wide_money)amount * cart->minor_unit >= terms->min_subtotal &&
@@ -269,7 +311,7 @@ void cart_plan_make(const struct cart *cart, struct plan *plan)
     }
     if (terms->get == 0 && terms->order_amount == 0) {
         plan_units(cart, plan);
-        cart_plan_measure(cart, plan);
+        plan_judge(cart, plan);
         return;
     }
     plan_together(cart, plan, false);

@@ -66,6 +66,7 @@ bool discount_fits(const struct discount *discount, const struct unit_price *uni
     return unit->currency[0] != '\0' &&
            (discount->currency[0] == '\0' ||
             currency_equal(discount->currency, unit->currency)) &&
+           (!unit->measured || discount->amount == 0 || discount->amount < unit->list) &&
            (!discount->floor_is_cost || unit->cost >= 0) &&
            (!discount->matches_competitor ||
             (unit->competitor > 0 && unit->competitor < unit->list));

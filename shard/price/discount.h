@@ -30,7 +30,8 @@ int32_t currency_minor_unit(const char *currency);
 /* What discounts need to know of one unit, in nanos. */
 struct unit_price {
     char currency[4]; /* empty: it has no price */
-    int32_t step; /* the minor unit, or the last digit of a list price that is finer */
+    int32_t step;  /* the minor unit, or the last digit of a list price that is finer */
+    bool measured; /* its units are fractions of a kilogram or metre, not articles */
     wide_money list;
     wide_money cost;       /* -1: it has none in this currency */
     wide_money competitor; /* 0: there is none */
@@ -40,7 +41,8 @@ struct unit_price unit_price_of(const struct inventory_money *list,
                                 const struct inventory_money *cost,
                                 wide_money competitor);
 
-/* Whether the unit has the currency, and the cost or the competitor, that the discount needs. */
+/* Whether the unit has the currency, and the cost or the competitor, that the discount needs. An
+ * amount that would make a measured unit free was meant for articles. */
 bool discount_fits(const struct discount *discount, const struct unit_price *unit);
 /* Of a unit that fits. It is not above the list price. */
 wide_money discount_floor(const struct discount *discount, const struct unit_price *unit);

@@ -203,6 +203,51 @@ def a_return_refunds_its_share_and_an_exchange_keeps_the_code():
     assert use.code == issued.code and not shop.ListOrphans().orphans
 
 
+def a_kit_is_not_refunded_while_the_buyer_has_a_part():
+    apply()
+    sell("BOX", "45", 0, kit={"parts": [{"sku_id": "MUG", "quantity": 2}, {"sku_id": "CUP", "quantity": 1}]})
+    made = order({"BOX": 3}, "kim")
+    shop.FulfilHold(hold_id=made.hold_id, lines=lines({"MUG": 3}))
+    assert amount(shop.CancelHold(hold_id=made.hold_id).hold.totals.refund) == "45.00"
+    assert [amount(shop.ReturnHold(hold_id=made.hold_id, lines=lines({"MUG": 1})).refund) for _ in range(3)] == [
+        "45.00", "0.00", "45.00"]
+
+
+def a_short_hold_does_not_keep_a_discount_for_the_whole_cart():
+    cart = {"RARE": 4}
+    for condition in {"min_quantity": 4}, {"min_subtotal": "40", "currency": "EUR"}, {"buy": 3, "get": 1}:
+        apply(promotions=[{"name": "bulk", "percent": "50", **condition}])
+        assert refusal(hold, cart=cart, quoted=quote(cart, totals=True),
+                       mode="HOLD_MODE_BEST_EFFORT") == "FAILED_PRECONDITION"
+    apply(promotions=[{"name": "half", "percent": "50"}])
+    assert amount(hold(cart, quote(cart, totals=True), mode="HOLD_MODE_BEST_EFFORT").totals.total) == "5.00"
+
+
+def grams_do_not_count_as_articles():
+    sell("CHEESE", "0.02", 5000, unit="kg", unit_exponent=3)
+    for promotion, cart, expected in (
+            ({"amount": "1", "currency": "EUR"}, {"CHEESE": 1000}, "20.00"),
+            ({"amount": "0.005", "currency": "EUR"}, {"CHEESE": 1000}, "15.00"),
+            ({"percent": "50", "min_quantity": 3}, {"CHEESE": 100, "TV": 1}, "402.00"),
+            ({"percent": "50", "min_quantity": 3}, {"CHEESE": 100, "TV": 2}, "401.00"),
+            ({"percent": "100", "buy": 2, "get": 1}, {"CHEESE": 500, "TV": 2}, "810.00")):
+        apply(promotions=[{"name": "deal", **promotion}])
+        assert total(cart) == expected, promotion
+
+
+def a_smaller_discount_does_not_block_a_larger_one():
+    threshold = {"name": "big", "order_amount": "80", "min_subtotal": "400", "currency": "EUR"}
+    stacking = {**threshold, "stacking": "STACKING_STACK"}
+    small = {"name": "small", "percent": "5"}
+    exclusive = {**small, "stacking": "STACKING_EXCLUSIVE"}
+    for promotions in [threshold, small], [stacking, exclusive]:
+        apply(promotions=promotions)
+        assert total({"TV": 1}) == "320.00"
+    for rival in small, {**exclusive, "priority": 9}, {**small, "percent": "20"}:
+        apply(promotions=[stacking, {**rival, "codes": ["FIVE"]}])
+        assert (total({"TV": 1}, codes=["FIVE"]), status("FIVE", {"TV": 1})) == ("320.00", "NOT_APPLICABLE")
+
+
 def a_single_use_code_is_used_once():
     apply(promotions=[{"name": "vip", "percent": "10", "code_prefix": "VIP"},
                       {"name": "summer", "percent": "20", "codes": ["Summer"]}])
@@ -255,6 +300,14 @@ def markdowns_follow_expiry_age_and_competitors_within_their_floor():
     assert [offered({"MILK": 3}), offered({"MILK": 4}), offered({"COAT": 1})] == ["1.00", "2.00", "70.00"]
     held = hold({"MILK": 3}, quote({"MILK": 3}))
     assert [offered({"MILK": 1}), offered({"MILK": 1}, replaces=[held.hold_id])] == ["2.00", "1.00"]
+    shop.ReleaseHold(hold_id=held.hold_id)
+    shop.UpsertLocation(location={"location_id": "b"})
+    shop.AdjustStock(adjustment={"sku_id": "MILK", "location_id": "b", "quantity": 50, "lot": "new",
+                                 "expire_time": in_days(9)})
+    local = quote({"MILK": 1}, location_ids=["a"])
+    assert refusal(shop.CreateHold, lines=[{"sku_id": "MILK", "quantity": 1, "location_id": "b"}],
+                   quote_token=local.quote_token) == "INVALID_ARGUMENT"
+    assert (amount(local.prices[0].offered_price), hold({"MILK": 1}, local).lines[0].location_id) == ("1.00", "a")
     assert offered({"DRILL": 1}) == "89.10"
     shop.UpsertSku(sku={"sku_id": "DRILL", "list_prices": [{"competitor": "rival", "price": money("1")}]},
                    update_mask=ENTRIES)
@@ -298,6 +351,10 @@ for case in (overstock_spares_untracked_skus_and_counts_the_carts_own_units,
              totals_are_rounded_per_line_and_leave_the_offered_price_alone,
              a_flash_sale_discounts_exactly_its_units,
              a_return_refunds_its_share_and_an_exchange_keeps_the_code,
+             a_kit_is_not_refunded_while_the_buyer_has_a_part,
+             a_short_hold_does_not_keep_a_discount_for_the_whole_cart,
+             grams_do_not_count_as_articles,
+             a_smaller_discount_does_not_block_a_larger_one,
              a_single_use_code_is_used_once,
              a_trigger_has_the_customers_price_and_a_code_of_their_own,
              markdowns_follow_expiry_age_and_competitors_within_their_floor,

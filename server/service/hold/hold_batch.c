@@ -7,8 +7,35 @@
 #include "server/service/convert/intake.h"
 #include "server/service/hold/hold_run.h"
 #include "server/service/price/quote_token.h"
+#include "shard/inventory/prices.h"
 
 /* --- What all that make holds share -------------------------------------------------- */
+
+static enum status hold_take_quote(struct edge *edge, const char *token,
+                                   struct inventory_hold_create *hold,
+                                   struct problem *problem)
+{
+    struct quote_places places;
+    TRY(quote_token_read(edge->service, token, edge->arena, &hold->prices, &places,
+                         &hold->quote_expire_ms, problem));
+    if (prices_need_whole_cart(hold->prices)) {
+        hold->mode = HOLD_MODE_ALL_OR_NOTHING;
+    }
+    if (places.sku_ids.size == 0) {
+        return STATUS_OK;
+    }
+    struct inventory_hold_line *lines =
+        arena_copy(edge->arena, hold->lines, hold->line_count * sizeof *lines);
+    if (lines == NULL) {
+        return problem_set(problem, STATUS_TOO_LARGE, "lines", "%s",
+                           status_text(STATUS_TOO_LARGE));
+    }
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        TRY(quote_places_apply(&places, lines[i].sku_id, &lines[i].location_id, problem));
+    }
+    hold->lines = lines;
+    return STATUS_OK;
+}
 
 enum status hold_intake_one(struct edge *edge, const Souk__V1__CreateHoldRequest *request,
                             struct inventory_command *out, struct problem *problem)
@@ -21,9 +48,7 @@ enum status hold_intake_one(struct edge *edge, const Souk__V1__CreateHoldRequest
     TRY(intake_hold(request, service->settings, edge->arena, &out->hold_create, problem));
     TRY(intake_buyer(service, request->buyer, edge->arena, &out->hold_create.buyer,
                      problem));
-    return quote_token_read(service, request->quote_token, edge->arena,
-                            &out->hold_create.prices, &out->hold_create.quote_expire_ms,
-                            problem);
+    return hold_take_quote(edge, request->quote_token, &out->hold_create, problem);
 }
 
 enum status hold_intake(struct edge *edge, const Souk__V1__CreateHoldRequest *request,

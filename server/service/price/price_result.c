@@ -33,6 +33,8 @@ static void item_set_use(const struct price_run *run, uint32_t index,
     const struct price_code *code = price_run_code(run, index);
     item->promotion = slice_from_string(promotion->name);
     item->per_order = promotion_is_per_order(promotion);
+    item->whole_cart = (promotion->terms.min_subtotal | promotion->terms.min_quantity |
+                        promotion->terms.get) != 0;
     item->code = code != NULL ? code->text : slice_of(NULL, 0);
     item->code_id = code != NULL ? code->id : 0;
     price_run_sign_limits(run, index, item);

@@ -103,12 +103,13 @@ static void run_total(struct price_run *run)
         arena_alloc(arena, (promotions != NULL ? promotions->count : 1) * sizeof *offers);
     for (uint32_t i = 0; (i = promotion_set_next(&run->open, i)) < PROMOTIONS_MAX; i++) {
         if (run->marks[i] != NULL) {
-            offers[count++] =
-                (struct cart_offer){.terms = &promotions->all[i].terms,
-                                    .marks = run->marks[i],
-                                    .units_max = price_run_units_left(run, i),
-                                    .id = i,
-                                    .personal = promotions->all[i].targeting.personal};
+            offers[count++] = (struct cart_offer){
+                .terms = &promotions->all[i].terms,
+                .marks = run->marks[i],
+                .units_max = price_run_units_left(run, i),
+                .id = i,
+                .personal = promotions->all[i].targeting.personal,
+                .coded = promotion_set_has(&promotions->with_code, i)};
         }
     }
     run->cart = cart_total(run->cart_lines, run->line_count, offers, count, arena);

@@ -82,6 +82,34 @@ static void response_add_codes(const struct quote *quote, struct reply *reply,
     }
 }
 
+/* A line with expiring lots and a discount is tied to the quoted locations, if any promotion reads the expiry. */
+static char *quote_sign(const struct quote *quote, struct slice prices, int64_t expire_ms)
+{
+    const struct price_run *run = &quote->run;
+    struct buffer skus = {0}, locations = {0};
+    bool local = quote->request->n_location_ids > 0 && run->document != NULL &&
+                 (run->document->facts_used >> FACT_PRICE_EXPIRY & 1) != 0;
+    for (size_t i = 0; local && i < quote->request->n_location_ids; i++) {
+        encode_bytes(&locations, quote->location_ids[i]);
+    }
+    for (uint32_t i = 0; local && i < run->line_count; i++) {
+        bool discounted = run->lines[i].offer.promotion != NULL;
+        for (uint32_t k = 0; k < run->cart.piece_count; k++) {
+            discounted |=
+                run->cart.pieces[k].line == i && run->cart.pieces[k].share_count > 0;
+        }
+        if (discounted && run->lines[i].item.expire_ms != 0) {
+            encode_bytes(&skus, run->lines[i].item.sku->sku_id);
+        }
+    }
+    const struct quote_places places = {buffer_slice(&skus), buffer_slice(&locations)};
+    char *token = quote_token_make(quote->edge.service, prices, &places, expire_ms,
+                                   quote->edge.arena);
+    buffer_close(&skus);
+    buffer_close(&locations);
+    return token;
+}
+
 static void quote_send(void *user)
 {
     struct quote *quote = user;
@@ -104,8 +132,7 @@ static void quote_send(void *user)
     response_add_codes(quote, &reply, &response);
     if (quote->request->for_hold) {
         int64_t expire_ms = service_now().wall_ms + QUOTE_VALID_MS;
-        response.quote_token = quote_token_make(
-            quote->edge.service, buffer_slice(&prices), expire_ms, quote->edge.arena);
+        response.quote_token = quote_sign(quote, buffer_slice(&prices), expire_ms);
         response.expire_time = reply_time(&reply, expire_ms);
     }
     response.merchandising_version = document != NULL ? document->version : 0;

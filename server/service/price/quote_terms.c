@@ -85,10 +85,9 @@ static enum status terms_fill_cart(struct quote *quote, struct problem *problem)
     for (uint32_t i = 0; i < run->line_count; i++) {
         const struct inventory_sku *sku = run->lines[i].item.sku;
         const int size = (int)sku->sku_id.size;
-        lines[i] = (struct cart_line){
-            run->lines[i].quantity,
-            unit_price_of(&sku->price, &sku->cost,
-                          price_of_competitors(sku, quote->visit.now_ms))};
+        lines[i] = (struct cart_line){run->lines[i].quantity,
+                                      promotions_unit(sku, quote->visit.now_ms),
+                                      hash64(sku->sku_id, 0)};
         if (!money_given(&sku->price)) {
             return problem_set(
                 problem, STATUS_INVALID, "lines",

@@ -13,6 +13,7 @@
 enum {
     TOKEN_TIME_BYTES = 8,
     TOKEN_MAC_BYTES = 16,
+    TOKEN_PLACES = 0xff, /* no version of the prices */
 };
 
 /* The signed bytes begin with the high byte of a time, which is 0. Those of a pseudonym begin
@@ -24,12 +25,49 @@ static void quote_check(const struct service *service, struct slice bytes,
                 slice_of(bytes.data + 1, bytes.size - 1), out_mac);
 }
 
+static bool ids_have(struct slice ids, struct slice id)
+{
+    struct reader in;
+    for (reader_init(&in, ids); reader_left(&in) > 0 && !in.failed;) {
+        if (slice_equal(read_bytes(&in), id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum status quote_places_apply(const struct quote_places *places, struct slice sku_id,
+                               struct slice *location_id, struct problem *problem)
+{
+    if (!ids_have(places->sku_ids, sku_id) ||
+        ids_have(places->location_ids, *location_id)) {
+        return STATUS_OK;
+    }
+    struct reader in;
+    reader_init(&in, places->location_ids);
+    const struct slice first = read_bytes(&in);
+    if (location_id->size == 0 && reader_left(&in) == 0) {
+        *location_id = first;
+        return STATUS_OK;
+    }
+    return problem_set(problem, STATUS_INVALID, "lines",
+                       "lines: the markdown of '%.*s' is for the lots at the quoted "
+                       "locations; name one of them, or quote again",
+                       (int)sku_id.size, sku_id.data);
+}
+
 char *quote_token_make(const struct service *service, struct slice prices,
-                       int64_t expire_ms, struct arena *arena)
+                       const struct quote_places *places, int64_t expire_ms,
+                       struct arena *arena)
 {
     struct buffer bytes = {0};
     uint8_t mac[MAC_BYTES];
     encode_be64(&bytes, (uint64_t)expire_ms);
+    if (places->sku_ids.size > 0) {
+        encode_u8(&bytes, TOKEN_PLACES);
+        encode_bytes(&bytes, places->sku_ids);
+        encode_bytes(&bytes, places->location_ids);
+    }
     buffer_append_slice(&bytes, prices);
     quote_check(service, buffer_slice(&bytes), mac);
     buffer_append(&bytes, mac, TOKEN_MAC_BYTES);
@@ -40,11 +78,13 @@ char *quote_token_make(const struct service *service, struct slice prices,
 
 enum status quote_token_read(const struct service *service, const char *text,
                              struct arena *arena, struct slice *out_prices,
-                             int64_t *out_expire_ms, struct problem *problem)
+                             struct quote_places *out_places, int64_t *out_expire_ms,
+                             struct problem *problem)
 {
     struct slice body = slice_from_string(text);
     uint8_t mac[MAC_BYTES];
     bool retired = false;
+    *out_places = (struct quote_places){0};
     if (body.size == 0) {
         return STATUS_OK;
     }
@@ -68,7 +108,14 @@ enum status quote_token_read(const struct service *service, const char *text,
             *out_expire_ms = unverified ? INVENTORY_QUOTE_UNVERIFIED
                              : retired  ? 0
                                         : (int64_t)load_be64(bytes);
-            *out_prices = slice_of(bytes + TOKEN_TIME_BYTES, size - TOKEN_TIME_BYTES);
+            struct reader in;
+            reader_init(&in, slice_of(bytes + TOKEN_TIME_BYTES, size - TOKEN_TIME_BYTES));
+            if (bytes[TOKEN_TIME_BYTES] == TOKEN_PLACES) {
+                (void)read_u8(&in);
+                out_places->sku_ids = read_bytes(&in);
+                out_places->location_ids = read_bytes(&in);
+            }
+            *out_prices = slice_of(bytes + size - reader_left(&in), reader_left(&in));
             return STATUS_OK;
         }
     }

@@ -3,6 +3,8 @@
  * A price list, signed like every token (keyring.h). Its body is the token of release 0.2: base64url
  * of be64 expire_ms, the prices (shard/inventory/prices.h), and 128 bits of HMAC-SHA-256 under the
  * pseudonym key. Any node accepts any node's token.
+ *
+ * From level 3, the byte 0xff and the two lists of quote_places, each as `bytes`, may precede the prices.
  */
 #ifndef SOUK_SERVER_SERVICE_PRICE_QUOTE_TOKEN_H
 #define SOUK_SERVER_SERVICE_PRICE_QUOTE_TOKEN_H
@@ -10,14 +12,27 @@
 #include "server/service/service_state.h"
 #include "shard/inventory/command.h"
 
+/* The SKUs whose markdown is for the lots of these locations. Each is a run of `bytes`. */
+struct quote_places {
+    struct slice sku_ids; /* empty: the prices hold anywhere */
+    struct slice location_ids;
+};
+
+/* Gives such a SKU's line the location, if there is only one. INVALID if the line has another. */
+MUST_USE enum status quote_places_apply(const struct quote_places *places,
+                                        struct slice sku_id, struct slice *location_id,
+                                        struct problem *problem);
+
 /* NULL past the arena's limit. */
 char *quote_token_make(const struct service *service, struct slice prices,
-                       int64_t expire_ms, struct arena *arena);
+                       const struct quote_places *places, int64_t expire_ms,
+                       struct arena *arena);
 /* Sets the prices and when they expire, unless the text is empty. BAD_TOKEN if it was not made by this
  * cluster. Expiry is left to apply, so that a retry still gets the first outcome. A quote of a
  * retired secret has expired. */
 MUST_USE enum status quote_token_read(const struct service *service, const char *text,
                                       struct arena *arena, struct slice *out_prices,
+                                      struct quote_places *out_places,
                                       int64_t *out_expire_ms, struct problem *problem);
 
 #endif

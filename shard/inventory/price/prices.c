@@ -13,6 +13,7 @@ enum {
     RECORD_BELOW = 0x10,
     RECORD_MOST = 0x20,
     RECORD_PER_ORDER = 0x40,
+    RECORD_WHOLE_CART = 0x80,
 };
 
 static const uint64_t PROMOTION_SEED = 0x70726f6d6f74696fU; /* apart from SKU ids */
@@ -88,7 +89,8 @@ static void put_use(struct buffer *out, const struct price_item *item)
                                 item->limit_units,
                                 item->limit_units_per_customer};
     encode_u8(out, PRICE_USE | (item->personalized ? RECORD_PERSONALIZED : 0) |
-                       (item->per_order ? RECORD_PER_ORDER : 0));
+                       (item->per_order ? RECORD_PER_ORDER : 0) |
+                       (item->whole_cart ? RECORD_WHOLE_CART : 0));
     encode_bytes(out, item->promotion);
     encode_bytes(out, item->code);
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
@@ -183,6 +185,7 @@ static void get_use(struct reader *in, uint8_t flags, struct price_item *item)
     item->kind = PRICE_USE;
     item->personalized = flags & RECORD_PERSONALIZED;
     item->per_order = flags & RECORD_PER_ORDER;
+    item->whole_cart = flags & RECORD_WHOLE_CART;
     item->promotion = read_bytes(in);
     item->code = read_bytes(in);
     item->code_id = read_varint(in);
@@ -253,6 +256,21 @@ uint32_t prices_count(struct slice prices)
         count++;
     }
     return count;
+}
+
+bool prices_need_whole_cart(struct slice prices)
+{
+    struct price_reader reader;
+    struct price_item use;
+    if (!prices_need_level_3(prices)) {
+        return false;
+    }
+    for (prices_open(&reader, prices); prices_next_of(&reader, PRICE_USE, &use);) {
+        if (use.whole_cart) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool prices_find_totals(struct slice prices, struct price_item *out_line)

@@ -54,7 +54,7 @@ static struct cart_line random_line(struct scene *scene)
         money_of(one_in(scene, 6) ? "USD" : "EUR", up_to(scene, nanos + nanos / 8));
     return (struct cart_line){
         up_to(scene, weighed ? 3000 : 9),
-        unit_price_of(&list, &cost, one_in(scene, 2) ? up_to(scene, 2 * nanos) : 0)};
+        unit_price_of(&list, &cost, one_in(scene, 2) ? up_to(scene, 2 * nanos) : 0), 0};
 }
 
 static struct cart_terms random_terms(struct scene *scene, uint32_t *out_points)
@@ -105,7 +105,8 @@ static void scene_open(struct scene *scene, uint64_t seed)
         }
         bool capped = terms->of_cart && terms->order_amount == 0 && one_in(scene, 2);
         scene->offers[k] = (struct cart_offer){
-            terms, scene->marks[k], capped ? up_to(scene, 7) : INT64_MAX, k, false};
+            terms, scene->marks[k], capped ? up_to(scene, 7) : INT64_MAX,
+            k,     false,           false};
     }
     scene->cart = cart_total(scene->lines, scene->line_count, scene->offers,
                              scene->offer_count, &scene->arena);
@@ -189,6 +190,55 @@ static void check_floors(struct scene *scene)
 TEST(cart_properties, no_floor_is_crossed)
 {
     for_scenes(check_floors);
+}
+
+static int64_t scene_cost(struct scene *scene, const struct cart_offer *offers,
+                          uint32_t count)
+{
+    const struct cart cart =
+        cart_total(scene->lines, scene->line_count, offers, count, &scene->arena);
+    int64_t total = 0;
+    for (uint32_t i = 0; i < cart.piece_count; i++) {
+        total += cart.pieces[i].total;
+    }
+    return total;
+}
+
+static void check_code(struct scene *scene)
+{
+    if (scene->offer_count > 0) {
+        scene->offers[0].coded = true;
+        CHECK(scene_cost(scene, scene->offers, scene->offer_count) <=
+              scene_cost(scene, scene->offers + 1, scene->offer_count - 1));
+    }
+}
+
+TEST(cart_properties, a_code_never_raises_the_total)
+{
+    for_scenes(check_code);
+}
+
+static void check_line_order(struct scene *scene)
+{
+    const struct scene before = *scene;
+    const uint32_t last = scene->line_count - 1;
+    for (uint32_t i = 0; i <= last; i++) {
+        scene->lines[i].key = i;
+    }
+    int64_t total = scene_cost(scene, scene->offers, scene->offer_count);
+    for (uint32_t i = 0; i <= last; i++) {
+        scene->lines[i] = before.lines[last - i];
+        scene->lines[i].key = last - i;
+        for (uint32_t k = 0; k < scene->offer_count; k++) {
+            scene->marks[k][i] = before.marks[k][last - i];
+        }
+    }
+    CHECK(scene_cost(scene, scene->offers, scene->offer_count) == total);
+}
+
+TEST(cart_properties, the_order_of_the_lines_does_not_matter)
+{
+    for_scenes(check_line_order);
 }
 
 static struct slice scene_prices(struct scene *scene)
