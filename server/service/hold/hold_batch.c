@@ -15,13 +15,14 @@ static enum status hold_take_quote(struct edge *edge, const char *token,
                                    struct inventory_hold_create *hold,
                                    struct problem *problem)
 {
-    struct quote_places places;
-    TRY(quote_token_read(edge->service, token, edge->arena, &hold->prices, &places,
-                         &hold->quote_expire_ms, problem));
+    struct quote_token quote;
+    TRY(quote_token_read(edge->service, token, edge->arena, &quote, problem));
+    hold->prices = quote.prices;
+    hold->quote_expire_ms = quote.expire_ms;
     if (prices_need_whole_cart(hold->prices)) {
         hold->mode = HOLD_MODE_ALL_OR_NOTHING;
     }
-    if (places.sku_ids.size == 0) {
+    if (quote.places.sku_ids.size == 0) {
         return STATUS_OK;
     }
     struct inventory_hold_line *lines =
@@ -31,7 +32,8 @@ static enum status hold_take_quote(struct edge *edge, const char *token,
                            status_text(STATUS_TOO_LARGE));
     }
     for (uint32_t i = 0; i < hold->line_count; i++) {
-        TRY(quote_places_apply(&places, lines[i].sku_id, &lines[i].location_id, problem));
+        TRY(quote_places_apply(&quote.places, lines[i].sku_id, &lines[i].location_id,
+                               problem));
     }
     hold->lines = lines;
     return STATUS_OK;

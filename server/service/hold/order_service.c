@@ -99,12 +99,14 @@ static enum status order_take(struct edge *edge, const struct order_lines *lines
         TRY(check_time("occurred_time", lines->occurred_time, &out->occurred_ms,
                        problem));
     }
-    struct quote_places places = {0};
+    struct quote_token quote = {0};
     if (lines->quote_token != NULL && lines->quote_token[0] != '\0') {
         TRY(service_require_level(edge->service, FEATURE_LEVEL_3, "quote_token",
                                   problem));
-        TRY(quote_token_read(edge->service, lines->quote_token, edge->arena, &out->prices,
-                             &places, &out->quote_expire_ms, problem));
+        TRY(quote_token_read(edge->service, lines->quote_token, edge->arena, &quote,
+                             problem));
+        out->prices = quote.prices;
+        out->quote_expire_ms = quote.expire_ms;
     }
     TRY(check_count("lines", lines->count, out->close_all || out->all != 0 ? 0 : 1,
                     (size_t)settings->hold_lines_max, problem));
@@ -117,7 +119,7 @@ static enum status order_take(struct edge *edge, const struct order_lines *lines
         const struct order_line line = lines->get(lines->request, i);
         TRY(order_take_line(&line, i, edge->arena, &items[i], problem));
         if (items[i].action == ORDER_ADD) {
-            TRY(quote_places_apply(&places, items[i].sku_id, &items[i].location_id,
+            TRY(quote_places_apply(&quote.places, items[i].sku_id, &items[i].location_id,
                                    problem));
         }
     }

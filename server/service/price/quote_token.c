@@ -77,14 +77,13 @@ char *quote_token_make(const struct service *service, struct slice prices,
 }
 
 enum status quote_token_read(const struct service *service, const char *text,
-                             struct arena *arena, struct slice *out_prices,
-                             struct quote_places *out_places, int64_t *out_expire_ms,
+                             struct arena *arena, struct quote_token *out,
                              struct problem *problem)
 {
     struct slice body = slice_from_string(text);
     uint8_t mac[MAC_BYTES];
     bool retired = false;
-    *out_places = (struct quote_places){0};
+    *out = (struct quote_token){0};
     if (body.size == 0) {
         return STATUS_OK;
     }
@@ -105,17 +104,17 @@ enum status quote_token_read(const struct service *service, const char *text,
         size -= TOKEN_MAC_BYTES;
         quote_check(service, slice_of(bytes, size), mac);
         if (CRYPTO_memcmp(mac, bytes + size, TOKEN_MAC_BYTES) == 0) {
-            *out_expire_ms = unverified ? INVENTORY_QUOTE_UNVERIFIED
+            out->expire_ms = unverified ? INVENTORY_QUOTE_UNVERIFIED
                              : retired  ? 0
                                         : (int64_t)load_be64(bytes);
             struct reader in;
             reader_init(&in, slice_of(bytes + TOKEN_TIME_BYTES, size - TOKEN_TIME_BYTES));
             if (bytes[TOKEN_TIME_BYTES] == TOKEN_PLACES) {
                 (void)read_u8(&in);
-                out_places->sku_ids = read_bytes(&in);
-                out_places->location_ids = read_bytes(&in);
+                out->places.sku_ids = read_bytes(&in);
+                out->places.location_ids = read_bytes(&in);
             }
-            *out_prices = slice_of(bytes + size - reader_left(&in), reader_left(&in));
+            out->prices = slice_of(bytes + size - reader_left(&in), reader_left(&in));
             return STATUS_OK;
         }
     }

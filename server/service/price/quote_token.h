@@ -23,16 +23,21 @@ MUST_USE enum status quote_places_apply(const struct quote_places *places,
                                         struct slice sku_id, struct slice *location_id,
                                         struct problem *problem);
 
+struct quote_token {
+    struct slice prices;
+    struct quote_places places;
+    int64_t expire_ms;
+};
+
 /* NULL past the arena's limit. */
 char *quote_token_make(const struct service *service, struct slice prices,
                        const struct quote_places *places, int64_t expire_ms,
                        struct arena *arena);
-/* Sets the prices and when they expire, unless the text is empty. BAD_TOKEN if it was not made by this
+/* An empty text gives an empty token. BAD_TOKEN if it was not made by this
  * cluster. Expiry is left to apply, so that a retry still gets the first outcome. A quote of a
  * retired secret has expired. */
 MUST_USE enum status quote_token_read(const struct service *service, const char *text,
-                                      struct arena *arena, struct slice *out_prices,
-                                      struct quote_places *out_places,
-                                      int64_t *out_expire_ms, struct problem *problem);
+                                      struct arena *arena, struct quote_token *out,
+                                      struct problem *problem);
 
 #endif
