@@ -19,6 +19,20 @@ struct tally {
     unsigned remaining; /* caught up, and on another node */
 };
 
+/* Such a node may fail as soon as it reads the file. */
+static bool can_stop_is_damaged(const json_t *cluster, int64_t node_id)
+{
+    const json_t *conditions = json_object_get(cluster, "conditions");
+    for (size_t i = 0; i < json_array_size(conditions); i++) {
+        const json_t *condition = json_array_get(conditions, i);
+        if (field_number(condition, "node_id") == node_id &&
+            field_is(condition, "reason", "STORAGE_DAMAGED")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A leader counts a follower as active for a while after it died, so its node must be ready too. */
 static bool can_stop_is_caught_up(const json_t *cluster, const json_t *shard,
                                   const json_t *replica)
@@ -26,7 +40,9 @@ static bool can_stop_is_caught_up(const json_t *cluster, const json_t *shard,
     const json_t *node = field_find(json_object_get(cluster, "nodes"), "node_id",
                                     field_number(replica, "node_id"));
     int64_t durable = field_number(replica, "durable_index");
-    return field_flag(node, "ready") && field_flag(replica, "active") && durable > 0 &&
+    return field_flag(node, "ready") &&
+           !can_stop_is_damaged(cluster, field_number(replica, "node_id")) &&
+           field_flag(replica, "active") && durable > 0 &&
            durable + CAN_STOP_LAG_MAX >= field_number(shard, "commit_index");
 }
 
@@ -59,9 +75,10 @@ static json_t *can_stop_reason(const json_t *cluster, const json_t *shard,
     }
     for (size_t k = 0; k < 2; k++) {
         if (tallies[k].remaining <= tallies[k].voters / 2) {
-            return json_sprintf("only %u of %u voters would be up and caught up%s",
-                                tallies[k].remaining, tallies[k].voters,
-                                k > 0 ? " after the current move" : "");
+            return json_sprintf(
+                "only %u of %u voters would be up, caught up and undamaged%s",
+                tallies[k].remaining, tallies[k].voters,
+                k > 0 ? " after the current move" : "");
         }
     }
     return NULL;

@@ -96,7 +96,7 @@ static const struct command rows[] = {
      "  souk cluster scrub\n", {{"status", NULL, "show the current or last scrub, and start none"}}, cli_cluster_scrub},
     {"cluster can-stop", "NODE", 1, 1, "check that every shard keeps its majority without a node",
      "NODE is a name or an id. Exits with 0 if each shard in which it votes, and the metadata group, has a\n"
-     "majority of other voters that are up and caught up; otherwise with 3. It reserves nothing, so stop\n"
+     "majority of other voters that are up, caught up and undamaged; otherwise with 3. It reserves nothing, so stop\n"
      "one node at a time. It works with nodes of every release.\n",
      "  souk cluster can-stop n2 --wait 10m && ssh n2 systemctl restart souk\n",
      {{"wait", "DURATION", "keep checking for up to this long"}}, cli_cluster_can_stop},
