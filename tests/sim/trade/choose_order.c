@@ -335,7 +335,8 @@ void choose_trade_order(struct trade_choice *choice)
         order = any_order(choice, ~(open_states | 1U << HOLD_STATE_RELEASED), RECENT,
                           &others);
     }
-    if (order == NULL || (open < OPEN_MOST && percent(choice, 30))) {
+    if (order == NULL || trade_rushes(choice->trade) ||
+        (open < OPEN_MOST && percent(choice, 30))) {
         choose_create(choice);
         return;
     }

@@ -6,7 +6,6 @@
 #include "tests/sim/trade/trade_private.h"
 
 enum {
-    CAMPAIGN_ORDERS = 8,
     UNIT_CENTS = 199,
     ATTRIBUTES_MAX = 64,
 };
@@ -50,7 +49,8 @@ static void quote_piece(struct quoting *quoting, struct trade_piece piece)
                                                             .subtotal = cents});
     }
     for (unsigned offer = 0; offer < TRADE_OFFERS; offer++) {
-        if (!percent(choice, offer == OFFER_UNITS ? 35 : 15)) {
+        if (quote->rushed != 0 ? quote->rushed != 1U << offer
+                               : !percent(choice, offer == OFFER_UNITS ? 35 : 15)) {
             continue;
         }
         const struct price_item use = {
@@ -100,8 +100,7 @@ static void quote_line(struct quoting *quoting, struct slice sku_id, int64_t qua
 static struct trade_quote choose_terms(struct trade_choice *choice,
                                        const struct trade_order *order, bool edits)
 {
-    struct trade_quote quote = {
-        .campaign = (unsigned)(choice->trade->order_count / CAMPAIGN_ORDERS)};
+    struct trade_quote quote = {.campaign = choice->trade->campaign};
     const struct trade_quote *earlier = order != NULL ? order->quote : NULL;
     quote.code = (unsigned)sim_between(choice->rng, 1, TRADE_CODES);
     quote.buyer = earlier != NULL ? earlier->buyer
@@ -115,18 +114,36 @@ static struct trade_quote choose_terms(struct trade_choice *choice,
     return quote;
 }
 
+/* A race for the first units or the code of a new campaign: limits are hardest while holds are undecided. */
+static void choose_rush(struct trade_choice *choice, struct trade_quote *quote,
+                        bool edits)
+{
+    struct trade *trade = choice->trade;
+    if (trade_rushes(trade)) {
+        quote->campaign = trade->rush->quote->campaign;
+        quote->code = trade->rush->quote->code;
+        quote->rushed = trade->rush->quote->rushed;
+    } else if (percent(choice, edits ? 50 : 30)) {
+        quote->campaign = ++trade->campaign;
+        quote->rushed = 1U << (edits && percent(choice, 80) ? OFFER_CODES : OFFER_UNITS);
+        trade->rush = choice->call;
+    }
+}
+
 void choose_trade_quote(struct trade_choice *choice, const struct trade_order *order)
 {
     struct inventory_hold_create *create = &choice->command->hold_create;
     struct inventory_order *edit = &choice->command->order;
     bool edits = choice->command->kind == INVENTORY_ORDER_CHANGE;
     const struct trade_quote terms = choose_terms(choice, order, edits);
-    if (!percent(choice, edits && terms.totals ? 95 : 55)) {
+    if (!trade_rushes(choice->trade) &&
+        !percent(choice, edits && terms.totals ? 95 : 55)) {
         return;
     }
     struct quoting quoting = {.choice = choice};
     choice->call->quote = quoting.quote =
         arena_copy(&choice->trade->arena, &terms, sizeof terms);
+    choose_rush(choice, quoting.quote, edits);
     prices_begin_version_2(&quoting.bytes, (struct hash128){terms.buyer, terms.buyer});
     if (edits) {
         const struct inventory_order_item *added = &edit->items[edit->item_count - 1];

@@ -148,7 +148,7 @@ bool trade_choose(struct sim_client *client)
         client_plan(client, SIM_THINK_US);
         return false;
     }
-    if (!sets_up && sim_percent(&client->rng, ORDERS_PERCENT)) {
+    if (!sets_up && (trade_rushes(trade) || sim_percent(&client->rng, ORDERS_PERCENT))) {
         choose_trade_order(&choice);
     } else if (!sets_up) {
         choose_trade_stock(&choice);

@@ -53,7 +53,7 @@ enum {
 static inline uint64_t trade_limit(enum trade_offer offer, enum promotion_count count)
 {
     static const uint64_t limits[TRADE_OFFERS][PROMOTION_COUNTS] = {
-        [OFFER_UNITS] = {[PROMOTION_UNITS] = 9, [PROMOTION_UNITS_BY_BUYER] = 5},
+        [OFFER_UNITS] = {[PROMOTION_UNITS] = 6, [PROMOTION_UNITS_BY_BUYER] = 5},
         [OFFER_USES] = {[PROMOTION_USES] = 2, [PROMOTION_USES_BY_BUYER] = 1},
         [OFFER_CODES] = {[PROMOTION_USES_BY_CODE] = 1}};
     return limits[offer][count];
@@ -68,6 +68,8 @@ struct trade_piece {
 
 struct trade_quote {
     unsigned campaign, buyer, code;
+    unsigned
+        rushed; /* 1 << the only offer of all its units, which traders race for; or 0 */
     bool totals;
     int64_t total; /* in cents */
     struct trade_piece pieces[TRADE_PIECES_MAX];
@@ -186,6 +188,8 @@ struct trade {
     struct slice kit;
     unsigned setup_next;
     bool set_up;
+    unsigned campaign;
+    const struct trade_call *rush; /* whose quote began the last race */
     struct map calls_by_request, orders_by_id;
     struct trade_call **calls;
     size_t call_count, call_capacity;
@@ -249,6 +253,11 @@ void choose_trade_order(struct trade_choice *choice);
 /* choose_price.c */
 struct slice trade_promotion(struct trade *trade, unsigned campaign,
                              enum trade_offer offer);
+/* Whether a call is under way that other traders should race. */
+static inline bool trade_rushes(const struct trade *trade)
+{
+    return trade->rush != NULL && trade->rush->completed_us == 0;
+}
 /* May give the new hold or the added units a quote. `order` is the replaced or edited one, or NULL. */
 void choose_trade_quote(struct trade_choice *choice, const struct trade_order *order);
 /* A write of list prices, or a sample. */
