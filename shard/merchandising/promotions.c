@@ -100,6 +100,35 @@ uint16_t promotion_mark(const struct promotion *promotion, const struct visit *v
     return qualifies ? mark | CART_MARK_QUALIFIES : mark;
 }
 
+void promotions_drop_beaten(const struct promotions *promotions,
+                            const struct visit *visit, const struct inventory_sku *sku,
+                            const struct unit_price *unit, int64_t quantity,
+                            struct promotion_set *possible)
+{
+    wide_money steps = money_divide(unit->list, unit->step);
+    if (quantity > 0) {
+        wide_money total =
+            money_divide(unit->list * quantity, currency_minor_unit(unit->currency));
+        steps = total < steps ? total : steps;
+    }
+    /* So many basis points make a difference of at least one step. */
+    const uint32_t gap = steps > 0
+                             ? (uint32_t)money_divide(DISCOUNT_WHOLE + steps - 1, steps)
+                             : DISCOUNT_WHOLE;
+    uint32_t best = 0;
+    for (uint32_t i = 0; i < promotions->ranked_count; i++) {
+        const struct ranked_promotion *each = &promotions->ranked[i];
+        if (each->basis_points + gap <= best) {
+            promotion_set_put(possible, each->position, false);
+        } else if (best == 0 && each->sure &&
+                   promotion_set_has(possible, each->position) &&
+                   (promotion_mark(&promotions->all[each->position], visit, sku, unit) &
+                    CART_MARK_DISCOUNTED)) {
+            best = each->basis_points;
+        }
+    }
+}
+
 bool offer_consider(struct offer *best, const struct promotion *promotion, uint16_t mark,
                     const struct unit_price *unit)
 {

@@ -38,6 +38,13 @@ static inline bool promotion_is_per_order(const struct promotion *promotion)
     return promotion->terms.order_amount != 0 || promotion->units_per_order != 0;
 }
 
+/* A promotion without a code that takes a percentage off the unit price, and nothing else. */
+struct ranked_promotion {
+    uint16_t position;
+    uint16_t basis_points;
+    bool sure; /* it has neither a limit nor a floor */
+};
+
 struct promotions {
     uint32_t count;
     struct promotion_set limited;      /* a shard counts their uses or units */
@@ -45,6 +52,8 @@ struct promotions {
     struct promotion_set of_cart;
     struct promotion_set with_code;
     const struct condition_index *index;
+    const struct ranked_promotion *ranked; /* the highest percentage first */
+    uint32_t ranked_count;
     struct promotion all[];
 };
 
@@ -73,6 +82,13 @@ struct priced_item {
 struct unit_price promotions_unit(const struct inventory_sku *sku, int64_t now_ms);
 /* Call before the next two. Sets the visit's facts of the item. */
 struct unit_price promotions_visit(struct visit *visit, const struct priced_item *item);
+
+/* Removes percentages that a sure one beats even after rounding, both on the unit price and on the total of
+ * `quantity` units. That is 0 if there are no totals. */
+void promotions_drop_beaten(const struct promotions *promotions,
+                            const struct visit *visit, const struct inventory_sku *sku,
+                            const struct unit_price *unit, int64_t quantity,
+                            struct promotion_set *possible);
 
 /* Bits of CART_MARK_*. */
 uint16_t promotion_mark(const struct promotion *promotion, const struct visit *visit,

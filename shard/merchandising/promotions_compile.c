@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Checks the document's promotions. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "proto/souk/v1/merchandising.pb-c.h"
@@ -335,6 +336,33 @@ static void promotions_index(struct promotions *promotions, struct arena *arena)
     promotions->index = index;
 }
 
+static int ranked_order(const void *left, const void *right)
+{
+    const struct ranked_promotion *a = left, *b = right;
+    return a->basis_points != b->basis_points ? b->basis_points - a->basis_points
+                                              : a->position - b->position;
+}
+
+static void promotions_rank(struct promotions *promotions, struct arena *arena)
+{
+    struct ranked_promotion *ranked =
+        arena_alloc(arena, promotions->count * sizeof *ranked);
+    for (uint32_t i = 0; i < promotions->count; i++) {
+        const struct promotion *each = &promotions->all[i];
+        const struct discount *discount = &each->terms.discount;
+        if (!each->terms.of_cart && each->step_count == 0 && discount->amount == 0 &&
+            !discount->matches_competitor &&
+            !promotion_set_has(&promotions->with_code, i)) {
+            ranked[promotions->ranked_count++] = (struct ranked_promotion){
+                (uint16_t)i, (uint16_t)discount->basis_points,
+                discount->floor == 0 && !discount->floor_is_cost &&
+                    !promotion_set_has(&promotions->limited, i)};
+        }
+    }
+    qsort(ranked, promotions->ranked_count, sizeof *ranked, ranked_order);
+    promotions->ranked = ranked;
+}
+
 enum status promotions_compile(struct compiler *compiler)
 {
     size_t count = compiler->spec->n_promotions;
@@ -353,6 +381,7 @@ enum status promotions_compile(struct compiler *compiler)
         promotions_classify(promotions, i, spec, &compiler->document->level_3_field);
     }
     promotions_index(promotions, compiler->arena);
+    promotions_rank(promotions, compiler->arena);
     compiler->document->promotions = promotions;
     return STATUS_OK;
 }

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cases of totals.sh."""
 import itertools
+import random
 import time
 from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
@@ -335,6 +336,23 @@ def the_history_has_promotions_that_nobody_was_quoted():
     assert (amount(price.lowest_price), amount(price.prior_price)) == ("400.00", "450.00")
 
 
+def the_first_of_the_best_percentages_wins_after_rounding():
+    chance = random.Random(1)
+    points = [chance.randrange(1000, 1300) for _ in range(200)]
+    apply(promotions=[{"name": str(number), "percent": f"{each / 100:.2f}"} for number, each in enumerate(points)])
+
+    def winner(steps):
+        return str(min(range(len(points)), key=lambda number: (steps * (10000 - points[number]) + 4999) // 10000))
+
+    for number in range(30):
+        steps, scale, quantity = chance.randrange(100, 3000), chance.choice([100, 10000]), chance.randrange(40, 99)
+        steps += steps % 10 == 0
+        sell(f"TIE{number}", str(Decimal(steps) / scale), 0)
+        [price] = quote({f"TIE{number}": quantity}, totals=True).prices
+        cents = (steps * quantity * 100 + scale // 2 - 1) // scale
+        assert (price.promotion, price.totals.discounts[0].promotion) == (winner(steps), winner(cents)), number
+
+
 def a_thousand_promotions_are_allowed():
     promotions = [{"name": f"p{number}", "percent": f"{1 + number / 100:.2f}", "limit_total": 1}
                   for number in range(1000)]
@@ -359,5 +377,6 @@ for case in (overstock_spares_untracked_skus_and_counts_the_carts_own_units,
              a_trigger_has_the_customers_price_and_a_code_of_their_own,
              markdowns_follow_expiry_age_and_competitors_within_their_floor,
              the_history_has_promotions_that_nobody_was_quoted,
+             the_first_of_the_best_percentages_wins_after_rounding,
              a_thousand_promotions_are_allowed):
     run(case)

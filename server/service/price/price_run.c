@@ -70,8 +70,10 @@ static void run_choose_next(struct price_run *run)
         return;
     }
     const struct unit_price unit = promotions_visit(run->visit, &line->item);
-    const struct promotion_set possible =
+    struct promotion_set possible =
         promotions_for_sku(promotions, &run->open, line->item.sku);
+    promotions_drop_beaten(promotions, run->visit, line->item.sku, &unit,
+                           run->cart_lines != NULL ? line->quantity : 0, &possible);
     line->offer = (struct offer){0};
     for (uint32_t i = 0; (i = promotion_set_next(&possible, i)) < PROMOTIONS_MAX; i++) {
         const struct promotion *promotion = &promotions->all[i];
