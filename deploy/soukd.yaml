@@ -324,6 +324,15 @@ session_gap_s: 1800
 # Time within which an erased customer's bytes leave this node's files; a purge starts after half of it (2..2592000 s)
 erase_purge_s: 3600
 
+# Age of the last verified backup above which souk status warns and SoukBackupOld fires; 0 disables both, and the warning that there is no backup (0..31622400 s)
+backup_max_age_s: 93600
+
+# Time between background scrubs, which check the table files and the closed log segments of this node; 0: only on demand (0..31622400 s)
+scrub_interval_s: 86400
+
+# Rate at which a scrub reads (65536..17179869184 bytes/s)
+scrub_bytes_per_s: 16777216
+
 # Time for which a step of the system clock must last before this node follows it; a step back waits 60 s at most. 0 follows every step at once (0..86400 s)
 clock_step_wait_s: 300
 
