@@ -80,7 +80,7 @@ struct priced_item {
 };
 
 struct unit_price promotions_unit(const struct inventory_sku *sku, int64_t now_ms);
-/* Call before the next two. Sets the visit's facts of the item. */
+/* Sets the visit's facts of the item, which marks and offers read. */
 struct unit_price promotions_visit(struct visit *visit, const struct priced_item *item);
 
 /* Removes percentages that a sure one beats even after rounding, both on the unit price and on the total of
