@@ -93,6 +93,7 @@ add_library(souk_standard_stubs OBJECT ${STANDARD_STUBS} ${GRPC_STUBS} ${RPC_STU
 target_link_libraries(souk_standard_stubs PRIVATE souk_options souk_proto)
 target_compile_options(souk_standard_stubs PRIVATE -w)
 add_subdirectory(decode)
+add_subdirectory(pack)
 add_subdirectory(rpc)
 add_subdirectory(json)
 

@@ -15,14 +15,14 @@ souk_sources(sources)
 souk_library(souk_client
   SOURCES ${sources} ${CMAKE_CURRENT_BINARY_DIR}/api_files.c
   PUBLIC souk_base Threads::Threads
-  PRIVATE souk_json souk_stubs souk_rpc)
+  PRIVATE souk_json souk_pack souk_stubs souk_rpc)
 target_include_directories(souk_client PUBLIC ${CMAKE_SOURCE_DIR}/client/include)
 target_compile_definitions(souk_client PRIVATE SOUK_VERSION="${PROJECT_VERSION}")
 
 # libsouk.a: all of ours in one object in which only what SOUK_API marks can be seen, so
 # that a program's own map_init or heap_push does not collide with ours.
 if(NOT SOUK_SANITIZE AND NOT SOUK_FUZZ)
-  set(SOUK_STATIC_PARTS souk_client souk_json souk_stubs souk_rpc souk_decode souk_proto souk_base)
+  set(SOUK_STATIC_PARTS souk_client souk_json souk_stubs souk_rpc souk_decode souk_pack souk_proto souk_base)
   set(SOUK_STATIC_FILES)
   foreach(part ${SOUK_STATIC_PARTS})
     list(APPEND SOUK_STATIC_FILES $<TARGET_FILE:${part}>)

@@ -8,6 +8,7 @@
 
 #include "client/lib/error.h"
 #include "client/lib/retry.h"
+#include "proto/pack/pack.h"
 #include "proto/rpc/rpc_message.h"
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
@@ -47,10 +48,11 @@ static struct window_message *window_message_new(const ProtobufCMessage *given,
                                                  struct problem *problem)
 {
     struct window_message *message = memory_zalloc(sizeof *message);
-    size_t size = protobuf_c_message_get_packed_size(given);
+    struct packing packing;
+    size_t size = pack_begin(&packing, given);
     uint8_t *packed = memory_alloc(size);
     enum status status;
-    protobuf_c_message_pack(given, packed);
+    pack_finish(&packing, packed);
     list_init(&message->link);
     arena_init(&message->arena, NULL, 0, 0);
     status = rpc_message_unpack(given->descriptor, slice_of(packed, size), false,

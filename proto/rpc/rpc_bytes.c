@@ -4,6 +4,7 @@
 #define ZLIB_CONST
 #include <zlib.h>
 
+#include "proto/pack/pack.h"
 #include "proto/rpc/rpc_private.h"
 
 enum {
@@ -13,10 +14,9 @@ enum {
 
 grpc_slice rpc_bytes_pack_slice(const ProtobufCMessage *message)
 {
-    size_t size = protobuf_c_message_get_packed_size(message);
-    grpc_slice slice = grpc_slice_malloc(size);
-    size_t written = protobuf_c_message_pack(message, GRPC_SLICE_START_PTR(slice));
-    ASSERT(written == size);
+    struct packing packing;
+    grpc_slice slice = grpc_slice_malloc(pack_begin(&packing, message));
+    pack_finish(&packing, GRPC_SLICE_START_PTR(slice));
     return slice;
 }
 

@@ -6,6 +6,7 @@
 #include "google/rpc/error_details.pb-c.h"
 #include "google/rpc/status.pb-c.h"
 #include "proto/json/message_json.h"
+#include "proto/pack/pack.h"
 #include "proto/rpc/rpc_message.h"
 #include "shard/base/assert.h"
 #include "shard/base/base64.h"
@@ -106,9 +107,9 @@ enum status connect_body_from_json(const ProtobufCMessageDescriptor *descriptor,
         message_json_read(descriptor, buffer_slice(body), &arena, &message, problem);
     working_memory_remove(tree_bytes);
     if (status == STATUS_OK) {
+        struct packing packing;
         buffer_clear(body);
-        protobuf_c_message_pack(
-            message, buffer_extend(body, protobuf_c_message_get_packed_size(message)));
+        pack_finish(&packing, buffer_extend(body, pack_begin(&packing, message)));
     } else if (problem->field[0] != '\0') {
         const struct problem cause = *problem;
         problem_set(problem, status, cause.field, "%s: %s", cause.field, cause.message);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "proto/pack/pack.h"
 #include "proto/souk/internal/v1/subscribe.pb-c.h"
 #include "shard/replica/message.h"
 
@@ -35,8 +36,8 @@ static uint64_t feed_end(const struct change_feed *feed)
 
 static void changes_append(struct buffer *out, const PB(ShardChanges) * changes)
 {
-    size_t size = protobuf_c_message_get_packed_size(&changes->base);
-    protobuf_c_message_pack(&changes->base, buffer_extend(out, size));
+    struct packing packing;
+    pack_finish(&packing, buffer_extend(out, pack_begin(&packing, &changes->base)));
 }
 
 static void changes_append_degrees(struct buffer *out, enum recommend_degrees kind,

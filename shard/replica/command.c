@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/replica/command.h"
 
+#include "proto/pack/pack.h"
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
 #include "shard/replica/codec.h"
@@ -23,14 +24,14 @@ enum {
 enum status command_pack(const ProtobufCMessage *message, struct arena *arena,
                          struct slice *out_bytes)
 {
-    size_t size = protobuf_c_message_get_packed_size(message);
+    struct packing packing;
+    size_t size = pack_begin(&packing, message);
     uint8_t *bytes = arena_alloc(arena, size + 1);
     if (bytes == NULL) {
         return STATUS_TOO_LARGE;
     }
     bytes[0] = COMMAND_VERSION;
-    size_t packed = protobuf_c_message_pack(message, bytes + 1);
-    ASSERT(packed == size);
+    pack_finish(&packing, bytes + 1);
     *out_bytes = slice_of(bytes, size + 1);
     return STATUS_OK;
 }

@@ -4,16 +4,20 @@
 #include <protobuf-c/protobuf-c.h>
 
 #include "proto/decode/decode.h"
+#include "proto/pack/pack.h"
 #include "shard/replica/command.h"
 
 enum status message_pack(const ProtobufCMessage *message, struct arena *arena,
                          struct slice *out_bytes)
 {
-    uint8_t *bytes = arena_alloc(arena, protobuf_c_message_get_packed_size(message) + 1);
+    struct packing packing;
+    size_t size = pack_begin(&packing, message);
+    uint8_t *bytes = arena_alloc(arena, size + 1);
     if (bytes == NULL) {
         return STATUS_TOO_LARGE;
     }
-    *out_bytes = slice_of(bytes, protobuf_c_message_pack(message, bytes));
+    pack_finish(&packing, bytes);
+    *out_bytes = slice_of(bytes, size);
     return STATUS_OK;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/call/edge_many.h"
 
+#include "proto/pack/pack.h"
 #include "server/service/convert/refusal.h"
 #include "server/service/service_state.h"
 
@@ -129,7 +130,7 @@ static void edge_many_fail_large(struct edge_many *many, size_t bytes)
 bool edge_many_fits(struct edge_many *many, const struct reply *reply,
                     const ProtobufCMessage *response)
 {
-    size_t bytes = reply->failed ? 0 : protobuf_c_message_get_packed_size(response);
+    size_t bytes = reply->failed ? 0 : pack_size(response);
     if (reply->failed ||
         bytes > (size_t)many->edge.service->settings->message_max_bytes) {
         edge_many_fail_large(many, bytes);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/pack/pack.h"
 #include "proto/souk/internal/v1/buyer.pb-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
@@ -63,7 +64,7 @@ static void orders_reply(struct edge_many *many)
             return;
         }
         Souk__V1__Hold *order = reply_hold(&reply, &part->answer.inventory.holds[0]);
-        bytes += reply.failed ? 0 : protobuf_c_message_get_packed_size(&order->base);
+        bytes += reply.failed ? 0 : pack_size(&order->base);
         response.orders[response.n_orders++] = order;
     }
     if (!reply.failed && read > 0 && (read < list->count || read == list->page_size)) {

@@ -14,6 +14,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+#include "proto/pack/pack.h"
 #include "proto/rpc/rpc_message.h"
 #include "proto/souk/v1/recommend.grpc-c.h"
 #include "server/service/call/ordered_stream.h"
@@ -134,9 +135,8 @@ static void batch_fit(struct batch_message *message)
     size_t used = message->reply_bytes, packed = 0;
     for (uint32_t i = 0; i < message->count && used > most; i++) {
         struct batch_item *item = &message->items[i];
-        size_t size = item->problem != NULL
-                          ? sizeof *item->problem
-                          : protobuf_c_message_get_packed_size(&item->answer.base);
+        size_t size =
+            item->problem != NULL ? sizeof *item->problem : pack_size(&item->answer.base);
         if (packed + size > most - most / 8) {
             item->problem = &message->too_large;
             size = 256;
@@ -187,7 +187,7 @@ static void batch_measure(struct batch_message *message, const struct batch_item
     size_t most = (size_t)message->service->settings->message_max_bytes;
     bytes += item->items.used_bytes;
     if (atomic_fetch_add(&message->reply_bytes, bytes) > most && item->problem == NULL) {
-        message->packed_bytes += protobuf_c_message_get_packed_size(&item->answer.base);
+        message->packed_bytes += pack_size(&item->answer.base);
     }
 }
 

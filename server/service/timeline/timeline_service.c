@@ -8,6 +8,7 @@
  * Each actor is read on its own shard and not from the customer's copies, which have no orders and
  * depend on consent.
  */
+#include "proto/pack/pack.h"
 #include "proto/souk/v1/timeline.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
@@ -189,7 +190,7 @@ static void listing_reply(struct edge_many *many)
             return;
         }
         Souk__V1__TimelineEntry *message = reply_entry(&reply, listing, entry);
-        bytes += reply.failed ? 0 : protobuf_c_message_get_packed_size(&message->base);
+        bytes += reply.failed ? 0 : pack_size(&message->base);
         shown[response.n_entries++] = message;
     }
     if (read > 0 && (read < listing->count || read == listing->query.count ||
