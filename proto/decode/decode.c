@@ -5,10 +5,14 @@
 
 #include "shard/base/encode.h"
 
+#define DECODE_INLINE static inline __attribute__((always_inline))
+
 enum {
     /* The most that protobuf-c allocates to remember one field between its two passes. */
     DECODE_FIELD_BYTES = 64,
+    /* Of a tag or a length. protobuf-c refuses long ones that are valid varints. */
     DECODE_TAG_BYTES_MAX = 4,
+    DECODE_VARINT_BYTES_MAX = 10,
 };
 
 static const struct decode_type {
@@ -41,9 +45,15 @@ struct decoder {
     unsigned depth;
 };
 
+/* The unread bytes. Only inlined functions take its address, so it stays in registers. */
+struct input {
+    const uint8_t *next;
+    const uint8_t *end;
+};
+
 static ProtobufCMessage *decode_message(struct decoder *decoder,
                                         const ProtobufCMessageDescriptor *descriptor,
-                                        struct slice bytes);
+                                        struct input input);
 
 static inline void *decode_alloc(struct decoder *decoder, size_t size)
 {
@@ -53,31 +63,58 @@ static inline void *decode_alloc(struct decoder *decoder, size_t size)
                : NULL;
 }
 
-/* A tag or a length. protobuf-c refuses long ones that are valid varints. */
-static inline uint64_t decode_short_varint(struct reader *reader)
+DECODE_INLINE bool decode_varint(struct input *input, unsigned bytes_max, uint64_t *out)
 {
-    const uint8_t *start = reader->next;
-    uint64_t value = read_varint(reader);
-    if (reader->next - start > DECODE_TAG_BYTES_MAX) {
-        reader_fail(reader);
+    uint64_t value = 0;
+    if (__builtin_expect(input->next < input->end && *input->next < 0x80, 1)) {
+        *out = *input->next++;
+        return true;
     }
-    return value;
+    for (unsigned shift = 0; shift < 7 * bytes_max && input->next < input->end;
+         shift += 7) {
+        uint64_t byte = *input->next++;
+        value |= (byte & 0x7f) << shift;
+        if (byte < 0x80) {
+            *out = value;
+            return shift < 63 || byte <= 1;
+        }
+    }
+    return false;
 }
 
-static inline struct slice decode_delimited(struct reader *reader)
+DECODE_INLINE bool decode_raw(struct input *input, uint64_t size, struct input *out)
 {
-    return read_raw(reader, (size_t)decode_short_varint(reader));
+    if (size > (uint64_t)(input->end - input->next)) {
+        return false;
+    }
+    *out = (struct input){input->next, input->next + size};
+    input->next += size;
+    return true;
 }
 
-static bool decode_number(const struct decoder *decoder,
-                          const ProtobufCFieldDescriptor *field, struct reader *reader,
-                          void *out)
+DECODE_INLINE bool decode_delimited(struct input *input, struct input *out)
+{
+    uint64_t size;
+    return decode_varint(input, DECODE_TAG_BYTES_MAX, &size) &&
+           decode_raw(input, size, out);
+}
+
+DECODE_INLINE bool decode_number(const struct decoder *decoder,
+                                 const ProtobufCFieldDescriptor *field,
+                                 struct input *input, void *out)
 {
     const struct decode_type type = decode_types[field->type];
-    uint64_t value = type.wire == WIRE_VARINT  ? read_varint(reader)
-                     : type.wire == WIRE_64BIT ? read_le64(reader)
-                                               : read_le32(reader);
-    if (field->type == PROTOBUF_C_TYPE_SINT32 || field->type == PROTOBUF_C_TYPE_SINT64) {
+    struct input fixed;
+    uint64_t value;
+    if (type.wire != WIRE_VARINT) {
+        if (!decode_raw(input, type.size, &fixed)) {
+            return false;
+        }
+        value = type.wire == WIRE_64BIT ? load_le64(fixed.next) : load_le32(fixed.next);
+    } else if (!decode_varint(input, DECODE_VARINT_BYTES_MAX, &value)) {
+        return false;
+    } else if (field->type == PROTOBUF_C_TYPE_SINT32 ||
+               field->type == PROTOBUF_C_TYPE_SINT64) {
         value = type.size == sizeof(uint32_t) ? (uint32_t)value : value;
         value = value >> 1 ^ (0 - (value & 1));
     } else if (field->type == PROTOBUF_C_TYPE_BOOL) {
@@ -92,34 +129,19 @@ static bool decode_number(const struct decoder *decoder,
     } else {
         memcpy(out, &(uint32_t){(uint32_t)value}, sizeof(uint32_t));
     }
-    return !reader->failed;
+    return true;
 }
 
-/* NOLINTNEXTLINE(misc-no-recursion): at most DECODE_DEPTH_MAX deep */
-static inline bool decode_value(struct decoder *decoder,
-                                const ProtobufCFieldDescriptor *field,
-                                struct reader *reader, void *out)
+static bool decode_text(struct decoder *decoder, ProtobufCType type, struct slice content,
+                        void *out)
 {
-    decoder->allocated_bytes += DECODE_FIELD_BYTES;
-    if (decode_types[field->type].wire != WIRE_LENGTH) {
-        return decode_number(decoder, field, reader, out);
-    }
-    struct slice content = decode_delimited(reader);
-    if (reader->failed) {
-        return false;
-    }
-    if (field->type == PROTOBUF_C_TYPE_MESSAGE) {
-        ProtobufCMessage *message = decode_message(decoder, field->descriptor, content);
-        *(ProtobufCMessage **)out = message;
-        return message != NULL;
-    }
     uint8_t *copy = decode_alloc(decoder, content.size + 1);
     if (copy == NULL) {
         return false;
     }
     memcpy(copy, content.data, content.size);
     copy[content.size] = '\0';
-    if (field->type == PROTOBUF_C_TYPE_BYTES) {
+    if (type == PROTOBUF_C_TYPE_BYTES) {
         *(ProtobufCBinaryData *)out =
             (ProtobufCBinaryData){content.size, content.size > 0 ? copy : NULL};
         return true;
@@ -128,70 +150,93 @@ static inline bool decode_value(struct decoder *decoder,
     return decoder->rules->text_valid == NULL || decoder->rules->text_valid(content);
 }
 
-/* How many values of a delimited field follow each other, the reader being at the first. */
-static size_t decode_count_run(struct reader reader, uint64_t tag)
+/* NOLINTNEXTLINE(misc-no-recursion): at most DECODE_DEPTH_MAX deep */
+DECODE_INLINE bool decode_value(struct decoder *decoder,
+                                const ProtobufCFieldDescriptor *field,
+                                struct input *input, void *out)
 {
-    size_t count = 0;
-    do {
-        (void)decode_delimited(&reader);
+    struct input content;
+    decoder->allocated_bytes += DECODE_FIELD_BYTES;
+    if (decode_types[field->type].wire != WIRE_LENGTH) {
+        return decode_number(decoder, field, input, out);
+    }
+    if (!decode_delimited(input, &content)) {
+        return false;
+    }
+    if (field->type == PROTOBUF_C_TYPE_MESSAGE) {
+        ProtobufCMessage *message = decode_message(decoder, field->descriptor, content);
+        *(ProtobufCMessage **)out = message;
+        return message != NULL;
+    }
+    return decode_text(decoder, field->type,
+                       slice_of(content.next, (size_t)(content.end - content.next)), out);
+}
+
+/* How many values of a delimited field follow each other, the input being at the first. */
+static size_t decode_count_run(struct input input, uint64_t tag)
+{
+    struct input skipped;
+    uint64_t next;
+    size_t count = 1;
+    while (decode_delimited(&input, &skipped) &&
+           decode_varint(&input, DECODE_TAG_BYTES_MAX, &next) && next == tag) {
         count++;
-    } while (reader_left(&reader) > 0 && read_varint(&reader) == tag);
+    }
     return count;
 }
 
-static size_t decode_count_packed(struct slice packed, struct decode_type type)
+static size_t decode_count_packed(struct input packed, struct decode_type type)
 {
     size_t count = 0;
     if (type.wire != WIRE_VARINT) {
-        return packed.size / type.size;
+        return (size_t)(packed.end - packed.next) / type.size;
     }
-    for (size_t i = 0; i < packed.size; i++) {
-        count += packed.data[i] < 0x80;
+    for (; packed.next < packed.end; packed.next++) {
+        count += *packed.next < 0x80;
     }
     return count;
 }
 
+/* Returns the byte after the field's last value, or NULL. */
 /* NOLINTNEXTLINE(misc-no-recursion) */
-static bool decode_repeated(struct decoder *decoder,
-                            const ProtobufCFieldDescriptor *field, struct reader *reader,
-                            char *message)
+static __attribute__((noinline)) const uint8_t *
+decode_repeated(struct decoder *decoder, const ProtobufCFieldDescriptor *field,
+                struct input input, char *message)
 {
     const struct decode_type type = decode_types[field->type];
     const bool packed = type.wire != WIRE_LENGTH;
-    struct reader numbers = {0};
-    size_t count;
-    if (packed) {
-        struct slice content = decode_delimited(reader);
-        reader_init(&numbers, content);
-        count = decode_count_packed(content, type);
-    } else {
-        count = decode_count_run(*reader, (uint64_t)field->id << 3 | WIRE_LENGTH);
+    struct input values = input;
+    if (packed && !decode_delimited(&input, &values)) {
+        return NULL;
     }
+    size_t count = packed
+                       ? decode_count_packed(values, type)
+                       : decode_count_run(values, (uint64_t)field->id << 3 | WIRE_LENGTH);
     char *items = count > 0 ? decode_alloc(decoder, count * type.size) : NULL;
     if (items == NULL) {
-        return false;
+        return NULL;
     }
     memcpy(message + field->quantifier_offset, &count, sizeof count);
     memcpy(message + field->offset, &items, sizeof items);
     for (size_t i = 0; i < count; i++) {
-        if (!packed && i > 0) {
-            (void)decode_short_varint(reader);
-        }
-        if (!decode_value(decoder, field, packed ? &numbers : reader,
-                          items + i * type.size)) {
-            return false;
+        uint64_t tag;
+        if ((!packed && i > 0 && !decode_varint(&values, DECODE_TAG_BYTES_MAX, &tag)) ||
+            !decode_value(decoder, field, &values, items + i * type.size)) {
+            return NULL;
         }
     }
-    return reader_left(&numbers) == 0;
+    return !packed || values.next == values.end ? values.next : NULL;
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion) */
-static inline bool decode_field(struct decoder *decoder,
+DECODE_INLINE bool decode_field(struct decoder *decoder,
                                 const ProtobufCFieldDescriptor *field, uint64_t wire,
-                                struct reader *reader, char *message)
+                                struct input *input, char *message)
 {
     if (field->label == PROTOBUF_C_LABEL_REPEATED) {
-        return wire == WIRE_LENGTH && decode_repeated(decoder, field, reader, message);
+        input->next =
+            wire == WIRE_LENGTH ? decode_repeated(decoder, field, *input, message) : NULL;
+        return input->next != NULL;
     }
     if (field->label != PROTOBUF_C_LABEL_NONE || wire != decode_types[field->type].wire) {
         return false;
@@ -204,31 +249,43 @@ static inline bool decode_field(struct decoder *decoder,
         }
         memcpy(message + field->quantifier_offset, &field->id, sizeof field->id);
     }
-    return decode_value(decoder, field, reader, message + field->offset);
+    return decode_value(decoder, field, input, message + field->offset);
 }
 
-/* Fields come in the order of their numbers, which is also the descriptor's. */
+/* Fields come in the order of their numbers, which is also the descriptor's. Most messages
+ * number them from 1 without gaps. */
+DECODE_INLINE unsigned decode_find(const ProtobufCMessageDescriptor *descriptor,
+                                   unsigned first, uint64_t number)
+{
+    if (number > first && number <= descriptor->n_fields &&
+        descriptor->fields[number - 1].id == number) {
+        return (unsigned)number - 1;
+    }
+    while (first < descriptor->n_fields && descriptor->fields[first].id != number) {
+        first++;
+    }
+    return first;
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion) */
 static ProtobufCMessage *decode_message(struct decoder *decoder,
                                         const ProtobufCMessageDescriptor *descriptor,
-                                        struct slice bytes)
+                                        struct input input)
 {
-    const ProtobufCFieldDescriptor *field = descriptor->fields;
-    unsigned left = descriptor->n_fields;
-    struct reader reader;
     ProtobufCMessage *message = decode_alloc(decoder, descriptor->sizeof_message);
     if (message == NULL || ++decoder->depth > DECODE_DEPTH_MAX) {
         return NULL;
     }
     descriptor->message_init(message);
-    reader_init(&reader, bytes);
-    for (; reader_left(&reader) > 0; field++, left--) {
-        uint64_t tag = decode_short_varint(&reader);
-        for (; left > 0 && field->id < tag >> 3; left--) {
-            field++;
+    for (unsigned index = 0; input.next != input.end; index++) {
+        uint64_t tag;
+        if (!decode_varint(&input, DECODE_TAG_BYTES_MAX, &tag)) {
+            return NULL;
         }
-        if (left == 0 || field->id != tag >> 3 ||
-            !decode_field(decoder, field, tag & 7, &reader, (char *)message)) {
+        index = decode_find(descriptor, index, tag >> 3);
+        if (index == descriptor->n_fields ||
+            !decode_field(decoder, &descriptor->fields[index], tag & 7, &input,
+                          (char *)message)) {
             return NULL;
         }
     }
@@ -242,7 +299,9 @@ ProtobufCMessage *decode_usual(const ProtobufCMessageDescriptor *descriptor,
 {
     struct decoder decoder = {.rules = rules, .arena = arena};
     size_t used_bytes = arena->used_bytes;
-    ProtobufCMessage *message = decode_message(&decoder, descriptor, bytes);
+    struct input input = {bytes.data,
+                          bytes.size > 0 ? bytes.data + bytes.size : bytes.data};
+    ProtobufCMessage *message = decode_message(&decoder, descriptor, input);
     if (message == NULL || decoder.allocated_bytes > rules->allocated_max_bytes) {
         arena->used_bytes = used_bytes;
         return NULL;

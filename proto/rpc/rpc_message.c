@@ -21,21 +21,42 @@ enum {
 /* --- Text ------------------------------------------------------------------------------
  */
 
-bool rpc_message_text_valid(struct slice text)
+/* No byte has its high bit set and none is zero. */
+static bool text_eight_ascii(uint64_t eight)
 {
-    const uint64_t high_bits = 0x8080808080808080u, ones = 0x0101010101010101u;
+    return ((eight | (eight - 0x0101010101010101u)) & 0x8080808080808080u) == 0;
+}
+
+/* The last word overlaps the one before it, so that short text needs no loop over its bytes. */
+static bool text_ascii(struct slice text)
+{
+    const uint8_t *data = text.data;
+    if (text.size < 4) {
+        return text.size == 0 ||
+               ((data[0] - 1u) < 0x7f && (data[text.size / 2] - 1u) < 0x7f &&
+                (data[text.size - 1] - 1u) < 0x7f);
+    }
+    if (text.size < 8) {
+        return text_eight_ascii(load_le32(data) |
+                                (uint64_t)load_le32(data + text.size - 4) << 32);
+    }
+    for (size_t at = 0; at + 8 < text.size; at += 8) {
+        if (!text_eight_ascii(load_le64(data + at))) {
+            return false;
+        }
+    }
+    return text_eight_ascii(load_le64(data + text.size - 8));
+}
+
+static __attribute__((noinline)) bool text_utf8(struct slice text)
+{
     size_t at = 0;
     while (at < text.size) {
         size_t length;
         uint32_t point;
-        uint64_t eight;
-        if (text.size - at >= sizeof eight) {
-            memcpy(&eight, text.data + at, sizeof eight);
-            /* No byte has its high bit set and none is zero: eight ASCII letters. */
-            if (((eight | (eight - ones)) & high_bits) == 0) {
-                at += sizeof eight;
-                continue;
-            }
+        if (text.size - at >= 8 && text_eight_ascii(load_le64(text.data + at))) {
+            at += 8;
+            continue;
         }
         length = utf8_decode(slice_of(text.data + at, text.size - at), &point);
         if (length == 0 || point == 0) {
@@ -44,6 +65,11 @@ bool rpc_message_text_valid(struct slice text)
         at += length;
     }
     return true;
+}
+
+bool rpc_message_text_valid(struct slice text)
+{
+    return text_ascii(text) || text_utf8(text);
 }
 
 /* --- The check -------------------------------------------------------------------------

@@ -131,7 +131,8 @@ static void arena_grow(struct arena *arena, size_t size)
     arena->end = (uint8_t *)block + bytes;
 }
 
-void *arena_alloc(struct arena *arena, size_t size)
+static __attribute__((noinline)) void *arena_alloc_checked(struct arena *arena,
+                                                           size_t size)
 {
     size_t rounded;
     void *piece;
@@ -151,6 +152,25 @@ void *arena_alloc(struct arena *arena, size_t size)
     return piece;
 }
 
+/* Nearly every piece fits the current block, and then needs no stack frame. */
+static inline void *arena_take(struct arena *arena, size_t size)
+{
+    uint8_t *piece = arena->next;
+    size_t room =
+        ((uintptr_t)arena->end - (uintptr_t)piece) / ARENA_ALIGNMENT * ARENA_ALIGNMENT;
+    if (size >= room || arena->used_bytes + size > arena->limit_bytes) {
+        return arena_alloc_checked(arena, size);
+    }
+    arena->next += (size + ARENA_ALIGNMENT - 1) / ARENA_ALIGNMENT * ARENA_ALIGNMENT;
+    arena->used_bytes += size;
+    return piece;
+}
+
+void *arena_alloc(struct arena *arena, size_t size)
+{
+    return arena_take(arena, size);
+}
+
 struct arena *arena_child(struct arena *parent, size_t limit_bytes)
 {
     size_t parent_limit = parent->limit_bytes;
@@ -167,13 +187,13 @@ struct arena *arena_child(struct arena *parent, size_t limit_bytes)
 
 void *arena_zalloc(struct arena *arena, size_t size)
 {
-    void *piece = arena_alloc(arena, size);
+    void *piece = arena_take(arena, size);
     return piece ? memset(piece, 0, size) : NULL;
 }
 
 void *arena_copy(struct arena *arena, const void *data, size_t size)
 {
-    void *piece = arena_alloc(arena, size);
+    void *piece = arena_take(arena, size);
     if (piece != NULL && size > 0) {
         memcpy(piece, data, size);
     }

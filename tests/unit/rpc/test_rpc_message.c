@@ -38,6 +38,22 @@ TEST(rpc_message, text_is_utf8_without_nul)
     EXPECT(rpc_message_text_valid(slice_of(NULL, 0)));
 }
 
+TEST(rpc_message, finds_a_bad_byte_anywhere_in_text_of_any_length)
+{
+    char text[32];
+    for (size_t size = 0; size <= sizeof text; size++) {
+        memset(text, 0x7f, sizeof text);
+        EXPECT(rpc_message_text_valid(slice_of(text, size)));
+        for (size_t at = 0; at < size; at++) {
+            text[at] = '\0';
+            EXPECT(!rpc_message_text_valid(slice_of(text, size)));
+            text[at] = '\x80';
+            EXPECT(!rpc_message_text_valid(slice_of(text, size)));
+            text[at] = '\x01';
+        }
+    }
+}
+
 TEST(rpc_message, optional_fields_have_presence)
 {
     echo_request request = SOUK__TEST__V1__ECHO_REQUEST__INIT;
