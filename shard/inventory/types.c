@@ -2,20 +2,29 @@
 #include "shard/inventory/types.h"
 
 #include "shard/base/arena.h"
+#include "shard/base/encode.h"
 #include "shard/base/gtin.h"
-
-static const char types_hex[] = "0123456789abcdef";
 
 enum {
     TYPES_HEX_DIGITS = 16,
 };
 
+/* Spreads the eight digits over the bytes of a word, and converts them all at once. */
+static void types_hex_write_half(uint32_t half, char *out)
+{
+    const uint64_t ones = 0x0101010101010101u;
+    uint64_t digits = half;
+    digits = (digits | digits << 16) & 0x0000ffff0000ffffu;
+    digits = (digits | digits << 8) & 0x00ff00ff00ff00ffu;
+    digits = (digits | digits << 4) & 15 * ones;
+    uint64_t letters = (digits + 6 * ones) >> 4 & ones;
+    store_be64((uint8_t *)out, digits + '0' * ones + letters * ('a' - '0' - 10));
+}
+
 static void types_hex_write(uint64_t value, char *out)
 {
-    for (int i = TYPES_HEX_DIGITS - 1; i >= 0; i--) {
-        out[i] = types_hex[value & 15];
-        value >>= 4;
-    }
+    types_hex_write_half((uint32_t)(value >> 32), out);
+    types_hex_write_half((uint32_t)value, out + TYPES_HEX_DIGITS / 2);
 }
 
 /* Lower case only: one value, one text. */

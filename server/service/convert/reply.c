@@ -21,6 +21,14 @@ void *reply_alloc(struct reply *reply, size_t size)
     return block;
 }
 
+/* For a message whose init function sets every byte. */
+static void *reply_take(struct reply *reply, size_t size)
+{
+    void *block = arena_alloc(reply->arena, size);
+    reply->failed = reply->failed || block == NULL;
+    return block;
+}
+
 char *reply_text(struct reply *reply, struct slice text)
 {
     char *copy;
@@ -42,7 +50,7 @@ Google__Protobuf__Timestamp *reply_time(struct reply *reply, int64_t ms)
     Google__Protobuf__Timestamp *time = NULL;
     int64_t rest = ms % 1000;
     if (ms != 0) {
-        time = reply_alloc(reply, sizeof *time);
+        time = reply_take(reply, sizeof *time);
     }
     if (time != NULL) {
         google__protobuf__timestamp__init(time);
@@ -65,12 +73,12 @@ Google__Protobuf__Duration *reply_duration_us(struct reply *reply, uint64_t us)
 
 char *reply_etag(struct reply *reply, uint64_t etag)
 {
-    char text[INVENTORY_ETAG_TEXT_BYTES + 1];
-    if (etag == 0) {
+    char *text = etag != 0 ? reply_take(reply, INVENTORY_ETAG_TEXT_BYTES + 1) : NULL;
+    if (text == NULL) {
         return reply_empty;
     }
     inventory_etag_format(etag, text);
-    return reply_text(reply, slice_of(text, INVENTORY_ETAG_TEXT_BYTES));
+    return text;
 }
 
 char *reply_hold_id(struct reply *reply, struct inventory_hold_id id)
@@ -85,7 +93,7 @@ char *reply_hold_id(struct reply *reply, struct inventory_hold_id id)
 
 Souk__V1__ReadStamp *reply_stamp(struct reply *reply, const struct replica_stamp *stamp)
 {
-    Souk__V1__ReadStamp *message = reply_alloc(reply, sizeof *message);
+    Souk__V1__ReadStamp *message = reply_take(reply, sizeof *message);
     if (message != NULL) {
         souk__v1__read_stamp__init(message);
         message->shard_id = stamp->shard_id;
@@ -101,7 +109,7 @@ Souk__V1__Money *reply_money(struct reply *reply, const struct inventory_money *
 {
     Souk__V1__Money *message = NULL;
     if (money->currency[0] != '\0') {
-        message = reply_alloc(reply, sizeof *message);
+        message = reply_take(reply, sizeof *message);
     }
     if (message != NULL) {
         souk__v1__money__init(message);
@@ -201,7 +209,7 @@ static Souk__V1__Kit *reply_kit(struct reply *reply, struct slice kit)
 
 Souk__V1__Sku *reply_sku(struct reply *reply, const struct inventory_sku *sku)
 {
-    Souk__V1__Sku *message = reply_alloc(reply, sizeof *message);
+    Souk__V1__Sku *message = reply_take(reply, sizeof *message);
     if (message == NULL) {
         return NULL;
     }
@@ -344,7 +352,7 @@ static void reply_allotments(struct reply *reply, const struct inventory_level *
 Souk__V1__StockLevel *reply_level(struct reply *reply,
                                   const struct inventory_level *level)
 {
-    Souk__V1__StockLevel *message = reply_alloc(reply, sizeof *message);
+    Souk__V1__StockLevel *message = reply_take(reply, sizeof *message);
     if (message == NULL) {
         return NULL;
     }

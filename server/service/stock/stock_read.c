@@ -91,8 +91,13 @@ static void stock_got_levels(struct edge_many *many)
     Souk__V1__BatchGetStockLevelsResponse response =
         SOUK__V1__BATCH_GET_STOCK_LEVELS_RESPONSE__INIT;
     if (edge_many_read_ok(many)) {
+        size_t bytes_before = reply.arena->used_bytes;
         stock_fill_levels(many, &reply, &response);
-        if (edge_many_fits(many, &reply, &response.base)) {
+        /* No field is shared, and none takes twice its memory on the wire. */
+        bool small =
+            !reply.failed && 2 * (reply.arena->used_bytes - bytes_before) <=
+                                 (size_t)many->edge.service->settings->message_max_bytes;
+        if (small || edge_many_fits(many, &reply, &response.base)) {
             edge_many_trailers(many);
             souk__v1__stock_service__batch_get_stock_levels__reply(many->edge.rpc,
                                                                    &response);

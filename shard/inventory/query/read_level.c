@@ -8,7 +8,8 @@
 enum {
     READ_BRIEF_BYTES = 2048, /* a smaller SKU is copied faster than it is shortened */
     READ_LEVEL_BYTES = 64,   /* of a SKU, that cost as much to copy as a level to read */
-    READ_SKUS_AHEAD = 4,     /* whose levels are asked of the memory, */
+    READ_GROUP_SKUS = 64,    /* that are looked up together */
+    READ_SKUS_AHEAD = 8,     /* whose levels are asked of the memory, */
     READ_LEVELS_AHEAD = 2,   /* the first of each */
 };
 
@@ -87,26 +88,58 @@ static void read_prefetch(const struct sku_row *row)
          i++) {
         memory_prefetch(row->levels[i]);
         memory_prefetch(&row->levels[i]->buckets[STOCK_BUCKET_COUNT - 1]);
+        memory_prefetch(&row->levels[i]->allotments);
     }
 }
 
-/* Rows lie all over memory: all are asked for before the first is looked at. Answers how
- * many levels they have. */
+/* Each step from an id to its levels misses the cache, so a group of SKUs takes one step before
+ * any takes the next. `ids` is NULL if only the hashes are known. */
+static void read_find_group(const struct inventory *inventory, const struct slice *ids,
+                            const uint64_t *hashes, uint32_t count,
+                            const struct sku_row **rows)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        table_prefetch(&inventory->skus, hashes[i]);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const struct table_node *node = state_owns(inventory, hashes[i])
+                                            ? table_find_hash(&inventory->skus, hashes[i])
+                                            : NULL;
+        rows[i] = node != NULL ? CONTAINER_OF(node, const struct sku_row, node) : NULL;
+        if (node != NULL) {
+            memory_prefetch(node->id.data);
+            memory_prefetch(&rows[i]->levels);
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (ids != NULL && rows[i] != NULL && !slice_equal(rows[i]->node.id, ids[i])) {
+            rows[i] = state_sku_find(inventory, ids[i]);
+        }
+        if (rows[i] != NULL) {
+            memory_prefetch(rows[i]->levels);
+        }
+    }
+}
+
+/* Answers how many levels the rows have. */
 static size_t read_batch_rows(const struct inventory *inventory,
                               const struct inventory_query *query,
                               const struct sku_row **rows)
 {
+    uint64_t hashes[READ_GROUP_SKUS];
     size_t levels = 0;
-    for (uint32_t i = 0; i < query->sku_count; i++) {
-        table_prefetch(&inventory->skus, state_hash(inventory, query->sku_ids[i]));
+    for (uint32_t first = 0, count; first < query->sku_count; first += count) {
+        for (count = 0; count < READ_GROUP_SKUS && first + count < query->sku_count;
+             count++) {
+            hashes[count] = state_hash(inventory, query->sku_ids[first + count]);
+        }
+        read_find_group(inventory, query->sku_ids + first, hashes, count, rows + first);
     }
     for (uint32_t i = 0; i < query->sku_count; i++) {
-        rows[i] = state_sku_find(inventory, query->sku_ids[i]);
-        if (rows[i] != NULL) {
-            memory_prefetch(rows[i]->levels);
-            uint32_t most = rows[i]->level_count, named = query->location_count;
-            levels += named > 0 && named < most ? named : most;
-        }
+        uint32_t most = rows[i] != NULL ? rows[i]->level_count : 0,
+                 named = query->location_count;
+        levels += named > 0 && named < most ? named : most;
+        read_prefetch(i < READ_SKUS_AHEAD ? rows[i] : NULL);
     }
     return levels;
 }
@@ -361,14 +394,6 @@ static enum status read_missing_locations(const struct inventory *inventory,
     return STATUS_OK;
 }
 
-static const struct sku_row *read_sku_by_hash(const struct inventory *inventory,
-                                              uint64_t hash)
-{
-    const struct table_node *node =
-        state_owns(inventory, hash) ? table_find_hash(&inventory->skus, hash) : NULL;
-    return node != NULL ? CONTAINER_OF(node, const struct sku_row, node) : NULL;
-}
-
 struct availability_read {
     struct inventory_availability *items;
     const struct sku_row **rows; /* valid for one slice */
@@ -386,15 +411,21 @@ static void read_rows(const struct inventory *inventory,
         read->rows[i] = state_sku_find(inventory, query->sku_ids[i]);
         read->items[i].sku_hash = state_hash(inventory, query->sku_ids[i]);
     }
-    for (; i < query->sku_count + query->sku_hash_count; i++) {
-        uint64_t hash = query->sku_hashes[i - query->sku_count];
-        const struct sku_row *row = read_sku_by_hash(inventory, hash);
-        read->rows[i] = row;
-        read->items[i].sku_hash = hash;
-        if (row != NULL) {
-            memory_prefetch(row->levels);
-            memory_prefetch(row->document);
+    for (uint32_t end = query->sku_count + query->sku_hash_count; i < end;) {
+        const uint64_t *hashes = query->sku_hashes + (i - query->sku_count);
+        uint32_t count = end - i < READ_GROUP_SKUS ? end - i : READ_GROUP_SKUS;
+        read_find_group(inventory, NULL, hashes, count, read->rows + i);
+        for (; count > 0; count--, i++) {
+            read->items[i].sku_hash = *hashes++;
+            if (read->rows[i] != NULL) {
+                memory_prefetch(read->rows[i]->document);
+            }
         }
+    }
+    for (i = read->next;
+         i < query->sku_count + query->sku_hash_count && i - read->next < READ_SKUS_AHEAD;
+         i++) {
+        read_prefetch(read->rows[i]);
     }
 }
 
