@@ -173,15 +173,16 @@ static wide_money units_to_buy(const struct cart_terms *terms, int64_t discounte
     return (wide_money)((discounted + terms->get - 1) / terms->get) * terms->buy;
 }
 
-/* The most units that can be discounted, if each qualifying unit serves once and is not itself discounted. */
-static int64_t units_to_get(const struct cart_offer *offer, int64_t discountable,
-                            int64_t qualifying, int64_t all)
+/* The most of `units` that can be discounted after `got` others, if `bought` units qualify them. With
+ * `qualify`, so does the rest of `units`. */
+static int64_t units_to_get(const struct cart_offer *offer, int64_t got, int64_t units,
+                            int64_t bought, bool qualify)
 {
-    int64_t low = 0, high = smaller(discountable, offer->units_max);
+    int64_t low = 0, high = smaller(units, offer->units_max - got);
     while (low < high) {
         int64_t middle = high - (high - low) / 2;
-        wide_money buy = units_to_buy(offer->terms, middle);
-        if (buy <= qualifying && buy + middle <= all) {
+        if (units_to_buy(offer->terms, got + middle) <=
+            bought + (qualify ? units - middle : 0)) {
             low = middle;
         } else {
             high = middle - 1;
@@ -190,11 +191,40 @@ static int64_t units_to_get(const struct cart_offer *offer, int64_t discountable
     return low;
 }
 
-/* The cheapest units are discounted, and the dearest of the others qualify them. */
+/* Goes through the parts from the dearest down, and returns the discounted units. A unit that could
+ * qualify is discounted only once dearer ones have, so that each group's cheapest is. */
+static int64_t plan_count_groups(const struct cart *cart, struct plan *plan)
+{
+    const struct cart_offer *offer = plan->offer;
+    int64_t got = 0, qualifying = 0, bought = 0;
+    for (uint32_t i = 0; i < plan->part_count; i++) {
+        const struct plan_part *part = &plan->parts[i];
+        if (piece_has(cart, offer, part->piece, CART_MARK_QUALIFIES)) {
+            qualifying += part->units;
+            bought += piece_has(cart, offer, part->piece, CART_MARK_DISCOUNTED)
+                          ? 0
+                          : part->units;
+        }
+    }
+    for (uint32_t i = plan->part_count; i-- > 0;) {
+        struct plan_part *part = &plan->parts[i];
+        bool qualifies = piece_has(cart, offer, part->piece, CART_MARK_QUALIFIES);
+        part->counted = 0;
+        if (piece_has(cart, offer, part->piece, CART_MARK_DISCOUNTED)) {
+            part->counted = units_to_get(offer, got, part->units,
+                                         qualifies ? bought : qualifying, qualifies);
+            got += part->counted;
+            bought += qualifies ? part->units - part->counted : 0;
+            qualifying -= qualifies ? part->counted : 0;
+        }
+    }
+    return got;
+}
+
+/* The dearest of the units that are not discounted qualify those that are. */
 static void plan_buy_get(const struct cart *cart, struct plan *plan, bool undiscounted)
 {
     const struct cart_offer *offer = plan->offer;
-    int64_t discountable = 0, qualifying = 0, all = 0;
     plan_gather(cart, plan, CART_MARK_DISCOUNTED | CART_MARK_QUALIFIES, undiscounted);
     for (uint32_t i = 0; i < plan->part_count; i++) {
         if (cart->lines[cart->pieces[plan->parts[i].piece].line].unit.measured) {
@@ -207,25 +237,9 @@ static void plan_buy_get(const struct cart *cart, struct plan *plan, bool undisc
         const struct cart_piece *piece = &cart->pieces[part->piece];
         part->rank =
             per_unit(plan_stacks(plan) ? piece->total : piece->subtotal, part->units);
-        discountable +=
-            piece_has(cart, offer, part->piece, CART_MARK_DISCOUNTED) ? part->units : 0;
-        qualifying +=
-            piece_has(cart, offer, part->piece, CART_MARK_QUALIFIES) ? part->units : 0;
-        all += part->units;
     }
-    int64_t get = units_to_get(offer, discountable, qualifying, all);
-    int64_t buy = (int64_t)units_to_buy(offer->terms, get), spare = qualifying - buy;
-    plan->part_count = get > 0 ? plan->part_count : 0;
     qsort(plan->parts, plan->part_count, sizeof *plan->parts, part_order);
-    for (uint32_t i = 0; i < plan->part_count; i++) {
-        struct plan_part *part = &plan->parts[i];
-        bool qualifies = piece_has(cart, offer, part->piece, CART_MARK_QUALIFIES);
-        part->counted = piece_has(cart, offer, part->piece, CART_MARK_DISCOUNTED)
-                            ? smaller(part->units, qualifies ? smaller(get, spare) : get)
-                            : 0;
-        get -= part->counted;
-        spare -= qualifies ? part->counted : 0;
-    }
+    int64_t buy = (int64_t)units_to_buy(offer->terms, plan_count_groups(cart, plan));
     for (uint32_t i = plan->part_count; i-- > 0;) {
         struct plan_part *part = &plan->parts[i];
         int64_t bought = piece_has(cart, offer, part->piece, CART_MARK_QUALIFIES)

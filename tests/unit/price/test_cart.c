@@ -136,20 +136,36 @@ TEST(cart, the_larger_saving_wins_among_equal_priorities)
     EXAMPLE(.lines = {LINE(1, 10000)}, .offers = {small, large}, .totals = {9000});
 }
 
-TEST(cart, buy_and_get_discounts_the_cheapest_and_spreads_it_over_the_group)
+TEST(cart, buy_and_get_discounts_the_cheapest_of_a_group_and_spreads_it_over_that)
 {
     const struct example_offer third_free = {
         .terms = {BEST, .buy = 2, .get = 1}, .percent = 100, .discounted = ALL};
     EXAMPLE(.lines = {LINE(2, 600)}, .offers = {third_free}, .totals = {1200});
     EXAMPLE(.lines = {LINE(7, 600)}, .offers = {third_free}, .totals = {3000});
     EXAMPLE(.lines = {LINE(2, 2000), LINE(1, 1000), LINE(1, 1500)},
-            .offers = {third_free}, .totals = {3200, 800, 1500});
+            .offers = {third_free}, .totals = {2909, 1000, 1091});
     const struct example_offer bag = {.terms = {BEST, .buy = 1, .get = 1},
                                       .percent = 100,
                                       .discounted = 2,
                                       .qualifying = 1};
     EXAMPLE(.lines = {LINE(1, 9000), LINE(2, 1000)}, .offers = {bag},
             .totals = {8100, 1900});
+}
+
+TEST(cart, a_cheap_item_does_not_take_the_discount_of_a_dear_one)
+{
+    struct example_offer offer = {
+        .terms = {BEST, .buy = 1, .get = 1}, .percent = 100, .discounted = ALL};
+    EXAMPLE(.lines = {LINE(2, 10000), LINE(1, 4)}, .offers = {offer},
+            .totals = {10000, 4});
+    EXAMPLE(.lines = {LINE(2, 10000), LINE(2, 4)}, .offers = {offer},
+            .totals = {10000, 4});
+    offer.qualifying = 1;
+    EXAMPLE(.lines = {LINE(2, 10000), LINE(2, 4)}, .offers = {offer},
+            .totals = {10000, 8});
+    offer.discounted = 6;
+    EXAMPLE(.lines = {LINE(1, 9000), LINE(1, 1000), LINE(1, 4)}, .offers = {offer},
+            .totals = {8100, 900, 4});
 }
 
 TEST(cart, stacking_is_explicit_and_keeps_an_earlier_floor)
