@@ -150,18 +150,31 @@ static int64_t base_since_ms(const struct inventory_sku *sku, struct entries his
     return since_ms;
 }
 
+/* It had ended when it was written. */
+static bool entry_is_imported(const struct price_entry *entry)
+{
+    return entry != NULL && entry->kind == PRICE_KIND_LIST && entry->since_ms == 0;
+}
+
 void price_book_remember(struct inventory_sku *sku, const struct inventory_sku *before,
                          int64_t now_ms, struct arena *arena)
 {
     bool repriced =
         money_given(&before->price) && !money_equal(&before->price, &sku->price);
-    if (!repriced && (before->list_prices.size == 0 ||
-                      slice_equal(before->list_prices, sku->list_prices))) {
+    if (!repriced &&
+        ((before->list_prices.size == 0 && before->price_history.size == 0) ||
+         slice_equal(before->list_prices, sku->list_prices))) {
         return;
     }
     const struct entries old = entries_of(before->list_prices, 0, arena);
     const struct entries now = entries_of(sku->list_prices, 0, arena);
     struct entries history = entries_of(sku->price_history, old.count + 1, arena);
+    /* An imported price is corrected by importing it again, also after its removal. */
+    for (size_t i = 0, cursor = 0; i < history.count; i++) {
+        history.all[i].removes =
+            entry_is_imported(&history.all[i]) &&
+            entry_is_imported(entries_find(now, &cursor, &history.all[i]));
+    }
     if (repriced) {
         int64_t since_ms = base_since_ms(before, history);
         history.all[history.count++] = (struct price_entry){.kind = PRICE_KIND_BASE,
@@ -172,9 +185,10 @@ void price_book_remember(struct inventory_sku *sku, const struct inventory_sku *
     }
     for (size_t i = 0, cursor = 0; i < old.count; i++) {
         struct price_entry entry = old.all[i];
-        /* A past price that was imported can be corrected. */
-        if (entry.kind == PRICE_KIND_LIST && entry.quantity == 1 && entry.since_ms != 0 &&
-            !entry_unchanged(entries_find(now, &cursor, &entry), &entry)) {
+        const struct price_entry *next = entries_find(now, &cursor, &entry);
+        if (entry.kind == PRICE_KIND_LIST && entry.quantity == 1 &&
+            !entry_unchanged(next, &entry) &&
+            !(entry_is_imported(&entry) && entry_is_imported(next))) {
             entry.end_ms =
                 entry.end_ms != 0 && entry.end_ms < now_ms ? entry.end_ms : now_ms;
             entry.cost = (struct inventory_money){0};

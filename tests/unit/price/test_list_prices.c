@@ -231,6 +231,24 @@ TEST(price_history, each_list_has_its_own_and_personal_prices_and_tiers_stay_out
     shop_close(&shop);
 }
 
+TEST(price_history, an_imported_price_outlasts_its_removal_and_can_be_corrected)
+{
+    struct shop shop;
+    shop_open(&shop);
+#define PAST .quantity = 1, .start_ms = DAY(2), .end_ms = DAY(5)
+    WRITE(&shop, DAY(10), ENTRY("", "EUR", 8, PAST));
+    WRITE(&shop, DAY(10), ENTRY("", "EUR", 80, PAST));
+    shop_reprice(&shop, DAY(11), 90);
+    expect_history(&shop, (struct request){.day = 12}, 80, 80);
+    WRITE(&shop, DAY(12), ENTRY("", "EUR", 0, PAST, .removes = true));
+    EXPECT_EQ(shop.sku.list_prices.size, 0);
+    expect_history(&shop, (struct request){.day = 13}, 80, 80);
+    WRITE(&shop, DAY(13), ENTRY("", "EUR", 85, PAST));
+    WRITE(&shop, DAY(13), ENTRY("", "EUR", 0, PAST, .removes = true));
+    expect_history(&shop, (struct request){.day = 14}, 85, 85);
+    shop_close(&shop);
+}
+
 /* A repricer writes every hour. Merged neighbours may keep a low price for some hours too long. */
 TEST(price_history, a_full_history_never_reports_too_high_a_lowest_price)
 {
