@@ -205,7 +205,8 @@ void edit_price_add_peers(const struct inventory *inventory, struct order_step *
 /* Completes the message of a step, if it is for a promotion. */
 void edit_price_message(const struct inventory *inventory, const struct order_step *step,
                         struct arena *arena, struct inventory_hold_message *message);
-/* Before a return is applied: what the order's units cost. No currency for other steps. */
+/* Before a return is applied: what the order's units cost. No currency for other steps, or if a
+ * returned unit has no price. */
 struct inventory_money edit_price_value(const struct order_step *step);
 /* After the lines have changed, with their number and that value from before. Sets the refund. */
 void edit_price_apply(struct inventory *inventory, const struct order_step *step,

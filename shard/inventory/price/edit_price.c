@@ -230,6 +230,65 @@ static bool step_returns(const struct order_step *step)
     return step->item_count > 0 && order_returns(step->items[0].action);
 }
 
+/* The kits that the returned units of a part belong to. */
+static int64_t kits_of_part(const struct inventory_hold *hold,
+                            const struct inventory_order_item *item)
+{
+    const uint16_t role = hold->lines[item->line].kit_role;
+    wide units = 0;
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        const struct inventory_hold_line *line = &hold->lines[i];
+        bool same = line->kit_role == role && slice_equal(line->sku_id, item->sku_id);
+        units += same ? line->quantity : 0;
+    }
+    wide scaled = (wide)item->quantity * hold->lines[role - KIT_ROLE_PART].quantity;
+    return units > 0 ? level_clip((scaled + units - 1) / units) : 0;
+}
+
+/* The units of each line that the step returns. Parts count for their kit. */
+static int64_t *step_returned(const struct order_step *step,
+                              const struct inventory_hold *hold, struct arena *arena)
+{
+    int64_t *units = arena_zalloc(arena, hold->line_count * sizeof *units);
+    for (uint32_t i = 0; i < step->item_count; i++) {
+        const struct inventory_order_item *item = &step->items[i];
+        if (!order_returns(item->action)) {
+            continue;
+        }
+        const uint16_t role = hold->lines[item->line].kit_role;
+        if (role == KIT_ROLE_NONE) {
+            units[item->line] += item->quantity;
+        } else if (role >= KIT_ROLE_PART) {
+            int64_t kits = kits_of_part(hold, item), *most = &units[role - KIT_ROLE_PART];
+            *most = kits > *most ? kits : *most;
+        }
+    }
+    return units;
+}
+
+/* Whether all of those units have totals. */
+static bool returns_are_priced(const struct inventory_hold *hold, const int64_t *returned)
+{
+    struct price_reader reader;
+    struct price_item line;
+    wide unpriced = 0;
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        unpriced += returned[i];
+    }
+    for (prices_open(&reader, hold->prices);
+         prices_next_of(&reader, PRICE_LINE, &line);) {
+        const struct price_units before = price_units_of(hold, line.sku_id);
+        struct price_units after = before;
+        for (uint32_t i = 0; line.minor_unit != 0 && i < hold->line_count; i++) {
+            after.kept -=
+                slice_equal(hold->lines[i].sku_id, line.sku_id) ? returned[i] : 0;
+        }
+        unpriced -=
+            price_item_units(&line, before).kept - price_item_units(&line, after).kept;
+    }
+    return unpriced == 0;
+}
+
 struct inventory_money edit_price_value(const struct order_step *step)
 {
     struct inventory_money value = {0};
@@ -238,7 +297,9 @@ struct inventory_money edit_price_value(const struct order_step *step)
         struct arena arena;
         arena_init(&arena, NULL, 0, 0);
         view_hold_row(step->hold, &arena, &view);
-        value = hold_kept_value(&view);
+        if (returns_are_priced(&view, step_returned(step, &view, &arena))) {
+            value = hold_kept_value(&view);
+        }
         arena_close(&arena);
     }
     return value;

@@ -78,7 +78,10 @@ void prices_decided(struct trade *trade, struct trade_call *call,
     totals->refunds += cents_of(call->refund) > 0;
     totals->quoted_edits += call->quote != NULL && kind == INVENTORY_ORDER_CHANGE;
     totals->exchanges += call->quote != NULL && returns;
-    if (money_given(&call->refund) != (returns && order_has_totals(order))) {
+    /* The units that a merge has brought have no price. */
+    if (money_given(&call->refund)
+            ? !returns || !order_has_totals(order)
+            : returns && order_has_totals(order) && !order->inherits) {
         world_violation(trade->world, "refunds",
                         "request %llu lacks its refund, or has one without totals",
                         (unsigned long long)call->request);
