@@ -175,8 +175,8 @@ static Souk__V1__CodeStatus code_status(const struct price_run *run,
                                         uint32_t promotion)
 {
     const struct price_code *used = price_run_code(run, promotion);
-    if (code->status != STATUS(NOT_APPLICABLE) || used == NULL ||
-        !slice_equal(used->text, slice_from_string(code->text))) {
+    if (code->status != STATUS(NOT_APPLICABLE) || used == NULL || used->id != code->id ||
+        (code->id == 0 && !slice_equal(used->text, slice_from_string(code->text)))) {
         return code->status;
     }
     if (price_run_applies(run, promotion)) {

@@ -2,6 +2,7 @@
 /* A run's prices as a hold stores them, and as messages. */
 #include "server/service/convert/reply_price.h"
 #include "server/service/price/price_run.h"
+#include "shard/price/code.h"
 
 bool price_line_is_personal(const struct price_line *line)
 {
@@ -26,6 +27,16 @@ static struct price_item line_item(const struct price_line *line)
         .price_list = sku->price_list};
 }
 
+/* A code that is tied to a customer can be made again from their id, and a hold outlasts an erasure. So it
+ * keeps only the prefix. */
+static struct slice code_to_store(const struct price_code *code)
+{
+    struct single_use_code parsed;
+    return code->id != 0 && code_parse(code->text, &parsed) && parsed.tied
+               ? slice_of(code->text.data, strlen(parsed.prefix))
+               : code->text;
+}
+
 static void item_set_use(const struct price_run *run, uint32_t index,
                          struct price_item *item)
 {
@@ -35,7 +46,7 @@ static void item_set_use(const struct price_run *run, uint32_t index,
     item->per_order = promotion_is_per_order(promotion);
     item->whole_cart = (promotion->terms.min_subtotal | promotion->terms.min_quantity |
                         promotion->terms.get) != 0;
-    item->code = code != NULL ? code->text : slice_of(NULL, 0);
+    item->code = code != NULL ? code_to_store(code) : slice_of(NULL, 0);
     item->code_id = code != NULL ? code->id : 0;
     price_run_sign_limits(run, index, item);
 }
@@ -135,12 +146,15 @@ static void share_explain(const struct price_run *run, struct reply *reply,
                           const struct cart_share *share, const Souk__V1__Totals *totals)
 {
     const struct promotion *promotion = &run->document->promotions->all[share->id];
+    const struct price_code *code = price_run_code(run, share->id);
     for (size_t i = 0; i < totals->n_discounts; i++) {
         Souk__V1__Discount *discount = totals->discounts[i];
         if (strcmp(discount->promotion, promotion->name) == 0) {
             discount->description =
                 reply_text(reply, slice_from_string(promotion->description));
             discount->why = reply_text(reply, slice_from_string(promotion->why));
+            discount->code =
+                code != NULL ? reply_text(reply, code->text) : discount->code;
             discount->floored |= share->floored;
         }
     }
