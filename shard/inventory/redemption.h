@@ -15,7 +15,8 @@
  * From feature level 3 on, a use without limits goes to a stripe near the hold (promotion_stripe), but
  * only once the promotion's shard has recorded that there are stripes, and has said so in a vote. If
  * the promotion gets a limit later, quotes therefore know to add up the stripes, and they sign what
- * is left of the limit.
+ * is left of the limit. An edit that adds units under such a limit moves the order's use to the
+ * promotion's own key. The stripe lets go of it only afterwards, so that no quote misses it.
  *
  * From feature level 3 on, a promotion may also limit units, and a single-use code is counted like a
  * buyer. An edit that needs either pins them in a prepared step (order.h) until it is decided.
@@ -179,6 +180,8 @@ void hold_price_changed(struct inventory *inventory, struct hold_row *hold);
 /* Whether the use is recorded under this key. */
 bool hold_price_belongs(const struct inventory *inventory, const struct price_item *use,
                         uint64_t key);
+/* Whether the hold has a use of the promotion with a limit, so that its own key has all the hold's uses. */
+bool hold_price_limited(const struct hold_row *hold, struct slice promotion);
 /* The units of the use that the hold has, or has shipped. */
 int64_t hold_price_units(const struct inventory *inventory, const struct hold_row *hold,
                          const struct price_item *item);
@@ -197,6 +200,12 @@ bool hold_price_message(const struct inventory *inventory, const struct hold_row
                         struct inventory_hold_message *message);
 
 /* --- edit_price.c: steps of a hold, level 3 ------------------------------------------------- */
+/* The quote as a step of this hold takes it. */
+struct slice edit_price_adopt(const struct inventory *inventory,
+                              const struct hold_row *hold, struct slice prices,
+                              struct arena *arena);
+/* Once every participant has the decision, and before the step is freed. */
+void edit_price_finish(struct inventory *inventory, const struct order_step *step);
 /* False: refused in `out`. */
 bool edit_price_check(const struct inventory *inventory, const struct order_step *step,
                       int64_t quote_expire_ms, struct inventory_outcome *out);

@@ -431,7 +431,7 @@ void order_change(struct inventory *inventory, const struct inventory_order *com
     step.occurred_ms = command->occurred_ms;
     step.on_hand_stays = command->on_hand_stays;
     step.lines_max = command->lines_max;
-    step.prices = command->prices;
+    step.prices = edit_price_adopt(inventory, hold, command->prices, arena);
     out->status = order_verdict(inventory, hold, command);
     if (out->status != STATUS_OK) {
         out->field = INVENTORY_FIELD_HOLD_ID;

@@ -391,6 +391,7 @@ static void step_finish(struct inventory *inventory, struct hold_row *hold)
             share->acked = hold->home->version;
         }
     }
+    edit_price_finish(inventory, step);
     heap_remove(&inventory->steps, &step->outbox);
     order_step_free(step);
     hold->step = NULL;

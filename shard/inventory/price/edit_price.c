@@ -43,6 +43,32 @@ static struct hash128 buyer_of(struct slice prices)
     return reader.buyer;
 }
 
+/* The order's use is counted already, perhaps in a stripe, so only a limit in units concerns it. */
+struct slice edit_price_adopt(const struct inventory *inventory,
+                              const struct hold_row *hold, struct slice prices,
+                              struct arena *arena)
+{
+    struct price_reader reader;
+    struct price_item item, earlier;
+    struct buffer out = {0};
+    if (prices.size == 0 || !hold_price_promoted(hold)) {
+        return prices;
+    }
+    prices_open(&reader, prices);
+    (reader.version_2 ? prices_begin_version_2 : prices_begin)(&out, reader.buyer);
+    while (prices_next(&reader, &item)) {
+        if (item.kind & PRICE_USE && (item.limit_total | item.limit_per_customer) != 0 &&
+            hold_use_of(inventory, hold, item.promotion, &earlier) &&
+            price_item_unlimited(&earlier)) {
+            item.limit_total = item.limit_per_customer = 0;
+        }
+        prices_append(&out, &item);
+    }
+    const struct slice adopted = arena_slice(arena, buffer_slice(&out));
+    buffer_close(&out);
+    return adopted;
+}
+
 /* --- Checking ------------------------------------------------------------------------------ */
 
 static bool quote_repeats_use(const struct inventory *inventory,
@@ -107,6 +133,9 @@ static uint64_t use_key(const struct inventory *inventory, const struct hold_row
                         const struct price_item *use)
 {
     uint64_t key = promotion_key(use->promotion, inventory->options.hash_seed);
+    if (hold_price_limited(hold, use->promotion)) {
+        return key;
+    }
     for (uint32_t i = 0; hold->home != NULL && i < hold->home->share_count; i++) {
         if (hold_price_belongs(inventory, use, hold->home->shares[i].sku_hash)) {
             return hold->home->shares[i].sku_hash;
@@ -163,6 +192,26 @@ void edit_price_message(const struct inventory *inventory, const struct order_st
         message->prices =
             hold_price_uses_of(inventory, prepares ? step->prices : step->hold->prices,
                                prepares ? NULL : step->hold, message->sku_hash, arena);
+    }
+}
+
+/* A use that has moved to its promotion's own key now leaves its stripe. */
+void edit_price_finish(struct inventory *inventory, const struct order_step *step)
+{
+    struct hold_row *hold = step->hold;
+    struct price_reader reader;
+    struct price_item use;
+    if (step->prices.size == 0 || step->phase != ORDER_PHASE_APPLY) {
+        return;
+    }
+    for (prices_open(&reader, step->prices); prices_next_of(&reader, PRICE_USE, &use);) {
+        uint64_t key = promotion_key(use.promotion, inventory->options.hash_seed);
+        uint64_t stripe = promotion_stripe(key, hold->id.anchor);
+        if (!price_item_unlimited(&use) && stripe != key &&
+            hold_home_share(hold, stripe) != NULL) {
+            hold_price_changed(inventory, hold);
+            return;
+        }
     }
 }
 

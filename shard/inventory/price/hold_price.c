@@ -27,6 +27,21 @@ bool hold_price_promoted(const struct hold_row *hold)
     return prices_next_of(&reader, PRICE_USE, &item);
 }
 
+bool hold_price_limited(const struct hold_row *hold, struct slice promotion)
+{
+    struct price_reader reader;
+    struct price_item use;
+    if (!prices_need_level_3(hold->prices)) {
+        return false;
+    }
+    for (prices_open(&reader, hold->prices); prices_next_of(&reader, PRICE_USE, &use);) {
+        if (!price_item_unlimited(&use) && slice_equal(use.promotion, promotion)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The permission lives in the idempotency window. Once it has left, one use goes to the promotion's
  * own key again. */
 static struct hash128 stripes_permission(uint64_t key)
@@ -189,6 +204,15 @@ bool hold_price_uses(const struct inventory *inventory, const struct hold_row *h
     return false;
 }
 
+/* Whether the use has moved from this stripe to the promotion's own key. */
+static bool use_has_moved(const struct inventory *inventory, const struct hold_row *hold,
+                          const struct price_item *use, uint64_t key)
+{
+    return hold != NULL && hold->step == NULL &&
+           key != promotion_key(use->promotion, inventory->options.hash_seed) &&
+           hold_price_limited(hold, use->promotion);
+}
+
 struct slice hold_price_uses_of(const struct inventory *inventory, struct slice prices,
                                 const struct hold_row *hold, uint64_t key,
                                 struct arena *arena)
@@ -203,6 +227,9 @@ struct slice hold_price_uses_of(const struct inventory *inventory, struct slice 
         if (used.size == 0) {
             (reader.version_2 ? prices_begin_version_2 : prices_begin)(&used,
                                                                        reader.buyer);
+            if (use_has_moved(inventory, hold, &item, key)) {
+                break;
+            }
         }
         int64_t units =
             hold != NULL ? hold_price_units(inventory, hold, &item) : item.quantity;

@@ -159,6 +159,48 @@ TOTALS_TEST(the_quote_of_an_edit_must_fit_its_order)
     EXPECT_HOLD(id, "committed A:1@L1");
 }
 
+static void expect_everywhere(struct shop *shop, uint64_t orders, uint64_t units)
+{
+    const struct promotion_user anybody = {0};
+    struct promotion_uses all = uses(shop, (struct offer){0});
+    for (unsigned i = 0; i < shop->shards.count; i++) {
+        EXPECT_OK(redemption_striped_uses(shop->shards.worlds[i].inventory,
+                                          key_of(shop, "first"), &anybody, &all));
+    }
+    EXPECT_EQ(all.decided[PROMOTION_USES], orders);
+    EXPECT_EQ(all.decided[PROMOTION_UNITS], units);
+}
+
+/* The first order is under the promotion's own key, and the second in a stripe. */
+TEST(totals, an_edit_under_a_later_limit_counts_the_earlier_units_once)
+{
+    const struct offer before = {0}, later = {.uses = 1, .units = 4};
+    for (uint64_t seed = 0; seed < 16; seed++) {
+        struct shop *shop = level_3_open(seed % 2 == 0 ? 1 : SHOP_SKUS);
+        struct shards_chances chances = {.lose = 10, .repeat = 25, .die = 1};
+        rng_init(&chances.rng, seed);
+        (void)ship(shop, "B:1 A:1", before);
+        const struct inventory_hold_id id = ship(shop, "B:1 A:2", before);
+        EXPECT_EQ(uses(shop, before).decided[PROMOTION_UNITS], 1);
+        if (seed % 4 >= 2) {
+            archive(shop);
+        }
+        EXPECT_EXHAUSTED(
+            with_copy(shop, quoted_edit(shop, id, "return A:1 add A:4", later)));
+        shop->chances = &chances;
+        EXPECT_OK(shop_ask(
+            shop, with_copy(shop, quoted_edit(shop, id, "return A:1 add A:3", later))));
+        expect_everywhere(shop, 2, 6);
+        EXPECT_OK(shop_ask(shop, quoted_edit(shop, id, "add A:1", before)));
+        expect_everywhere(shop, 2, 7);
+        EXPECT_OK(shop_order(shop, id, "cancel A:2"));
+        EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, id));
+        archive(shop);
+        expect_everywhere(shop, 2, 5);
+        shop_close(shop);
+    }
+}
+
 /* Delivers what is due now, but not the replies. */
 static void deliver_once(struct shards *shards)
 {
