@@ -354,6 +354,8 @@ struct inventory_hold_create {
     /* The handler's plan for that, and no part of what was asked: ids of locations, each followed
      * by a NUL. A line without a location uses the first that has enough in stock. */
     struct slice preferred;
+    /* Not in the log. */
+    int64_t expire_by_ms;        /* in place of `prices`, as in a PREPARE */
 };
 
 enum {
@@ -547,6 +549,8 @@ struct inventory_hold_message {
     bool striped;           /* level 3; VOTE of a promotion: its stripes may be used */
     struct inventory_recall recall; /* level 3; STATE with `prices` */
     int64_t ready_ms, lapse_ms; /* level 3; VOTE of a preorder: its struct kit_window */
+    int64_t
+        expire_by_ms; /* level 3; PREPARE, ORDER_STEP: of the SKU's struct price_terms */
 };
 
 /* What waiting reads touch, and what the shard's memory needs. Due holds on the SKUs and

@@ -59,6 +59,12 @@ static const struct {
     {STATUS_BAD_TOKEN, INVENTORY_FIELD_NONE,
      "quote_token: not issued by this cluster, or altered; pass the token of "
      "QuotePrices unchanged"},
+    {STATUS_QUOTE_EXPIRED, INVENTORY_FIELD_SKU_ID,
+     "the markdown was for units that expire sooner than those that are left; quote "
+     "again"},
+    {STATUS_INVALID, INVENTORY_FIELD_LINES,
+     "lines: the hold's prices depend on units that these leave out; quote them with "
+     "replaces, replace the hold and commit that, or commit all and cancel the rest"},
     {STATUS_INVALID, INVENTORY_FIELD_QUOTE_TOTALS,
      "quote_token: the order has totals, so added units need a quote with totals in its "
      "currency; call QuotePrices with order_id"},

@@ -93,9 +93,10 @@ static inline bool price_scope_concerns(const struct price_scope *scope,
             !currency_equal(scope->currency, sku->price.currency));
 }
 
-/* Replaces the SKU's price and cost with those of the scope, for a line of so many units. */
-void price_scope_apply(const struct price_scope *scope, int64_t quantity,
-                       struct inventory_sku *sku);
+/* Replaces the SKU's price and cost with those of the scope, for a line of so many units. Returns the
+ * least quantity of that price's tier. */
+int64_t price_scope_apply(const struct price_scope *scope, int64_t quantity,
+                          struct inventory_sku *sku);
 /* The public entry that applies at a time, among sorted ones; NULL: none does. */
 const struct price_entry *price_scope_find(const struct price_scope *scope,
                                            const struct price_entry *entries,

@@ -15,7 +15,7 @@
  * or a line without totals, is followed by the uses of its promotions.
  *
  *     line:  bytes sku_id, varint quantity, money list, money offered, bytes promotion, bytes price_list,
- *            varint minor_unit, [price_units below], [price_units most]
+ *            varint minor_unit, [price_units below], [price_units most], [price_terms]
  *     piece: varint quantity, varint subtotal
  *     use:   bytes promotion, bytes code, varint code_id, counted, amount, and the four limits
  */
@@ -65,6 +65,13 @@ struct price_units {
         kept; /* ordered and not returned, or a cancelled kit of which a part is out */
 };
 
+/* What a line must be for its price to hold. 0: there is no such condition. */
+struct price_terms {
+    int64_t tier_units;   /* unless none is sold, at least so many */
+    int64_t cart_units;   /* at least so many, while a use for the whole cart has units */
+    int64_t expire_by_ms; /* its units expire no later */
+};
+
 /* A record, with the members of the line and the piece that it follows. */
 struct price_item {
     unsigned kind;
@@ -83,17 +90,17 @@ struct price_item {
     struct price_units below; /* the SKU's units that the hold had before the line's */
     struct price_units most;  /* the line's units when others were put on top of them */
     bool covered;             /* `most` counts */
-    int64_t first_unit;       /* of the piece, within its line; not stored */
-    int64_t subtotal;         /* of the piece, in minor units */
-    int64_t amount;           /* of the use, likewise */
-    int64_t counted;          /* of the piece's units, those that count against limits */
+    struct price_terms terms;
+    int64_t first_unit; /* of the piece, within its line; not stored */
+    int64_t subtotal;   /* of the piece, in minor units */
+    int64_t amount;     /* of the use, likewise */
+    int64_t counted;    /* of the piece's units, those that count against limits */
     uint64_t limit_units;
     uint64_t limit_units_per_customer;
     struct slice code;
     uint64_t code_id; /* of a single-use code; else 0 */
     bool per_order;   /* an edit cannot use the promotion again */
-    bool
-        whole_cart; /* the cart earned it together, so a best-effort hold may not keep it */
+    bool whole_cart;  /* the lines with `cart_units` earned it together */
 };
 
 static inline bool price_item_limits_units(const struct price_item *item)
@@ -132,7 +139,7 @@ uint32_t prices_count(struct slice prices);
 /* Whether a valid list has exactly the SKUs and quantities of these lines. */
 bool prices_cover(struct slice prices, const struct inventory_hold_line *lines,
                   uint32_t line_count);
-/* Whether a use is for the whole cart. `prices` may be empty. */
+/* Whether fewer units might not earn these prices. `prices` may be empty. */
 bool prices_need_whole_cart(struct slice prices);
 /* The first line that has totals. False: there is none. `prices` may be empty. */
 bool prices_find_totals(struct slice prices, struct price_item *out_line);

@@ -199,6 +199,16 @@ bool hold_price_message(const struct inventory *inventory, const struct hold_row
                         const struct hold_share *share, struct arena *arena,
                         struct inventory_hold_message *message);
 
+/* --- price_terms.c: whether units earn their quoted price, level 3 -------------------------- */
+/* Of the SKU's line; 0: its units may have any expiry. `prices` may be empty. */
+int64_t price_terms_expire_by(struct slice prices, struct slice sku_id);
+/* Before the placed units are taken. False: refused in `out`, as is the next. */
+bool price_terms_check_lots(const struct inventory_hold_create *command,
+                            const struct hold_placed *placed,
+                            struct inventory_outcome *out);
+/* Of a commit, once each line has its `back`. */
+bool price_terms_check_sold(const struct hold_row *hold, struct inventory_outcome *out);
+
 /* --- edit_price.c: steps of a hold, level 3 ------------------------------------------------- */
 /* The quote as a step of this hold takes it. */
 struct slice edit_price_adopt(const struct inventory *inventory,

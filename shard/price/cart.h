@@ -36,6 +36,12 @@ struct cart_terms {
     int64_t get;
 };
 
+/* Whether fewer units might not earn it. */
+static inline bool cart_terms_need_whole_cart(const struct cart_terms *terms)
+{
+    return (terms->min_subtotal | terms->min_quantity | terms->get) != 0;
+}
+
 /* What a promotion's conditions say of one line; 0: nothing. */
 enum {
     CART_MARK_POINTS = 0x3fff, /* the basis points that it gets */

@@ -209,7 +209,7 @@ CODEC(hold_message, HoldMessage, struct inventory_hold_message,
     (OPTIONAL, list_price, list_price, command_money, in->list_price.currency[0] != '\0')
     (OPTIONAL, recall, recall, redemption_recall, in->recall.step != RECALL_NONE)
     (BYTES, buyer) (NUMBER, named_ms) (NUMBER, allow_preorder) (BYTES, preferred) (NUMBER, kit) (NUMBER, striped)
-    (NUMBER, ready_ms) (NUMBER, lapse_ms)
+    (NUMBER, ready_ms) (NUMBER, lapse_ms) (NUMBER, expire_by_ms)
     (NUMBER, sku_hash) (NUMBER, version) (ENUM, state) (NUMBER, expire_ms) (NUMBER, fulfil)
     (NUMBER, code) (NUMBER, field) (NUMBER, line) (ENUM, report) (BYTES, sku_id) (BYTES, reference)
     (NUMBER, allow_backorder) (BYTES, channel) (NUMBER, request_ms) (NUMBER, attempt)

@@ -24,7 +24,8 @@ static struct price_item line_item(const struct price_line *line)
         .offered = offer_price(&line->offer, sku),
         .promotion = slice_from_string(promotion != NULL ? promotion->name : ""),
         .personalized = price_line_is_personal(line),
-        .price_list = sku->price_list};
+        .price_list = sku->price_list,
+        .terms = line->terms};
 }
 
 /* A code that is tied to a customer can be made again from their id, and a hold outlasts an erasure. So it
@@ -44,8 +45,7 @@ static void item_set_use(const struct price_run *run, uint32_t index,
     const struct price_code *code = price_run_code(run, index);
     item->promotion = slice_from_string(promotion->name);
     item->per_order = promotion_is_per_order(promotion);
-    item->whole_cart = (promotion->terms.min_subtotal | promotion->terms.min_quantity |
-                        promotion->terms.get) != 0;
+    item->whole_cart = cart_terms_need_whole_cart(&promotion->terms);
     item->code = code != NULL ? code_to_store(code) : slice_of(NULL, 0);
     item->code_id = code != NULL ? code->id : 0;
     price_run_sign_limits(run, index, item);
@@ -55,7 +55,9 @@ static void item_set_use(const struct price_run *run, uint32_t index,
 static bool run_needs_version_2(const struct price_run *run)
 {
     for (uint32_t i = 0; i < run->line_count; i++) {
-        if (run->lines[i].item.sku->price_list.size > 0) {
+        const struct price_line *line = &run->lines[i];
+        if (line->item.sku->price_list.size > 0 || line->terms.tier_units != 0 ||
+            line->terms.expire_by_ms != 0) {
             return true;
         }
     }

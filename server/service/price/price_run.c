@@ -148,15 +148,20 @@ bool price_run_is_final(const struct price_run *run)
     return run->status != STATUS_OK || !promotion_set_meets(&used, &run->candidates);
 }
 
+struct promotion_set price_run_used(const struct price_run *run)
+{
+    return run_used(run, run->cart_lines == NULL);
+}
+
 bool price_run_applies(const struct price_run *run, uint32_t promotion)
 {
-    const struct promotion_set used = run_used(run, run->cart_lines == NULL);
+    const struct promotion_set used = price_run_used(run);
     return promotion_set_has(&used, promotion);
 }
 
 bool price_run_has_uses(const struct price_run *run)
 {
-    const struct promotion_set used = run_used(run, run->cart_lines == NULL);
+    const struct promotion_set used = price_run_used(run);
     return !promotion_set_empty(&used);
 }
 

@@ -19,6 +19,8 @@ struct price_line {
     struct priced_item item; /* without a SKU, it is not priced */
     int64_t quantity;        /* 0 in a recommendation */
     struct offer offer;
+    int64_t tier;             /* the least quantity of its list price; may be 0 */
+    struct price_terms terms; /* of a quote for a hold */
 };
 
 /* The code that opens a promotion. */
@@ -95,6 +97,8 @@ bool price_run_is_final(const struct price_run *run);
 void price_run_start(struct price_run *run);
 /* NULL: it has none. */
 const struct price_code *price_run_code(const struct price_run *run, uint32_t promotion);
+/* The promotions that a hold of these lines would use. */
+struct promotion_set price_run_used(const struct price_run *run);
 /* Whether a line has its discount: in the cart or, without totals, in its offer. */
 bool price_run_applies(const struct price_run *run, uint32_t promotion);
 

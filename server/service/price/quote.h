@@ -48,6 +48,10 @@ MUST_USE enum status quote_check(struct quote *quote, struct problem *problem);
 /* Once the SKUs, the shopper and the order are read: sets the run's prices, codes and cart. */
 MUST_USE enum status quote_set_terms(struct quote *quote, struct problem *problem);
 
+/* --- quote_bind.c --------------------------------------------------------------------------- */
+/* After the run: sets the terms under which a hold gets each line's price. */
+void quote_bind_lines(struct quote *quote);
+
 /* --- quote_reply.c -------------------------------------------------------------------------- */
 void quote_reply(struct quote *quote);
 

@@ -93,12 +93,7 @@ static char *quote_sign(const struct quote *quote, struct slice prices, int64_t 
         encode_bytes(&locations, quote->location_ids[i]);
     }
     for (uint32_t i = 0; local && i < run->line_count; i++) {
-        bool discounted = run->lines[i].offer.promotion != NULL;
-        for (uint32_t k = 0; k < run->cart.piece_count; k++) {
-            discounted |=
-                run->cart.pieces[k].line == i && run->cart.pieces[k].share_count > 0;
-        }
-        if (discounted && run->lines[i].item.expire_ms != 0) {
+        if (run->lines[i].terms.expire_by_ms != 0) {
             encode_bytes(&skus, run->lines[i].item.sku->sku_id);
         }
     }
@@ -118,6 +113,9 @@ static void quote_send(void *user)
     struct reply reply = {.arena = quote->edge.arena};
     struct buffer prices = {0};
     struct problem problem;
+    if (quote->request->for_hold) {
+        quote_bind_lines(quote);
+    }
     price_run_encode(&quote->run, &prices);
     if (quote->totals && prices_count(buffer_slice(&prices)) > PRICE_RECORDS_MAX) {
         buffer_close(&prices);

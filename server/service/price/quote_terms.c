@@ -71,7 +71,7 @@ static void terms_price_lines(struct quote *quote)
         if (price_scope_concerns(&quote->scope, line->item.sku)) {
             struct inventory_sku *own =
                 arena_copy(quote->run.scatter.arena, line->item.sku, sizeof *own);
-            price_scope_apply(&quote->scope, line->quantity, own);
+            line->tier = price_scope_apply(&quote->scope, line->quantity, own);
             line->item.sku = own;
         }
     }

@@ -304,7 +304,7 @@ static void hold_commit(struct inventory *inventory, struct hold_row *hold,
     for (uint32_t i = 0; sold && i < command->line_count; i++) {
         sold = hold_sell(inventory, hold, &command->lines[i], i, out);
     }
-    if (!sold) {
+    if (!sold || (command->line_count > 0 && !price_terms_check_sold(hold, out))) {
         for (uint32_t i = 0; i < hold->line_count; i++) {
             hold->lines[i].back = 0;
         }

@@ -473,7 +473,8 @@ struct hold_placed *hold_place(struct inventory *inventory,
         !hold_decide(inventory, command, &plan, arena, out)) {
         return NULL;
     }
-    return hold_deal(command, &plan, arena);
+    struct hold_placed *placed = hold_deal(command, &plan, arena);
+    return price_terms_check_lots(command, placed, out) ? placed : NULL;
 }
 
 static struct inventory_hold_id hold_id_mint(struct inventory *inventory,

@@ -273,6 +273,9 @@ static void parcel_prepare(const struct hold_row *hold, const struct hold_share 
     message->allow_backorder = hold->allow_backorder;
     message->allow_preorder = hold->allow_preorder;
     message->allow_split = hold->allow_split && hold->home->lapsed == NULL;
+    if (hold->home->lapsed == NULL) { /* a late commit has been paid for */
+        message->expire_by_ms = price_terms_expire_by(hold->prices, message->sku_id);
+    }
     message->best_effort = hold_home_partial(hold->home);
     message->near = hold->home->near;
     message->preferred = hold->home->preferred;

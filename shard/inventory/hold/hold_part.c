@@ -279,7 +279,8 @@ part_as_create(const struct inventory_hold_message *message, struct arena *arena
         .preferred = message->preferred,
         .allow_backorder = message->allow_backorder,
         .allow_preorder = message->allow_preorder,
-        .allow_split = message->allow_split};
+        .allow_split = message->allow_split,
+        .expire_by_ms = message->expire_by_ms};
 }
 
 /* The part that is to be replaced, if it is here and may be. */

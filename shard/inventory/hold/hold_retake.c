@@ -35,6 +35,8 @@ static bool retake_gather(const struct inventory *inventory, struct retake *reta
     for (uint32_t i = 0; sold && i < retake->command->line_count; i++) {
         sold = hold_sell(inventory, hold, &retake->command->lines[i], i, out);
     }
+    sold =
+        sold && (retake->command->line_count == 0 || price_terms_check_sold(hold, out));
     for (uint32_t i = 0; i < hold->line_count; i++) {
         struct hold_line_row *line = &hold->lines[i];
         if (line->granted > line->back) {

@@ -94,7 +94,9 @@ static bool items_check_added(struct inventory *inventory, struct order_step *st
                                            .near = step->near,
                                            .allow_backorder = step->allow_backorder,
                                            .allow_preorder = step->allow_preorder,
-                                           .uncountable_is_short = true};
+                                           .uncountable_is_short = true,
+                                           .prices = step->prices,
+                                           .expire_by_ms = step->expire_by_ms};
     ASSERT(lines != NULL && places != NULL);
     for (uint32_t i = 0; i < step->item_count; i++) {
         const struct inventory_order_item *item = &step->items[i];

@@ -240,6 +240,7 @@ struct slice hold_price_uses_of(const struct inventory *inventory, struct slice 
         item.quantity = units;
         item.below = (struct price_units){0};
         item.covered = false;
+        item.terms = (struct price_terms){0};
         if (units > 0) {
             prices_append(&used, &item);
         }

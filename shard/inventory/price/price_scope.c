@@ -73,11 +73,11 @@ static bool rank_is_personal(const struct price_scope *scope, uint32_t rank)
     return rank < scope->list_count && scope->lists[rank].personal;
 }
 
-void price_scope_apply(const struct price_scope *scope, int64_t quantity,
-                       struct inventory_sku *sku)
+int64_t price_scope_apply(const struct price_scope *scope, int64_t quantity,
+                          struct inventory_sku *sku)
 {
     if (!price_scope_concerns(scope, sku)) {
-        return;
+        return 1;
     }
     const char *currency =
         scope->currency[0] != '\0' ? scope->currency : sku->price.currency;
@@ -107,6 +107,7 @@ void price_scope_apply(const struct price_scope *scope, int64_t quantity,
     if (chosen != NULL && money_given(&chosen->cost)) {
         sku->cost = chosen->cost;
     }
+    return chosen != NULL ? chosen->quantity : 1;
 }
 
 const struct price_entry *price_scope_find(const struct price_scope *scope,

@@ -12,7 +12,8 @@ enum {
     RECORD_PERSONALIZED = 0x08,
     RECORD_BELOW = 0x10,
     RECORD_MOST = 0x20,
-    RECORD_PER_ORDER = 0x40,
+    RECORD_TERMS = 0x40,     /* of a line */
+    RECORD_PER_ORDER = 0x40, /* of a use */
     RECORD_WHOLE_CART = 0x80,
 };
 
@@ -65,9 +66,12 @@ static void put_units(struct buffer *out, struct price_units units)
 
 static void put_line(struct buffer *out, const struct price_item *item)
 {
+    const struct price_terms *terms = &item->terms;
     bool above = item->below.sold > 0;
+    bool bound = (terms->tier_units | terms->cart_units | terms->expire_by_ms) != 0;
     encode_u8(out, PRICE_LINE | (item->personalized ? RECORD_PERSONALIZED : 0) |
-                       (above ? RECORD_BELOW : 0) | (item->covered ? RECORD_MOST : 0));
+                       (above ? RECORD_BELOW : 0) | (item->covered ? RECORD_MOST : 0) |
+                       (bound ? RECORD_TERMS : 0));
     put_unit_price(out, item);
     encode_bytes(out, item->price_list);
     encode_varint(out, (uint64_t)item->minor_unit);
@@ -76,6 +80,11 @@ static void put_line(struct buffer *out, const struct price_item *item)
     }
     if (item->covered) {
         put_units(out, item->most);
+    }
+    if (bound) {
+        encode_varint(out, (uint64_t)terms->tier_units);
+        encode_varint(out, (uint64_t)terms->cart_units);
+        encode_varint(out, (uint64_t)terms->expire_by_ms);
     }
 }
 
@@ -168,6 +177,11 @@ static void get_line(struct reader *in, uint8_t flags, struct price_item *item)
     item->below = flags & RECORD_BELOW ? get_units(in) : (struct price_units){0};
     item->covered = flags & RECORD_MOST;
     item->most = item->covered ? get_units(in) : (struct price_units){0};
+    if (flags & RECORD_TERMS) {
+        item->terms.tier_units = get_count(in);
+        item->terms.cart_units = get_count(in);
+        item->terms.expire_by_ms = get_count(in);
+    }
 }
 
 static void get_piece(struct reader *in, struct price_item *item)
@@ -261,12 +275,12 @@ uint32_t prices_count(struct slice prices)
 bool prices_need_whole_cart(struct slice prices)
 {
     struct price_reader reader;
-    struct price_item use;
+    struct price_item item;
     if (!prices_need_level_3(prices)) {
         return false;
     }
-    for (prices_open(&reader, prices); prices_next_of(&reader, PRICE_USE, &use);) {
-        if (use.whole_cart) {
+    for (prices_open(&reader, prices); prices_next(&reader, &item);) {
+        if (item.whole_cart || item.terms.tier_units > 0) {
             return true;
         }
     }
