@@ -355,6 +355,7 @@ struct inventory_hold_create {
      * by a NUL. A line without a location uses the first that has enough in stock. */
     struct slice preferred;
     /* Not in the log. */
+    struct slice quote_accounts; /* for the handler to compare (quote_accounts.h) */
     int64_t expire_by_ms;        /* in place of `prices`, as in a PREPARE */
 };
 
@@ -443,6 +444,7 @@ struct inventory_order {
     /* Level 3. The quote for the ADD items, as in inventory_hold_create; empty: none. */
     struct slice prices;
     int64_t quote_expire_ms;
+    struct slice quote_accounts;
     struct inventory_hold_id donor; /* HOLD_MERGE */
     struct geo_point near;          /* for ADD without a location */
     uint32_t lines_max;

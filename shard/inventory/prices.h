@@ -205,6 +205,7 @@ enum promotion_count {
 struct promotion_uses {
     uint64_t decided[PROMOTION_COUNTS];
     uint64_t undecided[PROMOTION_COUNTS]; /* of holds and edits that may still fail */
+    uint64_t merged[PROMOTION_COUNTS];    /* of `decided`, those of merged accounts */
     bool striped;                         /* its other stripes may have uses too */
 };
 

@@ -71,6 +71,7 @@ static enum status uses_of_key(const struct inventory *inventory,
         TRY(uses_of_user(inventory, in->stripes, in->keys[index], &user, &more));
         for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
             out->decided[own[i]] += more.decided[own[i]];
+            out->merged[own[i]] += more.decided[own[i]];
             out->undecided[own[i]] += more.undecided[own[i]];
         }
     }
@@ -98,7 +99,10 @@ enum status uses_serve(const struct inventory *inventory, struct slice request,
     response.counts =
         mapping_array(arena, 2 * in->n_keys * PROMOTION_COUNTS, sizeof *response.counts);
     response.striped = mapping_array(arena, in->n_keys, sizeof *response.striped);
-    if (response.uses == NULL || response.counts == NULL || response.striped == NULL) {
+    response.merged =
+        mapping_array(arena, in->n_keys * PROMOTION_COUNTS, sizeof *response.merged);
+    if (response.uses == NULL || response.counts == NULL || response.striped == NULL ||
+        response.merged == NULL) {
         return STATUS_TOO_LARGE;
     }
     for (uint32_t i = 0; i < in->n_keys; i++) {
@@ -112,6 +116,8 @@ enum status uses_serve(const struct inventory *inventory, struct slice request,
         for (unsigned count = 0; count < PROMOTION_COUNTS; count++) {
             response.counts[response.n_counts++] = uses.decided[count];
             response.counts[response.n_counts++] = uses.undecided[count];
+            response.merged[response.n_merged] = uses.merged[count];
+            response.n_merged += in->n_merged > 0;
         }
     }
     return message_pack(&response.base, arena, out_response);
@@ -126,7 +132,8 @@ enum status uses_response_unpack(struct slice response, struct arena *arena,
     const PB(PromotionUsesResponse) *in = (const void *)message;
     const uint64_t *counts = in->counts;
     if (in->n_uses != 2 * (size_t)key_count ||
-        (in->n_counts != 0 && in->n_counts != in->n_uses * PROMOTION_COUNTS)) {
+        (in->n_counts != 0 && in->n_counts != in->n_uses * PROMOTION_COUNTS) ||
+        (in->n_merged != 0 && in->n_merged != (size_t)key_count * PROMOTION_COUNTS)) {
         return STATUS_CHECKSUM;
     }
     for (size_t i = 0; i < key_count; i++) {
@@ -137,6 +144,9 @@ enum status uses_response_unpack(struct slice response, struct arena *arena,
             out_uses[i].decided[count] = *counts++;
             out_uses[i].undecided[count] = *counts++;
         }
+    }
+    for (size_t i = 0; i < in->n_merged; i++) {
+        out_uses[i / PROMOTION_COUNTS].merged[i % PROMOTION_COUNTS] = in->merged[i];
     }
     for (size_t i = 0; i < in->n_striped; i++) {
         if (in->striped[i] >= key_count) {

@@ -6,6 +6,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/hold/hold_run.h"
+#include "server/service/price/quote_accounts.h"
 #include "server/service/price/quote_token.h"
 #include "shard/inventory/prices.h"
 
@@ -19,6 +20,7 @@ static enum status hold_take_quote(struct edge *edge, const char *token,
     TRY(quote_token_read(edge->service, token, edge->arena, &quote, problem));
     hold->prices = quote.prices;
     hold->quote_expire_ms = quote.expire_ms;
+    hold->quote_accounts = quote.accounts;
     if (prices_need_whole_cart(hold->prices)) {
         hold->mode = HOLD_MODE_ALL_OR_NOTHING;
     }
@@ -84,7 +86,8 @@ void hold_result(struct reply *reply, const Souk__V1__CreateHoldRequest *request
 
 /* --- BatchCreateHolds ------------------------------------------------------------------ */
 
-/* Items that other shards have a part in go on, each by itself, once all are proposed. */
+/* Items that other shards have a part in go on, each by itself, once all are proposed. Those whose
+ * accounts must be read first only begin then. */
 struct hold_batch {
     struct edge_many *many;
     struct batch *batch;
@@ -104,6 +107,27 @@ enum {
     HOLD_BATCH_ARENA_BYTES_MAX = 4 << 20, /* of one item that goes on */
 };
 
+/* The session token covers the items that went on by themselves. */
+static void hold_batch_trailers(const struct hold_batch *holds)
+{
+    struct edge_many *many = holds->many;
+    struct replica_stamp stamps[SESSION_TOKEN_SHARDS_MAX];
+    unsigned count = scatter_stamps(&many->scatter, stamps);
+    for (uint32_t i = 0; i < holds->run_count; i++) {
+        const struct replica_stamp *stamp = &holds->runs[i].run.call.stamp;
+        unsigned at = 0;
+        while (at < count && stamps[at].shard_id != stamp->shard_id) {
+            at++;
+        }
+        if (stamp->log_index > (at < count ? stamps[at].log_index : 0) &&
+            at < SESSION_TOKEN_SHARDS_MAX) {
+            stamps[at] = *stamp;
+            count += at == count;
+        }
+    }
+    edge_trailers(&many->edge, stamps, count, false);
+}
+
 static void hold_batch_reply(struct edge_many *many)
 {
     const Souk__V1__BatchCreateHoldsRequest *request = many->request;
@@ -122,7 +146,7 @@ static void hold_batch_reply(struct edge_many *many)
     if (reply.failed) {
         edge_fail_memory(&many->edge);
     } else {
-        edge_many_trailers(many);
+        hold_batch_trailers(holds);
         souk__v1__hold_service__batch_create_holds__reply(many->edge.rpc, &response);
     }
 }
@@ -143,8 +167,12 @@ static void hold_batch_ended(struct hold_run *run)
     hold_batch_over(one->holds);
 }
 
-static bool hold_goes_on(const struct batch_item *item)
+static bool hold_goes_on(const struct hold_batch *holds, uint32_t index)
 {
+    const struct batch_item *item = &holds->batch->items[index];
+    if (quote_accounts_pending(&holds->commands[index])) {
+        return true;
+    }
     return item->outcome != NULL &&
            (item->outcome->inventory.pending || item->status == STATUS_STOCK_CONTENDED ||
             item->status == STATUS_QUORUM_LOST ||
@@ -154,11 +182,11 @@ static bool hold_goes_on(const struct batch_item *item)
 
 /* For those only that go on: a run is large, and most batches need none. */
 static struct hold_batch_run *hold_runs_alloc(struct arena *arena,
-                                              const struct batch *batch)
+                                              const struct hold_batch *holds)
 {
     size_t count = 1;
-    for (uint32_t i = 0; i < batch->count; i++) {
-        count += hold_goes_on(&batch->items[i]);
+    for (uint32_t i = 0; i < holds->batch->count; i++) {
+        count += hold_goes_on(holds, i);
     }
     return arena_zalloc(arena, count * sizeof(struct hold_batch_run));
 }
@@ -169,10 +197,10 @@ static void hold_batch_proposed(struct edge_many *many)
     struct batch *batch = holds->batch;
     struct service *service = many->edge.service;
     batch_collect(batch);
-    holds->runs = hold_runs_alloc(many->edge.arena, batch);
+    holds->runs = hold_runs_alloc(many->edge.arena, holds);
     for (uint32_t i = 0; holds->runs != NULL && i < batch->count; i++) {
         struct hold_batch_run *one = &holds->runs[holds->run_count];
-        if (!hold_goes_on(&batch->items[i])) {
+        if (!hold_goes_on(holds, i)) {
             continue;
         }
         one->holds = holds;
@@ -192,7 +220,9 @@ static void hold_batch_proposed(struct edge_many *many)
     atomic_init(&holds->open, holds->run_count + 1);
     for (uint32_t i = 0; i < holds->run_count; i++) {
         struct hold_batch_run *one = &holds->runs[i];
-        if (!hold_run_resume(&one->run, &one->item->outcome->inventory)) {
+        if (one->item->outcome == NULL) {
+            hold_run_start(&one->run);
+        } else if (!hold_run_resume(&one->run, &one->item->outcome->inventory)) {
             hold_batch_over(holds);
         }
     }
@@ -240,7 +270,10 @@ void hold_batch_create(struct rpc_call *rpc,
                 STATUS_OK ||
             edge_encode_sku(&many->edge, command, &bytes, &holds->shards[i], &problem) !=
                 STATUS_OK) {
+            *command = (struct inventory_command){0};
             batch_refuse(batch, i, &problem);
+        } else if (quote_accounts_pending(command)) {
+            batch->items[i].status = STATUS_TOO_LARGE; /* unless it gets a run */
         } else {
             batch_take(batch, i, bytes, command->identity.anchor);
         }

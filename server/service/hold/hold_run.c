@@ -3,6 +3,7 @@
 
 #include "server/service/call/kit_read.h"
 #include "server/service/call/service_private.h"
+#include "server/service/price/quote_accounts.h"
 #include "shard/base/assert.h"
 #include "shard/base/hash.h"
 #include "shard/inventory/kit.h"
@@ -351,9 +352,25 @@ static void hold_run_step(struct hold_run *run)
     }
 }
 
+static void hold_run_checked(void *user, enum status status)
+{
+    if (status == STATUS_OK) {
+        hold_run_step(user);
+    } else {
+        hold_run_end(user, status);
+    }
+}
+
 void hold_run_start(struct hold_run *run)
 {
-    hold_run_step(run);
+    if (quote_accounts_pending(&run->command)) {
+        const struct edge edge = {.service = run->service,
+                                  .arena = run->arena,
+                                  .deadline_us = run->deadline_us};
+        quote_accounts_check(&edge, &run->command, hold_run_checked, run);
+    } else {
+        hold_run_step(run);
+    }
 }
 
 bool hold_run_resume(struct hold_run *run, const struct inventory_outcome *outcome)

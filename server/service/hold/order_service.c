@@ -107,6 +107,7 @@ static enum status order_take(struct edge *edge, const struct order_lines *lines
                              problem));
         out->prices = quote.prices;
         out->quote_expire_ms = quote.expire_ms;
+        out->quote_accounts = quote.accounts;
     }
     TRY(check_count("lines", lines->count, out->close_all || out->all != 0 ? 0 : 1,
                     (size_t)settings->hold_lines_max, problem));

@@ -104,15 +104,16 @@ int64_t price_run_units_left(const struct price_run *run, uint32_t promotion)
     return units_left(run, promotion, run_uses(run, promotion), true);
 }
 
-/* The shard that enforces the limits does not see the uses in the stripes. */
+/* The shard that enforces the limits sees neither the uses in the stripes nor those of merged accounts. */
 void price_run_sign_limits(const struct price_run *run, uint32_t promotion,
                            struct price_item *use)
 {
     const uint64_t *limits = run->document->promotions->all[promotion].limits;
-    const uint64_t *earlier = run_uses(run, promotion)->earlier.decided;
+    const struct price_uses *uses = run_uses(run, promotion);
     uint64_t left[PROMOTION_COUNTS];
     for (unsigned i = 0; i < PROMOTION_COUNTS; i++) {
-        left[i] = limits[i] > earlier[i] ? limits[i] - earlier[i] : limits[i] != 0;
+        uint64_t unseen = uses->earlier.decided[i] + uses->own.merged[i];
+        left[i] = limits[i] > unseen ? limits[i] - unseen : limits[i] != 0;
     }
     use->limit_total = left[PROMOTION_USES];
     use->limit_per_customer = left[PROMOTION_USES_BY_BUYER];

@@ -2,7 +2,9 @@
 /* The response of a quote. It is made of the bytes that a hold would store, so that the two agree. */
 #include "server/service/convert/reply_price.h"
 #include "server/service/price/quote.h"
+#include "server/service/price/quote_accounts.h"
 #include "server/service/price/quote_token.h"
+#include "shard/base/feature_level.h"
 #include "shard/merchandising/price_lists.h"
 
 enum {
@@ -82,24 +84,42 @@ static void response_add_codes(const struct quote *quote, struct reply *reply,
     }
 }
 
-/* A line with expiring lots and a discount is tied to the quoted locations, if any promotion reads the expiry. */
+static bool prices_limit_customer(struct slice prices)
+{
+    struct price_reader reader;
+    struct price_item use;
+    for (prices_open(&reader, prices); prices_next_of(&reader, PRICE_USE, &use);) {
+        if ((use.limit_per_customer | use.limit_units_per_customer) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A line whose discount depends on its expiry is tied to the quoted locations. */
 static char *quote_sign(const struct quote *quote, struct slice prices, int64_t expire_ms)
 {
     const struct price_run *run = &quote->run;
     struct buffer skus = {0}, locations = {0};
-    bool local = quote->request->n_location_ids > 0 && run->document != NULL &&
-                 (run->document->facts_used >> FACT_PRICE_EXPIRY & 1) != 0;
-    for (size_t i = 0; local && i < quote->request->n_location_ids; i++) {
+    uint8_t accounts[QUOTE_ACCOUNTS_BYTES];
+    for (size_t i = 0; i < quote->request->n_location_ids; i++) {
         encode_bytes(&locations, quote->location_ids[i]);
     }
-    for (uint32_t i = 0; local && i < run->line_count; i++) {
+    for (uint32_t i = 0; locations.size > 0 && i < run->line_count; i++) {
         if (run->lines[i].terms.expire_by_ms != 0) {
             encode_bytes(&skus, run->lines[i].item.sku->sku_id);
         }
     }
-    const struct quote_places places = {buffer_slice(&skus), buffer_slice(&locations)};
-    char *token = quote_token_make(quote->edge.service, prices, &places, expire_ms,
-                                   quote->edge.arena);
+    struct quote_token content = {
+        .prices = prices,
+        .places = {buffer_slice(&skus), buffer_slice(&locations)},
+        .expire_ms = expire_ms};
+    if (service_cluster_level(quote->edge.service) >= FEATURE_LEVEL_3 &&
+        prices_limit_customer(prices)) {
+        quote_accounts_encode(run->actor, &run->buyer, accounts);
+        content.accounts = slice_of(accounts, sizeof accounts);
+    }
+    char *token = quote_token_make(quote->edge.service, &content, quote->edge.arena);
     buffer_close(&skus);
     buffer_close(&locations);
     return token;

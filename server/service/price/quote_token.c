@@ -13,7 +13,8 @@
 enum {
     TOKEN_TIME_BYTES = 8,
     TOKEN_MAC_BYTES = 16,
-    TOKEN_PLACES = 0xff, /* no version of the prices */
+    TOKEN_PLACES = 0xff, /* neither is a version of the prices */
+    TOKEN_ACCOUNTS = 0xfe,
 };
 
 /* The signed bytes begin with the high byte of a time, which is 0. Those of a pseudonym begin
@@ -56,19 +57,51 @@ enum status quote_places_apply(const struct quote_places *places, struct slice s
                        (int)sku_id.size, sku_id.data);
 }
 
-char *quote_token_make(const struct service *service, struct slice prices,
-                       const struct quote_places *places, int64_t expire_ms,
+void quote_token_encode(const struct quote_token *token, struct buffer *out)
+{
+    encode_be64(out, (uint64_t)token->expire_ms);
+    if (token->places.sku_ids.size > 0) {
+        encode_u8(out, TOKEN_PLACES);
+        encode_bytes(out, token->places.sku_ids);
+        encode_bytes(out, token->places.location_ids);
+    }
+    if (token->accounts.size > 0) {
+        encode_u8(out, TOKEN_ACCOUNTS);
+        encode_bytes(out, token->accounts);
+    }
+    buffer_append_slice(out, token->prices);
+}
+
+static bool read_tag(struct reader *in, uint8_t tag)
+{
+    struct reader ahead = *in;
+    bool found = read_u8(&ahead) == tag;
+    *in = found ? ahead : *in;
+    return found;
+}
+
+struct quote_token quote_token_decode(struct slice bytes)
+{
+    struct reader in;
+    reader_init(&in, bytes);
+    struct quote_token token = {.expire_ms = (int64_t)read_be64(&in)};
+    if (read_tag(&in, TOKEN_PLACES)) {
+        token.places.sku_ids = read_bytes(&in);
+        token.places.location_ids = read_bytes(&in);
+    }
+    if (read_tag(&in, TOKEN_ACCOUNTS)) {
+        token.accounts = read_bytes(&in);
+    }
+    token.prices = slice_of(bytes.data + bytes.size - reader_left(&in), reader_left(&in));
+    return token;
+}
+
+char *quote_token_make(const struct service *service, const struct quote_token *token,
                        struct arena *arena)
 {
     struct buffer bytes = {0};
     uint8_t mac[MAC_BYTES];
-    encode_be64(&bytes, (uint64_t)expire_ms);
-    if (places->sku_ids.size > 0) {
-        encode_u8(&bytes, TOKEN_PLACES);
-        encode_bytes(&bytes, places->sku_ids);
-        encode_bytes(&bytes, places->location_ids);
-    }
-    buffer_append_slice(&bytes, prices);
+    quote_token_encode(token, &bytes);
     quote_check(service, buffer_slice(&bytes), mac);
     buffer_append(&bytes, mac, TOKEN_MAC_BYTES);
     char *text = page_token_print(bytes.data, bytes.size, arena);
@@ -104,17 +137,10 @@ enum status quote_token_read(const struct service *service, const char *text,
         size -= TOKEN_MAC_BYTES;
         quote_check(service, slice_of(bytes, size), mac);
         if (CRYPTO_memcmp(mac, bytes + size, TOKEN_MAC_BYTES) == 0) {
+            *out = quote_token_decode(slice_of(bytes, size));
             out->expire_ms = unverified ? INVENTORY_QUOTE_UNVERIFIED
                              : retired  ? 0
-                                        : (int64_t)load_be64(bytes);
-            struct reader in;
-            reader_init(&in, slice_of(bytes + TOKEN_TIME_BYTES, size - TOKEN_TIME_BYTES));
-            if (bytes[TOKEN_TIME_BYTES] == TOKEN_PLACES) {
-                (void)read_u8(&in);
-                out->places.sku_ids = read_bytes(&in);
-                out->places.location_ids = read_bytes(&in);
-            }
-            out->prices = slice_of(bytes + size - reader_left(&in), reader_left(&in));
+                                        : out->expire_ms;
             return STATUS_OK;
         }
     }

@@ -4,7 +4,10 @@
  * of be64 expire_ms, the prices (shard/inventory/prices.h), and 128 bits of HMAC-SHA-256 under the
  * pseudonym key. Any node accepts any node's token.
  *
- * From level 3, the byte 0xff and the two lists of quote_places, each as `bytes`, may precede the prices.
+ * From level 3, these may precede the prices, in this order:
+ *
+ *     u8 0xff, bytes sku_ids, bytes location_ids      struct quote_places
+ *     u8 0xfe, bytes accounts                         quote_accounts.h
  */
 #ifndef SOUK_SERVER_SERVICE_PRICE_QUOTE_TOKEN_H
 #define SOUK_SERVER_SERVICE_PRICE_QUOTE_TOKEN_H
@@ -26,12 +29,16 @@ MUST_USE enum status quote_places_apply(const struct quote_places *places,
 struct quote_token {
     struct slice prices;
     struct quote_places places;
+    struct slice accounts; /* empty: it has no limit per customer */
     int64_t expire_ms;
 };
 
+/* The signed bytes. The decoded token borrows from them, and they are longer than its time. */
+void quote_token_encode(const struct quote_token *token, struct buffer *out);
+struct quote_token quote_token_decode(struct slice bytes);
+
 /* NULL past the arena's limit. */
-char *quote_token_make(const struct service *service, struct slice prices,
-                       const struct quote_places *places, int64_t expire_ms,
+char *quote_token_make(const struct service *service, const struct quote_token *token,
                        struct arena *arena);
 /* An empty text gives an empty token. BAD_TOKEN if it was not made by this
  * cluster. Expiry is left to apply, so that a retry still gets the first outcome. A quote of a
