@@ -8,6 +8,7 @@ from decimal import Decimal
 
 import grpc
 from nodes import given, once, refusal, run, until
+from souk.v1.hold_pb2 import HoldState
 from souk.v1.price_pb2 import CodeStatus
 
 DAY = 86400
@@ -61,6 +62,14 @@ def offered(cart, **fields):
 
 def total(cart, **fields):
     return amount(quote(cart, totals=True, **fields).totals.total)
+
+
+def error_of(call, **fields):
+    try:
+        call(**fields)
+    except grpc.RpcError as error:
+        return error.details()
+    return ""
 
 
 def hold(cart, quoted, **fields):
@@ -224,8 +233,114 @@ def a_short_hold_does_not_keep_a_discount_for_the_whole_cart():
     assert amount(hold(cart, quote(cart, totals=True), mode="HOLD_MODE_BEST_EFFORT").totals.total) == "5.00"
 
 
+def commit(held, cart, **fields):
+    return amount(shop.CommitHold(hold_id=held.hold_id, lines=lines(cart), **fields).hold.totals.total)
+
+
+def a_partial_commit_does_not_keep_a_discount_that_it_has_not_earned():
+    sell("CHEESE", "0.02", 50000, unit="kg", unit_exponent=3)
+    cart = {"SHIRT-M": 3, "TV": 2}
+    for condition in ({"percent": "100", "buy": 2, "get": 1}, {"amount": "1", "min_quantity": 3},
+                      {"order_amount": "20", "min_subtotal": "60"}):
+        apply(promotions=[{"name": "deal", "items": "brand = shirts", "currency": "EUR", **condition}])
+        held, other, third = (hold(cart, quote(cart, totals=True), owner="p") for _ in range(3))
+        assert "quote them with replaces" in error_of(commit, held=held, cart={"SHIRT-M": 1, "TV": 2})
+        smaller = {"SHIRT-M": 1}
+        replaces = {"replaces": [held.hold_id]}
+        assert commit(hold(smaller, quote(smaller, totals=True, **replaces), owner="p", **replaces), {}) == "20.00"
+        assert commit(other, {"SHIRT-M": 3}) == total({"SHIRT-M": 3}) != "60.00"
+        assert commit(third, {"TV": 1}) == "400.00"
+    apply(promotions=[{"name": "gift", "percent": "50", "items": "sku_id = TV", "min_quantity": 3,
+                       "qualifying_items": "brand = shirts"}])
+    held = hold(cart, quote(cart, totals=True), ttl={"nanos": 3 * 10**8})
+    until(lambda: shop.GetHold(hold_id=held.hold_id).hold.state == HoldState.HOLD_STATE_EXPIRED)
+    late = {"held": held, "late_commit": "LATE_COMMIT_RETAKE"}
+    assert refusal(commit, cart={"TV": 2}, **late) == "INVALID_ARGUMENT"
+    assert commit(cart={"SHIRT-M": 3, "TV": 1}, **late) == "260.00"
+    apply(promotions=[{"name": "deli", "percent": "50", "min_subtotal": "20", "currency": "EUR"}])
+    held = hold({"CHEESE": 1000}, quote({"CHEESE": 1000}, totals=True))
+    assert refusal(commit, held=held, cart={"CHEESE": 899}) == "INVALID_ARGUMENT"
+    assert commit(held, {"CHEESE": 900}) == "9.00"
+
+
+def a_smaller_line_does_not_keep_the_price_of_a_tier():
+    apply()
+    cart = {"LAMP": 12, "TV": 1}
+    held, other = (hold(cart, quote(cart)) for _ in range(2))
+    assert refusal(commit, held=held, cart={"LAMP": 9}) == "INVALID_ARGUMENT"
+    assert [refusal(commit, held=held, cart={"LAMP": 10}), refusal(commit, held=other, cart={"TV": 1})] == [None] * 2
+    sell("NAIL", "2", 3, list_prices=[{"price": money("1"), "min_quantity": 10}])
+    assert refusal(hold, cart={"NAIL": 10}, quoted=quote({"NAIL": 10}),
+                   mode="HOLD_MODE_BEST_EFFORT") == "FAILED_PRECONDITION"
+
+
+def a_return_of_an_unpriced_unit_has_no_refund():
+    apply()
+    priced, merged = (hold(cart, quote(cart, totals=True)) for cart in ({"TV": 2}, {"TV": 1, "MUG": 1, "BOX": 1}))
+    shop.MergeHolds(hold_id=priced.hold_id, from_hold_id=merged.hold_id)
+    commit(priced, {})
+    shop.FulfilHold(hold_id=priced.hold_id)
+    assert [amount(shop.ReturnHold(hold_id=priced.hold_id, lines=lines(cart)).refund)
+            for cart in ({"MUG": 1}, {"CUP": 1}, {"TV": 2}, {"TV": 1})] == [None, None, None, "400.00"]
+
+
+def an_order_from_before_a_limit_is_counted_once():
+    def counted():
+        listed = shop.ListRedemptions(promotion="later")
+        return listed.total_uses, listed.total_units, len(listed.redemptions)
+
+    def add(made, sku):
+        token = quote({sku: 1}, order_id=made.hold_id, customer_id="early").quote_token
+        return amount(shop.EditHold(hold_id=made.hold_id, lines=lines({sku: 1}), quote_token=token).hold.totals.total)
+
+    promotion = {"name": "later", "percent": "50"}
+    apply(promotions=[promotion])
+    orders = {sku: order({sku: 2}, "early") for sku in ("MUG", "CUP", "JUG", "POT")}
+    for number, limits in enumerate(({"limit_total": 4}, {"limit_total": 4, "limit_units": 17}, {}), 1):
+        apply(promotions=[{**promotion, **limits}])
+        assert [add(made, sku) for sku, made in orders.items()] == [f"{10 + 5 * number}.00"] * 4
+        until(lambda added=4 * number: counted() == (4, 8 + added, 4))
+    for made in orders.values():
+        shop.CancelHold(hold_id=made.hold_id)
+    until(lambda: counted()[:2] == (0, 0))
+
+
+def merged_accounts_share_their_limit_whenever_they_were_quoted():
+    cart = {"TV": 1}
+    apply(promotions=[{"name": "each", "percent": "20", "limit_per_customer": 1}])
+    for kept, gone, used, quoted in ("m1", "m2", "m1", "m2"), ("m3", "m4", "m4", "m3"):
+        first = {"cart": cart, "quoted": quote(cart, customer_id=used), **once()}
+        held = hold(**first)
+        stale = {"lines": lines(cart), "quote_token": quote(cart, customer_id=quoted).quote_token}
+        plain = shop.CommitHold(hold_id=shop.CreateHold(lines=lines(cart)).hold.hold_id).hold
+        shop.MergeCustomers(customer_id=kept, merged_customer_id=gone)
+        assert "new one" in error_of(shop.CreateHold, **stale)
+        assert "new one" in error_of(shop.EditHold, hold_id=plain.hold_id, **stale)
+        fresh = {"lines": lines(cart), "quote_token": quote(cart, customer_id=f"other-{kept}").quote_token}
+        results = shop.BatchCreateHolds(requests=[{**each, **once()} for each in (stale, fresh)]).results
+        assert [each.status.reason for each in results] == ["QUOTE_EXPIRED", ""]
+        assert hold(**first).hold_id == held.hold_id
+    apply(promotions=[{"name": "each", "percent": "20", "limit_per_customer": 2}])
+    quotes = [quote(cart, customer_id="m3") for _ in range(2)]
+    assert [refusal(hold, cart=cart, quoted=each) for each in quotes] == [None, "FAILED_PRECONDITION"]
+
+
+def an_order_does_not_keep_a_code_that_names_its_customer():
+    apply(promotions=[{"name": "own", "percent": "10", "code_prefix": "OWN"}])
+    [issued] = shop.IssueCodes(promotion="own", customer_ids=["gone"]).codes
+    who = {"customer_id": "gone", "codes": [issued.code]}
+    assert quote({"TV": 1}, totals=True, **who).prices[0].totals.discounts[0].code == issued.code
+    made = order({"TV": 1}, "gone", codes=[issued.code])
+    assert status(issued.code, {"TV": 1}, customer_id="gone") == "USED_UP"
+    assert status(issued.code, {"TV": 1}, customer_id="gone", order_id=made.hold_id) == "APPLIED"
+    assert total({"TV": 1}, customer_id="gone", order_id=made.hold_id) == "360.00"
+    shop.EraseCustomer(customer_id="gone")
+    [use] = shop.ListRedemptions(promotion="own").redemptions
+    [discount] = shop.GetHold(hold_id=made.hold_id).hold.prices[0].totals.discounts
+    assert (use.customer_erased, use.code, discount.code) == (True, "OWN", "OWN")
+
+
 def grams_do_not_count_as_articles():
-    sell("CHEESE", "0.02", 5000, unit="kg", unit_exponent=3)
     for promotion, cart, expected in (
             ({"amount": "1", "currency": "EUR"}, {"CHEESE": 1000}, "20.00"),
             ({"amount": "0.005", "currency": "EUR"}, {"CHEESE": 1000}, "15.00"),
@@ -315,6 +430,55 @@ def markdowns_follow_expiry_age_and_competitors_within_their_floor():
     assert offered({"DRILL": 1}) == "70.00"
 
 
+def an_expiry_markdown_is_not_given_on_fresh_units():
+    apply(promotions=[{"name": "stale", "steps": [{"items": "stock.days_to_expiry <= 2", "percent": "50"}]},
+                      {"name": "tenth", "percent": "10", "items": "sku_id = KEFIR"}])
+
+    def receive(sku, **days):
+        sell(sku, "2", 0, lot_tracking="LOT_TRACKING_LOTS")
+        for lot, left in days.items():
+            shop.AdjustStock(adjustment={"sku_id": sku, "location_id": "a", "quantity": 4, "lot": lot,
+                                         "expire_time": in_days(left)})
+
+    for number in range(6):  # on the hold's shard and on others
+        receive(f"CREAM{number}", old=1, new=9)
+        cart = {"TV": 1, f"CREAM{number}": 2}
+        quoted = quote(cart)
+        with ThreadPoolExecutor(4) as pool:
+            tries = [pool.submit(error_of, hold, cart=cart, quoted=quoted) for _ in range(4)]
+        assert sorted("quote again" in each.result() for each in tries) == [False, False, True, True]
+        receive(f"CURD{number}", old=1, new=9)
+        added = {f"CURD{number}": 3}
+        made = shop.CommitHold(hold_id=shop.CreateHold(lines=lines({"TV": 1})).hold.hold_id).hold
+        edit = {"hold_id": made.hold_id, "lines": lines(added), "quote_token": quote(added).quote_token}
+        assert [refusal(shop.EditHold, **edit) for _ in range(2)] == [None, "FAILED_PRECONDITION"]
+    receive("KEFIR", new=9, newer=20)
+    quoted = quote({"KEFIR": 4})
+    assert [refusal(hold, cart={"KEFIR": 4}, quoted=quoted) for _ in range(2)] == [None, None]
+
+
+def a_markdown_follows_the_days_of_cover():
+    for sku, left in ("VASE", 300), ("BOWL", 3):
+        sell(sku, "20", 0)
+        for day, quantity in (15, 14 + left), *((day, -1) for day in range(14, 0, -1)):
+            shop.AdjustStock(adjustment={"sku_id": sku, "location_id": "a", "quantity": quantity,
+                                         "reason": "STOCK_REASON_SALE" if quantity < 0 else "STOCK_REASON_RECEIPT",
+                                         "occurred_time": in_days(-day)})
+    slow = {"name": "slow", "steps": [{"items": "stock.days_of_cover > 90", "percent": "25"}]}
+    numbers = itertools.count()
+
+    def sampled():
+        """A new document is sampled without the pause."""
+        apply(promotions=[{**slow, "description": str(next(numbers))}])
+        return offered({"VASE": 1})
+
+    until(lambda: sampled() == "15.00")
+    assert [offered({"VASE": 1}) for _ in given()] == ["15.00"] * 3 and offered({"BOWL": 1}) == "20.00"
+    assert shop.GetPriceHistory(sku_id="VASE").periods[-1].promotion == "slow"
+    shop.SetStock(sku_id="VASE", location_id="a", on_hand=30)
+    until(lambda: sampled() == "20.00")
+
+
 def the_history_has_promotions_that_nobody_was_quoted():
     def history(**context):
         return [(amount(each.price), each.promotion)
@@ -371,11 +535,19 @@ for case in (overstock_spares_untracked_skus_and_counts_the_carts_own_units,
              a_return_refunds_its_share_and_an_exchange_keeps_the_code,
              a_kit_is_not_refunded_while_the_buyer_has_a_part,
              a_short_hold_does_not_keep_a_discount_for_the_whole_cart,
+             a_partial_commit_does_not_keep_a_discount_that_it_has_not_earned,
+             a_smaller_line_does_not_keep_the_price_of_a_tier,
+             a_return_of_an_unpriced_unit_has_no_refund,
+             an_order_from_before_a_limit_is_counted_once,
+             merged_accounts_share_their_limit_whenever_they_were_quoted,
+             an_order_does_not_keep_a_code_that_names_its_customer,
              grams_do_not_count_as_articles,
              a_smaller_discount_does_not_block_a_larger_one,
              a_single_use_code_is_used_once,
              a_trigger_has_the_customers_price_and_a_code_of_their_own,
              markdowns_follow_expiry_age_and_competitors_within_their_floor,
+             an_expiry_markdown_is_not_given_on_fresh_units,
+             a_markdown_follows_the_days_of_cover,
              the_history_has_promotions_that_nobody_was_quoted,
              the_first_of_the_best_percentages_wins_after_rounding,
              a_thousand_promotions_are_allowed):
