@@ -192,6 +192,20 @@ document <<< 'inputs: [{topic: moves, kind: stock, locations: [paris, berlin]}]'
 same "its locations" "$(counts --api-key-file "$folder/key")" '[[3,2,0,1]]'
 same "a foreign location" "$(kafka consume dead | jq -sc 'map(select(."souk-topic" == "moves") | ."souk-offset")')" '["1"]'
 
+# --- List prices.
+kafka create prices:1
+printf 'MUG\t%s\n' '{"sku_id": "MUG", "price": "10.90", "currency": "USD"}' \
+  '{"sku_id": "MUG", "price": "9.90", "currency": "USD", "min_quantity": 10}' \
+  '{"sku_id": "NONE", "price": "1", "currency": "USD"}' '{"sku_id": "MUG", "price": "8", "currency": "CHF"}' \
+  '{"sku_id": "MUG", "currency": "CHF", "remove": true}' | kafka produce prices
+document <<< 'inputs: [{topic: prices, kind: prices}]'
+same "prices" "$(counts)" '[[5,4,0,1]]'
+same "prices, again" "$(counts)" '[[0,0,0,0]]'
+same "the SKU's prices" "$(souk price list MUG -o json | jq -c '[.list_prices[].price]')" '["10.90","9.90"]'
+same "a quote" "$(souk price quote MUG:10 --currency USD -o json | jq -r '.prices[0].list_price')" 9.90
+same "an unknown SKU's price" "$(kafka consume dead | jq -sc 'map(select(."souk-topic" == "prices") | [."souk-offset", ."souk-reason"])')" \
+  '[["2","NOT_FOUND"]]'
+
 document <<< 'inputs: [{topic: typo, kind: stock}]'
 stops "no topic typo"
 document <<< $'inputs: [{topic: stock, kind: stock}]\nproperties: {acks: 1}'
