@@ -93,19 +93,18 @@ static void sku_describe(struct schema *out_schema, struct import_rules *out_rul
     schema_add(out_schema, "deleted", NULL);
 }
 
+/* SKUs and prices travel on the same kind of stream. */
+#define CATALOG_STREAM_CALLS                                                             \
+    .open = sku_open, .skip = sku_skip, .drain = sku_drain, .barrier = sku_barrier,      \
+    .mark = sku_mark, .status = sku_status, .close = sku_close
+
 const struct stream_kind stream_skus = {
     .update_size = sizeof(struct souk_catalog_tracked_update),
     .mark_at = offsetof(struct souk_catalog_tracked_update, update.mark),
     .describe = sku_describe,
     .convert = sku_convert,
-    .open = sku_open,
     .send = sku_send,
-    .skip = sku_skip,
-    .drain = sku_drain,
-    .barrier = sku_barrier,
-    .mark = sku_mark,
-    .status = sku_status,
-    .close = sku_close,
+    CATALOG_STREAM_CALLS,
 };
 
 static bool price_convert(struct import_rules *rules, struct row *row, void *out_update)
@@ -139,12 +138,6 @@ const struct stream_kind stream_prices = {
     .mark_at = offsetof(struct souk_catalog_price_update, mark),
     .describe = price_describe,
     .convert = price_convert,
-    .open = sku_open,
     .send = price_send,
-    .skip = sku_skip,
-    .drain = sku_drain,
-    .barrier = sku_barrier,
-    .mark = sku_mark,
-    .status = sku_status,
-    .close = sku_close,
+    CATALOG_STREAM_CALLS,
 };
