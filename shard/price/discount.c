@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/price/discount.h"
 
+#include "shard/base/currency.h"
+
 #include <string.h>
 
 enum {
@@ -29,21 +31,9 @@ bool decimal_parse(const char *text, unsigned decimals, int64_t *out_scaled)
 
 int32_t currency_minor_unit(const char *currency)
 {
-    static const struct {
-        const char *codes;
-        int32_t unit;
-    } exceptions[] = {
-        {"BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF",
-         MONEY_NANOS},
-        {"BHD IQD JOD KWD LYD OMR TND", MONEY_NANOS / 1000},
-        {"CLF UYW", MONEY_NANOS / 10000},
-    };
-    for (size_t i = 0; i < sizeof exceptions / sizeof exceptions[0]; i++) {
-        if (strstr(exceptions[i].codes, currency) != NULL) {
-            return exceptions[i].unit;
-        }
-    }
-    return MONEY_NANOS / 100;
+    static const int32_t units[] = {MONEY_NANOS, MONEY_NANOS / 10, MONEY_NANOS / 100,
+                                    MONEY_NANOS / 1000, MONEY_NANOS / 10000};
+    return units[currency_decimals(currency)];
 }
 
 struct unit_price unit_price_of(const struct inventory_money *list,

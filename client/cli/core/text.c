@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "shard/base/calendar.h"
+#include "shard/base/currency.h"
 #include "shard/base/identifier.h"
 #include "shard/base/utf8.h"
 
@@ -211,11 +212,12 @@ void text_money_format(const struct souk_money *money, char out[TEXT_MONEY_BYTES
         return;
     }
     snprintf(decimals, sizeof decimals, "%09u", nanos % TEXT_NANOS);
-    for (size = 9; size > 2 && decimals[size - 1] == '0'; size--) {
+    const size_t least = currency_decimals(money->currency);
+    for (size = 9; size > least && decimals[size - 1] == '0'; size--) {
     }
     decimals[size] = '\0';
-    snprintf(out, TEXT_MONEY_BYTES, "%s%llu.%s", negative ? "-" : "",
-             (unsigned long long)units, decimals);
+    snprintf(out, TEXT_MONEY_BYTES, "%s%llu%s%s", negative ? "-" : "",
+             (unsigned long long)units, size > 0 ? "." : "", decimals);
 }
 
 bool text_clean(struct slice text)
