@@ -55,6 +55,31 @@ static void export_sum(const json_t *prices, const char *key, json_t *row)
     output_money(row, key, &sum);
 }
 
+/* With totals: the promotions of all the SKU's discounts, each once, joined by "|". */
+static void export_promotions(const json_t *prices, json_t *row)
+{
+    json_t *seen = json_object();
+    for (size_t i = 0; i < json_array_size(prices); i++) {
+        const json_t *price = json_array_get(prices, i);
+        const json_t *discounts =
+            field_is(price, "sku_id", field_text(row, "sku_id"))
+                ? json_object_get(json_object_get(price, "totals"), "discounts")
+                : NULL;
+        for (size_t k = 0; k < json_array_size(discounts); k++) {
+            const char *name = field_text(json_array_get(discounts, k), "promotion");
+            if (json_object_get(seen, name) == NULL) {
+                json_object_set_new(
+                    row, "promotion",
+                    json_object_size(seen) == 0
+                        ? json_string(name)
+                        : json_sprintf("%s|%s", field_text(row, "promotion"), name));
+                json_object_set_new(seen, name, json_true());
+            }
+        }
+    }
+    json_decref(seen);
+}
+
 /* A line has the frozen price of its SKU. The first line of a SKU has its totals, so that a column
  * sums to the order's; `summed` has the SKUs of the earlier lines. */
 static void export_price(const json_t *hold, const json_t *prices, json_t *summed,
@@ -72,6 +97,7 @@ static void export_price(const json_t *hold, const json_t *prices, json_t *summe
     for (size_t k = 0; k < sizeof keys / sizeof keys[0]; k++) {
         field_copy(row, json_array_get(prices, i), keys[k]);
     }
+    export_promotions(json_object_get(hold, "prices"), row);
     for (size_t k = 0;
          json_object_get(summed, sku_id) == NULL && k < sizeof sums / sizeof sums[0];
          k++) {
