@@ -63,8 +63,9 @@ static void report_add_margins(struct report_call *call, struct report_customer 
 {
     for (size_t i = 0; i < customer->sale_count; i++) {
         const struct report_sale *sale = &customer->sales[i];
-        const struct inventory_money unit = cached_sku_cost(
-            sku_cache_get(&call->skus, sale->sku_id), call->currency, sale->at_ms);
+        const struct inventory_money unit =
+            cached_sku_cost(&call->skus, sku_cache_get(&call->skus, sale->sku_id),
+                            call->currency, sale->at_ms);
         const attribution_nanos nanos = attribution_nanos_of(unit.units, unit.nanos);
         if (unit.currency[0] != '\0' && sale->quantity > 0 &&
             nanos <= attribution_nanos_of(INT64_MAX, 0) / sale->quantity) {

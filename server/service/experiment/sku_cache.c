@@ -5,6 +5,7 @@
 
 #include "shard/base/buffer.h"
 #include "shard/base/memory.h"
+#include "shard/inventory/kit.h"
 #include "shard/inventory/price_book.h"
 
 enum {
@@ -99,6 +100,7 @@ static struct slice costed_prices(struct slice prices, struct arena *arena)
 void sku_cache_take(struct sku_cache *cache, const struct inventory_answer *answer)
 {
     struct buffer path = {0};
+    cache->pending_count -= cache->asked;
     for (uint32_t i = 0; i < answer->sku_count; i++) {
         const struct inventory_sku *found = &answer->skus[i];
         struct cached_sku *sku = sku_cache_find(cache, found->sku_id);
@@ -112,13 +114,17 @@ void sku_cache_take(struct sku_cache *cache, const struct inventory_answer *answ
             sku->costed_prices = costed_prices(found->list_prices, &cache->arena);
             sku->brand = arena_slice(&cache->arena, found->brand);
             sku->category = arena_slice(&cache->arena, buffer_slice(&path));
+            sku->kit = arena_slice(&cache->arena, found->kit);
+        }
+        struct slice kit = found->kit;
+        for (struct kit_part part; kit_next(&kit, &part);) {
+            (void)sku_cache_get(cache, part.sku_id);
         }
     }
     buffer_close(&path);
-    cache->pending_count -= cache->asked;
 }
 
-struct inventory_money cached_sku_cost(const struct cached_sku *sku, const char *currency,
+static struct inventory_money own_cost(const struct cached_sku *sku, const char *currency,
                                        int64_t at_ms)
 {
     struct price_entry entry, general = {0};
@@ -140,4 +146,25 @@ struct inventory_money cached_sku_cost(const struct cached_sku *sku, const char 
         return general.cost;
     }
     return currency_equal(sku->cost.currency, currency) ? sku->cost : highest;
+}
+
+struct inventory_money cached_sku_cost(const struct sku_cache *cache,
+                                       const struct cached_sku *sku, const char *currency,
+                                       int64_t at_ms)
+{
+    const struct inventory_money own = own_cost(sku, currency, at_ms), unknown = {0};
+    struct slice kit = sku->kit;
+    wide_money nanos = 0;
+    if (money_given(&own) || kit.size == 0) {
+        return own;
+    }
+    for (struct kit_part part; kit_next(&kit, &part);) {
+        const struct inventory_money cost =
+            own_cost(sku_cache_find(cache, part.sku_id), currency, at_ms);
+        if (!money_given(&cost)) {
+            return unknown;
+        }
+        nanos += money_nanos(&cost) * part.quantity;
+    }
+    return nanos / MONEY_NANOS <= INT64_MAX ? money_of(currency, nanos) : unknown;
 }

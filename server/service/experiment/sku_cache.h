@@ -15,6 +15,7 @@ struct cached_sku {
     struct slice category; /* the path, joined by " > " */
     struct inventory_money cost;
     struct slice costed_prices; /* its list prices that have a cost; price_book.h */
+    struct slice kit;           /* its parts, which are in the cache too; kit.h */
 };
 
 struct sku_cache {
@@ -42,7 +43,8 @@ void sku_cache_take(struct sku_cache *cache, const struct inventory_answer *answ
 
 /* The cost of one unit that was sold at a time; it has no currency if it is not known. A purchase does not
  * name its price list, so docs/experiments.md states which cost counts. */
-struct inventory_money cached_sku_cost(const struct cached_sku *sku, const char *currency,
+struct inventory_money cached_sku_cost(const struct sku_cache *cache,
+                                       const struct cached_sku *sku, const char *currency,
                                        int64_t at_ms);
 
 #endif
