@@ -23,6 +23,7 @@
 #include "server/service/convert/reply.h"
 #include "server/service/convert/reply_trigger.h"
 #include "server/service/persona/persona_read.h"
+#include "server/service/price/codes.h"
 #include "server/service/price/redemption_read.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
@@ -130,6 +131,7 @@ static enum status export_send_first(struct customer_export *export)
     }
     message.triggers = reply_triggers(&reply, &export->triggers);
     message.n_triggers = export->triggers.count;
+    codes_attach(export->edge.service, &export->triggers, &reply, message.triggers);
     message.linked = persona->owned && !persona->leaving;
     message.event_count = export->below + export->persona.member_events;
     message.stamp = reply_stamp(&reply, &export->stamp);

@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "server/service/merchandising/holder.h"
 #include "server/service/service_state.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
@@ -73,9 +74,10 @@ void code_issue(const struct service *service, const struct code_order *order,
     code_format(&code, out);
 }
 
-void code_attach(const struct service *service, const struct merchandising *document,
-                 const struct trigger *trigger, struct reply *reply,
-                 Souk__V1__Trigger *message)
+static void code_attach(const struct service *service,
+                        const struct merchandising *document,
+                        const struct trigger *trigger, struct reply *reply,
+                        Souk__V1__Trigger *message)
 {
     const struct trigger_code *terms =
         document != NULL ? &document->codes->triggers[trigger->kind] : NULL;
@@ -93,6 +95,16 @@ void code_attach(const struct service *service, const struct merchandising *docu
     code_issue(service, &order, text);
     message->code = reply_text(reply, slice_from_string(text));
     message->code_expire_time = reply_time(reply, code_expire_ms(order.day));
+}
+
+void codes_attach(const struct service *service, const struct trigger_feed_page *page,
+                  struct reply *reply, Souk__V1__Trigger **messages)
+{
+    const struct merchandising *document = merchandising_pin(service->merchandising);
+    for (uint32_t i = 0; i < page->count && !reply->failed; i++) {
+        code_attach(service, document, &page->triggers[i], reply, messages[i]);
+    }
+    merchandising_unpin(document);
 }
 
 /* --- Checking ------------------------------------------------------------------------------ */

@@ -4,6 +4,7 @@
 #define SOUK_SERVER_SERVICE_PRICE_CODES_H
 
 #include "proto/souk/v1/price.pb-c.h"
+#include "server/service/convert/reply_trigger.h"
 #include "server/service/price/price_run.h"
 #include "shard/merchandising/promotion_codes.h"
 
@@ -26,10 +27,9 @@ struct code_order {
 void code_issue(const struct service *service, const struct code_order *order,
                 char out[static CODE_TEXT_BYTES]);
 
-/* Adds its code to a trigger's message, if the document has one for its kind. */
-void code_attach(const struct service *service, const struct merchandising *document,
-                 const struct trigger *trigger, struct reply *reply,
-                 Souk__V1__Trigger *message);
+/* Adds its code to each trigger's message, if the document has one for its kind. */
+void codes_attach(const struct service *service, const struct trigger_feed_page *page,
+                  struct reply *reply, Souk__V1__Trigger **messages);
 
 /* A code that a shopper has entered. */
 struct entered_code {

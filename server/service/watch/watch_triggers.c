@@ -10,7 +10,6 @@
  */
 #include "proto/souk/v1/trigger.grpc-c.h"
 #include "server/service/convert/reply_trigger.h"
-#include "server/service/merchandising/holder.h"
 #include "server/service/price/codes.h"
 #include "server/service/watch/watch_private.h"
 
@@ -111,12 +110,7 @@ static enum status triggers_send(struct watch *watch,
     }
     response.triggers = reply_triggers(&reply, page);
     response.n_triggers = page->count;
-    const struct service *service = watch->edge.service;
-    const struct merchandising *document = merchandising_pin(service->merchandising);
-    for (uint32_t i = 0; i < page->count && !reply.failed; i++) {
-        code_attach(service, document, &page->triggers[i], &reply, response.triggers[i]);
-    }
-    merchandising_unpin(document);
+    codes_attach(watch->edge.service, page, &reply, response.triggers);
     response.resume_token = watch_token(watch, arena);
     return watch_sent(watch, rpc_stream_send(watch->stream, &response.base));
 }
