@@ -99,5 +99,7 @@ bool cart_fits(const struct cart_line *lines, uint32_t line_count);
 struct cart cart_total(const struct cart_line *lines, uint32_t line_count,
                        const struct cart_offer *offers, uint32_t offer_count,
                        struct arena *arena);
+/* Whether a totalled cart, with its discounts, has the subtotal and the units that the offer asks for. */
+bool cart_reaches(const struct cart *cart, const struct cart_offer *offer);
 
 #endif

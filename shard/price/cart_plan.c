@@ -338,3 +338,20 @@ void cart_plan_make(const struct cart *cart, struct plan *plan)
         }
     }
 }
+
+bool cart_reaches(const struct cart *cart, const struct cart_offer *offer)
+{
+    const size_t count = cart->piece_count;
+    struct cart untaken = *cart;
+    struct plan plan = {.offer = offer,
+                        .parts = arena_alloc(cart->arena, count * sizeof *plan.parts)};
+    untaken.pieces = arena_copy(cart->arena, cart->pieces, count * sizeof *cart->pieces);
+    for (size_t i = 0; i < count; i++) {
+        untaken.pieces[i].taken = false;
+    }
+    if (!plan_qualifies(&untaken, offer)) {
+        return false;
+    }
+    plan_together(&untaken, &plan, false);
+    return plan.part_count > 0 && plan_reaches_subtotal(&untaken, &plan);
+}

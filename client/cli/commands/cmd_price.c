@@ -79,11 +79,9 @@ static void quote_print_sections(struct output *output, const json_t *prices,
 static void quote_hint_totals(struct cli *cli, const json_t *codes)
 {
     for (size_t i = 0; i < json_array_size(codes); i++) {
-        if (field_is(json_array_get(codes, i), "status", "CODE_STATUS_NOT_APPLICABLE")) {
+        if (field_is(json_array_get(codes, i), "reason", "CODE_REASON_NEEDS_TOTALS")) {
             (void)output_flush(&cli->output);
-            (void)fputs("souk: a code did not apply; if it is for a cart promotion, add "
-                        "--totals\n",
-                        stderr);
+            (void)fputs("souk: a code is for a cart promotion; add --totals\n", stderr);
             return;
         }
     }
@@ -106,9 +104,7 @@ enum command_exit price_show_quote(struct cli *cli, json_t *quote, const json_t 
     if (cli->output.format != OUTPUT_JSON && json_object_size(quote) > 0) {
         output_object(&cli->output, json_incref(quote));
     }
-    if (!totals) {
-        quote_hint_totals(cli, json_object_get(response, "codes"));
-    }
+    quote_hint_totals(cli, json_object_get(response, "codes"));
     json_decref(prices);
     return COMMAND_OK;
 }

@@ -24,6 +24,13 @@ static void format_line_totals(const struct view_cell *cell)
     }
 }
 
+static void format_reason(const struct view_cell *cell)
+{
+    if (field_is(cell->message, "status", "CODE_STATUS_NOT_APPLICABLE")) {
+        view_enum(cell);
+    }
+}
+
 /* "MUG:2 at 9.00 of 12.00 EUR" or, with totals, "MUG:2 with 6.00 EUR off". */
 static json_t *describe_redeemed(const json_t *price)
 {
@@ -156,8 +163,10 @@ const struct view line_total_view = {
 };
 
 const struct view code_result_view = {
-    VIEW_FIELDS({"code", view_value}, {"status", view_enum, .text = "CODE_STATUS_"}, {"promotion", view_value}),
+    VIEW_FIELDS({"code", view_value}, {"status", view_enum, .text = "CODE_STATUS_"}, {"promotion", view_value},
+                {"reason", format_reason, .text = "CODE_REASON_"}),
     VIEW_COLUMNS({"CODE", "code"}, {"STATUS", "status"}, {"PROMOTION", "promotion"}),
+    VIEW_RARE_COLUMNS({"REASON", "reason"}),
 };
 
 const struct view quote_view = {

@@ -11,6 +11,7 @@
 #include "shard/price/code_guard.h"
 
 #define STATUS(NAME) SOUK__V1__CODE_STATUS__CODE_STATUS_##NAME
+#define REASON(NAME) SOUK__V1__CODE_REASON__CODE_REASON_##NAME
 
 enum {
     CODE_DOMAIN =
@@ -201,6 +202,44 @@ static Souk__V1__CodeStatus code_status(const struct price_run *run,
     return promotion_set_has(&run->exhausted, promotion) ? STATUS(USED_UP) : code->status;
 }
 
+static bool run_has_items(const struct price_run *run, const struct promotion *promotion)
+{
+    for (uint32_t i = 0; i < run->line_count; i++) {
+        const struct priced_item *item = &run->lines[i].item;
+        const struct unit_price unit = promotions_visit(run->visit, item);
+        if (promotion_mark(promotion, run->visit, item->sku, &unit) &
+            CART_MARK_DISCOUNTED) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static Souk__V1__CodeReason code_reason(const struct price_run *run, uint32_t index)
+{
+    const struct promotions *promotions = run->document->promotions;
+    const struct promotion *promotion = &promotions->all[index];
+    if (promotion->terms.of_cart && run->cart_lines == NULL) {
+        return REASON(NEEDS_TOTALS);
+    }
+    if (!run->is_customer && promotion_set_has(&promotions->per_customer, index)) {
+        return REASON(NEEDS_CUSTOMER);
+    }
+    if (!promotion_set_has(&run->open, index) &&
+        !promotion_set_has(&run->exhausted, index)) {
+        return REASON(NOT_ELIGIBLE);
+    }
+    if (!run_has_items(run, promotion)) {
+        return REASON(NO_ITEMS);
+    }
+    if (!promotion->terms.of_cart) {
+        return REASON(NO_SAVING);
+    }
+    const struct cart_offer offer = {
+        .terms = &promotion->terms, .marks = run->marks[index], .units_max = INT64_MAX};
+    return cart_reaches(&run->cart, &offer) ? REASON(NO_SAVING) : REASON(BELOW_MINIMUM);
+}
+
 /* Of a code for several promotions, it reports the one that came closest to applying. */
 Souk__V1__CodeResult *code_result(const struct price_run *run,
                                   const struct entered_code *code, struct reply *reply)
@@ -211,14 +250,19 @@ Souk__V1__CodeResult *code_result(const struct price_run *run,
     }
     souk__v1__code_result__init(message);
     message->status = code->status;
+    uint32_t closest = 0;
     for (uint32_t i = 0, seen = 0;
          (i = promotion_set_next(&code->promotions, i)) < PROMOTIONS_MAX; i++, seen++) {
         Souk__V1__CodeStatus status = code_status(run, code, i);
         if (seen == 0 || status < message->status) {
+            closest = i;
             message->status = status;
             message->promotion =
                 reply_text(reply, slice_from_string(promotion_name(run->document, i)));
         }
+    }
+    if (message->status == STATUS(NOT_APPLICABLE)) {
+        message->reason = code_reason(run, closest);
     }
     return message;
 }
