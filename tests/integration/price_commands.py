@@ -69,6 +69,7 @@ def totals_replace_the_offered_price():
     assert {"SCREW 1000 0.04 40.00 4.00 36.00 EUR", "70.00 7.00 63.00 EUR", "NOPE unknown"} <= set(table(*words))
     assert {row["sku_id"]: row["total"] for row in rows_of(*words)} == {"SCREW": "36.00", "MUG": "27.00"}
     assert "totals" not in souk("price", "quote", "MUG:3")
+    assert "three not_applicable three needs_totals" in table("price", "quote", "MUG", "--code", "three")
 
 
 def an_exchange_prints_its_refund():
@@ -92,6 +93,16 @@ def an_exchange_prints_its_refund():
         lines = list(csv.DictReader(file))
     assert sorted(line["total"] for line in lines if line["total"]) == ["12.00", "27.00", "5.40"], lines
     assert not any(line["offered_price"] for line in lines)
+    assert {line["sku_id"]: line["promotion"] for line in lines} == {"MUG": "three", "SCREW": "screws", "CUP": ""}
+
+
+def amounts_have_the_decimals_of_their_currency():
+    for price, shown in ("999 JPY", "999"), ("0.5 JPY", "0.5"), ("3.2 KWD", "3.200"), ("3 EUR", "3.00"):
+        assert souk("sku", "put", "COIN", "--price", price)["price"] == shown
+        souk("export", "catalog", FOLDER / f"{shown}.csv")
+        souk("import", "catalog", FOLDER / f"{shown}.csv")
+        assert souk("sku", "get", "COIN")["price"] == shown
+    SHOP.DeleteSku(sku_id="COIN")
 
 
 def any_number_of_codes_is_issued():
@@ -179,12 +190,18 @@ def margin_leaves_out_revenue_without_a_cost():
     versus = cheap.margin_per_customer.versus_control
     assert versus.interval.lower < -2 < versus.interval.upper and versus.sequential.significant, versus
     assert not any(row.HasField("margin") or row.HasField("uncosted_revenue") for row in report())
+    commands.souk(COPY, "sku", "put", "GONE", "--kit", "SCREW:3,CUP:2")
+    assert report(margin=True)[0].uncosted_revenue.units == 5 * full.customers
+    commands.souk(COPY, "price", "set", "CUP", "3 USD", "--cost", "2 USD", "--list", "us")
+    [kits, _] = report(margin=True)
+    assert (kits.uncosted_revenue.units, kits.margin.units - full.margin.units) == (0, full.customers)
     assert "margin per customer" in souk_text(COPY, "report", "sale", "-o", "table")
 
 
 if __name__ == "__main__":
     fill()
     for case in (prices_are_set_and_removed_one_by_one, totals_replace_the_offered_price, an_exchange_prints_its_refund,
+                 amounts_have_the_decimals_of_their_currency,
                  any_number_of_codes_is_issued, a_row_writes_one_price, prices_survive_catalogue_writes_and_a_copy,
                  margin_leaves_out_revenue_without_a_cost):
         run(case)

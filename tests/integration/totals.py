@@ -9,7 +9,7 @@ from decimal import Decimal
 import grpc
 from nodes import given, once, refusal, run, until
 from souk.v1.hold_pb2 import HoldState
-from souk.v1.price_pb2 import CodeStatus
+from souk.v1.price_pb2 import CodeReason, CodeStatus
 
 DAY = 86400
 NODES = itertools.cycle(given())
@@ -364,6 +364,25 @@ def a_smaller_discount_does_not_block_a_larger_one():
         assert (total({"TV": 1}, codes=["FIVE"]), status("FIVE", {"TV": 1})) == ("320.00", "NOT_APPLICABLE")
 
 
+def a_code_that_does_not_apply_says_why():
+    better = {"name": "better", "percent": "50"}
+    for reason, totals, terms in (
+            ("NEEDS_TOTALS", False, {"min_quantity": 1}),
+            ("NEEDS_CUSTOMER", False, {"limit_per_customer": 1}),
+            ("NOT_ELIGIBLE", True, {"schedule": {"start_time": in_days(1)}}),
+            ("NO_ITEMS", False, {"floor": "cost"}),
+            ("NO_ITEMS", True, {"items": "sku_id = MUG", "min_quantity": 1}),
+            ("BELOW_MINIMUM", True, {"min_quantity": 3}),
+            ("BELOW_MINIMUM", True, {"buy": 2, "get": 1}),
+            ("BELOW_MINIMUM", True, {"min_subtotal": "401", "currency": "EUR", "stacking": "STACKING_STACK"}),
+            ("NO_SAVING", True, {"min_subtotal": "401", "currency": "EUR"}),
+            ("NO_SAVING", False, {}),
+            ("UNSPECIFIED", False, {"percent": "60"})):
+        apply(promotions=[better, {"name": "why", "percent": "10", "codes": ["WHY"], **terms}])
+        [result] = quote({"TV": 2}, totals=totals, codes=["WHY"]).codes
+        assert CodeReason.Name(result.reason) == f"CODE_REASON_{reason}", (terms, result)
+
+
 def a_single_use_code_is_used_once():
     apply(promotions=[{"name": "vip", "percent": "10", "code_prefix": "VIP"},
                       {"name": "summer", "percent": "20", "codes": ["Summer"]}])
@@ -400,6 +419,7 @@ def a_trigger_has_the_customers_price_and_a_code_of_their_own():
     first, again = (next(each for message in shop.WatchTriggers() for each in message.triggers) for _ in range(2))
     assert (amount(first.price), first.price.currency, first.code) == ("90.00", "USD", again.code)
     assert [status(first.code, {"LAMP": 1}, customer_id=who) for who in ("sam", "ada")] == ["APPLIED", "UNKNOWN"]
+    assert [each.code for each in next(shop.ExportCustomer(customer_id="sam")).triggers] == [first.code]
 
 
 def markdowns_follow_expiry_age_and_competitors_within_their_floor():
@@ -543,6 +563,7 @@ for case in (overstock_spares_untracked_skus_and_counts_the_carts_own_units,
              an_order_does_not_keep_a_code_that_names_its_customer,
              grams_do_not_count_as_articles,
              a_smaller_discount_does_not_block_a_larger_one,
+             a_code_that_does_not_apply_says_why,
              a_single_use_code_is_used_once,
              a_trigger_has_the_customers_price_and_a_code_of_their_own,
              markdowns_follow_expiry_age_and_competitors_within_their_floor,
