@@ -93,13 +93,6 @@ posting_table_newest(const struct posting_table *table, uint32_t bucket)
     return atomic_load_explicit(&table->newest[bucket], memory_order_acquire);
 }
 
-/* Its newest entry, or, of an empty one, the place before the first. */
-static inline const struct posting *
-posting_chunk_newest(const struct posting_chunk *chunk)
-{
-    return chunk->entries + atomic_load_explicit(&chunk->count, memory_order_acquire) - 1;
-}
-
 /* A list of one item and bucket, being read newest first. */
 struct posting_cursor {
     const struct posting *next; /* == end: nothing is left */
@@ -158,16 +151,18 @@ static inline bool posting_cursor_open(struct posting_cursor *cursor,
     return true;
 }
 
-/* To the next older one; false when there is none. */
-static inline bool posting_cursor_step(struct posting_cursor *cursor)
+/* To the next older chunk; false when there is none. */
+static inline bool posting_cursor_older(struct posting_cursor *cursor)
 {
-    cursor->next--;
-    if (cursor->next != cursor->end) {
-        return true;
-    }
     return cursor->chunk != NULL &&
            posting_cursor_chunk(
                cursor, atomic_load_explicit(&cursor->chunk->older, memory_order_acquire));
+}
+
+/* To the next older one; false when there is none. */
+static inline bool posting_cursor_step(struct posting_cursor *cursor)
+{
+    return --cursor->next != cursor->end || posting_cursor_older(cursor);
 }
 
 /* < 0 when a is the older. */

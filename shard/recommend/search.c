@@ -8,17 +8,29 @@
 #include "shard/recommend/search_private.h"
 
 enum {
-    SIM_MAX = 113,       /* the sum of the weights of all positions, whichever kind */
-    PREFETCH_CHUNKS = 4, /* buckets ahead */
-    PREFETCH_ENTRIES = 2,
+    SIM_MAX = 113, /* the sum of the weights of all positions, whichever kind */
+    /* Lists lie apart in memory, so a bucket's chunks are prefetched this many buckets before its
+     * lists are opened, and their newest postings as many before they are merged. */
+    BUCKETS_AHEAD = 4,
+    LINE_BYTES = 64,
+    LINE_POSTINGS = LINE_BYTES / sizeof(struct posting),
     SCRATCH_BYTES =
-        48 << 10, /* on the stack, which stays in the cache between searches */
+        128 << 10, /* on the stack, which stays in the cache between searches */
 };
 
-/* The list heads of a bucket, being merged newest first. */
+/* One query item's list in a bucket, being read newest first. */
 struct cursor {
     struct posting_cursor at; /* the newest not yet taken */
-    uint32_t item;            /* query item */
+    uint32_t share; /* of a candidate: its sim, and its mask in the upper half */
+};
+
+/* The lists of one bucket that have postings left. */
+struct lists {
+    struct search *search;
+    uint32_t bucket;
+    uint32_t count;
+    bool mixed; /* they may hold what this version does not see */
+    struct cursor cursors[RECOMMEND_CLICKS_MAX];
 };
 
 void recommend_query_items(const struct recommend_query *query,
@@ -61,10 +73,18 @@ enum status recommend_query_check(const struct recommend_query *query)
     return STATUS_OK;
 }
 
-static bool search_excludes(const struct search *search, uint32_t session)
+/* A posting has half of its session's hash, so the record is rarely read. Only the asker's
+ * bucket can hold the customer's sessions. */
+static inline bool lists_exclude(const struct lists *lists, struct posting posting)
 {
-    const struct session_record *record = session_pool_at(search->pool, session);
-    const struct recommend_query *query = search->query;
+    const struct recommend_query *query = lists->search->query;
+    if (posting.tie != query->exclude_session >> 32 &&
+        !(query->exclude_customer &&
+          lists->bucket == evidence_bucket(query->customer.high, query->bucket_count))) {
+        return false;
+    }
+    const struct session_record *record =
+        session_pool_at(lists->search->pool, posting.session);
     if (query->exclude_session != 0 && record->session_hash == query->exclude_session) {
         return true;
     }
@@ -72,201 +92,177 @@ static bool search_excludes(const struct search *search, uint32_t session)
            record->customer.low == query->customer.low;
 }
 
-/* Only the bucket of the asker can hold what is to be left out. */
-static bool search_must_exclude(const struct search *search, uint32_t bucket)
-{
-    const struct recommend_query *query = search->query;
-    if (query->exclude_session != 0) {
-        return true;
-    }
-    return query->exclude_customer &&
-           bucket == evidence_bucket(query->customer.high, query->bucket_count);
-}
-
 /* After lists were loaded: did a session come in since this version? */
-static bool bucket_has_newer(const struct search *search)
+static bool lists_have_newer(const struct lists *lists)
 {
-    return atomic_load_explicit(&search->evidence->buckets[search->bucket].newest_birth,
+    const struct search *search = lists->search;
+    return atomic_load_explicit(&search->evidence->buckets[lists->bucket].newest_birth,
                                 memory_order_relaxed) > search->version;
 }
 
-static bool cursor_visible(const struct search *search, const struct cursor *cursor)
+/* Moves from a chunk's end to the next chunk, and past what is not seen. False when nothing is
+ * left. */
+static bool cursor_settle(struct lists *lists, struct cursor *cursor)
 {
-    return session_visible(session_pool_at(search->pool, cursor->at.next->session),
-                           search->version);
-}
-
-/* Passes what is not seen; false when nothing is left. */
-static bool cursor_sift(const struct search *search, struct cursor *cursor)
-{
-    while (!cursor_visible(search, cursor)) {
-        if (!posting_cursor_step(&cursor->at)) {
-            return false;
+    const struct search *search = lists->search;
+    for (;; cursor->at.next--) {
+        if (cursor->at.next == cursor->at.end) {
+            if (!posting_cursor_older(&cursor->at)) {
+                return false;
+            }
+            lists->mixed = lists->mixed || lists_have_newer(lists);
+        }
+        if (!lists->mixed ||
+            session_visible(session_pool_at(search->pool, cursor->at.next->session),
+                            search->version)) {
+            return true;
         }
     }
-    return true;
 }
 
-static bool cursor_step(struct search *search, struct cursor *cursor)
+/* Only a hint: what changes meanwhile costs a miss. */
+static void bucket_prefetch(const struct search *search, uint32_t bucket)
 {
-    if (--cursor->at.next == cursor->at.end) {
-        cursor->at.next++;
-        if (!posting_cursor_step(&cursor->at)) {
-            return false;
+    for (uint32_t i = 0; i < search->items->count; i++) {
+        const struct posting_head *head =
+            search->item[i] != NULL ? postings_head(&search->item[i]->postings) : NULL;
+        if (head != NULL && head->is_table) {
+            memory_prefetch(posting_table_newest((const void *)head, bucket));
         }
-        search->mixed = search->mixed || bucket_has_newer(search);
     }
-    return !search->mixed || cursor_sift(search, cursor);
 }
 
-static uint32_t cursors_open(struct search *search,
-                             struct cursor cursors[RECOMMEND_CLICKS_MAX])
+static void lists_open(struct lists *lists, struct search *search, uint32_t bucket)
 {
-    const struct evidence_bucket_state *bucket =
-        &search->evidence->buckets[search->bucket];
-    uint32_t count = 0, kept = 0;
+    uint32_t count = 0, lines = search->candidates_max > 2 * LINE_POSTINGS ? 3 : 2;
+    lists->search = search;
+    lists->bucket = bucket;
     /* The dead first: if there were none, those of this version are in no list loaded
      * from here on. */
-    search->mixed = atomic_load_explicit(&bucket->buried, memory_order_acquire) > 0;
+    lists->mixed = atomic_load_explicit(&search->evidence->buckets[bucket].buried,
+                                        memory_order_acquire) > 0;
     for (uint32_t i = 0; i < search->items->count; i++) {
-        cursors[count].item = i;
-        count += search->item[i] != NULL &&
-                 posting_cursor_open(&cursors[count].at,
-                                     postings_head(&search->item[i]->postings),
-                                     search->bucket);
-    }
-    search->mixed = search->mixed || bucket_has_newer(search);
-    for (uint32_t i = 0; search->mixed && i < count; i++) {
-        if (cursor_sift(search, &cursors[i])) {
-            cursors[kept++] = cursors[i];
+        struct cursor *cursor = &lists->cursors[count];
+        if (search->item[i] == NULL ||
+            !posting_cursor_open(&cursor->at, postings_head(&search->item[i]->postings),
+                                 bucket)) {
+            continue;
         }
+        ptrdiff_t oldest = cursor->at.next - cursor->at.end - 1;
+        for (ptrdiff_t back = 0; back < (ptrdiff_t)lines * LINE_POSTINGS;
+             back += LINE_POSTINGS) {
+            memory_prefetch(cursor->at.next - (back < oldest ? back : oldest));
+        }
+        cursor->share = search->items->weight[i] | 1u << (16 + i);
+        count++;
     }
-    return search->mixed ? kept : count;
+    lists->count = count;
+    lists->mixed = lists->mixed || lists_have_newer(lists);
 }
 
-static const struct posting *cursors_newest(const struct search *search,
-                                            const struct cursor *cursors, uint32_t count)
+/* Which list is the newest is unpredictable, so only a tie between two sessions branches. */
+static inline void posting_keep_newer(const struct session_pool *pool,
+                                      struct posting *newest, const struct posting *other)
 {
-    const struct posting *newest = cursors[0].at.next;
-    for (uint32_t i = 1; i < count; i++) {
-        const struct posting *next = cursors[i].at.next;
-        if (next->session != newest->session &&
-            posting_compare(search->pool, next, newest) > 0) {
-            newest = next;
-        }
+    uint32_t newer = 0u - (other->end_ms > newest->end_ms);
+    if (__builtin_expect(
+            ((other->end_ms == newest->end_ms) & (other->session != newest->session)),
+            0)) {
+        const struct posting kept = *newest;
+        newer = 0u -
+                (kept.session == SESSION_NONE || posting_compare(pool, other, &kept) > 0);
     }
-    return newest;
+    newest->end_ms = other->end_ms > newest->end_ms ? other->end_ms : newest->end_ms;
+    newest->tie ^= (newest->tie ^ other->tie) & newer;
+    newest->session ^= (newest->session ^ other->session) & newer;
 }
 
-/* One list is left: no more merging. */
-static uint32_t list_candidates(struct search *search, struct cursor *cursor,
-                                bool exclude, uint32_t count)
+/* Takes the session from the lists that begin with it, and returns the sum of their shares.
+ * `posting` becomes the newest that is left. */
+static inline uint32_t lists_take(struct lists *lists, struct posting *posting)
 {
-    const struct candidate alike = {.mask = (uint16_t)(1u << cursor->item),
-                                    .sim = (uint16_t)search->items->weight[cursor->item]};
-    bool more = true;
-    while (more && count < search->candidates_max) {
-        uint32_t session = cursor->at.next->session;
-        if (!exclude || !search_excludes(search, session)) {
-            search->candidates[count] = alike;
-            search->candidates[count++].session = session;
+    const uint32_t session = posting->session;
+    struct posting newest = {.end_ms = INT64_MIN, .session = SESSION_NONE};
+    uint32_t shares = 0;
+    for (struct cursor *cursor = lists->cursors + lists->count;
+         cursor-- != lists->cursors;) {
+        uint32_t holds = cursor->at.next->session == session;
+        shares += cursor->share & (0u - holds);
+        cursor->at.next -= holds;
+        if (__builtin_expect(cursor->at.next == cursor->at.end || lists->mixed, 0) &&
+            !cursor_settle(lists, cursor)) {
+            *cursor = lists->cursors[--lists->count];
+            continue;
         }
-        more = cursor_step(search, cursor);
+        posting_keep_newer(lists->search->pool, &newest, cursor->at.next);
+    }
+    *posting = newest;
+    return shares;
+}
+
+/* The newest candidates_max sessions of the bucket that hold a query item. Once a single list is
+ * left, its sessions tie, and no more than neighbours_max of them can be kept. */
+static uint32_t lists_candidates(struct lists *lists)
+{
+    const struct search *search = lists->search;
+    struct posting newest = {.session = SESSION_NONE};
+    uint32_t count = 0, alike = 0;
+    (void)lists_take(lists, &newest);
+    while (lists->count > 0 && count < search->candidates_max &&
+           alike < search->neighbours_max) {
+        const struct posting taken = newest;
+        bool single = lists->count == 1;
+        uint32_t shares = lists_take(lists, &newest);
+        if (!lists_exclude(lists, taken)) {
+            search->candidates[count++] =
+                (struct candidate){.session = taken.session,
+                                   .sim = (uint16_t)shares,
+                                   .mask = (uint16_t)(shares >> 16)};
+            alike += single;
+        }
     }
     return count;
 }
 
-/* The lists lie apart in memory: asks for those of later buckets early, the chunk first
- * and what is newest in it when the chunk is there. Only a hint: what changes meanwhile
- * costs a miss. */
-static void bucket_prefetch(const struct search *search, uint32_t bucket)
-{
-    uint32_t bucket_count = search->query->bucket_count;
-    for (uint32_t i = 0; i < search->items->count; i++) {
-        const struct posting_head *head =
-            search->item[i] != NULL ? postings_head(&search->item[i]->postings) : NULL;
-        if (head == NULL || !head->is_table) {
-            continue;
-        }
-        const struct posting_table *table = (const void *)head;
-        if (bucket + PREFETCH_CHUNKS < bucket_count) {
-            memory_prefetch(posting_table_newest(table, bucket + PREFETCH_CHUNKS));
-        }
-        if (bucket + PREFETCH_ENTRIES < bucket_count) {
-            const struct posting_chunk *chunk =
-                posting_table_newest(table, bucket + PREFETCH_ENTRIES);
-            if (chunk != NULL) {
-                memory_prefetch(posting_chunk_newest(chunk));
-            }
-        }
-    }
-}
-
-/* The newest candidates_max sessions of the bucket that hold a query item. */
-static uint32_t bucket_candidates(struct search *search, uint32_t bucket)
-{
-    struct cursor cursors[RECOMMEND_CLICKS_MAX];
-    search->bucket = bucket;
-    uint32_t open = cursors_open(search, cursors);
-    bucket_prefetch(search, bucket);
-    bool exclude = search_must_exclude(search, bucket);
-    uint32_t count = 0;
-    while (open > 1 && count < search->candidates_max) {
-        uint32_t session = cursors_newest(search, cursors, open)->session;
-        struct candidate candidate = {.session = session};
-        uint32_t i = 0;
-        while (i < open) {
-            struct cursor *cursor = &cursors[i];
-            if (cursor->at.next->session != session) {
-                i++;
-                continue;
-            }
-            candidate.mask |= (uint16_t)(1u << cursor->item);
-            candidate.sim =
-                (uint16_t)(candidate.sim + search->items->weight[cursor->item]);
-            if (cursor_step(search, cursor)) {
-                i++;
-            } else {
-                *cursor = cursors[--open];
-            }
-        }
-        if (!exclude || !search_excludes(search, session)) {
-            search->candidates[count++] = candidate;
-        }
-    }
-    return open == 1 ? list_candidates(search, &cursors[0], exclude, count) : count;
-}
-
 /* The neighbours_max highest sim; candidates come newest first, so ties fall to the
- * newer by taking the first. sim is small, so counting replaces sorting. */
-static void bucket_neighbours(struct search *search, uint32_t count)
+ * newer by taking the first. sim is small, so counting replaces sorting. `with_sim` is all zero
+ * before and after. */
+static void bucket_neighbours(struct search *search, uint32_t count,
+                              uint32_t with_sim[SIM_MAX + 1])
 {
-    uint32_t with_sim[SIM_MAX + 1] = {0};
-    uint32_t least = 0, above = 0, ties;
+    const struct candidate *candidates = search->candidates;
+    struct candidate *kept = search->neighbours + search->neighbour_count;
+    uint32_t least = 0, ties = search->neighbours_max, kept_count = 0;
     if (count > search->neighbours_max) {
+        uint64_t low = 0, high = 0; /* the sims that occur */
         for (uint32_t i = 0; i < count; i++) {
-            with_sim[search->candidates[i].sim]++;
-            least = search->candidates[i].sim > least ? search->candidates[i].sim : least;
+            uint32_t sim = candidates[i].sim;
+            with_sim[sim]++;
+            low |= (uint64_t)(sim < 64) << sim % 64;
+            high |= (uint64_t)(sim >= 64) << sim % 64;
         }
-        while (above + with_sim[least] <= search->neighbours_max) {
-            above += with_sim[least--];
-        }
-        ties = search->neighbours_max - above;
-    } else {
-        ties = 0;
+        do {
+            ties -= with_sim[least];
+            least = high != 0 ? 127 - (uint32_t)__builtin_clzll(high)
+                              : 63 - (uint32_t)__builtin_clzll(low);
+            low &= ~((uint64_t)(least < 64) << least % 64);
+            high &= ~((uint64_t)1 << least % 64);
+        } while (with_sim[least] < ties);
     }
     for (uint32_t i = 0; i < count; i++) {
-        struct candidate *candidate = &search->candidates[i];
-        bool tie = candidate->sim == least;
-        if (candidate->sim > least || (tie && ties > 0)) {
-            ties -= tie;
-            search->neighbours[search->neighbour_count++] = *candidate;
-            const struct session_record *record =
-                session_pool_at(search->pool, candidate->session);
-            memory_prefetch(&record->customer);
-            memory_prefetch(record->items);
-        }
+        uint32_t tie = (candidates[i].sim == least) & (ties > 0);
+        with_sim[candidates[i].sim] = 0;
+        kept[kept_count] = candidates[i];
+        kept_count += (candidates[i].sim > least) | tie;
+        ties -= tie;
     }
+    for (uint32_t i = 0; i < kept_count; i++) {
+        const struct session_record *record =
+            session_pool_at(search->pool, kept[i].session);
+        memory_prefetch(&record->customer);
+        memory_prefetch(record->items);
+    }
+    search->neighbour_count += kept_count;
 }
 
 static void search_find_items(struct search *search)
@@ -282,26 +278,28 @@ static void search_find_items(struct search *search)
     }
 }
 
-/* Where the lists of the search's first bucket begin; with `entries`, their newest postings. */
-static void search_prefetch_lists(const struct search *search, bool entries)
+/* Where the lists of the search's buckets are found. */
+static void search_prefetch_lists(const struct search *search)
 {
-    uint32_t bucket =
+    enum {
+        LINE_BUCKETS = LINE_BYTES / sizeof(struct posting_chunk *)
+    };
+    uint32_t first =
         search->buckets != 0 ? (uint32_t)__builtin_ctzll(search->buckets) : 0;
+    uint32_t last = 63 - (uint32_t)__builtin_clzll(search->buckets | 1);
     for (uint32_t i = 0; i < search->items->count; i++) {
         const struct posting_head *head =
             search->item[i] != NULL ? postings_head(&search->item[i]->postings) : NULL;
         const struct posting_table *table = (const void *)head;
-        const struct posting_block *block = (const void *)head;
         if (head != NULL && head->is_table) {
-            memory_prefetch(entries ? (const void *)posting_table_newest(table, bucket)
-                                    : (const void *)(uintptr_t)&table->newest[bucket]);
-        } else if (head != NULL && !entries) {
-            memory_prefetch(posting_block_ends(block));
-        } else if (head != NULL) {
-            uint32_t runs = (uint32_t)__builtin_popcountll(head->buckets);
-            for (uint32_t run = 0; run < runs && run < PREFETCH_CHUNKS; run++) {
-                memory_prefetch(&block->entries[posting_block_ends(block)[run] - 1]);
+            for (uint32_t bucket = first; bucket < last; bucket += LINE_BUCKETS) {
+                memory_prefetch((const void *)(uintptr_t)&table->newest[bucket]);
             }
+            memory_prefetch((const void *)(uintptr_t)&table->newest[last]);
+        } else if (head != NULL) {
+            const uint16_t *ends = posting_block_ends((const void *)head);
+            memory_prefetch(ends);
+            memory_prefetch(ends + (head->count < last ? head->count : last));
         }
     }
 }
@@ -325,14 +323,44 @@ static void searches_find_items(struct search *searches, size_t count)
         search_find_items(&searches[s]);
     }
     for (size_t s = 0; s < count; s++) {
-        search_prefetch_lists(&searches[s], false);
+        search_prefetch_lists(&searches[s]);
     }
-    for (size_t s = 0; s < count; s++) {
-        search_prefetch_lists(&searches[s], true);
+}
+
+/* The buckets of all shards pass through one pipeline: prefetch, open, merge. */
+static void searches_find_neighbours(struct search *searches, size_t count)
+{
+    struct {
+        struct search *search;
+        uint32_t bucket;
+    } steps[EVIDENCE_BUCKETS_MAX];
+    struct lists opened[BUCKETS_AHEAD];
+    uint32_t with_sim[SIM_MAX + 1] = {0};
+    int step_count = 0;
+    for (struct search *search = searches; search < searches + count; search++) {
+        for (uint64_t left = search->buckets; left != 0; left &= left - 1) {
+            steps[step_count].search = search;
+            steps[step_count++].bucket = (uint32_t)__builtin_ctzll(left);
+        }
+    }
+    for (int merge = -2 * BUCKETS_AHEAD; merge < step_count; merge++) {
+        int open = merge + BUCKETS_AHEAD, prefetch = open + BUCKETS_AHEAD;
+        if (prefetch < step_count) {
+            bucket_prefetch(steps[prefetch].search, steps[prefetch].bucket);
+        }
+        if (merge >= 0) {
+            struct lists *lists = &opened[merge % BUCKETS_AHEAD];
+            bucket_neighbours(lists->search, lists_candidates(lists), with_sim);
+        }
+        if (open >= 0 && open < step_count) {
+            lists_open(&opened[open % BUCKETS_AHEAD], steps[open].search,
+                       steps[open].bucket);
+        }
     }
 }
 
 static enum status searches_run(struct search *searches, size_t count,
+                                enum search_kernel kernel,
                                 struct recommend_partial *partial)
 {
     struct arena *scratch = searches->scratch;
@@ -340,7 +368,8 @@ static enum status searches_run(struct search *searches, size_t count,
         (size_t)searches->neighbours_max * (size_t)__builtin_popcountll(partial->buckets);
     struct candidate *candidates =
         arena_alloc(scratch, searches->candidates_max * sizeof *candidates);
-    struct candidate *neighbours = arena_alloc(scratch, most * sizeof *neighbours);
+    /* bucket_neighbours writes one more than it keeps. */
+    struct candidate *neighbours = arena_alloc(scratch, (most + 1) * sizeof *neighbours);
     if (candidates == NULL || neighbours == NULL) {
         return STATUS_TOO_LARGE;
     }
@@ -348,19 +377,16 @@ static enum status searches_run(struct search *searches, size_t count,
     for (struct search *search = searches; search < searches + count; search++) {
         search->candidates = candidates;
         search->neighbours = neighbours;
-        for (uint64_t left = search->buckets; left != 0; left &= left - 1) {
-            bucket_neighbours(search,
-                              bucket_candidates(search, (uint32_t)__builtin_ctzll(left)));
-        }
-        neighbours += search->neighbour_count;
+        neighbours +=
+            search->neighbours_max * (size_t)__builtin_popcountll(search->buckets);
     }
-    return search_sum(searches, count, partial);
+    searches_find_neighbours(searches, count);
+    return search_sum(searches, count, kernel, partial);
 }
 
-enum status recommend_search_shares(struct recommend_share *shares, size_t count,
-                                    const struct recommend_query *query,
-                                    struct arena *arena,
-                                    struct recommend_partial *out_partial)
+enum status search_shares(struct recommend_share *shares, size_t count,
+                          const struct recommend_query *query, enum search_kernel kernel,
+                          struct arena *arena, struct recommend_partial *out_partial)
 {
     struct search searches[EVIDENCE_BUCKETS_MAX];
     struct recommend_items items;
@@ -391,7 +417,7 @@ enum status recommend_search_shares(struct recommend_share *shares, size_t count
                                       .neighbours_max = (query->neighbours + v - 1) / v};
     }
     arena_init_scratch(&scratch, arena, stack, sizeof stack);
-    enum status status = searches_run(searches, count, &partial);
+    enum status status = searches_run(searches, count, kernel, &partial);
     arena_close(&scratch);
     TRY(status);
     for (size_t s = 0; s < count; s++) {
@@ -399,6 +425,14 @@ enum status recommend_search_shares(struct recommend_share *shares, size_t count
     }
     *out_partial = partial;
     return STATUS_OK;
+}
+
+enum status recommend_search_shares(struct recommend_share *shares, size_t count,
+                                    const struct recommend_query *query,
+                                    struct arena *arena,
+                                    struct recommend_partial *out_partial)
+{
+    return search_shares(shares, count, query, search_kernel_best(), arena, out_partial);
 }
 
 uint64_t recommend_search_work(const struct evidence *evidence,

@@ -1,69 +1,97 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The votes of a search's neighbours, added up per item and query item (search.h). */
 #include <math.h>
+#include <string.h>
 
 #include "shard/base/memory.h"
 #include "shard/recommend/search_private.h"
 
+/* Compiled into each kernel, with that kernel's instructions. */
+#define KERNEL static inline __attribute__((always_inline))
+
 enum {
     TABLE_SIZE_MIN = 64,
-    COUNT_BITS = 20, /* of a cell */
-    DISTANCES = 32,  /* further items count as the last of these */
-    FACTOR_ONE = 64, /* of a vote's factor for distance, and for length */
+    COUNT_BITS = 20,   /* of a cell */
+    DISTANCE_MAX = 31, /* further items count as this far */
+    FACTOR_ONE = 64,   /* of a vote's factor for distance, and for length */
     FACTOR_ITSELF = 19,
     LAMBDA_MAX = 16,
+    LANES = 4, /* cells of a vector */
+    VECTORS_MAX = (RECOMMEND_CLICKS_MAX + 1 + LANES - 1) / LANES,
+    CLEAR_ROWS = 32, /* that are zeroed beyond the need */
 };
 
 #define NEIGHBOUR_NONE UINT32_MAX
 
-/* A row's key is the item's number if one shard votes, which saves looking up its hash for every
- * vote. Otherwise it is the hash. */
-struct sums {
-    uint32_t *table; /* row + 1 by key, 0 free */
-    uint32_t table_mask;
-    bool by_hash;
-    uint64_t *keys;
-    uint32_t row_count;
-    uint32_t related;
-    /* Per row and query item: the sum of votes in the upper bits, the number of
-     * neighbours in the lower COUNT_BITS, so that one addition counts both. */
-    uint64_t *cells;
-    /* Per row: the last actor with several neighbours who voted for it, and for which
-     * query items. */
-    struct row_voter {
-        uint32_t actor;
-        uint16_t mask;
-        uint16_t shard; /* the last that voted for it, from 1 */
-    } * voters;
-    uint16_t shard; /* that votes now */
+typedef uint64_t cell_vector
+    __attribute__((vector_size(LANES * sizeof(uint64_t)), aligned(8), may_alias));
+typedef uint32_t count_vector __attribute__((vector_size(LANES * sizeof(uint32_t))));
+
+/* The last actor with several neighbours who voted for a row, and in which columns. */
+struct row_voter {
+    uint32_t actor;
+    uint32_t mask;
 };
 
-static uint32_t sums_row(struct sums *sums, const struct item_index *items, uint32_t item)
+/* A row's key is the item's number if one shard votes, which saves looking up its hash for every
+ * vote. Otherwise it is the hash. Rows are numbered from 1. */
+struct sums {
+    uint32_t *table; /* row by key, 0 free */
+    uint32_t table_mask;
+    uint64_t *keys;
+    uint32_t row_count;
+    uint32_t rows_max;
+    uint32_t rows_clear; /* those up to here have been zeroed */
+    uint32_t vectors;    /* of a row */
+    /* Per row and column: the sum of votes in the upper bits, the number of
+     * neighbours in the lower COUNT_BITS, so that one addition counts both. */
+    cell_vector *cells;
+    struct row_voter *voters;
+    uint8_t *shards; /* per row: the last that voted for it, from 1 */
+    uint8_t shard;   /* that votes now */
+    uint32_t actor;  /* with several neighbours, that votes now; from 1 */
+    uint8_t
+        factors[2 * DISTANCE_MAX + 1]; /* by age less the anchor's, from -DISTANCE_MAX */
+    uint8_t factor_itself;
+};
+
+_Static_assert(RECOMMEND_SESSIONS_MAX + EVIDENCE_BUCKETS_MAX < 1 << COUNT_BITS &&
+                   LAMBDA_MAX * FACTOR_ONE * FACTOR_ONE < 1 << (63 - 2 * COUNT_BITS),
+               "both parts of a cell fit");
+
+/* Whether an item is new is unpredictable, so only a collision branches: a free place names row 0,
+ * which is given the key. */
+KERNEL uint32_t sums_row(struct sums *sums, uint64_t key)
 {
-    uint64_t key = sums->by_hash ? item_index_at(items, item)->sku_hash : item;
     uint32_t place =
         (uint32_t)(key * UINT64_C(0x9e3779b97f4a7c15) >> 32) & sums->table_mask;
-    while (sums->table[place] != 0) {
-        uint32_t row = sums->table[place] - 1;
-        if (sums->keys[row] == key) {
-            return row;
-        }
+    sums->keys[0] = key;
+    while (__builtin_expect(sums->keys[sums->table[place]] != key, 0)) {
         place = (place + 1) & sums->table_mask;
     }
-    uint32_t row = sums->row_count++;
-    size_t first = (size_t)row * sums->related;
-    sums->table[place] = row + 1;
+    uint32_t row = sums->table[place], fresh = row == 0;
+    sums->row_count += fresh;
+    row |= sums->row_count & (0u - fresh);
+    sums->table[place] = row;
     sums->keys[row] = key;
-    memory_prefetch(&item_index_at(items, item)->sku_hash); /* for sums_unpack */
-    sums->voters[row].shard = 0;
-    for (uint32_t q = 0; q < sums->related; q++) {
-        sums->cells[first + q] = 0;
-    }
     return row;
 }
 
+/* Prepares for `more` new rows. */
+KERNEL void sums_clear(struct sums *sums, uint32_t more)
+{
+    uint32_t first = sums->rows_clear + 1, last = sums->row_count + more;
+    if (last > sums->rows_clear) {
+        last = last + CLEAR_ROWS < sums->rows_max ? last + CLEAR_ROWS : sums->rows_max;
+        memset(sums->cells + (size_t)first * sums->vectors, 0,
+               (size_t)(last + 1 - first) * sums->vectors * sizeof *sums->cells);
+        memset(sums->voters + first, 0, (last + 1 - first) * sizeof *sums->voters);
+        sums->rows_clear = last;
+    }
+}
+
 /* The most rows that the search can add. */
-static uint64_t search_rows(const struct search *search, bool by_hash)
+KERNEL uint64_t search_rows(const struct search *search)
 {
     uint64_t rows = 0, items = item_index_count(&search->evidence->items);
     for (uint32_t i = 0; i < search->neighbour_count; i++) {
@@ -71,118 +99,147 @@ static uint64_t search_rows(const struct search *search, bool by_hash)
             session_pool_at(search->pool, search->neighbours[i].session);
         rows += record->item_count;
         memory_prefetch(session_marks(record));
-        for (uint32_t n = 0; by_hash && n < record->item_count; n++) {
-            memory_prefetch(item_index_at(&search->evidence->items, record->items[n]));
-        }
+        memory_prefetch(session_marks(record) + record->item_count - 1);
     }
     return rows < items ? rows : items;
 }
 
-static bool sums_init(struct sums *sums, const struct search *searches, size_t count)
+/* Ages count from the session's end: a lower one came later. Items of one moment, such as the
+ * lines of an order, are as near as the next click. */
+KERNEL void sums_init_factors(struct sums *sums, bool positional)
+{
+    /* 64 for the next click, then 64 exp(-(d - 1) / 12) / 1.2 */
+    static const uint8_t factors[DISTANCE_MAX + 1] = {
+        64, 64, 49, 45, 42, 38, 35, 32, 30, 27, 25, 23, 21, 20, 18, 17,
+        15, 14, 13, 12, 11, 10, 9,  9,  8,  7,  7,  6,  6,  5,  5,  4};
+    for (unsigned d = 0; d <= DISTANCE_MAX; d++) {
+        sums->factors[DISTANCE_MAX + d] = positional ? (uint8_t)(factors[d] * 3 / 4) : 1;
+        sums->factors[DISTANCE_MAX - d] = positional ? factors[d] : 1;
+    }
+    sums->factor_itself = positional ? FACTOR_ITSELF : 1;
+}
+
+KERNEL bool sums_init(struct sums *sums, const struct search *searches, size_t count)
 {
     struct arena *scratch = searches->scratch;
+    uint32_t columns = recommend_query_columns(searches->query, searches->items);
     uint64_t rows = 0, size = TABLE_SIZE_MIN;
     for (size_t s = 0; s < count; s++) {
-        rows += search_rows(&searches[s], count > 1);
+        rows += search_rows(&searches[s]);
     }
     while (size < rows * 2) {
         size *= 2;
     }
     *sums = (struct sums){.table_mask = (uint32_t)(size - 1),
-                          .by_hash = count > 1,
-                          .related =
-                              recommend_query_columns(searches->query, searches->items)};
-    size_t cells = (size_t)rows * sums->related;
+                          .rows_max = (uint32_t)rows,
+                          .vectors = (columns + LANES - 1) / LANES};
+    sums_init_factors(sums, searches->query->positional);
     sums->table = arena_zalloc(scratch, (size_t)size * sizeof *sums->table);
-    sums->keys = arena_alloc(scratch, (size_t)rows * sizeof *sums->keys);
-    sums->cells = arena_alloc(scratch, cells * sizeof *sums->cells);
-    sums->voters = arena_alloc(scratch, (size_t)rows * sizeof *sums->voters);
-    return sums->voters != NULL && sums->table != NULL && sums->keys != NULL &&
-           sums->cells != NULL;
+    sums->keys = arena_alloc(scratch, (size_t)(rows + 1) * sizeof *sums->keys);
+    sums->shards = arena_zalloc(scratch, (size_t)rows + 1);
+    sums->voters = arena_alloc(scratch, (size_t)(rows + 1) * sizeof *sums->voters);
+    uint8_t *cells = arena_alloc(scratch, (size_t)((rows + 1) * sums->vectors + 1) *
+                                              sizeof *sums->cells);
+    if (sums->table == NULL || sums->keys == NULL || sums->shards == NULL ||
+        sums->voters == NULL || cells == NULL) {
+        return false;
+    }
+    sums->cells = (void *)(cells + (0 - (uintptr_t)cells) % sizeof *sums->cells);
+    return true;
 }
-
-_Static_assert(RECOMMEND_SESSIONS_MAX + EVIDENCE_BUCKETS_MAX < 1 << COUNT_BITS &&
-                   LAMBDA_MAX * FACTOR_ONE * FACTOR_ONE < 1 << (63 - 2 * COUNT_BITS),
-               "both parts of a cell fit");
 
 /* What a neighbour gives before each item's distance counts. Query items are numbered newest
  * first. */
-static uint64_t neighbour_vote(const struct search *search, uint32_t newest,
+KERNEL uint64_t neighbour_vote(const struct search *search, uint32_t newest,
                                uint32_t item_count)
 {
     /* 16 exp(-pos / 6) */
     static const uint8_t lambdas[RECOMMEND_CLICKS_MAX] = {16, 14, 11, 10, 8, 7, 6, 5, 4};
+    /* FACTOR_ONE over the fourth root of the length */
+    static const uint8_t lengths[] = {0,  64, 53, 48, 45, 42, 40, 39, 38, 36, 35, 35,
+                                      34, 33, 33, 32, 32, 31, 31, 30, 30, 29, 29, 29,
+                                      28, 28, 28, 28, 27, 27, 27, 27, 26, 26, 26, 26,
+                                      26, 25, 25, 25, 25, 25, 25, 24, 24, 24, 24, 24};
     uint32_t position = search->items->position[newest];
     if (!search->query->positional) {
         return 10 - (position + 1);
+    }
+    if (item_count < sizeof lengths) {
+        return (uint64_t)lambdas[position] * lengths[item_count];
     }
     /* Roots of numbers below 2^52 are exact in a double. */
     uint32_t share = FACTOR_ONE * FACTOR_ONE * FACTOR_ONE * FACTOR_ONE / item_count;
     return lambdas[position] * (uint64_t)(uint32_t)sqrt((uint32_t)sqrt(share));
 }
 
-/* Ages count from the session's end: a lower one came later. Items of one moment, such as the
- * lines of an order, are as near as the next click. */
-static uint64_t distance_factor(uint32_t age, uint32_t anchor_age)
-{
-    /* 64 for the next click, then 64 exp(-(d - 1) / 12) / 1.2 */
-    static const uint8_t factors[DISTANCES] = {64, 64, 49, 45, 42, 38, 35, 32, 30, 27, 25,
-                                               23, 21, 20, 18, 17, 15, 14, 13, 12, 11, 10,
-                                               9,  9,  8,  7,  7,  6,  6,  5,  5,  4};
-    uint32_t distance = age > anchor_age ? age - anchor_age : anchor_age - age;
-    uint64_t factor = factors[distance < DISTANCES ? distance : DISTANCES - 1];
-    return age > anchor_age ? factor * 3 / 4 : factor;
-}
-
-/* The query items for which the actor has not voted for this row yet. */
-static uint32_t voter_claim(struct row_voter *voter, uint32_t actor, uint32_t mask)
+/* The columns in which the actor has not voted for this row yet. */
+KERNEL uint32_t voter_claim(struct row_voter *voter, uint32_t actor, uint32_t mask)
 {
     uint32_t before = voter->actor == actor ? voter->mask : 0;
-    voter->actor = actor;
-    voter->mask = (uint16_t)(before | mask);
+    *voter = (struct row_voter){.actor = actor, .mask = before | mask};
     return mask & ~before;
 }
 
-/* `actor` names an actor with several neighbours, which are added in a row; or is NONE. */
-static void sums_add(struct sums *sums, struct search *search,
-                     const struct candidate *neighbour, uint32_t actor)
+/* All ones in the lanes of a vector whose column is in the mask. */
+#define LANE(m, lane) (0 - ((uint64_t)(m) >> (lane)&1))
+#define LANE_SET(m)                                                                      \
+    {                                                                                    \
+        LANE(m, 0), LANE(m, 1), LANE(m, 2), LANE(m, 3)                                   \
+    }
+#define LANE_SETS(m) LANE_SET(m), LANE_SET((m) + 1), LANE_SET((m) + 2), LANE_SET((m) + 3)
+static const cell_vector lane_sets[1 << LANES] = {LANE_SETS(0), LANE_SETS(4),
+                                                  LANE_SETS(8), LANE_SETS(12)};
+
+KERNEL const cell_vector *lanes_of(uint32_t mask, uint32_t vector)
 {
+    return &lane_sets[mask >> vector * LANES & ((1 << LANES) - 1)];
+}
+
+/* `capped`: the neighbour is one of several of sums->actor, which are added in a row. */
+KERNEL void sums_add(struct sums *sums, struct search *search,
+                     const struct candidate *neighbour, bool by_hash, bool capped)
+{
+    const struct item_index *index = &search->evidence->items;
     struct session_record *record = session_pool_at(search->pool, neighbour->session);
     const uint16_t *marks = session_marks(record);
-    uint32_t newest = (uint32_t)__builtin_ctz(neighbour->mask), anchor = 0;
-    uint64_t base = neighbour_vote(search, newest, record->item_count);
+    const uint32_t mask = neighbour->mask, length = record->item_count;
+    const uint32_t newest = (uint32_t)__builtin_ctz(mask);
+    const uint32_t directed = (uint32_t)(search->query->directed && newest == 0)
+                              << search->items->count;
+    const uint64_t base = neighbour_vote(search, newest, length) << COUNT_BITS;
+    uint32_t anchor = 0, item_count = 0;
     while (record->items[anchor] != search->number[newest]) {
         anchor++;
     }
-    for (uint32_t n = 0; n < record->item_count; n++) {
-        uint32_t row = sums_row(sums, &search->evidence->items, record->items[n]);
-        uint32_t voting = neighbour->mask;
-        uint64_t *cells = &sums->cells[(size_t)row * sums->related], vote = base;
-        if (sums->voters[row].shard != sums->shard) {
-            sums->voters[row] =
-                (struct row_voter){.actor = NEIGHBOUR_NONE, .shard = sums->shard};
-            search->item_count++;
+    const int anchor_age = marks[anchor] & SESSION_MARK_AGE;
+    sums_clear(sums, length);
+    for (uint32_t n = 0; n < length; n++) {
+        uint32_t row =
+            sums_row(sums, by_hash ? item_index_at(index, record->items[n])->sku_hash
+                                   : record->items[n]);
+        int distance = (marks[n] & SESSION_MARK_AGE) - anchor_age;
+        uint32_t next = directed & (0u - (distance == -1)), voting = mask;
+        distance = distance < -DISTANCE_MAX ? -DISTANCE_MAX : distance;
+        distance = distance > DISTANCE_MAX ? DISTANCE_MAX : distance;
+        uint32_t factor = sums->factors[distance + DISTANCE_MAX];
+        factor ^= (factor ^ sums->factor_itself) & (0u - (n == anchor));
+        if (by_hash) {
+            item_count += sums->shards[row] != sums->shard;
+            sums->shards[row] = sums->shard;
         }
-        if (search->query->positional) {
-            vote *= n == anchor ? FACTOR_ITSELF
-                                : distance_factor(marks[n] & SESSION_MARK_AGE,
-                                                  marks[anchor] & SESSION_MARK_AGE);
+        if (capped) {
+            uint32_t claimed = voter_claim(&sums->voters[row], sums->actor, mask | next);
+            voting &= claimed;
+            next &= claimed;
         }
-        if (search->query->directed && newest == 0 &&
-            (marks[n] & SESSION_MARK_AGE) + 1 == (marks[anchor] & SESSION_MARK_AGE)) {
-            voting |= 1u << search->items->count;
-        }
-        if (actor != NEIGHBOUR_NONE) {
-            voting = voter_claim(&sums->voters[row], actor, voting);
-        }
-        if (voting >> search->items->count != 0) {
-            cells[search->items->count]++;
-        }
-        for (uint32_t mask = neighbour->mask; mask != 0; mask &= mask - 1) {
-            uint32_t q = (uint32_t)__builtin_ctz(mask);
-            cells[q] += (voting >> q & 1) * vote << COUNT_BITS | 1;
+        cell_vector *cells = sums->cells + (size_t)row * sums->vectors;
+        for (uint32_t v = 0; v < sums->vectors; v++) {
+            /* Subtracting all ones counts one. */
+            cells[v] +=
+                (base * factor & *lanes_of(voting, v)) - *lanes_of(mask | next, v);
         }
     }
+    search->item_count += item_count;
 }
 
 /* A neighbour's place among those of its actor. */
@@ -191,16 +248,16 @@ struct actor_link {
     bool follows;  /* there is a newer one */
 };
 
-static struct hash128 neighbour_actor(const struct search *search, uint32_t neighbour)
+KERNEL struct hash128 neighbour_actor(const struct search *search, uint32_t neighbour)
 {
     return session_pool_at(search->pool, search->neighbours[neighbour].session)->customer;
 }
 
 /* An actor's neighbours lie in one bucket, newest first. NULL past the arena's limit. */
-static struct actor_link *actors_link(const struct search *search)
+KERNEL struct actor_link *actors_link(const struct search *search)
 {
     size_t size = TABLE_SIZE_MIN;
-    while (size < (size_t)search->neighbour_count * 2) {
+    while (size < (size_t)search->neighbour_count * 8) {
         size *= 2;
     }
     uint32_t *last =
@@ -228,58 +285,127 @@ static struct actor_link *actors_link(const struct search *search)
     return links;
 }
 
-static bool sums_unpack(const struct sums *sums, const struct search *search,
-                        struct recommend_partial *out)
+/* A row's last vector overlaps the next row, which is written after it. */
+KERNEL bool sums_unpack(const struct sums *sums, const struct search *search,
+                        bool by_hash, struct recommend_partial *out)
 {
-    size_t cells = (size_t)sums->row_count * sums->related;
-    out->items = arena_alloc(search->arena, sums->row_count * sizeof *out->items);
-    out->parts = arena_alloc(search->arena, cells * sizeof *out->parts);
-    out->evidence = arena_alloc(search->arena, cells * sizeof *out->evidence);
-    if (out->items == NULL || out->parts == NULL || out->evidence == NULL) {
+    size_t cells = (size_t)sums->row_count * out->related + LANES;
+    uint64_t *items = arena_alloc(search->arena, sums->row_count * sizeof *items);
+    int64_t *parts = arena_alloc(search->arena, cells * sizeof *parts);
+    uint32_t *evidence = arena_alloc(search->arena, cells * sizeof *evidence);
+    cell_vector weights[VECTORS_MAX] = {0};
+    if (items == NULL || parts == NULL || evidence == NULL) {
         return false;
     }
-    size_t cell = 0;
+    for (uint32_t q = 0; q < search->items->count; q++) {
+        weights[q / LANES][q % LANES] = search->items->weight[q];
+    }
     for (uint32_t row = 0; row < sums->row_count; row++) {
-        out->items[row] = sums->by_hash ? sums->keys[row]
-                                        : item_index_at(&search->evidence->items,
-                                                        (uint32_t)sums->keys[row])
-                                              ->sku_hash;
-        for (uint32_t q = 0; q < sums->related; q++, cell++) {
-            uint32_t weight = q < search->items->count ? search->items->weight[q] : 0;
-            out->parts[cell] = (int64_t)((sums->cells[cell] >> COUNT_BITS) * weight);
-            out->evidence[cell] = (uint32_t)sums->cells[cell] & ((1u << COUNT_BITS) - 1);
+        uint64_t key = sums->keys[row + 1];
+        items[row] =
+            by_hash ? key
+                    : item_index_at(&search->evidence->items, (uint32_t)key)->sku_hash;
+    }
+    for (size_t row = 0, related = out->related; row < sums->row_count; row++) {
+        for (size_t v = 0; v < sums->vectors; v++) {
+            cell_vector sum = sums->cells[(row + 1) * sums->vectors + v];
+            cell_vector part = (sum >> COUNT_BITS) * weights[v];
+            count_vector count =
+                __builtin_convertvector(sum, count_vector) & ((1u << COUNT_BITS) - 1);
+            memcpy(parts + row * related + v * LANES, &part, sizeof part);
+            memcpy(evidence + row * related + v * LANES, &count, sizeof count);
         }
     }
+    out->items = items;
+    out->parts = parts;
+    out->evidence = evidence;
     out->item_count = sums->row_count;
     return true;
 }
 
-static bool sums_add_shard(struct sums *sums, struct search *search)
+KERNEL void search_prefetch_items(const struct search *search)
 {
-    const struct actor_link *links = actors_link(search);
-    sums->shard++;
-    for (uint32_t i = 0; links != NULL && i < search->neighbour_count; i++) {
-        uint32_t actor = links[i].next != NEIGHBOUR_NONE ? i : NEIGHBOUR_NONE;
-        for (uint32_t n = i; !links[i].follows && n != NEIGHBOUR_NONE;
-             n = links[n].next) {
-            sums_add(sums, search, &search->neighbours[n], actor);
+    for (uint32_t i = 0; i < search->neighbour_count; i++) {
+        const struct session_record *record =
+            session_pool_at(search->pool, search->neighbours[i].session);
+        for (uint32_t n = 0; n < record->item_count; n++) {
+            memory_prefetch(item_index_at(&search->evidence->items, record->items[n]));
         }
     }
-    return links != NULL;
 }
 
-enum status search_sum(struct search *searches, size_t count,
-                       struct recommend_partial *out)
+KERNEL bool sums_add_shard(struct sums *sums, struct search *search, bool by_hash)
+{
+    const struct actor_link *links = actors_link(search);
+    if (links == NULL) {
+        return false;
+    }
+    if (by_hash) {
+        search_prefetch_items(search);
+    }
+    sums->shard++;
+    for (uint32_t i = 0; i < search->neighbour_count; i++) {
+        if (links[i].follows) {
+            continue;
+        }
+        if (links[i].next == NEIGHBOUR_NONE) {
+            sums_add(sums, search, &search->neighbours[i], by_hash, false);
+            continue;
+        }
+        sums->actor++;
+        for (uint32_t n = i; n != NEIGHBOUR_NONE; n = links[n].next) {
+            sums_add(sums, search, &search->neighbours[n], by_hash, true);
+        }
+    }
+    return true;
+}
+
+KERNEL bool sums_run(struct search *searches, size_t count, struct recommend_partial *out)
 {
     struct sums sums;
     if (!sums_init(&sums, searches, count)) {
-        return STATUS_TOO_LARGE;
+        return false;
+    }
+    if (count == 1) {
+        if (!sums_add_shard(&sums, searches, false)) {
+            return false;
+        }
+        searches->item_count = sums.row_count;
     }
     for (size_t s = 0; s < count; s++) {
-        if (searches[s].neighbour_count > 0 && !sums_add_shard(&sums, &searches[s])) {
-            return STATUS_TOO_LARGE;
+        if (count > 1 && searches[s].neighbour_count > 0 &&
+            !sums_add_shard(&sums, &searches[s], true)) {
+            return false;
         }
         out->neighbours += searches[s].neighbour_count;
     }
-    return sums_unpack(&sums, searches, out) ? STATUS_OK : STATUS_TOO_LARGE;
+    return sums_unpack(&sums, searches, count > 1, out);
+}
+
+#if defined(__x86_64__)
+#define KERNEL_AVX2  __attribute__((target("avx2,bmi,bmi2,lzcnt"), noinline))
+#define CPU_HAS_AVX2 (__builtin_cpu_supports("avx2") && __builtin_cpu_supports("bmi2"))
+#else
+#define KERNEL_AVX2
+#define CPU_HAS_AVX2 false
+#endif
+
+KERNEL_AVX2 static bool sums_run_avx2(struct search *searches, size_t count,
+                                      struct recommend_partial *out)
+{
+    return sums_run(searches, count, out);
+}
+
+/* Every CPU with BMI2 also has BMI1 and LZCNT. */
+enum search_kernel search_kernel_best(void)
+{
+    return CPU_HAS_AVX2 ? SEARCH_KERNEL_AVX2 : SEARCH_KERNEL_PORTABLE;
+}
+
+enum status search_sum(struct search *searches, size_t count, enum search_kernel kernel,
+                       struct recommend_partial *out)
+{
+    bool fits = kernel == SEARCH_KERNEL_AVX2 ? sums_run_avx2(searches, count, out)
+                                             : sums_run(searches, count, out);
+    return fits ? STATUS_OK : STATUS_TOO_LARGE;
 }
