@@ -5,6 +5,7 @@
 
 enum {
     PICK_BINS = 1024,
+    SELECT_BINS = 512,
 };
 
 int best_compare(const void *left, const void *right)
@@ -105,4 +106,65 @@ void best_pick(const struct best_item *items, uint32_t count, struct best_item *
             ties = best_add(best + above, ties, kept - above, &items[i]);
         }
     }
+}
+
+/* In the order of any scores. Adding zero makes -0.0 equal to 0.0. */
+static uint64_t score_key(const struct best_item *item)
+{
+    uint64_t bits = score_bits(&(struct best_item){.score = item->score + 0.0});
+    return bits ^ ((0 - (bits >> 63)) | UINT64_C(1) << 63);
+}
+
+static void best_insertion_sort(struct best_item *best, uint32_t count)
+{
+    for (uint32_t i = 1; i < count; i++) {
+        const struct best_item moved = best[i];
+        uint32_t place = i;
+        for (; place > 0 && best_compare(&moved, &best[place - 1]) < 0; place--) {
+            best[place] = best[place - 1];
+        }
+        best[place] = moved;
+    }
+}
+
+/* A counting sort by score leaves little for the insertion sort, and compares nothing. If a bin is
+ * crowded, the heap does the work. */
+uint32_t best_select(const struct best_item *items, uint32_t count,
+                     struct best_item *best, uint32_t count_max)
+{
+    uint32_t bins[SELECT_BINS + 1] = {0};
+    uint64_t most = 0, least = UINT64_MAX;
+    uint32_t kept = count < count_max ? count : count_max, cut = 0, taken = 0, crowd = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        uint64_t key = score_key(&items[i]);
+        most = key > most ? key : most;
+        least = key < least ? key : least;
+    }
+    unsigned shift =
+        63u - (unsigned)__builtin_clzll((most - least) / (SELECT_BINS / 2) | 1);
+    for (uint32_t i = 0; i < count; i++) {
+        bins[(most - score_key(&items[i])) >> shift]++;
+    }
+    for (; taken < kept; cut++) {
+        uint32_t size = bins[cut];
+        crowd = size > crowd ? size : crowd;
+        bins[cut] = taken;
+        taken += size;
+    }
+    if (crowd > BEST_SPARE) {
+        for (uint32_t i = 0, held = 0; i < count; i++) {
+            held = best_add(best, held, kept, &items[i]);
+        }
+        best_sort(best, kept);
+        return kept;
+    }
+    bins[cut] = taken; /* all later bins share one spare place */
+    for (uint32_t i = 0; i < count; i++) {
+        uint64_t bin = (most - score_key(&items[i])) >> shift;
+        bin = bin < cut ? bin : cut;
+        best[bins[bin]] = items[i];
+        bins[bin] += bin < cut;
+    }
+    best_insertion_sort(best, taken);
+    return kept;
 }

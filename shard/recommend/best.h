@@ -8,6 +8,10 @@
 
 #include <stdint.h>
 
+enum {
+    BEST_SPARE = 32,
+};
+
 struct best_item {
     double score;
     uint64_t sku_hash;
@@ -23,5 +27,9 @@ void best_sort(struct best_item *best, uint32_t count);
 /* The best `kept` of more than that, in no order. No score is below 0. */
 void best_pick(const struct best_item *items, uint32_t count, struct best_item *best,
                uint32_t kept);
+/* The best `count_max` of `count`, in order; returns how many that are. `best` has room for
+ * BEST_SPARE more. */
+uint32_t best_select(const struct best_item *items, uint32_t count,
+                     struct best_item *best, uint32_t count_max);
 
 #endif

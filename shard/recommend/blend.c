@@ -155,9 +155,9 @@ static enum status blend_answer(const struct blended *all, const struct blend_ro
     for (uint32_t i = 0; i < ranked.item_count; i++) {
         struct recommend_ranked_item *item = &ranked.items[i];
         double part = rows[i].sum / weights[rows[i].tier];
-        *item = (struct recommend_ranked_item){.sku_hash = rows[i].sku_hash,
-                                               .tier = rows[i].tier};
-        item->score = ((double)(BLEND_TIERS - 1 - rows[i].tier) + part) / BLEND_TIERS;
+        shared_item_init(item, rows[i].sku_hash,
+                         ((double)(BLEND_TIERS - 1 - rows[i].tier) + part) / BLEND_TIERS,
+                         rows[i].tier);
         blend_explain(&rows[i], all, item);
     }
     *out_ranked = ranked;

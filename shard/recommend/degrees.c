@@ -411,6 +411,18 @@ int64_t degree_table_items(const struct degree_table *table, uint64_t sku_hash)
     return degree_rows_sessions(table->counts->everywhere.rows, sku_hash);
 }
 
+void degree_table_items_many(const struct degree_table *table, const uint64_t *sku_hashes,
+                             uint32_t count, int64_t *out_items)
+{
+    const struct degree_rows *rows = table->counts->everywhere.rows;
+    for (uint32_t i = 0; i < count; i++) {
+        memory_prefetch(&rows->slots[degree_rows_home(rows, sku_hashes[i])]);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        out_items[i] = degree_rows_sessions(rows, sku_hashes[i]);
+    }
+}
+
 double degree_table_log_of(const struct degree_table *table, int64_t sessions)
 {
     return sessions < LOGS_KEPT ? table->counts->logs[sessions > 0 ? sessions : 0]

@@ -99,6 +99,9 @@ void degree_table_drop(struct degree_table *table, uint64_t shard_id);
 int64_t degree_table_items(const struct degree_table *table, uint64_t sku_hash); /* n_i */
 int64_t degree_table_items_at(const struct degree_table *table, uint64_t place,
                               uint64_t sku_hash);
+/* degree_table_items of each, with their cache misses overlapped. */
+void degree_table_items_many(const struct degree_table *table, const uint64_t *sku_hashes,
+                             uint32_t count, int64_t *out_items);
 /* ln(max(1, n_i)) */
 double degree_table_log(const struct degree_table *table, uint64_t sku_hash);
 double degree_table_log_of(const struct degree_table *table, int64_t sessions);

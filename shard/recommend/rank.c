@@ -2,6 +2,7 @@
 #include "shard/recommend/rank.h"
 
 #include <math.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,7 +13,11 @@
 
 enum {
     MERGE_TABLE_MIN = 64,
-    RANK_ROWS_AHEAD = 8, /* whose degrees are fetched */
+    RANK_GROUP_ROWS = 128, /* whose degrees are fetched together */
+    /* Scored items, of which the best are selected when there is no room for a group. */
+    RANK_POOL_ITEMS = 2 * RECOMMEND_COUNT_MAX,
+    RANK_DEGREES_KEPT = 1024,
+    RANK_MARKS = 256,
 };
 
 #define ROW_NONE UINT32_MAX
@@ -126,14 +131,39 @@ struct ranking {
     /* Of recommend_rank. */
     const struct degree_table *degrees;
     double log_total;
-    double discount;                     /* scores are divided by this power of n_i */
+    bool discounted;                     /* scores are divided by a power of n_i */
     double scales[RECOMMEND_CLICKS_MAX]; /* of each query item's votes */
     double highest;                      /* score of any row, before boosts */
     uint32_t rows[RECOMMEND_CLICKS_MAX]; /* of the query's items, or ROW_NONE */
     double scores[RECOMMEND_CLICKS_MAX]; /* theirs, before boosts */
+    /* By hash modulo RANK_MARKS: false if such an item is neither excluded nor boosted. */
+    bool marked[RANK_MARKS];
+    struct best_item *pool;
+    uint32_t pool_count;
     struct best_item *best;
     uint32_t best_count;
 };
+
+/* What depends on n_i alone. */
+struct popularity {
+    double log;
+    double discount;
+};
+
+static struct popularity popularities[RANK_DEGREES_KEPT];
+
+static struct popularity popularity_of(int64_t sessions)
+{
+    double log_held = sessions > 1 ? log((double)sessions) : 0;
+    return (struct popularity){log_held, exp(-popularity_discount * log_held)};
+}
+
+static void popularities_make(void)
+{
+    for (int64_t i = 0; i < RANK_DEGREES_KEPT; i++) {
+        popularities[i] = popularity_of(i);
+    }
+}
 
 static bool rank_excludes(const struct ranking *ranking, uint64_t sku_hash)
 {
@@ -162,8 +192,7 @@ static void rank_explain(const struct ranking *ranking,
 {
     size_t first = (size_t)scored->row * merged->related;
     double total = 0;
-    *out = (struct recommend_ranked_item){.sku_hash = scored->sku_hash,
-                                          .score = scored->score};
+    shared_item_init(out, scored->sku_hash, scored->score, 0);
     if (scored->row == ROW_NONE) {
         return;
     }
@@ -229,51 +258,84 @@ static uint32_t rank_revisited(const struct ranking *ranking, uint64_t sku_hash)
 static void rank_keep(struct ranking *ranking, const struct best_item *item)
 {
     if (!rank_excludes(ranking, item->sku_hash)) {
-        ranking->best_count =
-            best_add(ranking->best, ranking->best_count, ranking->options->count, item);
+        ranking->pool[ranking->pool_count++] = *item;
     }
 }
 
-/* No idf is above ln P: many rows need no look-up to be known as too low. */
-static bool rank_too_low(const struct ranking *ranking, double sum, double norm)
+static void rank_select(struct ranking *ranking)
 {
-    return ranking->best_count == ranking->options->count && sum >= 0 &&
-           sum * ranking->log_total / norm < ranking->best[0].score;
+    ranking->best_count = best_select(ranking->pool, ranking->pool_count, ranking->best,
+                                      ranking->options->count);
 }
 
-/* Keeps the best rows; those that will be boosted are set aside. */
-static enum status rank_rows(struct ranking *ranking,
-                             const struct recommend_partial *merged)
+static void rank_mark(struct ranking *ranking)
+{
+    const struct recommend_rank_options *options = ranking->options;
+    bool all = options->within != NULL || options->excluded_count > RANK_MARKS;
+    memset(ranking->marked, all, sizeof ranking->marked);
+    for (size_t i = 0; !all && i < options->excluded_count; i++) {
+        ranking->marked[options->excluded[i] % RANK_MARKS] = true;
+    }
+    for (uint32_t q = 0; q < ranking->items.count; q++) {
+        ranking->marked[ranking->items.sku_hash[q] % RANK_MARKS] = true;
+    }
+}
+
+/* Pools the rows from `first` on; those that will be boosted are set aside. */
+static enum status rank_group(struct ranking *ranking,
+                              const struct recommend_partial *merged, uint32_t first,
+                              uint32_t count)
 {
     double norm = 10.0 * (double)(ranking->items.count ? ranking->items.count : 1);
-    double sums[RANK_ROWS_AHEAD] = {0};
-    for (uint32_t row = 0, ahead = 0; row < merged->item_count; row++) {
+    int64_t degrees[RANK_GROUP_ROWS];
+    degree_table_items_many(ranking->degrees, merged->items + first, count, degrees);
+    for (uint32_t row = first; row < first + count; row++) {
         struct best_item scored = {.sku_hash = merged->items[row], .row = row};
-        uint32_t revisited = rank_revisited(ranking, scored.sku_hash);
-        for (; ahead < merged->item_count && ahead < row + RANK_ROWS_AHEAD; ahead++) {
-            if (!row_total(ranking, merged, ahead, &sums[ahead % RANK_ROWS_AHEAD])) {
-                return STATUS_QUANTITY_OVERFLOW;
-            }
-            if (!rank_too_low(ranking, sums[ahead % RANK_ROWS_AHEAD], norm)) {
-                degree_table_prefetch(ranking->degrees, merged->items[ahead]);
-            }
+        int64_t degree = degrees[row - first];
+        struct popularity held = degree >= 0 && degree < RANK_DEGREES_KEPT
+                                     ? popularities[degree]
+                                     : popularity_of(degree);
+        double sum, idf = ranking->log_total - held.log;
+        if (!row_total(ranking, merged, row, &sum)) {
+            return STATUS_QUANTITY_OVERFLOW;
         }
-        double sum = sums[row % RANK_ROWS_AHEAD];
-        if (revisited == 0 && rank_too_low(ranking, sum, norm)) {
-            continue;
-        }
-        double log_held = degree_table_log(ranking->degrees, scored.sku_hash);
-        double idf = ranking->log_total - log_held;
-        scored.score =
-            sum * (idf > 0 ? idf : 0.0) / norm * exp(-ranking->discount * log_held);
+        scored.score = sum * (idf > 0 ? idf : 0.0) / norm *
+                       (ranking->discounted ? held.discount : 1.0);
         ranking->highest =
             scored.score > ranking->highest ? scored.score : ranking->highest;
+        if (!ranking->marked[scored.sku_hash % RANK_MARKS]) {
+            ranking->pool[ranking->pool_count++] = scored;
+            continue;
+        }
+        uint32_t revisited = rank_revisited(ranking, scored.sku_hash);
         if (revisited == 0) {
             rank_keep(ranking, &scored);
         } else {
             ranking->rows[revisited] = row;
             ranking->scores[revisited] = scored.score;
         }
+    }
+    return STATUS_OK;
+}
+
+/* Leaves room in the pool for the boosted items. */
+static enum status rank_rows(struct ranking *ranking,
+                             const struct recommend_partial *merged)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, popularities_make);
+    rank_mark(ranking);
+    for (uint32_t first = 0; first < merged->item_count; first += RANK_GROUP_ROWS) {
+        uint32_t left = merged->item_count - first;
+        if (ranking->pool_count + RANK_GROUP_ROWS + RECOMMEND_CLICKS_MAX >
+            RANK_POOL_ITEMS) {
+            rank_select(ranking);
+            ranking->pool_count = ranking->best_count;
+            memcpy(ranking->pool, ranking->best,
+                   ranking->best_count * sizeof *ranking->pool);
+        }
+        TRY(rank_group(ranking, merged, first,
+                       left < RANK_GROUP_ROWS ? left : RANK_GROUP_ROWS));
     }
     return STATUS_OK;
 }
@@ -324,9 +386,11 @@ enum status recommend_rank(const struct recommend_partial *merged,
                            struct arena *arena, struct recommend_ranked *out_ranked)
 {
     int64_t total = degree_table_total(degrees);
+    struct best_item pool[RANK_POOL_ITEMS];
     struct ranking ranking = {.options = options,
                               .degrees = degrees,
-                              .discount = query->positional ? popularity_discount : 0,
+                              .pool = pool,
+                              .discounted = query->positional,
                               .log_total = log((double)(total > 0 ? total : 1))};
     recommend_query_items(query, &ranking.items);
     if (merged->related != recommend_query_columns(query, &ranking.items) ||
@@ -336,14 +400,15 @@ enum status recommend_rank(const struct recommend_partial *merged,
     for (uint32_t q = 0; q < RECOMMEND_CLICKS_MAX; q++) {
         ranking.rows[q] = ROW_NONE;
     }
-    ranking.best = arena_alloc(arena, options->count * sizeof *ranking.best);
+    ranking.best =
+        arena_alloc(arena, (options->count + BEST_SPARE) * sizeof *ranking.best);
     if (ranking.best == NULL) {
         return STATUS_TOO_LARGE;
     }
     rank_scales(&ranking, query);
     TRY(rank_rows(&ranking, merged));
     rank_revisits(&ranking);
-    best_sort(ranking.best, ranking.best_count);
+    rank_select(&ranking);
     struct recommend_ranked ranked = {.item_count = ranking.best_count};
     ranked.items = arena_alloc(arena, ranked.item_count * sizeof *ranked.items);
     if (ranked.items == NULL) {

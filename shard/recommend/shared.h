@@ -18,4 +18,14 @@ bool shared_excluded(const struct recommend_rank_options *options, uint64_t sku_
 /* Weight descending, then by what they relate to. */
 void shared_reasons_sort(struct recommend_reason *reasons, uint32_t count);
 
+/* An item without reasons. Their unused places, most of the struct, are left as they are. */
+static inline void shared_item_init(struct recommend_ranked_item *item, uint64_t sku_hash,
+                                    double score, uint32_t tier)
+{
+    item->sku_hash = sku_hash;
+    item->score = score;
+    item->reason_count = 0;
+    item->tier = tier;
+}
+
 #endif

@@ -21,8 +21,7 @@ void *reply_alloc(struct reply *reply, size_t size)
     return block;
 }
 
-/* For a message whose init function sets every byte. */
-static void *reply_take(struct reply *reply, size_t size)
+void *reply_take(struct reply *reply, size_t size)
 {
     void *block = arena_alloc(reply->arena, size);
     reply->failed = reply->failed || block == NULL;

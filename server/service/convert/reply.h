@@ -27,6 +27,8 @@ struct reply {
 
 /* Zeroed; when memory is out, NULL and the reply has failed. */
 void *reply_alloc(struct reply *reply, size_t size);
+/* Not zeroed: for a message whose init function sets every byte. */
+void *reply_take(struct reply *reply, size_t size);
 /* Pointers to `count` items of `size` bytes, which are not set. */
 void **reply_array(struct reply *reply, size_t count, size_t size);
 /* Never NULL. */

@@ -17,7 +17,7 @@
 static Souk__V1__Reason *recommend_reason(struct reply *reply,
                                           Souk__V1__RecommendedItem *message)
 {
-    Souk__V1__Reason *reason = reply_alloc(reply, sizeof *reason);
+    Souk__V1__Reason *reason = reply_take(reply, sizeof *reason);
     if (reason != NULL) {
         souk__v1__reason__init(reason);
         message->reasons[message->n_reasons++] = reason;
@@ -142,7 +142,7 @@ static void recommend_item_stock(const struct recommend_flow *flow,
                                         .range_epoch = shown->reply->range_epoch,
                                         .log_index = shown->reply->applied_index,
                                         .log_time_ms = shown->reply->log_time_ms};
-    Souk__V1__ItemStock *stock = reply_alloc(reply, sizeof *stock);
+    Souk__V1__ItemStock *stock = reply_take(reply, sizeof *stock);
     if (stock == NULL) {
         return;
     }
@@ -163,7 +163,7 @@ static Souk__V1__RecommendedItem *recommend_item(const struct recommend_run *run
 {
     const struct recommend_flow *flow = &run->flow;
     const struct recommend_shown *shown = &flow->answer.items[place];
-    Souk__V1__RecommendedItem *message = reply_alloc(reply, sizeof *message);
+    Souk__V1__RecommendedItem *message = reply_take(reply, sizeof *message);
     if (message == NULL) {
         return NULL;
     }
