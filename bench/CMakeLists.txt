@@ -3,6 +3,7 @@
 add_subdirectory(load)
 add_subdirectory(quality)
 if(SOUK_BENCH)
+  add_subdirectory(checkout)
   add_subdirectory(cluster)
   add_subdirectory(endurance)
   add_subdirectory(neighbours)

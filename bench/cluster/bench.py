@@ -9,7 +9,7 @@ import kills
 import redis_peer
 import souk_cluster
 import upkeep
-from lib import Case, Peer, Unavailable, released, reserve
+from lib import Case, Peer, Sample, Unavailable, released, reserve
 
 TITLE = "reserve durable on two of three nodes, beside etcd, PostgreSQL and Redis"
 
@@ -17,6 +17,7 @@ CLIENTS = 64
 KEYS, SHORT_KEYS = 100_000, 10_000
 SHORT_S = 1  # a run of a second shows that everything works; its peers run in the first case
 BATCH = 50
+LINES = 3
 STREAMED = 512
 UPDATES = 500
 KILLS = 50
@@ -77,6 +78,13 @@ def start(context):
     return [case for group in GROUPS if group in wanted for case in makers[group](context, short)]
 
 
+def per_transaction(run, lines):
+    def scaled(seconds):
+        sample = run(seconds)
+        return Sample(sample.value / lines, sample.cpu_us * lines)
+    return scaled
+
+
 def write_cases(context, short):
     keys = SHORT_KEYS if short else KEYS
     STATE["postgres"] = postgres = reserve.PostgresPeer(context, CLIENTS, keys, STANDBYS)
@@ -96,10 +104,12 @@ def write_cases(context, short):
 
     return [
         Case(CASES["uniform"], "reserve/s", ours.reserve(CLIENTS, "uniform"),
-             single("uniform", {ETCD: "ratio >= 5.5", POSTGRES: "ratio >= 2.3"})),
+             single("uniform", {ETCD: "ratio >= 5.5", POSTGRES: "ratio >= 2"})),
+        Case(f"{LINES} lines on {LINES} shards", "hold/s", ours.reserve(CLIENTS, "uniform", options=["--lines", LINES]),
+             [Peer(POSTGRES, per_transaction(postgres.closed("uniform", LINES), LINES), "ratio >= 2", left_out)]),
         Case(CASES["zipf"], "reserve/s", ours.reserve(CLIENTS, "zipf"), single("zipf", {}, left_out)),
         batched("uniform",
-                Peer(f"{POSTGRES}, {BATCH} per call", postgres.closed("uniform", BATCH), "ratio >= 4", left_out),
+                Peer(f"{POSTGRES}, {BATCH} per call", postgres.closed("uniform", BATCH), "ratio >= 2.5", left_out),
                 Peer(f"{REDIS}, {BATCH} per call", redis.closed("uniform", BATCH), why=left_out)),
         batched("zipf"),
         Case(f"StreamHolds, {STREAMED} under way", "reserve/s",

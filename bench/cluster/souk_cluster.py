@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Three soukd on loopback: each leads its share of the shards, and each has its share of the
 clients."""
+import collections
 import concurrent.futures
 import json
 import pathlib
@@ -13,6 +14,9 @@ from lib import Sample, Unavailable, threads
 NODES = 3
 SETTLE_S = 60
 POLL_S = 0.05
+COUNTED = {"entries": "souk_entries_applied_total", "commands": "souk_commands_applied_total",
+           "syncs": "souk_log_batches_total", "frames": "souk_peer_frames_total",
+           "forwarded": "souk_calls_forwarded_total"}
 TABLES = ("sku", "customer")
 
 
@@ -109,14 +113,27 @@ class Cluster:
         with concurrent.futures.ThreadPoolExecutor(nodes) as pool:
             return list(pool.map(one, range(nodes)))
 
+    def counted(self):
+        """The metrics of all nodes, summed."""
+        sums = collections.Counter()
+        for node in range(1, len(self.addresses) + 1):
+            for metric in self.ask("node", node)["metrics"]:
+                sums[metric["name"]] += metric["value"]
+                sums[f"{metric['name']}.sum"] += metric["value"] * metric.get("mean_us", 0)
+        return sums
+
     def by_stage(self, run):
-        """Adds the nodes' CPU per operation by kind of thread, with all that they do afterwards."""
+        """Adds the nodes' CPU per operation by kind of thread, with all that they do afterwards,
+        and what they counted."""
         def staged(seconds):
+            counted = self.counted()
             before = threads.cpu_us(self.processes)
             sample = run(seconds)
             threads.await_quiet(self.context, self.processes)
-            sample.extra = threads.per_operation(threads.cpu_us(self.processes) - before,
-                                                 sample.value * (seconds + self.warmup_s))
+            operations = max(sample.value * (seconds + self.warmup_s), 1)
+            sample.extra = threads.per_operation(threads.cpu_us(self.processes) - before, operations)
+            counted = self.counted() - counted
+            sample.extra.update((key, round(counted[name] / operations, 2)) for key, name in COUNTED.items())
             return sample
         return staged
 
@@ -127,7 +144,7 @@ class Cluster:
             seen = self.on_all("souk-load", seconds, "--channels", 1, "--clients",
                                lambda place: len(range(place, clients, NODES)),
                                "--choice", choice, "--batch", batch, *options,
-                               everywhere=batch == 1 and not options)
+                               everywhere=batch == 1 and "--stream" not in options)
             failed = [one for one in seen if one["failed"]]
             if failed:
                 raise Unavailable(f"{failed[0]['failed']} reservations failed: {failed[0]['reasons']}")

@@ -26,7 +26,7 @@ void load_slot_fail(struct load_slot *slot, const char *reason)
     pthread_mutex_unlock(&cell->lock);
 }
 
-static void slot_release(struct load_slot *slot)
+void load_slot_release(struct load_slot *slot)
 {
     struct load *load = slot->load;
     pthread_mutex_lock(&load->lock);
@@ -85,7 +85,7 @@ void load_finish(struct load_slot *slot, const struct souk_error *error)
     slot_count(slot, now_us);
     if (load->options.rate > 0 || now_us >= load->measure_to_us ||
         atomic_load(&load->broken)) {
-        slot_release(slot);
+        load_slot_release(slot);
         return;
     }
     slot->due_us = now_us;
@@ -101,7 +101,8 @@ static void cpu_times(const struct load_options *options, double *out_client_s,
 
 static void slots_make(struct load *load)
 {
-    unsigned batch = load->options.batch, lines = load->options.lines;
+    unsigned batch = load->options.batch;
+    unsigned lines = load->options.carts != NULL ? CART_LINES_MAX : load->options.lines;
     unsigned picks = batch * (lines > LOAD_SESSION_ITEMS ? lines : LOAD_SESSION_ITEMS);
     load->slots = memory_zalloc(load->options.clients * sizeof(struct load_slot));
     for (unsigned i = 0; i < load->options.clients; i++) {
@@ -122,7 +123,7 @@ static void slots_make(struct load *load)
         for (unsigned at = 0; at < picks; at++) {
             slot->sku_pointers[at] = slot->sku_ids[at];
         }
-        slot_release(slot);
+        load_slot_release(slot);
     }
 }
 
@@ -207,9 +208,11 @@ static void run_closed(struct load *load, struct load_window *window)
         slot->due_us = load_now_us();
         load_operation_start(slot);
     }
-    load_sleep_until_us(load->measure_from_us);
-    window_look(load, window);
-    load_sleep_until_us(load->measure_to_us);
+    if (!load->options.once) {
+        load_sleep_until_us(load->measure_from_us);
+        window_look(load, window);
+        load_sleep_until_us(load->measure_to_us);
+    }
 }
 
 /* Waits until every operation has ended; false after LOAD_DRAIN_S. */
@@ -251,10 +254,15 @@ bool load_run(struct load *load, struct load_outcome *out_outcome)
     if (load->options.rate > 0) {
         late_us_max = run_open(load, &window, start_us);
     } else {
+        window_look(load, &window);
         run_closed(load, &window);
     }
     window_look(load, &window);
     drained = drain(load);
+    if (load->options.once) {
+        load->options.seconds = (double)(load_now_us() - start_us) / 1e6;
+        times_take(load, 0, &window.to);
+    }
     if (atomic_load(&load->broken) || !drained) {
         fprintf(stderr, "souk-load: %s\n",
                 drained ? "an operation could not be sent" : "operations did not end");

@@ -14,6 +14,7 @@
 
 #include <souk/souk.h>
 
+#include "bench/load/cart_set.h"
 #include "bench/load/key_choice.h"
 #include "bench/load/load_clock.h"
 #include "bench/load/load_options.h"
@@ -98,6 +99,8 @@ struct load {
     struct load_span span;
     struct session_set sessions; /* count 0: none were given */
     struct session_walk walk;
+    struct cart_set carts;
+    _Atomic uint64_t retries; /* calls of checkouts that were sent again */
     struct load_questions recommendations;
     struct load_holds holds;
     struct load_slot *slots;
@@ -127,6 +130,8 @@ bool load_run(struct load *load, struct load_outcome *out_outcome);
 void load_operation_start(struct load_slot *slot);
 /* `error` is NULL when the call was answered; slot->failed of its items were refused. */
 void load_finish(struct load_slot *slot, const struct souk_error *error);
+/* Ends an operation that had nothing to send. */
+void load_slot_release(struct load_slot *slot);
 /* Notes why an item failed. */
 void load_slot_fail(struct load_slot *slot, const char *reason);
 /* Chooses `count` items: SKUs, and ids for writes. */
@@ -148,6 +153,8 @@ void load_stream_stop(struct load_stream *stream);
 void load_stream_push(struct load_stream *stream, struct load_slot *slot);
 /* The oldest that is ready, once there is one; NULL at the end. */
 struct load_slot *load_stream_take(struct load_stream *stream);
+
+void load_checkout_start(struct load_slot *slot);
 
 void load_recommend_start(struct load_slot *slot);
 /* The stream, if the mix asks for one; false after a message on stderr. */

@@ -205,6 +205,9 @@ void load_operation_start(struct load_slot *slot)
     case LOAD_EVENT:
         event_start(slot);
         return;
+    case LOAD_CHECKOUT:
+        load_checkout_start(slot);
+        return;
     case LOAD_KINDS:
         break;
     }

@@ -31,6 +31,8 @@ void load_options_usage(FILE *out)
         "  --events N      and N purchases for recommendations\n"
         "  --sessions FILE a session a line: recommend asks with them, click by click,\n"
         "                  and event records them\n"
+        "  --carts FILE    for --mix checkout; a cart a line: BUYER KEY:QUANTITY...\n"
+        "  --once          play each cart once, without warm-up, and then end\n"
         "  --as-customers  each line of that file is a customer to recommend for\n"
         "  --placement P   of a recommendation, --count N items, 20\n"
         "  --missing-ranges  coverage lists only what is missing\n"
@@ -66,6 +68,8 @@ enum {
     OPTION_STREAM,
     OPTION_SERVER,
     OPTION_SESSIONS,
+    OPTION_CARTS,
+    OPTION_ONCE,
     OPTION_AS_CUSTOMERS,
     OPTION_MISSING_RANGES,
     OPTION_PLACEMENT,
@@ -153,6 +157,12 @@ static bool parse_one(int option, struct load_options *options, double *numbers)
     case OPTION_SESSIONS:
         options->sessions = optarg;
         return true;
+    case OPTION_CARTS:
+        options->carts = optarg;
+        return true;
+    case OPTION_ONCE:
+        options->once = true;
+        return true;
     case OPTION_MISSING_RANGES:
         options->missing_ranges = true;
         return true;
@@ -185,7 +195,7 @@ static void take_numbers(struct load_options *options, const double *numbers)
     options->rate = numbers[NUMBER_RATE];
     options->clients = (unsigned)numbers[NUMBER_CLIENTS];
     options->seconds = numbers[NUMBER_SECONDS];
-    options->warmup_s = numbers[NUMBER_WARMUP];
+    options->warmup_s = options->once ? 0 : numbers[NUMBER_WARMUP];
     options->batch = (unsigned)numbers[NUMBER_BATCH];
     options->lines = (unsigned)numbers[NUMBER_LINES];
     options->keys = (uint64_t)numbers[NUMBER_KEYS];
@@ -200,6 +210,22 @@ static void take_numbers(struct load_options *options, const double *numbers)
     options->count = (int32_t)numbers[NUMBER_RECOMMENDED];
 }
 
+/* NULL if the options go together. */
+static const char *options_conflict(const struct load_options *options)
+{
+    uint32_t checkouts = options->mix.weights[LOAD_CHECKOUT];
+    if (options->query != NULL && options->batch > 1) {
+        return "--query does not go with --batch";
+    }
+    if ((checkouts > 0) != (options->carts != NULL)) {
+        return "--mix checkout and --carts need each other";
+    }
+    if (options->once && (checkouts != options->mix.total || options->rate > 0)) {
+        return "--once needs --mix checkout alone, without --rate";
+    }
+    return NULL;
+}
+
 bool load_options_parse(int argc, char **argv, struct load_options *out_options)
 {
     struct option table[OPTION_NUMBERS + NUMBER_COUNT] = {
@@ -212,6 +238,8 @@ bool load_options_parse(int argc, char **argv, struct load_options *out_options)
         {"stream", no_argument, NULL, OPTION_STREAM},
         {"server", required_argument, NULL, OPTION_SERVER},
         {"sessions", required_argument, NULL, OPTION_SESSIONS},
+        {"carts", required_argument, NULL, OPTION_CARTS},
+        {"once", no_argument, NULL, OPTION_ONCE},
         {"missing-ranges", no_argument, NULL, OPTION_MISSING_RANGES},
         {"as-customers", no_argument, NULL, OPTION_AS_CUSTOMERS},
         {"placement", required_argument, NULL, OPTION_PLACEMENT},
@@ -248,8 +276,9 @@ bool load_options_parse(int argc, char **argv, struct load_options *out_options)
         return false;
     }
     take_numbers(&options, numbers);
-    if (options.query != NULL && options.batch > 1) {
-        (void)fputs("souk-load: --query does not go with --batch\n", stderr);
+    const char *conflict = options_conflict(&options);
+    if (conflict != NULL) {
+        (void)fprintf(stderr, "souk-load: %s\n", conflict);
         return false;
     }
     *out_options = options;

@@ -45,6 +45,8 @@ struct load_options {
     bool setup;           /* first make the location, the SKUs and their stock */
     uint64_t events;      /* and so many purchases, for recommendations */
     const char *sessions; /* recommend asks with these, event records them */
+    const char *carts;    /* the file that checkouts play */
+    bool once;            /* the run ends after the last cart */
     bool missing_ranges;
     bool as_customers;               /* their items are customer ids */
     const char *placement;           /* of a recommendation; NULL: the server's own */

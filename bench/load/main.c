@@ -52,10 +52,11 @@ static void print_kinds(const struct load_cell *sum, double seconds, bool open)
     printf("}");
 }
 
-static void print_report(const struct load_options *options, const struct load_cell *sum,
+static void print_report(const struct load *load, const struct load_cell *sum,
                          const struct load_outcome *outcome)
 {
     static struct histogram all;
+    const struct load_options *options = &load->options;
     bool open = options->rate > 0;
     uint64_t items = 0, calls = 0, failed = 0;
     double cpu_s = outcome->client_cpu_s + outcome->server_cpu_s;
@@ -79,6 +80,9 @@ static void print_report(const struct load_options *options, const struct load_c
         printf("%.3f", cpu_s * 1e6 / (double)items);
     } else {
         printf("null");
+    }
+    if (options->carts != NULL) {
+        printf(",\"retries\":%" PRIu64, atomic_load(&load->retries));
     }
     print_kinds(sum, outcome->seconds, open);
     printf("}\n");
@@ -123,6 +127,11 @@ int main(int argc, char **argv)
         !session_set_read(&load.sessions, load.options.sessions)) {
         return 2;
     }
+    if (load.options.carts != NULL &&
+        !cart_set_read(&load.carts, load.options.carts, load.options.once,
+                       load.options.seed)) {
+        return 2;
+    }
     const struct souk_tls tls = {.authority = getenv("SOUK_TLS_AUTHORITY"),
                                  .certificate = getenv("SOUK_TLS_CERTIFICATE"),
                                  .key = getenv("SOUK_TLS_KEY")};
@@ -145,8 +154,9 @@ int main(int argc, char **argv)
     }
     souk_client_close(load.client);
     load_stats_sum(&load.stats, &sum);
-    print_report(&load.options, &sum, &outcome);
+    print_report(&load, &sum, &outcome);
     load_stats_close(&load.stats);
     session_set_close(&load.sessions);
+    cart_set_close(&load.carts);
     return 0;
 }

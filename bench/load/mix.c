@@ -6,8 +6,8 @@
 
 #include "shard/base/assert.h"
 
-static const char *const load_kind_names[LOAD_KINDS] = {"reserve", "adjust", "read",
-                                                        "recommend", "event"};
+static const char *const load_kind_names[LOAD_KINDS] = {
+    "reserve", "adjust", "read", "recommend", "event", "checkout"};
 
 const char *load_kind_name(enum load_kind kind)
 {

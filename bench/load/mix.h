@@ -13,7 +13,8 @@ enum load_kind {
     LOAD_ADJUST,  /* AdjustStock by one unit; BatchAdjustStock */
     LOAD_READ,    /* GetStockLevel; BatchGetStockLevels */
     LOAD_RECOMMEND,
-    LOAD_EVENT, /* RecordEvents: views */
+    LOAD_EVENT,    /* RecordEvents: views */
+    LOAD_CHECKOUT, /* CreateHold, CommitHold and FulfilHold of a cart */
     LOAD_KINDS,
 };
 

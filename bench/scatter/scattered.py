@@ -62,16 +62,6 @@ class Scattered(souk_cluster.Cluster):
         return (souk_cluster.Cluster.is_whole({"shards": voters}) and
                 all(one["lag"] == 0 for shard in data for one in shard["replicas"]))
 
-    def counted(self):
-        """What all nodes count, summed."""
-        sums = {}
-        for node in range(1, len(self.addresses) + 1):
-            for metric in self.ask("node", node)["metrics"]:
-                name, value = metric["name"], metric["value"]
-                sums[name] = sums.get(name, 0) + value
-                sums[f"{name}.sum"] = sums.get(f"{name}.sum", 0) + value * metric.get("mean_us", 0)
-        return sums
-
     def parts(self, before, after, spent):
         """Per answer, warm-up included on both sides of the division."""
         def more(name):

@@ -101,6 +101,7 @@
     X(REPLICA_LAG,          GAUGE,     "souk_replica_lag_entries",         "Largest follower lag among the shards led by this node, in log entries") \
     X(HOLDS_OPEN,           GAUGE,     "souk_holds_open",                  "Holds (reservations) that have neither ended nor expired") \
     X(HOLDS_EXPIRED,        COUNTER,   "souk_holds_expired_total",         "Holds that expired at the end of their TTL") \
+    X(HOLD_RETRIES,         COUNTER,   "souk_hold_retries_total",          "Retries by this node of hold requests that competed with an undecided hold") \
     X(STOCK_UPDATES,        COUNTER,   "souk_stock_updates_total",         "Stock stream updates applied, excluding duplicates") \
     X(WATCHES_OPEN,         GAUGE,     "souk_watches_open",                "Open stock and hold watches") \
     X(WATCHES_SLOW,         COUNTER,   "souk_watches_slow_total",          "Watches ended with WATCH_TOO_SLOW because the client read too slowly") \

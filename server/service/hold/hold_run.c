@@ -6,6 +6,7 @@
 #include "server/service/price/quote_accounts.h"
 #include "shard/base/assert.h"
 #include "shard/base/hash.h"
+#include "shard/base/metric.h"
 #include "shard/inventory/kit.h"
 #include "shard/replica/command.h"
 
@@ -254,6 +255,7 @@ static void hold_run_pause_over(struct runtime_timer *timer, struct moment now)
 {
     struct hold_run *run = CONTAINER_OF(timer, struct hold_run, timer);
     (void)now;
+    metric_add(METRIC_HOLD_RETRIES, 1);
     hold_flow_paused(&run->flow);
     hold_run_step(run);
 }
