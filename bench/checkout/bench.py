@@ -57,7 +57,7 @@ class SoukShop:
         sku = f"sku-{key:06}"
         self.cluster.ask("stock", "set", sku, "load", units)
         before = self.cluster.counted()
-        seen = self.load(300, "--once", "--carts", lambda place: files[place])
+        seen = self.load(1, "--once", "--carts", lambda place: files[place])
         server_retries = (self.cluster.counted() - before)["souk_hold_retries_total"]
         sold, refused = (sum(one[name] for one in seen) for name in ("ops", "failed"))
         reasons = sum((collections.Counter(one["reasons"]) for one in seen), collections.Counter())

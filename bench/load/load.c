@@ -250,7 +250,10 @@ bool load_run(struct load *load, struct load_outcome *out_outcome)
     slots_make(load);
     start_us = load_now_us();
     load->measure_from_us = start_us + (uint64_t)(load->options.warmup_s * 1e6);
-    load->measure_to_us = load->measure_from_us + (uint64_t)(load->options.seconds * 1e6);
+    load->measure_to_us =
+        load->options.once
+            ? UINT64_MAX
+            : load->measure_from_us + (uint64_t)(load->options.seconds * 1e6);
     if (load->options.rate > 0) {
         late_us_max = run_open(load, &window, start_us);
     } else {
