@@ -249,9 +249,24 @@ void lane_flush(struct link_lane *lane)
     }
 }
 
+/* A frame costs far more than its bytes, so control messages join entries that leave now, unless
+ * they would wait behind much. */
+static void link_share_frame(struct peer_link *link)
+{
+    struct link_lane *entries = &link->lanes[PEER_LANE_ENTRIES];
+    struct peer_queue *control = &link->lanes[PEER_LANE_CONTROL].queue;
+    size_t bytes = peer_queue_bytes(&entries->queue);
+    if (bytes > 0 && control->count > 0 && entries->stream != NULL && !entries->stuck &&
+        bytes + peer_queue_bytes(control) + rpc_stream_queued_bytes(entries->stream) <=
+            LINK_SHARED_BYTES_MAX) {
+        peer_queue_move(&entries->queue, control);
+    }
+}
+
 void link_flush(struct peer_link *link)
 {
     link_lock(link);
+    link_share_frame(link);
     for (uint32_t i = 0; i < PEER_LANES; i++) {
         lane_flush(&link->lanes[i]);
     }

@@ -40,6 +40,7 @@ enum {
     /* Silence after a ping from which the link no longer works: the longer of the two. */
     LINK_SILENCE_US = 900 * 1000,
     LINK_SILENCE_TICKS = 9,
+    LINK_SHARED_BYTES_MAX = 64 << 10,
 };
 
 struct link_options {

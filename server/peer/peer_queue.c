@@ -95,6 +95,18 @@ enum status peer_queue_put_call(struct peer_queue *queue, uint64_t id, struct sl
     return peer_queue_keep(queue, before);
 }
 
+void peer_queue_move(struct peer_queue *to, struct peer_queue *from)
+{
+    ASSERT(to->kind == FRAME_LETTERS && from->kind == FRAME_LETTERS);
+    memory_reserve((void **)&to->sizes, &to->capacity,
+                   to->first + to->count + from->count, sizeof *to->sizes);
+    for (size_t i = 0; i < from->count; i++) {
+        to->sizes[to->first + to->count++] = from->sizes[from->first + i];
+    }
+    buffer_append(&to->bytes, from->bytes.data + from->head, peer_queue_bytes(from));
+    peer_queue_clear(from);
+}
+
 bool peer_queue_take(const struct peer_queue *queue, struct buffer *frame,
                      size_t *out_items)
 {

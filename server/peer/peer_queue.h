@@ -32,6 +32,8 @@ MUST_USE enum status peer_queue_put_letter(struct peer_queue *queue,
                                            const struct host_message *message);
 MUST_USE enum status peer_queue_put_call(struct peer_queue *queue, uint64_t id,
                                          struct slice bytes);
+/* Appends all letters of `from`, whatever max_bytes says, and empties it. */
+void peer_queue_move(struct peer_queue *to, struct peer_queue *from);
 /* The oldest items as one frame, up to FRAME_BYTES_MAX or a single one; replaces `frame`.
  * False when nothing waits. The items stay until peer_queue_taken. */
 MUST_USE bool peer_queue_take(const struct peer_queue *queue, struct buffer *frame,

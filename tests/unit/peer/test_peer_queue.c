@@ -126,3 +126,42 @@ TEST(peer_queue, answers_that_wait_are_working_memory)
     peer_queue_close(&queue);
     EXPECT_EQ(working_memory_used(), before);
 }
+
+static void put_letter(struct peer_queue *queue, uint64_t shard_id)
+{
+    const struct host_message letter = {.shard_id = shard_id,
+                                        .bytes = slice_of("0123456789", shard_id)};
+    EXPECT_OK(peer_queue_put_letter(queue, &letter));
+}
+
+TEST(peer_queue, moved_letters_follow_the_others_in_one_frame)
+{
+    struct peer_queue to;
+    struct peer_queue from;
+    struct buffer frame = {0};
+    struct reader reader;
+    struct host_message letter;
+    enum frame_kind kind;
+    size_t items = 0;
+    peer_queue_init(&to, FRAME_LETTERS, 1 << 20);
+    peer_queue_init(&from, FRAME_LETTERS, 1 << 20);
+    put_letter(&to, 1);
+    for (uint64_t shard_id = 1; shard_id <= 10; shard_id++) {
+        put_letter(&from, shard_id);
+    }
+    peer_queue_taken(&from, 1);
+    peer_queue_move(&to, &from);
+    EXPECT_EQ(peer_queue_bytes(&from), 0);
+    EXPECT(peer_queue_take(&to, &frame, &items));
+    EXPECT_EQ(items, 10);
+    EXPECT_OK(frame_open(buffer_slice(&frame), &reader, &kind));
+    for (uint64_t shard_id = 1; shard_id <= 10; shard_id++) {
+        EXPECT(frame_next_letter(&reader, &letter));
+        EXPECT_EQ(letter.shard_id, shard_id);
+        EXPECT_EQ(letter.bytes.size, shard_id);
+    }
+    EXPECT_OK(reader_finish(&reader));
+    buffer_close(&frame);
+    peer_queue_close(&to);
+    peer_queue_close(&from);
+}
