@@ -111,6 +111,11 @@ void host_pace_reads(struct shard_host *host)
     host->paces_reads = true;
 }
 
+bool host_has_paced(const struct shard_host *host)
+{
+    return host->has_paced;
+}
+
 bool host_serve_paced(struct shard_host *host, struct moment now)
 {
     for (size_t i = 0; host->has_paced && i < host->shard_count; i++) {

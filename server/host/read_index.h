@@ -34,6 +34,9 @@ enum read_message_kind {
     READ_REQUEST = 1,
     READ_RESPONSE = 2,
 };
+enum {
+    READ_MESSAGE_KINDS_END = 64, /* other messages between nodes start here */
+};
 
 struct read_message {
     enum read_message_kind kind;

@@ -77,7 +77,7 @@ struct shard_call {
     /* In, PROPOSE: encoded by shard/replica/command.h, for the shard's table. */
     const struct slice *commands;
     size_t command_count; /* at least 1 */
-    /* Out, PROPOSE: the caller's array of command_count. */
+    /* Out, PROPOSE: the caller's array of command_count; NULL if it needs none. */
     struct replica_outcome *outcomes;
     size_t appended_count; /* commands that reached the log */
     size_t decided_count;  /* outcomes that stand */

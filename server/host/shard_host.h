@@ -195,6 +195,7 @@ struct trending *host_trending(struct shard_host *host);
 /* From now on, bulk reads (replica_query_is_bulk) are served by host_serve_paced alone, and
  * long ones leave a job. */
 void host_pace_reads(struct shard_host *host);
+bool host_has_paced(const struct shard_host *host);
 /* Serves one of them; the shards take turns. False: none is ready. */
 bool host_serve_paced(struct shard_host *host, struct moment now);
 /* A read whose rest is too long for this thread (read_job.h); NULL: there is none. Any thread runs

@@ -257,6 +257,11 @@ static void peers_send(void *context, const struct host_message *message)
     peers_mark_link(link);
 }
 
+static bool peers_reach(void *context, uint64_t node_id)
+{
+    return peers_connected(context, node_id);
+}
+
 static enum status peers_forward(void *context, uint64_t node_id, struct shard_call *call)
 {
     struct peers *peers = context;
@@ -304,6 +309,7 @@ struct peers *peers_new(const struct settings *settings, struct rpc_threads *thr
     peers->threads = threads;
     peers->network = (struct runtime_network){.send = peers_send,
                                               .flush = peers_flush,
+                                              .connected = peers_reach,
                                               .forward = peers_forward,
                                               .holder = peers_holder,
                                               .context = peers};

@@ -163,7 +163,7 @@ void loop_take_call(struct loop *loop, struct moment now, struct shard_call *cal
         loop_end_call(loop, call);
         return;
     }
-    if (loop_travel_sends(loop, call)) {
+    if (carry_forward(loop, now, call) || loop_travel_sends(loop, call)) {
         return;
     }
     if (subscription_takes(place, call) || publisher_takes(place, now, call) ||
@@ -377,18 +377,6 @@ static void loop_serve_subscriptions(struct loop *loop, struct moment now)
     }
 }
 
-static void loop_carry(struct loop *loop, struct moment now)
-{
-    struct host_parcel parcel;
-    while (host_take_parcel(loop->host, now, &parcel)) {
-        uint64_t shard_id;
-        if (runtime_owner(loop->runtime, parcel.parcel.kind, parcel.parcel.hash,
-                          &shard_id)) {
-            runtime_carry(loop->runtime, shard_id, parcel.parcel.command);
-        }
-    }
-}
-
 static void loop_turn(struct loop *loop)
 {
     struct moment now = system_clock_now();
@@ -400,17 +388,22 @@ static void loop_turn(struct loop *loop)
     }
     loop_take_searched(loop);
     loop_take_letters(loop, now);
+    carry_submit(loop, now); /* for local shards, in time for this turn's entries */
     loop_take_calls(loop, now);
     loop_take_travellers(loop, now);
     loop_advance_reads(loop, now);
     loop_take_synced(loop);
     loop_collect(loop, now);
-    loop_send_letters(loop); /* entries travel while they are synced here */
+    loop_send_letters(loop);
+    if (host_applies(loop->host) &&
+        host_in_flight_bytes(loop->host) >= LOOP_LONG_APPLY_BYTES) {
+        loop_flush(loop); /* entries travel while earlier ones are applied */
+    }
     bool applied = loop_apply(loop, now);
     applied |= loop_serve_reads(loop, now);
     applied |= loop_advance_multi(loop, now);
     bool written = loop_write_state(loop, now);
-    loop_carry(loop, now);
+    carry_submit(loop, now);
     bool moved = host_take_moved(loop->host) || applied || written;
     if (moved || !host_is_quiet(loop->host)) {
         atomic_store_explicit(&loop->active_us, now.monotonic_us, memory_order_relaxed);
@@ -435,10 +428,12 @@ static void loop_turn(struct loop *loop)
     }
     size_t finished_bytes = host_finish(loop->host);
     atomic_fetch_sub(&loop->queued_bytes, finished_bytes);
-    if (loop->network != NULL) {
-        loop->network->flush(loop->network->context); /* answers to other nodes */
+    uint64_t end_us = system_clock_monotonic_us();
+    loop->unflushed_us += end_us - now.monotonic_us;
+    if (!loop->again || loop->unflushed_us >= LOOP_FLUSH_US) {
+        loop_flush(loop);
     }
-    loop_note_turn(loop, system_clock_monotonic_us() - now.monotonic_us);
+    loop_note_turn(loop, end_us - now.monotonic_us);
 }
 
 /* --- libuv ------------------------------------------------------------------------- */
@@ -498,6 +493,7 @@ static void loop_run_turns(struct loop *loop)
         }
     }
     if (loop->again) {
+        loop_flush(loop);
         uv_async_send(&loop->wake);
     }
     if (loop_at_rest(loop)) {

@@ -29,6 +29,9 @@ enum {
     LOOP_LOG_JOBS = 2,  /* one being synced, one waiting behind it */
     LOOP_TURNS_MAX = 8, /* in a row for what a loop sent itself, before it looks at uv */
     LOOP_APPLY_US = 50, /* of a turn, after which no further entry is begun */
+    /* Turns that follow each other at once share frames to other nodes, for so long. */
+    LOOP_FLUSH_US = 250,
+    LOOP_LONG_APPLY_BYTES = 16 << 10,
 };
 
 struct loop;
@@ -101,6 +104,7 @@ struct loop {
     struct replica_pressure pressure;
     _Atomic(size_t) *tasks_pending; /* of the runtime: posted and not yet run */
     size_t calls_behind;            /* that came and are not taken yet */
+    uint64_t unflushed_us;          /* the length of the turns since loop_flush */
     bool again;                     /* something came while the turn was running */
     bool subscription_news;         /* subscriptions or their publishers may have work */
     bool watcher_news;              /* a watcher is to be told although no shard moved */

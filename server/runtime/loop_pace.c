@@ -3,6 +3,7 @@
  * Keeps reads from delaying writes. Each turn of a loop gives LOOP_PACE_US to bulk reads and as
  * much to the steps of coordinators, so a write waits for a few of them however many are queued.
  */
+#include "server/runtime/loop_travel.h"
 #include "server/runtime/runtime_private.h"
 #include "server/runtime/system_clock.h"
 #include "shard/base/assert.h"
@@ -36,6 +37,7 @@ void loop_run_paced_tasks(struct loop *loop, struct moment now)
     if (loop->paced_next == NULL) {
         return;
     }
+    loop_flush(loop);
     uint64_t until_us = system_clock_monotonic_us() + LOOP_PACE_US;
     do {
         struct runtime_task *task =
@@ -50,6 +52,9 @@ void loop_run_paced_tasks(struct loop *loop, struct moment now)
 
 void loop_serve_paced_reads(struct loop *loop, struct moment now)
 {
+    if (host_has_paced(loop->host) || loop->multi_ready_count > 0) {
+        loop_flush(loop);
+    }
     struct moment later = {.monotonic_us = system_clock_monotonic_us(),
                            .wall_ms = now.wall_ms};
     uint64_t until_us = later.monotonic_us + LOOP_PACE_US;

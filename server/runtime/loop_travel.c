@@ -5,6 +5,7 @@
 
 #include "server/host/call_bytes.h"
 #include "server/host/call_route.h"
+#include "server/runtime/carry.h"
 #include "server/runtime/runtime_private.h"
 #include "server/runtime/system_clock.h"
 #include "shard/base/assert.h"
@@ -39,7 +40,7 @@ static void travel_take_part(struct loop *loop, struct moment now,
     for (size_t i = 0; i < letters->message_count; i++) {
         const struct host_message *message = &letters->messages[i];
         if (runtime_owns(loop->runtime, loop, message->shard_id) &&
-            !travel_is_over(loop)) {
+            !travel_is_over(loop) && !carry_receive(loop, now, message)) {
             host_receive(loop->host, now, message);
         }
     }
@@ -63,16 +64,19 @@ void loop_send_letters(struct loop *loop)
 {
     const struct runtime_network *network = loop->network;
     struct host_message message;
-    bool any = false;
     if (network == NULL) {
         return;
     }
     while (host_take_message(loop->host, &message)) {
         network->send(network->context, &message);
-        any = true;
     }
-    if (any) {
-        network->flush(network->context);
+}
+
+void loop_flush(struct loop *loop)
+{
+    loop->unflushed_us = 0;
+    if (loop->network != NULL) {
+        loop->network->flush(loop->network->context);
     }
 }
 

@@ -14,7 +14,10 @@
 void loop_travel_init(struct loop *loop);
 /* While the loop stops, the messages are dropped. */
 void loop_take_letters(struct loop *loop, struct moment now);
+/* Only queues them. */
 void loop_send_letters(struct loop *loop);
+/* Sends all that is queued for other nodes. Call it before any long work. */
+void loop_flush(struct loop *loop);
 /* Calls that came back, and those whose pause is over. */
 void loop_take_travellers(struct loop *loop, struct moment now);
 /* Sends a call that names another node's replica there; false: it names none. */

@@ -82,6 +82,7 @@ struct runtime_network {
     void (*send)(void *context, const struct host_message *message);
     /* What was sent in this turn of the loop may go now. */
     void (*flush)(void *context);
+    bool (*connected)(void *context, uint64_t node_id);
     /* Takes a call to the node that leads its shard; OK: runtime_return follows, once. Else
      * the call is the runtime's still: UNREACHABLE, or OVERLOADED. */
     enum status (*forward)(void *context, uint64_t node_id, struct shard_call *call);

@@ -29,6 +29,7 @@ struct runtime_place {
     uint64_t trusted_until_us;               /* without a leader; its loop's */
     /* Its loop's. */
     uint64_t leader_node_id; /* that answered last from elsewhere; 0: not known */
+    uint64_t probe_us;       /* when carry.c next checks that */
     struct call_silence silence;
     uint32_t holders_tried;
     struct subscription subscription;

@@ -40,8 +40,11 @@ static enum status replica_decide(struct replica *replica, struct slice command)
         LIST_ENTRY(replica->proposals.next, struct replica_proposal, link);
     ASSERT(proposal->decided_count < proposal->appended_count);
     struct arena *answers = proposal->arena != NULL ? proposal->arena : &replica->scratch;
+    struct replica_outcome unwanted;
     TRY(replica_apply_command(replica, command, answers,
-                              &proposal->outcomes[proposal->decided_count]));
+                              proposal->outcomes != NULL
+                                  ? &proposal->outcomes[proposal->decided_count]
+                                  : &unwanted));
     proposal->decided_count++;
     proposal->stamp = replica_stamp(replica);
     if (proposal->decided_count == proposal->command_count) {

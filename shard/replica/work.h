@@ -256,7 +256,7 @@ struct replica_proposal {
     struct list link;
     const struct slice *commands; /* command.h */
     size_t command_count;
-    struct replica_outcome *outcomes; /* one per command */
+    struct replica_outcome *outcomes; /* one per command; NULL: none is wanted */
     struct arena *arena;       /* for the bytes of the outcomes; NULL: they have none */
     uint64_t deadline_us;      /* monotonic; not appended past it; 0: none */
     struct timeline *timeline; /* told when it is in the log; NULL: nobody asks */
