@@ -53,6 +53,9 @@ bool result_status(uint8_t code, enum status *out_status);
 bool result_has_count(struct slice result);
 void result_encode(struct buffer *out, const struct inventory_command *command,
                    const struct inventory_outcome *outcome);
+/* These two decode only the start of a result. False: it is not that of a change of a hold. */
+bool result_pending(struct slice result);
+bool result_hold_id(struct slice result, struct inventory_hold_id *out_id);
 MUST_USE enum status result_decode(const struct inventory *inventory, struct slice result,
                                    const struct inventory_command *command,
                                    struct arena *arena, struct inventory_outcome *out);

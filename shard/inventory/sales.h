@@ -41,6 +41,7 @@ struct sale_row {
     struct heap_node outbox;
     uint64_t send_us;
     uint32_t sends;
+    bool unsaved; /* it has changed since sale_put */
 };
 
 struct sales {

@@ -332,6 +332,8 @@ struct inventory {
     struct list deferred_levels; /* dirty, and too large to stage with every entry */
     struct list dirty_holds;
     struct list dirty_parts;
+    struct list deferred_holds; /* dirty, and waiting for another shard */
+    struct list deferred_parts;
     struct list dirty_locations;
     struct list dirty_counts;
     struct list dirty_count_lines;

@@ -33,6 +33,7 @@ void inventory_raise_level(struct inventory *inventory, uint32_t feature_level)
 void inventory_entry_end(struct inventory *inventory)
 {
     ASSERT(inventory->apply.open);
+    sales_follow(inventory);
     hold_expire_due(inventory, INVENTORY_EXPIRE_PER_ENTRY_MAX);
     lots_expire_due(inventory, INVENTORY_EXPIRE_PER_ENTRY_MAX);
     if (MUTANT(hold_part_expires)) {
@@ -44,7 +45,7 @@ void inventory_entry_end(struct inventory *inventory)
     redemptions_forget_old(inventory);
     lots_forget_old(inventory);
     ledger_block_close(inventory);
-    flush_stage(inventory);
+    flush_stage_settled(inventory);
     inventory->apply.open = false;
 }
 
@@ -153,6 +154,13 @@ static void apply_decide(struct inventory *inventory,
         out->line = fault.line;
         return;
     }
+    /* A hold's replies come in a row, one per SKU, and its sale follows after the last. */
+    bool reply = command->kind == INVENTORY_HOLD_VOTE ||
+                 command->kind == INVENTORY_HOLD_ACK ||
+                 command->kind == INVENTORY_ORDER_REPLY;
+    if (!reply) {
+        sales_follow(inventory);
+    }
     inventory->apply.kind = command->kind;
 #define COMMAND_APPLY(name, number, payload, field, identity, key, check, put, apply)    \
     case name:                                                                           \
@@ -163,7 +171,7 @@ static void apply_decide(struct inventory *inventory,
     }
 #undef COMMAND_APPLY
     backorder_fill(inventory);
-    if (!list_empty(&inventory->sales.changed)) {
+    if (!reply && !list_empty(&inventory->sales.changed)) {
         sales_follow(inventory);
         const struct hold_row *hold =
             out->has_hold ? state_hold_find(inventory, out->hold.hold_id) : NULL;

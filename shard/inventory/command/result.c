@@ -458,6 +458,29 @@ static void result_fill_rows(const struct inventory *inventory,
     }
 }
 
+bool result_pending(struct slice result)
+{
+    return result.size > 0 && result.data[0] == RESULT_PENDING;
+}
+
+bool result_hold_id(struct slice result, struct inventory_hold_id *out_id)
+{
+    struct reader reader;
+    reader_init(&reader, result);
+    (void)read_u8(&reader);
+    uint8_t flags = read_u8(&reader);
+    uint8_t more = flags & RESULT_MORE ? read_u8(&reader) : 0;
+    if (flags & (RESULT_ETAG | RESULT_LEVEL) ||
+        more & (RESULT_LEVEL_TO | RESULT_COUNT | RESULT_DELIVERY)) {
+        return false;
+    }
+    (void)read_u8(&reader);
+    (void)read_varint(&reader);
+    out_id->anchor = read_be64(&reader);
+    out_id->unique = read_be64(&reader);
+    return flags & RESULT_HOLD && !reader.failed;
+}
+
 enum status result_decode(const struct inventory *inventory, struct slice result,
                           const struct inventory_command *command, struct arena *arena,
                           struct inventory_outcome *out)

@@ -106,6 +106,7 @@ void hold_move(struct inventory *inventory, const struct hold_moved *moved,
 
 void hold_dirty(struct inventory *inventory, struct hold_row *hold)
 {
+    list_remove(&hold->dirty); /* it may be deferred */
     state_changed(&inventory->dirty_holds, &hold->dirty);
     if (hold->sale != NULL) {
         state_changed(&inventory->sales.changed, &hold->sale->changed);

@@ -55,6 +55,7 @@ wide hold_part_undecided(const struct inventory *inventory, const struct level_r
 
 static void part_dirty(struct inventory *inventory, struct part_row *part)
 {
+    list_remove(&part->dirty); /* it may be deferred */
     state_changed(&inventory->dirty_parts, &part->dirty);
 }
 

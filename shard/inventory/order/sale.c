@@ -11,6 +11,7 @@ enum {
 
 static void sale_changed(struct inventory *inventory, struct sale_row *sale)
 {
+    sale->unsaved = true;
     state_changed(&inventory->sales.changed, &sale->changed);
 }
 
@@ -105,14 +106,25 @@ void sale_tell_price(const struct inventory *inventory,
     }
 }
 
+static void sale_set_list_price(struct sale_row *sale, uint64_t sku_hash,
+                                const struct inventory_money *money)
+{
+    struct sale_price *list = &sale_sku_get(sale, sku_hash)->list;
+    if (list->units != money->units || list->nanos != money->nanos ||
+        memcmp(list->currency, money->currency, sizeof list->currency) != 0) {
+        *list = sale_price_of(money);
+        sale->unsaved = true;
+    }
+}
+
 void sale_hear(struct inventory *inventory, const struct inventory_hold_message *message)
 {
     struct sale_row *sale = message->list_price.currency[0] != '\0'
                                 ? sale_find(inventory, message->hold_id)
                                 : NULL;
     if (sale != NULL && sale->hold != NULL) {
-        sale_sku_get(sale, message->sku_hash)->list = sale_price_of(&message->list_price);
-        sale_changed(inventory, sale);
+        sale_set_list_price(sale, message->sku_hash, &message->list_price);
+        state_changed(&inventory->sales.changed, &sale->changed);
     }
 }
 
@@ -242,10 +254,25 @@ void sale_revive(struct inventory *inventory, struct hold_row *hold, uint8_t buc
     sale_changed(inventory, sale);
 }
 
+/* Whether the hold has units that no line reports as bought yet. */
+static bool sale_has_new_units(const struct sale_row *sale)
+{
+    wide units = 0;
+    for (uint32_t i = 0; i < sale->hold->line_count; i++) {
+        const struct hold_line_row *line = &sale->hold->lines[i];
+        units += line->kit_role < KIT_ROLE_PART ? line->granted : 0;
+    }
+    for (uint32_t i = 0; i < sale->sku_count; i++) {
+        units -= sale->skus[i].units[SALE_BOUGHT];
+    }
+    return units != 0;
+}
+
 static void sale_follow(struct inventory *inventory, struct sale_row *sale)
 {
     struct hold_row *hold = sale->hold;
     size_t before = sale->lines.size;
+    uint32_t skus_before = sale->sku_count;
     bool sold = hold->state == HOLD_STATE_COMMITTED ||
                 hold->state == HOLD_STATE_FULFILLED ||
                 hold->state == HOLD_STATE_CANCELLED;
@@ -254,12 +281,14 @@ static void sale_follow(struct inventory *inventory, struct sale_row *sale)
         return;
     }
     /* Before the other shards answer, since a split may then move these SKUs away. */
-    for (uint32_t i = 0; hold->state == HOLD_STATE_COMMITTED && i < hold->line_count;
-         i++) {
+    bool priced = hold->state == HOLD_STATE_COMMITTED && sale_has_new_units(sale);
+    for (uint32_t i = 0; priced && i < hold->line_count; i++) {
         uint64_t sku_hash = hold->lines[i].sku->node.hash;
-        const struct inventory_money list = sale_list_price(inventory, sku_hash);
+        const struct inventory_money list = hold->lines[i].remote
+                                                ? (struct inventory_money){0}
+                                                : sale_list_price(inventory, sku_hash);
         if (list.currency[0] != '\0') {
-            sale_sku_get(sale, sku_hash)->list = sale_price_of(&list);
+            sale_set_list_price(sale, sku_hash, &list);
         }
     }
     if (sold && hold_home_settled(hold)) {
@@ -268,7 +297,9 @@ static void sale_follow(struct inventory *inventory, struct sale_row *sale)
     if (sale->lines.size > before) {
         sale_send(inventory, sale);
     }
-    sale_put(inventory, sale);
+    if (sale->unsaved || sale->lines.size > before || sale->sku_count > skus_before) {
+        sale_put(inventory, sale);
+    }
 }
 
 void sales_follow(struct inventory *inventory)

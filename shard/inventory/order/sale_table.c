@@ -178,6 +178,7 @@ void sale_put(struct inventory *inventory, struct sale_row *sale)
         sale_free(inventory, sale);
         return;
     }
+    sale->unsaved = false;
     sale_encode(&scratch->value, sale);
     store_batch_put(&inventory->staged, buffer_slice(&scratch->key),
                     buffer_slice(&scratch->value));

@@ -340,15 +340,16 @@ static enum status read_hold_list(struct read_page *page)
 /* The record of the hold that the outcome waits for; NULL: for none. */
 static const struct hold_row *read_awaited(const struct inventory *inventory,
                                            const struct inventory_query *query,
-                                           const struct inventory_outcome *outcome)
+                                           struct slice result)
 {
+    struct inventory_hold_id id;
     const struct hold_row *hold =
-        outcome->has_hold ? state_hold_find(inventory, outcome->hold.hold_id) : NULL;
-    bool decides = query->asked->kind == INVENTORY_HOLD_CREATE && !outcome->pending;
-    return hold != NULL && !decides &&
-                   (!hold_home_settled(hold) || sale_awaited(inventory, hold))
-               ? hold
-               : NULL;
+        result_hold_id(result, &id) ? state_hold_find(inventory, id) : NULL;
+    if (hold == NULL ||
+        (query->asked->kind == INVENTORY_HOLD_CREATE && !result_pending(result))) {
+        return NULL;
+    }
+    return !hold_home_settled(hold) || sale_awaited(inventory, hold) ? hold : NULL;
 }
 
 static enum status read_outcome(const struct inventory *inventory,
@@ -371,7 +372,7 @@ static enum status read_outcome(const struct inventory *inventory,
     outcome->replayed = true;
     requests_offer_retry(inventory, record->attempt, outcome);
     out->outcome = outcome;
-    hold = read_awaited(inventory, query, outcome);
+    hold = read_awaited(inventory, query, slice_of(record->result, record->result_size));
     if (hold == NULL) {
         return STATUS_OK;
     }
@@ -396,15 +397,11 @@ static enum status read_outcome(const struct inventory *inventory,
 bool inventory_outcome_ripe(const struct inventory *inventory,
                             const struct inventory_query *query)
 {
-    struct inventory_answer answer = {.status = STATUS_OK};
-    struct arena arena;
-    bool ripe;
-    arena_init(&arena, NULL, 0, 0);
-    ripe = read_outcome(inventory, query, &arena, &answer) != STATUS_OK ||
-           (!answer.outcome->pending &&
-            read_awaited(inventory, query, answer.outcome) == NULL);
-    arena_close(&arena);
-    return ripe;
+    const struct request_record *record =
+        requests_find(inventory, requests_key(inventory, query->asked));
+    struct slice result = record != NULL ? slice_of(record->result, record->result_size)
+                                         : slice_of(NULL, 0);
+    return !result_pending(result) && read_awaited(inventory, query, result) == NULL;
 }
 
 static void read_counters(const struct inventory *inventory,

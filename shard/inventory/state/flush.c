@@ -321,6 +321,23 @@ static void flush_catalog(struct inventory *inventory, struct store_batch *batch
     }
 }
 
+static void flush_hold(const struct inventory *inventory, const struct hold_row *hold,
+                       struct store_batch *batch, struct flush_scratch *scratch)
+{
+    flush_key_hold(inventory, &scratch->key, hold->id);
+    flush_hold_stored(hold, &scratch->value);
+    flush_put(batch, scratch);
+}
+
+static void flush_part(const struct inventory *inventory, const struct part_row *part,
+                       struct store_batch *batch, struct flush_scratch *scratch)
+{
+    flush_key_hold_part(inventory, &scratch->key, part);
+    rows_part_encode(&scratch->value, part);
+    flush_put(batch, scratch);
+}
+
+/* Rows are encoded while they are in the cache, unless another shard is about to change them again. */
 static void flush_stock(struct inventory *inventory, struct store_batch *batch,
                         struct flush_scratch *scratch)
 {
@@ -338,15 +355,19 @@ static void flush_stock(struct inventory *inventory, struct store_batch *batch,
     while ((node = list_pop(&inventory->dirty_holds)) != NULL) {
         const struct hold_row *hold = LIST_ENTRY(node, struct hold_row, dirty);
         order_index_follow(inventory, hold);
-        flush_key_hold(inventory, &scratch->key, hold->id);
-        flush_hold_stored(hold, &scratch->value);
-        flush_put(batch, scratch);
+        if (hold_home_settled(hold)) {
+            flush_hold(inventory, hold, batch, scratch);
+        } else {
+            list_append(&inventory->deferred_holds, node);
+        }
     }
     while ((node = list_pop(&inventory->dirty_parts)) != NULL) {
         const struct part_row *part = LIST_ENTRY(node, struct part_row, dirty);
-        flush_key_hold_part(inventory, &scratch->key, part);
-        rows_part_encode(&scratch->value, part);
-        flush_put(batch, scratch);
+        if (part->state != HOLD_STATE_TENTATIVE) {
+            flush_part(inventory, part, batch, scratch);
+        } else {
+            list_append(&inventory->deferred_parts, node);
+        }
     }
 }
 
@@ -461,9 +482,22 @@ static void flush_ledger(struct inventory *inventory, struct store_batch *batch,
     }
 }
 
-void flush_stage(struct inventory *inventory)
+void flush_stage_settled(struct inventory *inventory)
 {
     flush_stock(inventory, &inventory->staged, &inventory->scratch);
+}
+
+void flush_stage(struct inventory *inventory)
+{
+    struct store_batch *batch = &inventory->staged;
+    struct flush_scratch *scratch = &inventory->scratch;
+    flush_stage_settled(inventory);
+    for (struct list *node; (node = list_pop(&inventory->deferred_holds)) != NULL;) {
+        flush_hold(inventory, LIST_ENTRY(node, struct hold_row, dirty), batch, scratch);
+    }
+    for (struct list *node; (node = list_pop(&inventory->deferred_parts)) != NULL;) {
+        flush_part(inventory, LIST_ENTRY(node, struct part_row, dirty), batch, scratch);
+    }
 }
 
 void inventory_collect(struct inventory *inventory, struct store_batch *batch)

@@ -113,6 +113,8 @@ MUST_USE enum status load_hold_alone(struct inventory *scratch,
 /* Encodes the levels and holds that an entry has changed, at its end: they are still in the
  * processor's cache, and a collect, during which nobody is answered, only has to copy them. */
 void flush_stage(struct inventory *inventory);
+/* The same, except for holds and parts that wait for another shard. */
+void flush_stage_settled(struct inventory *inventory);
 void flush_delete_sku(struct inventory *inventory, const struct sku_row *sku);
 void flush_delete_alias(struct inventory *inventory, const struct alias_row *row);
 void flush_delete_product(struct inventory *inventory, const struct product_row *row);

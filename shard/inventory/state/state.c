@@ -59,6 +59,8 @@ struct inventory *inventory_new(const struct inventory_options *options)
     list_init(&inventory->deferred_levels);
     list_init(&inventory->dirty_holds);
     list_init(&inventory->dirty_parts);
+    list_init(&inventory->deferred_holds);
+    list_init(&inventory->deferred_parts);
     list_init(&inventory->dirty_locations);
     list_init(&inventory->dirty_counts);
     list_init(&inventory->dirty_count_lines);
