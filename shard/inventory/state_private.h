@@ -186,12 +186,13 @@ struct sku_row {
     struct sku_index_entry indexed;
     struct list dirty;
     uint8_t *document; /* as stored */
-    size_t document_size;
+    uint32_t document_size;
     enum sku_state state;
     uint64_t etag;
-    struct level_row **levels; /* by location id */
+    /* By location id. Its capacity is a power of two; for one level, it is `only_level`. */
+    struct level_row **levels;
+    struct level_row *only_level;
     uint32_t level_count;
-    uint32_t level_capacity;
     uint32_t hold_refs; /* lines of remembered holds; a deleted row waits for 0 */
     int32_t step_pins;  /* items of prepared steps */
     bool deleted;

@@ -10,9 +10,22 @@ struct roaring_bitmap_s;
 /* Names and references are mostly unique, so a single number needs no bitmap. */
 struct term_set {
     struct map_node node; /* its hash is the term */
-    struct roaring_bitmap_s *bitmap;
-    uint32_t only; /* while `bitmap` is NULL */
+    union {
+        struct roaring_bitmap_s *bitmap;
+        uint64_t only; /* the number, doubled, plus 1; a pointer is even */
+    };
 };
+
+/* NULL if the set has a single number. */
+static inline struct roaring_bitmap_s *term_set_bitmap(const struct term_set *set)
+{
+    return (set->only & 1) != 0 ? NULL : set->bitmap;
+}
+
+static inline uint32_t term_set_only(const struct term_set *set)
+{
+    return (uint32_t)(set->only >> 1);
+}
 
 struct term_sets {
     struct map terms;

@@ -48,6 +48,8 @@ static struct content_token *token_find_or_add(struct content_index *index, uint
     if (token == NULL) {
         token = memory_zalloc(sizeof *token);
         token->hash = hash;
+        token->skus = &token->only;
+        token->capacity = 1;
         map_insert(&index->token_index, &token->node, hash_mix(hash));
     }
     return token;
@@ -67,39 +69,53 @@ static void degree_note(struct content_index *index, uint64_t token, int64_t cha
     }
 }
 
+static uint32_t *sku_places(struct content_sku *sku)
+{
+    return (uint32_t *)(sku->tokens + sku->token_count);
+}
+
+static void token_free(struct content_token *token)
+{
+    if (token->skus != &token->only) {
+        free((void *)token->skus);
+    }
+    free(token);
+}
+
 static void token_add(struct content_index *index, struct content_sku *sku, uint32_t slot)
 {
     struct content_token *token = token_find_or_add(index, sku->tokens[slot]);
-    memory_reserve((void **)&token->entries, &token->capacity, token->count + 1,
-                   sizeof *token->entries);
-    ASSERT(token->count < UINT32_MAX);
-    sku->places[slot] = (struct content_place){token, (uint32_t)token->count};
-    token->entries[token->count++] = (struct content_entry){sku, slot};
+    if (token->count == token->capacity) {
+        bool was_inline = token->skus == &token->only;
+        ASSERT(token->capacity <= UINT32_MAX / 2);
+        token->capacity += token->capacity / 2 + 2;
+        token->skus = (struct content_sku **)memory_realloc(
+            was_inline ? NULL : (void *)token->skus,
+            token->capacity * sizeof(struct content_sku *));
+        token->skus[0] = was_inline ? token->only : token->skus[0];
+    }
+    sku_places(sku)[slot] = token->count;
+    token->skus[token->count++] = sku;
     index->postings++;
     degree_note(index, token->hash, 1);
 }
 
-/* The last entry moves into the gap. */
-static void token_take(struct content_index *index, struct content_place place)
+/* The last SKU moves into the gap. */
+static void token_take(struct content_index *index, uint64_t hash, uint32_t place)
 {
-    struct content_token *token = place.token;
-    struct content_entry moved = token->entries[--token->count];
-    token->entries[place.place] = moved;
-    moved.sku->places[moved.slot].place = place.place;
+    struct content_token *token = token_find_or_add(index, hash);
+    struct content_sku *moved = token->skus[--token->count];
+    const uint64_t *slot =
+        bsearch(&hash, moved->tokens, moved->token_count, sizeof hash, hash_compare);
+    ASSERT(slot != NULL);
+    token->skus[place] = moved;
+    sku_places(moved)[slot - moved->tokens] = place;
     index->postings--;
-    degree_note(index, token->hash, -1);
+    degree_note(index, hash, -1);
     if (token->count == 0) {
         map_remove(&index->token_index, &token->node);
-        free(token->entries);
-        free(token);
+        token_free(token);
     }
-}
-
-static void sku_free(struct content_sku *sku)
-{
-    free(sku->places);
-    free(sku->tokens);
-    free(sku);
 }
 
 void content_remove(struct content_index *index, uint64_t sku_hash)
@@ -109,20 +125,19 @@ void content_remove(struct content_index *index, uint64_t sku_hash)
         return;
     }
     for (uint32_t i = 0; i < sku->token_count; i++) {
-        token_take(index, sku->places[i]);
+        token_take(index, sku->tokens[i], sku_places(sku)[i]);
     }
     struct content_sku *last = index->skus[--index->sku_count];
     index->skus[sku->number] = last;
     last->number = sku->number;
     map_remove(&index->sku_index, &sku->node);
     degree_note(index, CONTENT_TOKEN_SKUS, -1);
-    sku_free(sku);
+    free(sku);
 }
 
 void content_put(struct content_index *index, uint64_t sku_hash, const uint64_t *tokens,
                  uint32_t token_count)
 {
-    struct content_sku *sku = memory_zalloc(sizeof *sku);
     uint64_t *sorted = memory_alloc(((size_t)token_count + 1) * sizeof *sorted);
     uint32_t kept = 0;
     if (token_count > 0) {
@@ -139,14 +154,15 @@ void content_put(struct content_index *index, uint64_t sku_hash, const uint64_t 
     if (before != NULL && before->token_count == kept &&
         (kept == 0 || memcmp(before->tokens, sorted, kept * sizeof *sorted) == 0)) {
         free(sorted); /* a SKU is written far more often than its attributes change */
-        free(sku);
         return;
     }
     content_remove(index, sku_hash);
+    struct content_sku *sku =
+        memory_zalloc(sizeof *sku + kept * (sizeof *sorted + sizeof(uint32_t)));
     sku->sku_hash = sku_hash;
     sku->token_count = kept;
-    sku->tokens = memory_realloc(sorted, ((size_t)kept + 1) * sizeof *sorted);
-    sku->places = memory_alloc(((size_t)kept + 1) * sizeof *sku->places);
+    memcpy(sku->tokens, sorted, kept * sizeof *sorted);
+    free(sorted);
     sku->number = (uint32_t)index->sku_count;
     ASSERT(index->sku_count < UINT32_MAX);
     memory_reserve((void **)&index->skus, &index->sku_capacity, index->sku_count + 1,
@@ -220,14 +236,12 @@ void content_free(struct content_index *index)
         return;
     }
     for (size_t i = 0; i < index->sku_count; i++) {
-        sku_free(index->skus[i]);
+        free(index->skus[i]);
     }
     struct map_node *node = map_next(&index->token_index, NULL);
     while (node != NULL) {
         struct map_node *next = map_next(&index->token_index, node);
-        struct content_token *token = (void *)node;
-        free(token->entries);
-        free(token);
+        token_free((void *)node);
         node = next;
     }
     map_close(&index->sku_index);
@@ -244,22 +258,22 @@ uint64_t content_count(const struct content_index *index)
 
 uint64_t content_memory_bytes(const struct content_index *index)
 {
-    return index->sku_count * (sizeof(struct content_sku) + 2 * sizeof(void *)) +
+    return index->sku_count * (sizeof(struct content_sku) + 4 * sizeof(void *)) +
            index->token_index.count *
-               (sizeof(struct content_token) + sizeof(struct map_node *)) +
-           index->postings * (sizeof(struct content_place) + sizeof(uint64_t) +
-                              sizeof(struct content_entry));
+               (sizeof(struct content_token) + 2 * sizeof(void *)) +
+           index->postings *
+               (sizeof(uint64_t) + sizeof(uint32_t) + 3 * sizeof(void *) / 2);
 }
 
 uint64_t content_digest(const struct content_index *index)
 {
     uint64_t digest = index->postings;
     for (size_t i = 0; i < index->sku_count; i++) {
-        const struct content_sku *sku = index->skus[i];
+        struct content_sku *sku = index->skus[i];
         uint64_t chain = hash_mix(sku->sku_hash);
         for (uint32_t n = 0; n < sku->token_count; n++) {
-            const struct content_place *place = &sku->places[n];
-            ASSERT(place->token->entries[place->place].sku == sku);
+            ASSERT(content_token_find(index, sku->tokens[n])->skus[sku_places(sku)[n]] ==
+                   sku);
             chain = hash_mix(chain ^ sku->tokens[n]);
         }
         digest += chain;

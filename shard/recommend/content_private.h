@@ -14,23 +14,17 @@ struct content_sku {
     int64_t arrival_ms;
     uint32_t number; /* place in content_index.skus */
     uint32_t token_count;
-    struct content_place {
-        struct content_token *token;
-        uint32_t place;
-    } * places;
-    uint64_t *tokens; /* sorted, beside places */
+    uint64_t tokens[]; /* sorted; as many uint32_t places follow */
 };
 
 /* The SKUs with one token, in no order. */
 struct content_token {
     struct map_node node;
     uint64_t hash;
-    struct content_entry {
-        struct content_sku *sku;
-        uint32_t slot; /* which of the SKU's places this is */
-    } * entries;
-    size_t count;
-    size_t capacity;
+    struct content_sku **skus; /* &only until it has two: most words have one SKU */
+    struct content_sku *only;
+    uint32_t count;
+    uint32_t capacity;
 };
 
 struct content_index {

@@ -367,7 +367,7 @@ static uint32_t content_candidates(const struct content_index *index,
                 continue;
             }
             for (size_t n = 0; n < token->count; n++) {
-                const struct content_sku *sku = token->entries[n].sku;
+                const struct content_sku *sku = token->skus[n];
                 uint8_t bit = (uint8_t)(1u << (sku->number & 7));
                 if ((marks[sku->number >> 3] & bit) == 0 && sku_wanted(search, sku)) {
                     marks[sku->number >> 3] |= bit;

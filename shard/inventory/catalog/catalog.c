@@ -209,7 +209,7 @@ static void catalog_sku_encode(struct inventory *inventory, struct sku_row *row,
     inventory->row_bytes -= row->document_size;
     free(row->document);
     row->document = memory_copy(document.data, document.size);
-    row->document_size = document.size;
+    row->document_size = (uint32_t)document.size;
     inventory->row_bytes += row->document_size;
     buffer_close(&document);
 }

@@ -116,7 +116,7 @@ static enum status load_sku(struct load *load, const struct key_state *key,
     }
     row = state_sku_add(inventory, key->hash, key->id);
     row->document = memory_copy(value.data, value.size);
-    row->document_size = value.size;
+    row->document_size = (uint32_t)value.size;
     inventory->row_bytes += value.size;
     row->state = sku.state;
     row->kit = sku.kit.size > 0;

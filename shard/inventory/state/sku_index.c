@@ -223,14 +223,15 @@ void sku_index_intersect(const struct sku_index *index, uint64_t term,
                          roaring_bitmap_t *bitmap)
 {
     const struct term_set *posting = term_sets_find(&index->term_sets, term);
-    if (posting != NULL && posting->bitmap != NULL) {
-        roaring_bitmap_and_inplace(bitmap, posting->bitmap);
+    if (posting != NULL && term_set_bitmap(posting) != NULL) {
+        roaring_bitmap_and_inplace(bitmap, term_set_bitmap(posting));
         return;
     }
-    bool kept = posting != NULL && roaring_bitmap_contains(bitmap, posting->only);
+    bool kept =
+        posting != NULL && roaring_bitmap_contains(bitmap, term_set_only(posting));
     roaring_bitmap_clear(bitmap);
     if (kept) {
-        roaring_bitmap_add(bitmap, posting->only);
+        roaring_bitmap_add(bitmap, term_set_only(posting));
     }
 }
 
@@ -238,10 +239,10 @@ void sku_index_unite(const struct sku_index *index, uint64_t term,
                      roaring_bitmap_t *bitmap)
 {
     const struct term_set *posting = term_sets_find(&index->term_sets, term);
-    if (posting != NULL && posting->bitmap != NULL) {
-        roaring_bitmap_or_inplace(bitmap, posting->bitmap);
+    if (posting != NULL && term_set_bitmap(posting) != NULL) {
+        roaring_bitmap_or_inplace(bitmap, term_set_bitmap(posting));
     } else if (posting != NULL) {
-        roaring_bitmap_add(bitmap, posting->only);
+        roaring_bitmap_add(bitmap, term_set_only(posting));
     }
 }
 
@@ -249,10 +250,10 @@ void sku_index_subtract(const struct sku_index *index, uint64_t term,
                         roaring_bitmap_t *bitmap)
 {
     const struct term_set *posting = term_sets_find(&index->term_sets, term);
-    if (posting != NULL && posting->bitmap != NULL) {
-        roaring_bitmap_andnot_inplace(bitmap, posting->bitmap);
+    if (posting != NULL && term_set_bitmap(posting) != NULL) {
+        roaring_bitmap_andnot_inplace(bitmap, term_set_bitmap(posting));
     } else if (posting != NULL) {
-        roaring_bitmap_remove(bitmap, posting->only);
+        roaring_bitmap_remove(bitmap, term_set_only(posting));
     }
 }
 

@@ -283,7 +283,9 @@ void state_sku_free(struct inventory *inventory, struct sku_row *sku)
         heap_close(sku->parts);
         free(sku->parts);
     }
-    free(sku->levels);
+    if (sku->level_count > 1) {
+        free((void *)sku->levels);
+    }
     free(sku->document);
     free(sku);
 }
@@ -321,17 +323,25 @@ struct level_row *state_level_find(const struct sku_row *sku, struct slice locat
     return NULL;
 }
 
+static void sku_reserve_level(struct sku_row *sku)
+{
+    size_t count = sku->level_count;
+    if (count == 0) {
+        sku->levels = &sku->only_level;
+    } else if ((count & (count - 1)) == 0) {
+        sku->levels =
+            (struct level_row **)memory_realloc(count > 1 ? (void *)sku->levels : NULL,
+                                                2 * count * sizeof(struct level_row *));
+        sku->levels[0] = count > 1 ? sku->levels[0] : sku->only_level;
+    }
+}
+
 struct level_row *state_level_add(struct inventory *inventory, struct sku_row *sku,
                                   struct location_row *location)
 {
     struct level_row *level = memory_zalloc(sizeof *level);
     uint32_t place = state_level_place(sku, location->node.id);
-    size_t capacity = sku->level_capacity;
-    void *levels = sku->levels;
-    memory_reserve(&levels, &capacity, (size_t)sku->level_count + 1,
-                   sizeof(struct level_row *));
-    sku->levels = levels;
-    sku->level_capacity = (uint32_t)capacity;
+    sku_reserve_level(sku);
     memmove(&sku->levels[place + 1], &sku->levels[place],
             (sku->level_count - place) * sizeof sku->levels[0]);
     sku->levels[place] = level;

@@ -29,8 +29,8 @@ void term_sets_init(struct term_sets *term_sets)
 
 static void term_set_free(struct term_set *set)
 {
-    if (set->bitmap != NULL) {
-        roaring_bitmap_free(set->bitmap);
+    if (term_set_bitmap(set) != NULL) {
+        roaring_bitmap_free(term_set_bitmap(set));
     }
     free(set);
 }
@@ -63,22 +63,23 @@ static void term_sets_add_all(struct term_sets *term_sets, uint64_t term,
     struct term_set *set = term_sets_find(term_sets, term);
     if (set == NULL) {
         set = memory_zalloc(sizeof *set);
-        set->only = *numbers++;
+        set->only = (uint64_t)*numbers++ << 1 | 1;
         count--;
         map_insert(&term_sets->terms, &set->node, term);
         term_sets->member_count++;
     }
-    if (count > 0 && set->bitmap == NULL) {
-        set->bitmap = roaring_bitmap_of_ptr(1, &set->only);
-        ASSERT(set->bitmap != NULL);
+    if (count > 0 && term_set_bitmap(set) == NULL) {
+        set->bitmap = roaring_bitmap_of(1, term_set_only(set));
+        ASSERT(term_set_bitmap(set) != NULL);
         term_sets->bitmap_count++;
     }
     if (count == 1) {
-        term_sets->member_count += roaring_bitmap_add_checked(set->bitmap, *numbers);
+        term_sets->member_count +=
+            roaring_bitmap_add_checked(term_set_bitmap(set), *numbers);
     } else if (count > 1) {
-        term_sets->member_count -= roaring_bitmap_get_cardinality(set->bitmap);
-        roaring_bitmap_add_many(set->bitmap, count, numbers);
-        term_sets->member_count += roaring_bitmap_get_cardinality(set->bitmap);
+        term_sets->member_count -= roaring_bitmap_get_cardinality(term_set_bitmap(set));
+        roaring_bitmap_add_many(term_set_bitmap(set), count, numbers);
+        term_sets->member_count += roaring_bitmap_get_cardinality(term_set_bitmap(set));
     }
 }
 
@@ -124,14 +125,14 @@ void term_sets_remove(struct term_sets *term_sets, uint64_t term, uint32_t numbe
         term_run_flush(term_sets, &term_sets->runs[term % RUN_COUNT]);
     }
     struct term_set *set = term_sets_find(term_sets, term);
-    if (set == NULL ||
-        (set->bitmap != NULL ? !roaring_bitmap_remove_checked(set->bitmap, number)
-                             : set->only != number)) {
+    if (set == NULL || (term_set_bitmap(set) != NULL
+                            ? !roaring_bitmap_remove_checked(term_set_bitmap(set), number)
+                            : term_set_only(set) != number)) {
         return;
     }
     term_sets->member_count--;
-    if (set->bitmap == NULL || roaring_bitmap_is_empty(set->bitmap)) {
-        term_sets->bitmap_count -= set->bitmap != NULL;
+    if (term_set_bitmap(set) == NULL || roaring_bitmap_is_empty(term_set_bitmap(set))) {
+        term_sets->bitmap_count -= term_set_bitmap(set) != NULL;
         map_remove(&term_sets->terms, &set->node);
         term_set_free(set);
     }
@@ -141,14 +142,14 @@ bool term_sets_next(const struct term_sets *term_sets, uint64_t term, uint32_t *
 {
     const struct term_set *set = term_sets_find(term_sets, term);
     roaring_uint32_iterator_t iterator;
-    if (set == NULL || (set->bitmap == NULL && set->only < *number)) {
+    if (set == NULL || (term_set_bitmap(set) == NULL && term_set_only(set) < *number)) {
         return false;
     }
-    if (set->bitmap == NULL) {
-        *number = set->only;
+    if (term_set_bitmap(set) == NULL) {
+        *number = term_set_only(set);
         return true;
     }
-    roaring_init_iterator(set->bitmap, &iterator);
+    roaring_init_iterator(term_set_bitmap(set), &iterator);
     bool found = roaring_move_uint32_iterator_equalorlarger(&iterator, *number);
     *number = found ? iterator.current_value : *number;
     return found;

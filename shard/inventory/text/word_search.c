@@ -42,10 +42,10 @@ static roaring_bitmap_t *allocated(roaring_bitmap_t *bitmap)
 /* A prefix can stand for thousands of words, so `into` is counted only when it is repaired. */
 static void set_unite_lazily(const struct term_set *set, roaring_bitmap_t *into)
 {
-    if (set != NULL && set->bitmap != NULL) {
-        roaring_bitmap_lazy_or_inplace(into, set->bitmap, true);
+    if (set != NULL && term_set_bitmap(set) != NULL) {
+        roaring_bitmap_lazy_or_inplace(into, term_set_bitmap(set), true);
     } else if (set != NULL) {
-        roaring_bitmap_add(into, set->only);
+        roaring_bitmap_add(into, term_set_only(set));
     }
 }
 
@@ -57,9 +57,10 @@ static roaring_bitmap_t *sets_intersect(const struct term_set *const *sets, size
     for (size_t i = 0; i < count && (result == NULL || !roaring_bitmap_is_empty(result));
          i++) {
         roaring_bitmap_t *single =
-            sets[i]->bitmap == NULL ? allocated(roaring_bitmap_of_ptr(1, &sets[i]->only))
-                                    : NULL;
-        const roaring_bitmap_t *next = single != NULL ? single : sets[i]->bitmap;
+            term_set_bitmap(sets[i]) == NULL
+                ? allocated(roaring_bitmap_of(1, term_set_only(sets[i])))
+                : NULL;
+        const roaring_bitmap_t *next = single != NULL ? single : term_set_bitmap(sets[i]);
         if (result == NULL) {
             result = allocated(roaring_bitmap_and(next, within));
         } else {
