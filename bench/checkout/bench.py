@@ -60,7 +60,7 @@ class SoukShop:
         seen = self.load(1, "--once", "--carts", lambda place: files[place])
         server_retries = (self.cluster.counted() - before)["souk_hold_retries_total"]
         sold, refused = (sum(one[name] for one in seen) for name in ("ops", "failed"))
-        reasons = sum((collections.Counter(one["reasons"]) for one in seen), collections.Counter())
+        reasons: collections.Counter[str] = sum((collections.Counter(one["reasons"]) for one in seen), collections.Counter())
         level = self.cluster.ask("stock", "get", sku, "load")
         left = [level[bucket] for bucket in ("on_hand", "held", "committed")]
         if sold != units or any(left) or set(reasons) != {"INSUFFICIENT_STOCK"}:
