@@ -263,6 +263,12 @@ def a_partial_commit_does_not_keep_a_discount_that_it_has_not_earned():
     assert commit(held, {"CHEESE": 900}) == "9.00"
 
 
+def a_lighter_line_costs_its_price_times_its_weight():
+    apply()
+    sell("HAM", "0.01299", unit="kg", unit_exponent=3)
+    assert commit(hold({"HAM": 500}, quote({"HAM": 500}, totals=True)), {"HAM": 487}) == total({"HAM": 487}) == "6.33"
+
+
 def a_smaller_line_does_not_keep_the_price_of_a_tier():
     apply()
     cart = {"LAMP": 12, "TV": 1}
@@ -556,6 +562,7 @@ for case in (overstock_spares_untracked_skus_and_counts_the_carts_own_units,
              a_kit_is_not_refunded_while_the_buyer_has_a_part,
              a_short_hold_does_not_keep_a_discount_for_the_whole_cart,
              a_partial_commit_does_not_keep_a_discount_that_it_has_not_earned,
+             a_lighter_line_costs_its_price_times_its_weight,
              a_smaller_line_does_not_keep_the_price_of_a_tier,
              a_return_of_an_unpriced_unit_has_no_refund,
              an_order_from_before_a_limit_is_counted_once,

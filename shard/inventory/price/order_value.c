@@ -76,13 +76,29 @@ bool prices_next_piece(struct price_reader *reader, struct price_piece *out)
     return true;
 }
 
+/* As a quote for so many units would round it. */
+static int64_t piece_subtotal(const struct price_item *piece, int64_t units)
+{
+    wide_money nanos;
+    if (units >= piece->quantity ||
+        __builtin_mul_overflow(money_nanos(&piece->list), units, &nanos) ||
+        nanos >= (wide_money)piece->subtotal * piece->minor_unit) {
+        return piece->subtotal;
+    }
+    return nanos > 0 ? (int64_t)money_divide(nanos + (piece->minor_unit - 1) / 2,
+                                             piece->minor_unit)
+                     : 0;
+}
+
 int64_t price_piece_value(const struct price_piece *piece, uint32_t uses, int64_t units)
 {
     int64_t total = piece->item.subtotal;
     for (uint32_t i = 0; i < uses; i++) {
         total -= piece->uses[i].amount;
     }
-    return money_share(total, units, piece->item.quantity);
+    return total > 0 ? money_share(total, piece_subtotal(&piece->item, units),
+                                   piece->item.subtotal)
+                     : 0;
 }
 
 struct inventory_money hold_kept_value(const struct inventory_hold *hold)
