@@ -331,6 +331,17 @@ def merged_accounts_share_their_limit_whenever_they_were_quoted():
     assert [refusal(hold, cart=cart, quoted=each) for each in quotes] == [None, "FAILED_PRECONDITION"]
 
 
+def an_order_of_a_merged_account_can_be_edited():
+    tenth = {"name": "tenth", "percent": "10"}
+    apply(promotions=[tenth])
+    made = order({"TV": 1}, "m6")
+    shop.MergeCustomers(customer_id="m5", merged_customer_id="m6")
+    apply(promotions=[tenth, {"name": "each", "percent": "20", "limit_per_customer": 1}])
+    added = quote({"TV": 1}, order_id=made.hold_id, customer_id="m5")
+    edited = shop.EditHold(hold_id=made.hold_id, lines=lines({"TV": 1}), quote_token=added.quote_token).hold
+    assert amount(edited.totals.total) == "720.00"
+
+
 def an_order_does_not_keep_a_code_that_names_its_customer():
     apply(promotions=[{"name": "own", "percent": "10", "code_prefix": "OWN"}])
     [issued] = shop.IssueCodes(promotion="own", customer_ids=["gone"]).codes
@@ -567,6 +578,7 @@ for case in (overstock_spares_untracked_skus_and_counts_the_carts_own_units,
              a_return_of_an_unpriced_unit_has_no_refund,
              an_order_from_before_a_limit_is_counted_once,
              merged_accounts_share_their_limit_whenever_they_were_quoted,
+             an_order_of_a_merged_account_can_be_edited,
              an_order_does_not_keep_a_code_that_names_its_customer,
              grams_do_not_count_as_articles,
              a_smaller_discount_does_not_block_a_larger_one,

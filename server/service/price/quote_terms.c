@@ -13,6 +13,21 @@ static void terms_add_code(struct quote *quote, struct price_code *codes,
     }
 }
 
+/* The order's uses count under its buyer. If that account has been merged into the customer's, no shard
+ * could keep a limit per customer exact. */
+static void terms_follow_buyer(struct price_run *run, struct slice prices)
+{
+    const struct promotions *promotions = price_run_promotions(run);
+    struct price_reader reader;
+    prices_open(&reader, prices);
+    for (uint32_t i = 0; promotions != NULL && i < run->buyer.merged_count; i++) {
+        if (buyer_equal(run->buyer.merged[i], reader.buyer)) {
+            run->buyer.own = reader.buyer;
+            promotion_set_unite(&run->withheld, &promotions->per_customer);
+        }
+    }
+}
+
 static void terms_follow_order(struct quote *quote, struct price_code *codes)
 {
     const struct promotions *promotions = price_run_promotions(&quote->run);
@@ -123,6 +138,7 @@ enum status quote_set_terms(struct quote *quote, struct problem *problem)
     run->withheld =
         experiments_withheld(run->document, quote->variant_key, quote->visit.now_ms);
     if (quote->order != NULL) {
+        terms_follow_buyer(run, quote->order->prices);
         terms_follow_order(quote, codes);
     }
     terms_enter_codes(quote, codes);
