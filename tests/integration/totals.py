@@ -12,6 +12,7 @@ from souk.v1.hold_pb2 import HoldState
 from souk.v1.price_pb2 import CodeReason, CodeStatus
 
 DAY = 86400
+START = time.time()
 NODES = itertools.cycle(given())
 ENTRIES = {"paths": ["list_prices.entries"]}
 
@@ -35,7 +36,7 @@ def amount(value):
 
 
 def in_days(days):
-    return {"seconds": int(time.time() + days * DAY)}
+    return {"seconds": int(START + days * DAY)}
 
 
 def sell(sku, price, stock=1000, **fields):
@@ -252,7 +253,7 @@ def a_partial_commit_does_not_keep_a_discount_that_it_has_not_earned():
         assert commit(third, {"TV": 1}) == "400.00"
     apply(promotions=[{"name": "gift", "percent": "50", "items": "sku_id = TV", "min_quantity": 3,
                        "qualifying_items": "brand = shirts"}])
-    held = hold(cart, quote(cart, totals=True), ttl={"nanos": 3 * 10**8})
+    held = hold(cart, quote(cart, totals=True), ttl={"seconds": 2})
     until(lambda: shop.GetHold(hold_id=held.hold_id).hold.state == HoldState.HOLD_STATE_EXPIRED)
     late = {"held": held, "late_commit": "LATE_COMMIT_RETAKE"}
     assert refusal(commit, cart={"TV": 2}, **late) == "INVALID_ARGUMENT"
