@@ -72,6 +72,24 @@ node_up 3
 [ "$(souk_at 3 backup run "$kept" --keep 1 -o json | jq -c .pruned)" = "[]" ] || fail "an empty store pruned the real backups"
 echo "ok - a restored cluster continues the series, and a new one leaves it alone"
 
+aged=$folder/aged
+run_aged() { souk_at 1 backup run "$aged" "$@" -o json 2> "$folder/aged.err"; }
+for n in 1 2 3 4 5; do old[n]=$(run_aged | jq -r .name); done
+printf damage | dd of="$aged/${old[5]}" bs=1 seek=30 conv=notrunc status=none
+truncate -s -1 "$aged/${old[4]}"
+cp "$aged/${old[1]}" "$aged/${old[3]}"
+run_aged --keep 2 > "$folder/run.json"
+[ "$(jq -r '.pruned | join(" ")' "$folder/run.json")" = "${old[1]}" ] || fail "pruned a good backup: $(< "$folder/run.json")"
+[ "$(jq -r '.damaged | join(" ")' "$folder/run.json")" = "${old[3]} ${old[4]} ${old[5]}" ] || fail "$(< "$folder/run.json")"
+grep -q "^warning: ${old[4]} does not count.*truncated" "$folder/aged.err" || fail "$(< "$folder/aged.err")"
+[ "$(run_aged --keep 2 | jq -c '[.pruned, .damaged | length]')" = "[4,0]" ] || fail "left: $(ls "$aged")"
+last=$(run_aged | jq -r .name)
+: > "$aged/$last"
+[ "$(run_aged --keep 3 --recheck 1 | jq -c '[.pruned, .damaged | length]')" = "[1,0]" ] || fail "read more than one"
+[ "$(run_aged --keep 3 --recheck 1 | jq -c '[.pruned, .damaged]')" = "[[],[\"$last\"]]" ] || fail "did not read the oldest"
+refused "needs --keep" souk_at 1 backup run "$aged" --recheck 1
+echo "ok - damaged backups are named, do not count, and go once enough good ones are newer"
+
 refused "keep" souk_at 1 backup run "$kept" --keep 0
 refused "rclone:REMOTE:PATH" souk_at 1 backup run rclone:/var
 refused "rclone:REMOTE:PATH" souk_at 1 backup run rclone:s3,secret_access_key=hush:bucket

@@ -74,6 +74,7 @@ damage:rcat) tr a b | $(command -v rclone) "\$@" ;;
 full:rcat) head -c 1000 > /dev/null; echo "Failed to rcat: bucket quota exceeded" >&2; exit 1 ;;
 kill:rcat) head -c 1000 | $(command -v rclone) "\$@"; kill -9 \$PPID ;;
 lose:moveto) ;;
+cold:cat) [[ \$* == *.partial ]] && exec $(command -v rclone) "\$@"; echo "Failed to cat: archived" >&2; exit 1 ;;
 silent:lsf) sleep 7; echo "Failed to lsf: connection refused" >&2; exit 1 ;;
 *) exec $(command -v rclone) "\$@" ;;
 esac
@@ -92,6 +93,11 @@ refused "does not list the new backup" faulty lose
 [ "$(names "$kept")" = "$second $third" ] || fail "listed after failed runs: $(names "$kept")"
 [ "$(recorded)" = "$third" ] || fail "a failed run was recorded"
 echo "ok - a run that fails is not listed or recorded, and prunes nothing"
+
+FAULT=cold PATH=$folder/faulty:$PATH souk_at 1 backup run "$kept" --keep 2 -o json > "$folder/cold.json" 2> "$folder/cold.err"
+[ "$(jq -c '[.pruned, .damaged, .unreadable]' "$folder/cold.json")" = "[[],[],[\"$third\"]]" ] || fail "$(< "$folder/cold.json")"
+grep -q "$third does not count.*archived" "$folder/cold.err" || fail "$(< "$folder/cold.err")"
+echo "ok - a backup that cannot be read does not count"
 
 export RCLONE_CONFIG_VAULT_TYPE=crypt RCLONE_CONFIG_VAULT_REMOTE=s3:shop/secret
 RCLONE_CONFIG_VAULT_PASSWORD=$(rclone obscure right)

@@ -57,19 +57,30 @@ void backup_entries_sort(struct backup_entry *entries, size_t count)
     }
 }
 
-void backup_entries_prune(struct backup_entry *entries, size_t count,
-                          const struct backup_name *own, size_t keep)
+struct backup_entry *backup_entries_prune(struct backup_entry *entries, size_t count,
+                                          const struct backup_name *own,
+                                          const struct backup_retention *retention)
 {
-    size_t seen = 1; /* `own` */
+    struct backup_entry *unread = NULL;
+    size_t kept = 1; /* `own` */
+    bool deletes_backup = false;
     for (size_t i = count; i-- > 0;) {
-        const struct backup_name *name = &entries[i].name;
+        struct backup_entry *entry = &entries[i];
+        const struct backup_name *name = &entry->name;
+        entry->pruned = false;
         if (name->store != own->store || name->created_ms >= own->created_ms) {
-            entries[i].pruned = false;
-        } else if (name->partial) {
-            entries[i].pruned =
-                own->created_ms - name->created_ms > BACKUP_PARTIAL_KEPT_MS;
-        } else {
-            entries[i].pruned = keep > 0 && ++seen > keep;
+            continue;
+        }
+        if (name->partial) {
+            entry->pruned = own->created_ms - name->created_ms > BACKUP_PARTIAL_KEPT_MS;
+        } else if (kept == retention->keep) {
+            entry->pruned = deletes_backup = true;
+        } else if (entry->health == BACKUP_GOOD) {
+            kept++;
+        } else if (entry->health == BACKUP_UNREAD) {
+            kept++;
+            unread = retention->keep - kept < retention->recheck ? entry : unread;
         }
     }
+    return deletes_backup ? unread : NULL;
 }

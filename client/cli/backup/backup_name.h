@@ -25,9 +25,22 @@ struct backup_name {
     bool partial;
 };
 
+enum backup_health {
+    BACKUP_UNREAD,
+    BACKUP_GOOD,
+    BACKUP_DAMAGED,
+    BACKUP_UNREADABLE, /* the storage failed, or a later release wrote it */
+};
+
+struct backup_retention {
+    size_t keep;    /* good backups, including the new one; 0: all */
+    size_t recheck; /* how many of those, oldest first, are read before any is deleted */
+};
+
 struct backup_entry {
     struct backup_name name;
     uint64_t bytes;
+    enum backup_health health;
     bool pruned;
 };
 
@@ -39,10 +52,14 @@ bool backup_name_parse(const char *text, struct backup_name *out_name);
 void backup_entries_sort(struct backup_entry *entries, size_t count);
 /*
  * Marks what the run that stored `own` deletes among sorted entries: abandoned uploads, and the
- * earlier backups of its store but for `keep` - 1 of them (`keep` 0: all stay). It never marks a
- * later one, so that two runs cannot delete each other's.
+ * backups of its store that are older than the `keep` newest usable ones. It never marks a later
+ * one, so that two runs cannot delete each other's.
+ *
+ * The marks are final once it returns NULL. Otherwise read the returned entry, set its health and
+ * call again.
  */
-void backup_entries_prune(struct backup_entry *entries, size_t count,
-                          const struct backup_name *own, size_t keep);
+struct backup_entry *backup_entries_prune(struct backup_entry *entries, size_t count,
+                                          const struct backup_name *own,
+                                          const struct backup_retention *retention);
 
 #endif

@@ -190,20 +190,54 @@ static enum command_exit run_record(struct backup_job *job, const char *name,
     return cli_failed(cli);
 }
 
+static enum backup_health run_recheck(const struct location *location,
+                                      const struct backup_name *listed)
+{
+    char name[BACKUP_NAME_BYTES];
+    struct backup_summary summary;
+    struct problem problem;
+    backup_name_format(listed, name);
+    enum status status = backup_check(location, name, NULL, &summary, &problem);
+    const struct backup_name stored = backup_name_of(&summary.header);
+    backup_header_close(&summary.header);
+    if (status == STATUS_OK && !backup_same(&stored, listed)) {
+        status = problem_set(&problem, STATUS_CHECKSUM, "",
+                             "it was overwritten with another backup");
+    }
+    if (status == STATUS_OK) {
+        return BACKUP_GOOD;
+    }
+    fprintf(stderr, "warning: %s does not count towards --keep: %s\n", name,
+            problem.message);
+    return status == STATUS_CHECKSUM ? BACKUP_DAMAGED : BACKUP_UNREADABLE;
+}
+
 static enum command_exit run_prune(const struct backup_job *job,
-                                   struct location_listing *listing, size_t keep,
+                                   struct location_listing *listing,
+                                   const struct backup_retention *retention,
                                    json_t *shown)
 {
-    json_t *pruned = json_array();
+    json_t *pruned = json_array(), *damaged = json_array(), *unreadable = json_array();
+    struct backup_entry *entry;
     json_object_set_new(shown, "pruned", pruned);
-    backup_entries_prune(listing->entries, listing->count, &job->name, keep);
+    json_object_set_new(shown, "damaged", damaged);
+    json_object_set_new(shown, "unreadable", unreadable);
+    while ((entry = backup_entries_prune(listing->entries, listing->count, &job->name,
+                                         retention)) != NULL) {
+        entry->health = run_recheck(job->location, &entry->name);
+    }
     for (size_t i = 0; i < listing->count; i++) {
         char name[BACKUP_NAME_BYTES];
         struct problem problem;
-        if (!listing->entries[i].pruned) {
+        entry = &listing->entries[i];
+        backup_name_format(&entry->name, name);
+        if (entry->health == BACKUP_DAMAGED || entry->health == BACKUP_UNREADABLE) {
+            json_array_append_new(entry->health == BACKUP_DAMAGED ? damaged : unreadable,
+                                  json_string(name));
+        }
+        if (!entry->pruned) {
             continue;
         }
-        backup_name_format(&listing->entries[i].name, name);
         if (location_remove(job->location, name, &problem) != STATUS_OK) {
             return cli_problem(
                 job->cli,
@@ -224,13 +258,19 @@ enum command_exit cli_backup_run(struct cli *cli)
     uint64_t started_us = progress_now_us();
     char name[BACKUP_NAME_BYTES];
     struct problem problem;
-    int64_t keep = 0;
+    int64_t keep = 0, recheck = LOCATION_ENTRIES_MAX;
     bool has_single;
     if (!backup_location(cli, 0, &location) ||
         !cli_option_number(cli, "keep", 1, LOCATION_ENTRIES_MAX, &keep) ||
+        !cli_option_number(cli, "recheck", 1, LOCATION_ENTRIES_MAX, &recheck) ||
         !cli_option_duration(cli, "retry-for", &job.retry_ms)) {
         return COMMAND_USAGE;
     }
+    if (keep == 0 && cli_option(cli, "recheck") != NULL) {
+        return cli_usage(cli,
+                         "--recheck limits the reading before pruning, and needs --keep");
+    }
+    const struct backup_retention retention = {(size_t)keep, (size_t)recheck};
     /* Else "s3:bucket" would become a local directory, and count as a verified backup. */
     if (location.remote == NULL && location.text[strcspn(location.text, ":/")] == ':') {
         return cli_usage(cli, "write rclone:REMOTE:PATH for remote storage, or put ./ "
@@ -247,8 +287,7 @@ enum command_exit cli_backup_run(struct cli *cli)
     output_time(shown, "create_time", job.name.created_ms);
     result = backup_exit(cli, run_publish(&job, name, &listing, &problem), &problem);
     result = result == COMMAND_OK ? run_record(&job, name, shown) : result;
-    result =
-        result == COMMAND_OK ? run_prune(&job, &listing, (size_t)keep, shown) : result;
+    result = result == COMMAND_OK ? run_prune(&job, &listing, &retention, shown) : result;
     if (result == COMMAND_OK) {
         output_object(&cli->output,
                       json_incref(backup_job_shown(&job, shown, started_us)));

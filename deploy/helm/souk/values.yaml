@@ -74,6 +74,8 @@ backup:
   secret: souk-backup
   schedule: "17 3 * * *"
   keep: 14
+  # Before pruning, read only this many of the kept backups, oldest first. 0 reads them all.
+  recheck: 0
   claim:
     size: 200Gi
     className: ""

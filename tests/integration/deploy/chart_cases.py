@@ -102,7 +102,7 @@ def options_render():
         "tls.source=cert-manager,readers=3,readersPerGroup=2,zones={a,b,c},"
         "readerResources.limits.memory=1Gi,settings.memory_budget_bytes=3000000000,"
         "tls.hosts={shop.example,192.0.2.1,2001:db8::1},settings.http_port=7480,"
-        "settings.require_peer_tls=true,settings.console=false"
+        "settings.require_peer_tls=true,settings.console=false,backup.recheck=2"
     )
     monitoring = deploy / "monitoring"
     rules = yaml.safe_load((monitoring / "alerts.yaml").read_text())
@@ -124,6 +124,7 @@ def options_render():
     assert (server["dnsNames"][-1], server["ipAddresses"]) == ("shop.example", ["192.0.2.1", "2001:db8::1"])
     assert {"name": "http", "containerPort": 7480} in reader["ports"]
     assert {"name": "http", "port": 7480, "targetPort": "http"} in made["Service", "souk"]["spec"]["ports"]
+    assert '--keep "$KEEP" --recheck 2' in str(made["CronJob", "souk-backup"])
     admitted = [rule["ports"] for rule in made["NetworkPolicy", "souk"]["spec"]["ingress"]]
     assert [{"port": "grpc"}, {"port": "http"}] in admitted
     print("ok - monitoring comes from deploy/monitoring, and the other options reach their resources")

@@ -41,11 +41,13 @@ TEST(backup_name, rejects_what_only_resembles_one)
     }
 }
 
-/* One letter per day: b and p are backups and uploads of the run's store, B and P of another, and o is
- * the run's own. The result has x for what is pruned. */
-static bool prunes(const char *days, size_t keep, const char *expected)
+/* One letter per day: b and p are backups and uploads of the run's store, B and P of another, d and u
+ * are damaged and unreadable, and o is the run's own. The result has x for what is pruned, and r for
+ * what is read. */
+static bool prunes_rechecking(const char *days, struct backup_retention retention,
+                              const char *expected)
 {
-    struct backup_entry entries[16];
+    struct backup_entry entries[16] = {0}, *entry;
     const struct backup_name own = {.created_ms = (strchr(days, 'o') - days) * DAY_MS};
     size_t count = strlen(days);
     bool equal = true;
@@ -56,29 +58,55 @@ static bool prunes(const char *days, size_t keep, const char *expected)
                                  .partial = strchr("pP", days[i]) != NULL};
     }
     backup_entries_sort(entries, count);
-    backup_entries_prune(entries, count, &own, keep);
+    while ((entry = backup_entries_prune(entries, count, &own, &retention)) != NULL) {
+        char day = days[entry - entries];
+        entry->health = day == 'd'   ? BACKUP_DAMAGED
+                        : day == 'u' ? BACKUP_UNREADABLE
+                                     : BACKUP_GOOD;
+    }
     for (size_t i = 0; i < count; i++) {
-        equal = equal && expected[i] == (entries[i].pruned ? 'x' : days[i]);
+        bool read = entries[i].health != BACKUP_UNREAD;
+        equal = equal && expected[i] == (entries[i].pruned ? 'x' : read ? 'r' : days[i]);
     }
     return equal;
 }
 
+static bool prunes(const char *days, size_t keep, const char *expected)
+{
+    return prunes_rechecking(days, (struct backup_retention){keep, SIZE_MAX}, expected);
+}
+
 TEST(backup_name, pruning_keeps_the_newest_of_its_own_store)
 {
-    EXPECT(prunes("bbbo", 2, "xxbo"));
+    EXPECT(prunes("bbbo", 2, "xxro"));
     EXPECT(prunes("bbbo", 1, "xxxo"));
     EXPECT(prunes("bbbo", 4, "bbbo"));
     EXPECT(prunes("bbbo", 0, "bbbo"));
-    EXPECT(prunes("BbPbBo", 2, "BxPbBo"));
+    EXPECT(prunes("BbPbBo", 2, "BxPrBo"));
 }
 
 TEST(backup_name, pruning_neither_counts_nor_deletes_later_backups)
 {
-    EXPECT(prunes("bbobbp", 2, "xbobbp"));
+    EXPECT(prunes("bbobbp", 2, "xrobbp"));
 }
 
 TEST(backup_name, pruning_deletes_uploads_after_a_day_and_never_counts_them)
 {
     EXPECT(prunes("bppo", 2, "bxpo"));
     EXPECT(prunes("bppo", 0, "bxpo"));
+}
+
+TEST(backup_name, pruning_counts_only_backups_that_it_has_read)
+{
+    EXPECT(prunes("bbbbo", 4, "xrrro"));
+    EXPECT(prunes("bbbdbuo", 3, "xxrrrro"));
+    EXPECT(prunes("bdddo", 2, "brrro"));
+    EXPECT(prunes("bdbo", 2, "xxro"));
+}
+
+TEST(backup_name, pruning_can_read_only_the_oldest_that_stay)
+{
+    EXPECT(prunes_rechecking("bbbbo", (struct backup_retention){4, 1}, "xrbbo"));
+    EXPECT(prunes_rechecking("bbbbo", (struct backup_retention){4, 2}, "xrrbo"));
+    EXPECT(prunes_rechecking("bbddbbo", (struct backup_retention){4, 1}, "xrrrbbo"));
 }

@@ -130,9 +130,11 @@ static const struct command rows[] = {
     {"backup run", "LOCATION", 1, 1, "create a timestamped backup, verify it, record it and prune older ones",
      "Made for schedules. The backup gets its name only after it has been read back from LOCATION, a\n"
      "directory or rclone:REMOTE:PATH. The cluster then records its time, for souk status and the alerts.\n"
-     "Pruning comes last, and deletes only earlier backups that this command made of the same store.\n",
+     "Pruning comes last, and deletes only earlier backups that this command made of the same store.\n"
+     "It first reads the backups that stay, and counts none that is damaged or unreadable.\n",
      "  souk backup run /var/backups/souk --keep 7\n  souk backup run rclone:s3:shop-backups/souk --keep 30\n",
-     {{"keep", "N", "backups to keep, including the new one (all)"}, OPTION_BACKUP_RETRY}, cli_backup_run},
+     {{"keep", "N", "good backups to keep, including the new one (all)"},
+      {"recheck", "N", "read only the N oldest of those before pruning (all)"}, OPTION_BACKUP_RETRY}, cli_backup_run},
     {"backup create", "LOCATION|-", 1, 1, "back up the running cluster to a location or to standard output",
      "Writes backup.souk in a directory or in rclone:REMOTE:PATH. The backup is one consistent cut of all\n"
      "shards, compressed and checksummed. Writes pause for less than a second. It holds all customer data,\n"

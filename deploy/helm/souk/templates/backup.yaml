@@ -39,7 +39,7 @@ spec:
           containers:
             - name: backup
               {{- include "souk.image" . | nindent 14 }}
-              command: [bash, -euc, 'exec souk backup run "${SOUK_BACKUP_LOCATION:-/backups}" --keep "$KEEP"']
+              command: [bash, -euc, 'exec souk backup run "${SOUK_BACKUP_LOCATION:-/backups}" --keep "$KEEP"{{ with int $backup.recheck }} --recheck {{ . }}{{ end }}']
               env:
                 - {name: KEEP, value: {{ quote $backup.keep }}}
                 - name: NAMESPACE
