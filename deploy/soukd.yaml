@@ -327,7 +327,7 @@ erase_purge_s: 3600
 # Age of the last verified backup above which souk status warns and SoukBackupOld fires; 0 disables both, and the warning that there is no backup (0..31622400 s)
 backup_max_age_s: 93600
 
-# Time between background scrubs, which check the table files and the closed log segments of this node; 0: only on demand (0..31622400 s)
+# Time between background scrubs, which check the RocksDB files and the log segments of this node; 0: only on demand (0..31622400 s)
 scrub_interval_s: 86400
 
 # Rate at which a scrub reads (65536..17179869184 bytes/s)

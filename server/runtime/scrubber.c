@@ -92,7 +92,10 @@ static bool scrubber_pace(void *context, size_t bytes)
 static const struct scrub_file *scrubber_list(const struct scrubber *scrubber,
                                               struct buffer *files, size_t *out_count)
 {
+    char directory[SCRUBBER_PATH_BYTES];
+    (void)snprintf(directory, sizeof directory, "%s/state", scrubber->settings->dir);
     scrub_list_segments(scrubber->log, files);
+    scrub_list_manifest(directory, files);
     scrub_list_tables(scrubber->store, files);
     *out_count = files->size / sizeof(struct scrub_file);
     return (const void *)files->data;
@@ -114,7 +117,7 @@ static bool scrubber_still_listed(const struct scrubber *scrubber, const char *n
 static void scrubber_check(struct scrubber *scrubber, const struct scrub_file *file)
 {
     struct scrubber_state *pass = &scrubber->pass;
-    const char *part = file->log_id != 0 ? "log" : "state";
+    const char *part = file->kind == SCRUB_SEGMENT ? "log" : "state";
     char directory[SCRUBBER_PATH_BYTES], name[sizeof pass->names[0]];
     (void)snprintf(directory, sizeof directory, "%s/%s", scrubber->settings->dir, part);
     (void)snprintf(name, sizeof name, "%s/%s", part, file->name);

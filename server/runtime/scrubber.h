@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The thread that reads a node's table files and closed log segments at a limited rate, to find damage
+ * The thread that reads a node's RocksDB files and log segments at a limited rate, to find damage
  * before a read or a compaction meets it.
  *
  * The empty file DIR/scrub carries the schedule across restarts. Its modification time is the end of

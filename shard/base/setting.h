@@ -125,7 +125,7 @@
     N(session_gap_s,        1800, 1, 86400, "s",                    "Inactivity that ends a session whose events have no session_id") \
     N(erase_purge_s,        3600, 2, 2592000, "s",                  "Time within which an erased customer's bytes leave this node's files; a purge starts after half of it") \
     N(backup_max_age_s,     93600, 0, 31622400, "s",                "Age of the last verified backup above which souk status warns and SoukBackupOld fires; 0 disables both, and the warning that there is no backup") \
-    N(scrub_interval_s,     86400, 0, 31622400, "s",                "Time between background scrubs, which check the table files and the closed log segments of this node; 0: only on demand") \
+    N(scrub_interval_s,     86400, 0, 31622400, "s",                "Time between background scrubs, which check the RocksDB files and the log segments of this node; 0: only on demand") \
     N(scrub_bytes_per_s,    16777216, 65536, 17179869184, "bytes/s", "Rate at which a scrub reads") \
     N(clock_step_wait_s,    300, 0, 86400,  "s",                    "Time for which a step of the system clock must last before this node follows it; a step back waits 60 s at most. 0 follows every step at once") \
     N(slow_call_ms,         1000, 0, 3600000, "ms",                 "Unary requests slower than this are logged with per-stage timings; 0 disables the slow log") \

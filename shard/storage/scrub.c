@@ -64,8 +64,9 @@ enum status scrub_check(const char *directory, const struct scrub_file *file,
                                : STATUS_IO;
     }
     (void)fcntl(reader.descriptor, F_SETFL, O_DIRECT);
-    enum status status =
-        file->log_id != 0 ? scrub_segment(&reader) : scrub_table(&reader);
+    enum status status = file->kind == SCRUB_SEGMENT    ? scrub_segment(&reader)
+                         : file->kind == SCRUB_MANIFEST ? scrub_manifest(&reader)
+                                                        : scrub_table(&reader);
     free(reader.window);
     close(reader.descriptor);
     return status;

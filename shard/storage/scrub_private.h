@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The reader that the scrubs of table files and segments share. */
+/* The reader that the scrubs of all kinds of file share. */
 #ifndef SOUK_SHARD_STORAGE_SCRUB_PRIVATE_H
 #define SOUK_SHARD_STORAGE_SCRUB_PRIVATE_H
 
@@ -20,6 +20,7 @@ struct scrub_reader {
 MUST_USE enum status scrub_read(struct scrub_reader *reader, uint64_t offset,
                                 uint64_t size, struct slice *out_bytes);
 MUST_USE enum status scrub_table(struct scrub_reader *reader);
+MUST_USE enum status scrub_manifest(struct scrub_reader *reader);
 MUST_USE enum status scrub_segment(struct scrub_reader *reader);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A closed segment holds consecutive batches, up to the first one of its successor. */
+/* A segment holds consecutive batches, up to the first one of its successor. A synced batch of the
+ * open segment never changes, because each batch is padded to whole blocks. */
 #include <stdio.h>
 
 #include "shard/base/memory.h"
@@ -10,13 +11,17 @@ void scrub_list_segments(struct log_store *log, struct buffer *files)
 {
     struct segment_log *segments = CONTAINER_OF(log, struct segment_log, store);
     pthread_mutex_lock(&segments->lock);
-    for (size_t i = 0; i + 1 < segments->files.live_count; i++) {
+    for (size_t i = 0; i < segments->files.live_count; i++) {
+        bool open = i + 1 == segments->files.live_count;
         const struct segment *segment = segments->files.live[i];
-        struct scrub_file file = {.bytes = segment->bytes,
+        struct scrub_file file = {.kind = SCRUB_SEGMENT,
+                                  .bytes = segment->bytes,
                                   .log_id = segments->log_id,
                                   .sequence = segment->sequence,
                                   .first_batch = segment->first_number,
-                                  .end_batch = segments->files.live[i + 1]->first_number};
+                                  .end_batch =
+                                      open ? segments->next_number
+                                           : segments->files.live[i + 1]->first_number};
         segment_files_name(segment->sequence, file.name, sizeof file.name);
         buffer_append(files, &file, sizeof file);
     }

@@ -64,7 +64,8 @@ void scrub_list_tables(struct store *store, struct buffer *files)
         rocksdb_livefiles(CONTAINER_OF(store, struct store_rocks, store)->db);
     for (int i = 0; i < rocksdb_livefiles_count(live); i++) {
         const char *name = rocksdb_livefiles_name(live, i);
-        struct scrub_file file = {.bytes = rocksdb_livefiles_size(live, i)};
+        struct scrub_file file = {.kind = SCRUB_TABLE,
+                                  .bytes = rocksdb_livefiles_size(live, i)};
         (void)snprintf(file.name, sizeof file.name, "%s", name + (name[0] == '/'));
         buffer_append(files, &file, sizeof file);
     }

@@ -106,9 +106,9 @@ static enum status segment_log_write(struct segment_log *log,
     }
     pthread_mutex_lock(&log->lock);
     segment_log_apply(log, batch);
+    log->next_number++;
     pthread_mutex_unlock(&log->lock);
     log->tail += padded;
-    log->next_number++;
     log->tail_is_marker = marker;
     metric_add(METRIC_LOG_BATCHES, 1);
     metric_add(METRIC_LOG_BYTES, padded);

@@ -18,8 +18,8 @@ struct segment_log {
     pthread_mutex_t lock;
     struct log_index index;
     struct segment_files files;
+    uint64_t next_number; /* changed by the log writer's thread, under the lock */
     /* The rest belongs to the log writer's thread alone. */
-    uint64_t next_number;
     uint64_t tail; /* where the next batch goes in the newest segment */
     bool tail_is_marker;
     bool broken;

@@ -26,7 +26,7 @@ FORBIDDEN = re.compile(
 
 # Of the storage, all but what stands on the system and on RocksDB; locks are allowed there,
 # since the log writer and the loops share its index.
-STORAGE_IMPURE = re.compile(r"^(?:file_posix|store_rocks\w*|scrub|scrub_table)\.c\.o$")
+STORAGE_IMPURE = re.compile(r"^(?:file_posix|store_rocks\w*|scrub|scrub_manifest|scrub_table)\.c\.o$")
 STORAGE_ALLOWED = re.compile(r"^pthread_mutex_\w+$")
 # The simulator itself: its program alone may look at a clock, for the progress line, and
 # at the files named on its command line.

@@ -70,11 +70,13 @@ await "a background scrub" 30 test -e "$folder/node4/scrub"
 (($(gauge 4 souk_scrub_last_completed_timestamp_seconds) > $(date +%s) - 60)) || fail "the time of the last scrub"
 segments=("$folder"/node4/log/*.segment)
 ((${#segments[@]} > 1)) || fail "no closed segment"
-flip "${segments[-2]}" 70
-await "the damaged segment" 30 cluster_is 4 "[k for k in c['conditions'] if '${segments[-2]##*/}' in k['message']]"
-flip "${segments[-2]}" 70
-await "a clean pass to end the warning" 30 souk_at 4 status
-echo "ok - a background scrub finds a damaged log segment"
+for file in "${segments[@]: -2}" "$folder/node4/state/$(< "$folder/node4/state/CURRENT")"; do
+  flip "$file" 70
+  await "damage in $file" 30 cluster_is 4 "[k for k in c['conditions'] if '${file##*/}' in k['message']]"
+  flip "$file" 70
+  await "a clean pass to end the warning" 30 souk_at 4 status
+done
+echo "ok - a background scrub finds damage in a closed segment, the open one and the manifest"
 
 node_stop 4
 node_up 4 --scrub-interval-s 0 --scrub-bytes-per-s 65536

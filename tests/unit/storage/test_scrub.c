@@ -125,6 +125,56 @@ TEST(scrub, follows_the_partitions_of_a_compacted_table)
     buffer_close(&files);
 }
 
+TEST(scrub, notices_every_byte_of_the_manifest_but_not_an_unfinished_record)
+{
+    char folder[PATH_BYTES], path[2 * PATH_BYTES];
+    struct store *store = open_store(folder, 0);
+    struct buffer files = {0};
+    size_t missed = 0;
+    write_rows(store, 2);
+    store_close(store);
+    scrub_list_manifest(folder, &files);
+    struct scrub_file file = *file_at(&files, 0);
+    for (uint64_t offset = 0; offset < file.bytes; offset++) {
+        missed += !notices(folder, &file, offset);
+    }
+    EXPECT_EQ(missed, 0);
+    for (; file.bytes > 0; file.bytes--) {
+        EXPECT_OK(scrub_check(folder, &file, pace, NULL));
+    }
+    (void)snprintf(path, sizeof path, "%s/CURRENT", folder);
+    EXPECT_EQ(truncate(path, 10), 0);
+    scrub_list_manifest(folder, &files);
+    EXPECT_STATUS(scrub_check(folder, file_at(&files, 1), pace, NULL), STATUS_CHECKSUM);
+    buffer_close(&files);
+}
+
+TEST(scrub, follows_manifest_records_across_blocks)
+{
+    char folder[PATH_BYTES];
+    struct store *store = open_store(folder, 0);
+    struct buffer files = {0};
+    for (uint8_t i = 0; i < 24;
+         i++) { /* the manifest has each table's first and last key */
+        const uint8_t key[STORE_KEY_BYTES_MAX] = {'c', i};
+        struct store_batch batch;
+        store_batch_init(&batch);
+        store_batch_put(&batch, slice_of(key, sizeof key), slice_of(key, 1));
+        batch.flush = true;
+        EXPECT_OK(store_write(store, &batch));
+        store_batch_close(&batch);
+    }
+    store_close(store);
+    scrub_list_manifest(folder, &files);
+    const struct scrub_file *file = file_at(&files, 0);
+    EXPECT(file->bytes > 32 << 10);
+    EXPECT_OK(scrub_check(folder, file, pace, NULL));
+    for (uint64_t offset = 0; offset < file->bytes; offset += 4096) {
+        EXPECT(notices(folder, file, offset));
+    }
+    buffer_close(&files);
+}
+
 /* A new segment is filled with zeros. */
 static uint64_t last_written(const char *folder, const struct scrub_file *file)
 {
@@ -141,11 +191,12 @@ static uint64_t last_written(const char *folder, const struct scrub_file *file)
     return last;
 }
 
-TEST(scrub, checks_closed_segments_across_restarts)
+TEST(scrub, checks_closed_and_open_segments_across_restarts)
 {
     char folder[PATH_BYTES];
     struct buffer files = {0};
     struct model model;
+    struct log_usage usage = {0};
     (void)snprintf(folder, sizeof folder, "%s/log", test_folder());
     const struct segment_log_options options = {.fs = file_system_posix(),
                                                 .folder = folder,
@@ -164,9 +215,11 @@ TEST(scrub, checks_closed_segments_across_restarts)
         }
         buffer_clear(&files);
         scrub_list_segments(log, &files);
+        log_store_usage(log, &usage);
         log_store_close(log);
     }
     EXPECT(file_count(&files) >= 3);
+    EXPECT_EQ(file_count(&files), usage.segment_count);
     for (size_t i = 0; i < file_count(&files); i++) {
         const struct scrub_file *file = file_at(&files, i);
         uint64_t last = last_written(folder, file);

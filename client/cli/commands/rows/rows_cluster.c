@@ -90,7 +90,7 @@ static const struct command rows[] = {
      "  souk cluster init\n  soukd --dir /var/lib/souk --join 127.0.0.1:7401     on each further node\n",
      {{NULL, NULL, NULL}},
      RPC("ClusterService/InitCluster", NULL, &cluster_init_view, .show = cluster_show_init)},
-    {"cluster scrub", "", 0, 0, "check the table files and closed log segments of every node",
+    {"cluster scrub", "", 0, 0, "check the RocksDB files and log segments of every node",
      "Each node reads its files at scrub_bytes_per_s, as it does by itself every scrub_interval_s. Exits\n"
      "with 3 if a file is damaged or a node was not checked. If you interrupt it, the nodes go on.\n",
      "  souk cluster scrub\n", {{"status", NULL, "show the current or last scrub, and start none"}}, cli_cluster_scrub},
