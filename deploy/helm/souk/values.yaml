@@ -8,7 +8,7 @@ image:
 
 # Nodes that store the shards and vote. Lowering it drains the highest pods first.
 voters: 3
-# Nodes that serve reads and never vote. Needs feature level 3.
+# Nodes that serve reads and never vote. Needs feature level 3. Lowering it drains them first.
 readers: 0
 # Readers per group, which holds every shard once. With 0, each reader holds every shard.
 readersPerGroup: 0

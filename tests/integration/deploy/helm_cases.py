@@ -26,6 +26,15 @@ def revision():
     return str(json.loads((site.work / "history.json").read_text())[-1]["revision"])
 
 
+def watch_readiness_at_deletion():
+    """A node that has left the cluster responds with 503."""
+    deleted = {}
+    site.kubelet.on_delete = lambda pod: (
+        pod.is_node and deleted.update({pod.name: pod.probe("readinessProbe")})
+    )
+    return deleted
+
+
 def install():
     tag = "0.2" if not stages or "upgrade" in stages else "0.3"
     site.create_namespace()
@@ -48,10 +57,7 @@ def scale():
     assert site.secret("souk-server-tls") == certificate
     print("ok - scaling from 3 to 6 spreads the replicas, and keeps the pods and certificates")
 
-    deleted = {}
-    site.kubelet.on_delete = lambda pod: (
-        pod.is_node and deleted.update({pod.name: pod.probe("readinessProbe")})
-    )
+    deleted = watch_readiness_at_deletion()
     shell(manual("voters=6", {"=6": "=4"}))
     site.await_pods(4)
     assert deleted == {"souk-4": 503, "souk-5": 503}, deleted
@@ -136,13 +142,15 @@ def readers():
     members = site.members().values()
     assert [node["skuReplicas"] for node in members if node["role"] == "reader"] == [12, 12]
     site.check_writes(service="souk-reader")
+    deleted = watch_readiness_at_deletion()
     shell(manual("voters=6", {"voters=6": "readers=0,shards.sku=13"}))
     site.await_pods(count)
+    assert deleted == {"souk-reader-0": 503, "souk-reader-1": 503}, deleted
     assert len(site.members()) == count
     assert sum(shard["table"] == "sku" for shard in site.souk("status")["shards"]) == 13
     shell(manual("voters=6", {"voters=6": "readers=2"}))
     site.await_pods(count, 2)
-    print("ok - readers go from 0 to 2 and back, behind their own Service; one value splits a shard")
+    print("ok - readers go from 0 to 2, and drain on the way back; one value splits a shard")
 
 
 def restore():

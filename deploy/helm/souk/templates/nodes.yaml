@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 {{- $v := .Values }}
-{{- range $component := ternary (list "node" "reader") (list "node") (gt (int $v.readers) 0) }}
+{{- /* With readers=0, a StatefulSet that exists stays, for souk-controller to drain and scale to 0. */}}
+{{- $readers := or (int $v.readers) (lookup "apps/v1" "StatefulSet" .Release.Namespace (print (include "souk.set" .) "-reader")) }}
+{{- range $component := ternary (list "node") (list "node" "reader") (not $readers) }}
 {{- $voters := eq $component "node" }}
 {{- $suffix := ternary "" "-reader" $voters }}
 {{- $restores := and $voters $v.restore.backup }}
