@@ -6,7 +6,7 @@
 # all: only
 # The Helm chart on a real API server, scheduler and controllers. The test stands in for the
 # kubelet and runs each pod's command as a local process.
-#     kubernetes.sh BUILD [scale|upgrade|bad_image|eviction|readers|restore]...
+#     kubernetes.sh BUILD [scale|upgrade|bad_image|at_once|eviction|readers|restore]...
 # shellcheck source=deploy/kubernetes.bash
 . "$(dirname "$0")/deploy/kubernetes.bash"
 on_kubernetes helm_cases.py "$@"

@@ -8,6 +8,9 @@ resources: [resources.yaml]
 configMapGenerator:
 - name: souk-settings
   files: [soukd.yaml]
+  options:
+    annotations: {argocd.argoproj.io/sync-options: Prune=false, argocd.argoproj.io/compare-options: IgnoreExtraneous,
+      kustomize.toolkit.fluxcd.io/prune: disabled}
 - name: souk-manifest
   files: [cluster.yaml, api.bash, controller.sh, rollout.jq]
   literals: [feature-level=0]

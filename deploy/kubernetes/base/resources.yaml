@@ -67,7 +67,7 @@ rules:
   resourceNames: [souk, souk-reader]
   verbs: [get]
 - apiGroups: [apps]
-  resources: [statefulsets/scale]
+  resources: [statefulsets/scale, statefulsets/status]
   resourceNames: [souk, souk-reader]
   verbs: [patch]
 - apiGroups: ['']
@@ -186,7 +186,9 @@ metadata:
 spec:
   serviceName: souk-peers
   podManagementPolicy: Parallel
-  updateStrategy: {type: OnDelete, rollingUpdate: null}
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate: {partition: 1000}
   minReadySeconds: 20
   selector:
     matchLabels: {app.kubernetes.io/component: node, app.kubernetes.io/name: souk}

@@ -38,6 +38,12 @@ def resources(text):
         if "cluster.yaml" in (data := each.get("data", {})):
             data["cluster.yaml"] = {"deadAfter": "5m"} | yaml.safe_load(data["cluster.yaml"])["spec"]
         found[each["kind"], each["metadata"]["name"]] = each
+    for template in (each["spec"]["template"] for (kind, _), each in found.items() if kind == "StatefulSet"):
+        if settings := template["metadata"]["annotations"].pop("souk.dev/settings", None):
+            assert settings == found["ConfigMap", "souk-settings"]["data"]["soukd.yaml"]
+            volume = template["spec"]["volumes"][0]
+            assert "souk.dev/settings" in str(volume.pop("downwardAPI"))
+            volume["configMap"] = {"name": "souk-settings"}
     return found
 
 
@@ -68,7 +74,7 @@ def overlays_match_the_chart():
     print("ok - the order of backup, client-tls and readers does not matter")
 
     with (chart / "files/rollout.jq").open("a") as file:
-        file.write("\n")
+        file.write("# changed\n")
     assert "differs from the chart" in fails(deploy / "helm/kustomize.py", "--check")
     print("ok - a change of the chart alone is noticed")
 
@@ -130,52 +136,91 @@ def options_render():
     print("ok - monitoring comes from deploy/monitoring, and the other options reach their resources")
 
 
-def next_step(*states, available=None, replicas=None, wanted=None):
-    """A pod is old or new, and ready, unready, crashing, stopping, or starting or pending since birth."""
+def plan(*states, working="old", current="old", replacing=None, **counts):
+    """The step, and the revision of the next pod that Kubernetes creates. The latest revision is "new".
+    A pod is ready, unready, crashing, stopping, stuck in stopping, gone, or starting or pending since birth."""
     pods = []
     for number, (revision, state) in enumerate(each.split() for each in states):
         since = 0 if state in ("starting", "pending") else 9
         ready = {"type": "Ready", "status": str(state in ("ready", "stopping"))}
         labels = {"controller-revision-hash": revision, "app.kubernetes.io/component": "node"}
         metadata = {"name": f"souk-{number}", "uid": "u", "ownerReferences": [{"uid": "set"}]}
-        metadata |= {"deletionTimestamp": "now"} if state == "stopping" else {}
+        if year := {"stopping": 2030, "stuck": 2020}.get(state):
+            metadata["deletionTimestamp"] = f"{year}-01-01T00:00:00Z"
         status = {
             "startTime": "2026-01-01T00:00:00Z",
             "conditions": [ready | {"lastTransitionTime": f"2026-01-01T00:00:0{since}Z"}],
             "containerStatuses": [{"state": {"waiting" if state == "crashing" else "running": {}}}],
         }
         status = {} if state == "pending" else status
-        pods.append({"metadata": metadata | {"labels": labels}, "status": status})
-    status = {"updateRevision": "new", "availableReplicas": available or len(pods)}
-    one = {"metadata": {"uid": "set"}, "spec": {"replicas": replicas or len(pods)}, "status": status}
-    seen = {"pods": pods, "sets": [one | {"wanted": wanted or len(pods)}]}
-    step = run("jq", "-rf", chart / "files/rollout.jq", input=json.dumps(seen)).split()
-    return " ".join(step[: 1 if step[0] == "wait" else 2])
+        pods += [{"metadata": metadata | {"labels": labels}, "status": status}] * (state != "gone")
+    counts = dict.fromkeys(("available", "replicas", "wanted"), len(states)) | counts
+    annotations = {"souk.dev/working-revision": working, "souk.dev/replacing": replacing}
+    one = {
+        "metadata": {"name": "souk", "uid": "set", "annotations": annotations},
+        "spec": {"replicas": counts["replicas"]},
+        "status": {"updateRevision": "new", "currentRevision": current},
+        "wanted": counts["wanted"],
+    }
+    one["status"]["availableReplicas"] = counts["available"]
+    seen = {"now": 1_770_000_000, "pods": pods, "sets": [one]}
+    output = run("jq", "-rf", chart / "files/rollout.jq", input=json.dumps(seen))
+    step = output.splitlines()[-1].split()
+    revision = [current, *re.findall(r'"currentRevision":"(\w+)"', output)][-1]
+    return " ".join([*step[: 1 if step[0] == "wait" else 2], revision])
 
 
 def rollouts_keep_a_majority():
     for step, *states in [
-        ("done", "new ready", "new ready", "new ready"),
-        ("evict souk-2", "old ready", "old ready", "old ready"),
-        ("evict souk-1", "old ready", "old ready", "new ready"),
-        ("delete souk-0", "old unready", "old ready", "old ready"),
-        ("wait", "old stopping", "old ready", "old ready"),
-        ("wait", "new pending", "old ready", "old ready"),
-        ("wait", "old ready", "old ready", "new crashing"),
-        ("wait", "old unready", "old crashing", "new crashing"),
-        ("force souk-2", "new ready", "new ready", "old crashing"),
-        ("force souk-1", "new unready", "old pending", "new starting"),
-        ("force souk-1", "old starting", "old starting", "new starting"),
-        ("delete souk-1", "old ready", "old starting", "old ready"),
+        ("done new", "new ready", "new ready", "new ready"),
+        ("evict souk-2 new", "old ready", "old ready", "old ready"),
+        ("evict souk-1 new", "old ready", "old ready", "new ready"),
+        ("delete souk-0 new", "old unready", "old ready", "old ready"),
+        ("delete souk-1 new", "old ready", "old starting", "old ready"),
+        ("force souk-2 new", "new ready", "new ready", "old crashing"),
+        ("force souk-2 new", "old ready", "old ready", "bad crashing"),
+        ("force souk-2 new", "old starting", "old starting", "old starting"),
+        ("wait old", "old stopping", "old ready", "old ready"),
+        ("wait old", "new pending", "old ready", "old ready"),
+        ("wait old", "old unready", "old crashing", "new crashing"),
+        ("wait old", "old starting", "old starting", "old stopping"),
+        ("wait old", "old starting", "old starting", "old gone"),
     ]:
-        assert next_step(*states) == step, states
-    assert next_step(*["old ready"] * 3, available=2) == "wait"
-    assert next_step(*["old ready"] * 3, replicas=4, available=4) == "wait"
-    assert next_step(*["old ready"] * 4, wanted=3) == "evict souk-2"
+        assert plan(*states) == step, states
+    assert plan(*["old ready"] * 3, available=2) == "wait old"
+    assert plan(*["old ready"] * 3, replicas=4, available=4) == "wait old"
+    assert plan(*["old ready"] * 4, wanted=3) == "evict souk-2 new"
+    assert plan("old starting", "old pending", "new starting", working=None) == "force souk-1 new"
     print("ok - a rollout stops a ready pod only while all are ready, and halts at a bad image")
+
+
+def recreated_pods_get_the_working_revision():
+    for step, *states in [
+        ("wait old", "old ready", "old ready", "new crashing"),
+        ("wait old", "old unready", "old gone", "new crashing"),
+        ("wait old", "old unready", "old starting", "new crashing"),
+        ("wait old", "old starting", "old pending", "new starting"),
+        ("force souk-1 old", "old unready", "new crashing", "new crashing"),
+        ("force souk-1 old", "old unready", "bad crashing", "new crashing"),
+    ]:
+        assert plan(*states, current="new") == step, states
+    for step, *states in [
+        ("wait new", "old ready", "old ready", "old stopping"),
+        ("wait new", "old ready", "old ready", "old gone"),
+        ("wait old", "old ready", "old ready", "old stuck"),
+        ("wait old", "old ready", "old stopping", "old stopping"),
+        ("wait old", "old ready", "old gone", "old stopping"),
+    ]:
+        assert plan(*states, current="new", replacing="souk-2 u") == step, states
+    assert plan("old ready", "old ready", "new stopping", replacing="souk-2 earlier") == "wait old"
+    assert plan("old ready", "old ready", "new crashing", working=None, current="new") == "wait old"
+    assert plan("old ready", "old ready", "new crashing", working="latest") == "wait new"
+    assert plan() == "done new"
+    print("ok - only the pod that is being replaced gets a revision that has not worked yet")
 
 
 bad_values_are_refused()
 options_render()
 rollouts_keep_a_majority()
+recreated_pods_get_the_working_revision()
 overlays_match_the_chart()

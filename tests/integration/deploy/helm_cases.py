@@ -98,21 +98,67 @@ def upgrade():
     print("ok - it then restarts one pod at a time, and finalizes only when told to")
 
 
+def settings(pod):
+    return (pod.volumes["settings"] / "soukd.yaml").read_text()
+
+
 def bad_image():
-    count, stops, good = voters(), site.watch_stops(), revision()
+    count, good, working = voters(), revision(), settings(site.nodes()["souk-0"])
+    last = f"souk-{count - 1}"
+
+    def return_as_they_were(*names):
+        pods = site.recreate(*names)
+        assert [pod.tag for pod in pods] == ["0.3"] * len(names)
+        until(f"{names} to be ready", lambda: all(pod.ready for pod in pods))
+        assert {settings(pod) for pod in pods} == {working}
+        written = len(site.acknowledged())
+        until("further writes", lambda: len(site.acknowledged()) > written + 2)
+        assert not any(pod.stop_at for pod in pods)
+
+    def halted():
+        pod = site.nodes().get(last)
+        return pod and pod.tag == "broken" and pod.crashes > 3
+
+    stops = site.watch_stops()
     shell(f"{UPGRADE} --set settings.slow_call_ms=never")
     until("the controller to fail", lambda: site.controller() and site.controller().crashes)
     site.refused(f"{UPGRADE} --set image.tag=absent --timeout 10s", "pre-upgrade")
-    shell(f"{UPGRADE} --set settings.slow_call_ms=null,image.tag=broken")
-    last = f"souk-{count - 1}"
+    assert not stops
+    return_as_they_were("souk-1")
+    print("ok - bad settings and a missing image stop no node, and reach no pod that is recreated")
+
+    stops = site.watch_stops()
+    shell(f"{UPGRADE} --set settings.slow_call_ms=777,image.tag=broken")
+    until("the node to fail repeatedly", halted)
     site.await_controller("broken", f"not ready: {last}")
-    until("the node to fail repeatedly", lambda: last in site.nodes() and site.nodes()[last].crashes > 3)
     assert stops == [(last, [])], stops
+    shell(UPGRADE)
+    return_as_they_were("souk-1")
+    return_as_they_were(*(f"souk-{number}" for number in range(count - 1)))
+    assert halted()
     site.check_writes()
+    print("ok - a broken image stops one node, and other pods return with the old image and settings")
+
+    stops = site.watch_stops()
     shell(manual("helm rollback", {"REVISION": good}))
     site.await_pods(count)
-    assert stops == [(last, [])] * 2, stops
-    print("ok - bad settings and a missing image stop no node, a broken one stops one until a rollback")
+    assert stops == [(last, [])], stops
+    print("ok - a rollback replaces only the broken pod")
+
+
+def at_once():
+    count = voters()
+    shell(f"{UPGRADE} --set settings.slow_call_ms=888,minReadySeconds=3600")
+    site.await_controller("0.3", "less than minReadySeconds")
+    stops = site.watch_stops()
+    before = site.nodes()
+    shell(manual("working-revision=latest"))
+    until("new pods", lambda: len(stops) == count and not before.items() & site.nodes().items())
+    site.await_pods(count)
+    assert all("slow_call_ms: 888" in settings(pod) for pod in site.nodes().values())
+    shell(f"{UPGRADE} --set minReadySeconds=1 && {WAIT}")
+    assert len(stops) == count, stops
+    print("ok - an operator can give every pod the new settings at once")
 
 
 def eviction():
@@ -210,4 +256,4 @@ def restore():
 
 
 install()
-run_stages([scale, upgrade, bad_image, eviction, readers, restore], stages)
+run_stages([scale, upgrade, bad_image, at_once, eviction, readers, restore], stages)

@@ -26,10 +26,10 @@ def expand(text, env):
 
 
 def field(pod, path):
-    label = re.fullmatch(r"metadata\.labels\['(.*)'\]", path)
+    entry = re.fullmatch(r"metadata\.(labels|annotations)\['(.*)'\]", path)
     return (
-        pod["metadata"]["labels"].get(label[1], "")
-        if label
+        pod["metadata"][entry[1]].get(entry[2], "")
+        if entry
         else pod["metadata"][path.removeprefix("metadata.")]
     )
 
@@ -89,7 +89,9 @@ class Pod:
             account = self.pod["spec"]["serviceAccountName"]
             token = self.api.call("POST", f"{API}/serviceaccounts/{account}/token", {"spec": {}})
             return {"token": token["status"]["token"], "ca.crt": self.api.authority.read_text()}
-        if kind == "downwardAPI" or source.get("name") == "kube-root-ca.crt":
+        if kind == "downwardAPI":
+            return {it["path"]: field(self.pod, it["fieldRef"]["fieldPath"]) for it in source["items"]}
+        if source.get("name") == "kube-root-ca.crt":
             return {}
         return self.read(kind, source)
 

@@ -59,7 +59,6 @@ def install():
     site.await_pods(3)
     site.start_load()
 
-    # A strategic merge patch, which must keep the null that removes rollingUpdate.
     faster = "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: souk}, spec: {minReadySeconds: 1}}"
     edit("kustomization.yaml", lambda it: it.update(patches=[{"patch": faster}]))
     set_components("client-tls", "backup")
@@ -80,6 +79,10 @@ def rollback():
     set_tag("broken")
     apply(wait=False)
     site.await_controller("broken", "not ready: souk-2")
+    until("the node to fail", lambda: "souk-2" in site.nodes() and site.nodes()["souk-2"].crashes)
+    assert [pod.tag for pod in site.recreate("souk-1")] == ["dev"]
+    until("a majority", lambda: all(site.nodes()[f"souk-{number}"].ready for number in (0, 1)))
+    assert stops.pop() == ("souk-1", ["souk-2"])
     set_tag("0.2")
     apply()
     assert [pod.tag for pod in site.nodes().values()] == ["0.2"] * 3
@@ -87,7 +90,7 @@ def rollback():
     set_tag("dev")
     apply()
     site.check_writes()
-    print("ok - a broken image is rolled back at once, as far as 0.2")
+    print("ok - a broken image reaches no recreated pod, and is rolled back as far as 0.2")
 
 
 def revocation():

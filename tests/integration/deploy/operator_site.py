@@ -205,6 +205,17 @@ class Site:
         self.kubelet.on_delete = note
         return stops
 
+    def recreate(self, *names):
+        """Deletes those pods, and returns their successors."""
+        before = self.nodes()
+        self.kubectl("delete", "pod", "--wait=false", *names)
+
+        def successors():
+            pods = {name: self.nodes().get(name, before[name]) for name in names}
+            return all(pod is not before[name] for name, pod in pods.items()) and list(pods.values())
+
+        return until(f"new pods {names}", successors)
+
     def lose_volumes(self, *names):
         self.kubelet.down |= set(names)
         until("the machines to stop", lambda: not any(self.nodes()[n].container for n in names))

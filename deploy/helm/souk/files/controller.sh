@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Brings the cluster to the manifest, and its pods to their StatefulSets' templates. It keeps no
-# state, so it may be stopped at any point. /tmp/state says "ready", or what it is waiting for.
-# It also runs in the image of release 0.2, so that an upgrade can be rolled back.
+# Brings the cluster to the manifest, and its pods to their StatefulSets' templates. Its state is
+# in Kubernetes, so it may be stopped at any point. /tmp/state says "ready", or what it is waiting
+# for. It also runs in the image of release 0.2, so that an upgrade can be rolled back.
 set -uo pipefail
 here=$(dirname "$0")
 manifest=$here/cluster.yaml
@@ -43,7 +43,7 @@ observe() {
       api GET "statefulsets/$voters" && api GET "statefulsets/$readers"
   } | jq -cs --argjson wanted "[${wanted[$voters]}, ${wanted[$readers]}]" '
     if .[1] == null then error("the StatefulSet \(env.STATEFULSET) is missing") else . end |
-    {pods: .[0].items, sets: [range(2) as $i | .[$i + 1] // empty | .wanted = $wanted[$i]]}' > /tmp/seen
+    {now: now, pods: .[0].items, sets: [range(2) as $i | .[$i + 1] // empty | .wanted = $wanted[$i]]}' > /tmp/seen
 }
 
 replicas() { jq --arg set "$1" '.sets[] | select(.metadata.name == $set).spec.replicas' /tmp/seen; }
@@ -74,11 +74,22 @@ can_stop() {
 
 own_template() { api GET deployments/souk-controller | jq -ce .spec.template; }
 
-roll() {
-  local step subject pod uid options
+patch_status() { attempt api PATCH "statefulsets/$1/status" merge-patch+json <<< "$2"; }
+
+# Chooses the revision of the pods that Kubernetes creates, and leaves the next step in $step and $subject.
+plan() {
+  local set patch
   attempt jq -r -f "$here/rollout.jq" /tmp/seen || return
-  read -r step subject <<< "$output"
-  read -r pod uid <<< "$subject"
+  while read -r step subject && [ "$step" = patch ]; do
+    read -r set patch <<< "$subject"
+    patch_status "$set" "$patch" || return
+  done <<< "$output"
+}
+
+roll() {
+  local step subject pod uid set patch options
+  plan || return
+  read -r pod uid set patch <<< "$subject"
   options="{\"preconditions\": {\"uid\": \"$uid\"}}"
   [ "$step" != "done" ] || return 0
   # Only our successor can check the image and settings that came with it.
@@ -86,13 +97,22 @@ roll() {
   [ "$output" = "$template" ] || wait_for "this controller is being replaced" || return
   case $step in
   wait) wait_for "$subject" ;;
-  force) attempt api DELETE "pods/$pod" json <<< "$options" ;;
-  delete) attempt can_stop "$pod" delete && attempt api DELETE "pods/$pod" json <<< "$options" ;;
-  evict)
-    attempt can_stop "$pod" evict && attempt api POST "pods/$pod/eviction" json <<< "{\"kind\": \"Eviction\",
+  delete | evict) attempt can_stop "$pod" "$step" ;;
+  esac && patch_status "$set" "$patch" || return
+  if [ "$step" = evict ]; then
+    attempt api POST "pods/$pod/eviction" json <<< "{\"kind\": \"Eviction\",
       \"apiVersion\": \"policy/v1\", \"metadata\": {\"name\": \"$pod\"}, \"deleteOptions\": $options}"
-    ;;
-  esac && wait_for "restarting $pod"
+  else
+    attempt api DELETE "pods/$pod" json <<< "$options"
+  fi || { end_replacement; return 1; }
+  wait_for "restarting $pod"
+}
+
+# From here on, every pod that Kubernetes creates gets the working revision.
+end_replacement() {
+  local step subject
+  attempt observe && attempt jq '.sets[].metadata.annotations["souk.dev/replacing"] = ""' /tmp/seen &&
+    echo "$output" > /tmp/seen && plan
 }
 
 finalize() {
@@ -177,6 +197,8 @@ soukd --config=/etc/souk/settings/soukd.yaml --print-config > /dev/null || exit 
 wanted[$voters]=$(count_listed "$voters" $seeds) || exit 2
 wanted[$readers]=$(count_listed "$readers" 0) || exit 2
 template=$(own_template) || exit 1
+# Our successor may fail to start.
+trap 'end_replacement; exit 0' TERM
 
 # No step waits for another: removing a dead node may unblock a rollout, and finalizing a manifest.
 applied=false finalized=false

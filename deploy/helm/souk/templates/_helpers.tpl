@@ -131,7 +131,7 @@ restore: {{ quote . }}
 {{ (.Files.Glob "files/{api.bash,controller.sh,rollout.jq}").AsConfig }}
 {{- end }}
 
-{{/* Named after their content, so that a pod that has not been replaced never reads a newer one. */}}
+{{/* Named after their content, so that a change replaces the pods that read them. */}}
 {{- define "souk.settingsName" -}}
 souk-settings-{{ include "souk.settings" . | sha256sum | trunc 10 }}
 {{- end }}

@@ -50,7 +50,7 @@ env:
   {{- include "souk.nodeEnv" . | nindent 2 }}
   {{- include "souk.restoredEnv" . | nindent 2 }}
   - name: BACKUP
-    valueFrom: {configMapKeyRef: {name: {{ include "souk.manifestName" . }}, key: restore}}
+    valueFrom: {configMapKeyRef: {name: {{ include "souk.manifestName" . }}, key: restore, optional: true}}
   {{- include "souk.locationEnv" . | nindent 2 }}
 envFrom: {{- include "souk.rcloneSecret" . | nindent 2 }}
 resources: {{ toJson .Values.resources }}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Two maps, so that new settings restart the nodes and a new manifest does not.
+# The controller checks the settings in this map. The nodes have them in their pod template.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -22,7 +22,9 @@ metadata:
   name: souk-client
   labels: {app.kubernetes.io/name: souk}
 data: {{- include "souk.clientEnv" . | nindent 2 }}
+{{- end }}
 ---
+# Also without tls.clients, for pods of an earlier revision.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -30,4 +32,3 @@ metadata:
   labels: {app.kubernetes.io/name: souk}
 data:
   ca.crl: {{ .Files.Get "files/empty.crl" | toJson }}
-{{- end }}

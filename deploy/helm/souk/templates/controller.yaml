@@ -14,7 +14,7 @@ metadata:
 rules:
   - {apiGroups: [apps], resources: [deployments], resourceNames: [souk-controller], verbs: [get]}
   - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $set }}, {{ $set }}-reader], verbs: [get]}
-  - {apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [{{ $set }}, {{ $set }}-reader], verbs: [patch]}
+  - {apiGroups: [apps], resources: [statefulsets/scale, statefulsets/status], resourceNames: [{{ $set }}, {{ $set }}-reader], verbs: [patch]}
   - {apiGroups: [""], resources: [pods], verbs: [list, delete]}
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list]}

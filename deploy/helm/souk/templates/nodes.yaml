@@ -19,9 +19,9 @@ spec:
   serviceName: souk-peers
   # A node is ready only together with a majority, so pods must not wait for each other.
   podManagementPolicy: Parallel
-  # souk-controller replaces the pods. With Parallel, a RollingUpdate stops one while another is
-  # down. The null removes the default from a StatefulSet that had that strategy.
-  updateStrategy: {type: OnDelete, rollingUpdate: null}
+  # Above every ordinal: Kubernetes stops no pod, and recreates one from the revision that
+  # souk-controller has chosen. See files/rollout.jq.
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 1000}}
   minReadySeconds: {{ $v.minReadySeconds }}
   selector:
     matchLabels: {{ toJson $labels }}
@@ -31,6 +31,8 @@ spec:
       annotations:
         prometheus.io/scrape: "true"
         prometheus.io/port: "7402"
+        # Not in a ConfigMap, which Helm would delete while an earlier revision still needs it.
+        souk.dev/settings: {{ include "souk.settings" $ | toJson }}
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 120
@@ -96,7 +98,8 @@ spec:
             {{- end }}
       volumes:
         - name: settings
-          configMap: {name: {{ include "souk.settingsName" $ }}}
+          downwardAPI:
+            items: [{path: soukd.yaml, fieldRef: {fieldPath: "metadata.annotations['souk.dev/settings']"}}]
         - name: peer-tls
           secret: {secretName: souk-peer-tls, defaultMode: 288} # 0440
         {{- if $v.tls.clients }}
@@ -109,8 +112,9 @@ spec:
               - secret: {name: souk-server-tls}
         {{- end }}
         {{- if $restores }}
+        # Optional, so that a pod of this revision still starts after the restore, when the map is gone.
         - name: manifest
-          configMap: {name: {{ include "souk.manifestName" $ }}}
+          configMap: {name: {{ include "souk.manifestName" $ }}, optional: true}
         - {{ $v.restore.scratch | default (dict "emptyDir" dict) | merge (dict "name" "scratch") | toJson }}
         {{- if not $v.backup.location }}
         - name: backups

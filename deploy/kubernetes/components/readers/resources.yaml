@@ -28,7 +28,9 @@ metadata:
 spec:
   serviceName: souk-peers
   podManagementPolicy: Parallel
-  updateStrategy: {type: OnDelete, rollingUpdate: null}
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate: {partition: 1000}
   minReadySeconds: 20
   selector:
     matchLabels: {app.kubernetes.io/component: reader, app.kubernetes.io/name: souk}

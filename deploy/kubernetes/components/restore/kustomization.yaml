@@ -46,7 +46,7 @@ patches:
             configMapKeyRef: {name: souk-restored, key: backup, optional: true}
         - name: BACKUP
           valueFrom:
-            configMapKeyRef: {name: souk-manifest, key: restore}
+            configMapKeyRef: {name: souk-manifest, key: restore, optional: true}
         envFrom:
         - secretRef: {name: souk-backup, optional: true}
         resources:
@@ -63,7 +63,7 @@ patches:
       path: /spec/template/spec/volumes/-
       value:
         name: manifest
-        configMap: {name: souk-manifest}
+        configMap: {name: souk-manifest, optional: true}
     - op: add
       path: /spec/template/spec/volumes/-
       value:
