@@ -57,7 +57,16 @@ PACK_INLINE uint8_t *pack_room(struct packer *packer, uint8_t *at, size_t size)
 static uint8_t *pack_varint_long(struct packer *packer, uint8_t *at, uint64_t value)
 {
     unsigned bits = 64 - (unsigned)__builtin_clzll(value);
-    uint8_t *next = at = pack_room(packer, at, (bits + 6) / 7);
+    unsigned size = (bits + 6) / 7;
+    if (size <= 8 && at - packer->start >= 8) {
+        /* Without a branch on the length: spreads the groups of 7 bits over a word's bytes. */
+        value = (value & 0xfffffffu) | (value >> 28) << 32;
+        value = (value & 0x00003fff00003fffu) | (value & 0x0fffc0000fffc000u) << 2;
+        value = (value & 0x007f007f007f007fu) | (value & 0x3f803f803f803f80u) << 1;
+        store_le64(at - 8, value << (64 - 8 * size) | 0x0080808080808080u);
+        return at - size;
+    }
+    uint8_t *next = at = pack_room(packer, at, size);
     for (; value >= 0x80; value >>= 7) {
         *next++ = (uint8_t)(value | 0x80);
     }
