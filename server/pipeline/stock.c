@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "shard/base/memory.h"
 #include "shard/base/mutant.h"
 #include "shard/inventory/kit.h"
 
@@ -117,6 +118,28 @@ stock_priced(const struct inventory_availability *stock, const struct stage_env 
     return copy;
 }
 
+/* Other requests have run since these were written. */
+static void stock_prefetch(const struct stage_stock *self,
+                           const struct recommend_ask *ask,
+                           const struct recommend_reply *reply)
+{
+    for (uint32_t i = 0; i < ask->sku_hash_count; i++) {
+        const struct inventory_sku *sku = reply->availabilities[i].sku;
+        const struct stock_item *item =
+            &self->current.items[self->read_before + ask->indexes[i]];
+        if (sku != NULL) {
+            memory_prefetch(sku);
+            memory_prefetch(&sku->state);
+            memory_prefetch(&sku->kit);
+            memory_prefetch(&sku->list_prices);
+        }
+        if (item->candidate.item != NULL) {
+            memory_prefetch(item->candidate.item);
+            memory_prefetch(&item->candidate.item->reason_count);
+        }
+    }
+}
+
 static enum status stock_reply(void *stage, struct stage_env *env,
                                const struct recommend_ask *ask,
                                const struct recommend_reply *reply,
@@ -143,6 +166,7 @@ static enum status stock_reply(void *stage, struct stage_env *env,
         return STATUS_OK;
     }
     const struct recommend_reply *copy = arena_copy(env->arena, reply, sizeof *reply);
+    stock_prefetch(self, ask, reply);
     for (uint32_t i = 0; i < ask->sku_hash_count; i++) {
         struct stock_item *item =
             &self->current.items[self->read_before + ask->indexes[i]];

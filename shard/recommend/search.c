@@ -8,10 +8,8 @@
 #include "shard/recommend/search_private.h"
 
 enum {
-    SIM_MAX = 113, /* the sum of the weights of all positions, whichever kind */
-    /* Lists lie apart in memory, so a bucket's chunks are prefetched this many buckets before its
-     * lists are opened, and their newest postings as many before they are merged. */
-    BUCKETS_AHEAD = 4,
+    SIM_MAX = 113,      /* the sum of the weights of all positions, whichever kind */
+    GROUP_BUCKETS = 16, /* whose lists are opened before the first is merged */
     LINE_BYTES = 64,
     LINE_POSTINGS = LINE_BYTES / sizeof(struct posting),
     SCRATCH_BYTES =
@@ -121,13 +119,15 @@ static bool cursor_settle(struct lists *lists, struct cursor *cursor)
 }
 
 /* Only a hint: what changes meanwhile costs a miss. */
-static void bucket_prefetch(const struct search *search, uint32_t bucket)
+static void search_prefetch_chunks(const struct search *search)
 {
     for (uint32_t i = 0; i < search->items->count; i++) {
         const struct posting_head *head =
             search->item[i] != NULL ? postings_head(&search->item[i]->postings) : NULL;
-        if (head != NULL && head->is_table) {
-            memory_prefetch(posting_table_newest((const void *)head, bucket));
+        uint64_t left = head != NULL && head->is_table ? search->buckets : 0;
+        for (; left != 0; left &= left - 1) {
+            memory_prefetch(posting_table_newest((const void *)head,
+                                                 (uint32_t)__builtin_ctzll(left)));
         }
     }
 }
@@ -165,9 +165,9 @@ static inline void posting_keep_newer(const struct session_pool *pool,
                                       struct posting *newest, const struct posting *other)
 {
     uint32_t newer = 0u - (other->end_ms > newest->end_ms);
-    if (__builtin_expect(
-            ((other->end_ms == newest->end_ms) & (other->session != newest->session)),
-            0)) {
+    uint64_t apart =
+        (uint64_t)(other->end_ms ^ newest->end_ms) | (other->session == newest->session);
+    if (__builtin_expect(apart == 0, 0)) {
         const struct posting kept = *newest;
         newer = 0u -
                 (kept.session == SESSION_NONE || posting_compare(pool, other, &kept) > 0);
@@ -179,7 +179,8 @@ static inline void posting_keep_newer(const struct session_pool *pool,
 
 /* Takes the session from the lists that begin with it, and returns the sum of their shares.
  * `posting` becomes the newest that is left. */
-static inline uint32_t lists_take(struct lists *lists, struct posting *posting)
+static inline __attribute__((always_inline)) uint32_t lists_take(struct lists *lists,
+                                                                 struct posting *posting)
 {
     const uint32_t session = posting->session;
     struct posting newest = {.end_ms = INT64_MIN, .session = SESSION_NONE};
@@ -256,12 +257,6 @@ static void bucket_neighbours(struct search *search, uint32_t count,
         kept_count += (candidates[i].sim > least) | tie;
         ties -= tie;
     }
-    for (uint32_t i = 0; i < kept_count; i++) {
-        const struct session_record *record =
-            session_pool_at(search->pool, kept[i].session);
-        memory_prefetch(&record->customer);
-        memory_prefetch(record->items);
-    }
     search->neighbour_count += kept_count;
 }
 
@@ -325,37 +320,45 @@ static void searches_find_items(struct search *searches, size_t count)
     for (size_t s = 0; s < count; s++) {
         search_prefetch_lists(&searches[s]);
     }
+    for (size_t s = 0; s < count; s++) {
+        search_prefetch_chunks(&searches[s]);
+    }
 }
 
-/* The buckets of all shards pass through one pipeline: prefetch, open, merge. */
+static void search_prefetch_neighbours(const struct search *search)
+{
+    for (uint32_t i = 0; i < search->neighbour_count; i++) {
+        const struct session_record *record =
+            session_pool_at(search->pool, search->neighbours[i].session);
+        memory_prefetch(&record->customer);
+        memory_prefetch((const char *)&record->customer + LINE_BYTES - 1);
+    }
+}
+
+/* Prefetches come in long runs. One that misses the TLB stalls the instructions behind it, so
+ * misses overlap with each other far better than with work. */
 static void searches_find_neighbours(struct search *searches, size_t count)
 {
-    struct {
-        struct search *search;
-        uint32_t bucket;
-    } steps[EVIDENCE_BUCKETS_MAX];
-    struct lists opened[BUCKETS_AHEAD];
+    struct lists group[GROUP_BUCKETS];
     uint32_t with_sim[SIM_MAX + 1] = {0};
-    int step_count = 0;
-    for (struct search *search = searches; search < searches + count; search++) {
-        for (uint64_t left = search->buckets; left != 0; left &= left - 1) {
-            steps[step_count].search = search;
-            steps[step_count++].bucket = (uint32_t)__builtin_ctzll(left);
+    struct search *search = searches;
+    uint64_t left = search->buckets;
+    while (search < searches + count) {
+        uint32_t opened = 0;
+        while (opened < GROUP_BUCKETS && search < searches + count) {
+            if (left != 0) {
+                lists_open(&group[opened++], search, (uint32_t)__builtin_ctzll(left));
+                left &= left - 1;
+            } else if (++search < searches + count) {
+                left = search->buckets;
+            }
         }
-    }
-    for (int merge = -2 * BUCKETS_AHEAD; merge < step_count; merge++) {
-        int open = merge + BUCKETS_AHEAD, prefetch = open + BUCKETS_AHEAD;
-        if (prefetch < step_count) {
-            bucket_prefetch(steps[prefetch].search, steps[prefetch].bucket);
-        }
-        if (merge >= 0) {
-            struct lists *lists = &opened[merge % BUCKETS_AHEAD];
+        for (struct lists *lists = group; lists < group + opened; lists++) {
             bucket_neighbours(lists->search, lists_candidates(lists), with_sim);
         }
-        if (open >= 0 && open < step_count) {
-            lists_open(&opened[open % BUCKETS_AHEAD], steps[open].search,
-                       steps[open].bucket);
-        }
+    }
+    for (size_t s = 0; s < count; s++) {
+        search_prefetch_neighbours(&searches[s]);
     }
 }
 

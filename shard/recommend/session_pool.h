@@ -29,12 +29,12 @@ enum {
 
 struct session_record {
     uint64_t session_hash;
-    struct hash128 customer;
     int64_t end_ms;
     uint64_t birth;          /* the version from which it is read (epoch.h) */
     _Atomic(uint64_t) death; /* the version from which it is not */
     uint32_t next;           /* the writer's: chain of the index, or of free blocks */
     uint32_t place;          /* the writer's: in the bucket's heap */
+    struct hash128 customer; /* a search reads from here on */
     uint16_t item_count;
     uint16_t place_count;
     uint32_t items[]; /* item numbers, ascending; then the places, then the marks */
