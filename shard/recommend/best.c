@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/recommend/best.h"
 
+#include <math.h>
 #include <string.h>
 
 enum {
     PICK_BINS = 1024,
     SELECT_BINS = 512,
+    /* A floor's bin is a double's exponent and three more bits, from 2^-16 on. */
+    FLOOR_SHIFT = 49,
+    FLOOR_FIRST = (1023 - 16) << 3,
 };
 
 int best_compare(const void *left, const void *right)
@@ -167,4 +171,29 @@ uint32_t best_select(const struct best_item *items, uint32_t count,
     }
     best_insertion_sort(best, taken);
     return kept;
+}
+
+void best_floor_init(struct best_floor *floor, uint32_t count_max)
+{
+    *floor = (struct best_floor){.score = -(double)INFINITY, .count_max = count_max};
+}
+
+void best_floor_raise(struct best_floor *floor, const struct best_item *items,
+                      uint32_t count)
+{
+    uint32_t above = floor->above + count, bin = floor->bin;
+    for (uint32_t i = 0; i < count; i++) {
+        int64_t at = ((int64_t)score_bits(&items[i]) >> FLOOR_SHIFT) - FLOOR_FIRST;
+        at = at < 0 ? 0 : at;
+        floor->bins[at < BEST_FLOOR_BINS ? at : BEST_FLOOR_BINS - 1]++;
+    }
+    while (above - floor->bins[bin] >= floor->count_max) {
+        above -= floor->bins[bin++];
+    }
+    if (bin > 0) {
+        uint64_t bits = (uint64_t)(bin + FLOOR_FIRST) << FLOOR_SHIFT;
+        memcpy(&floor->score, &bits, sizeof bits);
+    }
+    floor->above = above;
+    floor->bin = bin;
 }

@@ -10,6 +10,7 @@
 
 enum {
     BEST_SPARE = 32,
+    BEST_FLOOR_BINS = 512,
 };
 
 struct best_item {
@@ -31,5 +32,19 @@ void best_pick(const struct best_item *items, uint32_t count, struct best_item *
  * BEST_SPARE more. */
 uint32_t best_select(const struct best_item *items, uint32_t count,
                      struct best_item *best, uint32_t count_max);
+
+/* A lower bound, within an eighth, of the `count_max`th best of the scores counted so far. */
+struct best_floor {
+    double score; /* -INFINITY while there are too few */
+    uint32_t count_max;
+    uint32_t bin;   /* whose lowest score that is */
+    uint32_t above; /* counted in it and in higher ones */
+    uint32_t bins[BEST_FLOOR_BINS];
+};
+
+void best_floor_init(struct best_floor *floor, uint32_t count_max);
+/* None of the scores is below floor->score. */
+void best_floor_raise(struct best_floor *floor, const struct best_item *items,
+                      uint32_t count);
 
 #endif

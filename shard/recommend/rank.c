@@ -13,11 +13,13 @@
 
 enum {
     MERGE_TABLE_MIN = 64,
-    RANK_GROUP_ROWS = 128, /* whose degrees are fetched together */
+    RANK_GROUP_ROWS = 64, /* whose degrees are fetched together */
     /* Scored items, of which the best are selected when there is no room for a group. */
     RANK_POOL_ITEMS = 2 * RECOMMEND_COUNT_MAX,
     RANK_DEGREES_KEPT = 1024,
     RANK_MARKS = 256,
+    MARK_EXCLUDED = 1,
+    MARK_QUERY = 2,
 };
 
 #define ROW_NONE UINT32_MAX
@@ -136,8 +138,7 @@ struct ranking {
     double highest;                      /* score of any row, before boosts */
     uint32_t rows[RECOMMEND_CLICKS_MAX]; /* of the query's items, or ROW_NONE */
     double scores[RECOMMEND_CLICKS_MAX]; /* theirs, before boosts */
-    /* By hash modulo RANK_MARKS: false if such an item is neither excluded nor boosted. */
-    bool marked[RANK_MARKS];
+    uint8_t marks[RANK_MARKS]; /* by hash modulo their number: what such an item may be */
     struct best_item *pool;
     uint32_t pool_count;
     struct best_item *best;
@@ -272,50 +273,76 @@ static void rank_mark(struct ranking *ranking)
 {
     const struct recommend_rank_options *options = ranking->options;
     bool all = options->within != NULL || options->excluded_count > RANK_MARKS;
-    memset(ranking->marked, all, sizeof ranking->marked);
+    memset(ranking->marks, all ? MARK_EXCLUDED : 0, sizeof ranking->marks);
     for (size_t i = 0; !all && i < options->excluded_count; i++) {
-        ranking->marked[options->excluded[i] % RANK_MARKS] = true;
+        ranking->marks[options->excluded[i] % RANK_MARKS] = MARK_EXCLUDED;
     }
     for (uint32_t q = 0; q < ranking->items.count; q++) {
-        ranking->marked[ranking->items.sku_hash[q] % RANK_MARKS] = true;
+        ranking->marks[ranking->items.sku_hash[q] % RANK_MARKS] |= MARK_QUERY;
     }
 }
 
-/* Pools the rows from `first` on; those that will be boosted are set aside. */
-static enum status rank_group(struct ranking *ranking,
-                              const struct recommend_partial *merged, uint32_t first,
-                              uint32_t count)
+/* Rows that may reach the floor, or are the query's. */
+struct rank_group {
+    uint64_t sku_hashes[RANK_GROUP_ROWS];
+    double sums[RANK_GROUP_ROWS];
+    uint32_t rows[RANK_GROUP_ROWS];
+    uint32_t count;
+    double norm;
+    double floor;
+};
+
+/* No idf is above ln P: many rows need no look-up to be known as too low. */
+static enum status rank_gather(const struct ranking *ranking,
+                               const struct recommend_partial *merged, uint32_t first,
+                               struct rank_group *group)
 {
-    double norm = 10.0 * (double)(ranking->items.count ? ranking->items.count : 1);
-    int64_t degrees[RANK_GROUP_ROWS];
-    degree_table_items_many(ranking->degrees, merged->items + first, count, degrees);
-    for (uint32_t row = first; row < first + count; row++) {
-        struct best_item scored = {.sku_hash = merged->items[row], .row = row};
-        int64_t degree = degrees[row - first];
-        struct popularity held = degree >= 0 && degree < RANK_DEGREES_KEPT
-                                     ? popularities[degree]
-                                     : popularity_of(degree);
-        double sum, idf = ranking->log_total - held.log;
+    uint32_t count = 0;
+    for (uint32_t row = first; row < merged->item_count && row - first < RANK_GROUP_ROWS;
+         row++) {
+        double sum;
         if (!row_total(ranking, merged, row, &sum)) {
             return STATUS_QUANTITY_OVERFLOW;
         }
-        scored.score = sum * (idf > 0 ? idf : 0.0) / norm *
+        uint32_t reaches = sum * ranking->log_total / group->norm >= group->floor;
+        group->sku_hashes[count] = merged->items[row];
+        group->sums[count] = sum;
+        group->rows[count] = row;
+        count += reaches | ranking->marks[merged->items[row] % RANK_MARKS] / MARK_QUERY;
+    }
+    group->count = count;
+    return STATUS_OK;
+}
+
+/* Pools the rows that reach the floor; those that will be boosted are set aside. */
+static void rank_score(struct ranking *ranking, const struct rank_group *group)
+{
+    int64_t degrees[RANK_GROUP_ROWS];
+    degree_table_items_many(ranking->degrees, group->sku_hashes, group->count, degrees);
+    for (uint32_t i = 0; i < group->count; i++) {
+        struct best_item scored = {.sku_hash = group->sku_hashes[i],
+                                   .row = group->rows[i]};
+        struct popularity held = degrees[i] >= 0 && degrees[i] < RANK_DEGREES_KEPT
+                                     ? popularities[degrees[i]]
+                                     : popularity_of(degrees[i]);
+        double idf = ranking->log_total - held.log;
+        scored.score = group->sums[i] * (idf > 0 ? idf : 0.0) / group->norm *
                        (ranking->discounted ? held.discount : 1.0);
         ranking->highest =
             scored.score > ranking->highest ? scored.score : ranking->highest;
-        if (!ranking->marked[scored.sku_hash % RANK_MARKS]) {
-            ranking->pool[ranking->pool_count++] = scored;
+        if (ranking->marks[scored.sku_hash % RANK_MARKS] == 0) {
+            ranking->pool[ranking->pool_count] = scored;
+            ranking->pool_count += scored.score >= group->floor;
             continue;
         }
         uint32_t revisited = rank_revisited(ranking, scored.sku_hash);
-        if (revisited == 0) {
-            rank_keep(ranking, &scored);
-        } else {
-            ranking->rows[revisited] = row;
+        if (revisited != 0) {
+            ranking->rows[revisited] = scored.row;
             ranking->scores[revisited] = scored.score;
+        } else if (scored.score >= group->floor) {
+            rank_keep(ranking, &scored);
         }
     }
-    return STATUS_OK;
 }
 
 /* Leaves room in the pool for the boosted items. */
@@ -323,10 +350,13 @@ static enum status rank_rows(struct ranking *ranking,
                              const struct recommend_partial *merged)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
+    struct best_floor floor;
+    struct rank_group group;
     pthread_once(&once, popularities_make);
+    best_floor_init(&floor, ranking->options->count);
+    group.norm = 10.0 * (double)(ranking->items.count ? ranking->items.count : 1);
     rank_mark(ranking);
     for (uint32_t first = 0; first < merged->item_count; first += RANK_GROUP_ROWS) {
-        uint32_t left = merged->item_count - first;
         if (ranking->pool_count + RANK_GROUP_ROWS + RECOMMEND_CLICKS_MAX >
             RANK_POOL_ITEMS) {
             rank_select(ranking);
@@ -334,8 +364,11 @@ static enum status rank_rows(struct ranking *ranking,
             memcpy(ranking->pool, ranking->best,
                    ranking->best_count * sizeof *ranking->pool);
         }
-        TRY(rank_group(ranking, merged, first,
-                       left < RANK_GROUP_ROWS ? left : RANK_GROUP_ROWS));
+        uint32_t pooled = ranking->pool_count;
+        group.floor = floor.score;
+        TRY(rank_gather(ranking, merged, first, &group));
+        rank_score(ranking, &group);
+        best_floor_raise(&floor, ranking->pool + pooled, ranking->pool_count - pooled);
     }
     return STATUS_OK;
 }
