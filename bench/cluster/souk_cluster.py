@@ -149,7 +149,8 @@ class Cluster:
             if failed:
                 raise Unavailable(f"{failed[0]['failed']} reservations failed: {failed[0]['reasons']}")
             return total(seen, "ops_per_s")
-        return self.by_stage(run)
+        # With --lines the clients first look up the shards of their SKUs, which the stages would include.
+        return run if "--lines" in options else self.by_stage(run)
 
     def updates(self, batch):
         """A warehouse at each node, all of them with news of all SKUs."""
