@@ -63,8 +63,9 @@ static const struct {
      "the markdown was for units that expire sooner than those that are left; quote "
      "again"},
     {STATUS_INVALID, INVENTORY_FIELD_LINES,
-     "lines: the hold's prices depend on units that these leave out; quote them with "
-     "replaces, replace the hold and commit that, or commit all and cancel the rest"},
+     "lines: the hold's prices depend on units that these leave out; quote them and "
+     "replace the hold, or create a new one if it has expired; or commit all and cancel "
+     "the rest"},
     {STATUS_INVALID, INVENTORY_FIELD_QUOTE_TOTALS,
      "quote_token: the order has totals, so added units need a quote with totals in its "
      "currency; call QuotePrices with order_id"},
