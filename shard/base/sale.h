@@ -54,7 +54,7 @@ struct sale_line {
     uint64_t sku_hash;
     int64_t quantity;
     int64_t at_ms;
-    struct sale_price price; /* of one unit that was bought */
+    struct sale_price price; /* of one unit: paid or, with totals, refunded */
 };
 
 void sale_price_encode(struct buffer *out, const struct sale_price *price);

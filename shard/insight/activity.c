@@ -103,19 +103,59 @@ static void activity_drop_repeats(struct activity_event *events, size_t count)
     free(actors);
 }
 
+static wide_nanos activity_nanos(const struct customer_money *money)
+{
+    return (wide_nanos)money->units * NANOS_PER_UNIT + money->nanos;
+}
+
+/* What the event's units are worth; it saturates. */
+static wide_nanos activity_amount(const struct activity_event *event)
+{
+    if (event->quantity <= 0) {
+        return 0;
+    }
+    wide_nanos price = activity_nanos(&event->price);
+    wide_nanos most = NANOS_MAX / event->quantity;
+    return price > most    ? NANOS_MAX
+           : price < -most ? -NANOS_MAX
+                           : price * event->quantity + event->extra_nanos;
+}
+
 /* Takes units from a stack of events, and returns those that it did not find. `*top` and the elements
- * of `earlier` are 1 + an event's index, or 0 at the bottom. */
+ * of `earlier` are 1 + an event's index, or 0 at the bottom. Adds their worth to `*amount`. */
 static int64_t activity_take(struct activity_event *events, const size_t *earlier,
-                             size_t *top, int64_t units)
+                             size_t *top, int64_t units, wide_nanos *amount)
 {
     while (units > 0 && *top != 0) {
         int64_t *standing = &events[*top - 1].quantity;
         int64_t taken = units < *standing ? units : *standing;
+        *amount += activity_amount(&events[*top - 1]);
         *standing -= taken;
+        *amount -= activity_amount(&events[*top - 1]);
         units -= taken;
         *top = *standing > 0 ? *top : earlier[*top - 1];
     }
     return units;
+}
+
+/* An order says what it refunded, which may differ from the price of the newest units. The
+ * difference stays with the units that are left. */
+static void activity_undo_order(struct activity_event *events, const size_t *earlier,
+                                size_t *top, struct activity_event *correction)
+{
+    wide_nanos difference = -activity_amount(correction);
+    correction->quantity =
+        activity_take(events, earlier, top, correction->quantity, &difference);
+    if (*top == 0 || correction->author != CUSTOMER_AUTHOR_ORDER) {
+        return;
+    }
+    struct activity_event *left = &events[*top - 1];
+    difference += left->extra_nanos;
+    if (correction->price.currency[0] != '\0' &&
+        strcmp(correction->price.currency, left->price.currency) == 0 &&
+        difference == (int64_t)difference) {
+        left->extra_nanos = (int64_t)difference;
+    }
 }
 
 /* A correction that names an order undoes that order's purchases, whose price may differ from that of
@@ -139,7 +179,7 @@ static void activity_undo_orders(struct activity_event *events, size_t count)
             *top = i + 1;
         }
         if (customer_event_undoes_purchase(event->kind)) {
-            event->quantity = activity_take(events, earlier, top, event->quantity);
+            activity_undo_order(events, earlier, top, event);
         }
     }
     sku_places_close(&places);
@@ -168,7 +208,8 @@ static void activity_undo_carts(struct activity_event *events, size_t count)
             *top = event->quantity > 0 ? i + 1 : *top;
         } else if (*top != 0) {
             activity_take(events, earlier, top,
-                          event->counted ? event->quantity : events[*top - 1].quantity);
+                          event->counted ? event->quantity : events[*top - 1].quantity,
+                          &(wide_nanos){0});
         }
     }
     sku_places_close(&places);
@@ -296,11 +337,6 @@ struct activity activity_summarize(const struct activity_event *events, size_t c
     return out;
 }
 
-static wide_nanos activity_nanos(const struct customer_money *money)
-{
-    return (wide_nanos)money->units * NANOS_PER_UNIT + money->nanos;
-}
-
 static void activity_set_amount(struct customer_money *money, wide_nanos nanos)
 {
     nanos = nanos > NANOS_MAX ? NANOS_MAX : nanos < -NANOS_MAX ? -NANOS_MAX : nanos;
@@ -310,12 +346,7 @@ static void activity_set_amount(struct customer_money *money, wide_nanos nanos)
 
 static void activity_add(struct customer_money *total, const struct activity_event *event)
 {
-    wide_nanos price = activity_nanos(&event->price);
-    wide_nanos most = NANOS_MAX / event->quantity;
-    wide_nanos amount = price > most    ? NANOS_MAX
-                        : price < -most ? -NANOS_MAX
-                                        : price * event->quantity;
-    activity_set_amount(total, activity_nanos(total) + amount);
+    activity_set_amount(total, activity_nanos(total) + activity_amount(event));
 }
 
 bool activity_next_spend(const struct activity_event *events, size_t count,

@@ -16,6 +16,8 @@ struct activity_event {
     struct slice sku_id;
     int64_t quantity; /* at least 1; after settling, what has not been undone */
     struct customer_money price;
+    int64_t
+        extra_nanos; /* of a purchase: what refunds have left beyond its units' price */
     enum customer_event_kind kind;
     bool
         counted; /* a cart removal that gives its quantity; one without undoes an addition */

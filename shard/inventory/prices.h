@@ -161,6 +161,9 @@ struct price_piece {
 bool prices_next_piece(struct price_reader *reader, struct price_piece *out);
 /* What so many of its units cost after its first `uses`. More units or fewer uses never cost less. */
 int64_t price_piece_value(const struct price_piece *piece, uint32_t uses, int64_t units);
+/* The minor units refunded for the SKU so far, and one of its lines. False: a unit of it has no totals. */
+bool hold_sku_refund(const struct inventory_hold *hold, struct slice sku_id,
+                     struct price_item *out_line, int64_t *out_refund);
 /* What the units cost that are neither cancelled nor returned. No currency: it has no totals. */
 struct inventory_money hold_kept_value(const struct inventory_hold *hold);
 

@@ -21,6 +21,7 @@
 struct sale_sku {
     uint64_t sku_hash;
     int64_t units[SALE_ACTIONS]; /* that lines have been made for */
+    int64_t refund;              /* minor units, in those lines */
     struct sale_price list;      /* for units without a quoted price */
 };
 

@@ -214,6 +214,37 @@ def a_return_refunds_its_share_and_an_exchange_keeps_the_code():
     assert use.code == issued.code and not shop.ListOrphans().orphans
 
 
+def spend_is_the_total_less_the_refunds():
+    def check(made, customer, wanted):
+        totals = shop.GetHold(hold_id=made.hold_id).hold.totals
+        assert f"{Decimal(amount(totals.total)) - Decimal(amount(totals.refund)):.2f}" == wanted
+        assert spent(customer) == wanted, (customer, spent(customer))
+    sell("POLO", "20", brand="polos")
+    sell("NAIL", "0.02", 10000, brand="nails")
+    sell("PAIR", "18", 0, kit={"parts": [{"sku_id": "POLO", "quantity": 1}, {"sku_id": "NAIL", "quantity": 1}]})
+    apply(promotions=[{"name": "polos", "percent": "100", "buy": 2, "get": 1, "items": "brand = polos"},
+                      {"name": "nails", "order_amount": "10", "currency": "EUR", "items": "brand = nails"}])
+    made = order({"POLO": 3}, "swapper")
+    shop.FulfilHold(hold_id=made.hold_id)
+    swap = quote({"POLO": 1}, order_id=made.hold_id, customer_id="swapper")
+    shop.ReturnHold(hold_id=made.hold_id, lines=lines({"POLO": 1}), exchange=lines({"POLO": 1}),
+                    quote_token=swap.quote_token)
+    check(made, "swapper", "46.66")
+    shop.FulfilHold(hold_id=made.hold_id)
+    shop.ReturnHold(hold_id=made.hold_id, lines=lines({"POLO": 2}))
+    check(made, "swapper", "13.33")
+    made = order({"NAIL": 3000}, "builder")
+    for wanted in "33.33", "16.66":
+        shop.CancelHold(hold_id=made.hold_id, lines=lines({"NAIL": 1000}))
+        check(made, "builder", wanted)
+    made = order({"PAIR": 2}, "opener")
+    shop.FulfilHold(hold_id=made.hold_id, lines=lines({"POLO": 1}))
+    shop.CancelHold(hold_id=made.hold_id)
+    check(made, "opener", "18.00")
+    shop.ReturnHold(hold_id=made.hold_id, lines=lines({"POLO": 1}))
+    assert not shop.GetInsights(customer_id="opener").insights.spend
+
+
 def a_kit_is_not_refunded_while_the_buyer_has_a_part():
     apply()
     sell("BOX", "45", 0, kit={"parts": [{"sku_id": "MUG", "quantity": 2}, {"sku_id": "CUP", "quantity": 1}]})
@@ -245,7 +276,7 @@ def a_partial_commit_does_not_keep_a_discount_that_it_has_not_earned():
                       {"order_amount": "20", "min_subtotal": "60"}):
         apply(promotions=[{"name": "deal", "items": "brand = shirts", "currency": "EUR", **condition}])
         held, other, third = (hold(cart, quote(cart, totals=True), owner="p") for _ in range(3))
-        assert "quote them with replaces" in error_of(commit, held=held, cart={"SHIRT-M": 1, "TV": 2})
+        assert "replace the hold, or create a new one" in error_of(commit, held=held, cart={"SHIRT-M": 1, "TV": 2})
         smaller = {"SHIRT-M": 1}
         replaces = {"replaces": [held.hold_id]}
         assert commit(hold(smaller, quote(smaller, totals=True, **replaces), owner="p", **replaces), {}) == "20.00"
@@ -571,6 +602,7 @@ for case in (overstock_spares_untracked_skus_and_counts_the_carts_own_units,
              totals_are_rounded_per_line_and_leave_the_offered_price_alone,
              a_flash_sale_discounts_exactly_its_units,
              a_return_refunds_its_share_and_an_exchange_keeps_the_code,
+             spend_is_the_total_less_the_refunds,
              a_kit_is_not_refunded_while_the_buyer_has_a_part,
              a_short_hold_does_not_keep_a_discount_for_the_whole_cart,
              a_partial_commit_does_not_keep_a_discount_that_it_has_not_earned,

@@ -221,11 +221,54 @@ static void sale_count(const struct hold_row *hold, uint32_t first,
     }
 }
 
+/* Reports new cancellations and returns of a SKU at what they refunded. False: it has no totals. */
+static bool sale_count_refund(struct sale_row *sale, const struct inventory_hold *view,
+                              struct sale_line line, int64_t units[SALE_ACTIONS],
+                              bool report)
+{
+    struct sale_sku *sku = sale_sku_get(sale, line.sku_hash);
+    struct price_item item;
+    int64_t refund = 0;
+    if (view->prices.size == 0 || !hold_sku_refund(view, line.sku_id, &item, &refund)) {
+        return false;
+    }
+    /* A cancelled kit is still paid for while the buyer has a part of it. */
+    const struct price_units all = price_units_of(view, line.sku_id);
+    if (units[SALE_BOUGHT] != all.sold) {
+        units[SALE_CANCELLED] = units[SALE_RETURNED] =
+            0; /* its first line has counted them */
+        return true;
+    }
+    units[SALE_CANCELLED] = all.sold - all.kept - units[SALE_RETURNED];
+    int64_t more[SALE_ACTIONS] = {0};
+    int64_t left = 0;
+    for (unsigned action = SALE_CANCELLED; action < SALE_ACTIONS; action++) {
+        more[action] =
+            units[action] > sku->units[action] ? units[action] - sku->units[action] : 0;
+        left += more[action];
+    }
+    for (line.action = SALE_CANCELLED; line.action < SALE_ACTIONS && left > 0;
+         line.action++) {
+        int64_t value = refund > sku->refund
+                            ? money_share(refund - sku->refund, more[line.action], left)
+                            : 0;
+        if (report && more[line.action] > 0) {
+            sale_add_value(sale, line, &item, value, more[line.action]);
+        }
+        sku->refund += value;
+        left -= more[line.action];
+    }
+    return true;
+}
+
 /* Counts only grow, so a SKU's later lines, which sum fewer, add nothing. */
 static void sale_count_lines(struct inventory *inventory, struct sale_row *sale,
                              bool report)
 {
     const struct hold_row *hold = sale->hold;
+    struct inventory_hold view = {0};
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
     for (uint32_t i = 0; i < hold->line_count; i++) {
         struct sale_line line = {.version = inventory->apply.position.index,
                                  .sku_id = hold->lines[i].sku->node.id,
@@ -234,16 +277,24 @@ static void sale_count_lines(struct inventory *inventory, struct sale_row *sale,
         struct sale_sku *sku = sale_sku_get(sale, line.sku_hash);
         int64_t units[SALE_ACTIONS];
         sale_count(hold, i, units);
+        if (report) {
+            sale_add_bought(sale, sku, line, units[SALE_BOUGHT]);
+        }
+        bool corrected = units[SALE_CANCELLED] > sku->units[SALE_CANCELLED] ||
+                         units[SALE_RETURNED] > sku->units[SALE_RETURNED];
+        if (corrected && view.lines == NULL) {
+            view_hold_row(hold, &arena, &view);
+        }
+        bool refunded = corrected && sale_count_refund(sale, &view, line, units, report);
         for (line.action = SALE_BOUGHT; line.action < SALE_ACTIONS; line.action++) {
             int64_t more = units[line.action] - sku->units[line.action];
-            if (report && line.action == SALE_BOUGHT) {
-                sale_add_bought(sale, sku, line, units[SALE_BOUGHT]);
-            } else if (report) {
+            if (report && !refunded && line.action != SALE_BOUGHT) {
                 sale_add_line(sale, line, more);
             }
             sku->units[line.action] += more > 0 ? more : 0;
         }
     }
+    arena_close(&arena);
 }
 
 void sale_revive(struct inventory *inventory, struct hold_row *hold, uint8_t bucket)

@@ -3,7 +3,7 @@
  * The sales of a shard in memory, in the store and on their way to customer shards.
  *
  *     row: version, u8 bucket, zigzag named_ms, bytes buyer, bytes lines, sku...
- *     sku: le64 sku_hash, varint bought, cancelled, returned, price
+ *     sku: le64 sku_hash, varint bought, cancelled, returned, price; in version 2, varint refund
  */
 #include <stdlib.h>
 
@@ -14,6 +14,7 @@ enum {
     SALE_RESEND_SHIFT_MAX = 4, /* the pause is doubled so often */
     SALE_SENDS_AWAITED = 2,    /* so a request waits 600 ms at most */
     SALE_ALLOCATION_BYTES = 80,
+    SALE_VERSION_REFUNDS = 2,
 };
 
 static bool sale_sooner(const struct heap_node *a, const struct heap_node *b)
@@ -128,7 +129,11 @@ static void sale_key(struct buffer *key, struct inventory_hold_id id)
 
 static void sale_encode(struct buffer *out, const struct sale_row *sale)
 {
-    encode_u8(out, ROW_VERSION);
+    bool refunds = false;
+    for (uint32_t i = 0; i < sale->sku_count; i++) {
+        refunds = refunds || sale->skus[i].refund != 0;
+    }
+    encode_u8(out, refunds ? SALE_VERSION_REFUNDS : ROW_VERSION);
     encode_u8(out, sale->bucket);
     encode_zigzag(out, sale->named_ms);
     encode_bytes(out, buffer_slice(&sale->buyer));
@@ -139,6 +144,9 @@ static void sale_encode(struct buffer *out, const struct sale_row *sale)
             encode_varint(out, (uint64_t)sale->skus[i].units[action]);
         }
         sale_price_encode(out, &sale->skus[i].list);
+        if (refunds) {
+            encode_varint(out, (uint64_t)sale->skus[i].refund);
+        }
     }
 }
 
@@ -146,7 +154,8 @@ static enum status sale_decode(struct slice value, struct sale_row *sale)
 {
     struct reader reader;
     reader_init(&reader, value);
-    if (read_u8(&reader) > ROW_VERSION) {
+    uint8_t version = read_u8(&reader);
+    if (version > SALE_VERSION_REFUNDS) {
         return STATUS_VERSION;
     }
     sale->bucket = read_u8(&reader);
@@ -159,6 +168,8 @@ static enum status sale_decode(struct slice value, struct sale_row *sale)
             sku->units[action] = level_clip(read_varint(&reader));
         }
         sku->list = sale_price_decode(&reader);
+        sku->refund =
+            version == SALE_VERSION_REFUNDS ? level_clip(read_varint(&reader)) : 0;
     }
     return reader.failed || sale->bucket >= SALE_BUCKETS ||
                    !sale_lines_valid(buffer_slice(&sale->lines))

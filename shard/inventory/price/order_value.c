@@ -101,6 +101,30 @@ int64_t price_piece_value(const struct price_piece *piece, uint32_t uses, int64_
                      : 0;
 }
 
+bool hold_sku_refund(const struct inventory_hold *hold, struct slice sku_id,
+                     struct price_item *out_line, int64_t *out_refund)
+{
+    const struct price_units all = price_units_of(hold, sku_id);
+    struct price_reader reader;
+    struct price_piece piece;
+    struct price_item line;
+    wide priced = 0;
+    wide refund = 0;
+    for (prices_open(&reader, hold->prices);
+         prices_next_of(&reader, PRICE_LINE, &line);) {
+        bool wanted = line.minor_unit != 0 && slice_equal(line.sku_id, sku_id);
+        while (wanted && prices_next_piece(&reader, &piece)) {
+            const struct price_units units = price_item_units(&piece.item, all);
+            *out_line = line;
+            priced += units.sold;
+            refund += price_piece_value(&piece, piece.use_count, units.sold) -
+                      price_piece_value(&piece, piece.use_count, units.kept);
+        }
+    }
+    *out_refund = level_clip(refund);
+    return priced > 0 && priced == all.sold;
+}
+
 struct inventory_money hold_kept_value(const struct inventory_hold *hold)
 {
     struct price_reader reader;

@@ -43,6 +43,20 @@ TEST(activity, a_return_undoes_the_latest_earlier_purchases_of_its_sku)
     EXPECT_EQ(total.units, 21);
 }
 
+TEST(activity, an_orders_refund_lowers_spend_by_its_own_amount)
+{
+#define OF_ORDER .hold = 7, .author = CUSTOMER_AUTHOR_ORDER
+    struct activity_event events[] = {
+        {EVENT(PURCHASE, 1, 1, 3), OF_ORDER, .price = {"EUR", 13, 0}},
+        {EVENT(PURCHASE, 2, 1, 2), OF_ORDER, .price = {"EUR", 20, 0}},
+        {EVENT(RETURN, 3, 1, 1), OF_ORDER, .price = {"EUR", 13, 0}},
+        {EVENT(CANCEL, 4, 1, 2), OF_ORDER, .price = {"EUR", 15, 0}}};
+    struct customer_money total = {0};
+    EXPECT_EQ(summarize(events, 4, 5).purchase_days, 1);
+    EXPECT(activity_next_spend(events, 4, &total));
+    EXPECT_EQ(total.units, 39 + 40 - 13 - 30);
+}
+
 TEST(activity, sums_each_currency_exactly_and_saturates)
 {
     struct activity_event events[] = {

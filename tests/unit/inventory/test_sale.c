@@ -26,6 +26,7 @@ static struct {
     unsigned order_count;
     char text[TEXT_BYTES]; /* lines that were new */
     wide_money nanos;      /* of all purchases */
+    wide_money refunded;
     bool down;
     bool named; /* the last report had a buyer */
 } buyers;
@@ -63,8 +64,9 @@ static void hear(struct shards *shards, const struct sale_report *report)
                      at > 0 ? ", " : "", order->buyer == ANNA ? "anna" : "ben",
                      actions[line.action], line.sku_id.data[0], line.quantity,
                      line.price.units);
-            buyers.nanos += line.quantity * ((wide_money)line.price.units * MONEY_NANOS +
-                                             line.price.nanos);
+            *(line.action == SALE_BOUGHT ? &buyers.nanos : &buyers.refunded) +=
+                line.quantity *
+                ((wide_money)line.price.units * MONEY_NANOS + line.price.nanos);
         }
     }
     order->version = line.version > order->version ? line.version : order->version;
@@ -274,6 +276,9 @@ SALE_TEST(purchases_add_up_to_the_totals_of_their_quotes)
     EXPECT_OK(
         shop_ask(shop, quoted_edit(shop, id, "return A:1 add A:1", (struct offer){0})));
     EXPECT(buyers.nanos == (wide_money)(3900 + 6900 + 900) * CENT);
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, id));
+    EXPECT_OK(shop_order(shop, id, "return A:9 B:1"));
+    EXPECT(buyers.refunded == buyers.nanos);
 }
 
 SALE_TEST(edits_cancellations_and_returns_correct_the_purchase_without_naming_the_buyer)
@@ -422,6 +427,33 @@ TEST(sale, is_logged_and_stored_as_it_always_was)
     store_cursor_close(cursor);
     golden_expect("golden/inventory/sale_rows.bin", buffer_slice(&rows));
     buffer_close(&commands);
+    buffer_close(&rows);
+    shop_close(shop);
+}
+
+/* Three units cost 29.00, so the first that is cancelled refunds 9.67 and the next two 19.33. */
+TEST(sale, reports_and_stores_what_a_cancellation_refunded)
+{
+    struct shop *shop = store_open(1);
+    struct world *world = &shop->shards.worlds[0];
+    struct buffer rows = {0};
+    struct store_cursor *cursor = NULL;
+    EXPECT_OK(shop_ask(shop, quoted_hold(shop, "A:3", (struct offer){0})));
+    const struct inventory_hold_id id = shop->outcome.hold.hold_id;
+    commit(shop, id, ANNA);
+    EXPECT_OK(shop_order(shop, id, "cancel A:1"));
+    EXPECT_EQ((int64_t)buyers.refunded, INT64_C(9670000000));
+    world_flush(world);
+    EXPECT_OK(store_cursor_open(world->store, &(struct store_scan){0}, &cursor));
+    for (; cursor->valid; store_cursor_next(cursor)) {
+        encode_bytes(&rows, cursor->key);
+        encode_bytes(&rows, cursor->value);
+    }
+    store_cursor_close(cursor);
+    golden_expect("golden/inventory/sale_refund_rows.bin", buffer_slice(&rows));
+    shards_die(&shop->shards, 0);
+    EXPECT_OK(shop_order(shop, id, "cancel A:2"));
+    EXPECT_EQ((int64_t)buyers.refunded, INT64_C(29000000000));
     buffer_close(&rows);
     shop_close(shop);
 }
