@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "shard/base/memory.h"
+#include "shard/inventory/prices.h"
 #include "shard/replica/persona_message.h"
 #include "shard/replica/replica_private.h"
 #include "shard/replica/trigger_message.h"
@@ -118,6 +119,22 @@ static struct units units_of_hold(const struct inventory_hold *hold)
     return units;
 }
 
+/* With totals, a cancelled kit counts as bought while the buyer has one of its parts. So many may
+ * be missing from the buyer's cancellations. */
+static int64_t kits_with_buyer(const struct inventory_hold *hold, unsigned sku)
+{
+    struct price_item line;
+    int64_t parts = 0;
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        const struct inventory_hold_line *part = &hold->lines[i];
+        if (part->kit_role >= KIT_ROLE_PART &&
+            world_number(hold->lines[part->kit_role - KIT_ROLE_PART].sku_id) == sku) {
+            parts += inventory_line_shipped(part) - part->returned;
+        }
+    }
+    return prices_find_totals(hold->prices, &line) ? parts : 0;
+}
+
 static bool buyer_is_right(const struct people_order *order, struct hash128 actor)
 {
     unsigned at_commit = people_commit_buyer(order->id);
@@ -179,7 +196,10 @@ static bool order_agrees(struct verdict *verdict, const struct people_order *ord
     }
     const struct units units = units_of_hold(&answer->inventory.holds[0]);
     for (unsigned i = 0; (recorded || named) && i < SKUS * 3; i++) {
-        if (got.of[i / 3][i % 3] != units.of[i / 3][i % 3]) {
+        int64_t missing = units.of[i / 3][i % 3] - got.of[i / 3][i % 3];
+        if (missing < 0 ||
+            missing >
+                (i % 3 == 1 ? kits_with_buyer(&answer->inventory.holds[0], i / 3) : 0)) {
             static const char *const verbs[] = {"bought", "cancelled", "returned"};
             return disagree(verdict,
                             "order %llx has %s %lld of SKU %u, and its buyer %lld", id,
