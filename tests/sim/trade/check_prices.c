@@ -78,6 +78,7 @@ void prices_decided(struct trade *trade, struct trade_call *call,
     totals->refunds += cents_of(call->refund) > 0;
     totals->quoted_edits += call->quote != NULL && kind == INVENTORY_ORDER_CHANGE;
     totals->exchanges += call->quote != NULL && returns;
+    order->refund_unknown |= returns && !money_given(&call->refund);
     /* The units that a merge has brought have no price. */
     if (money_given(&call->refund)
             ? !returns || !order_has_totals(order)
@@ -106,7 +107,7 @@ static void refunds_add_up(struct trade *trade, const struct trade_order *order,
 {
     const struct inventory_hold *hold = order_read(trade, order, arena);
     int64_t kept = hold != NULL ? cents_of(hold_kept_value(hold)) : 0;
-    bool exact = hold != NULL && order->shrunk == NULL &&
+    bool exact = hold != NULL && order->shrunk == NULL && !order->refund_unknown &&
                  order->created->mode == HOLD_MODE_ALL_OR_NOTHING;
     int64_t rest = order->paid - order->refunded - kept;
     if (rest < 0 || (exact && rest > 0)) {

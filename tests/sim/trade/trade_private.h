@@ -106,6 +106,7 @@ struct trade_order {
     /* By acknowledged requests. */
     int64_t returned[TRADE_SKUS];
     bool kit_returned;
+    bool refund_unknown; /* a return included a unit without a price */
     bool
         shipped_unnumbered; /* such a unit may return with a serial number that is not in use */
     struct trade_account accounts[TRADE_SKUS][TRADE_LOCATIONS];
