@@ -38,16 +38,27 @@ static void fact_add_units(struct trade_level *level, struct trade_fact fact)
     }
 }
 
+static bool call_ships_undated(const struct trade_call *call)
+{
+    const struct inventory_order *order = &call->command.order;
+    return call->command.kind == INVENTORY_HOLD_FULFIL ||
+           (call->command.kind == INVENTORY_ORDER_CHANGE && order->occurred_ms == 0 &&
+            (order->item_count > 0 ? order->items[0].action : order->all) == ORDER_SHIP);
+}
+
 /* Only the ledger says from which locations an order ships. */
 void arrival_movement(struct trade *trade, const struct trade_call *call,
                       const struct inventory_movement *movement)
 {
     bool dated = movement->occurred_ms > 0;
-    /* An undated shipment stops at 0. */
-    enum stock_bucket shown = movement->reason == STOCK_REASON_FULFIL && !dated
-                                  ? STOCK_BUCKET_ON_HAND
-                                  : STOCK_BUCKET_COMMITTED;
-    if (movement->reason == STOCK_REASON_FULFIL ||
+    /* An undated shipment stops at 0. The lot that leaves is then first put back by a correction. */
+    bool puts_back =
+        movement->reason == STOCK_REASON_CORRECTION && call_ships_undated(call);
+    enum stock_bucket shown =
+        puts_back || (movement->reason == STOCK_REASON_FULFIL && !dated)
+            ? STOCK_BUCKET_ON_HAND
+            : STOCK_BUCKET_COMMITTED;
+    if (puts_back || movement->reason == STOCK_REASON_FULFIL ||
         movement->reason == STOCK_REASON_UNSHIP) {
         int64_t asked_ms = call->command.kind == INVENTORY_ORDER_CHANGE
                                ? call->command.order.occurred_ms
