@@ -49,7 +49,9 @@ unhealthy "n3.*${table##*/}" souk_at 1 shard verify 1
 unhealthy "error: node n3: STORAGE_DAMAGED.*${table##*/}.*empty" souk_at 2 status
 unhealthy "${table##*/}" souk_at 2 cluster scrub --status
 [ "$(gauge 3 souk_scrub_damaged_files) $(gauge 2 souk_scrub_damaged_files)" = "1 0" ] || fail "the metric"
-echo "ok - shard verify, status and a metric report a damaged table file"
+unhealthy "only 1 of 3 voters" souk_at 2 cluster can-stop n1
+souk_at 2 cluster can-stop n3 > /dev/null || fail "the damaged node must be allowed to stop"
+echo "ok - shard verify, status, can-stop and a metric report a damaged table file"
 
 node_kill 3
 unhealthy "NO_RESPONSE" souk_at 1 cluster scrub

@@ -120,6 +120,13 @@ static enum command_exit can_stop_ask(struct cli *cli, int64_t node_id,
         result = cli_problem(cli, "no node '%s'; souk cluster status lists them",
                              cli_argument(cli, 0));
     }
+    json_t *health = NULL;
+    if (result == COMMAND_OK) { /* conditions come only in a call of their own */
+        result = cli_rpc(cli, "ClusterService/GetCluster",
+                         json_pack("{s:b}", "conditions_only", true), &health);
+        json_object_set(cluster, "conditions", json_object_get(health, "conditions"));
+        json_decref(health);
+    }
     *out_obstacles = can_stop_obstacles(cluster, node_id);
     json_decref(cluster);
     return result;
