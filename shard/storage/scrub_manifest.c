@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 
 #include "shard/base/encode.h"
 #include "shard/storage/file.h"
@@ -20,6 +21,8 @@ enum {
     MANIFEST_LENGTH_AT = 4,
     MANIFEST_TYPE_AT = 6,
     MANIFEST_HEADER_BYTES = 7,
+    MANIFEST_POLLS = 20,
+    MANIFEST_POLL_NS = 100 * 1000 * 1000,
 };
 
 void scrub_list_manifest(const char *directory, struct buffer *files)
@@ -74,9 +77,11 @@ static bool manifest_record_sound(const uint8_t *record, size_t size, bool whole
     return !whole || crc32c_masked(crc) == load_le32(record);
 }
 
-static bool manifest_block_sound(struct slice block)
+/* `*out_torn`: the block ends inside a record. */
+static bool manifest_block_sound(struct slice block, bool *out_torn)
 {
-    for (size_t at = 0; at + MANIFEST_HEADER_BYTES <= block.size;) {
+    size_t at = 0;
+    while (at + MANIFEST_HEADER_BYTES <= block.size) {
         const uint8_t *record = block.data + at;
         size_t size = MANIFEST_HEADER_BYTES + (size_t)record[MANIFEST_LENGTH_AT] +
                       ((size_t)record[MANIFEST_LENGTH_AT + 1] << 8);
@@ -87,7 +92,22 @@ static bool manifest_block_sound(struct slice block)
         }
         at += size;
     }
+    *out_torn = at != block.size && block.size < MANIFEST_BLOCK_BYTES;
     return true;
+}
+
+/* A record that is being written is complete in a moment; a truncated one stays as it is. */
+static bool manifest_grows(const struct scrub_reader *reader)
+{
+    struct stat found;
+    for (int i = 0; i < MANIFEST_POLLS; i++) {
+        if (fstat(reader->descriptor, &found) == 0 &&
+            (uint64_t)found.st_size > reader->file->bytes) {
+            return true;
+        }
+        nanosleep(&(struct timespec){.tv_nsec = MANIFEST_POLL_NS}, NULL);
+    }
+    return false;
 }
 
 enum status scrub_manifest(struct scrub_reader *reader)
@@ -96,10 +116,11 @@ enum status scrub_manifest(struct scrub_reader *reader)
     for (uint64_t offset = 0; offset < bytes; offset += MANIFEST_BLOCK_BYTES) {
         uint64_t left = bytes - offset;
         struct slice block;
+        bool torn = false;
         TRY(scrub_read(reader, offset,
                        left < MANIFEST_BLOCK_BYTES ? left : MANIFEST_BLOCK_BYTES,
                        &block));
-        if (!manifest_block_sound(block)) {
+        if (!manifest_block_sound(block, &torn) || (torn && !manifest_grows(reader))) {
             return STATUS_CHECKSUM;
         }
     }

@@ -142,6 +142,10 @@ TEST(scrub, notices_every_byte_of_the_manifest_but_not_an_unfinished_record)
     for (; file.bytes > 0; file.bytes--) {
         EXPECT_OK(scrub_check(folder, &file, pace, NULL));
     }
+    file = *file_at(&files, 0);
+    (void)snprintf(path, sizeof path, "%s/%s", folder, file.name);
+    EXPECT_EQ(truncate(path, (off_t)--file.bytes), 0);
+    EXPECT_STATUS(scrub_check(folder, &file, pace, NULL), STATUS_CHECKSUM);
     (void)snprintf(path, sizeof path, "%s/CURRENT", folder);
     EXPECT_EQ(truncate(path, 10), 0);
     scrub_list_manifest(folder, &files);
