@@ -72,6 +72,13 @@ node_up 3
 [ "$(souk_at 3 backup run "$kept" --keep 1 -o json | jq -c .pruned)" = "[]" ] || fail "an empty store pruned the real backups"
 echo "ok - a restored cluster continues the series, and a new one leaves it alone"
 
+for node in 1 2; do
+  [ "$(souk_at $node backup run "$kept" --keep 1 -o json 2> "$folder/shared.err" | jq -c .pruned)" = "[]" ] ||
+    fail "node $node pruned the other cluster's backups"
+  grep -q "its own location" "$folder/shared.err" || fail "no warning: $(< "$folder/shared.err")"
+done
+echo "ok - an original and its copy do not prune each other's backups"
+
 aged=$folder/aged
 run_aged() { souk_at 1 backup run "$aged" "$@" -o json 2> "$folder/aged.err"; }
 for n in 1 2 3 4 5; do old[n]=$(run_aged | jq -r .name); done

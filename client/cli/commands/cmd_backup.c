@@ -7,7 +7,9 @@
 
 #include "client/cli/backup/transfer.h"
 #include "client/cli/core/cli_rpc.h"
+#include "client/cli/core/field.h"
 #include "client/cli/core/progress.h"
+#include "client/cli/core/text.h"
 
 enum {
     BACKUP_RETRY_MS = 2 * 60 * 1000,
@@ -190,6 +192,43 @@ static enum command_exit run_record(struct backup_job *job, const char *name,
     return cli_failed(cli);
 }
 
+/* The time of the last backup that the cluster has recorded or was restored from; 0: unknown. */
+static int64_t run_last_recorded_ms(struct cli *cli)
+{
+    json_t *cluster = NULL;
+    if (cli_rpc_try(cli, "ClusterService/GetCluster", json_object(), &cluster) !=
+        COMMAND_OK) {
+        souk_error_clear(&cli->error);
+    }
+    int64_t time_ms = 0;
+    bool known = text_time_ms(
+        field_text(json_object_get(cluster, "last_backup"), "create_time"), &time_ms);
+    json_decref(cluster);
+    return known ? time_ms : 0;
+}
+
+/* A restored copy has the store of its original, and must not prune that one's backups. */
+static bool run_is_alone(const struct backup_job *job,
+                         const struct location_listing *listing, int64_t recorded_ms)
+{
+    for (size_t i = 0; recorded_ms != 0 && i < listing->count; i++) {
+        const struct backup_name *other = &listing->entries[i].name;
+        if (other->store == job->name.store && !other->partial &&
+            other->created_ms > recorded_ms && other->created_ms < job->name.created_ms) {
+            char name[BACKUP_NAME_BYTES];
+            backup_name_format(other, name);
+            (void)fprintf(stderr,
+                          "warning: no backup was pruned, because this cluster has no "
+                          "record of %s; if a "
+                          "restored copy and its original both write here, give each its "
+                          "own location\n",
+                          name);
+            return false;
+        }
+    }
+    return true;
+}
+
 static enum backup_health run_recheck(const struct location *location,
                                       const struct backup_name *listed)
 {
@@ -270,7 +309,7 @@ enum command_exit cli_backup_run(struct cli *cli)
         return cli_usage(cli,
                          "--recheck limits the reading before pruning, and needs --keep");
     }
-    const struct backup_retention retention = {(size_t)keep, (size_t)recheck};
+    struct backup_retention retention = {(size_t)keep, (size_t)recheck};
     /* Else "s3:bucket" would become a local directory, and count as a verified backup. */
     if (location.remote == NULL && location.text[strcspn(location.text, ":/")] == ':') {
         return cli_usage(cli, "write rclone:REMOTE:PATH for remote storage, or put ./ "
@@ -286,6 +325,10 @@ enum command_exit cli_backup_run(struct cli *cli)
     json_t *shown = json_pack("{s:s}", "name", name);
     output_time(shown, "create_time", job.name.created_ms);
     result = backup_exit(cli, run_publish(&job, name, &listing, &problem), &problem);
+    if (result == COMMAND_OK && keep > 0 &&
+        !run_is_alone(&job, &listing, run_last_recorded_ms(cli))) {
+        retention.keep = 0;
+    }
     result = result == COMMAND_OK ? run_record(&job, name, shown) : result;
     result = result == COMMAND_OK ? run_prune(&job, &listing, &retention, shown) : result;
     if (result == COMMAND_OK) {
