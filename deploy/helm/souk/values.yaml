@@ -28,7 +28,8 @@ featureLevel: 0
 # How long a restarted pod must be ready before the next one is stopped.
 minReadySeconds: 20
 
-# Settings of every node; docs/reference.md lists them. A change restarts the pods.
+# Settings of every node; docs/reference.md lists them. A change restarts the pods. Those that all nodes
+# must share, such as session_gap_s, cannot be rolled out; see docs/kubernetes.md.
 settings:
   log_format: json
   # The counts of a new cluster. Change `shards` later, not these.
@@ -82,11 +83,13 @@ backup:
     accessMode: ReadWriteOnce
 
 restore:
-  # The set of volumes in use. Raise it by one for each restore, and keep it afterwards.
+  # The set of volumes in use. Raise it to an unused number for each restore, and keep it afterwards.
   generation: 0
   # The name of the backup to restore from backup.location, or "latest" if all there are of one
   # store. Clear it afterwards.
   backup: ""
+  # rclone:REMOTE:PATH to restore from instead, for a copy of a cluster that still uses that location.
+  location: ""
   # The volume to which each voter downloads the backup. Empty: an emptyDir.
   scratch: {}
 

@@ -79,6 +79,15 @@ def overlays_match_the_chart():
     print("ok - a change of the chart alone is noticed")
 
 
+def a_copy_reads_another_location_and_writes_its_own():
+    values = "restore.generation=1,restore.backup=latest,restore.location=rclone:s:live,backup.location=rclone:s:copy"
+    documents = subprocess.check_output([*TEMPLATE, "--no-hooks=false", f"--set={values}"], text=True).split("\n---\n")
+    users = {place: {yaml.safe_load(each)["kind"] for each in documents if f"rclone:s:{place}" in each}
+             for place in ("live", "copy")}
+    assert users == {"live": {"Job", "StatefulSet"}, "copy": {"CronJob"}}, users
+    print("ok - a copy restores from one location and backs up to another")
+
+
 def bad_values_are_refused():
     for values, why in {
         "votres=6": "votres",
@@ -219,6 +228,7 @@ def recreated_pods_get_the_working_revision():
     print("ok - only the pod that is being replaced gets a revision that has not worked yet")
 
 
+a_copy_reads_another_location_and_writes_its_own()
 bad_values_are_refused()
 options_render()
 rollouts_keep_a_majority()

@@ -243,7 +243,8 @@ def restore():
     shell(manual("helm rollback", {"REVISION": earlier}))
     site.await_pods(count, reader_count)
     assert site.souk("status")["cluster_id"] == empty_cluster
-    print("ok - a rollback returns to the earlier volumes")
+    site.refused(manual("restore.generation=1", {"NAME": name}), "generation 1 exist")
+    print("ok - a rollback returns to the earlier volumes, and no restore reuses the others")
 
     claims, certificate = site.claims(), site.secret("souk-client-tls")
     shell("helm uninstall souk -n souk")

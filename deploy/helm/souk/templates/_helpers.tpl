@@ -67,6 +67,17 @@ SOUK_TLS_KEY: /etc/souk/client-tls/tls.key
 {{- end }}
 {{- end }}
 
+{{/* Where a restore reads; empty for the claim. */}}
+{{- define "souk.restoreLocation" -}}
+{{ .Values.restore.location | default .Values.backup.location }}
+{{- end }}
+
+{{- define "souk.restoreLocationEnv" -}}
+{{- with include "souk.restoreLocation" . -}}
+- {name: SOUK_BACKUP_LOCATION, value: {{ quote . }}}
+{{- end }}
+{{- end }}
+
 {{- define "souk.rcloneSecret" -}}
 - secretRef: {name: {{ quote .Values.backup.secret }}, optional: true}
 {{- end }}

@@ -51,14 +51,14 @@ env:
   {{- include "souk.restoredEnv" . | nindent 2 }}
   - name: BACKUP
     valueFrom: {configMapKeyRef: {name: {{ include "souk.manifestName" . }}, key: restore, optional: true}}
-  {{- include "souk.locationEnv" . | nindent 2 }}
+  {{- include "souk.restoreLocationEnv" . | nindent 2 }}
 envFrom: {{- include "souk.rcloneSecret" . | nindent 2 }}
 resources: {{ toJson .Values.resources }}
 volumeMounts:
   {{- include "souk.nodeMounts" . | nindent 2 }}
   - {name: manifest, mountPath: /etc/souk/manifest, readOnly: true}
   - {name: scratch, mountPath: /tmp}
-  {{- if not .Values.backup.location }}
+  {{- if not (include "souk.restoreLocation" .) }}
   - {name: backups, mountPath: /backups, readOnly: true}
   {{- end }}
 {{- end }}

@@ -45,12 +45,17 @@
 {{- fail "restore.backup: a restore needs new volumes; raise restore.generation by one" }}
 {{- end }}
 {{- /* lookup finds nothing under `helm template`, and so under Argo CD. */}}
-{{- with lookup "apps/v1" "Deployment" .Release.Namespace "souk-controller" }}
-{{- $live := dig "metadata" "annotations" "souk.dev/restore-generation" "0" . | int }}
+{{- $controller := lookup "apps/v1" "Deployment" .Release.Namespace "souk-controller" }}
+{{- $live := dig "metadata" "annotations" "souk.dev/restore-generation" "0" ($controller | default dict) | int }}
+{{- $used := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" (include "souk.set" .)) }}
+{{- if and (gt $generation $live) $v.restore.backup $used }}
+{{- fail (printf "restore.generation: the volumes of generation %d exist; restore with a higher one, or clear restore.backup to use them as they are" $generation) }}
+{{- end }}
+{{- if $controller }}
 {{- if lt $generation $live }}
 {{- fail (printf "restore.generation: the cluster runs on generation %d; keep that value, or return to the earlier volumes with helm rollback" $live) }}
 {{- end }}
-{{- if and (gt $generation $live) (not $v.restore.backup) (not (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-0" (include "souk.set" $)))) }}
+{{- if and (gt $generation $live) (not $v.restore.backup) (not $used) }}
 {{- fail "restore.generation: new volumes would be empty; name a backup in restore.backup" }}
 {{- end }}
 {{- end }}

@@ -116,7 +116,7 @@ spec:
         - name: manifest
           configMap: {name: {{ include "souk.manifestName" $ }}, optional: true}
         - {{ $v.restore.scratch | default (dict "emptyDir" dict) | merge (dict "name" "scratch") | toJson }}
-        {{- if not $v.backup.location }}
+        {{- if not (include "souk.restoreLocation" $) }}
         - name: backups
           persistentVolumeClaim: {claimName: souk-backups, readOnly: true}
         {{- end }}

@@ -33,12 +33,12 @@ spec:
           env:
             - {name: BACKUP, value: {{ quote .Values.restore.backup }}}
             {{- include "souk.restoredEnv" . | nindent 12 }}
-            {{- include "souk.locationEnv" . | nindent 12 }}
+            {{- include "souk.restoreLocationEnv" . | nindent 12 }}
           envFrom: {{- include "souk.rcloneSecret" . | nindent 12 }}
           resources:
             requests: {cpu: 500m, memory: 512Mi}
             limits: {memory: 512Mi}
-      {{- if not .Values.backup.location }}
+      {{- if not (include "souk.restoreLocation" .) }}
           volumeMounts:
             - {name: backups, mountPath: /backups, readOnly: true}
       volumes:
