@@ -5,6 +5,7 @@
 #include <sys/random.h>
 
 #include "server/node/memory_budget.h"
+#include "server/runtime/scrubber.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/storage/key.h"
@@ -260,6 +261,11 @@ enum status disk_open_within(const struct folder *folder, uint64_t segment_bytes
     }
     if (status == STATUS_OK && *out_store == NULL) {
         status = store_rocks_open(&store, problem, out_store);
+        if (status == STATUS_CHECKSUM) {
+            const struct problem cause = *problem;
+            problem_set(problem, status, cause.field, "%.140s; " SCRUBBER_REMEDY,
+                        cause.message);
+        }
     }
     if (status == STATUS_OK) {
         status = disk_forget_acceptance(&disk);

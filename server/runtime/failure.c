@@ -10,7 +10,8 @@
 
 _Noreturn void runtime_fail(const char *part, const char *what, enum status status)
 {
-    int error = errno;
+    int error =
+        status == STATUS_CHECKSUM ? 0 : errno; /* no system call has failed then */
     char words[128] = "";
     if (error != 0) {
         const char *text = strerror_r(error, words, sizeof words);

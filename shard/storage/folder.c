@@ -217,8 +217,10 @@ static enum status folder_load(struct folder *folder, const struct folder_identi
         return folder_problem(problem, status, folder->path,
                               "written by a later version of Souk; start that one");
     case STATUS_CHECKSUM:
-        return folder_problem(problem, status, folder->path,
-                              "the file 'identity' is damaged; restore it from a backup");
+        return folder_problem(
+            problem, status, folder->path,
+            "the file 'identity' is damaged; start the node with an empty data directory "
+            "or, if it has the only copy of a shard, restore a backup");
     default:
         return status;
     }

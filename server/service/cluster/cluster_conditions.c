@@ -200,7 +200,8 @@ static enum status conditions_of_node(const struct conditions_desk *desk)
     for (size_t i = 0; i < state.unreachable_count; i++) {
         conditions_add(&list, "PEER_UNREACHABLE", false,
                        "no direct connection with node %s in both directions; if that "
-                       "node runs, check the network between their peer ports",
+                       "node runs, check the network between their peer ports, and its "
+                       "log for a refusal",
                        service_node_label(desk->service, state.unreachable_ids[i]).text);
     }
     if (state.peer_tls_warning != NULL) {
