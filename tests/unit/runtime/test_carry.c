@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "server/host/read_index.h"
 #include "shard/base/encode.h"
 #include "tests/lib/test.h"
 #include "tests/unit/runtime/runtime_world.h"
@@ -12,6 +11,9 @@ enum {
     POLLS_MAX = 20000,
     POLL_US = 1000,
     FIRST_REQUEST = 1000,
+    /* The format is spelled out, because nodes of other releases send it. */
+    BATCH_KIND = 0x40,
+    ONE_BYTE_SIZE_MAX = 0x7f,
 };
 
 static struct runtime_world world;
@@ -25,7 +27,7 @@ static void start(struct buffer *message)
     runtime_world_stock(&world, sku_ids, 1);
     EXPECT(sem_init(&taken, 0, 0) == 0);
     buffer_init(message);
-    encode_u8(message, READ_MESSAGE_KINDS_END);
+    encode_u8(message, BATCH_KIND);
 }
 
 static void add(struct buffer *message, const char *sku_id, int64_t delta)
@@ -33,7 +35,9 @@ static void add(struct buffer *message, const char *sku_id, int64_t delta)
     struct runtime_call call;
     runtime_call_init(&world, &call);
     runtime_call_adjust(&call, sku_id, delta, FIRST_REQUEST + (uint64_t)delta);
-    encode_bytes(message, call.command);
+    EXPECT(call.command.size <= ONE_BYTE_SIZE_MAX);
+    encode_u8(message, (uint8_t)call.command.size);
+    buffer_append_slice(message, call.command);
     runtime_call_close(&call);
 }
 
