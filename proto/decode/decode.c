@@ -111,7 +111,10 @@ DECODE_INLINE bool decode_number(const struct decoder *decoder,
             return false;
         }
         value = type.wire == WIRE_64BIT ? load_le64(fixed.next) : load_le32(fixed.next);
-    } else if (!decode_varint(input, DECODE_VARINT_BYTES_MAX, &value)) {
+    } else if (!decode_varint(input, DECODE_VARINT_BYTES_MAX, &value) ||
+               (field->type == PROTOBUF_C_TYPE_ENUM && decoder->rules->known_enums_only &&
+                protobuf_c_enum_descriptor_get_value(field->descriptor,
+                                                     (int)(int32_t)value) == NULL)) {
         return false;
     } else if (field->type == PROTOBUF_C_TYPE_SINT32 ||
                field->type == PROTOBUF_C_TYPE_SINT64) {
@@ -119,10 +122,6 @@ DECODE_INLINE bool decode_number(const struct decoder *decoder,
         value = value >> 1 ^ (0 - (value & 1));
     } else if (field->type == PROTOBUF_C_TYPE_BOOL) {
         value = value != 0;
-    } else if (field->type == PROTOBUF_C_TYPE_ENUM && decoder->rules->known_enums_only &&
-               protobuf_c_enum_descriptor_get_value(field->descriptor,
-                                                    (int)(int32_t)value) == NULL) {
-        return false;
     }
     if (type.size == sizeof value) {
         memcpy(out, &value, sizeof value);
@@ -198,8 +197,8 @@ static size_t decode_count_packed(struct input packed, struct decode_type type)
 }
 
 /* Returns the byte after the field's last value, or NULL. */
-/* NOLINTNEXTLINE(misc-no-recursion) */
 static __attribute__((noinline)) const uint8_t *
+/* NOLINTNEXTLINE(misc-no-recursion) */
 decode_repeated(struct decoder *decoder, const ProtobufCFieldDescriptor *field,
                 struct input input, char *message)
 {
