@@ -93,15 +93,8 @@ static void vote_decide(struct raft *raft)
     }
 }
 
-void raft_vote_campaign(struct raft *raft, bool transfer)
+static void vote_begin_pre_vote(struct raft *raft)
 {
-    if (!raft_config_promotable(raft) || raft->installing) {
-        return;
-    }
-    if (transfer) {
-        vote_stand(raft, true);
-        return;
-    }
     raft_set_role(raft, RAFT_PRE_CANDIDATE);
     raft_set_leader(raft, 0);
     raft_restart_timer(raft);
@@ -111,6 +104,31 @@ void raft_vote_campaign(struct raft *raft, bool transfer)
                raft->durable_index, vote_durable_term(raft));
     vote_record(raft, raft->replica_id, true);
     vote_decide(raft);
+}
+
+void raft_vote_campaign(struct raft *raft, bool transfer)
+{
+    if (!raft_config_promotable(raft) || raft->installing) {
+        return;
+    }
+    if (transfer) {
+        vote_stand(raft, true);
+    } else {
+        vote_begin_pre_vote(raft);
+    }
+}
+
+/*
+ * A candidate with an uncommitted promotion of this learner may need its vote, and cannot get
+ * it if the learner's log is newer. The other voters may in turn need that candidate's vote.
+ * So the learner campaigns. Like a removed leader it does not count itself, and it hands over
+ * after its first commit, which has replaced the promotion.
+ */
+static bool vote_learner_blocks(const struct raft *raft,
+                                const struct raft_message *request)
+{
+    return raft->role != RAFT_LEADER && !raft_config_promotable(raft) &&
+           vote_entitled(raft, request) && !vote_log_suffices(raft, request);
 }
 
 /*
@@ -175,6 +193,8 @@ void raft_vote_pre_request(struct raft *raft, const struct raft_message *message
     if (grant) {
         reply->flags = RAFT_FLAG_GRANTED;
         reply->term = message->term;
+    } else if (vote_learner_blocks(raft, message)) {
+        vote_begin_pre_vote(raft);
     }
 }
 

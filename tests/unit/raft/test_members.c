@@ -263,6 +263,54 @@ TEST(members, a_learner_that_was_never_heard_of_is_not_promoted)
     world_free(world);
 }
 
+/* Node 1 holds an uncommitted promotion of 4, so it needs the vote of 4, whose log is newer.
+ * Node 3 needs the vote of 1, whose log is longer. Only the learner can be elected. */
+TEST(members, a_learner_with_the_newest_log_ends_a_deadlocked_election)
+{
+    struct world *world = world_led(3, 1);
+    EXPECT_OK(world_change(world, 1, RAFT_ADD_LEARNER, 4));
+    world_settle(world);
+    world_tick(world, 1, 1);
+    world_settle(world);
+    world_cut(world, 1, true);
+    EXPECT_OK(world_change(world, 1, RAFT_PROMOTE, 4));
+    world_settle(world);
+
+    /* Node 2 is elected, replicates its first entry to the learner alone, and is lost. */
+    world_tick(world, 2, 10);
+    world_tick(world, 3, 10);
+    world_lose_all(world, 0);
+    world_campaign(world, 2);
+    EXPECT(world_deliver_kind(world, RAFT_PRE_VOTE, 3));
+    EXPECT(world_deliver_kind(world, RAFT_PRE_VOTE_REPLY, 2));
+    world_sync_all(world, 2);
+    EXPECT(world_deliver_kind(world, RAFT_VOTE, 3));
+    world_sync_all(world, 3);
+    world_cut(world, 3, true);
+    world->cut[3 - 1][2 - 1] = false;
+    world_settle(world);
+    EXPECT_EQ(world_status(world, 2).role, RAFT_LEADER);
+    EXPECT_EQ(world_status(world, 4).last_index, 3);
+    EXPECT_EQ(world_status(world, 3).last_index, 2);
+    world_cut(world, 1, false);
+    world_cut(world, 3, false);
+    world_cut(world, 2, true);
+
+    for (unsigned round = 0; round < 100; round++) {
+        world_tick(world, 1, 1);
+        world_tick(world, 3, 1);
+        world_tick(world, 4, 1);
+        world_settle(world);
+    }
+    uint64_t leader = world_status(world, 4).leader_id;
+    EXPECT(leader == 1 || leader == 3);
+    EXPECT_EQ(world_status(world, leader).commit, world_status(world, leader).last_index);
+    EXPECT_EQ(raft_members(world_node(world, 1)->raft)->version, 2);
+    world_check_logs(world);
+    EXPECT_STRING(world->violation, "");
+    world_free(world);
+}
+
 TEST(members, one_that_was_away_follows_a_leader_it_has_never_heard_of)
 {
     struct world *world = world_led(3, 1);
