@@ -108,11 +108,13 @@ all_verified 1
 echo "ok - an upgrade that is not finalized can be rolled back"
 
 restart_as "$new" 1 2 3
-node_kill 3
-await "the others to lead" 30 others_lead 3
+# shellcheck disable=SC2046
+lead 1 $(shard_ids 1)
+node_kill 3 # its leaders have not missed a heartbeat yet
 refuses_to_finalize 1 "node 3 does not respond"
-node_up 3
+bin=$old node_up 3 # no shard was raised, so the earlier release can still follow them all
 await_settled 1 "1, 2, 3" 1000
+restart_as "$new" 3
 finalize() { souk_at 2 cluster finalize > /dev/null || fail "cluster finalize"; }
 [ "$from" = 0.1 ] || forgeable=$(quote 1)
 while_shopping final finalize

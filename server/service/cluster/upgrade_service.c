@@ -3,6 +3,7 @@
  * souk.v1.UpgradeService. Finalizing asks the leader of one shard after another:
  *
  *     the directory, whose members are all nodes: do they support the level?
+ *     every node itself: is it up? A leader misses a stopped node only after some heartbeats
  *     each data shard: raise it, and wait until that is applied
  *     the directory: add the first token secret, if the store has none
  *     the directory: the same as the data shards, last, so that its level is the cluster's
@@ -29,6 +30,7 @@ struct upgrade {
     unsigned step; /* 0: the check; then the data shards; then the directory */
     uint64_t step_started_us;
     struct shard_request request;
+    struct confirm roll_call;
     struct secret_rotation rotation;
 };
 
@@ -97,6 +99,27 @@ static void upgrade_next_step(struct upgrade *upgrade, struct moment now)
     }
 }
 
+static void upgrade_roll_called(struct confirm *roll_call)
+{
+    struct upgrade *upgrade = CONTAINER_OF(roll_call, struct upgrade, roll_call);
+    const Souk__Internal__V1__FeatureLevelResponse *nodes = upgrade->request.response;
+    for (size_t i = 0; i < nodes->n_node_ids; i++) {
+        bool responded = false;
+        for (uint32_t k = 0; k < roll_call->node_count; k++) {
+            responded |= roll_call->node_ids[k] == nodes->node_ids[i];
+        }
+        if (!responded) {
+            upgrade_refuse(upgrade, nodes->node_ids[i], true);
+            return;
+        }
+    }
+    if (upgrade->validate_only) {
+        upgrade_reply(upgrade);
+    } else {
+        upgrade_next_step(upgrade, service_now());
+    }
+}
+
 static void upgrade_go_on(struct upgrade *upgrade,
                           const Souk__Internal__V1__FeatureLevelResponse *shard)
 {
@@ -116,6 +139,13 @@ static void upgrade_go_on(struct upgrade *upgrade,
     }
     if (!done || (last && service_cluster_level(service) < FEATURE_LEVEL_NEWEST)) {
         upgrade_ask(upgrade, UPGRADE_PAUSE_US);
+    } else if (upgrade->step == 0 && shard->level < FEATURE_LEVEL_NEWEST) {
+        upgrade->roll_call =
+            (struct confirm){.edge = &upgrade->edge,
+                             .shard_id = DIRECTORY_SHARD_ID,
+                             .index = upgrade->request.call.stamp.log_index,
+                             .done = upgrade_roll_called};
+        confirm_start(&upgrade->roll_call);
     } else if (last || upgrade->validate_only) {
         upgrade_reply(upgrade);
     } else {
