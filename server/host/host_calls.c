@@ -55,7 +55,7 @@ void host_harvest(struct shard_host *host, struct host_shard *shard)
 }
 
 static enum status host_propose(struct shard_host *host, struct host_shard *shard,
-                                struct shard_call *call)
+                                struct moment now, struct shard_call *call)
 {
     if (host->queued_bytes > (size_t)host->settings->proposal_queue_max_bytes) {
         return STATUS_OVERLOADED;
@@ -68,7 +68,7 @@ static enum status host_propose(struct shard_host *host, struct host_shard *shar
         .deadline_us = call->deadline_us,
         .timeline = call->timeline,
     };
-    return replica_propose(shard->replica, &call->work.proposal);
+    return replica_propose(shard->replica, now, &call->work.proposal);
 }
 
 /* The node's degree tables, as far as they are the shard's. */
@@ -193,7 +193,7 @@ static enum status host_take(struct shard_host *host, struct host_shard *shard,
 {
     switch (call->kind) {
     case SHARD_CALL_PROPOSE:
-        return host_propose(host, shard, call);
+        return host_propose(host, shard, now, call);
     case SHARD_CALL_READ:
         return host_read(host, shard, now, call);
     case SHARD_CALL_TRANSFER:

@@ -68,6 +68,9 @@
     X(hold_commit_alone, "a commit over several shards is told to nobody else")         \
     X(hold_no_tombstone, "a line that ended is forgotten at once")                      \
     X(hold_log_times,    "a line is taken up or not by comparing two shards' log times") \
+    X(staged_timed_out_in_doubt, "any leader times out a hold that another may have acknowledged") \
+    X(staged_one_vote_enough, "a hold is acknowledged after its first vote")            \
+    X(staged_doubt_hidden, "a new leader reads a hold that is in doubt as missing")     \
     X(ingest_no_marker,  "a snapshot is installed without a marker in the log")         \
     X(feed_entry_skipped, "the feed leaves out the first movement of an entry with several") \
     X(count_baseline_late, "a count compares with what is there when it is submitted") \

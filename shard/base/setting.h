@@ -61,7 +61,7 @@
     N(batch_max_items,      1000, 1, 100000, "",                    "Maximum items in one batch request") \
     N(hold_lines_max,       200, 1, 10000,  "",                     "Maximum lines in one hold (reservation)") \
     N(hold_ttl_max_s,       86400, 1, 2592000, "s",                 "Maximum lifetime of a hold, including extensions") \
-    N(hold_prepare_ms,      2000, 100, 60000, "ms",                "Prepare timeout of a cross-shard hold; a hold still undecided by then reserves nothing") \
+    N(hold_prepare_ms,      2000, 100, 60000, "ms",                "Prepare timeout of a cross-shard hold; its leader aborts a hold still undecided by then") \
     N(hold_ttl_default_s,   900, 1, 86400,  "s",                    "TTL of a hold whose request sets none") \
     N(owner_holds_max,      10000, 1, 10000000, "",                 "Maximum open holds per hold owner in each SKU shard") \
     N(unowned_holds_max,    5000000, 1, 1000000000, "",             "Maximum open holds without an owner in each SKU shard") \

@@ -350,6 +350,7 @@ struct inventory_hold_create {
     int64_t quote_expire_ms; /* or INVENTORY_QUOTE_UNVERIFIED */
     struct slice buyer;      /* level 3; shard/base/sale.h; empty: none */
     bool fewest_parcels;     /* level 3 */
+    bool parallel_commit;    /* level 3: it is staged if it can be (staging.h) */
     bool allow_preorder; /* level 3, with allow_backorder: deliveries add to the limit */
     /* The handler's plan for that, and no part of what was asked: ids of locations, each followed
      * by a NUL. A line without a location uses the first that has enough in stock. */
@@ -549,6 +550,7 @@ struct inventory_hold_message {
     struct slice preferred; /* level 3; PREPARE; as of inventory_hold_create */
     bool allow_preorder;    /* level 3; PREPARE, ORDER_STEP */
     bool striped;           /* level 3; VOTE of a promotion: its stripes may be used */
+    bool staged;            /* level 3; PREPARE: a refusal is final (staging.h) */
     struct inventory_recall recall; /* level 3; STATE with `prices` */
     int64_t ready_ms, lapse_ms; /* level 3; VOTE of a preorder: its struct kit_window */
     int64_t

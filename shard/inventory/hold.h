@@ -22,6 +22,7 @@
 #include "shard/inventory/inventory.h"
 
 struct backorder;
+struct hold_staging;
 struct level_row;
 struct order_step;
 struct sale_row;
@@ -65,6 +66,7 @@ struct hold_waiter {
 struct hold_share {
     uint64_t sku_hash;
     bool voted;          /* it is TENTATIVE there */
+    uint32_t received;   /* the version of a reply that is not applied yet; not state */
     uint64_t acked;      /* the version that is applied there */
     uint8_t report;      /* enum hold_report, of the version acked */
     uint32_t first_line; /* of the hold */
@@ -102,7 +104,8 @@ struct hold_home {
     uint32_t sends;
     uint32_t cursor;
     uint64_t version;
-    int64_t due_ms;        /* not decided by then: ABORTED */
+    int64_t due_ms; /* not decided by then: ABORTED; 0: it is staged (staging.h) */
+    struct hold_staging *staging;
     bool fulfilling;       /* a FULFIL is out, of this version */
     bool cancelling;       /* a Cancel came meanwhile */
     bool own_fulfilled;    /* the lines here have left */
@@ -540,6 +543,9 @@ void hold_home_take(struct inventory *inventory, enum inventory_command_kind kin
 /* The request being applied waits for the hold. OVERLOADED when too many do. */
 enum status hold_home_wait(struct inventory *inventory, struct hold_row *hold,
                            enum inventory_command_kind kind);
+/* hold_receive.c. Whether the hold will be settled, with nothing more to send, once the replies
+ * that this replica has received are applied. */
+bool hold_replies_received(const struct hold_row *hold);
 /* hold_part.c */
 void hold_part_take(struct inventory *inventory, enum inventory_command_kind kind,
                     const struct inventory_hold_message *message, struct arena *arena,

@@ -70,6 +70,7 @@ struct apply_position {
     uint64_t term;
     int64_t log_ms; /* never below the entry before it; a lower one counts as equal */
     uint32_t feature_level; /* of the shard, before this entry (feature_level.h) */
+    bool proposed_here; /* true on at most one replica, once; no state may depend on it */
 };
 
 struct inventory *inventory_new(const struct inventory_options *options);
@@ -141,9 +142,15 @@ uint64_t inventory_parcel_due_us(const struct inventory *inventory,
 /* Likewise for what orders tell the shards of their buyers. It borrows until the next entry. */
 MUST_USE bool inventory_take_sale(struct inventory *inventory, uint64_t now_us,
                                   struct sale_report *out_report);
-/* Would this OUTCOME query be answered now, and not only at its deadline? */
-bool inventory_outcome_ripe(const struct inventory *inventory,
-                            const struct inventory_query *query);
+/* The kinds of command that inventory_receive takes. */
+bool inventory_is_reply(uint32_t kind);
+/* Notes a reply that the leader has admitted to its log. True: a query may have to wait no longer. */
+bool inventory_receive(struct inventory *inventory,
+                       const struct inventory_command *command);
+/* Whether the query should wait for other shards, until its deadline: an OUTCOME that is not known
+ * yet, or a read of a hold that is in doubt. */
+bool inventory_query_waits(const struct inventory *inventory,
+                           const struct inventory_query *query);
 
 /* --- Read ----------------------------------------------------------------------------
  */

@@ -6,6 +6,7 @@
 #include "shard/inventory/catalog_private.h"
 #include "shard/inventory/command_private.h"
 #include "shard/inventory/query_private.h"
+#include "shard/inventory/staging.h"
 #include "shard/inventory/state_private.h"
 #include "shard/inventory/stock_private.h"
 

@@ -89,7 +89,8 @@ struct kit_window;
 
 struct order_peer {
     uint64_t key;
-    bool replied; /* to the present phase */
+    bool replied;  /* to the present phase */
+    bool received; /* its reply to APPLY, which is not applied yet; not state */
 };
 
 /* A step at its coordinator, or the part of it that one participant has prepared. */
@@ -272,6 +273,8 @@ void order_step_take(struct inventory *inventory,
                      struct inventory_outcome *out);
 void order_step_overdue(struct inventory *inventory, struct hold_row *hold);
 /* Sends the present phase at once. */
+/* NULL: the key takes no part. */
+struct order_peer *order_step_peer(const struct order_step *step, uint64_t key);
 void order_step_send(struct inventory *inventory, struct order_step *step);
 /* Puts the hold into the due heaps as its state, its step and its lock require. */
 void order_schedule(struct inventory *inventory, struct hold_row *hold);

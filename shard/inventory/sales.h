@@ -42,7 +42,8 @@ struct sale_row {
     struct heap_node outbox;
     uint64_t send_us;
     uint32_t sends;
-    bool unsaved; /* it has changed since sale_put */
+    uint64_t received; /* the version of an acknowledgement that is not applied yet */
+    bool unsaved;      /* it has changed since sale_put */
 };
 
 struct sales {
@@ -85,6 +86,10 @@ static inline bool sale_pending(const struct hold_row *hold)
     return hold->sale != NULL && hold->sale->lines.size > 0;
 }
 
+/* Notes an acknowledgement before it is applied. False: none is awaited. */
+bool sale_receive(struct hold_row *hold, uint64_t version);
+/* Whether the sale may get lines when the hold is settled. */
+bool sale_report_follows(const struct hold_row *hold);
 /* Whether a request should wait for the acknowledgement. Not part of the state. */
 bool sale_awaited(const struct inventory *inventory, const struct hold_row *hold);
 

@@ -170,7 +170,7 @@ CODEC(hold_create, HoldCreate, struct inventory_hold_create,
     (NUMBER, owner_holds_max) (NUMBER, unowned_holds_max) (NUMBER, lines_max) (NUMBER, nonce)
     (NUMBER, prepare_ms) (NUMBER, best_effort_spans) (NUMBER, uncountable_is_short)
     (BYTES, prices) (BYTES, buyer) (NUMBER, quote_expire_ms) (NUMBER, allow_split)
-    (NUMBER, fewest_parcels) (NUMBER, allow_preorder) (BYTES, preferred) NEAR_ROWS)
+    (NUMBER, fewest_parcels) (NUMBER, allow_preorder) (BYTES, preferred) (NUMBER, parallel_commit) NEAR_ROWS)
 
 CODEC(hold_change, HoldChange, struct inventory_hold_change,
     (MESSAGE, hold_id, hold_id, command_hold_id)
@@ -209,7 +209,7 @@ CODEC(hold_message, HoldMessage, struct inventory_hold_message,
     (OPTIONAL, list_price, list_price, command_money, in->list_price.currency[0] != '\0')
     (OPTIONAL, recall, recall, redemption_recall, in->recall.step != RECALL_NONE)
     (BYTES, buyer) (NUMBER, named_ms) (NUMBER, allow_preorder) (BYTES, preferred) (NUMBER, kit) (NUMBER, striped)
-    (NUMBER, ready_ms) (NUMBER, lapse_ms) (NUMBER, expire_by_ms)
+    (NUMBER, ready_ms) (NUMBER, lapse_ms) (NUMBER, expire_by_ms) (NUMBER, staged)
     (NUMBER, sku_hash) (NUMBER, version) (ENUM, state) (NUMBER, expire_ms) (NUMBER, fulfil)
     (NUMBER, code) (NUMBER, field) (NUMBER, line) (ENUM, report) (BYTES, sku_id) (BYTES, reference)
     (NUMBER, allow_backorder) (BYTES, channel) (NUMBER, request_ms) (NUMBER, attempt)

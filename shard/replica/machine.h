@@ -74,7 +74,9 @@ struct machine_ops {
                         struct arena *scratch, struct replica_parcel *out_parcel);
     uint64_t (*parcel_due_us)(const struct machine *machine, struct moment now,
                               int64_t bounded_ms);
-    /* Does the query wait for what becomes of a request, and is that not known yet? */
+    /* The leader has admitted this command. True: a query may have to wait no longer. May be NULL. */
+    bool (*receive)(struct machine *machine, struct slice command, struct arena *scratch);
+    /* Does the query wait for what other shards decide, and is that not known yet? */
     bool (*query_waits)(const struct machine *machine, const struct replica_query *query);
 
     void (*read)(const struct machine *machine, struct replica_read *read,

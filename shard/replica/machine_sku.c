@@ -361,8 +361,17 @@ static bool sku_query_waits(const struct machine *machine,
                             const struct replica_query *query)
 {
     return query->kind == REPLICA_QUERY_INVENTORY &&
-           query->inventory.kind == INVENTORY_QUERY_OUTCOME &&
-           !inventory_outcome_ripe(sku_of_const(machine)->inventory, &query->inventory);
+           inventory_query_waits(sku_of_const(machine)->inventory, &query->inventory);
+}
+
+static bool sku_receive(struct machine *machine, struct slice bytes,
+                        struct arena *scratch)
+{
+    struct command_peek peek;
+    struct inventory_command command;
+    return command_peek(bytes, &peek) == STATUS_OK && inventory_is_reply(peek.kind) &&
+           command_decode_sku(bytes, scratch, &command) == STATUS_OK &&
+           inventory_receive(sku_of(machine)->inventory, &command);
 }
 
 static void sku_read(const struct machine *machine, struct replica_read *read,
@@ -486,6 +495,7 @@ static const struct machine_ops sku_ops = {
     .raise_level = sku_raise_level,
     .take_parcel = sku_take_parcel,
     .parcel_due_us = sku_parcel_due_us,
+    .receive = sku_receive,
     .query_waits = sku_query_waits,
     .read = sku_read,
     .take_degrees = sku_take_degrees,

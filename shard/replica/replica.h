@@ -207,7 +207,7 @@ uint64_t replica_next_tick_us(const struct replica *replica, struct moment now);
  *   TOO_LARGE      a command above log_entry_max_bytes
  *   VERSION        a command that this version cannot read, or of the other table
  */
-MUST_USE enum status replica_propose(struct replica *replica,
+MUST_USE enum status replica_propose(struct replica *replica, struct moment now,
                                      struct replica_proposal *proposal);
 
 /* Taken always: answered at once, or after the TICK it waits for. */

@@ -168,6 +168,7 @@ enum status replica_apply_entry(struct replica *replica, const struct log_entry 
         .term = entry->term,
         .log_ms =
             log_time_ms > replica->applied_log_ms ? log_time_ms : replica->applied_log_ms,
+        .proposed_here = replica_awaited(replica, entry) != NULL,
     };
     uint64_t applied = replica->commands_applied;
     uint64_t replayed = replica->commands_replayed;

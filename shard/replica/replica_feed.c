@@ -80,7 +80,25 @@ static enum status replica_admit(const struct replica *replica,
     return STATUS_OK;
 }
 
-enum status replica_propose(struct replica *replica, struct replica_proposal *proposal)
+/* Replies of other shards can end a wait before they are committed. */
+static void replica_receive_replies(struct replica *replica, struct moment now,
+                                    const struct replica_proposal *proposal)
+{
+    struct machine *machine = replica->machine;
+    bool awaited = false;
+    for (size_t i = 0; machine->ops->receive != NULL && i < proposal->command_count;
+         i++) {
+        awaited |=
+            machine->ops->receive(machine, proposal->commands[i], &replica->scratch);
+        arena_reset(&replica->scratch);
+    }
+    if (awaited) {
+        replica_serve_outcomes(replica, now);
+    }
+}
+
+enum status replica_propose(struct replica *replica, struct moment now,
+                            struct replica_proposal *proposal)
 {
     ASSERT(proposal->command_count > 0);
     proposal->appended_count = 0;
@@ -101,6 +119,7 @@ enum status replica_propose(struct replica *replica, struct replica_proposal *pr
         replica->next_append = &proposal->link;
     }
     replica->proposal_count++;
+    replica_receive_replies(replica, now, proposal);
     return STATUS_OK;
 }
 
@@ -210,11 +229,48 @@ static enum status replica_serve_status(const struct replica *replica,
     return STATUS_OK;
 }
 
+static bool replica_read_waits(const struct replica *replica,
+                               const struct replica_read *read)
+{
+    return replica->machine->ops->query_waits != NULL && !replica->freeze.row.frozen &&
+           replica->machine->ops->query_waits(replica->machine, read->query);
+}
+
+/* When it is told what is known, so that its asker still hears of it. */
+static uint64_t replica_outcome_until_us(const struct replica_read *read)
+{
+    return read->deadline_us > REPLICA_OUTCOME_MARGIN_US
+               ? read->deadline_us - REPLICA_OUTCOME_MARGIN_US
+               : read->deadline_us;
+}
+
+static bool replica_read_parks(const struct replica *replica, struct moment now,
+                               const struct replica_read *read)
+{
+    return replica_read_waits(replica, read) &&
+           !replica_past(replica_outcome_until_us(read), now);
+}
+
+/* Unlike an outcome, what these read can change, so they wait only after a quorum has confirmed them. */
+static bool replica_reads_state(const struct replica_query *query)
+{
+    return query->kind == REPLICA_QUERY_INVENTORY &&
+           query->inventory.kind != INVENTORY_QUERY_OUTCOME;
+}
+
 void replica_serve_read(struct replica *replica, struct moment now,
                         struct replica_read *read)
 {
     if (read->paced) {
         list_append(&replica->paced_reads, &read->link);
+        return;
+    }
+    if (replica_reads_state(read->query) && replica_read_parks(replica, now, read)) {
+        if (replica_leads(replica) && !replica->abandoned) {
+            list_append(&replica->outcome_reads, &read->link);
+        } else {
+            replica_end_read(replica, read, STATUS_NOT_LEADER);
+        }
         return;
     }
     memset(read->answer, 0, sizeof *read->answer);
@@ -246,21 +302,6 @@ void replica_serve_read(struct replica *replica, struct moment now,
     replica_unreadable(replica, read->answer->status);
 }
 
-static bool replica_read_waits(const struct replica *replica,
-                               const struct replica_read *read)
-{
-    return replica->machine->ops->query_waits != NULL && !replica->freeze.row.frozen &&
-           replica->machine->ops->query_waits(replica->machine, read->query);
-}
-
-/* When it is told what is known, so that its asker still hears of it. */
-static uint64_t replica_outcome_until_us(const struct replica_read *read)
-{
-    return read->deadline_us > REPLICA_OUTCOME_MARGIN_US
-               ? read->deadline_us - REPLICA_OUTCOME_MARGIN_US
-               : read->deadline_us;
-}
-
 void replica_serve_outcomes(struct replica *replica, struct moment now)
 {
     for (struct list *link = replica->outcome_reads.next, *next;
@@ -269,9 +310,13 @@ void replica_serve_outcomes(struct replica *replica, struct moment now)
         next = link->next;
         /* An outcome that was applied is committed and never another one: nobody has to be
          * asked whether it still stands. Close to its deadline it is told as it is known. */
-        if (!replica_read_waits(replica, read) ||
-            replica_past(replica_outcome_until_us(read), now)) {
-            list_remove(link);
+        if (replica_read_parks(replica, now, read)) {
+            continue;
+        }
+        list_remove(link);
+        if (replica_reads_state(read->query) && replica_read_due(replica, now, read)) {
+            list_append(&replica->untold_reads, link);
+        } else {
             replica_serve_read(replica, now, read);
         }
     }
@@ -323,7 +368,7 @@ void replica_read(struct replica *replica, struct moment now, struct replica_rea
         replica_end_read(replica, read, STATUS_NOT_LEADER);
         return;
     }
-    if (replica_read_waits(replica, read)) {
+    if (!replica_reads_state(read->query) && replica_read_waits(replica, read)) {
         list_append(&replica->outcome_reads, &read->link);
     } else if (replica_read_due(replica, now, read)) {
         list_append(&replica->untold_reads, &read->link);

@@ -479,8 +479,8 @@ static void run_entry(struct run *run)
     entry->log_ms = run->now_ms;
     entry->index = ++run->index;
     entry->count = 1 + (int)(pick(run, 2) * pick(run, COMMANDS_PER_ENTRY_MAX));
-    inventory_entry_begin(run->inventory,
-                          &(struct apply_position){entry->index, 1, entry->log_ms, 1});
+    inventory_entry_begin(run->inventory, &(struct apply_position){
+                                              entry->index, 1, entry->log_ms, 1, false});
     model_entry(run->model, entry->log_ms);
     for (int i = 0; i < entry->count; i++) {
         struct step *step = &entry->steps[i];
@@ -549,7 +549,8 @@ static void run_die(struct run *run)
     EXPECT_OK(inventory_load(run->inventory));
     for (const struct entry *entry = run->first; entry != NULL; entry = entry->next) {
         inventory_entry_begin(
-            run->inventory, &(struct apply_position){entry->index, 2, entry->log_ms, 1});
+            run->inventory,
+            &(struct apply_position){entry->index, 2, entry->log_ms, 1, false});
         for (int i = 0; i < entry->count; i++) {
             struct inventory_outcome outcome;
             inventory_apply(run->inventory, &entry->steps[i].command, &run->arena,

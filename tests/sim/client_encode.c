@@ -13,6 +13,7 @@ enum {
     OWNER_HOLDS_MAX = 10000,
     LINES_MAX = 200,
     PREPARE_MS = 2000,
+    PREPARE_SHORT_MS = 100, /* over before another leader is elected */
     ATTRIBUTES_MAX = 64,
 };
 
@@ -42,8 +43,11 @@ static void encode_hold(const struct sim_world *world,
         .nonce = hash_mix(operation->request),
         .replaces = &operation->hold,
         .replace_count = operation->hold.anchor != 0 || operation->hold.unique != 0,
-        .prepare_ms = operation->kind == SIM_MULTI_CREATE ? PREPARE_MS : 0,
+        .prepare_ms = operation->kind != SIM_MULTI_CREATE ? 0
+                      : operation->request % 7 < 2        ? PREPARE_SHORT_MS
+                                                          : PREPARE_MS,
         .best_effort_spans = true,
+        .parallel_commit = operation->request % 8 != 0,
         .allow_backorder = operation->backorder,
         .allow_split = operation->split,
     };

@@ -50,6 +50,7 @@ enum status hold_intake_one(struct edge *edge, const Souk__V1__CreateHoldRequest
     TRY(edge_identity(edge, request->request_id, request->request_time, &out->identity,
                       problem));
     TRY(intake_hold(request, service->settings, edge->arena, &out->hold_create, problem));
+    out->hold_create.parallel_commit = service_cluster_level(service) >= FEATURE_LEVEL_3;
     TRY(intake_buyer(service, request->buyer, edge->arena, &out->hold_create.buyer,
                      problem));
     return hold_take_quote(edge, request->quote_token, &out->hold_create, problem);

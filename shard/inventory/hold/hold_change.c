@@ -423,6 +423,10 @@ struct hold_row *hold_open(struct inventory *inventory, struct inventory_hold_id
         outcome_refuse(out, STATUS_EPOCH_CHANGED, INVENTORY_FIELD_HOLD_ID);
         return NULL;
     }
+    if (hold != NULL && hold_staged(hold)) { /* it may have been acknowledged */
+        outcome_refuse(out, STATUS_STOCK_CONTENDED, INVENTORY_FIELD_HOLD_ID);
+        return NULL;
+    }
     if (hold == NULL || state_hold_hidden(hold) ||
         (owner.size != 0 && !slice_equal(owner, hold->owner->id))) {
         outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_HOLD_ID);

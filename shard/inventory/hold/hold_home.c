@@ -11,6 +11,8 @@
  * share answers the version with FULFILLED or SHORT, and the hold stays COMMITTED until all
  * are FULFILLED. Requests that wait for any of it are remembered with the end.
  *
+ * A staged record (staging.h) has no deadline; its proposer votes "no" when the time is up.
+ *
  * A late commit (hold_retake.c) makes a settled EXPIRED record TENTATIVE once more, under the
  * next version: votes of that version lead to COMMITTED, and else it is EXPIRED as before.
  */
@@ -37,6 +39,7 @@ struct hold_home *hold_home_new(uint32_t share_count)
 void hold_home_free(struct hold_home *home)
 {
     if (home != NULL) {
+        staging_end(home);
         free(home->waiters);
         free(home->shortages);
         free(home->replaced);
@@ -147,6 +150,7 @@ void hold_home_begin(struct inventory *inventory, struct hold_row *hold,
         home->shares[i].first_line = first_lines[i];
     }
     hold->home = home;
+    staging_begin(inventory, hold, command);
     home_waiter_add(home, &home->ask);
     hold_outbox_put(inventory, hold);
     free(hashes);
@@ -267,6 +271,7 @@ static void home_tell(struct inventory *inventory, struct hold_row *hold,
 
 static void home_undecided_no_more(struct hold_row *hold)
 {
+    staging_end(hold->home);
     free((void *)(uintptr_t)hold->home->preferred.data);
     hold->home->preferred = slice_of(NULL, 0);
     free(hold->home->windows);
@@ -318,9 +323,15 @@ static void home_hold(struct inventory *inventory, struct hold_row *hold)
         home_tell(inventory, hold, &outcome);
         return;
     }
+    bool staged = hold_staged(hold);
     hold->state = HOLD_STATE_HELD;
     hold_replace_done(inventory, hold);
-    state_hold_due_set(inventory, hold, hold->expire_ms);
+    if (staged) {
+        hold->due_ms = hold->expire_ms;
+        state_hold_due_begin(inventory, hold);
+    } else {
+        state_hold_due_set(inventory, hold, hold->expire_ms);
+    }
     hold_tell(inventory, hold, HOLD_EVENT_CREATED);
     hold_home_changed(inventory, hold);
     home_tell(inventory, hold, &outcome);
@@ -680,6 +691,9 @@ static void home_question(struct inventory *inventory, struct hold_row *hold,
                                             .state = HOLD_STATE_ABORTED};
     if (hold != NULL && hold->step != NULL) {
         return; /* the state must not overtake the step; it asks again */
+    }
+    if (hold != NULL && hold_staged(hold)) {
+        return; /* only votes decide it */
     }
     if (hold != NULL && hold->home->lapsed != NULL &&
         message->version < hold->home->version) {

@@ -276,6 +276,7 @@ static void parcel_prepare(const struct hold_row *hold, const struct hold_share 
     if (hold->home->lapsed == NULL) { /* a late commit has been paid for */
         message->expire_by_ms = price_terms_expire_by(hold->prices, message->sku_id);
     }
+    message->staged = hold_staged(hold);
     message->best_effort = hold_home_partial(hold->home);
     message->near = hold->home->near;
     message->preferred = hold->home->preferred;
@@ -301,7 +302,8 @@ static bool share_waits(const struct hold_row *hold, const struct hold_share *sh
 
 /* The next share of the record that has to be told something; false: none is left. */
 static bool parcel_of_home(const struct inventory *inventory, struct hold_home *home,
-                           struct arena *arena, struct inventory_command *out)
+                           int64_t now_ms, struct arena *arena,
+                           struct inventory_command *out)
 {
     const struct hold_row *hold = home->hold;
     while (home->cursor < home->share_count) {
@@ -309,6 +311,10 @@ static bool parcel_of_home(const struct inventory *inventory, struct hold_home *
         bool prepares = hold->state == HOLD_STATE_TENTATIVE;
         if (!share_waits(hold, share)) {
             continue;
+        }
+        if (staging_time_out(hold, share, now_ms, &out->hold_message)) {
+            parcel_address(out, INVENTORY_HOLD_VOTE, hold->id.anchor);
+            return true;
         }
         parcel_address(out, prepares ? INVENTORY_HOLD_PREPARE : INVENTORY_HOLD_STATE,
                        share->sku_hash);
@@ -361,20 +367,30 @@ static bool parcel_steps(struct inventory *inventory, uint64_t now_us,
     return false;
 }
 
-static bool parcel_outbox(struct inventory *inventory, uint64_t now_us,
+/* A staged hold is looked at again by its deadline. */
+static uint64_t parcel_home_again_us(struct hold_home *home,
+                                     const struct inventory_moment *now)
+{
+    uint64_t again_us = parcel_again_us(now->monotonic_us, &home->sends);
+    wide left_ms = (wide)staging_deadline_ms(home) - now->bounded_ms;
+    wide deadline_us = now->monotonic_us + (left_ms > 1 ? left_ms : 1) * 1000;
+    return deadline_us < again_us ? (uint64_t)deadline_us : again_us;
+}
+
+static bool parcel_outbox(struct inventory *inventory, const struct inventory_moment *now,
                           struct arena *arena, struct inventory_command *out)
 {
     struct heap_node *node;
     while ((node = heap_peek(&inventory->outbox)) != NULL) {
         struct hold_home *home = CONTAINER_OF(node, struct hold_home, outbox);
-        if (home->send_us > now_us) {
+        if (home->send_us > now->monotonic_us) {
             return false;
         }
-        if (parcel_of_home(inventory, home, arena, out)) {
+        if (parcel_of_home(inventory, home, now->bounded_ms, arena, out)) {
             return true;
         }
         home->cursor = 0;
-        home->send_us = parcel_again_us(now_us, &home->sends);
+        home->send_us = parcel_home_again_us(home, now);
         heap_update(&inventory->outbox, node);
     }
     return false;
@@ -410,7 +426,7 @@ bool inventory_take_parcel(struct inventory *inventory,
 {
     return inventory->leads &&
            (parcel_mail(inventory, arena, out_command) ||
-            parcel_outbox(inventory, now->monotonic_us, arena, out_command) ||
+            parcel_outbox(inventory, now, arena, out_command) ||
             parcel_steps(inventory, now->monotonic_us, arena, out_command) ||
             parcel_question(inventory, now->bounded_ms, arena, out_command));
 }

@@ -470,11 +470,9 @@ static void part_rename_lines(const struct inventory_hold_message *message,
     outcome->line = message->lines[outcome->line].place;
 }
 
-/* BEST_EFFORT, and there is nothing: a vote for that, and a tombstone, so that a PREPARE
- * that comes again finds no more. */
-static enum hold_report part_decline(struct inventory *inventory,
-                                     const struct inventory_hold_message *message,
-                                     struct inventory_outcome *outcome)
+/* Leaves a tombstone where there was no part, so that a PREPARE that comes again makes none. */
+static void part_fence(struct inventory *inventory,
+                       const struct inventory_hold_message *message)
 {
     const struct inventory_identity identity = {
         .anchor = message->sku_hash,
@@ -483,6 +481,14 @@ static enum hold_report part_decline(struct inventory *inventory,
         .request_ms = message->request_ms,
         .attempt = message->attempt,
     };
+    requests_remember(inventory, &identity, slice_of(NULL, 0));
+}
+
+/* BEST_EFFORT, and there is nothing: a vote for that, which is final. */
+static enum hold_report part_decline(struct inventory *inventory,
+                                     const struct inventory_hold_message *message,
+                                     struct inventory_outcome *outcome)
+{
     bool contended = outcome->status == STATUS_STOCK_CONTENDED;
     if (outcome->status == STATUS_INSUFFICIENT_STOCK && !message->best_effort &&
         message->version == PART_VERSION_FIRST) {
@@ -493,7 +499,7 @@ static enum hold_report part_decline(struct inventory *inventory,
         part_rename_lines(message, outcome);
         return HOLD_REPORT_NONE;
     }
-    requests_remember(inventory, &identity, slice_of(NULL, 0));
+    part_fence(inventory, message);
     *outcome = (struct inventory_outcome){.status = STATUS_OK};
     return contended ? HOLD_REPORT_SHORT : HOLD_REPORT_NONE;
 }
@@ -515,7 +521,12 @@ static void part_prepare(struct inventory *inventory,
         return;
     }
     if (part_buried(inventory, message)) {
-        if (message->best_effort) { /* perhaps there was nothing; else the home knows */
+        /* The reason is forgotten; another attempt finds it again. */
+        if (message->staged) {
+            outcome_refuse(&outcome, STATUS_STOCK_CONTENDED, INVENTORY_FIELD_QUANTITY);
+        }
+        /* Perhaps there was nothing; else the home knows. */
+        if (message->best_effort || message->staged) {
             part_vote(inventory, message, &outcome, report);
         }
         return;
@@ -534,6 +545,11 @@ static void part_prepare(struct inventory *inventory,
         } else {
             report = part_decline(inventory, message, &outcome);
         }
+    }
+    /* At or below the floor, a PREPARE is refused for good without a tombstone. */
+    if (message->staged && outcome.status != STATUS_OK &&
+        message->request_ms > inventory->floor_ms) {
+        part_fence(inventory, message);
     }
     part_vote(inventory, &vote, &outcome, report);
 }

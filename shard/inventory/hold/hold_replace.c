@@ -112,6 +112,9 @@ static void replace_expire(struct inventory *inventory,
 static enum status replace_verdict(const struct hold_row *hold,
                                    const struct inventory_hold_create *command)
 {
+    if (hold != NULL && hold_staged(hold)) { /* it may have been acknowledged */
+        return STATUS_STOCK_CONTENDED;
+    }
     if (hold == NULL || state_hold_hidden(hold) ||
         !slice_equal(hold->owner->id, command->owner)) {
         return STATUS_NOT_FOUND;

@@ -83,10 +83,10 @@ enum status order_read(const struct inventory *inventory, struct inventory_hold_
     if (hold == NULL) {
         struct archive_search search = {.id = id, .arena = arena, .hold = out_hold};
         TRY(archive_find(inventory, &search));
-    } else if (state_hold_hidden(hold)) {
+    } else if (state_hold_hidden(hold) && !staging_acknowledged(hold)) {
         return STATUS_NOT_FOUND;
     } else {
-        view_hold(hold, arena, out_hold);
+        staging_view(hold, arena, out_hold);
     }
     if (out_copy == NULL || !archive_returnable(out_hold->state) ||
         (hold != NULL && !hold_home_settled(hold))) {

@@ -29,7 +29,7 @@ void order_step_send(struct inventory *inventory, struct order_step *step)
 
 /* --- Participants -------------------------------------------------------------------------- */
 
-static struct order_peer *step_peer(const struct order_step *step, uint64_t key)
+struct order_peer *order_step_peer(const struct order_step *step, uint64_t key)
 {
     for (uint32_t i = 0; i < step->peer_count; i++) {
         if (step->peers[i].key == key) {
@@ -60,7 +60,7 @@ static void step_choose_peers(const struct inventory *inventory, struct order_st
     for (uint32_t i = 0; i < step->item_count; i++) {
         uint64_t key = state_hash(inventory, step->items[i].sku_id);
         if (order_item_stocked(&step->items[i]) && !state_owns(inventory, key) &&
-            step_peer(step, key) == NULL) {
+            order_step_peer(step, key) == NULL) {
             step->peers[step->peer_count++].key = key;
         }
     }
@@ -473,7 +473,8 @@ void order_step_take(struct inventory *inventory,
     sale_hear(inventory, message);
     struct hold_row *hold = state_hold_find(inventory, message->hold_id);
     struct order_step *step = hold != NULL ? hold->step : NULL;
-    struct order_peer *peer = step != NULL ? step_peer(step, message->sku_hash) : NULL;
+    struct order_peer *peer =
+        step != NULL ? order_step_peer(step, message->sku_hash) : NULL;
     bool last = true;
     (void)arena;
     if (peer == NULL || peer->replied || step->id != message->step ||

@@ -319,14 +319,30 @@ static bool sale_has_new_units(const struct sale_row *sale)
     return units != 0;
 }
 
+static bool hold_sold(const struct hold_row *hold)
+{
+    return hold->state == HOLD_STATE_COMMITTED || hold->state == HOLD_STATE_FULFILLED ||
+           hold->state == HOLD_STATE_CANCELLED;
+}
+
+bool sale_report_follows(const struct hold_row *hold)
+{
+    const struct order_step *step = hold->step;
+    if (hold->sale == NULL || !hold_sold(hold)) {
+        return false;
+    }
+    bool only_ships = step != NULL;
+    for (uint32_t i = 0; only_ships && i < step->item_count; i++) {
+        only_ships = step->items[i].action == ORDER_SHIP;
+    }
+    return !only_ships || sale_has_new_units(hold->sale);
+}
+
 static void sale_follow(struct inventory *inventory, struct sale_row *sale)
 {
     struct hold_row *hold = sale->hold;
     size_t before = sale->lines.size;
     uint32_t skus_before = sale->sku_count;
-    bool sold = hold->state == HOLD_STATE_COMMITTED ||
-                hold->state == HOLD_STATE_FULFILLED ||
-                hold->state == HOLD_STATE_CANCELLED;
     if (hold->state == HOLD_STATE_RELEASED || hold->state == HOLD_STATE_ABORTED) {
         sale_detach(inventory, hold);
         return;
@@ -342,7 +358,7 @@ static void sale_follow(struct inventory *inventory, struct sale_row *sale)
             sale_set_list_price(sale, sku_hash, &list);
         }
     }
-    if (sold && hold_home_settled(hold)) {
+    if (hold_sold(hold) && hold_home_settled(hold)) {
         sale_count_lines(inventory, sale, true);
     }
     if (sale->lines.size > before) {
@@ -401,8 +417,29 @@ void sale_acknowledged(struct inventory *inventory,
     sale_put(inventory, sale);
 }
 
+bool sale_receive(struct hold_row *hold, uint64_t version)
+{
+    if (!sale_pending(hold) || version <= hold->sale->received) {
+        return false;
+    }
+    hold->sale->received = version;
+    return true;
+}
+
+static bool sale_received(const struct sale_row *sale)
+{
+    struct sale_line line;
+    struct reader reader;
+    bool all = sale->received != 0;
+    reader_init(&reader, buffer_slice(&sale->lines));
+    while (all && sale_line_next(&reader, &line)) {
+        all = line.version <= sale->received;
+    }
+    return all;
+}
+
 bool sale_awaited(const struct inventory *inventory, const struct hold_row *hold)
 {
-    return sale_pending(hold) &&
+    return sale_pending(hold) && !sale_received(hold->sale) &&
            (inventory->sales.silent_buckets >> hold->sale->bucket & 1) == 0;
 }

@@ -321,7 +321,8 @@ static enum status read_hold_list(struct read_page *page)
     for (const struct list *node = owner->holds.next; node != &owner->holds;
          node = node->next) {
         const struct hold_row *hold = LIST_ENTRY(node, const struct hold_row, owned);
-        if (hold->sequence < page->token.first || state_hold_hidden(hold)) {
+        if (hold->sequence < page->token.first ||
+            (state_hold_hidden(hold) && !staging_acknowledged(hold))) {
             continue;
         }
         if (read_page_full(page, count)) {
@@ -329,7 +330,7 @@ static enum status read_hold_list(struct read_page *page)
                                                      .first = hold->sequence});
             break;
         }
-        view_hold(hold, page->arena, &holds[count++]);
+        staging_view(hold, page->arena, &holds[count++]);
     }
     page->out->hold_count = count;
     return STATUS_OK;
@@ -349,7 +350,16 @@ static const struct hold_row *read_awaited(const struct inventory *inventory,
         (query->asked->kind == INVENTORY_HOLD_CREATE && !result_pending(result))) {
         return NULL;
     }
-    return !hold_home_settled(hold) || sale_awaited(inventory, hold) ? hold : NULL;
+    bool settled = hold_home_settled(hold) || hold_replies_received(hold);
+    return !settled || sale_awaited(inventory, hold) ? hold : NULL;
+}
+
+/* Whether the request made a staged hold that can only become HELD. */
+static bool read_acknowledged(const struct inventory_query *query,
+                              const struct hold_row *awaited)
+{
+    return awaited != NULL && query->asked->kind == INVENTORY_HOLD_CREATE &&
+           staging_acknowledged(awaited);
 }
 
 static enum status read_outcome(const struct inventory *inventory,
@@ -367,12 +377,18 @@ static enum status read_outcome(const struct inventory *inventory,
     if (record == NULL) {
         return STATUS_NOT_FOUND;
     }
-    TRY(result_decode(inventory, slice_of(record->result, record->result_size),
-                      query->asked, arena, outcome));
+    const struct slice result = slice_of(record->result, record->result_size);
+    hold = read_awaited(inventory, query, result);
+    out->outcome = outcome;
+    if (read_acknowledged(query, hold)) {
+        outcome->status = STATUS_OK;
+        outcome->created = outcome->replayed = outcome->has_hold = true;
+        staging_view(hold, arena, &outcome->hold);
+        return STATUS_OK;
+    }
+    TRY(result_decode(inventory, result, query->asked, arena, outcome));
     outcome->replayed = true;
     requests_offer_retry(inventory, record->attempt, outcome);
-    out->outcome = outcome;
-    hold = read_awaited(inventory, query, slice_of(record->result, record->result_size));
     if (hold == NULL) {
         return STATUS_OK;
     }
@@ -394,14 +410,19 @@ static enum status read_outcome(const struct inventory *inventory,
     return STATUS_OK;
 }
 
-bool inventory_outcome_ripe(const struct inventory *inventory,
-                            const struct inventory_query *query)
+bool inventory_query_waits(const struct inventory *inventory,
+                           const struct inventory_query *query)
 {
+    if (query->kind != INVENTORY_QUERY_OUTCOME) {
+        return staging_blocks(inventory, query);
+    }
     const struct request_record *record =
         requests_find(inventory, requests_key(inventory, query->asked));
     struct slice result = record != NULL ? slice_of(record->result, record->result_size)
                                          : slice_of(NULL, 0);
-    return !result_pending(result) && read_awaited(inventory, query, result) == NULL;
+    const struct hold_row *awaited = read_awaited(inventory, query, result);
+    return (result_pending(result) || awaited != NULL) &&
+           !read_acknowledged(query, awaited);
 }
 
 static void read_counters(const struct inventory *inventory,
@@ -482,6 +503,9 @@ static enum status read_answer(const struct inventory *inventory,
         query->location_count > INVENTORY_QUERY_IDS_MAX ||
         query->hold_id_count > INVENTORY_QUERY_IDS_MAX) {
         return STATUS_INVALID;
+    }
+    if (staging_blocks(inventory, query)) {
+        return STATUS_QUORUM_LOST;
     }
     if (query->locations_known) {
         TRY(read_locations_known(inventory, query, arena, out));

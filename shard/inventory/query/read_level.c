@@ -275,11 +275,11 @@ static wide read_cart_units(const struct inventory *inventory,
     const struct hold_row *hold = state_hold_find(inventory, id);
     const struct part_row *part = state_part_find(inventory, id, level->sku->node.hash);
     wide units = 0;
-    for (uint32_t i = 0;
-         hold != NULL && hold->state == HOLD_STATE_HELD && i < hold->line_count; i++) {
+    /* Whoever knows a hold's id knows that it was decided. */
+    bool held = hold != NULL && (hold->state == HOLD_STATE_HELD || hold_staged(hold));
+    for (uint32_t i = 0; held && i < hold->line_count; i++) {
         units += hold->lines[i].level == level ? hold_line_open(&hold->lines[i]) : 0;
     }
-    /* Whoever knows a hold's id knows that it was decided. */
     for (uint32_t i = 0;
          part != NULL && part->state != HOLD_STATE_COMMITTED && i < part->line_count;
          i++) {

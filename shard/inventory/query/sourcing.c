@@ -23,9 +23,8 @@ static void sourcing_lend(const struct inventory *inventory, struct inventory_ho
 {
     const struct part_row *part = state_part_find(inventory, id, sku->node.hash);
     const struct hold_row *hold = state_hold_find(inventory, id);
-    uint32_t count = part != NULL                                     ? part->line_count
-                     : hold != NULL && hold->state == HOLD_STATE_HELD ? hold->line_count
-                                                                      : 0;
+    bool held = hold != NULL && (hold->state == HOLD_STATE_HELD || hold_staged(hold));
+    uint32_t count = part != NULL ? part->line_count : held ? hold->line_count : 0;
     for (uint32_t i = 0; i < count; i++) {
         const struct level_row *level =
             part != NULL ? part->lines[i].level : hold->lines[i].level;

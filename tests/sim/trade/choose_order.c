@@ -108,7 +108,8 @@ static void choose_create(struct trade_choice *choice)
         .lines_max = LINES_MAX,
         .nonce = hash_mix(choice->call->request),
         .prepare_ms = PREPARE_MS,
-        .best_effort_spans = true};
+        .best_effort_spans = true,
+        .parallel_commit = true};
     bool kit = choose_lines(choice, old);
     create->mode = choice->operation->mode =
         !kit && percent(choice, 10) ? HOLD_MODE_BEST_EFFORT : HOLD_MODE_ALL_OR_NOTHING;

@@ -153,6 +153,17 @@ void shards_deliver(struct shards *shards, unsigned parcel)
     world_enter(world, &command, &shards->arena);
 }
 
+void shards_receive(struct shards *shards, unsigned parcel)
+{
+    const struct shards_parcel *taken = &shards->parcels[parcel];
+    struct inventory_command command;
+    EXPECT_OK(command_decode_sku(taken->bytes, &shards->arena, &command));
+    if (inventory_is_reply(command.kind)) {
+        (void)inventory_receive(
+            shards->worlds[shards_owner(shards, taken->to_hash)].inventory, &command);
+    }
+}
+
 void shards_drop(struct shards *shards, unsigned parcel)
 {
     memmove(&shards->parcels[parcel], &shards->parcels[parcel + 1],
@@ -332,6 +343,13 @@ const struct inventory_answer *shards_outcome(struct shards *shards,
     struct world *world = &shards->worlds[shards_owner(shards, command->identity.anchor)];
     return world_read(world, (struct inventory_query){.kind = INVENTORY_QUERY_OUTCOME,
                                                       .asked = command});
+}
+
+bool shards_waits(const struct shards *shards, const struct inventory_command *command)
+{
+    return inventory_query_waits(
+        shards->worlds[shards_owner(shards, command->identity.anchor)].inventory,
+        &(struct inventory_query){.kind = INVENTORY_QUERY_OUTCOME, .asked = command});
 }
 
 int64_t shards_bucket(struct shards *shards, unsigned shard, enum stock_bucket bucket)

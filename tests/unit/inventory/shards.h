@@ -61,6 +61,8 @@ void shards_post(struct shards *shards, const struct inventory_command *command)
 void shards_pull(struct shards *shards);
 /* Applies the parcel where it goes; it stays on the table. */
 void shards_deliver(struct shards *shards, unsigned parcel);
+/* If the parcel is a reply, its leader has it without having applied it. */
+void shards_receive(struct shards *shards, unsigned parcel);
 void shards_drop(struct shards *shards, unsigned parcel);
 /* Everything arrives, once, until there is nothing more to tell now. */
 void shards_carry(struct shards *shards);
@@ -84,6 +86,8 @@ const struct inventory_outcome *shards_change(struct shards *shards,
 /* The remembered outcome of a command; its status is NOT_FOUND when there is none. */
 const struct inventory_answer *shards_outcome(struct shards *shards,
                                               const struct inventory_command *command);
+/* Whether its caller would still wait for that. */
+bool shards_waits(const struct shards *shards, const struct inventory_command *command);
 int64_t shards_bucket(struct shards *shards, unsigned shard, enum stock_bucket bucket);
 /* What shards have still to tell each other, or to ask. */
 uint64_t shards_unsettled(struct shards *shards);

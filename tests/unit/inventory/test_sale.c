@@ -353,6 +353,37 @@ SALE_TEST(reports_outlast_their_order_and_a_split_while_the_buyers_shard_is_down
     EXPECT_EQ(shards_unsettled(&shop->shards), 0);
 }
 
+/* Delivers one message after another until the caller waits no longer. True: the last one was only
+ * received, not applied. */
+static bool wait_ends_early(struct shop *shop, struct inventory_command command)
+{
+    struct shards *shards = &shop->shards;
+    EXPECT_OK(shards_apply(shards, &command)->status);
+    while (shards_waits(shards, &command)) {
+        shards_pull(shards);
+        EXPECT(shards->parcel_count > 0);
+        shards_receive(shards, 0);
+        if (!shards_waits(shards, &command)) {
+            return true;
+        }
+        shards_deliver(shards, 0);
+        shards_drop(shards, 0);
+    }
+    return false;
+}
+
+SALE_TEST(a_request_ends_as_soon_as_the_buyers_shard_has_replied_and_no_sooner)
+{
+    const struct inventory_hold_id id = hold_for(shop, "A:3 B:2", ANNA);
+    EXPECT(wait_ends_early(shop, commit_of(shop, id, 0)));
+    EXPECT_HEARD("anna bought A:3@10, anna bought B:2@20");
+    EXPECT(wait_ends_early(shop, shop_order_command(shop, id, "cancel B:1")));
+    EXPECT_HEARD("anna cancelled B:1@0");
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, id));
+    EXPECT(wait_ends_early(shop, shop_order_command(shop, id, "return B:1")));
+    EXPECT_HEARD("anna returned B:1@0");
+}
+
 SALE_TEST(an_order_keeps_its_buyer_and_prices_across_splits)
 {
     const struct inventory_hold_id id = hold_for(shop, "A:3 B:2", ANNA);

@@ -98,6 +98,7 @@ void world_enter(struct world *world, const struct inventory_command *command,
                        sizeof entry);
         log->entries[log->count++] = entry;
     }
+    entry.position.proposed_here = true; /* but not when it is replayed */
     inventory_entry_begin(world->inventory, &entry.position);
     if (command != NULL) {
         inventory_apply(world->inventory, command, arena, &world->last);

@@ -221,7 +221,7 @@ TEST(replica, refuses_a_key_outside_its_range_before_it_is_logged)
     struct replica_outcome outcome;
     struct replica_proposal proposal = {
         .commands = &bytes, .command_count = 1, .outcomes = &outcome};
-    EXPECT_STATUS(replica_propose(replica, &proposal), STATUS_EPOCH_CHANGED);
+    EXPECT_STATUS(replica_propose(replica, world.now, &proposal), STATUS_EPOCH_CHANGED);
     EXPECT_EQ(replica_waiting_bytes(replica), 0);
     EXPECT_EQ(replica_busy(replica), 0);
     replica_close(replica);
