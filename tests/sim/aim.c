@@ -21,7 +21,8 @@ void aim_heal(struct sim_world *world)
     memset(aim->votes, 0, sizeof aim->votes);
     memset(aim->installs, 0, sizeof aim->installs);
     memset(aim->falling, 0, sizeof aim->falling);
-    aim->leaders = aim->splits = 0;
+    aim->leaders = aim->splits = aim->holds = 0;
+    aim->silent_until_us = 0;
 }
 
 static void aim_plan(struct sim_node *node, uint64_t after_us, enum sim_strike strike)
@@ -72,6 +73,8 @@ void aim_arm(struct sim_world *world, const struct sim_fault *fault, bool on)
         aim_count(&aim->installs[fault->target], on);
     } else if (fault->kind == SIM_FAULT_CUT_AT_SPLIT) {
         aim_count(&aim->splits, on);
+    } else if (fault->kind == SIM_FAULT_CUT_AT_HOLD) {
+        aim_count(&aim->holds, on);
     } else {
         aim_count(&aim->leaders, on);
         aim_those_who_lead(world, on);
@@ -126,7 +129,8 @@ bool aim_sends(struct sim_node *node, const struct host_message *message)
     if (peer.bytes.data[KIND_AT] == RAFT_VOTE_REPLY) {
         aim_vote(node, peer.bytes);
     } else if (peer.bytes.data[KIND_AT] == RAFT_APPEND) {
-        return aim_append(node, message);
+        return node->world->aim.muted_us[node->id] != node->world->now_us &&
+               aim_append(node, message);
     }
     return true;
 }
@@ -159,6 +163,17 @@ void aim_splits(struct sim_node *node)
         uint64_t after_us = rng_below(&aim->rng, SIM_AIM_SPLIT_MOST_US);
         aim_plan(node, after_us,
                  (enum sim_strike)rng_below(&aim->rng, SIM_STRIKE_DEAF + 1));
+    }
+}
+
+void aim_holds(struct sim_node *node)
+{
+    struct sim_aim *aim = &node->world->aim;
+    if (aim->holds > 0) {
+        aim->muted_us[node->id] = node->world->now_us;
+        aim->silent_until_us =
+            node->world->now_us + rng_below(&aim->rng, SIM_AIM_SILENCE_MOST_US);
+        aim_plan(node, 0, (enum sim_strike)rng_below(&aim->rng, SIM_STRIKE_DEAF + 1));
     }
 }
 

@@ -22,6 +22,7 @@ enum {
     SIM_AIM_APPENDS_MOST = 4, /* a leader says so much before it falls */
     SIM_AIM_SPLIT_PERCENT = 15,
     SIM_AIM_SPLIT_MOST_US = 20000,
+    SIM_AIM_SILENCE_MOST_US = 4000000,
     SIM_AIM_BOOT_LEAST_US = 1000,
     SIM_AIM_BOOT_MOST_US = 40000,
 };
@@ -34,11 +35,14 @@ enum sim_strike {
 };
 
 struct sim_aim {
-    struct rng rng;                      /* SIM_STREAM_AIM */
-    unsigned votes[SIM_NODES_MAX];       /* faults that wait for a vote of this node, */
-    unsigned installs[SIM_NODES_MAX];    /* for it to load a snapshot, */
-    unsigned leaders;                    /* for anybody to lead */
-    unsigned splits;                     /* for a step of a split */
+    struct rng rng;                   /* SIM_STREAM_AIM */
+    unsigned votes[SIM_NODES_MAX];    /* faults that wait for a vote of this node, */
+    unsigned installs[SIM_NODES_MAX]; /* for it to load a snapshot, */
+    unsigned leaders;                 /* for anybody to lead */
+    unsigned splits;                  /* for a step of a split */
+    unsigned holds;                   /* for a hold across shards to be acknowledged */
+    uint64_t muted_us[SIM_NODES_MAX]; /* the appends of this instant do not leave */
+    uint64_t silent_until_us; /* messages between shards are lost, so that doubt lasts */
     enum sim_strike next[SIM_NODES_MAX]; /* of the event that is planned */
     struct {
         uint64_t replica_id;      /* 0: nobody is about to fall */
@@ -58,6 +62,8 @@ void aim_leads(struct sim_node *node, unsigned place, uint64_t replica_id);
 void aim_stores(struct sim_node *node, uint64_t takes_us);
 /* A split takes a step that this node may be part of. */
 void aim_splits(struct sim_node *node);
+/* The node acknowledges a hold across shards, perhaps before the votes are in its log. */
+void aim_holds(struct sim_node *node);
 /* The event that was planned. */
 void aim_strike(struct sim_node *node);
 

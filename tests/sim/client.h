@@ -59,6 +59,7 @@ struct sim_client {
     struct sim_operation written; /* the last write that was decided, to be asked again */
     struct sim_result answered;
     bool has_written;
+    bool reads_back;          /* its next operation reads the newest hold */
     struct sim_operation old; /* its first adjustment; request 0: none */
     unsigned splits;          /* that it has repeated that one for */
     unsigned since_healing;   /* operations begun and decided since */

@@ -317,7 +317,12 @@ static bool choose_work(struct sim_client *client)
         .customer = (unsigned)draw(client, world->customer_count),
     };
     uint64_t pick = draw(client, 100);
-    if (operation->request % COUNTS_ONE_IN == 0) {
+    if (client->reads_back) {
+        client->reads_back = false;
+        operation->kind = SIM_HOLD;
+        client_name_hold(operation,
+                         &world->holds[(world->hold_count - 1) % SIM_HOLDS_KNOWN]);
+    } else if (operation->request % COUNTS_ONE_IN == 0) {
         client_choose_count(client, operation);
     } else if (operation->request % ITEMS_ONE_IN == 0) {
         client_choose_item(client, operation);
@@ -415,6 +420,7 @@ void client_remember_hold(struct sim_client *client,
     hold->line_count = operation->line_count;
     memcpy(hold->lines, operation->lines, sizeof hold->lines);
     hold->placed = false;
+    client->reads_back = hold->spans && world->aim.holds > 0;
     if (operation->sku >= world->sku_count) {
         client_remember_placed(hold, result);
     } else if (hold->spans) {

@@ -222,6 +222,7 @@ static void node_strike(struct sim_world *world, const struct sim_fault *fault)
     case SIM_FAULT_LEADERS_FALL:
     case SIM_FAULT_CUT_AT_INSTALL:
     case SIM_FAULT_CUT_AT_SPLIT:
+    case SIM_FAULT_CUT_AT_HOLD:
         aim_arm(world, fault, true);
         break;
     case SIM_FAULT_FLUSH_OTHERS:
@@ -293,7 +294,8 @@ void nemesis_relent(struct sim_world *world, size_t place)
         node_set_full(node, false);
     } else if ((fault->kind >= SIM_FAULT_CUT_AT_VOTE &&
                 fault->kind <= SIM_FAULT_CUT_AT_INSTALL) ||
-               fault->kind == SIM_FAULT_CUT_AT_SPLIT) {
+               fault->kind == SIM_FAULT_CUT_AT_SPLIT ||
+               fault->kind == SIM_FAULT_CUT_AT_HOLD) {
         aim_arm(world, fault, false);
     } else if (fault->kind == SIM_FAULT_PAUSE) {
         return; /* it ends by itself */

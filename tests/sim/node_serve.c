@@ -249,6 +249,10 @@ void node_call_ended(struct node_call *call)
         } else {
             node_answer_read(call, &result);
         }
+        if (call->request.kind == SIM_REQUEST_OUTCOME && result.has_hold &&
+            call->query.inventory.asked->kind == INVENTORY_HOLD_CREATE) {
+            aim_holds(node);
+        }
         bool large = (call->request.whole || call->request.operation == SIM_LEDGER ||
                       call->request.operation == SIM_SOURCE ||
                       call->request.operation == SIM_FEED) &&
@@ -373,6 +377,9 @@ static void node_take_parcel(struct sim_node *node, const struct sim_packet *pac
 void node_send_parcel(struct sim_node *node, const struct host_parcel *parcel)
 {
     struct sim_world *world = node->world;
+    if (world->now_us < world->aim.silent_until_us) {
+        return;
+    }
     uint64_t shard_id = world_owner(
         node->split.map, (enum shard_map_table)parcel->parcel.kind, parcel->parcel.hash);
     const struct replica *member = host_replica(node->host, shard_id);

@@ -174,6 +174,19 @@ static void plot_leaps(struct plot *plot)
     }
 }
 
+/* Leaders fail as they acknowledge holds across shards, so that the next ones are in doubt. */
+static void plot_holds(struct plot *plot)
+{
+    sim_stream_init(&plot->rng, plot->schedule->seed, SIM_STREAM_HOLDS);
+    for (uint64_t from_us = 0; from_us < plot->end_us; from_us += 60 * SECOND_US) {
+        if (sim_percent(&plot->rng, 50)) {
+            plot_add(plot, SIM_FAULT_CUT_AT_HOLD, 0,
+                     from_us + rng_below(&plot->rng, 50 * SECOND_US),
+                     sim_between(&plot->rng, 2 * SECOND_US, 8 * SECOND_US));
+        }
+    }
+}
+
 void plot_draw(struct sim_schedule *schedule)
 {
     static void (*const plots[])(struct plot *) = {plot_succession, plot_votes,
@@ -189,6 +202,7 @@ void plot_draw(struct sim_schedule *schedule)
     }
     if ((schedule->profile & SIM_PROFILE_CRASH) != 0) {
         plot_leaps(&plot);
+        plot_holds(&plot);
     }
     if (!variant.stormy) {
         return;
