@@ -104,3 +104,22 @@ void heap_update(struct heap *heap, struct heap_node *node)
     heap_up(heap, node);
     heap_down(heap, node);
 }
+
+static struct heap_node *heap_tied_below(const struct heap *heap, size_t place,
+                                         heap_less *tie)
+{
+    struct heap_node *best = heap->nodes[place - 1];
+    for (size_t child = place * 2; child <= place * 2 + 1 && child <= heap->count;
+         child++) {
+        if (!heap->less(best, heap->nodes[child - 1])) {
+            struct heap_node *other = heap_tied_below(heap, child, tie);
+            best = tie(other, best) ? other : best;
+        }
+    }
+    return best;
+}
+
+struct heap_node *heap_peek_tied(const struct heap *heap, heap_less *tie)
+{
+    return heap->count > 0 ? heap_tied_below(heap, 1, tie) : NULL;
+}

@@ -26,6 +26,9 @@ void heap_push(struct heap *heap, struct heap_node *node);
 void heap_push_last(struct heap *heap, struct heap_node *node);
 struct heap_node *heap_peek(const struct heap *heap); /* NULL when empty */
 struct heap_node *heap_pop(struct heap *heap);        /* NULL when empty */
+/* The least node, with `tie` deciding among equal ones, for a key that is not unique. The time is
+ * linear in their number. NULL when empty. */
+struct heap_node *heap_peek_tied(const struct heap *heap, heap_less *tie);
 /* Harmless for a node that is in no heap. */
 void heap_remove(struct heap *heap, struct heap_node *node);
 /* After the node's own key changed. */

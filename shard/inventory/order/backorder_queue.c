@@ -65,16 +65,44 @@ void backorder_announce(struct inventory *inventory, const struct hold_row *hold
     }
 }
 
-/* Its line, as a move of the units that the line has taken. */
-static struct hold_moved queue_line(const struct backorder *waiting)
+static uint32_t queue_line_index(const struct backorder *waiting)
 {
-    struct part_row *part = waiting->part;
+    const struct part_row *part = waiting->part;
     uint32_t i = 0;
     while (
         (part != NULL ? part->lines[i].stock : waiting->hold->lines[i].stock).waiting !=
         waiting) {
         i++;
     }
+    return i;
+}
+
+/* Lines share a place when they inherit it from one line of a replaced cart. Their order in the heap
+ * depends on the replica's history, so it must not decide. */
+static bool queue_line_before(const struct backorder *a, const struct backorder *b)
+{
+    uint64_t x = a->part != NULL ? a->part->id.unique : a->hold->id.unique;
+    uint64_t y = b->part != NULL ? b->part->id.unique : b->hold->id.unique;
+    return x != y ? x < y : queue_line_index(a) < queue_line_index(b);
+}
+
+static bool queue_tie(const struct heap_node *a, const struct heap_node *b)
+{
+    return queue_line_before(CONTAINER_OF(a, const struct backorder, queue),
+                             CONTAINER_OF(b, const struct backorder, queue));
+}
+
+static bool served_tie(const struct heap_node *a, const struct heap_node *b)
+{
+    return queue_line_before(CONTAINER_OF(b, const struct backorder, served),
+                             CONTAINER_OF(a, const struct backorder, served));
+}
+
+/* Its line, as a move of the units that the line has taken. */
+static struct hold_moved queue_line(const struct backorder *waiting)
+{
+    struct part_row *part = waiting->part;
+    uint32_t i = queue_line_index(waiting);
     return part != NULL
                ? part_line_moved(part, i, part_line_taken(part, i))
                : hold_line_moved(waiting->hold, i, hold_line_taken(waiting->hold, i));
@@ -129,8 +157,8 @@ static void queue_take_back(struct inventory *inventory, struct level_orders *or
     struct passed passed = {0};
     while (orders->lost > 0 && orders->served.count > 0 &&
            allot_balance(level, slice_of(NULL, 0)) < 0) {
-        struct backorder *newest =
-            CONTAINER_OF(heap_peek(&orders->served), struct backorder, served);
+        struct backorder *newest = CONTAINER_OF(
+            heap_peek_tied(&orders->served, served_tie), struct backorder, served);
         wide ready = queue_line(newest).quantity - newest->units;
         wide taken = -allot_balance(level, backorder_channel(newest));
         taken = taken < orders->lost ? taken : orders->lost;
@@ -155,8 +183,8 @@ static void queue_serve(struct inventory *inventory, struct level_orders *orders
     struct passed passed = {0};
     while (orders->queue.count > 0 &&
            (by_channel ? allot_any_spare(level) : level_unpromised(level) > 0)) {
-        struct backorder *first =
-            CONTAINER_OF(heap_peek(&orders->queue), struct backorder, queue);
+        struct backorder *first = CONTAINER_OF(heap_peek_tied(&orders->queue, queue_tie),
+                                               struct backorder, queue);
         wide spare = by_channel ? allot_balance(level, backorder_channel(first))
                                 : level_unpromised(level);
         if (spare <= 0) {

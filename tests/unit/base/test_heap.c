@@ -23,6 +23,11 @@ static bool item_less(const struct heap_node *a, const struct heap_node *b)
            CONTAINER_OF(b, struct item, node)->key;
 }
 
+static bool item_before(const struct heap_node *a, const struct heap_node *b)
+{
+    return a < b;
+}
+
 static const struct item *reference_least(const struct item *items, unsigned *out_count)
 {
     const struct item *least = NULL;
@@ -88,7 +93,8 @@ TEST(heap, agrees_with_a_plain_search_for_the_least)
             least = reference_least(items, &count);
             top = heap_peek(&heap);
             if (heap.count != count || (top == NULL) != (least == NULL) ||
-                (top && CONTAINER_OF(top, struct item, node)->key != least->key)) {
+                (top && CONTAINER_OF(top, struct item, node)->key != least->key) ||
+                heap_peek_tied(&heap, item_before) != (least ? &least->node : NULL)) {
                 test_fail(__FILE__, __LINE__, "seed %" PRIu64 ", step %u", seed, i);
             }
         }

@@ -129,6 +129,36 @@ SHOP_TEST(a_replaced_cart_keeps_its_place)
     EXPECT_HOLD(first, "held A:3@L1 B:2@L1 backordered=1");
 }
 
+/* Both lines of B inherit one place. A replica that has restarted must serve them as the others do. */
+SHOP_TEST(lines_that_share_a_place_are_served_in_the_order_of_the_hold)
+{
+    stock(shop, 0, 20);
+    shop_set(shop, "C@L1", 10);
+    EXPECT_OK(shop_kit(shop, 'D', "B:2 C:1"));
+    for (int reloads = 0; reloads < 2; reloads++) {
+        shop->reloads = reloads;
+        struct inventory_hold_id id = held(shop, "A:1 B:4", "", NULL);
+        struct inventory_command command =
+            shop_expand(shop, shop_hold_command(shop, "A:1 B:2 D:1"));
+        command.hold_create.allow_backorder = true;
+        command.hold_create.replaces = &id;
+        command.hold_create.replace_count = 1;
+        EXPECT_OK(shop_ask(shop, command));
+        id = shop->outcome.hold.hold_id;
+        receive(shop, 1);
+        receive(shop, 1);
+        EXPECT_HOLD(id,
+                    "held A:1@L1 B:2@L1 D:1 backordered=1 B:2@L1 backordered=2 C:1@L1");
+        receive(shop, 2);
+        receive(shop, -1);
+        receive(shop, -1);
+        EXPECT_HOLD(id,
+                    "held A:1@L1 B:2@L1 D:1 backordered=1 B:2@L1 backordered=2 C:1@L1");
+        EXPECT_OK(shop_change(shop, INVENTORY_HOLD_RELEASE, id));
+        receive(shop, -2);
+    }
+}
+
 SHOP_TEST(a_cart_that_grows_keeps_its_place_only_for_the_units_that_it_had)
 {
     stock(shop, 0, 40);
