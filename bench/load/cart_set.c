@@ -40,7 +40,8 @@ bool cart_set_read(struct cart_set *set, const char *path, bool once, uint64_t s
     for (size_t cart = 0; cart < set->words.count; cart++) {
         if (!cart_parse(set, cart)) {
             (void)fprintf(stderr,
-                          "%s: cart %zu: expected a buyer and 1 to %d of KEY:QUANTITY\n",
+                          "%s: cart %zu: expected a buyer and 1 to %d of KEY:QUANTITY, "
+                          "both numbers\n",
                           path, cart + 1, CART_LINES_MAX);
             cart_set_close(set);
             return false;

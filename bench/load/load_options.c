@@ -19,7 +19,8 @@ void load_options_usage(FILE *out)
         "  --arrivals K    poisson (default) or even\n"
         "  --clients N     messages under way: always (closed), at most (open); 64\n"
         "  --seconds S     measured time, 5; --warmup S before it, 1\n"
-        "  --mix M         reserve=9,adjust=1,read=80,recommend=10,event=5; reserve\n"
+        "  --mix M         reserve=9,adjust=1,read=80,recommend=10,event=5; reserve.\n"
+        "                  checkout holds a cart of --carts, commits it and fulfils it\n"
         "  --batch N       operations in one message, 1; recommend then asks by the "
         "stream\n"
         "                  BatchRecommend, N sessions at a time\n"
@@ -32,6 +33,7 @@ void load_options_usage(FILE *out)
         "  --sessions FILE a session a line: recommend asks with them, click by click,\n"
         "                  and event records them\n"
         "  --carts FILE    for --mix checkout; a cart a line: BUYER KEY:QUANTITY...\n"
+        "                  KEY is the number of a SKU of --setup: 1 is sku-000001\n"
         "  --once          play each cart once, without warm-up, and then end\n"
         "  --as-customers  each line of that file is a customer to recommend for\n"
         "  --placement P   of a recommendation, --count N items, 20\n"
@@ -210,6 +212,18 @@ static void take_numbers(struct load_options *options, const double *numbers)
     options->count = (int32_t)numbers[NUMBER_RECOMMENDED];
 }
 
+static void refuse_value(int option, const char *name)
+{
+    (void)fprintf(stderr, "souk-load: --%s does not take '%s'; ", name,
+                  optarg ? optarg : "");
+    if (option >= OPTION_NUMBERS) {
+        (void)fprintf(stderr, "give %.15g to %.15g, or ",
+                      load_numbers[option - OPTION_NUMBERS].least,
+                      load_numbers[option - OPTION_NUMBERS].most);
+    }
+    (void)fputs("see --help\n", stderr);
+}
+
 /* NULL if the options go together. */
 static const char *options_conflict(const struct load_options *options)
 {
@@ -219,6 +233,9 @@ static const char *options_conflict(const struct load_options *options)
     }
     if ((checkouts > 0) != (options->carts != NULL)) {
         return "--mix checkout and --carts need each other";
+    }
+    if (checkouts == options->mix.total && (options->batch > 1 || options->lines > 1)) {
+        return "--batch and --lines do not apply to checkouts; --carts gives their lines";
     }
     if (options->once && (checkouts != options->mix.total || options->rate > 0)) {
         return "--once needs --mix checkout alone, without --rate";
@@ -265,8 +282,7 @@ bool load_options_parse(int argc, char **argv, struct load_options *out_options)
             return false;
         }
         if (!parse_one(option, &options, numbers)) {
-            fprintf(stderr, "souk-load: --%s does not take '%s'; see --help\n",
-                    table[index].name, optarg ? optarg : "");
+            refuse_value(option, table[index].name);
             return false;
         }
     }

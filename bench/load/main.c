@@ -86,6 +86,10 @@ static void print_report(const struct load *load, const struct load_cell *sum,
     }
     print_kinds(sum, outcome->seconds, open);
     printf("}\n");
+    if (items == 0 && failed > 0) {
+        (void)fprintf(stderr, "souk-load: no operation succeeded, see \"reasons\"; "
+                              "--setup creates the SKUs and their stock\n");
+    }
 }
 
 enum {

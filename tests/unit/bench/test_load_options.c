@@ -75,11 +75,26 @@ TEST(load_options, every_option_arrives_at_its_place)
 
 TEST(load_options, what_makes_no_sense_is_refused)
 {
-    static const char *const refused[] = {
-        "--rate 0",       "--rate -1",  "--rate nan",    "--rate 1x",   "--clients 0",
-        "--batch 1001",   "--theta 1",  "--mix sell",    "--keys 0",    "--choice best",
-        "--seconds inf",  "--server 0", "--server none", "--unknown 1", "stray",
-        "--arrivals odd", "--count 0",  "--count 501"};
+    static const char *const refused[] = {"--rate 0",
+                                          "--rate -1",
+                                          "--rate nan",
+                                          "--rate 1x",
+                                          "--clients 0",
+                                          "--batch 1001",
+                                          "--theta 1",
+                                          "--mix sell",
+                                          "--keys 0",
+                                          "--choice best",
+                                          "--seconds inf",
+                                          "--server 0",
+                                          "--server none",
+                                          "--unknown 1",
+                                          "stray",
+                                          "--arrivals odd",
+                                          "--count 0",
+                                          "--count 501",
+                                          "--mix checkout --carts c --batch 2",
+                                          "--mix checkout --carts c --lines 2"};
     FILE *quiet = freopen("/dev/null", "w", stderr);
     EXPECT(quiet != NULL);
     for (unsigned i = 0; i < sizeof refused / sizeof refused[0]; i++) {
