@@ -56,6 +56,9 @@ static const struct {
      "one is spelled similarly; write attributes.NAME with the exact name, and "
      "nothing "
      "after it"},
+    {STATUS_HOLD_EXPIRED, INVENTORY_FIELD_TTL,
+     "ttl: it passed before all of the hold's shards had responded; create the hold "
+     "again with a longer one"},
     {STATUS_BAD_TOKEN, INVENTORY_FIELD_NONE,
      "quote_token: not issued by this cluster, or altered; pass the token of "
      "QuotePrices unchanged"},

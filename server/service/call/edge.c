@@ -413,7 +413,8 @@ static void edge_fail_call(struct edge *edge, const struct shard_call *call,
     struct problem problem;
     if (unknown && call->kind == SHARD_CALL_READ) {
         problem_set(&problem, status, "",
-                    "the deadline passed before the shard answered");
+                    "the deadline passed before the shard responded; retry, with the "
+                    "same request_id if the request has one");
     } else if (unknown && call->appended_count == 0) {
         problem_set(
             &problem, status, "",
