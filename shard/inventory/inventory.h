@@ -148,9 +148,10 @@ bool inventory_is_reply(uint32_t kind);
 bool inventory_receive(struct inventory *inventory,
                        const struct inventory_command *command);
 /* Whether the query should wait for other shards, until its deadline: an OUTCOME that is not known
- * yet, or a read of a hold that is in doubt. */
+ * yet, or a read of a hold whose decision is not in the log. `since_index` was applied when it began
+ * to wait, so that later holds cannot keep it waiting for ever. */
 bool inventory_query_waits(const struct inventory *inventory,
-                           const struct inventory_query *query);
+                           const struct inventory_query *query, uint64_t since_index);
 
 /* --- Read ----------------------------------------------------------------------------
  */

@@ -18,6 +18,9 @@ enum {
     INVENTORY_QUERY_IDS_MAX = 1000,
 };
 
+/* As the `from.index` of a feed: only its present end is asked for. */
+#define INVENTORY_FEED_END (UINT64_MAX - 1)
+
 enum inventory_query_kind {
     INVENTORY_QUERY_SKU = 1,           /* sku_ids[0]; NOT_FOUND */
     INVENTORY_QUERY_SKU_BATCH = 2,     /* sku_ids; unknown ones in missing */

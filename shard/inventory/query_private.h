@@ -86,6 +86,9 @@ enum status read_hold_feed(const struct inventory *inventory,
                            struct inventory_answer *out);
 /* Holds of which the feed tells something else than their rows, or in a wrong order. */
 enum status hold_audit(const struct inventory *inventory, uint64_t *out_wrong);
+/* Whether a hold passes the query's `owner` and `hold_ids`. */
+bool hold_feed_wants(const struct inventory_query *query, struct inventory_hold_id id,
+                     struct slice owner);
 enum status read_hold_open(const struct inventory *inventory,
                            const struct inventory_query *query, struct arena *arena,
                            struct inventory_answer *out);

@@ -29,6 +29,7 @@ struct hold_staging {
     enum staging_phase phase;
     uint32_t yes_count;
     int64_t deadline_ms;
+    uint64_t index;          /* of the entry that created it */
     struct buffer locations; /* from the votes: (line varint, location bytes)... */
 };
 
@@ -54,9 +55,10 @@ bool staging_time_out(const struct hold_row *hold, const struct hold_share *shar
                       int64_t now_ms, struct inventory_hold_message *out);
 bool staging_acknowledged(const struct hold_row *hold);
 bool staging_in_doubt(const struct hold_row *hold);
-/* Whether the query would show a hold that is in doubt, if it is held. */
+/* Whether the query would show a hold that is in doubt, if it is held. The start of a watch stands for
+ * a position in the log, so it also waits for acknowledged holds that were created up to `since_index`. */
 bool staging_blocks(const struct inventory *inventory,
-                    const struct inventory_query *query);
+                    const struct inventory_query *query, uint64_t since_index);
 /* view_hold, which shows an acknowledged hold as it will be. */
 void staging_view(const struct hold_row *hold, struct arena *arena,
                   struct inventory_hold *out);

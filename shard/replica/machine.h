@@ -76,8 +76,10 @@ struct machine_ops {
                               int64_t bounded_ms);
     /* The leader has admitted this command. True: a query may have to wait no longer. May be NULL. */
     bool (*receive)(struct machine *machine, struct slice command, struct arena *scratch);
-    /* Does the query wait for what other shards decide, and is that not known yet? */
-    bool (*query_waits)(const struct machine *machine, const struct replica_query *query);
+    /* Does the query wait for what other shards decide, and is that not known yet? It began to wait
+     * when `since_index` was applied. */
+    bool (*query_waits)(const struct machine *machine, const struct replica_query *query,
+                        uint64_t since_index);
 
     void (*read)(const struct machine *machine, struct replica_read *read,
                  int64_t bounded_ms);

@@ -576,8 +576,10 @@ static uint64_t customer_machine_parcel_due_us(const struct machine *machine,
 }
 
 static bool customer_machine_query_waits(const struct machine *machine,
-                                         const struct replica_query *query)
+                                         const struct replica_query *query,
+                                         uint64_t since_index)
 {
+    (void)since_index;
     return persona_query_waits(customer_of_const(machine)->shard, query);
 }
 

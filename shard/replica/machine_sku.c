@@ -358,10 +358,11 @@ static uint64_t sku_parcel_due_us(const struct machine *machine, struct moment n
 }
 
 static bool sku_query_waits(const struct machine *machine,
-                            const struct replica_query *query)
+                            const struct replica_query *query, uint64_t since_index)
 {
     return query->kind == REPLICA_QUERY_INVENTORY &&
-           inventory_query_waits(sku_of_const(machine)->inventory, &query->inventory);
+           inventory_query_waits(sku_of_const(machine)->inventory, &query->inventory,
+                                 since_index);
 }
 
 static bool sku_receive(struct machine *machine, struct slice bytes,

@@ -233,7 +233,9 @@ static bool replica_read_waits(const struct replica *replica,
                                const struct replica_read *read)
 {
     return replica->machine->ops->query_waits != NULL && !replica->freeze.row.frozen &&
-           replica->machine->ops->query_waits(replica->machine, read->query);
+           replica->machine->ops->query_waits(
+               replica->machine, read->query,
+               read->parked_index != 0 ? read->parked_index : replica->applied_index);
 }
 
 /* When it is told what is known, so that its asker still hears of it. */
@@ -265,15 +267,20 @@ void replica_serve_read(struct replica *replica, struct moment now,
         list_append(&replica->paced_reads, &read->link);
         return;
     }
-    if (replica_reads_state(read->query) && replica_read_parks(replica, now, read)) {
-        if (replica_leads(replica) && !replica->abandoned) {
-            list_append(&replica->outcome_reads, &read->link);
-        } else {
+    memset(read->answer, 0, sizeof *read->answer);
+    if (replica_reads_state(read->query) && replica_read_waits(replica, read)) {
+        if (!replica_leads(replica) || replica->abandoned) {
             replica_end_read(replica, read, STATUS_NOT_LEADER);
+        } else if (replica_past(replica_outcome_until_us(read), now)) {
+            read->answer->status = STATUS_QUORUM_LOST;
+            replica_end_read(replica, read, STATUS_QUORUM_LOST);
+        } else {
+            read->parked_index =
+                read->parked_index != 0 ? read->parked_index : replica->applied_index;
+            list_append(&replica->outcome_reads, &read->link);
         }
         return;
     }
-    memset(read->answer, 0, sizeof *read->answer);
     if (replica_freeze_refuses(replica, read->query)) {
         read->answer->status = STATUS_SHARD_MOVING;
     } else if (replica_is_method(read->query, REPLICA_METHOD_FREEZE) ||

@@ -67,7 +67,8 @@ bool replica_read_at(struct replica *replica, struct moment now,
                                           false, &replica->scratch);
     arena_reset(&replica->scratch);
     if (due != MACHINE_DUE_NOTHING ||
-        (ops->query_waits != NULL && ops->query_waits(replica->machine, read->query))) {
+        (ops->query_waits != NULL &&
+         ops->query_waits(replica->machine, read->query, replica->applied_index))) {
         return false;
     }
     replica->read_count++;

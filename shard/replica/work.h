@@ -287,6 +287,8 @@ struct replica_read {
     struct replica_stamp stamp;
     /* the replica's */
     uint64_t wait_index; /* to be applied first; while it asks, the question's number */
+    uint64_t
+        parked_index; /* applied when it first waited for other shards; 0: it has not */
     struct slicing slicing;
 };
 

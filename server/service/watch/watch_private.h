@@ -70,7 +70,7 @@ struct watch_step {
 };
 
 /* Asks for changes after the end, so that the answer has only the shard's position. */
-#define WATCH_FROM_END (UINT64_MAX - 1)
+#define WATCH_FROM_END INVENTORY_FEED_END
 
 /*
  * What the watches of one RPC have of their own. Sending answers OK, OVERLOADED (it

@@ -324,8 +324,8 @@ static int hold_id_compare(const void *a, const void *b)
     return (x->unique > y->unique) - (x->unique < y->unique);
 }
 
-static bool hold_wanted(const struct inventory_query *query, struct inventory_hold_id id,
-                        struct slice owner)
+bool hold_feed_wants(const struct inventory_query *query, struct inventory_hold_id id,
+                     struct slice owner)
 {
     return (query->owner.size == 0 || slice_equal(query->owner, owner)) &&
            (query->hold_id_count == 0 ||
@@ -390,7 +390,7 @@ static enum status hold_feed_events(struct hold_feed *feed, struct hold_events *
             return STATUS_CANCELLED;
         }
         if (state_owns(feed->inventory, event.hold.hold_id.anchor) &&
-            hold_wanted(feed->query, event.hold.hold_id, event.hold.owner)) {
+            hold_feed_wants(feed->query, event.hold.hold_id, event.hold.owner)) {
             hold_event_copy(&event, feed->arena, &feed->events[feed->count++]);
         }
     }

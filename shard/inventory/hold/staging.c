@@ -27,6 +27,7 @@ void staging_begin(const struct inventory *inventory, struct hold_row *hold,
     if (inventory->apply.position.proposed_here || MUTANT(staged_timed_out_in_doubt)) {
         home->staging = memory_zalloc(sizeof *home->staging);
         home->staging->deadline_ms = home->due_ms;
+        home->staging->index = inventory->apply.position.index;
         buffer_init(&home->staging->locations);
     }
     hold->due_ms = home->due_ms = 0;
@@ -106,18 +107,31 @@ bool staging_in_doubt(const struct hold_row *hold)
            !MUTANT(staged_doubt_hidden);
 }
 
+static bool query_starts_watch(const struct inventory_query *query)
+{
+    return (query->kind == INVENTORY_QUERY_HOLD_OPEN && query->page_token.size == 0) ||
+           (query->kind == INVENTORY_QUERY_HOLD_FEED &&
+            query->from.index == INVENTORY_FEED_END);
+}
+
 bool staging_blocks(const struct inventory *inventory,
-                    const struct inventory_query *query)
+                    const struct inventory_query *query, uint64_t since_index)
 {
     if (query->kind == INVENTORY_QUERY_HOLD || query->kind == INVENTORY_QUERY_ORDER) {
         const struct hold_row *hold = state_hold_find(inventory, query->hold_id);
         return hold != NULL && staging_in_doubt(hold);
     }
-    for (size_t i = 0;
-         query->kind == INVENTORY_QUERY_HOLD_LIST && i < inventory->outbox.count; i++) {
+    bool watch = query_starts_watch(query);
+    if (!watch && query->kind != INVENTORY_QUERY_HOLD_LIST) {
+        return false;
+    }
+    for (size_t i = 0; i < inventory->outbox.count; i++) {
         const struct hold_row *hold =
             CONTAINER_OF(inventory->outbox.nodes[i], struct hold_home, outbox)->hold;
-        if (staging_in_doubt(hold) && slice_equal(hold->owner->id, query->owner)) {
+        bool unlogged = watch && staging_acknowledged(hold) &&
+                        hold->home->staging->index <= since_index;
+        if ((unlogged || staging_in_doubt(hold)) &&
+            hold_feed_wants(query, hold->id, hold->owner->id)) {
             return true;
         }
     }

@@ -411,10 +411,10 @@ static enum status read_outcome(const struct inventory *inventory,
 }
 
 bool inventory_query_waits(const struct inventory *inventory,
-                           const struct inventory_query *query)
+                           const struct inventory_query *query, uint64_t since_index)
 {
     if (query->kind != INVENTORY_QUERY_OUTCOME) {
-        return staging_blocks(inventory, query);
+        return staging_blocks(inventory, query, since_index);
     }
     const struct request_record *record =
         requests_find(inventory, requests_key(inventory, query->asked));
@@ -504,7 +504,7 @@ static enum status read_answer(const struct inventory *inventory,
         query->hold_id_count > INVENTORY_QUERY_IDS_MAX) {
         return STATUS_INVALID;
     }
-    if (staging_blocks(inventory, query)) {
+    if (staging_blocks(inventory, query, 0)) {
         return STATUS_QUORUM_LOST;
     }
     if (query->locations_known) {

@@ -119,6 +119,19 @@ def test_a_watch_of_holds_over_shards_goes_on_from_its_token_over_a_death(world)
     same(server.end(), 0)
 
 
+def test_a_snapshot_has_a_hold_over_shards_that_was_just_acknowledged(world):
+    server = world.start("--sku-shards", "3", "--shard-loops", "2")
+    server.location_id("main")
+    lines = [hold_pb2.HoldLine(sku_id=server.sku(f"s{i}", 1000), quantity=1) for i in range(8)]
+    for _ in range(100):
+        hold = server.hold.CreateHold(hold_pb2.CreateHoldRequest(
+            request_id=uuid7(), lines=lines), timeout=CALL_SECONDS).hold
+        watch = Watch(server, hold_ids=[hold.hold_id])
+        same(watch.snapshot(), {hold.hold_id: hold_pb2.HOLD_STATE_HELD})
+        watch.close()
+    same(server.end(), 0)
+
+
 def test_old_and_foreign_tokens_of_holds_are_refused(world):
     with world.server("--watch-keep-s", "1") as server:
         server.location_id("main")

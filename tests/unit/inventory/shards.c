@@ -349,7 +349,7 @@ bool shards_waits(const struct shards *shards, const struct inventory_command *c
 {
     return inventory_query_waits(
         shards->worlds[shards_owner(shards, command->identity.anchor)].inventory,
-        &(struct inventory_query){.kind = INVENTORY_QUERY_OUTCOME, .asked = command});
+        &(struct inventory_query){.kind = INVENTORY_QUERY_OUTCOME, .asked = command}, 0);
 }
 
 int64_t shards_bucket(struct shards *shards, unsigned shard, enum stock_bucket bucket)

@@ -147,6 +147,43 @@ TEST(staging, the_last_vote_acknowledges_the_hold_before_it_is_applied)
     shards_close(&cart.shards);
 }
 
+/* Else a watch would begin without the hold, and report its creation as news. */
+TEST(staging, a_watch_begins_after_the_acknowledged_holds_are_in_the_log)
+{
+    struct cart cart;
+    cart_open(&cart);
+    cart_propose(&cart);
+    cart_step(&cart);
+    const struct inventory *home = cart_home(&cart);
+    const uint64_t created = cart.shards.worlds[0].index;
+    const struct inventory_query starts[] = {
+        {.kind = INVENTORY_QUERY_HOLD_OPEN},
+        {.kind = INVENTORY_QUERY_HOLD_OPEN, .owner = S("anna")},
+        {.kind = INVENTORY_QUERY_HOLD_OPEN, .hold_ids = &cart.id, .hold_id_count = 1},
+        {.kind = INVENTORY_QUERY_HOLD_FEED, .from.index = INVENTORY_FEED_END},
+    };
+    const struct inventory_query others[] = {
+        {.kind = INVENTORY_QUERY_HOLD_OPEN, .owner = S("ben")},
+        {.kind = INVENTORY_QUERY_HOLD_FEED, .from.index = created + 1},
+    };
+    EXPECT(!inventory_query_waits(home, &starts[0], created));
+    cart_receive_all(&cart);
+    for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++) {
+        EXPECT(inventory_query_waits(home, &starts[i], created));
+        EXPECT(
+            !inventory_query_waits(home, &starts[i], created - 1)); /* it began before */
+    }
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+        EXPECT(!inventory_query_waits(home, &others[i], created));
+    }
+    shards_die(&cart.shards, 0);
+    EXPECT(inventory_query_waits(cart_home(&cart), &starts[0], created));
+    shards_carry(&cart.shards);
+    EXPECT(!inventory_query_waits(cart_home(&cart), &starts[0], created));
+    expect_held(world_read(&cart.shards.worlds[0], starts[0])->holds);
+    shards_close(&cart.shards);
+}
+
 TEST(staging,
      the_proposer_times_a_hold_out_at_its_deadline_and_then_never_acknowledges_it)
 {
@@ -197,12 +234,13 @@ TEST(staging, a_new_leader_asks_the_shares_before_it_reads_changes_or_aborts_the
     cart_carry_home(&cart);
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         const struct inventory_query query = query_of(&cart, kinds[i]);
-        EXPECT(inventory_query_waits(cart_home(&cart), &query));
+        EXPECT(inventory_query_waits(cart_home(&cart), &query, 0));
         EXPECT_STATUS(cart_read(&cart, kinds[i])->status, STATUS_QUORUM_LOST);
     }
     EXPECT(!inventory_query_waits(
         cart_home(&cart),
-        &(struct inventory_query){.kind = INVENTORY_QUERY_HOLD_LIST, .owner = S("ben")}));
+        &(struct inventory_query){.kind = INVENTORY_QUERY_HOLD_LIST, .owner = S("ben")},
+        0));
     EXPECT_STATUS(shards_change(&cart.shards, INVENTORY_HOLD_COMMIT, cart.id)->status,
                   STATUS_STOCK_CONTENDED);
     struct inventory_command replace = shards_hold_command(&cart.shards, 0, 1, lines);
