@@ -204,13 +204,14 @@ void conduct_send(struct node_call *call, enum sim_request_kind kind, uint64_t f
 uint64_t conduct_holder(struct sim_node *node, uint64_t shard_id)
 {
     size_t first, count = directory_shard_places(&node->directory, shard_id, &first);
+    size_t *tried = &node->holders_tried[world_shard(node->world, shard_id)];
     for (size_t i = 0; i < count; i++) {
         const struct directory_place *place =
-            &node->directory.places[first + (node->asked_groups + i) % count];
+            &node->directory.places[first + (*tried + i) % count];
         if (!place->let_go && !place->reader && place->node_id != node->node_id &&
             (!place->leaving ||
              directory_find_node(&node->directory, place->node_id) != NULL)) {
-            node->asked_groups += i + 1;
+            *tried += i + 1;
             return place->node_id;
         }
     }

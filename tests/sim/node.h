@@ -117,13 +117,13 @@ struct sim_node {
     struct buffer heard;        /* a newer one, not written down yet */
     bool asking;                /* for it */
     bool parting;               /* a group, whether it does without a replica here */
-    size_t asked_groups;        /* that often: each time another node */
-    uint64_t asked_index;       /* applied here, and the directory the same */
-    uint64_t restart_us;        /* it is to run other replicas then; 0: not */
-    bool lost;                  /* given up: to be removed, and to join as another one */
-    bool wanted;                /* in the cluster; members.c's, as what follows */
-    uint64_t returns_us;        /* wanted again then; 0: not by itself */
-    uint64_t ends_us;           /* it was let go, and its folder is emptied then */
+    size_t holders_tried[SIM_SHARDS_MAX]; /* by shard, as in the server: each in turn */
+    uint64_t asked_index;                 /* applied here, and the directory the same */
+    uint64_t restart_us;                  /* it is to run other replicas then; 0: not */
+    bool lost;           /* given up: to be removed, and to join as another one */
+    bool wanted;         /* in the cluster; members.c's, as what follows */
+    uint64_t returns_us; /* wanted again then; 0: not by itself */
+    uint64_t ends_us;    /* it was let go, and its folder is emptied then */
 
     struct sim_node_split split;
     struct reconcile reconcile;
