@@ -135,7 +135,7 @@ hold_lines_max: 200
 # Maximum lifetime of a hold, including extensions (1..2592000 s)
 hold_ttl_max_s: 86400
 
-# Prepare timeout of a cross-shard hold; a hold still undecided by then reserves nothing (100..60000 ms)
+# Prepare timeout of a cross-shard hold; its leader aborts a hold still undecided by then (100..60000 ms)
 hold_prepare_ms: 2000
 
 # TTL of a hold whose request sets none (1..86400 s)
