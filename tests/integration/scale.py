@@ -58,11 +58,11 @@ def grows_to_six_although_the_planner_dies_midway():
     add(4, 5, 6)
     manifest = write_manifest(WORK, range(1, 7))
     left = len(souk.ask("apply", "-f", manifest)["manifests"][0]["steps"])
-    for _ in range(2000):  # without a pause, and on one sample: the moves take only a moment
+    deadline = time.monotonic() + 60
+    status = souk.status()  # a node that has not applied the manifest yet reports no steps
+    while not 0 < status["placement"]["steps_remaining"] < left - 5:
+        check(time.monotonic() < deadline, "the moves did not begin, or were over too soon")
         status = souk.status()
-        if status["placement"]["steps_remaining"] < left:
-            break
-    check(status["placement"]["steps_remaining"] in range(1, left), "the moves did not begin, or were over too soon")
     leader = next(shard["leader_node_id"] for shard in status["shards"] if shard["shard_id"] == DIRECTORY)
     number = next(int(node["name"][1:]) for node in status["nodes"] if node["node_id"] == leader)
     nodes[number].kill()
