@@ -244,6 +244,8 @@ bool replica_gathers(const struct replica *replica);
 int64_t replica_bounded_ms(const struct replica *replica, struct moment now);
 /* The moment as log time judges it: the clock bounded by those of a quorum. */
 struct moment replica_judged(const struct replica *replica, struct moment now);
+/* Gives the state machine the smallest memory allowance of the members. */
+void replica_pass_allowance(struct replica *replica, struct moment now);
 /* Ends every proposal and read that only a leader can decide. */
 void replica_step_down(struct replica *replica);
 /* Something of its own log or state was not there as it was written (CHECKSUM, IO; any
@@ -260,6 +262,8 @@ void replica_serve_indexed(struct replica *replica, struct moment now);
 void replica_serve_waiting(struct replica *replica, struct moment now);
 /* Answers who waits for an outcome that is known by now, or cannot wait any longer. */
 void replica_serve_outcomes(struct replica *replica, struct moment now);
+/* The earliest deadline of a parked read; UINT64_MAX if none has one. */
+uint64_t replica_outcome_due_us(const struct replica *replica);
 /* Applies one committed entry, and answers who waits for it. VERSION or CHECKSUM: the
  * replica must stop. */
 enum status replica_apply_entry(struct replica *replica, const struct log_entry *entry);
