@@ -243,10 +243,28 @@ static inline enum hold_state state_hold_told(const struct hold_row *hold)
     return hold->home != NULL && hold->home->lapsed != NULL ? HOLD_STATE_EXPIRED
                                                             : hold->state;
 }
+enum {
+    HOLD_VERSION_FIRST = 1, /* of a hold's first PREPARE */
+};
+static inline bool hold_home_voted(const struct hold_home *home)
+{
+    uint32_t voted = 0;
+    while (voted < home->share_count && home->shares[voted].voted) {
+        voted++;
+    }
+    return voted == home->share_count;
+}
+/* In a parallel commit that its votes have not decided yet (staging.h). */
+static inline bool hold_staged(const struct hold_row *hold)
+{
+    return hold->home != NULL && hold->home->due_ms == 0 &&
+           (hold->state == HOLD_STATE_TENTATIVE ||
+            (hold->state == HOLD_STATE_EXPIRED && !hold_home_voted(hold->home)));
+}
 /* Nobody is told of it: not decided yet, or decided against. */
 static inline bool state_hold_hidden(const struct hold_row *hold)
 {
-    return state_hold_told(hold) >= HOLD_STATE_TENTATIVE;
+    return state_hold_told(hold) >= HOLD_STATE_TENTATIVE || hold_staged(hold);
 }
 /* A step decides what becomes of it: nothing else may, not even its expiry. */
 static inline bool hold_busy(const struct hold_row *hold)

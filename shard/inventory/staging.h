@@ -11,6 +11,10 @@
  * hold out, by voting "no" for the silent shares. To every other replica, and to that one after a
  * restart, a split or a restore, the hold is in doubt. It repeats PREPARE, which makes each share
  * repeat its vote or cast it now. Reads of the hold wait for that, and changes are STOCK_CONTENDED.
+ *
+ * Either outcome frees the units at the TTL, so the hold then turns EXPIRED and stays staged. The shares
+ * that have voted release their units. The others are still asked, and their votes decide whether the
+ * hold ever existed; one that has not voted by then votes "no".
  */
 #ifndef SOUK_SHARD_INVENTORY_STAGING_H
 #define SOUK_SHARD_INVENTORY_STAGING_H
@@ -33,9 +37,11 @@ struct hold_staging {
     struct buffer locations; /* from the votes: (line varint, location bytes)... */
 };
 
-static inline bool hold_staged(const struct hold_row *hold)
+/* HELD, or staged with its units reserved. */
+static inline bool hold_may_be_held(const struct hold_row *hold)
 {
-    return hold->state == HOLD_STATE_TENTATIVE && hold->home->due_ms == 0;
+    return hold->state == HOLD_STATE_HELD ||
+           (hold->state == HOLD_STATE_TENTATIVE && hold_staged(hold));
 }
 
 /* Stages a hold whose home has just been made, unless the home has more to decide than the votes do. */

@@ -12,6 +12,7 @@
  * are FULFILLED. Requests that wait for any of it are remembered with the end.
  *
  * A staged record (staging.h) has no deadline; its proposer votes "no" when the time is up.
+ * At its TTL it is EXPIRED, and ABORTED after all if a share then refuses.
  *
  * A late commit (hold_retake.c) makes a settled EXPIRED record TENTATIVE once more, under the
  * next version: votes of that version lead to COMMITTED, and else it is EXPIRED as before.
@@ -141,7 +142,7 @@ void hold_home_begin(struct inventory *inventory, struct hold_row *hold,
             slice_of(memory_copy(command->preferred.data, command->preferred.size),
                      command->preferred.size);
     }
-    home->version = 1;
+    home->version = HOLD_VERSION_FIRST;
     home->ask = hold_home_asker(inventory, INVENTORY_HOLD_CREATE);
     home->due_ms = due_ms < hold->expire_ms ? (int64_t)due_ms : hold->expire_ms;
     hold->due_ms = home->due_ms;
@@ -269,6 +270,17 @@ static void home_tell(struct inventory *inventory, struct hold_row *hold,
 
 /* --- Deciding --------------------------------------------------------------------------------- */
 
+/* Before the hold leaves TENTATIVE. */
+static void home_drop_tentative(struct hold_row *hold)
+{
+    for (uint32_t i = 0; hold->state == HOLD_STATE_TENTATIVE && i < hold->line_count;
+         i++) {
+        if (!hold->lines[i].remote && hold->lines[i].level != NULL) {
+            hold->lines[i].level->tentative -= hold_line_taken(hold, i);
+        }
+    }
+}
+
 static void home_undecided_no_more(struct hold_row *hold)
 {
     staging_end(hold->home);
@@ -277,11 +289,7 @@ static void home_undecided_no_more(struct hold_row *hold)
     free(hold->home->windows);
     hold->home->windows = NULL;
     hold->home->window_count = 0;
-    for (uint32_t i = 0; i < hold->line_count; i++) {
-        if (!hold->lines[i].remote && hold->lines[i].level != NULL) {
-            hold->lines[i].level->tentative -= hold_line_taken(hold, i);
-        }
-    }
+    home_drop_tentative(hold);
 }
 
 void hold_home_abort(struct inventory *inventory, struct hold_row *hold,
@@ -290,6 +298,9 @@ void hold_home_abort(struct inventory *inventory, struct hold_row *hold,
     home_undecided_no_more(hold);
     if (hold->home->lapsed != NULL) {
         hold_retake_undone(inventory, hold);
+    } else if (hold->state == HOLD_STATE_EXPIRED) { /* staged: the units are free */
+        hold->state = HOLD_STATE_ABORTED;
+        hold_home_changed(inventory, hold);
     } else {
         hold_turn(inventory, hold, HOLD_STATE_ABORTED, STOCK_REASON_RELEASE);
         hold_replace_forget(inventory, hold);
@@ -300,6 +311,11 @@ void hold_home_abort(struct inventory *inventory, struct hold_row *hold,
 void hold_home_overdue(struct inventory *inventory, struct hold_row *hold)
 {
     struct inventory_outcome why = {.status = STATUS_QUORUM_LOST};
+    if (hold_staged(hold)) {
+        home_drop_tentative(hold);
+        hold_turn(inventory, hold, HOLD_STATE_EXPIRED, STOCK_REASON_EXPIRE);
+        return;
+    }
     if (hold->expire_ms <= inventory->log_ms && hold->home->lapsed == NULL) {
         why.status = STATUS_HOLD_EXPIRED;
         why.field = INVENTORY_FIELD_TTL;
@@ -323,13 +339,9 @@ static void home_hold(struct inventory *inventory, struct hold_row *hold)
         home_tell(inventory, hold, &outcome);
         return;
     }
-    bool staged = hold_staged(hold);
     hold->state = HOLD_STATE_HELD;
     hold_replace_done(inventory, hold);
-    if (staged) {
-        hold->due_ms = hold->expire_ms;
-        state_hold_due_begin(inventory, hold);
-    } else {
+    if (hold->due_ms != hold->expire_ms) {
         state_hold_due_set(inventory, hold, hold->expire_ms);
     }
     hold_tell(inventory, hold, HOLD_EVENT_CREATED);
@@ -337,13 +349,24 @@ static void home_hold(struct inventory *inventory, struct hold_row *hold)
     home_tell(inventory, hold, &outcome);
 }
 
-static bool home_voted(const struct hold_home *home)
+/* A share of a staged hold has voted "yes" after the TTL. With the last one, the hold did exist. */
+static void home_vote_late(struct inventory *inventory, struct hold_row *hold)
 {
-    uint32_t voted = 0;
-    for (uint32_t i = 0; i < home->share_count; i++) {
-        voted += home->shares[i].voted;
+    hold_outbox_put(inventory, hold);
+    if (!hold_home_voted(hold->home)) {
+        return;
     }
-    return voted == home->share_count;
+    int64_t end_ms = hold->end_ms;
+    home_undecided_no_more(hold);
+    hold->state = HOLD_STATE_HELD;
+    hold->end_ms = 0;
+    hold_tell(inventory, hold, HOLD_EVENT_CREATED);
+    hold->state = HOLD_STATE_EXPIRED;
+    hold->end_ms = end_ms;
+    hold_tell(inventory, hold, HOLD_EVENT_EXPIRED);
+    inventory->holds_expired++;
+    home_tell(inventory, hold,
+              &(struct inventory_outcome){.status = STATUS_OK, .created = true});
 }
 
 void hold_home_again(struct inventory *inventory, struct hold_row *hold,
@@ -366,7 +389,7 @@ void hold_home_again(struct inventory *inventory, struct hold_row *hold,
     state_hold_due_begin(inventory, hold);
     hold_outbox_put(inventory, hold);
     hold_dirty(inventory, hold);
-    if (home_voted(home)) {
+    if (hold_home_voted(home)) {
         home_hold(inventory, hold);
     }
 }
@@ -452,11 +475,13 @@ static void home_vote(struct inventory *inventory, struct hold_row *hold,
                       const struct inventory_hold_message *message)
 {
     struct inventory_outcome why;
-    if (hold->state != HOLD_STATE_TENTATIVE || share->voted ||
+    if ((hold->state != HOLD_STATE_TENTATIVE && !hold_staged(hold)) || share->voted ||
         (hold->home->lapsed != NULL && message->version != hold->home->version)) {
         return; /* decided, or said before */
     }
-    if (home_due(inventory, hold)) {
+    if (hold_staged(hold)) {
+        hold_expire_named(inventory, hold->id);
+    } else if (home_due(inventory, hold)) {
         hold_home_overdue(inventory, hold);
         return;
     }
@@ -475,7 +500,9 @@ static void home_vote(struct inventory *inventory, struct hold_row *hold,
     hold_home_place(inventory, hold, share, message);
     backorder_hear(inventory, hold, message);
     hold_dirty(inventory, hold);
-    if (home_voted(hold->home) && hold_replace_stands(inventory, hold)) {
+    if (hold->state == HOLD_STATE_EXPIRED) {
+        home_vote_late(inventory, hold);
+    } else if (hold_home_voted(hold->home) && hold_replace_stands(inventory, hold)) {
         home_decide(inventory, hold);
     }
 }

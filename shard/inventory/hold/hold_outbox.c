@@ -277,6 +277,9 @@ static void parcel_prepare(const struct hold_row *hold, const struct hold_share 
         message->expire_by_ms = price_terms_expire_by(hold->prices, message->sku_id);
     }
     message->staged = hold_staged(hold);
+    if (message->staged) {
+        message->version = HOLD_VERSION_FIRST; /* its expiry has raised the home's */
+    }
     message->best_effort = hold_home_partial(hold->home);
     message->near = hold->home->near;
     message->preferred = hold->home->preferred;
@@ -294,6 +297,11 @@ static void parcel_prepare(const struct hold_row *hold, const struct hold_share 
     }
 }
 
+static bool share_prepares(const struct hold_row *hold, const struct hold_share *share)
+{
+    return !share->voted && (hold->state == HOLD_STATE_TENTATIVE || hold_staged(hold));
+}
+
 static bool share_waits(const struct hold_row *hold, const struct hold_share *share)
 {
     return hold->state == HOLD_STATE_TENTATIVE ? !share->voted
@@ -308,11 +316,11 @@ static bool parcel_of_home(const struct inventory *inventory, struct hold_home *
     const struct hold_row *hold = home->hold;
     while (home->cursor < home->share_count) {
         const struct hold_share *share = &home->shares[home->cursor++];
-        bool prepares = hold->state == HOLD_STATE_TENTATIVE;
+        bool prepares = share_prepares(hold, share);
         if (!share_waits(hold, share)) {
             continue;
         }
-        if (staging_time_out(hold, share, now_ms, &out->hold_message)) {
+        if (prepares && staging_time_out(hold, share, now_ms, &out->hold_message)) {
             parcel_address(out, INVENTORY_HOLD_VOTE, hold->id.anchor);
             return true;
         }

@@ -23,7 +23,6 @@ enum {
     PART_LINE_BYTES_ABOUT = 32,
 };
 
-static const uint64_t PART_VERSION_FIRST = 1; /* of a hold's first PREPARE */
 static const uint64_t PART_TOMBSTONE = 0x746f6d6273746f6eu; /* its fingerprint */
 
 /* Of those from this place of the heap down, the ones that are past their expiry. */
@@ -222,7 +221,7 @@ static bool part_buried(const struct inventory *inventory,
 {
     const struct request_record *record = requests_find(
         inventory, requests_tombstone_id(message->hold_id, message->sku_hash));
-    uint64_t over = PART_VERSION_FIRST;
+    uint64_t over = HOLD_VERSION_FIRST;
     if (record != NULL && record->result_size == sizeof over) {
         over = load_be64(record->result);
     }
@@ -239,7 +238,7 @@ static void part_vote(struct inventory *inventory,
     struct inventory_hold_message vote = {
         .hold_id = message->hold_id,
         .sku_hash = message->sku_hash,
-        .version = message->version > PART_VERSION_FIRST ? message->version : 0,
+        .version = message->version > HOLD_VERSION_FIRST ? message->version : 0,
         .code = result_code(outcome->status),
         .field = outcome->field,
         .line = outcome->line,
@@ -397,7 +396,7 @@ static void part_build(struct inventory *inventory,
     part->id = message->hold_id;
     part->state = HOLD_STATE_TENTATIVE;
     part->version = message->version;
-    part->again = message->version > PART_VERSION_FIRST;
+    part->again = message->version > HOLD_VERSION_FIRST;
     part->create_ms = inventory->log_ms;
     part->expire_ms = message->expire_ms;
     part->request_id = message->request_id;
@@ -491,7 +490,7 @@ static enum hold_report part_decline(struct inventory *inventory,
 {
     bool contended = outcome->status == STATUS_STOCK_CONTENDED;
     if (outcome->status == STATUS_INSUFFICIENT_STOCK && !message->best_effort &&
-        message->version == PART_VERSION_FIRST) {
+        message->version == HOLD_VERSION_FIRST) {
         refusals_count_part(inventory, message, outcome);
     }
     if (!message->best_effort ||
@@ -534,6 +533,8 @@ static void part_prepare(struct inventory *inventory,
     part_settle_lenders(inventory, message);
     if (message->request_ms <= inventory->floor_ms) {
         outcome_refuse(&outcome, STATUS_REQUEST_ID_EXPIRED, INVENTORY_FIELD_REQUEST_ID);
+    } else if (message->staged && message->state == HOLD_STATE_EXPIRED) {
+        outcome_refuse(&outcome, STATUS_HOLD_EXPIRED, INVENTORY_FIELD_TTL);
     } else if (!part_highest(inventory, message) || !part_newest(inventory, message)) {
         outcome_refuse(&outcome, STATUS_STOCK_CONTENDED, INVENTORY_FIELD_QUANTITY);
     } else {
@@ -632,7 +633,7 @@ void hold_part_append(struct inventory *inventory,
         part->id = message->hold_id;
         part->state = state;
         part->version = message->version;
-        part->again = message->version > PART_VERSION_FIRST;
+        part->again = message->version > HOLD_VERSION_FIRST;
         part->allow_backorder = message->allow_backorder;
         part->create_ms = inventory->log_ms;
         part->expire_ms = message->expire_ms;

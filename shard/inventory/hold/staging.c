@@ -30,7 +30,8 @@ void staging_begin(const struct inventory *inventory, struct hold_row *hold,
         home->staging->index = inventory->apply.position.index;
         buffer_init(&home->staging->locations);
     }
-    hold->due_ms = home->due_ms = 0;
+    home->due_ms = 0;
+    hold->due_ms = hold->expire_ms;
 }
 
 void staging_end(struct hold_home *home)
@@ -148,7 +149,7 @@ void staging_view(const struct hold_row *hold, struct arena *arena,
     struct inventory_hold_line *lines =
         arena_copy(arena, out->lines, out->line_count * sizeof *lines);
     struct reader reader;
-    out->state = HOLD_STATE_HELD;
+    out->state = hold->state == HOLD_STATE_EXPIRED ? hold->state : HOLD_STATE_HELD;
     out->lines = lines;
     out->line_count = lines != NULL ? out->line_count : 0;
     reader_init(&reader, buffer_slice(&hold->home->staging->locations));

@@ -276,7 +276,7 @@ static wide read_cart_units(const struct inventory *inventory,
     const struct part_row *part = state_part_find(inventory, id, level->sku->node.hash);
     wide units = 0;
     /* Whoever knows a hold's id knows that it was decided. */
-    bool held = hold != NULL && (hold->state == HOLD_STATE_HELD || hold_staged(hold));
+    bool held = hold != NULL && hold_may_be_held(hold);
     for (uint32_t i = 0; held && i < hold->line_count; i++) {
         units += hold->lines[i].level == level ? hold_line_open(&hold->lines[i]) : 0;
     }

@@ -23,7 +23,7 @@ static void sourcing_lend(const struct inventory *inventory, struct inventory_ho
 {
     const struct part_row *part = state_part_find(inventory, id, sku->node.hash);
     const struct hold_row *hold = state_hold_find(inventory, id);
-    bool held = hold != NULL && (hold->state == HOLD_STATE_HELD || hold_staged(hold));
+    bool held = hold != NULL && hold_may_be_held(hold);
     uint32_t count = part != NULL ? part->line_count : held ? hold->line_count : 0;
     for (uint32_t i = 0; i < count; i++) {
         const struct level_row *level =

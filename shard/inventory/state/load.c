@@ -304,7 +304,7 @@ static void load_home(struct inventory *inventory, struct hold_row *hold,
 {
     hold->home = home;
     home->hold = hold;
-    if (hold->state == HOLD_STATE_TENTATIVE) {
+    if (hold->state == HOLD_STATE_TENTATIVE && !hold_staged(hold)) {
         hold->due_ms = home->due_ms;
     }
     for (uint32_t i = 0; hold->state == HOLD_STATE_TENTATIVE && i < hold->line_count;

@@ -521,8 +521,7 @@ void state_hold_link(struct inventory *inventory, struct hold_row *hold)
         hold->owner->open_count++;
         inventory->holds_open++;
     }
-    if (hold->state == HOLD_STATE_HELD ||
-        (hold->state == HOLD_STATE_TENTATIVE && !hold_staged(hold))) {
+    if (hold->state == HOLD_STATE_HELD || hold->state == HOLD_STATE_TENTATIVE) {
         state_hold_due_begin(inventory, hold);
     }
 }

@@ -271,6 +271,97 @@ TEST(staging, a_hold_in_doubt_past_its_expiry_is_expired_and_not_missing)
     shards_close(&cart.shards);
 }
 
+/* Everything arrives but what is addressed to shard 2. */
+static void cart_carry_around(struct cart *cart)
+{
+    struct shards *shards = &cart->shards;
+    for (shards_pull(shards); shards->parcel_count > 0; shards_pull(shards)) {
+        if (shards_owner(shards, shards->parcels[0].to_hash) != 2) {
+            shards_deliver(shards, 0);
+        }
+        shards_drop(shards, 0);
+    }
+}
+
+/* The home has lost its leader, shard 1 has voted, and shard 2 stays silent past the TTL. */
+static void cart_expire_in_doubt(struct cart *cart, bool acknowledged)
+{
+    cart_open(cart);
+    if (acknowledged) {
+        cart_acknowledge(cart);
+    } else {
+        cart_propose(cart);
+    }
+    shards_die(&cart->shards, 0);
+    cart_wait(cart, WORLD_TTL_MS - 1);
+    cart_carry_around(cart);
+    EXPECT_EQ(shards_bucket(&cart->shards, 0, STOCK_BUCKET_HELD), WANTED);
+    EXPECT_EQ(shards_bucket(&cart->shards, 1, STOCK_BUCKET_HELD), WANTED);
+    cart_wait(cart, 1);
+    cart_carry_around(cart);
+    EXPECT_EQ(shards_bucket(&cart->shards, 0, STOCK_BUCKET_HELD), 0);
+    EXPECT_EQ(shards_bucket(&cart->shards, 1, STOCK_BUCKET_HELD), 0);
+    EXPECT(cart_outcome(cart)->pending);
+    EXPECT_STATUS(cart_read(cart, INVENTORY_QUERY_HOLD)->status, STATUS_QUORUM_LOST);
+}
+
+TEST(staging, a_hold_in_doubt_frees_its_units_at_its_ttl_and_keeps_its_outcome)
+{
+    enum {
+        PLAIN,
+        RESTART,
+        SPLIT,
+        EVENTS
+    };
+    for (int variant = 0; variant < 2 * EVENTS; variant++) {
+        bool acknowledged = variant >= EVENTS;
+        struct cart cart;
+        cart_expire_in_doubt(&cart, acknowledged);
+        if (variant % EVENTS == RESTART) {
+            shards_die(&cart.shards, 0);
+        } else if (variant % EVENTS == SPLIT) {
+            EXPECT(shards_split(&cart.shards, shards_sku(&cart.shards, 0)));
+        }
+        shards_come_clean(&cart.shards);
+        const struct inventory_answer *read = cart_read(&cart, INVENTORY_QUERY_HOLD);
+        EXPECT_STATUS(read->status, acknowledged ? STATUS_OK : STATUS_NOT_FOUND);
+        EXPECT(!acknowledged || read->holds->state == HOLD_STATE_EXPIRED);
+        EXPECT_STATUS(cart_outcome(&cart)->status,
+                      acknowledged ? STATUS_OK : STATUS_HOLD_EXPIRED);
+        EXPECT_EQ(shards_unsettled(&cart.shards), 0);
+        if (variant % EVENTS != SPLIT) {
+            shards_expect(&cart.shards, 0, 0, UNITS);
+        }
+        shards_close(&cart.shards);
+    }
+}
+
+TEST(staging, a_hold_that_expired_in_doubt_is_in_the_feed_and_can_be_committed_late)
+{
+    struct cart cart;
+    cart_expire_in_doubt(&cart, true);
+    struct inventory_command commit =
+        world_change_command(INVENTORY_HOLD_COMMIT, cart.id);
+    commit.hold_change.retake = true;
+    commit.hold_change.prepare_ms = SHARDS_PREPARE_MS;
+    struct inventory_command early = commit;
+    EXPECT_STATUS(shards_apply(&cart.shards, &early)->status, STATUS_STOCK_CONTENDED);
+    shards_later(&cart.shards, 5 * (int64_t)SHARDS_PREPARE_MS);
+    shards_carry(&cart.shards);
+    const struct inventory_answer *feed =
+        world_read(&cart.shards.worlds[0],
+                   (struct inventory_query){.kind = INVENTORY_QUERY_HOLD_FEED});
+    EXPECT_EQ(feed->hold_event_count, 2);
+    EXPECT_EQ(feed->hold_events[0].kind, HOLD_EVENT_CREATED);
+    expect_held(&feed->hold_events[0].hold);
+    EXPECT_EQ(feed->hold_events[0].hold.end_ms, 0);
+    EXPECT_EQ(feed->hold_events[1].kind, HOLD_EVENT_EXPIRED);
+    EXPECT_OK(shards_apply(&cart.shards, &commit)->status);
+    shards_carry(&cart.shards);
+    shards_expect(&cart.shards, 0, WANTED, UNITS);
+    shards_close(&cart.shards);
+}
+
 TEST(staging, an_acknowledged_hold_survives_a_split_of_any_of_its_shards)
 {
     for (unsigned shard = 0; shard < 3; shard++) {
@@ -392,6 +483,7 @@ TEST(staging, commands_and_rows_keep_their_bytes)
 struct trial {
     struct shards_chances chances;
     struct cart *cart;
+    int64_t step_ms; /* the longest pause */
     bool acknowledged;
 };
 
@@ -409,7 +501,7 @@ static void trial_meanwhile(struct shards_chances *chances)
         (void)world_apply(&shards->worlds[1],
                           world_set_command(shards_sku(shards, 1), "L1",
                                             (int64_t)rng_below(&chances->rng, UNITS)));
-        shards_later(shards, (int64_t)rng_below(&chances->rng, SHARDS_PREPARE_MS / 2));
+        shards_later(shards, (int64_t)rng_below(&chances->rng, (uint64_t)trial->step_ms));
     }
 }
 
@@ -420,7 +512,8 @@ TEST(staging, no_loss_repeat_or_crash_aborts_an_acknowledged_hold)
         struct cart cart;
         struct trial trial = {
             .chances = {.lose = 50, .repeat = 40, .die = 8, .meanwhile = trial_meanwhile},
-            .cart = &cart};
+            .cart = &cart,
+            .step_ms = seed % 3 == 0 ? WORLD_TTL_MS / 4 : SHARDS_PREPARE_MS / 2};
         rng_init(&trial.chances.rng, seed);
         cart_open(&cart);
         cart_propose(&cart);
