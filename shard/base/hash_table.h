@@ -4,7 +4,7 @@
  * uint64_t key. Key 0 marks a free slot. Entries are never removed, and they move when the table
  * grows. The order of the slots depends on history, so nothing replicated may follow it.
  *
- * It grows in one step. For millions of entries on a shard's loop, use map.h.
+ * It grows in one step. For millions of entries on a shard's loop, use flat_map.h or map.h.
  */
 #ifndef SOUK_SHARD_BASE_HASH_TABLE_H
 #define SOUK_SHARD_BASE_HASH_TABLE_H

@@ -3,32 +3,33 @@
 #ifndef SOUK_SHARD_INVENTORY_TERM_SETS_H
 #define SOUK_SHARD_INVENTORY_TERM_SETS_H
 
-#include "shard/base/map.h"
+#include <stdbool.h>
+
+#include "shard/base/flat_map.h"
 
 struct roaring_bitmap_s;
 
 /* Names and references are mostly unique, so a single number needs no bitmap. */
 struct term_set {
-    struct map_node node; /* its hash is the term */
-    union {
-        struct roaring_bitmap_s *bitmap;
-        uint64_t only; /* the number, doubled, plus 1; a pointer is even */
-    };
+    /* The key is the term. The value is a bitmap's address, or the only number, doubled, plus 1. */
+    struct flat_entry entry;
 };
 
 /* NULL if the set has a single number. */
 static inline struct roaring_bitmap_s *term_set_bitmap(const struct term_set *set)
 {
-    return (set->only & 1) != 0 ? NULL : set->bitmap;
+    return (set->entry.value & 1) != 0
+               ? NULL
+               : (struct roaring_bitmap_s *)(uintptr_t)set->entry.value;
 }
 
 static inline uint32_t term_set_only(const struct term_set *set)
 {
-    return (uint32_t)(set->only >> 1);
+    return (uint32_t)(set->entry.value >> 1);
 }
 
 struct term_sets {
-    struct map terms;
+    struct flat_map terms;
     uint64_t bitmap_count;
     uint64_t member_count;
     struct term_run *runs; /* NULL unless additions are being batched */
@@ -36,8 +37,8 @@ struct term_sets {
 
 void term_sets_init(struct term_sets *term_sets);
 void term_sets_close(struct term_sets *term_sets);
-/* NULL if no number has the term. */
-struct term_set *term_sets_find(const struct term_sets *term_sets, uint64_t term);
+/* NULL if no number has the term. Valid until the sets change. */
+const struct term_set *term_sets_find(const struct term_sets *term_sets, uint64_t term);
 /* Repeating either changes nothing. */
 void term_sets_add(struct term_sets *term_sets, uint64_t term, uint32_t number);
 void term_sets_remove(struct term_sets *term_sets, uint64_t term, uint32_t number);

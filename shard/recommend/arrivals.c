@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "shard/base/encode.h"
+#include "shard/base/flat_map.h"
 #include "shard/base/hash.h"
-#include "shard/base/map.h"
 #include "shard/base/memory.h"
 #include "shard/recommend/shared.h"
 
@@ -15,18 +15,13 @@ enum {
     ARRIVAL_BYTES_MIN = 9,
 };
 
-struct arrival_row {
-    struct map_node node;
-    struct arrival arrival;
-};
-
 /* All SKUs, and the newest of them sorted. The list is a prefix of the whole order; when
  * removals leave fewer than a pool in a cut list, it is made anew. */
 struct arrivals {
-    struct map rows;
-    struct map upcoming;    /* rows that are scheduled, and so not among `rows` */
-    int64_t due_ms;         /* none of them is earlier */
-    struct arrival *newest; /* NEWEST_MAX + 1 */
+    struct flat_map rows;     /* by SKU hash */
+    struct flat_map upcoming; /* rows that are scheduled, and so not among `rows` */
+    int64_t due_ms;           /* none of them is earlier */
+    struct arrival *newest;   /* NEWEST_MAX + 1 */
     uint32_t newest_count;
     bool cut; /* there are older ones outside */
 };
@@ -41,35 +36,38 @@ static int arrival_compare(const void *left, const void *right)
     return a->sku_hash < b->sku_hash ? -1 : a->sku_hash > b->sku_hash;
 }
 
-static bool row_equal(const struct map_node *node, const void *key)
+/* A row's value is its time with the sign bit flipped, so that a time of 0 can be stored. */
+static const uint64_t ROW_TIME_FLIP = UINT64_C(1) << 63;
+
+static struct flat_entry *row_insert(struct flat_map *rows, uint64_t sku_hash,
+                                     int64_t time_ms)
 {
-    const struct arrival_row *row = (const void *)node;
-    return row->arrival.sku_hash == *(const uint64_t *)key;
+    return flat_map_insert(rows, sku_hash,
+                           (uint64_t)(time_ms + (time_ms == INT64_MIN)) ^ ROW_TIME_FLIP);
 }
 
-static struct arrival_row *row_find(const struct map *rows, uint64_t sku_hash)
+static struct arrival row_arrival(const struct flat_entry *row)
 {
-    return (void *)map_find(rows, hash_mix(sku_hash), row_equal, &sku_hash);
+    return (struct arrival){row->key, (int64_t)(row->value ^ ROW_TIME_FLIP)};
+}
+
+/* In no order. The caller frees them. */
+static struct arrival *rows_list(const struct flat_map *rows)
+{
+    struct arrival *all = memory_alloc((rows->count + 1) * sizeof *all);
+    const struct flat_entry *row = NULL;
+    for (size_t i = 0; i < rows->count; i++) {
+        row = flat_map_next(rows, row);
+        all[i] = row_arrival(row);
+    }
+    return all;
 }
 
 struct arrivals *arrivals_new(void)
 {
     struct arrivals *arrivals = memory_zalloc(sizeof *arrivals);
-    map_init(&arrivals->rows);
-    map_init(&arrivals->upcoming);
     arrivals->newest = memory_alloc((NEWEST_MAX + 1) * sizeof *arrivals->newest);
     return arrivals;
-}
-
-static void rows_close(struct map *rows)
-{
-    struct map_node *node = map_next(rows, NULL);
-    while (node != NULL) {
-        struct map_node *next = map_next(rows, node);
-        free(node);
-        node = next;
-    }
-    map_close(rows);
 }
 
 void arrivals_free(struct arrivals *arrivals)
@@ -77,8 +75,8 @@ void arrivals_free(struct arrivals *arrivals)
     if (arrivals == NULL) {
         return;
     }
-    rows_close(&arrivals->rows);
-    rows_close(&arrivals->upcoming);
+    flat_map_close(&arrivals->rows);
+    flat_map_close(&arrivals->upcoming);
     free(arrivals->newest);
     free(arrivals);
 }
@@ -90,18 +88,16 @@ uint64_t arrivals_count(const struct arrivals *arrivals)
 
 uint64_t arrivals_memory_bytes(const struct arrivals *arrivals)
 {
-    return arrivals_count(arrivals) * (sizeof(struct arrival_row) + sizeof(void *)) +
+    return arrivals->rows.bytes + arrivals->upcoming.bytes +
            (NEWEST_MAX + 1) * sizeof *arrivals->newest;
 }
 
-static uint64_t rows_digest(const struct map *rows)
+static uint64_t rows_digest(const struct flat_map *rows)
 {
     uint64_t digest = 0;
-    const struct map_node *node = NULL;
-    while ((node = map_next(rows, node)) != NULL) {
-        const struct arrival_row *row = (const void *)node;
-        digest +=
-            hash_mix(hash_mix(row->arrival.sku_hash) ^ (uint64_t)row->arrival.create_ms);
+    const struct flat_entry *row = NULL;
+    while ((row = flat_map_next(rows, row)) != NULL) {
+        digest += hash_mix(hash_mix(row->key) ^ (uint64_t)row_arrival(row).create_ms);
     }
     return digest;
 }
@@ -153,46 +149,30 @@ static void newest_take(struct arrivals *arrivals, const struct arrival *item)
     }
 }
 
-static void upcoming_remove(struct arrivals *arrivals, uint64_t sku_hash)
+void arrivals_remove(struct arrivals *arrivals, uint64_t sku_hash)
 {
-    struct arrival_row *row = row_find(&arrivals->upcoming, sku_hash);
+    struct flat_entry *row = flat_map_find(&arrivals->upcoming, sku_hash);
     if (row != NULL) {
-        map_remove(&arrivals->upcoming, &row->node);
-        free(row);
+        flat_map_remove(&arrivals->upcoming, row);
+    } else if ((row = flat_map_find(&arrivals->rows, sku_hash)) != NULL) {
+        const struct arrival item = row_arrival(row);
+        newest_take(arrivals, &item);
+        flat_map_remove(&arrivals->rows, row);
     }
 }
 
 void arrivals_put(struct arrivals *arrivals, uint64_t sku_hash, int64_t create_ms)
 {
-    struct arrival_row *row = row_find(&arrivals->rows, sku_hash);
-    if (row == NULL) {
-        upcoming_remove(arrivals, sku_hash);
-        row = memory_zalloc(sizeof *row);
-        map_insert(&arrivals->rows, &row->node, hash_mix(sku_hash));
-    } else {
-        newest_take(arrivals, &row->arrival);
-    }
-    row->arrival = (struct arrival){sku_hash, create_ms};
-    newest_add(arrivals, &row->arrival);
-}
-
-void arrivals_remove(struct arrivals *arrivals, uint64_t sku_hash)
-{
-    struct arrival_row *row = row_find(&arrivals->rows, sku_hash);
-    upcoming_remove(arrivals, sku_hash);
-    if (row != NULL) {
-        newest_take(arrivals, &row->arrival);
-        map_remove(&arrivals->rows, &row->node);
-        free(row);
-    }
+    arrivals_remove(arrivals, sku_hash);
+    const struct arrival item =
+        row_arrival(row_insert(&arrivals->rows, sku_hash, create_ms));
+    newest_add(arrivals, &item);
 }
 
 void arrivals_schedule(struct arrivals *arrivals, uint64_t sku_hash, int64_t release_ms)
 {
-    struct arrival_row *row = memory_zalloc(sizeof *row);
     arrivals_remove(arrivals, sku_hash);
-    row->arrival = (struct arrival){sku_hash, release_ms};
-    map_insert(&arrivals->upcoming, &row->node, hash_mix(sku_hash));
+    row_insert(&arrivals->upcoming, sku_hash, release_ms);
     arrivals->due_ms = release_ms < arrivals->due_ms ? release_ms : arrivals->due_ms;
 }
 
@@ -201,29 +181,24 @@ void arrivals_advance(struct arrivals *arrivals, int64_t now_ms)
     if (now_ms < arrivals->due_ms) {
         return;
     }
+    size_t count = arrivals->upcoming.count;
+    struct arrival *all = rows_list(&arrivals->upcoming);
     arrivals->due_ms = INT64_MAX;
-    for (struct map_node *node = map_next(&arrivals->upcoming, NULL), *next; node != NULL;
-         node = next) {
-        const struct arrival each =
-            ((const struct arrival_row *)(const void *)node)->arrival;
-        next = map_next(&arrivals->upcoming, node);
-        if (each.create_ms <= now_ms) {
-            arrivals_put(arrivals, each.sku_hash, each.create_ms);
-        } else if (each.create_ms < arrivals->due_ms) {
-            arrivals->due_ms = each.create_ms;
+    for (size_t i = 0; i < count; i++) {
+        if (all[i].create_ms <= now_ms) {
+            arrivals_put(arrivals, all[i].sku_hash, all[i].create_ms);
+        } else if (all[i].create_ms < arrivals->due_ms) {
+            arrivals->due_ms = all[i].create_ms;
         }
     }
+    free(all);
 }
 
 /* Walks all SKUs; it takes NEWEST_MAX - ARRIVALS_POOL_MAX removals to get here. */
 static void newest_refill(struct arrivals *arrivals)
 {
-    const struct map_node *node = NULL;
-    size_t count = 0;
-    struct arrival *all = memory_alloc((arrivals->rows.count + 1) * sizeof *all);
-    while ((node = map_next(&arrivals->rows, node)) != NULL) {
-        all[count++] = ((const struct arrival_row *)(const void *)node)->arrival;
-    }
+    size_t count = arrivals->rows.count;
+    struct arrival *all = rows_list(&arrivals->rows);
     if (count > 0) {
         qsort(all, count, sizeof *all, arrival_compare);
     }

@@ -17,40 +17,31 @@ uint64_t content_token(struct slice name, struct slice value)
     return hash == CONTENT_TOKEN_SKUS ? 1 : hash;
 }
 
-static bool sku_equal(const struct map_node *node, const void *key)
+/* Keys are hashes already. */
+static bool node_equal(const struct map_node *node, const void *key)
 {
-    const struct content_sku *sku = (const void *)node;
-    return sku->sku_hash == *(const uint64_t *)key;
+    return node->hash == *(const uint64_t *)key;
 }
 
 struct content_sku *content_sku_find(const struct content_index *index, uint64_t sku_hash)
 {
-    return (void *)map_find(&index->sku_index, hash_mix(sku_hash), sku_equal, &sku_hash);
-}
-
-static bool token_equal(const struct map_node *node, const void *key)
-{
-    const struct content_token *token = (const void *)node;
-    return token->hash == *(const uint64_t *)key;
+    return (void *)map_find(&index->sku_index, sku_hash, node_equal, &sku_hash);
 }
 
 const struct content_token *content_token_find(const struct content_index *index,
                                                uint64_t hash)
 {
-    return (const void *)map_find(&index->token_index, hash_mix(hash), token_equal,
-                                  &hash);
+    return (const void *)map_find(&index->token_index, hash, node_equal, &hash);
 }
 
 static struct content_token *token_find_or_add(struct content_index *index, uint64_t hash)
 {
     struct content_token *token =
-        (void *)map_find(&index->token_index, hash_mix(hash), token_equal, &hash);
+        (void *)map_find(&index->token_index, hash, node_equal, &hash);
     if (token == NULL) {
         token = memory_zalloc(sizeof *token);
-        token->hash = hash;
-        token->skus = &token->only;
-        token->capacity = 1;
-        map_insert(&index->token_index, &token->node, hash_mix(hash));
+        token->capacity = CONTENT_TOKEN_INLINE;
+        map_insert(&index->token_index, &token->node, hash);
     }
     return token;
 }
@@ -74,10 +65,15 @@ static uint32_t *sku_places(struct content_sku *sku)
     return (uint32_t *)(sku->tokens + sku->token_count);
 }
 
+static uint32_t *token_numbers(struct content_token *token)
+{
+    return token->capacity > CONTENT_TOKEN_INLINE ? token->many : token->few;
+}
+
 static void token_free(struct content_token *token)
 {
-    if (token->skus != &token->only) {
-        free((void *)token->skus);
+    if (token->capacity > CONTENT_TOKEN_INLINE) {
+        free(token->many);
     }
     free(token);
 }
@@ -86,29 +82,28 @@ static void token_add(struct content_index *index, struct content_sku *sku, uint
 {
     struct content_token *token = token_find_or_add(index, sku->tokens[slot]);
     if (token->count == token->capacity) {
-        bool was_inline = token->skus == &token->only;
+        uint32_t *numbers = token->capacity > CONTENT_TOKEN_INLINE
+                                ? token->many
+                                : memory_copy(token->few, sizeof token->few);
         ASSERT(token->capacity <= UINT32_MAX / 2);
-        token->capacity += token->capacity / 2 + 2;
-        token->skus = (struct content_sku **)memory_realloc(
-            was_inline ? NULL : (void *)token->skus,
-            token->capacity * sizeof(struct content_sku *));
-        token->skus[0] = was_inline ? token->only : token->skus[0];
+        token->capacity += token->capacity / 2 + 3;
+        token->many = memory_realloc(numbers, token->capacity * sizeof *numbers);
     }
     sku_places(sku)[slot] = token->count;
-    token->skus[token->count++] = sku;
+    token_numbers(token)[token->count++] = sku->number;
     index->postings++;
-    degree_note(index, token->hash, 1);
+    degree_note(index, token->node.hash, 1);
 }
 
 /* The last SKU moves into the gap. */
 static void token_take(struct content_index *index, uint64_t hash, uint32_t place)
 {
     struct content_token *token = token_find_or_add(index, hash);
-    struct content_sku *moved = token->skus[--token->count];
+    struct content_sku *moved = index->skus[token_numbers(token)[--token->count]];
     const uint64_t *slot =
         bsearch(&hash, moved->tokens, moved->token_count, sizeof hash, hash_compare);
     ASSERT(slot != NULL);
-    token->skus[place] = moved;
+    token_numbers(token)[place] = moved->number;
     sku_places(moved)[slot - moved->tokens] = place;
     index->postings--;
     degree_note(index, hash, -1);
@@ -127,12 +122,29 @@ void content_remove(struct content_index *index, uint64_t sku_hash)
     for (uint32_t i = 0; i < sku->token_count; i++) {
         token_take(index, sku->tokens[i], sku_places(sku)[i]);
     }
-    struct content_sku *last = index->skus[--index->sku_count];
-    index->skus[sku->number] = last;
-    last->number = sku->number;
+    index->skus[sku->number] = NULL;
+    memory_reserve((void **)&index->free_numbers, &index->free_capacity,
+                   index->free_count + 1, sizeof *index->free_numbers);
+    index->free_numbers[index->free_count++] = sku->number;
     map_remove(&index->sku_index, &sku->node);
     degree_note(index, CONTENT_TOKEN_SKUS, -1);
     free(sku);
+}
+
+static uint32_t number_take(struct content_index *index)
+{
+    if (index->free_count > 0) {
+        return index->free_numbers[--index->free_count];
+    }
+    size_t capacity = index->number_capacity;
+    ASSERT(index->number_count < UINT32_MAX);
+    memory_reserve((void **)&index->skus, &index->number_capacity,
+                   index->number_count + 1, sizeof(struct content_sku *));
+    if (index->dates_ms != NULL && index->number_capacity != capacity) {
+        index->dates_ms =
+            memory_realloc(index->dates_ms, index->number_capacity * sizeof(int64_t));
+    }
+    return (uint32_t)index->number_count++;
 }
 
 void content_put(struct content_index *index, uint64_t sku_hash, const uint64_t *tokens,
@@ -159,16 +171,15 @@ void content_put(struct content_index *index, uint64_t sku_hash, const uint64_t 
     content_remove(index, sku_hash);
     struct content_sku *sku =
         memory_zalloc(sizeof *sku + kept * (sizeof *sorted + sizeof(uint32_t)));
-    sku->sku_hash = sku_hash;
     sku->token_count = kept;
     memcpy(sku->tokens, sorted, kept * sizeof *sorted);
     free(sorted);
-    sku->number = (uint32_t)index->sku_count;
-    ASSERT(index->sku_count < UINT32_MAX);
-    memory_reserve((void **)&index->skus, &index->sku_capacity, index->sku_count + 1,
-                   sizeof *index->skus);
-    index->skus[index->sku_count++] = sku;
-    map_insert(&index->sku_index, &sku->node, hash_mix(sku_hash));
+    sku->number = number_take(index);
+    index->skus[sku->number] = sku;
+    if (index->dates_ms != NULL) {
+        index->dates_ms[sku->number] = 0;
+    }
+    map_insert(&index->sku_index, &sku->node, sku_hash);
     degree_note(index, CONTENT_TOKEN_SKUS, 1);
     for (uint32_t i = 0; i < kept; i++) {
         token_add(index, sku, i);
@@ -179,7 +190,10 @@ void content_date(struct content_index *index, uint64_t sku_hash, int64_t arriva
 {
     struct content_sku *sku = content_sku_find(index, sku_hash);
     ASSERT(sku != NULL);
-    sku->arrival_ms = arrival_ms;
+    if (index->dates_ms == NULL) {
+        index->dates_ms = memory_zalloc(index->number_capacity * sizeof(int64_t));
+    }
+    index->dates_ms[sku->number] = arrival_ms;
 }
 
 const uint64_t *content_tokens(const struct content_index *index, uint64_t sku_hash,
@@ -208,9 +222,10 @@ void content_take_all_degrees(struct content_index *index, uint64_t version,
     degree_log_restart(&index->degree_log);
     while ((node = map_next(&index->token_index, node)) != NULL) {
         const struct content_token *token = (const void *)node;
-        degree_log_note(&index->degree_log, token->hash, 0, (int64_t)token->count);
+        degree_log_note(&index->degree_log, token->node.hash, 0, (int64_t)token->count);
     }
-    degree_log_note(&index->degree_log, CONTENT_TOKEN_SKUS, 0, (int64_t)index->sku_count);
+    degree_log_note(&index->degree_log, CONTENT_TOKEN_SKUS, 0,
+                    (int64_t)content_count(index));
     content_take_degrees(index, version, out_delta);
 }
 
@@ -235,7 +250,7 @@ void content_free(struct content_index *index)
     if (index == NULL) {
         return;
     }
-    for (size_t i = 0; i < index->sku_count; i++) {
+    for (size_t i = 0; i < index->number_count; i++) {
         free(index->skus[i]);
     }
     struct map_node *node = map_next(&index->token_index, NULL);
@@ -247,33 +262,40 @@ void content_free(struct content_index *index)
     map_close(&index->sku_index);
     map_close(&index->token_index);
     degree_log_close(&index->degree_log);
-    free(index->skus);
+    free((void *)index->skus);
+    free(index->dates_ms);
+    free(index->free_numbers);
     free(index);
 }
 
 uint64_t content_count(const struct content_index *index)
 {
-    return index->sku_count;
+    return index->sku_index.count;
 }
 
 uint64_t content_memory_bytes(const struct content_index *index)
 {
-    return index->sku_count * (sizeof(struct content_sku) + 4 * sizeof(void *)) +
+    return index->sku_index.count * (sizeof(struct content_sku) + 3 * sizeof(void *)) +
+           index->number_capacity *
+               (sizeof(void *) + (index->dates_ms != NULL ? sizeof(int64_t) : 0)) +
+           index->free_capacity * sizeof *index->free_numbers +
            index->token_index.count *
-               (sizeof(struct content_token) + 2 * sizeof(void *)) +
-           index->postings *
-               (sizeof(uint64_t) + sizeof(uint32_t) + 3 * sizeof(void *) / 2);
+               (sizeof(struct content_token) + 3 * sizeof(void *)) +
+           index->postings * (sizeof(uint64_t) + 5 * sizeof(uint32_t) / 2);
 }
 
 uint64_t content_digest(const struct content_index *index)
 {
     uint64_t digest = index->postings;
-    for (size_t i = 0; i < index->sku_count; i++) {
+    for (size_t i = 0; i < index->number_count; i++) {
         struct content_sku *sku = index->skus[i];
-        uint64_t chain = hash_mix(sku->sku_hash);
+        if (sku == NULL) {
+            continue;
+        }
+        uint64_t chain = hash_mix(sku->node.hash);
         for (uint32_t n = 0; n < sku->token_count; n++) {
-            ASSERT(content_token_find(index, sku->tokens[n])->skus[sku_places(sku)[n]] ==
-                   sku);
+            const struct content_token *token = content_token_find(index, sku->tokens[n]);
+            ASSERT(content_token_numbers(token)[sku_places(sku)[n]] == i);
             chain = hash_mix(chain ^ sku->tokens[n]);
         }
         digest += chain;

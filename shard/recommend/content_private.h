@@ -9,30 +9,42 @@
 
 /* A SKU. Each of its tokens knows where the SKU stands in the token's list. */
 struct content_sku {
-    struct map_node node;
-    uint64_t sku_hash;
-    int64_t arrival_ms;
-    uint32_t number; /* place in content_index.skus */
+    struct map_node node; /* its hash is the SKU's */
+    uint32_t number;      /* place in content_index.skus */
     uint32_t token_count;
     uint64_t tokens[]; /* sorted; as many uint32_t places follow */
 };
 
-/* The SKUs with one token, in no order. */
+enum {
+    CONTENT_TOKEN_INLINE = 2, /* most words have one or two SKUs */
+};
+
+/* The numbers of the SKUs with one token, in no order. */
 struct content_token {
-    struct map_node node;
-    uint64_t hash;
-    struct content_sku **skus; /* &only until it has two: most words have one SKU */
-    struct content_sku *only;
+    struct map_node node; /* its hash is the token */
+    union {
+        uint32_t few[CONTENT_TOKEN_INLINE];
+        uint32_t *many; /* once the capacity is greater */
+    };
     uint32_t count;
     uint32_t capacity;
 };
 
+static inline const uint32_t *content_token_numbers(const struct content_token *token)
+{
+    return token->capacity > CONTENT_TOKEN_INLINE ? token->many : token->few;
+}
+
 struct content_index {
     struct map sku_index;
     struct map token_index;
-    struct content_sku **skus; /* in no order */
-    size_t sku_count;
-    size_t sku_capacity;
+    struct content_sku **skus; /* by number; NULL: the number is free */
+    size_t number_count;
+    size_t number_capacity;
+    int64_t *dates_ms; /* by number; NULL until a SKU is dated */
+    uint32_t *free_numbers;
+    size_t free_count;
+    size_t free_capacity;
     struct degree_log degree_log;
     struct content_index *first; /* whose log is used instead; or NULL */
     uint64_t postings;

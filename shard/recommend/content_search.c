@@ -293,14 +293,16 @@ static bool sku_alike(const struct content_search *search, const struct content_
     return false;
 }
 
-static bool sku_wanted(const struct content_search *search, const struct content_sku *sku)
+static bool sku_wanted(const struct content_index *index,
+                       const struct content_search *search, uint32_t number)
 {
     const struct content_query *query = search->query;
-    uint64_t sku_hash = sku->sku_hash;
     if (query->from_ms != 0 &&
-        (sku->arrival_ms < query->from_ms || !sku_alike(search, sku))) {
+        ((index->dates_ms != NULL ? index->dates_ms[number] : 0) < query->from_ms ||
+         !sku_alike(search, index->skus[number]))) {
         return false;
     }
+    uint64_t sku_hash = index->skus[number]->node.hash;
     for (uint32_t s = 0; s < query->seed_count; s++) {
         if (query->seeds[s].sku_hash == sku_hash) {
             return false;
@@ -336,7 +338,8 @@ static const struct content_token *seed_token(const struct content_index *index,
     const struct content_token *token =
         content_token_find(index, search->query->seeds[s].tokens[i]);
     return token == NULL || search->seed_squares[s][i] == 0 ||
-                   degree_table_items(search->degrees, token->hash) > search->query->reach
+                   degree_table_items(search->degrees, token->node.hash) >
+                       search->query->reach
                ? NULL
                : token;
 }
@@ -351,7 +354,7 @@ static size_t content_candidates_max(const struct content_index *index,
             most += token != NULL ? token->count : 0;
         }
     }
-    return most < index->sku_count ? most : index->sku_count;
+    return most < content_count(index) ? most : content_count(index);
 }
 
 /* SKUs that share a token that tells something, each once: marks and hashes. */
@@ -366,12 +369,14 @@ static uint32_t content_candidates(const struct content_index *index,
             if (token == NULL) {
                 continue;
             }
+            const uint32_t *numbers = content_token_numbers(token);
             for (size_t n = 0; n < token->count; n++) {
-                const struct content_sku *sku = token->skus[n];
-                uint8_t bit = (uint8_t)(1u << (sku->number & 7));
-                if ((marks[sku->number >> 3] & bit) == 0 && sku_wanted(search, sku)) {
-                    marks[sku->number >> 3] |= bit;
-                    out_hashes[count++] = sku->sku_hash;
+                uint32_t number = numbers[n];
+                uint8_t bit = (uint8_t)(1u << (number & 7));
+                if ((marks[number >> 3] & bit) == 0 &&
+                    sku_wanted(index, search, number)) {
+                    marks[number >> 3] |= bit;
+                    out_hashes[count++] = index->skus[number]->node.hash;
                 }
             }
         }
@@ -413,7 +418,7 @@ static void content_answer_add(struct content_search *search,
     size_t first = (size_t)partial->item_count * partial->related;
     struct content_match match;
     sku_match(search, sku, &match);
-    partial->items[partial->item_count++] = sku->sku_hash;
+    partial->items[partial->item_count++] = sku->node.hash;
     for (uint32_t s = 0; s < partial->related; s++) {
         partial->parts[first + s] = match_part(search, &match, s);
         partial->evidence[first + s] = match.common[s];
@@ -431,7 +436,7 @@ static enum status content_scan_begin(const struct content_index *index,
         scan->candidate_count = within->count;
         return scan->best != NULL ? STATUS_OK : STATUS_TOO_LARGE;
     }
-    uint8_t *marks = arena_zalloc(arena, index->sku_count / 8 + 1);
+    uint8_t *marks = arena_zalloc(arena, index->number_count / 8 + 1);
     uint64_t *hashes =
         arena_alloc(arena, (content_candidates_max(index, search) + 1) * sizeof *hashes);
     if (scan->best == NULL || marks == NULL || hashes == NULL) {
@@ -459,7 +464,7 @@ static void content_score(struct content_search *search, const struct content_sk
         sum += match_part(search, &match, s);
     }
     if (shared != 0) {
-        const struct best_item item = {(double)sum, sku->sku_hash, 0}; /* exact */
+        const struct best_item item = {(double)sum, sku->node.hash, 0}; /* exact */
         scan->count = best_add(scan->best, scan->count, query->count, &item);
     }
 }
@@ -483,7 +488,8 @@ enum status content_search(const struct content_index *index,
         }
         const struct content_sku *sku =
             content_sku_find(index, scan.candidates[scan.next]);
-        if (sku != NULL && (query->within == NULL || sku_wanted(&search, sku))) {
+        if (sku != NULL &&
+            (query->within == NULL || sku_wanted(index, &search, sku->number))) {
             content_score(&search, sku, &scan);
         }
     }

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "shard/base/assert.h"
-#include "shard/base/list.h"
 #include "shard/base/memory.h"
 
 enum {
@@ -24,53 +23,43 @@ struct term_run {
 void term_sets_init(struct term_sets *term_sets)
 {
     *term_sets = (struct term_sets){0};
-    map_init(&term_sets->terms);
 }
 
-static void term_set_free(struct term_set *set)
+static struct term_set *term_set_of(struct flat_entry *entry)
 {
-    if (term_set_bitmap(set) != NULL) {
-        roaring_bitmap_free(term_set_bitmap(set));
-    }
-    free(set);
+    return (struct term_set *)entry;
 }
 
 void term_sets_close(struct term_sets *term_sets)
 {
-    struct map_node *node = map_next(&term_sets->terms, NULL);
-    while (node != NULL) {
-        struct term_set *set = CONTAINER_OF(node, struct term_set, node);
-        node = map_next(&term_sets->terms, node);
-        term_set_free(set);
+    for (struct flat_entry *entry = flat_map_next(&term_sets->terms, NULL); entry != NULL;
+         entry = flat_map_next(&term_sets->terms, entry)) {
+        if (term_set_bitmap(term_set_of(entry)) != NULL) {
+            roaring_bitmap_free(term_set_bitmap(term_set_of(entry)));
+        }
     }
-    map_close(&term_sets->terms);
+    flat_map_close(&term_sets->terms);
 }
 
-static bool term_set_equal(const struct map_node *node, const void *key)
+const struct term_set *term_sets_find(const struct term_sets *term_sets, uint64_t term)
 {
-    return node->hash == *(const uint64_t *)key;
-}
-
-struct term_set *term_sets_find(const struct term_sets *term_sets, uint64_t term)
-{
-    struct map_node *node = map_find(&term_sets->terms, term, term_set_equal, &term);
-    return node != NULL ? CONTAINER_OF(node, struct term_set, node) : NULL;
+    return term_set_of(flat_map_find(&term_sets->terms, term));
 }
 
 static void term_sets_add_all(struct term_sets *term_sets, uint64_t term,
                               const uint32_t *numbers, uint32_t count)
 {
-    struct term_set *set = term_sets_find(term_sets, term);
+    struct term_set *set = term_set_of(flat_map_find(&term_sets->terms, term));
     if (set == NULL) {
-        set = memory_zalloc(sizeof *set);
-        set->only = (uint64_t)*numbers++ << 1 | 1;
+        set = term_set_of(
+            flat_map_insert(&term_sets->terms, term, (uint64_t)*numbers++ << 1 | 1));
         count--;
-        map_insert(&term_sets->terms, &set->node, term);
         term_sets->member_count++;
     }
     if (count > 0 && term_set_bitmap(set) == NULL) {
-        set->bitmap = roaring_bitmap_of(1, term_set_only(set));
-        ASSERT(term_set_bitmap(set) != NULL);
+        roaring_bitmap_t *bitmap = roaring_bitmap_of(1, term_set_only(set));
+        ASSERT(bitmap != NULL);
+        set->entry.value = (uintptr_t)bitmap;
         term_sets->bitmap_count++;
     }
     if (count == 1) {
@@ -124,18 +113,22 @@ void term_sets_remove(struct term_sets *term_sets, uint64_t term, uint32_t numbe
     if (term_sets->runs != NULL) {
         term_run_flush(term_sets, &term_sets->runs[term % RUN_COUNT]);
     }
-    struct term_set *set = term_sets_find(term_sets, term);
+    struct term_set *set = term_set_of(flat_map_find(&term_sets->terms, term));
     if (set == NULL || (term_set_bitmap(set) != NULL
                             ? !roaring_bitmap_remove_checked(term_set_bitmap(set), number)
                             : term_set_only(set) != number)) {
         return;
     }
     term_sets->member_count--;
-    if (term_set_bitmap(set) == NULL || roaring_bitmap_is_empty(term_set_bitmap(set))) {
-        term_sets->bitmap_count -= term_set_bitmap(set) != NULL;
-        map_remove(&term_sets->terms, &set->node);
-        term_set_free(set);
+    roaring_bitmap_t *bitmap = term_set_bitmap(set);
+    if (bitmap != NULL) {
+        if (!roaring_bitmap_is_empty(bitmap)) {
+            return;
+        }
+        roaring_bitmap_free(bitmap);
+        term_sets->bitmap_count--;
     }
+    flat_map_remove(&term_sets->terms, &set->entry);
 }
 
 bool term_sets_next(const struct term_sets *term_sets, uint64_t term, uint32_t *number)
@@ -157,7 +150,6 @@ bool term_sets_next(const struct term_sets *term_sets, uint64_t term, uint32_t *
 
 uint64_t term_sets_bytes(const struct term_sets *term_sets)
 {
-    return term_sets->terms.count * (sizeof(struct term_set) + sizeof(void *)) +
-           term_sets->bitmap_count * BITMAP_BYTES +
+    return term_sets->terms.bytes + term_sets->bitmap_count * BITMAP_BYTES +
            term_sets->member_count * sizeof(uint16_t);
 }

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "shard/base/map.h"
 #include "shard/inventory/sku_term.h"
 #include "shard/inventory/term_sets.h"
 #include "shard/inventory/word_index.h"
