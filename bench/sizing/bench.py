@@ -34,10 +34,24 @@ else:
     MISSING = ""
 
 
+def share_of(context: Context) -> int:
+    return 1 if context.seconds > 1 else SMOKE_SHARE
+
+
+def restarted(context: Context, process: Any, data: pathlib.Path) -> tuple[Any, int, int]:
+    """Returns the new process, its port and its anonymous memory."""
+    process.terminate()
+    process.wait(300)
+    process, port = context.node(data, start_s=600)
+    time.sleep(SETTLE_S / share_of(context))
+    status = pathlib.Path("/proc", str(process.pid), "status").read_text()
+    return process, port, int(status.partition("RssAnon:")[2].split()[0]) * 1024
+
+
 class Shop:
     def __init__(self, context: Context) -> None:
         self.context = context
-        self.share = 1 if context.seconds > 1 else SMOKE_SHARE
+        self.share = share_of(context)
         self.files, self.data = context.folder / "files", context.folder / "node"
         self.souk: list[Any] = [context.build / "bin" / "souk", "-o", "json"]
         context.run_json([*self.souk, "demo", "store", self.files, "--skus", SKUS // self.share,
@@ -48,14 +62,10 @@ class Shop:
 
     def restart(self) -> tuple[int, int]:
         """Returns the node's memory, and the size of a backup."""
-        self.process.terminate()
-        self.process.wait(300)
-        self.process, self.port = self.context.node(self.data, start_s=600)
-        time.sleep(SETTLE_S / self.share)
-        status = pathlib.Path("/proc", str(self.process.pid), "status").read_text()
+        self.process, self.port, memory = restarted(self.context, self.process, self.data)
         backup, _ = self.context.run_json([*self.souk, "--address", f"127.0.0.1:{self.port}", "backup", "create",
                                            self.context.folder / f"backup-{self.process.pid}"], timeout_s=600)
-        return int(status.partition("RssAnon:")[2].split()[0]) * 1024, int(backup["bytes"])
+        return memory, int(backup["bytes"])
 
     def load(self, kind: str) -> int:
         file = self.files / f"{kind}.csv"
@@ -93,6 +103,19 @@ class Shop:
                       extra={"rows": rows, "backup_bytes": round((self.disk - disk) / rows)})
 
 
+def bare_skus(context: Context, _seconds: float) -> Sample:
+    """The SKUs of the other benchmarks, on a node of their own: an id, a name and one level."""
+    data, count = context.folder / "bare", SKUS // share_of(context)
+    process, _ = context.node(data)
+    process, port, empty = restarted(context, process, data)
+    cpu_s = context.cpu_s([process.pid])
+    context.run_json([context.build / "bin" / "souk-load", "--address", f"127.0.0.1:{port}", "--setup", "--keys", count,
+                      "--mix", "read", "--seconds", "0.01", "--warmup", "0"], timeout_s=600)
+    cpu_s = context.cpu_s([process.pid]) - cpu_s
+    _, _, filled = restarted(context, process, data)
+    return Sample((filled - empty) / count, cpu_s * 1e6 / count, extra={"rows": count})
+
+
 def start(context: Context) -> list[Case]:
     if MISSING:
         raise Unavailable(MISSING)
@@ -101,4 +124,5 @@ def start(context: Context) -> list[Case]:
     steps: dict[str, Callable[[], int]] = {name: functools.partial(shop.load, kind) for name, kind in files.items()}
     steps[f"shipped order of {ORDER_LINES} lines"] = shop.order
     # Rows can be added only once, so further rounds repeat the first.
-    return [Case(name, "bytes", functools.cache(functools.partial(shop.measure, add))) for name, add in steps.items()]
+    cases = [Case(name, "bytes", functools.cache(functools.partial(shop.measure, add))) for name, add in steps.items()]
+    return [*cases, Case("bare SKU with one level", "bytes", functools.cache(functools.partial(bare_skus, context)))]
