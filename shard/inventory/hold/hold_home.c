@@ -487,7 +487,12 @@ static void home_vote(struct inventory *inventory, struct hold_row *hold,
     }
     hold_home_refusal(message, &why);
     if (why.status != STATUS_OK) {
-        home_blame_kits(hold, &why);
+        if (hold->state == HOLD_STATE_EXPIRED) {
+            why = (struct inventory_outcome){.status = STATUS_HOLD_EXPIRED,
+                                             .field = INVENTORY_FIELD_TTL};
+        } else {
+            home_blame_kits(hold, &why);
+        }
         hold_home_abort(inventory, hold, &why);
         return;
     }

@@ -11,7 +11,7 @@
  * told done, and applied everywhere, has its rows at every line (of a hold that takes what
  * there is, as much as it was told), and a partial commit sells what it names; what was
  * refused, and any attempt but the one that was told, gives everything back and sells
- * nothing; and when nothing is under way any more, no line holds units that the others do
+ * nothing (by expiry only if the request failed with HOLD_EXPIRED); and when nothing is under way any more, no line holds units that the others do
  * not. Time decides nothing here: shards have their own.
  */
 #include <stdlib.h>
@@ -47,6 +47,7 @@ struct multi_hold {
     struct multi_level levels[MULTI_LEVELS_MAX];
     uint32_t level_count;
     uint64_t request; /* that took its units at home; 0: not told */
+    uint32_t home;    /* the level that it took them at */
     bool late;        /* a commit that may come late was asked for */
     bool too_many;
     bool left; /* to check_orders.c */
@@ -256,9 +257,10 @@ void check_multi_movement(struct check_multi *multi, const struct history_row *r
         level->commits == 0) {
         multi_live_again(level);
     }
-    hold->request = row->reason == REASON_HOLD && row->multi_request != 0 && !level->late
-                        ? row->multi_request
-                        : hold->request;
+    if (row->reason == REASON_HOLD && row->multi_request != 0 && !level->late) {
+        hold->request = row->multi_request;
+        hold->home = (uint32_t)(level - hold->levels);
+    }
     level->again =
         level->again || (row->reason == REASON_HOLD && level->holds > 0 && !follows);
     level->back += row->reason == REASON_RELEASE
@@ -324,6 +326,18 @@ static void multi_lines(struct check_multi *multi, const struct multi_hold *hold
     }
 }
 
+/* A hold that expires undecided and is then refused expires at home, and may be aborted
+ * elsewhere. False if the hold's request is known to have ended in another way. */
+static bool multi_may_expire_undecided(const struct check_multi *multi,
+                                       const struct multi_hold *hold)
+{
+    const struct multi_request *request =
+        check_facts_find(&multi->requests, 0, hold->request);
+    return hold->request != 0 && hold->levels[hold->home].expiries == 1 &&
+           (request == NULL || !request->answered ||
+            request->status == STATUS_HOLD_EXPIRED);
+}
+
 /* All lines have one fate, however far each shard has come with it. */
 static void multi_fates(struct check_multi *multi, const struct multi_hold *hold)
 {
@@ -342,7 +356,7 @@ static void multi_fates(struct check_multi *multi, const struct multi_hold *hold
     if (sold && back) {
         multi_fail(multi, hold, "one line was sold, another went back");
     }
-    if (released && expired) {
+    if (released && expired && !multi_may_expire_undecided(multi, hold)) {
         multi_fail(multi, hold, "one line was released, another expired");
     }
     if (open && (sold || ended_early)) {
@@ -363,7 +377,10 @@ static void multi_attempts(struct check_multi *multi, const struct multi_hold *h
         return;
     }
     for (uint32_t i = 0; i < hold->level_count; i++) {
-        alone = alone && hold->levels[i].back == hold->levels[i].taken;
+        const struct multi_level *level = &hold->levels[i];
+        bool expired = request->status == STATUS_HOLD_EXPIRED && level->expiries == 1 &&
+                       level->commits == 0;
+        alone = alone && (level->back == level->taken || expired);
     }
     if (!alone) {
         multi_fail(multi, hold, "its request was refused, or told another hold");

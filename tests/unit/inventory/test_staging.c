@@ -336,6 +336,24 @@ TEST(staging, a_hold_in_doubt_frees_its_units_at_its_ttl_and_keeps_its_outcome)
     }
 }
 
+/* As in a hold that is not staged. HOLD_EXPIRED is final, so no retry makes a second hold. */
+TEST(staging, a_refusal_that_arrives_after_the_ttl_is_told_as_expiry)
+{
+    struct cart cart;
+    cart_open(&cart);
+    EXPECT_OK(
+        world_adjust(&cart.shards.worlds[2], shards_sku(&cart.shards, 2), "L1", -UNITS)
+            ->status);
+    cart_propose(&cart);
+    cart_step(&cart);
+    shards_die(&cart.shards, 0);
+    cart_wait(&cart, WORLD_TTL_MS);
+    shards_come_clean(&cart.shards);
+    EXPECT_STATUS(cart_outcome(&cart)->status, STATUS_HOLD_EXPIRED);
+    EXPECT_EQ(shards_unsettled(&cart.shards), 0);
+    shards_close(&cart.shards);
+}
+
 TEST(staging, a_hold_that_expired_in_doubt_is_in_the_feed_and_can_be_committed_late)
 {
     struct cart cart;

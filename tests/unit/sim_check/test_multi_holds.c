@@ -179,6 +179,21 @@ TEST(multi_holds, released_here_and_expired_there_is_caught)
     EXPECT(caught(&torn));
 }
 
+TEST(multi_holds, expired_at_home_and_released_elsewhere_is_sound_only_for_hold_expired)
+{
+    const enum status statuses[] = {STATUS_HOLD_EXPIRED, STATUS_OK,
+                                    STATUS_STOCK_CONTENDED};
+    for (size_t i = 0; i < sizeof statuses / sizeof statuses[0]; i++) {
+        struct torn torn;
+        begin(&torn);
+        told(&torn, HISTORY_OP_MULTI_CREATE, 5, statuses[i]);
+        taken(&torn);
+        row(&torn, 0, EXPIRE, 0);
+        row(&torn, 1, RELEASE, 0);
+        EXPECT_EQ(caught(&torn), statuses[i] != STATUS_HOLD_EXPIRED);
+    }
+}
+
 TEST(multi_holds, a_commit_that_reached_one_shard_only_is_caught)
 {
     struct torn torn;
