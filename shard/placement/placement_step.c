@@ -51,11 +51,22 @@ static struct placement_step step_of(enum placement_action action,
         .action = action, .replica_id = member->replica_id, .node_id = member->node_id};
 }
 
+/* Its node is to run another replica of the shard, which cannot start before this one has gone. */
+static bool is_superseded(const struct directory *directory,
+                          const struct placement_group *group,
+                          const struct placement_member *member)
+{
+    const struct directory_place *successor =
+        directory_own_place(directory, group->shard_id, member->node_id);
+    return successor != NULL && successor->replica_id != member->replica_id;
+}
+
 /* The votes of a group: those it has, and those the directory wants it to have. */
 struct votes {
     bool wanted[PLACEMENT_MEMBERS_MAX]; /* by member */
     uint32_t voters;
     uint32_t wanted_voters; /* of these */
+    uint32_t superseded;    /* likewise; they go without waiting for a replacement */
     uint32_t goal;          /* voters, once every replica that is to stay has caught up */
 };
 
@@ -95,6 +106,8 @@ static struct votes votes_of(const struct directory *directory,
         votes.wanted[i] = !is_leaving(directory, group, member) && !passed_over;
         votes.voters += member->voter;
         votes.wanted_voters += member->voter && votes.wanted[i];
+        votes.superseded +=
+            member->voter && !votes.wanted[i] && is_superseded(directory, group, member);
     }
     return votes;
 }
@@ -122,13 +135,9 @@ static bool awaits_replacement(const struct directory *directory,
                                const struct votes *votes,
                                const struct placement_member *member)
 {
-    const struct directory_place *successor =
-        directory_own_place(directory, group->shard_id, member->node_id);
-    bool in_the_way =
-        (successor != NULL && successor->replica_id != member->replica_id) ||
-        is_full(group);
-    return member->voter && votes->voters <= votes->goal && !in_the_way &&
-           !(member->silent && votes->voters % 2 == 0);
+    bool in_the_way = is_superseded(directory, group, member) || is_full(group);
+    return member->voter && votes->voters - votes->superseded <= votes->goal &&
+           !in_the_way && !(member->silent && votes->voters % 2 == 0);
 }
 
 /* Would the voters that are heard from be a quorum without this one? */

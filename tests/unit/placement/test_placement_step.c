@@ -119,6 +119,22 @@ TEST(placement_step, a_voter_goes_first_if_its_replacement_needs_its_node)
     EXPECT_EQ(placement_next(&directory, &group).action, PLACEMENT_REMOVE);
 }
 
+/* A leader with an old directory has taken replica 4 back, while 5 replaces 2 on the node of 4. */
+TEST(placement_step, a_voter_that_must_go_first_is_no_reason_to_let_another_go)
+{
+    struct directory directory = directory_of(5);
+    directory.places[1].leaving = directory.places[3].leaving = true;
+    directory.places[4].node_id = 4;
+    struct placement_group group = group_of(4);
+    group.members[group.member_count++] =
+        (struct placement_member){.replica_id = 5, .node_id = 4};
+    struct placement_step step = placement_next(&directory, &group);
+    EXPECT_EQ(step.action, PLACEMENT_REMOVE);
+    EXPECT_EQ(step.replica_id, 4);
+    group.members[3] = group.members[--group.member_count];
+    EXPECT_EQ(placement_next(&directory, &group).action, PLACEMENT_NOTHING);
+}
+
 TEST(placement_step, a_leader_that_leaves_hands_over_first)
 {
     struct directory directory = {.version = 1};
