@@ -22,6 +22,16 @@ bool atlas_doubts(const struct sim_node *node, unsigned place)
     return node->seats[place].log_doubt || node->seats[place].flipped.size > 0;
 }
 
+bool atlas_has_damaged_rows(const struct sim_node *node)
+{
+    bool damaged = false;
+    for (unsigned place = 0; place < node->world->directory; place++) {
+        const struct sim_seat *seat = &node->seats[place];
+        damaged = damaged || seat->flipped.size > 0 || seat->dead_id != 0;
+    }
+    return damaged;
+}
+
 /* With its replica of the directory a node loses all others. */
 bool atlas_sound(const struct sim_node *node, unsigned place)
 {

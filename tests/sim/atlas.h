@@ -44,5 +44,7 @@ bool atlas_log_lost(struct sim_node *node);
 void atlas_opened(struct sim_node *node, unsigned place);
 /* The node has started, and read its whole log. */
 void atlas_started(struct sim_node *node);
+/* In any data shard, found or not. A split that meets them ends the whole node. */
+bool atlas_has_damaged_rows(const struct sim_node *node);
 
 #endif

@@ -640,6 +640,14 @@ static bool members_outlive_doomed(const struct sim_world *world, unsigned place
             member->role = RAFT_VOTER;
         }
     }
+    bool splits = (world->options.profile & SIM_PROFILE_SPLITS) != 0;
+    for (unsigned i = 0; splits && i < world->node_count; i++) {
+        const struct sim_node *node = &world->nodes[i];
+        if (atlas_has_damaged_rows(node) &&
+            members_sound(world, place, &members, node) < raft_members_quorum(&members)) {
+            return false;
+        }
+    }
     return members_sound(world, place, &members, NULL) >= raft_members_quorum(&members);
 }
 

@@ -121,12 +121,7 @@ static void split_seat_children(struct sim_node *node, const struct layout *layo
 /* The server stops at rows that it cannot convert, and the operator replaces the node. */
 static bool split_gives_up(struct sim_node *node, enum status status)
 {
-    bool planted = false;
-    for (unsigned place = 0; place < node->world->directory; place++) {
-        const struct sim_seat *seat = &node->seats[place];
-        planted = planted || seat->flipped.size > 0 || seat->dead_id != 0;
-    }
-    if (status == STATUS_CHECKSUM && planted) {
+    if (status == STATUS_CHECKSUM && atlas_has_damaged_rows(node)) {
         members_die(node, node->world->directory);
     }
     return node->lost;
