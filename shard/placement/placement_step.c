@@ -66,7 +66,7 @@ struct votes {
     bool wanted[PLACEMENT_MEMBERS_MAX]; /* by member */
     uint32_t voters;
     uint32_t wanted_voters; /* of these */
-    uint32_t superseded;    /* likewise; they go without waiting for a replacement */
+    uint32_t superseded;    /* voters that must go before their successors start */
     uint32_t goal;          /* voters, once every replica that is to stay has caught up */
 };
 

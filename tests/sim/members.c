@@ -629,7 +629,8 @@ static bool strike_move(struct sim_world *world, unsigned place,
 }
 
 /* Are the sound voters a quorum, even if the doomed learners get their votes first? No leader
- * can know that a disk is about to be found damaged. */
+ * can know that a disk is about to be found damaged. With splits, damaged rows of any shard
+ * doom the whole node. */
 static bool members_outlive_doomed(const struct sim_world *world, unsigned place,
                                    struct raft_members members)
 {

@@ -11,8 +11,9 @@
  * told done, and applied everywhere, has its rows at every line (of a hold that takes what
  * there is, as much as it was told), and a partial commit sells what it names; what was
  * refused, and any attempt but the one that was told, gives everything back and sells
- * nothing (by expiry only if the request failed with HOLD_EXPIRED); and when nothing is under way any more, no line holds units that the others do
- * not. Time decides nothing here: shards have their own.
+ * nothing (by expiry only if the request failed with HOLD_EXPIRED); and when nothing is under
+ * way any more, no line holds units that the others do not. Time decides nothing here: shards
+ * have their own.
  */
 #include <stdlib.h>
 
