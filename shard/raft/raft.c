@@ -582,8 +582,7 @@ static void flush_write(struct raft *raft, struct raft_write *write)
     uint64_t last = raft->log.last_index;
     bool entries = raft->write_from <= last;
     *write = (struct raft_write){.first_index = 1};
-    if ((!entries && !raft->state_dirty &&
-         !(raft->reset_pending && raft->install_ending)) ||
+    if ((!entries && !raft->state_dirty && !raft->reset_pending) ||
         raft->write_sequence - raft->written_sequence >= RAFT_WRITES_IN_FLIGHT_MAX) {
         return;
     }

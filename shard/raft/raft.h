@@ -116,7 +116,7 @@ struct raft;
 
 /* Copies everything it needs. Then restore [log_first, log_last] before the first step.
  * A log that ends below the state, or holds another term there, is begun anew behind the
- * state: the first write resets it, and nothing (more) is to be restored
+ * state: the first step resets it, and nothing (more) is to be restored
  * (raft_restore_next says 0). */
 struct raft *raft_new(const struct raft_options *options);
 /* Accepts NULL. */

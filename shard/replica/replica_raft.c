@@ -457,6 +457,11 @@ static size_t raft_do(struct replica *replica, struct moment now,
 {
     size_t count = 0;
     raft_merge_write(&replica->write, &update->write);
+    if (update->write.has_reset) {
+        /* The reset releases the old log. Released any earlier, it could lose the entry that
+         * shows a restart that the entries after the snapshot are stale. */
+        replica->released = update->write.reset_index;
+    }
     raft_send(replica, update);
     if (update->dropped_from != 0 && replica->entry_count > 0) {
         replica_step_down(replica);

@@ -37,7 +37,9 @@ static void fill(struct cluster_world *cluster)
     EXPECT(cluster_settle(cluster, WORLD_SKU_SHARD));
     for (unsigned round = 0; round < 2; round++) {
         for (unsigned i = 1; i <= cluster->node_count; i++) {
-            cluster_flush(cluster, i);
+            if (cluster->nodes[i].up) {
+                cluster_flush(cluster, i);
+            }
         }
         cluster_run_ms(cluster, 100);
     }
@@ -167,6 +169,64 @@ TEST(cluster_install, a_member_that_slept_too_long_gets_a_snapshot_while_work_go
         EXPECT_OK(cluster_apply(&cluster, &command, NULL));
     }
     EXPECT_EQ(cluster_on_hand(&cluster, "A"), FILL_COMMANDS + 40);
+    cluster_expect_same(&cluster, WORLD_SKU_SHARD);
+    cluster_close(&cluster);
+}
+
+static struct log_bounds sku_log_bounds(struct cluster_world *cluster, unsigned node)
+{
+    struct log_bounds bounds;
+    EXPECT_OK(log_store_bounds(cluster->nodes[node].world.log,
+                               cluster_replica_id(cluster, node, WORLD_SKU_SHARD),
+                               &bounds));
+    return bounds;
+}
+
+/* Stops a follower whose log has uncommitted entries past the end of any later snapshot. */
+static void stop_with_stale_entries(struct cluster_world *cluster, unsigned node)
+{
+    struct log_bounds bounds = sku_log_bounds(cluster, node);
+    struct log_batch batch;
+    log_batch_init(&batch);
+    for (uint64_t i = 1; i <= 2 * FILL_COMMANDS; i++) {
+        log_batch_add_entry(&batch, cluster_replica_id(cluster, node, WORLD_SKU_SHARD),
+                            bounds.last_index + i, bounds.last_term, slice_of(NULL, 0));
+    }
+    EXPECT_OK(log_store_append(cluster->nodes[node].world.log, &batch));
+    log_batch_close(&batch);
+    cluster_kill(cluster, node);
+}
+
+TEST(cluster_install, a_resumed_install_resets_a_stale_log_before_it_releases_any_of_it)
+{
+    struct cluster_world cluster;
+    cluster_open(&cluster, 3);
+    unsigned leader = cluster_await_leader(&cluster, WORLD_SKU_SHARD);
+    unsigned stale = leader == 3 ? 2 : 3; /* commands are built on node 1 */
+    EXPECT(cluster_settle(&cluster, WORLD_SKU_SHARD));
+    stop_with_stale_entries(&cluster, stale);
+    cluster_kill(&cluster, leader);
+    EXPECT_OK(cluster_boot(&cluster, leader));
+    fill(&cluster);
+    EXPECT_OK(cluster_boot(&cluster, stale));
+    for (unsigned i = 0; i < 1000 && !sku_log_bounds(&cluster, stale).noted; i++) {
+        cluster_step(&cluster);
+    }
+    struct log_bounds marked = sku_log_bounds(&cluster, stale);
+    EXPECT(marked.noted);
+    cluster_kill(&cluster, stale);
+    cluster_isolate(&cluster, stale, true);
+    EXPECT_OK(cluster_boot(&cluster, stale));
+    uint64_t installed = cluster_status(&cluster, stale, WORLD_SKU_SHARD).applied_index;
+    EXPECT(installed > marked.commit && installed < marked.last_index);
+    /* Only the entry at the snapshot's index shows that those after it are stale. */
+    EXPECT(sku_log_bounds(&cluster, stale).released < installed);
+    cluster_run_ms(&cluster, 100);
+    struct log_bounds ended = sku_log_bounds(&cluster, stale);
+    EXPECT(!ended.noted);
+    EXPECT_EQ(ended.last_index, installed);
+    EXPECT_EQ(ended.released, installed);
+    cluster_isolate(&cluster, stale, false);
     cluster_expect_same(&cluster, WORLD_SKU_SHARD);
     cluster_close(&cluster);
 }
