@@ -56,12 +56,10 @@ uint64_t home_shard(const struct sim_world *world, uint64_t replica_id)
                                             : home_find(world, replica_id)->shard_id;
 }
 
+/* From old directories too: a lagging node may open a replica that the newest has forgotten. */
 static void homes_learn(struct sim_world *world, const struct directory *directory)
 {
     struct sim_homes *homes = &world->homes;
-    if (directory->version <= homes->known.version) {
-        return;
-    }
     size_t before = homes->node_capacity;
     memory_reserve((void **)&homes->nodes, &homes->node_capacity,
                    (size_t)directory->next_node_id + 1, sizeof *homes->nodes);
@@ -84,9 +82,11 @@ static void homes_learn(struct sim_world *world, const struct directory *directo
                 (struct sim_home){place->node_id, place->shard_id};
         }
     }
-    directory_copy(&homes->known, directory);
-    lineage_learn(world, &directory->layout);
-    world->members_busy = true;
+    if (directory->version > homes->known.version) {
+        directory_copy(&homes->known, directory);
+        lineage_learn(world, &directory->layout);
+        world->members_busy = true;
+    }
 }
 
 /* --- The directory --------------------------------------------------------------------- */
