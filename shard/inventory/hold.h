@@ -518,8 +518,6 @@ void hold_home_again(struct inventory *inventory, struct hold_row *hold,
                      int64_t prepare_ms);
 /* Is any of it at this share? */
 bool hold_share_granted(const struct hold_row *hold, const struct hold_share *share);
-/* Have its units left the shelf, as far as the home has heard? */
-bool hold_line_fulfilled(const struct hold_row *hold, const struct hold_line_row *line);
 /* The state has changed: the next version goes to everybody. */
 void hold_home_changed(struct inventory *inventory, struct hold_row *hold);
 /* Have all other shards applied its state? */
@@ -552,15 +550,27 @@ void hold_home_abort(struct inventory *inventory, struct hold_row *hold,
                      const struct inventory_outcome *why);
 /* Not decided in time. */
 void hold_home_overdue(struct inventory *inventory, struct hold_row *hold);
-/* FULFIL and CANCEL of a COMMITTED hold with remote lines. */
-void hold_home_carry_out(struct inventory *inventory, enum inventory_command_kind kind,
-                         struct hold_row *hold, struct inventory_outcome *out);
+/* Remembers the outcome for every request that waits for the hold. */
+void hold_home_tell(struct inventory *inventory, struct hold_row *hold,
+                    const struct inventory_outcome *outcome);
 void hold_home_take(struct inventory *inventory, enum inventory_command_kind kind,
                     const struct inventory_hold_message *message,
                     struct inventory_outcome *out);
 /* The request being applied waits for the hold. OVERLOADED when too many do. */
 enum status hold_home_wait(struct inventory *inventory, struct hold_row *hold,
                            enum inventory_command_kind kind);
+
+/* hold_round.c */
+/* Have its units left the shelf, as far as the home has heard? */
+bool hold_line_fulfilled(const struct hold_row *hold, const struct hold_line_row *line);
+/* FULFIL and CANCEL of a COMMITTED hold with remote lines. */
+void hold_home_carry_out(struct inventory *inventory, enum inventory_command_kind kind,
+                         struct hold_row *hold, struct inventory_outcome *out);
+void hold_round_note_shortages(struct hold_home *home,
+                               const struct inventory_hold_message *message);
+/* Every share has responded to the round. */
+void hold_round_over(struct inventory *inventory, struct hold_row *hold);
+
 /* hold_receive.c. Whether the hold will be settled, with nothing more to send, once the replies
  * that this replica has received are applied. */
 bool hold_replies_received(const struct hold_row *hold);

@@ -7,9 +7,8 @@
  *         +------- one refuses, or it is not decided in time --> ABORTED
  *
  * Each change of the state is a version, and the outbox tells the whole state until every
- * share has acknowledged the newest one. The record goes only then. FULFIL is a round: each
- * share answers the version with FULFILLED or SHORT, and the hold stays COMMITTED until all
- * are FULFILLED. Requests that wait for any of it are remembered with the end.
+ * share has acknowledged the newest one. The record goes only then. FULFIL is a round
+ * (hold_round.c). Requests that wait for any of it are remembered with the end.
  *
  * A staged record (staging.h) has no deadline; its proposer votes "no" when the time is up.
  * At its TTL it is EXPIRED, and ABORTED after all if a share then refuses.
@@ -241,8 +240,8 @@ void hold_home_remember(struct inventory *inventory, const struct hold_row *hold
 }
 
 /* All who wait are told the same; whoever asked for a Cancel is told what it met. */
-static void home_tell(struct inventory *inventory, struct hold_row *hold,
-                      const struct inventory_outcome *outcome)
+void hold_home_tell(struct inventory *inventory, struct hold_row *hold,
+                    const struct inventory_outcome *outcome)
 {
     struct hold_home *home = hold->home;
     struct arena arena;
@@ -305,7 +304,7 @@ void hold_home_abort(struct inventory *inventory, struct hold_row *hold,
         hold_turn(inventory, hold, HOLD_STATE_ABORTED, STOCK_REASON_RELEASE);
         hold_replace_forget(inventory, hold);
     }
-    home_tell(inventory, hold, why);
+    hold_home_tell(inventory, hold, why);
 }
 
 void hold_home_overdue(struct inventory *inventory, struct hold_row *hold)
@@ -336,7 +335,7 @@ static void home_hold(struct inventory *inventory, struct hold_row *hold)
     if (hold->home->lapsed != NULL) {
         outcome = (struct inventory_outcome){.status = STATUS_OK, .retaken = true};
         hold_retake_done(inventory, hold);
-        home_tell(inventory, hold, &outcome);
+        hold_home_tell(inventory, hold, &outcome);
         return;
     }
     hold->state = HOLD_STATE_HELD;
@@ -346,7 +345,7 @@ static void home_hold(struct inventory *inventory, struct hold_row *hold)
     }
     hold_tell(inventory, hold, HOLD_EVENT_CREATED);
     hold_home_changed(inventory, hold);
-    home_tell(inventory, hold, &outcome);
+    hold_home_tell(inventory, hold, &outcome);
 }
 
 /* A share of a staged hold has voted "yes" after the TTL. With the last one, the hold did exist. */
@@ -365,8 +364,8 @@ static void home_vote_late(struct inventory *inventory, struct hold_row *hold)
     hold->end_ms = end_ms;
     hold_tell(inventory, hold, HOLD_EVENT_EXPIRED);
     inventory->holds_expired++;
-    home_tell(inventory, hold,
-              &(struct inventory_outcome){.status = STATUS_OK, .created = true});
+    hold_home_tell(inventory, hold,
+                   &(struct inventory_outcome){.status = STATUS_OK, .created = true});
 }
 
 void hold_home_again(struct inventory *inventory, struct hold_row *hold,
@@ -512,99 +511,6 @@ static void home_vote(struct inventory *inventory, struct hold_row *hold,
     }
 }
 
-/* --- FULFIL, CANCEL ------------------------------------------------------------------------------ */
-
-bool hold_line_fulfilled(const struct hold_row *hold, const struct hold_line_row *line)
-{
-    const struct hold_share *share;
-    if (line->granted == 0) {
-        return false;
-    }
-    if (hold->state == HOLD_STATE_FULFILLED || line->shipped > 0) {
-        return line->granted > line->cancelled &&
-               (line->shipped == 0 || hold_line_open(line) == 0);
-    }
-    if (hold->home == NULL || !hold->home->own_fulfilled) {
-        return false;
-    }
-    share = line->remote ? hold_home_share(hold, line->sku->node.hash) : NULL;
-    return share == NULL || share->report == HOLD_REPORT_FULFILLED;
-}
-
-static void home_fulfil(struct inventory *inventory, struct hold_row *hold,
-                        struct inventory_outcome *out)
-{
-    struct hold_home *home = hold->home;
-    if (!home->fulfilling && !home->own_fulfilled && !hold_may_fulfil(hold, out)) {
-        return; /* told at once: nothing has left */
-    }
-    out->status = hold_home_wait(inventory, hold, INVENTORY_HOLD_FULFIL);
-    if (out->status != STATUS_OK) {
-        return;
-    }
-    out->pending = true;
-    if (home->fulfilling) {
-        hold_dirty(inventory, hold);
-        return;
-    }
-    home->fulfilling = true;
-    home->shortage_count = 0;
-    if (!home->own_fulfilled) {
-        hold_turn(inventory, hold, HOLD_STATE_COMMITTED, STOCK_REASON_FULFIL);
-        home->own_fulfilled = true;
-    } else {
-        hold_home_changed(inventory, hold);
-    }
-}
-
-void hold_home_carry_out(struct inventory *inventory, enum inventory_command_kind kind,
-                         struct hold_row *hold, struct inventory_outcome *out)
-{
-    if (kind == INVENTORY_HOLD_FULFIL) {
-        home_fulfil(inventory, hold, out);
-        return;
-    }
-    if (!hold->home->fulfilling) {
-        hold_turn(inventory, hold, HOLD_STATE_CANCELLED, STOCK_REASON_CANCEL);
-        return;
-    }
-    /* What has left is known when the round is over; Cancel covers the rest. */
-    out->status = hold_home_wait(inventory, hold, INVENTORY_HOLD_CANCEL);
-    if (out->status == STATUS_OK) {
-        hold->home->cancelling = true;
-        out->pending = true;
-        hold_dirty(inventory, hold);
-    }
-}
-
-static void home_round_over(struct inventory *inventory, struct hold_row *hold)
-{
-    struct hold_home *home = hold->home;
-    struct inventory_outcome outcome = {.status = STATUS_OK};
-    bool all = true;
-    for (uint32_t i = 0; i < home->share_count; i++) {
-        const struct hold_share *share = &home->shares[i];
-        all = all && (share->report == HOLD_REPORT_FULFILLED ||
-                      !hold_share_granted(hold, share));
-    }
-    home->fulfilling = false;
-    if (all) {
-        hold_turn(inventory, hold, HOLD_STATE_FULFILLED, STOCK_REASON_FULFIL);
-    } else {
-        outcome_refuse(&outcome, STATUS_INSUFFICIENT_STOCK, INVENTORY_FIELD_QUANTITY);
-        for (uint32_t i = 0; i < home->shortage_count; i++) {
-            outcome.shortages[outcome.shortage_count++] = home->shortages[i];
-        }
-        outcome.line = outcome.shortage_count > 0 ? outcome.shortages[0].line : 0;
-        if (home->cancelling) {
-            hold_turn(inventory, hold, HOLD_STATE_CANCELLED, STOCK_REASON_CANCEL);
-        }
-    }
-    home->cancelling = false;
-    home_tell(inventory, hold, &outcome);
-    hold_dirty(inventory, hold);
-}
-
 /* --- Acknowledgements ------------------------------------------------------------------------------ */
 
 /* No share has anything to say any more: an ended hold goes the way of all, an aborted
@@ -621,23 +527,6 @@ void hold_home_settle(struct inventory *inventory, struct hold_row *hold)
         hold->end_sequence = ++inventory->end_sequence;
         retention_hold_ended(inventory, hold);
         hold_dirty(inventory, hold);
-    }
-}
-
-static void home_shortages(struct hold_home *home,
-                           const struct inventory_hold_message *message)
-{
-    for (uint32_t i = 0;
-         i < message->shortage_count && home->shortage_count < INVENTORY_SHORTAGES_MAX;
-         i++) {
-        struct inventory_shortage *grown =
-            memory_alloc((home->shortage_count + 1) * sizeof *grown);
-        if (home->shortage_count > 0) {
-            memcpy(grown, home->shortages, home->shortage_count * sizeof *grown);
-        }
-        grown[home->shortage_count++] = message->shortages[i];
-        free(home->shortages);
-        home->shortages = grown;
     }
 }
 
@@ -693,7 +582,7 @@ static void home_ack(struct inventory *inventory, struct hold_row *hold,
     hold_dirty(inventory, hold);
     if (home->fulfilling && share->acked == home->version &&
         message->report == HOLD_REPORT_SHORT) {
-        home_shortages(home, message);
+        hold_round_note_shortages(home, message);
     }
     if (!hold_home_acked(hold)) {
         return;
@@ -703,7 +592,7 @@ static void home_ack(struct inventory *inventory, struct hold_row *hold,
         order_step_send(inventory, hold->step);
     }
     if (home->fulfilling) {
-        home_round_over(inventory, hold);
+        hold_round_over(inventory, hold);
     }
     if (hold_home_settled(hold)) {
         hold_home_settle(inventory, hold);
