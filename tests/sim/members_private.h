@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What members.c shares with managed.c. */
+/* What members.c shares with managed.c and members_faults.c. */
 #ifndef SOUK_TESTS_SIM_MEMBERS_PRIVATE_H
 #define SOUK_TESTS_SIM_MEMBERS_PRIVATE_H
 
@@ -16,6 +16,10 @@ struct group {
 };
 
 void group_look(struct sim_world *world, unsigned place, struct group *out_group);
+/* Whether a member is leaving the group, or may be about to. */
+bool group_shrinks(const struct group *group);
+/* Wants the node, with a replica of every shard, or neither. */
+void wish_all(struct sim_node *node, bool wanted);
 /* Proposes a command at the directory's leader and waits for no answer. */
 bool members_order(const struct group *directory,
                    const struct directory_command *command);
