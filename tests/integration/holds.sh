@@ -94,3 +94,19 @@ assert before == after, [(sku, before[sku], after[sku]) for sku in before if bef
 }
 await "nothing to be held" 20 same_as_before
 echo "ok - case 26: a hold over several shards with one down holds nothing and is refused in time"
+
+# Several orders, since each can be tried once and a stalled machine can miss the deadline.
+for _ in 1 2 3 4 5; do
+  order=$(souk_at 1 hold create "${there[0]}" "${gone[0]}" -o json | jq -r .hold_id)
+  souk_at 1 hold commit "$order" > /dev/null || fail "hold commit"
+  echo "$order" >> "$folder/orders"
+done
+"$bin/souk" --address "$(address 1)" hold watch "$order" > "$folder/watch" 2> /dev/null &
+node_pid[9]=$!
+await "a watch's snapshot to show the state" 10 grep 'state=committed' "$folder/watch"
+node_kill 9 3
+fulfil_says() { { souk_at 1 hold fulfil "$order" --deadline 1500ms 2>&1 || true; } | grep "$1"; }
+while read -r order && ! fulfil_says 'response from shard 2;' >&2; do :; done < "$folder/orders"
+[ -n "$order" ] || fail "no fulfilment names the shard that it waits for"
+await "a further change to point to souk status" 10 fulfil_says 'whether a shard is down'
+echo "ok - a request that waits for another shard names it"

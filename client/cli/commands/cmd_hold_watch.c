@@ -24,6 +24,9 @@ static void watch_line(const json_t *event)
     if (shipped > 0) {
         printf("  shipped=%lld", shipped);
     }
+    if (strcmp(field_text(event, "event"), "hold") == 0) {
+        printf("  state=%s", field_text(event, "state"));
+    }
     putchar('\n');
 }
 

@@ -128,6 +128,8 @@ static const char *next_by_reason(const char *reason)
         {"SKU_NOT_ACTIVE", "souk sku put %S --state active"},
         {"SKU_IN_USE", "souk sku put %S --state retired   keeps its history"},
         {"STOCK_COMPARE_FAILED", "souk stock get %S %L   reads the level as it is now"},
+        {"STOCK_CONTENDED",
+         "try again; if it persists, souk status shows whether a shard is down"},
         {"ETAG_MISMATCH", "read it again; it changed meanwhile"},
         {"REQUEST_ID_REUSED", "leave --request-id out, or use a new one"},
         {"REQUEST_ID_EXPIRED",

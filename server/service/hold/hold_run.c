@@ -102,10 +102,6 @@ static void hold_run_unheard(struct hold_run *run)
     const struct inventory_hold *hold = &run->outcome.inventory.hold;
     uint64_t *hashes;
     uint32_t count = 0;
-    if (run->outcome.inventory.pending) {
-        hold_run_end(run, STATUS_OUTCOME_UNKNOWN);
-        return;
-    }
     hashes = arena_alloc(run->arena, ((size_t)hold->line_count + 1) * sizeof *hashes);
     for (uint32_t i = 0; hashes != NULL && i < hold->line_count; i++) {
         uint64_t hash = hash64(hold->lines[i].sku_id, run->service->map->hash_seed);
@@ -116,7 +112,8 @@ static void hold_run_unheard(struct hold_run *run)
         }
     }
     hold_run_note_pending(run, hashes, count);
-    hold_run_end(run, STATUS_OK);
+    hold_run_end(run,
+                 run->outcome.inventory.pending ? STATUS_OUTCOME_UNKNOWN : STATUS_OK);
 }
 
 /* The question has ended. May it be asked again? */
