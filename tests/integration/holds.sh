@@ -110,3 +110,11 @@ while read -r order && ! fulfil_says 'response from shard 2;' >&2; do :; done < 
 [ -n "$order" ] || fail "no fulfilment names the shard that it waits for"
 await "a further change to point to souk status" 10 fulfil_says 'whether a shard is down'
 echo "ok - a request that waits for another shard names it"
+
+batch_says() {
+  jq -n --arg there "${there[0]}" --arg gone "${gone[0]}" --arg id "batch-$RANDOM" \
+    '{requests: [{request_id: $id, request_time: (now | todate), lines: [($there, $gone) | {sku_id: ., quantity: 1}]}]}' |
+    souk_at 1 call HoldService/BatchCreateHolds - --deadline 1500ms | tee /dev/stderr | grep "$1"
+}
+await "an item of a batch to name the shard" 10 batch_says 'response from shard 2;'
+echo "ok - so does an item of a batch"

@@ -66,6 +66,17 @@ enum status hold_intake(struct edge *edge, const Souk__V1__CreateHoldRequest *re
                : STATUS_OK;
 }
 
+void hold_item_end(struct batch_item *item, const struct hold_run *run)
+{
+    item->outcome = run->status == STATUS_OK ? &run->outcome : NULL;
+    item->status = run->status == STATUS_OK ? run->outcome.status : run->status;
+    if (run->status != STATUS_OK) {
+        struct problem problem;
+        hold_run_problem(run, &problem);
+        item->problem = arena_copy(run->arena, &problem, sizeof problem);
+    }
+}
+
 void hold_result(struct reply *reply, const Souk__V1__CreateHoldRequest *request,
                  const struct batch_item *item, Souk__V1__BatchCreateHoldsResult *out)
 {
@@ -163,8 +174,7 @@ static void hold_batch_over(struct hold_batch *holds)
 static void hold_batch_ended(struct hold_run *run)
 {
     struct hold_batch_run *one = run->user;
-    one->item->outcome = run->status == STATUS_OK ? &run->outcome : NULL;
-    one->item->status = run->status == STATUS_OK ? run->outcome.status : run->status;
+    hold_item_end(one->item, run);
     hold_batch_over(one->holds);
 }
 

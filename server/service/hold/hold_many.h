@@ -7,6 +7,7 @@
 #include "proto/souk/v1/hold.pb-c.h"
 #include "server/service/call/batch.h"
 #include "server/service/convert/reply.h"
+#include "server/service/hold/hold_run.h"
 
 /* A request as the command it is; its identity lacks the anchor. */
 MUST_USE enum status hold_intake_one(struct edge *edge,
@@ -17,6 +18,8 @@ MUST_USE enum status hold_intake_one(struct edge *edge,
 MUST_USE enum status hold_intake(struct edge *edge,
                                  const Souk__V1__CreateHoldRequest *request,
                                  struct inventory_command *out, struct problem *problem);
+/* Records how the item's run ended. The item borrows from the run and its arena. */
+void hold_item_end(struct batch_item *item, const struct hold_run *run);
 /* How one of many ended, for its caller. */
 void hold_result(struct reply *reply, const Souk__V1__CreateHoldRequest *request,
                  const struct batch_item *item, Souk__V1__BatchCreateHoldsResult *out);

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/hold/hold_run.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #include "server/service/call/kit_read.h"
 #include "server/service/call/service_private.h"
 #include "server/service/price/quote_accounts.h"
@@ -12,6 +15,7 @@
 
 enum {
     HOLD_RUN_RETRY_US_MIN = 200000,
+    HOLD_RUN_SHARDS_NAMED_MAX = 8,
 };
 
 static void hold_run_step(struct hold_run *run);
@@ -383,4 +387,23 @@ bool hold_run_resume(struct hold_run *run, const struct inventory_outcome *outco
     }
     hold_run_step(run);
     return true;
+}
+
+void hold_run_problem(const struct hold_run *run, struct problem *out)
+{
+    char shards[HOLD_RUN_SHARDS_NAMED_MAX * sizeof ", 18446744073709551615"] = "";
+    if (run->status != STATUS_OUTCOME_UNKNOWN || run->pending_count == 0) {
+        problem_set(out, run->status, "", "%s", status_text(run->status));
+        return;
+    }
+    for (size_t i = 0; i < run->pending_count && i < HOLD_RUN_SHARDS_NAMED_MAX; i++) {
+        size_t used = strlen(shards);
+        snprintf(shards + used, sizeof shards - used, "%s%" PRIu64, i > 0 ? ", " : "",
+                 run->pending_shards[i]);
+    }
+    problem_set(out, run->status, "",
+                "still undecided, without a known response from shard %s%s; check souk "
+                "status, and retry with the same request_id",
+                shards,
+                run->pending_count > HOLD_RUN_SHARDS_NAMED_MAX ? " and others" : "");
 }

@@ -46,5 +46,7 @@ void hold_run_start(struct hold_run *run);
 /* Goes on from what was decided already. False: there is nothing to go on with, and
  * `finish` never runs. */
 bool hold_run_resume(struct hold_run *run, const struct inventory_outcome *outcome);
+/* The error of a run whose status is not OK. It names the shards that it still waits for. */
+void hold_run_problem(const struct hold_run *run, struct problem *out);
 
 #endif

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* souk.v1.HoldService. */
-#include <inttypes.h>
 #include <stdio.h>
 
 #include "proto/souk/v1/hold.grpc-c.h"
@@ -19,27 +18,7 @@
 #include "server/service/hold/orphan_service.h"
 #include "server/service/watch/watch_run.h"
 
-enum {
-    HOLD_SHARDS_NAMED_MAX = 8,
-};
-
 /* --- On the way ---------------------------------------------------------------------- */
-
-static void hold_fail_waiting(struct edge *edge, const struct hold_run *run)
-{
-    char shards[HOLD_SHARDS_NAMED_MAX * sizeof ", 18446744073709551615"] = "";
-    struct problem problem;
-    for (size_t i = 0; i < run->pending_count && i < HOLD_SHARDS_NAMED_MAX; i++) {
-        size_t used = strlen(shards);
-        snprintf(shards + used, sizeof shards - used, "%s%" PRIu64, i > 0 ? ", " : "",
-                 run->pending_shards[i]);
-    }
-    problem_set(&problem, run->status, "",
-                "still undecided, without a known response from shard %s%s; check souk "
-                "status, and retry with the same request_id",
-                shards, run->pending_count > HOLD_SHARDS_NAMED_MAX ? " and others" : "");
-    edge_fail(edge, &problem);
-}
 
 static void hold_one_ended(struct hold_run *run)
 {
@@ -50,7 +29,9 @@ static void hold_one_ended(struct hold_run *run)
     one->call.status = run->status;
     one->outcome = &run->outcome;
     if (run->status == STATUS_OUTCOME_UNKNOWN && run->pending_count > 0) {
-        hold_fail_waiting(&one->edge, run);
+        struct problem problem;
+        hold_run_problem(run, &problem);
+        edge_fail(&one->edge, &problem);
     } else {
         edge_command_ended(one);
     }

@@ -223,8 +223,7 @@ static void hold_item_answered(struct hold_item *item)
 static void hold_item_ended(struct hold_run *run)
 {
     struct hold_item *item = run->user;
-    item->end.outcome = run->status == STATUS_OK ? &run->outcome : NULL;
-    item->end.status = run->status == STATUS_OK ? run->outcome.status : run->status;
+    hold_item_end(&item->end, run);
     hold_item_answered(item);
 }
 
