@@ -18,7 +18,7 @@ enum souk_request_outcome {
 
 /* Settles it: what is not known by now is never applied any more. One of the last three
  * says what the call was about: the SKU (of CreateHold: its first line's), the location or
- * the hold. */
+ * the hold. For a CreateHold that replaces holds, give the first of those. */
 struct souk_outcome_get_request {
     const char *request_id; /* of the call asked about */
     int64_t request_time_ms;

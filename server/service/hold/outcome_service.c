@@ -2,14 +2,22 @@
 /* souk.v1.OutcomeService. */
 #include "proto/souk/v1/outcome.grpc-c.h"
 #include "server/service/call/edge.h"
+#include "server/service/call/scatter.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
 #include "server/service/convert/warehouse_view.h"
 #include "server/service/hold/hold_run.h"
+#include "shard/replica/command.h"
+
+enum {
+    OUTCOME_SEARCH_US_MAX = 1000000,
+};
 
 struct outcome_call {
     struct edge edge;
     struct hold_run run;
+    struct scatter search;
+    uint64_t search_until_us;
     bool by_hold; /* the caller has named the hold */
 };
 
@@ -67,7 +75,8 @@ static void outcome_told(struct hold_run *run)
     Souk__V1__GetOutcomeResponse response = SOUK__V1__GET_OUTCOME_RESPONSE__INIT;
     struct problem problem = {.status = STATUS_OK};
     if (run->status != STATUS_OK) {
-        edge_fail_status(&call->edge, run->status);
+        hold_run_problem(run, &problem);
+        edge_fail(&call->edge, &problem);
         return;
     }
     if (outcome->status == STATUS_REQUEST_ID_EXPIRED && !outcome->replayed) {
@@ -95,6 +104,75 @@ static void outcome_told(struct hold_run *run)
     }
     edge_trailers(&call->edge, &run->call.stamp, 1, false);
     souk__v1__outcome_service__get_outcome__reply(call->edge.rpc, &response);
+}
+
+/* --- A request that another shard decided ---------------------------------------------- */
+
+static enum status outcome_search_fill(struct shard_request *part, void *user)
+{
+    const struct outcome_call *call = user;
+    struct inventory_command seal = call->run.command;
+    seal.identity.anchor = part->range->start;
+    part->deadline_us = call->search_until_us;
+    return command_encode_sku(&seal, part->arena, shard_request_commands(part, 1));
+}
+
+/* A count and a whole delivery reference are decided by each shard for its own SKUs, so one
+ * shard's record says nothing about another's. */
+static bool outcome_is_found(const struct shard_request *part)
+{
+    if (part->call.status != STATUS_OK) {
+        return false;
+    }
+    const struct inventory_outcome *outcome = &part->outcomes[0].inventory;
+    return outcome->replayed && outcome->status != STATUS_CANCELLED &&
+           !outcome->has_count;
+}
+
+static void outcome_searched(struct scatter *search)
+{
+    struct outcome_call *call = CONTAINER_OF(search, struct outcome_call, search);
+    struct hold_run *run = &call->run;
+    for (unsigned p = 0; p < search->part_count; p++) {
+        const struct shard_request *part = search->parts[p];
+        if (!outcome_is_found(part)) {
+            continue;
+        }
+        const struct inventory_outcome *outcome = &part->outcomes[0].inventory;
+        struct inventory_command seal = run->command;
+        seal.identity.anchor = outcome->hold.hold_id.anchor; /* used if it is pending */
+        hold_run_init(run, run->service, run->arena, run->deadline_us,
+                      part->range->shard_id, &seal);
+        run->call.stamp = part->call.stamp;
+        run->timeline = rpc_call_timeline(call->edge.rpc);
+        run->finish = outcome_told;
+        run->user = call;
+        call->by_hold = false;
+        if (hold_run_resume(run, outcome)) {
+            return;
+        }
+        break;
+    }
+    outcome_told(run);
+}
+
+/* The named shard may not be the one that decides: a replacing hold, for example, goes to the
+ * replaced hold's shard. So every shard fences the key before the result is NOT_APPLIED. Those
+ * that do not respond soon are skipped, or any outage would block every lookup. */
+static void outcome_fenced(struct hold_run *run)
+{
+    struct outcome_call *call = run->user;
+    if (run->status != STATUS_OK || run->outcome.inventory.status != STATUS_CANCELLED ||
+        shard_map_count(shard_map_newest(run->service->map), SHARD_MAP_SKU) == 1) {
+        outcome_told(run);
+        return;
+    }
+    uint64_t now_us = service_now().monotonic_us;
+    uint64_t until_us = hold_flow_wait_until_us(now_us, run->deadline_us);
+    uint64_t limit_us = now_us + OUTCOME_SEARCH_US_MAX;
+    call->search_until_us = until_us < limit_us ? until_us : limit_us;
+    (void)scatter_all(&call->search, SHARD_MAP_SKU, outcome_search_fill, call);
+    scatter_run(&call->search, outcome_searched);
 }
 
 static void outcome_get(struct rpc_call *rpc, const Souk__V1__GetOutcomeRequest *request,
@@ -126,7 +204,8 @@ static void outcome_get(struct rpc_call *rpc, const Souk__V1__GetOutcomeRequest 
     hold_run_init(&call->run, service, edge.arena, edge.deadline_us,
                   shard_map_range(service->map, SHARD_MAP_SKU, place)->shard_id, &seal);
     call->run.timeline = rpc_call_timeline(rpc);
-    call->run.finish = outcome_told;
+    scatter_init(&call->search, &call->edge);
+    call->run.finish = outcome_fenced;
     call->run.user = call;
     hold_run_start(&call->run);
 }

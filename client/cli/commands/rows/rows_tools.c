@@ -21,12 +21,13 @@ static const struct command rows[] = {
       {"limit", "N", "end a stream after N responses"}, OPTION_REQUEST_ID}, cli_call},
     {"outcome", "REQUEST_ID", 1, 1, "find out whether a write with a lost response was applied",
      "The outcome is final: a request that has not arrived yet will never be applied, so repeat it\n"
-     "with a new --request-id. For hold create, pass the SKU of the first line.\n",
+     "with a new --request-id. For hold create, pass the SKU of the first line, or with\n"
+     "--replaces the first replaced hold.\n",
      "  souk outcome 01a22192-d331-7b39-94b9-0d8edb6a4a52 --sku MUG-RED\n"
      "  souk outcome order-7 --sku MUG-RED --request-time 2026-12-01T08:26:00Z\n",
      {{"sku", "SKU", "the SKU that the request wrote", BIND("sku_id")},
-      {"location", "LOCATION", "the location that the request wrote", BIND("location_id")},
-      {"hold", "HOLD", "the hold that the request changed", BIND("hold_id")},
+      {"location", "LOCATION", "the location that the request created or updated", BIND("location_id")},
+      {"hold", "HOLD", "the hold that the request changed or replaced", BIND("hold_id")},
       {"warehouse", "NAME", "ask about a key of the bound warehouse with this certificate name, not your own", BIND("warehouse")},
       {"request-time", "TIME", "time of the first attempt; required unless the id is a UUIDv7", BIND("request_time", bind_time)}},
      RPC("OutcomeService/GetOutcome", NULL, &outcome_view, .arguments = {{"request_id"}}, .strict_text = true,
