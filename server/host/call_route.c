@@ -107,14 +107,18 @@ struct call_step call_route_next(struct shard_call *call, uint64_t node_id,
     }
     travel->perhaps_done = travel->perhaps_done || call->appended_count > 0 ||
                            (!here && !route_refused(call->status));
+    /* A hint from elsewhere is good as well, unless it says what was just tried. */
+    uint64_t leader = call->leader_node_id;
+    bool hinted = call->status == STATUS_NOT_LEADER && leader != 0 && leader != node_id &&
+                  leader != travel->sent_to;
     if (!route_has_time(call, now_us)) {
+        if (hinted && travel->attempts < CALL_HOPS_TO_LEADER) {
+            call->status = STATUS_OUTCOME_UNKNOWN; /* only the deadline is at fault */
+        }
         return route_give_up(call);
     }
     travel->attempts++;
-    /* A hint from elsewhere is good as well, unless it says what was just tried. */
-    uint64_t leader = call->leader_node_id;
-    if (call->status == STATUS_NOT_LEADER && leader != 0 && leader != node_id &&
-        leader != travel->sent_to) {
+    if (hinted) {
         return (struct call_step){.next = CALL_NEXT_FORWARD, .node_id = leader};
     }
     uint64_t at_us = now_us + route_pause_us(call);

@@ -22,7 +22,8 @@ enum {
      * leader counts twice, here and there: they have to outlast two elections, 4 s. */
     CALL_ATTEMPTS_WITHOUT_DEADLINE = 48,
     CALL_ATTEMPTS_DISK_FULL = 8, /* half a second */
-    CALL_MARGIN_US = 2 * 1000,   /* left of the deadline for the way back */
+    CALL_HOPS_TO_LEADER = 2, /* in a healthy cluster: to a replica, then to its leader */
+    CALL_MARGIN_US = 2 * 1000, /* left of the deadline for the way back */
     /* Left of it when no leader is found, at most: who asked hears so before it has given up
      * by itself, and knows that nothing was done. */
     CALL_ANSWER_US = 50 * 1000,
@@ -46,7 +47,8 @@ struct call_step {
 /*
  * An attempt has ended as the call says: here, or at call->travel.sent_to. `node_id` is
  * this node. The call's status is changed when it is given up: QUORUM_LOST when no leader
- * was found in time, OUTCOME_UNKNOWN when an attempt may have been applied.
+ * was found in time, OUTCOME_UNKNOWN when an attempt may have been applied or the
+ * deadline was too short to try the leader.
  */
 struct call_step call_route_next(struct shard_call *call, uint64_t node_id,
                                  uint64_t now_us);

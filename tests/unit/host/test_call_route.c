@@ -106,6 +106,22 @@ TEST(call_route, past_its_deadline_it_says_what_may_have_happened)
     EXPECT_STATUS(kept.status, STATUS_QUORUM_LOST);
 }
 
+TEST(call_route, a_deadline_too_short_to_reach_the_leader_is_no_lost_quorum)
+{
+    struct shard_call call = ended(STATUS_NOT_LEADER, 0);
+    call.leader_node_id = 3;
+    EXPECT_EQ(call_route_next(&call, HERE, DEADLINE_US - 1).next, CALL_NEXT_DONE);
+    EXPECT_STATUS(call.status, STATUS_OUTCOME_UNKNOWN);
+    EXPECT_EQ(call.appended_count, 0);
+
+    /* That leader has been tried in vain. */
+    call = ended(STATUS_NOT_LEADER, 0);
+    call.leader_node_id = 3;
+    call.travel.attempts = 2;
+    EXPECT_EQ(call_route_next(&call, HERE, DEADLINE_US - 1).next, CALL_NEXT_DONE);
+    EXPECT_STATUS(call.status, STATUS_QUORUM_LOST);
+}
+
 TEST(call_route, who_asked_hears_that_nobody_leads_before_the_deadline)
 {
     struct shard_call call = ended(STATUS_NOT_LEADER, 0);
