@@ -61,6 +61,23 @@ uint64_t hold_flow_pause_us(const struct hold_flow *flow, uint64_t chance)
     return most_us / 4 + chance % (most_us - most_us / 4);
 }
 
+bool hold_flow_has_time(uint64_t begin_us, uint64_t at_us, uint64_t deadline_us)
+{
+    if (deadline_us == 0) {
+        return true;
+    }
+    /* Relative to the call, or a caller with short deadlines would never get a retry. */
+    return at_us + HOLD_FLOW_RETRY_US_ENOUGH <= deadline_us ||
+           at_us < (begin_us + deadline_us) / 2;
+}
+
+int64_t hold_flow_prepare_ms(int64_t prepare_ms, uint64_t now_us, uint64_t deadline_us)
+{
+    int64_t most_ms = deadline_us > now_us ? (int64_t)((deadline_us - now_us) / 2000) : 0;
+    most_ms = most_ms > HOLD_FLOW_PREPARE_MS_MIN ? most_ms : HOLD_FLOW_PREPARE_MS_MIN;
+    return deadline_us != 0 && most_ms < prepare_ms ? most_ms : prepare_ms;
+}
+
 uint64_t hold_flow_wait_until_us(uint64_t now_us, uint64_t deadline_us)
 {
     uint64_t until_us = now_us + HOLD_FLOW_WAIT_US_MAX;

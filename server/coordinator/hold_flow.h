@@ -34,6 +34,8 @@ enum {
      * within forward_timeout_ms. */
     HOLD_FLOW_ASK_US_MAX = 1000000,
     HOLD_FLOW_ASK_US_MIN = 20000, /* with less left nothing more is learnt */
+    HOLD_FLOW_RETRY_US_ENOUGH = 200000,
+    HOLD_FLOW_PREPARE_MS_MIN = 100, /* less would abort holds whose shards are healthy */
 };
 
 enum hold_step {
@@ -59,6 +61,11 @@ void hold_flow_heard(struct hold_flow *flow, const struct inventory_outcome *out
 void hold_flow_paused(struct hold_flow *flow);
 /* How long a PAUSE lasts; `chance` is any number, so that contenders part. */
 uint64_t hold_flow_pause_us(const struct hold_flow *flow, uint64_t chance);
+/* Whether to start a further attempt at `at_us`, in a call that began at `begin_us`. One that
+ * starts too late would trade a definite refusal for an unknown outcome. */
+bool hold_flow_has_time(uint64_t begin_us, uint64_t at_us, uint64_t deadline_us);
+/* The prepare timeout of a further attempt, shortened so that its refusal arrives in time. */
+int64_t hold_flow_prepare_ms(int64_t prepare_ms, uint64_t now_us, uint64_t deadline_us);
 /* Until when to WAIT, so that something can be told before the deadline (0: none). */
 uint64_t hold_flow_wait_until_us(uint64_t now_us, uint64_t deadline_us);
 /* The deadline of the next question while it waits; 0: it has waited long enough. */

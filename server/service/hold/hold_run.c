@@ -14,7 +14,6 @@
 #include "shard/replica/command.h"
 
 enum {
-    HOLD_RUN_RETRY_US_MIN = 200000,
     HOLD_RUN_SHARDS_NAMED_MAX = 8,
 };
 
@@ -27,6 +26,7 @@ void hold_run_init(struct hold_run *run, struct service *service, struct arena *
     memset(run, 0, sizeof *run);
     run->service = service;
     run->arena = arena;
+    run->begin_us = service_now().monotonic_us;
     run->deadline_us = deadline_us;
     run->shard_id = shard_id;
     run->command = *command;
@@ -214,22 +214,24 @@ static int64_t *hold_run_prepare_ms(struct inventory_command *command)
     }
 }
 
-/* A further attempt gives up in time to say so. Otherwise a client that retries until its
- * deadline would trade a definite refusal for an unknown outcome. */
+static bool hold_run_has_time(const struct hold_run *run, uint64_t at_us)
+{
+    /* The refusal that asks for a kit's parts is none that the caller should see. */
+    return run->outcome.inventory.next_attempt == 0 ||
+           run->outcome.inventory.field == INVENTORY_FIELD_KIT ||
+           hold_flow_has_time(run->begin_us, at_us, run->deadline_us);
+}
+
 static void hold_run_attempt(struct hold_run *run)
 {
-    uint64_t now_us = service_now().monotonic_us;
-    uint64_t left_us = run->deadline_us > now_us ? run->deadline_us - now_us : 0;
     int64_t *prepare_ms = hold_run_prepare_ms(&run->command);
-    if (run->outcome.inventory.next_attempt != 0 && run->deadline_us != 0 &&
-        prepare_ms != NULL) {
-        if (left_us < HOLD_RUN_RETRY_US_MIN) {
+    if (run->outcome.inventory.next_attempt != 0 && prepare_ms != NULL) {
+        uint64_t now_us = service_now().monotonic_us;
+        if (!hold_run_has_time(run, now_us)) {
             hold_run_end(run, STATUS_OK);
             return;
         }
-        if ((uint64_t)*prepare_ms > left_us / 2000) {
-            *prepare_ms = (int64_t)(left_us / 2000);
-        }
+        *prepare_ms = hold_flow_prepare_ms(*prepare_ms, now_us, run->deadline_us);
     }
     run->command.identity.attempt = run->flow.attempt;
     hold_run_propose(run, &run->command);
@@ -239,10 +241,14 @@ static void hold_run_wait(struct hold_run *run)
 {
     uint64_t now_us = service_now().monotonic_us;
     uint64_t until_us;
-    if (run->wait_us == 0) {
+    bool first = run->wait_us == 0;
+    if (first) {
         run->wait_us = hold_flow_wait_until_us(now_us, run->deadline_us);
     }
     until_us = hold_flow_ask_until_us(now_us, run->wait_us);
+    if (first && until_us == 0 && run->wait_us > now_us) {
+        until_us = run->wait_us; /* even a short deadline gets one question */
+    }
     run->query = (struct replica_query){
         .kind = REPLICA_QUERY_INVENTORY,
         .inventory = {.kind = INVENTORY_QUERY_OUTCOME, .asked = &run->command}};
@@ -265,8 +271,12 @@ static void hold_run_pause(struct hold_run *run, unsigned loop)
 {
     uint64_t now_us = service_now().monotonic_us;
     uint64_t chance = hash_mix(run->command.identity.request_id.low ^ now_us);
-    runtime_timer_set(run->service->runtime, loop, &run->timer,
-                      now_us + hold_flow_pause_us(&run->flow, chance));
+    uint64_t at_us = now_us + hold_flow_pause_us(&run->flow, chance);
+    if (hold_run_has_time(run, at_us)) {
+        runtime_timer_set(run->service->runtime, loop, &run->timer, at_us);
+    } else {
+        hold_run_end(run, STATUS_OK);
+    }
 }
 
 static void hold_run_pause_task(struct runtime_task *task, struct moment now)

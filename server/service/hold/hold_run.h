@@ -15,6 +15,7 @@
 struct hold_run {
     struct service *service;
     struct arena *arena; /* of this run alone while it lasts */
+    uint64_t begin_us;
     uint64_t deadline_us;
     uint64_t shard_id;
     struct timeline *timeline;        /* of its calls; or NULL */

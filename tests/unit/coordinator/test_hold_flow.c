@@ -143,6 +143,24 @@ TEST(hold_flow, pauses_grow_and_differ)
     }
 }
 
+TEST(hold_flow, a_retry_needs_200_ms_or_half_of_a_short_call)
+{
+    EXPECT(hold_flow_has_time(1000, 4800000, 5000000));
+    EXPECT(!hold_flow_has_time(1000, 4800001, 5000000));
+    EXPECT(hold_flow_has_time(1000000, 1020000, 1050000));
+    EXPECT(!hold_flow_has_time(1000000, 1030000, 1050000));
+    EXPECT(hold_flow_has_time(1000, 9000000, 0));
+}
+
+TEST(hold_flow, a_retry_prepares_for_half_of_the_time_left_but_at_least_100_ms)
+{
+    EXPECT_EQ(hold_flow_prepare_ms(2000, 1000000, 9000000), 2000);
+    EXPECT_EQ(hold_flow_prepare_ms(2000, 1000000, 2000000), 500);
+    EXPECT_EQ(hold_flow_prepare_ms(2000, 1000000, 1010000), 100);
+    EXPECT_EQ(hold_flow_prepare_ms(2000, 1000000, 900000), 100);
+    EXPECT_EQ(hold_flow_prepare_ms(2000, 1000000, 0), 2000);
+}
+
 TEST(hold_flow, a_wait_ends_before_the_deadline)
 {
     EXPECT_EQ(hold_flow_wait_until_us(1000, 0), 1000 + HOLD_FLOW_WAIT_US_MAX);
