@@ -242,9 +242,10 @@ static enum status access_require_current(const struct access *access,
 {
     return access->options.keys_current(access->options.user)
                ? STATUS_OK
-               : problem_set(problem, STATUS_SHARD_MOVING, "",
-                             "this node has not caught up with the cluster's API keys; "
-                             "retry, or use another node");
+               : problem_set(
+                     problem, STATUS_SHARD_MOVING, "",
+                     "this node has not caught up with the cluster yet, so it cannot "
+                     "check access; retry, or use another node");
 }
 
 static enum status access_identify_key(struct access *access, struct access_call *call,

@@ -43,7 +43,7 @@ enum status_retry {
 /* clang-format off */
 #define STATUS_TABLE(X)                                                                          \
     X(OK,                     OK,                  NEVER,  "success") \
-    X(CANCELLED,              CANCELLED,           NEVER,  "the caller cancelled the request") \
+    X(CANCELLED,              CANCELLED,           NEVER,  "the caller cancelled the request, or GetOutcome fenced its request_id") \
     X(INVALID,                INVALID_ARGUMENT,    NEVER,  "a field is invalid; see the field violations") \
     X(REQUEST_ID_REQUIRED,    INVALID_ARGUMENT,    NEVER,  "a write requires a request_id (idempotency key): a UUIDv7, or 1-64 characters together with request_time") \
     X(REQUEST_ID_REUSED,      INVALID_ARGUMENT,    NEVER,  "this request_id was already used with a different payload; use a new one") \
@@ -74,7 +74,7 @@ enum status_retry {
     X(UPGRADE_PENDING,        FAILED_PRECONDITION, NEVER,  "the cluster has not finished a rolling upgrade; upgrade every node, then run souk cluster finalize") \
     X(ETAG_MISMATCH,          ABORTED,             REREAD, "the resource changed since it was read; read it again") \
     X(STOCK_COMPARE_FAILED,   ABORTED,             REREAD, "the stock level differs from the expected value; the message gives the current value") \
-    X(STOCK_CONTENDED,        ABORTED,             SAME,   "a concurrent request for the same units or the same hold is still undecided; retry with the same request_id") \
+    X(STOCK_CONTENDED,        ABORTED,             SAME,   "another request for the same units or the same hold is still undecided, or waits for a shard that is down; retry with the same request_id") \
     X(SOURCE_SUPERSEDED,      ABORTED,             NEVER,  "a newer stream or a higher source_epoch has taken over this source") \
     X(QUANTITY_OVERFLOW,      OUT_OF_RANGE,        NEVER,  "the quantity would exceed the maximum of a stock level") \
     X(RESUME_POINT_COMPACTED, OUT_OF_RANGE,        NEVER,  "the history before this resume token was discarded; start again from a snapshot") \

@@ -173,6 +173,9 @@ static const struct {
     {STATUS_EXCEEDS_ORDER, INVENTORY_FIELD_SERIALS,
      "a serial number did not ship with this order from this location, or is back; "
      "ListMovements finds its order, and a line can name its location"},
+    {STATUS_QUORUM_LOST, INVENTORY_FIELD_NONE,
+     "another shard of the hold did not respond in time, and nothing was changed; check "
+     "souk status, and retry with the same request_id"},
     {STATUS_NOT_FOUND, INVENTORY_FIELD_DONOR, "from_hold_id: no such hold"},
     {STATUS_INVALID, INVENTORY_FIELD_DONOR,
      "from_hold_id: the two holds have different channels"},

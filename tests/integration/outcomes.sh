@@ -4,7 +4,8 @@
 # targets: soukd souk
 # timeout: 120
 # parallel: yes
-# GetOutcome finds and fences a request that another shard decides than the one it names.
+# What a caller learns about a request: GetOutcome finds and fences it on any shard, and a short
+# deadline does not turn into a false refusal.
 . "$(dirname "$0")/cluster.bash"
 . "$(dirname "$0")/python.bash"
 cluster_begin "$1"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/call/edge.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -420,6 +421,9 @@ static void edge_fail_call(struct edge *edge, const struct shard_call *call,
             &problem, status, "",
             "the deadline passed before the call was logged; nothing was applied, "
             "and the same request_id may be sent again");
+    } else if (status == STATUS_QUORUM_LOST) {
+        problem_set(&problem, status, "", "shard %" PRIu64 ": %s", call->shard_id,
+                    status_text(status));
     } else {
         problem_set(&problem, status, "", "%s", status_text(status));
     }

@@ -90,6 +90,13 @@ static void outcome_told(struct hold_run *run)
         response.outcome = SOUK__V1__REQUEST_OUTCOME__REQUEST_OUTCOME_REFUSED;
         inventory_outcome_problem(outcome, &problem);
     }
+    if (inventory_outcome_again(outcome->status)) {
+        problem_set(
+            &problem, outcome->status, "",
+            "it failed with %s and changed nothing; this lookup has fenced it, so "
+            "retry with a new request_id",
+            status_name(outcome->status));
+    }
     response.status = reply_item_status(&reply, &problem);
     /* From before key spaces, a bound warehouse can get another caller's outcome. */
     if (outcome->has_hold &&
