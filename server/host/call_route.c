@@ -112,7 +112,9 @@ struct call_step call_route_next(struct shard_call *call, uint64_t node_id,
     bool hinted = call->status == STATUS_NOT_LEADER && leader != 0 && leader != node_id &&
                   leader != travel->sent_to;
     if (!route_has_time(call, now_us)) {
-        if (hinted && travel->attempts < CALL_HOPS_TO_LEADER) {
+        bool unanswered = !here && call->status == STATUS_UNREACHABLE;
+        if ((hinted && travel->attempts < CALL_HOPS_TO_LEADER) ||
+            (unanswered && travel->attempts <= CALL_HOPS_TO_LEADER)) {
             call->status = STATUS_OUTCOME_UNKNOWN; /* only the deadline is at fault */
         }
         return route_give_up(call);

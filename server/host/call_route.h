@@ -48,7 +48,7 @@ struct call_step {
  * An attempt has ended as the call says: here, or at call->travel.sent_to. `node_id` is
  * this node. The call's status is changed when it is given up: QUORUM_LOST when no leader
  * was found in time, OUTCOME_UNKNOWN when an attempt may have been applied or the
- * deadline was too short to try the leader.
+ * deadline was too short to hear from the leader.
  */
 struct call_step call_route_next(struct shard_call *call, uint64_t node_id,
                                  uint64_t now_us);

@@ -114,6 +114,13 @@ TEST(call_route, a_deadline_too_short_to_reach_the_leader_is_no_lost_quorum)
     EXPECT_STATUS(call.status, STATUS_OUTCOME_UNKNOWN);
     EXPECT_EQ(call.appended_count, 0);
 
+    /* The leader's response to a read was merely late. */
+    call = ended(STATUS_UNREACHABLE, 3);
+    call.kind = SHARD_CALL_READ;
+    call.travel.attempts = 1;
+    EXPECT_EQ(call_route_next(&call, HERE, DEADLINE_US).next, CALL_NEXT_DONE);
+    EXPECT_STATUS(call.status, STATUS_OUTCOME_UNKNOWN);
+
     /* That leader has been tried in vain. */
     call = ended(STATUS_NOT_LEADER, 0);
     call.leader_node_id = 3;
