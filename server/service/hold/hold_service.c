@@ -23,6 +23,7 @@
 static void hold_one_ended(struct hold_run *run)
 {
     struct edge_one *one = run->user;
+    one->call.shard_id = run->shard_id;
     one->call.kind = run->call.kind;
     one->call.appended_count = run->call.appended_count;
     one->call.stamp = run->call.stamp;
