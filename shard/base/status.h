@@ -95,7 +95,7 @@ enum status_retry {
     X(WATCH_TOO_SLOW,         RESOURCE_EXHAUSTED,  SAME,   "the client read changes too slowly; resume from the token") \
     X(DISK_FULL,              RESOURCE_EXHAUSTED,  SAME,   "this node's disk is nearly full, so it rejects new writes") \
     X(MEMORY_FULL,            RESOURCE_EXHAUSTED,  SAME,   "a node of this shard has used up its memory budget and rejects writes that need more; raise memory_budget_bytes or add nodes") \
-    X(OUTCOME_UNKNOWN,        DEADLINE_EXCEEDED,   SAME,   "the deadline passed and the write may have been applied; retry with the same request_id to get its result") \
+    X(OUTCOME_UNKNOWN,        DEADLINE_EXCEEDED,   SAME,   "the deadline passed; a write may have been applied, so retry it with the same request_id to get its result") \
     X(CHECKSUM,               DATA_LOSS,           NEVER,  "stored data is corrupt") \
     X(VERSION,                DATA_LOSS,           NEVER,  "stored data has a format that this version cannot read") \
     X(FOLDER_IN_USE,          FAILED_PRECONDITION, NEVER,  "another process has this data directory open") \

@@ -280,6 +280,14 @@ bool edge_begin(struct edge *edge, struct service *service, struct rpc_call *rpc
     return true;
 }
 
+void edge_allow_steps(struct edge *edge)
+{
+    uint64_t least_us = service_now().monotonic_us + EDGE_STEPS_US_MIN;
+    if (edge->deadline_us != 0 && edge->deadline_us < least_us) {
+        edge->deadline_us = least_us;
+    }
+}
+
 void *edge_new(struct service *service, struct rpc_call *rpc, size_t size)
 {
     struct edge edge;
@@ -406,9 +414,7 @@ enum status edge_encode_sku(struct edge *edge, struct inventory_command *command
     return STATUS_OK;
 }
 
-/* The status of a call that its shard did not serve, for the caller. */
-static void edge_fail_call(struct edge *edge, const struct shard_call *call,
-                           enum status status)
+void edge_fail_call(struct edge *edge, const struct shard_call *call, enum status status)
 {
     bool unknown = status == STATUS_OUTCOME_UNKNOWN;
     struct problem problem;
@@ -419,8 +425,8 @@ static void edge_fail_call(struct edge *edge, const struct shard_call *call,
     } else if (unknown && call->appended_count == 0) {
         problem_set(
             &problem, status, "",
-            "the deadline passed before the call was logged; nothing was applied, "
-            "and the same request_id may be sent again");
+            "the deadline passed before this attempt was logged; retry with the same "
+            "request_id, which also returns the result of any earlier attempt");
     } else if (status == STATUS_QUORUM_LOST) {
         problem_set(&problem, status, "", "shard %" PRIu64 ": %s", call->shard_id,
                     status_text(status));

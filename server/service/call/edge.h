@@ -34,6 +34,7 @@ struct service;
 
 enum {
     EDGE_NOTES_MAX = 4,
+    EDGE_STEPS_US_MIN = 1000000,
     EDGE_ON_LOOP_BYTES_MAX = 128 << 10, /* of answers that a loop turns into a response */
 };
 
@@ -54,6 +55,13 @@ struct edge {
 
 /* Runs `next` at once or, if it is too `costly` for a shard loop, as a job. */
 void edge_continue(struct edge *edge, bool costly, void (*next)(void *user), void *user);
+
+/* Fails the RPC with the status of a call that its shard did not serve. */
+void edge_fail_call(struct edge *edge, const struct shard_call *call, enum status status);
+
+/* For a write that takes several steps: a short deadline must not leave it half done, so it goes
+ * on for at least EDGE_STEPS_US_MIN, even if its caller has stopped waiting. */
+void edge_allow_steps(struct edge *edge);
 
 /* Reads the request header souk-session-bin too. When it is refused, the call has been
  * answered and the edge is gone. */

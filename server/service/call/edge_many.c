@@ -159,7 +159,7 @@ bool edge_many_read_ok(struct edge_many *many)
             return false;
         }
         if (status != STATUS_OK) {
-            edge_fail_status(&many->edge, status);
+            edge_fail_call(&many->edge, &part->call, status);
             return false;
         }
         if (edge_check_seen(&many->edge, &part->call.stamp, &problem) != STATUS_OK) {
@@ -186,4 +186,14 @@ void edge_many_trailers(struct edge_many *many)
 {
     struct replica_stamp stamps[SESSION_TOKEN_SHARDS_MAX];
     edge_trailers(&many->edge, stamps, scatter_stamps(&many->scatter, stamps), false);
+}
+
+void edge_many_write_trailers(struct edge_many *many)
+{
+    struct replica_stamp stamps[SESSION_TOKEN_SHARDS_MAX];
+    bool replayed = true;
+    for (unsigned p = 0; p < many->scatter.part_count; p++) {
+        replayed = replayed && many->scatter.parts[p]->outcomes[0].inventory.replayed;
+    }
+    edge_trailers(&many->edge, stamps, scatter_stamps(&many->scatter, stamps), replayed);
 }

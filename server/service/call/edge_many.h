@@ -43,6 +43,8 @@ MUST_USE bool edge_many_read_ok(struct edge_many *many);
 Souk__V1__ReadStamp **edge_many_stamps(const struct edge_many *many, struct reply *reply,
                                        size_t *out_count);
 void edge_many_trailers(struct edge_many *many);
+/* The same for one command on each shard; a replay if it is one on all of them. */
+void edge_many_write_trailers(struct edge_many *many);
 /* Whether the response to a batch read may be sent: it was built whole, and is within
  * message_max_bytes. If not, the call is answered with how to ask for less. */
 MUST_USE bool edge_many_fits(struct edge_many *many, const struct reply *reply,

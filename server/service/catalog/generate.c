@@ -207,6 +207,7 @@ static void generate_note(struct generate *generate)
     command.product_generate = (struct inventory_product_generate){
         .product_id = generate->product_id,
         .payload = inventory_command_fingerprint(&asked)};
+    edge_allow_steps(&generate->one->edge);
     edge_propose_sku(generate->one, &command, generate_noted);
 }
 

@@ -263,6 +263,7 @@ void sku_write(struct edge_one *one, const struct inventory_command *command,
         edge_fail(&one->edge, &problem); /* refused before it leaves a trace */
         return;
     }
+    edge_allow_steps(&one->edge);
     reserve.alias_reserve = (struct inventory_alias_reserve){
         .sku_id = command->sku_upsert.sku.sku_id, .by = write->by};
     sku_write_spread(write, &reserve, &reserve.alias_reserve.identifier,

@@ -194,7 +194,7 @@ static void delivery_all_done(struct edge_many *many)
     } else if (reply.failed) {
         edge_fail_memory(&many->edge);
     } else {
-        edge_many_trailers(many);
+        edge_many_write_trailers(many);
         delivery_send(&many->edge, command->kind, &response);
     }
 }
@@ -213,6 +213,7 @@ static void delivery_all(struct rpc_call *rpc, struct service *service,
         return;
     }
     many->user = arena_copy(many->scatter.arena, &command, sizeof command);
+    edge_allow_steps(&many->edge);
     (void)scatter_all(&many->scatter, SHARD_MAP_SKU, delivery_all_fill, many->user);
     edge_many_submit(many, delivery_all_done);
 }

@@ -43,6 +43,9 @@ static struct edge_many *count_new(void *context, struct rpc_call *rpc,
         struct count_call *call = arena_zalloc(many->scatter.arena, sizeof *call);
         call->command.kind = kind;
         many->user = call;
+        if (kind != 0) {
+            edge_allow_steps(&many->edge);
+        }
     }
     return many;
 }
@@ -244,7 +247,12 @@ static bool count_replies(struct edge_many *many, const struct reply *reply)
         edge_fail_memory(&many->edge);
         return false;
     }
-    edge_many_trailers(many);
+    if (many->scatter.part_count > 0 &&
+        many->scatter.parts[0]->kind == SHARD_CALL_PROPOSE) {
+        edge_many_write_trailers(many);
+    } else {
+        edge_many_trailers(many);
+    }
     return true;
 }
 
