@@ -56,6 +56,7 @@ struct service {
     struct ranker_holder *ranker;
     struct last_backup *last_backup;
     struct price_sampler *price_sampler;
+    struct location_repair *location_repair;
     struct code_limiter *code_limiter;
     struct shard_call_desk desk;
     struct hedge *hedges; /* one for each loop, which owns it */

@@ -48,6 +48,7 @@ class Node:
         self.pid = pid
         self.channel = grpc.insecure_channel(address)
         self.token = b""  # of the last unary call
+        self.replayed = False
 
     def __getattr__(self, name):
         module, method = METHODS[name]
@@ -65,6 +66,7 @@ class Node:
                 fields = {**once(), **fields}
             answer, ended = stub.with_call(request(**fields), timeout=timeout)
             self.token = dict(ended.trailing_metadata()).get("souk-session-bin", b"")
+            self.replayed = "souk-replayed" in dict(ended.trailing_metadata())
             return answer
 
         return call

@@ -1,5 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cases of outcomes.sh."""
+import os
+import signal
+import time
+from concurrent.futures import ThreadPoolExecutor
+
 import grpc
 from nodes import SKUS, frozen, given, lead_all, lines, once, refusal, run, until
 
@@ -96,6 +101,56 @@ def a_fenced_refusal_asks_for_a_new_key(node, other, first, second):
     assert status.reason == "QUORUM_LOST" and "a new request_id" in status.message, status
 
 
+def error_of(call, **fields):
+    try:
+        call(**fields)
+    except grpc.RpcError as error:
+        return error.details()
+    return ""
+
+
+def a_lost_quorum_names_its_shard(node, other, first, second):
+    shard = shard_of(node, second)
+    os.kill(other.pid, signal.SIGKILL)
+    until(lambda: f"shard {shard}: a majority" in error_of(node.CreateHold, lines=lines([second]), timeout=1))
+    assert "write" not in error_of(node.BatchGetStockLevels, sku_ids=[first, second], timeout=0.05)
+
+
+def a_failed_location_write_still_reaches_every_shard(node, other, first, second):
+    places = [f"p{number}" for number in range(60)]  # more than a page of the repair
+
+    def put(place):
+        return refusal(node.UpsertLocation, location={"location_id": place}, timeout=2)
+
+    with frozen(other):
+        with ThreadPoolExecutor(len(places)) as pool:
+            assert all(pool.map(put, places))
+        time.sleep(3)  # the copies' own deadlines pass
+    until(lambda: not refusal(node.GetStockLevel, sku_id=second, location_id="a"))
+    written = [each.location_id for each in node.ListLocations().locations if each.location_id in places]
+    assert written
+    for place in written:
+        for sku in first, second:
+            until(lambda place=place, sku=sku: not refusal(node.SetStock, sku_id=sku, location_id=place, on_hand=1))
+
+
+def a_short_deadline_leaves_no_alias_reserved(node):
+    for turn in range(30):
+        key, sku = once(), {"sku_id": f"t{turn}", "aliases": [f"t{turn}-{number}" for number in range(8)]}
+        refusal(node.UpsertSku, **key, sku=sku, timeout=0.001 + turn * 0.0002)
+        if node.GetOutcome(**key, sku_id=sku["sku_id"]).outcome == NOT_APPLIED:
+            until(lambda sku=sku: not refusal(node.UpsertSku, sku={**sku, "sku_id": sku["sku_id"] + "b"}))
+        else:
+            assert node.ResolveIdentifier(identifier=sku["aliases"][0]).sku.sku_id == sku["sku_id"]
+
+
+def a_count_is_replayed(node, first):
+    key = dict(once(), count_id="c", lines=[{"sku_id": first, "counted": 80}])
+    for replayed in False, True:
+        node.SubmitCount(**key)
+        assert node.replayed == replayed
+
+
 def remove_replica(node, shard, leaving):
     def holders():
         return [each.node_id for one in node.GetCluster().shards if one.shard_id == shard for each in one.replicas]
@@ -126,11 +181,15 @@ def main():
     run(a_late_replacement_is_fenced, node, *skus)
     run(other_writes_are_found_by_what_they_wrote, node, *skus)
     run(a_count_submission_has_an_outcome_per_shard, node, *skus)
+    run(a_count_is_replayed, node, skus[0])
+    run(a_short_deadline_leaves_no_alias_reserved, node)
     run(a_kit_is_held_within_a_short_deadline, node, *skus)
     isolate(node, skus[1])
     run(another_shards_outage_does_not_hide_the_outcome, node, third, *skus)
     run(a_retry_with_a_short_deadline_is_tried_again, node, third, *skus)
     run(a_fenced_refusal_asks_for_a_new_key, node, third, *skus)
+    run(a_failed_location_write_still_reaches_every_shard, node, third, *skus)
+    run(a_lost_quorum_names_its_shard, node, third, *skus)
 
 
 if __name__ == "__main__":

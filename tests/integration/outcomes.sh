@@ -4,8 +4,8 @@
 # targets: soukd souk
 # timeout: 120
 # parallel: yes
-# What a caller learns about a request: GetOutcome finds and fences it on any shard, and a short
-# deadline does not turn into a false refusal.
+# Requests that end badly: GetOutcome finds and fences them on any shard, and a short deadline or an
+# outage causes no false refusal and leaves nothing half done.
 . "$(dirname "$0")/cluster.bash"
 . "$(dirname "$0")/python.bash"
 cluster_begin "$1"

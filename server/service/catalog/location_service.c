@@ -6,6 +6,7 @@
  */
 #include "proto/souk/v1/location.grpc-c.h"
 #include "server/service/call/service_private.h"
+#include "server/service/catalog/location_repair.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
 #include "shard/replica/command.h"
@@ -35,7 +36,7 @@ static void location_copied(struct edge_many *many)
     if (status == STATUS_OK) {
         location_reply(home);
     } else {
-        /* The home has it; the same request id sends the copies again. */
+        /* The home has it; a retry or location_repair.c sends the copies again. */
         edge_fail_status(&many->edge, status);
     }
 }
@@ -141,6 +142,8 @@ static void location_upsert(struct rpc_call *rpc,
         location_validate(one, &command);
         return;
     }
+    location_repair_schedule(one->edge.service->location_repair);
+    edge_allow_steps(&one->edge);
     edge_propose_sku(one, &command, location_upserted);
 }
 

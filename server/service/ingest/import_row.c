@@ -5,6 +5,7 @@
 
 #include "proto/rpc/rpc_message.h"
 #include "server/service/call/service_private.h"
+#include "server/service/catalog/location_repair.h"
 #include "server/service/convert/check.h"
 #include "server/service/convert/intake.h"
 #include "server/service/ingest/import_names.h"
@@ -365,6 +366,7 @@ bool import_copies_add(struct import_message *message)
         if (outcome == NULL || outcome->status != STATUS_OK || !outcome->has_location) {
             continue;
         }
+        location_repair_schedule(message->service->location_repair);
         command.location_upsert.location = outcome->location;
         if (command_encode_sku(&command, arena, &bytes) != STATUS_OK) {
             return false;

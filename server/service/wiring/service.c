@@ -15,6 +15,7 @@
 #include "server/coordinator/hedge.h"
 #include "server/coordinator/scan_gate.h"
 #include "server/service/call/service_private.h"
+#include "server/service/catalog/location_repair.h"
 #include "server/service/cluster/last_backup.h"
 #include "server/service/cluster/scrub_service.h"
 #include "server/service/explain/answer_desk.h"
@@ -93,6 +94,7 @@ struct service *service_new(const struct service_options *options)
     service->last_backup = last_backup_start(service->runtime);
     service->code_limiter = code_limiter_new();
     service->price_sampler = price_sampler_start(service);
+    service->location_repair = location_repair_start(service);
     return service;
 }
 
@@ -135,6 +137,7 @@ void service_free(struct service *service)
         ranker_holder_free(service->ranker);
         last_backup_free(service->last_backup);
         price_sampler_free(service->price_sampler);
+        location_repair_free(service->location_repair);
         code_limiter_free(service->code_limiter);
         merchandising_holder_free(service->merchandising);
         token_signer_free(service->signer);
