@@ -11,7 +11,9 @@ enum command_exit outcome_show(struct cli *cli, json_t *shown, const json_t *res
     if (settled && cli_option(cli, "warehouse") != NULL) {
         fprintf(stderr,
                 "settled: %s of a warehouse whose certificate is named '%s' was not "
-                "applied and never will be; it can do it again with a new --request-id\n",
+                "applied and never will be; it can do it again with a new --request-id\n"
+                "  this holds only if the name is exact and that warehouse is bound to "
+                "locations; otherwise ask without --warehouse\n",
                 cli_argument(cli, 0), cli_option(cli, "warehouse"));
     } else if (settled) {
         fprintf(

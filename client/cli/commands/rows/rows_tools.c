@@ -22,7 +22,10 @@ static const struct command rows[] = {
     {"outcome", "REQUEST_ID", 1, 1, "find out whether a write with a lost response was applied",
      "The outcome is final: a request that has not arrived yet will never be applied, so repeat it\n"
      "with a new --request-id. For hold create, pass the SKU of the first line, or with\n"
-     "--replaces the first replaced hold.\n",
+     "--replaces the first replaced hold.\n"
+     "\n"
+     "It covers stock, catalogue and hold writes, not customers. For writes that go shard by shard\n"
+     "(counts, whole deliveries, generated SKUs), applied means begun: retry those instead.\n",
      "  souk outcome 01a22192-d331-7b39-94b9-0d8edb6a4a52 --sku MUG-RED\n"
      "  souk outcome order-7 --sku MUG-RED --request-time 2026-12-01T08:26:00Z\n",
      {{"sku", "SKU", "the SKU that the request wrote", BIND("sku_id")},
