@@ -5,8 +5,8 @@
  * answered, so that no SKU is ever asked about a place that its shard does not know.
  */
 #include "proto/souk/v1/location.grpc-c.h"
+#include "server/service/call/location_repair.h"
 #include "server/service/call/service_private.h"
-#include "server/service/catalog/location_repair.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
 #include "shard/replica/command.h"

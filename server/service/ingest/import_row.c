@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "proto/rpc/rpc_message.h"
+#include "server/service/call/location_repair.h"
 #include "server/service/call/service_private.h"
-#include "server/service/catalog/location_repair.h"
 #include "server/service/convert/check.h"
 #include "server/service/convert/intake.h"
 #include "server/service/ingest/import_names.h"

@@ -4,8 +4,8 @@
  * node stopped midway. After a node has started or written a location, it compares all shards'
  * locations with their homes', and repeats that until two passes in a row succeed.
  */
-#ifndef SOUK_SERVER_SERVICE_CATALOG_LOCATION_REPAIR_H
-#define SOUK_SERVER_SERVICE_CATALOG_LOCATION_REPAIR_H
+#ifndef SOUK_SERVER_SERVICE_CALL_LOCATION_REPAIR_H
+#define SOUK_SERVER_SERVICE_CALL_LOCATION_REPAIR_H
 
 struct service;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "server/service/catalog/location_repair.h"
+#include "server/service/call/location_repair.h"
 
 #include <stdlib.h>
 
