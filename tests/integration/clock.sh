@@ -99,8 +99,10 @@ writes
 [ "$(souk hold get "$cart" -o json | jq -r .state)" = held ] || fail "a recovery followed a brief step"
 echo "ok - nor does a recovery follow a brief step"
 
+recovered=$(wc -l < "$folder/node1.log")
+is_new_cluster() { tail -n "+$((recovered + 1))" "$folder/node1.log" | grep "the cluster has changed"; }
 souk cluster init > /dev/null 2>&1
-await "the new cluster" 20 grep -q "the cluster has changed" "$folder/node1.log"
+await "the new cluster" 20 is_new_cluster
 node_start 2 --join "$(peer_address 1)"
 await "the old node to refuse" 20 grep -q "join it with an empty directory" "$folder/node2.log"
 ! wait "${node_pid[2]}" || fail "a node of the old cluster started"

@@ -181,7 +181,7 @@ verified() { # NODE SHARD...: three replicas of each have one digest
   local node=$1 shard told
   shift
   for shard in "$@"; do
-    told=$(souk_at "$node" shard verify "$shard" -o json 2>&1) || fail "shard verify $shard: $told"
+    told=$(souk_at "$node" shard verify "$shard" ${verify_flag:+"$verify_flag"} -o json 2>&1) || fail "shard verify $shard: $told"
     [ "$(grep -o '"digest": "' <<< "$told" | wc -l)" = 3 ] || fail "not three digests: $told"
   done
 }

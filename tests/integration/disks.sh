@@ -100,7 +100,7 @@ log_is_damaged() {
   rejoined 3
 }
 while_shopping log log_is_damaged
-judged log 3
+verify_flag=--no-scrub judged log 3 # the segment keeps its flipped bit until it is recycled
 echo "ok - a replica with a flipped bit in its log is made anew from the others"
 
 state_is_damaged() {

@@ -138,7 +138,7 @@ await_whole 1 3
 has_stock 1 100
 cp "$folder/node5/identity" "$folder/identity5"
 start 5
-await "the old node to be refused" 30 logged 5 'a node refuses this one.*another cluster'
+await "the old node to be refused" 30 logged 5 'cannot start: .* is in another cluster'
 cmp -s "$folder/node5/identity" "$folder/identity5" || fail "a node of the old cluster gave up its data"
 ! is_ready 5 || fail "a node of the old cluster is ready"
 echo "ok - a seed with a restored store creates the cluster, and nodes of the old one keep their data"
