@@ -302,6 +302,7 @@ void raft_append(struct raft *raft, uint64_t term, struct slice payload)
     raft_config_push(raft, index, &members);
     if (raft->role == RAFT_LEADER) {
         raft_progress_sync(raft);
+        raft_read_count(raft); /* the round may have waited for a voter that has gone */
     }
 }
 

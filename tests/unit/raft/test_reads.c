@@ -87,6 +87,20 @@ TEST(reads, of_the_only_voter_are_confirmed_at_once)
     world_free(world);
 }
 
+/* No reply will come to end the round: the replica that it waits for is not heard any more. */
+TEST(reads, in_flight_are_confirmed_when_the_leader_becomes_the_only_voter)
+{
+    struct world *world = world_led(2, 0);
+    EXPECT_OK(world_read(world, 1));
+    EXPECT_OK(world_read(world, 1));
+    EXPECT_OK(world_change(world, 1, RAFT_REMOVE, 2));
+    world_settle(world);
+    EXPECT_EQ(world->reads_confirmed, 2);
+    EXPECT_OK(world_read(world, 1));
+    EXPECT_EQ(world->reads_confirmed, 3);
+    world_free(world);
+}
+
 TEST(clocks, of_the_quorum_have_a_lower_median)
 {
     struct world *world = world_led(3, 0);

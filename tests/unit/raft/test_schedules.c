@@ -250,7 +250,15 @@ static void act(struct schedule *schedule)
     }
 }
 
-/* Everything is up and connected: a proposal must reach every member. */
+static bool confirms_a_read(struct world *world, uint64_t leader)
+{
+    uint64_t before = world->reads_confirmed;
+    (void)world_read(world, leader);
+    world_settle(world);
+    return world->reads_confirmed > before;
+}
+
+/* Everything is up and connected: a proposal must reach every member, and a read succeed. */
 static void heal(struct schedule *schedule)
 {
     struct world *world = schedule->world;
@@ -285,7 +293,7 @@ static void heal(struct schedule *schedule)
             struct world_node *node = world_node(world, members->member[i].replica_id);
             all = all && node->applied.index == world_node(world, leader)->applied.index;
         }
-        if (all) {
+        if (all && confirms_a_read(world, leader)) {
             return;
         }
     }
