@@ -109,8 +109,9 @@ struct inventory_outcome {
     bool has_sku;      /* SKU_UPSERT */
     bool has_location;
     bool has_product;
-    bool
-        has_count; /* COUNT_*; a whole reference, with deliveries as `lines` and units as `found` */
+    /* The request goes shard by shard. COUNT_*; a whole reference, with deliveries as `lines` and
+     * units as `found`; from level 3 on PRODUCT_GENERATE, which has an etag and no totals. */
+    bool has_count;
     bool has_delivery;
     bool
         has_alias; /* ALIAS_RESERVE: whose it is, also when it is another SKU's; SKU_UPSERT

@@ -24,6 +24,11 @@ def stock(node):
     return SKUS[0], next(sku for sku in SKUS if shard_of(node, sku) != shard_of(node, SKUS[0]))
 
 
+def told(node, key, sku):
+    response = node.GetOutcome(**key, sku_id=sku)
+    return response.outcome, response.may_be_partial
+
+
 def replacement(node, old_sku, new_sku):
     old = node.CreateHold(lines=lines([old_sku]), owner="cart").hold.hold_id
     return {"lines": lines([new_sku]), "owner": "cart", "replaces": [old]}
@@ -67,7 +72,34 @@ def a_count_submission_has_an_outcome_per_shard(node, first, second):
     key = once()
     node.StartCount(count_id="c", location_id="a")
     node.SubmitCount(**key, count_id="c", lines=[{"sku_id": first, "counted": 90}])
-    assert [node.GetOutcome(**key, sku_id=sku).outcome for sku in (second, first)] == [NOT_APPLIED, APPLIED]
+    assert [told(node, key, sku) for sku in (second, first)] == [(NOT_APPLIED, True), (APPLIED, True)]
+
+
+def a_delivery_that_one_shard_refuses_is_partial(node, first, second):
+    key = once()
+    node.UpsertLocation(location={"location_id": "full"})
+    node.SetStock(sku_id=second, location_id="full", on_hand=2**63 - 1)
+    for sku in first, second:
+        node.UpsertDelivery(sku_id=sku, location_id="full", reference="PO", quantity=1,
+                            expected_time={"seconds": int(time.time()) + 600})
+    assert refusal(node.ReceiveDelivery, **key, reference="PO")
+    assert [told(node, key, sku) for sku in (second, first)] == [(REFUSED, True), (APPLIED, True)]
+    node.SetStock(sku_id=second, location_id="full", on_hand=0)
+    assert node.ReceiveDelivery(reference="PO").units == 1
+
+
+def only_requests_that_go_shard_by_shard_may_be_partial(node, first, second):
+    product = {"product_id": "tee", "name": "Tee", "axes": [{"name": "size", "values": ["S", "M"]}]}
+    for _ in range(2):
+        key = once()
+        node.UpsertProduct(**key, product=product)
+        assert told(node, key, "tee") == (APPLIED, False)
+    key = once()
+    node.GenerateSkus(**key, product_id="tee")
+    assert [told(node, key, sku) for sku in (first, second)] == [(APPLIED, True)] * 2
+    key = once()
+    assert refusal(node.SetStock, **key, sku_id=first, location_id="nowhere", on_hand=1)
+    assert [told(node, asked, first) for asked in (key, once())] == [(REFUSED, False), (NOT_APPLIED, False)]
 
 
 def is_held_soon(node, **request):
@@ -181,6 +213,8 @@ def main():
     run(a_late_replacement_is_fenced, node, *skus)
     run(other_writes_are_found_by_what_they_wrote, node, *skus)
     run(a_count_submission_has_an_outcome_per_shard, node, *skus)
+    run(a_delivery_that_one_shard_refuses_is_partial, node, *skus)
+    run(only_requests_that_go_shard_by_shard_may_be_partial, node, *skus)
     run(a_count_is_replayed, node, skus[0])
     run(a_short_deadline_leaves_no_alias_reserved, node)
     run(a_kit_is_held_within_a_short_deadline, node, *skus)

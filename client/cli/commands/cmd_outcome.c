@@ -8,7 +8,13 @@ enum command_exit outcome_show(struct cli *cli, json_t *shown, const json_t *res
     bool settled = field_is(shown, "outcome", "not_applied");
     (void)response;
     output_object(&cli->output, json_incref(shown));
-    if (settled && cli_option(cli, "warehouse") != NULL) {
+    if (json_is_true(json_object_get(shown, "may_be_partial"))) {
+        fprintf(stderr,
+                "%s goes shard by shard, and not every shard may have applied it; to "
+                "complete it, run it again with %s --request-id\n",
+                cli_argument(cli, 0),
+                field_is(shown, "outcome", "applied") ? "the same" : "a new");
+    } else if (settled && cli_option(cli, "warehouse") != NULL) {
         fprintf(stderr,
                 "settled: %s of a warehouse whose certificate is named '%s' was not "
                 "applied and never will be; it can do it again with a new --request-id\n"

@@ -93,6 +93,7 @@ const struct view outcome_view = {
         {"outcome", view_enum, .text = "REQUEST_OUTCOME_"},
         {"status", format_refusal, .view = &status_view},
         {"hold_id", view_value},
+        {"may_be_partial", view_value},
         {"stamp", view_omit}),
 };
 /* clang-format on */

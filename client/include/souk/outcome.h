@@ -18,7 +18,8 @@ enum souk_request_outcome {
 
 /* Settles it: what is not known by now is never applied any more. One of the last three
  * says what the call was about: the SKU (of CreateHold: its first line's), the location or
- * the hold. For a CreateHold that replaces holds, give the first of those. */
+ * the hold. For a CreateHold that replaces holds, give the first of those. For counts and
+ * generated SKUs, call GetOutcome through <souk/json.h>, which also returns may_be_partial. */
 struct souk_outcome_get_request {
     const char *request_id; /* of the call asked about */
     int64_t request_time_ms;

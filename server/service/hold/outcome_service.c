@@ -19,6 +19,7 @@ struct outcome_call {
     struct scatter search;
     uint64_t search_until_us;
     bool by_hold; /* the caller has named the hold */
+    bool partial; /* another shard has applied its part */
 };
 
 /* Where the request is remembered. */
@@ -97,6 +98,7 @@ static void outcome_told(struct hold_run *run)
             "retry with a new request_id",
             status_name(outcome->status));
     }
+    response.may_be_partial = call->partial || outcome->has_count;
     response.status = reply_item_status(&reply, &problem);
     /* From before key spaces, a bound warehouse can get another caller's outcome. */
     if (outcome->has_hold &&
@@ -124,16 +126,17 @@ static enum status outcome_search_fill(struct shard_request *part, void *user)
     return command_encode_sku(&seal, part->arena, shard_request_commands(part, 1));
 }
 
-/* A count and a whole delivery reference are decided by each shard for its own SKUs, so one
- * shard's record says nothing about another's. */
 static bool outcome_is_found(const struct shard_request *part)
 {
-    if (part->call.status != STATUS_OK) {
-        return false;
-    }
-    const struct inventory_outcome *outcome = &part->outcomes[0].inventory;
-    return outcome->replayed && outcome->status != STATUS_CANCELLED &&
-           !outcome->has_count;
+    return part->call.status == STATUS_OK && part->outcomes[0].inventory.replayed &&
+           part->outcomes[0].inventory.status != STATUS_CANCELLED;
+}
+
+/* A count and a whole delivery reference are decided by each shard for its own SKUs, so one
+ * shard's record says nothing about another's. GenerateSkus has one record, with an etag. */
+static bool outcome_is_one_shards(const struct inventory_outcome *outcome)
+{
+    return outcome->has_count && outcome->etag == 0;
 }
 
 static void outcome_searched(struct scatter *search)
@@ -141,6 +144,12 @@ static void outcome_searched(struct scatter *search)
     struct outcome_call *call = CONTAINER_OF(search, struct outcome_call, search);
     struct hold_run *run = &call->run;
     for (unsigned p = 0; p < search->part_count; p++) {
+        const struct shard_request *part = search->parts[p];
+        call->partial |=
+            outcome_is_found(part) && outcome_is_one_shards(&part->outcomes[0].inventory);
+    }
+    bool known = call->partial || run->outcome.inventory.status != STATUS_CANCELLED;
+    for (unsigned p = 0; p < search->part_count && !known; p++) {
         const struct shard_request *part = search->parts[p];
         if (!outcome_is_found(part)) {
             continue;
@@ -163,13 +172,21 @@ static void outcome_searched(struct scatter *search)
     outcome_told(run);
 }
 
+/* No record, or a refusal that other shards need not share. A hold is decided in one place. */
+static bool outcome_needs_search(const struct inventory_outcome *outcome)
+{
+    return outcome->status == STATUS_CANCELLED ||
+           (outcome->status != STATUS_OK && outcome->replayed && !outcome->has_hold &&
+            outcome->shortage_count == 0 && !inventory_outcome_again(outcome->status));
+}
+
 /* The named shard may not be the one that decides: a replacing hold, for example, goes to the
  * replaced hold's shard. So every shard fences the key before the result is NOT_APPLIED. Those
  * that do not respond soon are skipped, or any outage would block every lookup. */
 static void outcome_fenced(struct hold_run *run)
 {
     struct outcome_call *call = run->user;
-    if (run->status != STATUS_OK || run->outcome.inventory.status != STATUS_CANCELLED ||
+    if (run->status != STATUS_OK || !outcome_needs_search(&run->outcome.inventory) ||
         shard_map_count(shard_map_newest(run->service->map), SHARD_MAP_SKU) == 1) {
         outcome_told(run);
         return;
@@ -199,6 +216,7 @@ static void outcome_get(struct rpc_call *rpc, const Souk__V1__GetOutcomeRequest 
         return;
     }
     call->edge = edge;
+    call->partial = false;
     call->by_hold = request->anchor_case == SOUK__V1__GET_OUTCOME_REQUEST__ANCHOR_HOLD_ID;
     if (edge_identity(&call->edge, request->request_id, request->request_time,
                       &seal.identity, &problem) != STATUS_OK ||

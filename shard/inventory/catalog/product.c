@@ -169,4 +169,5 @@ void product_generate(struct inventory *inventory,
         return;
     }
     product_show(row, arena, out);
+    out->has_count = state_level_3(inventory);
 }

@@ -92,7 +92,7 @@ bool result_status(uint8_t code, enum status *out_status)
 bool result_has_count(struct slice result)
 {
     return result.size > 2 && (result.data[1] & RESULT_MORE) != 0 &&
-           (result.data[2] & RESULT_COUNT) != 0;
+           (result.data[2] & (RESULT_COUNT | RESULT_PRODUCT)) == RESULT_COUNT;
 }
 
 static void result_put_level(struct buffer *out, const struct inventory_level *level)

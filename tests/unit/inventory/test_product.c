@@ -109,6 +109,25 @@ TEST(product, a_request_to_generate_is_answered_with_the_form_that_it_first_saw)
     world_close(&world);
 }
 
+TEST(product, a_request_to_generate_is_marked_as_going_shard_by_shard_from_level_3_on)
+{
+    for (uint32_t level = FEATURE_LEVEL_2; level <= FEATURE_LEVEL_3; level++) {
+        struct world world;
+        struct inventory_command note = {.kind = INVENTORY_PRODUCT_GENERATE,
+                                         .product_generate.product_id = S("P")};
+        world_open(&world);
+        world.feature_level = level;
+        EXPECT_OK(world_apply(&world, product_command("P", "Shirt"))->status);
+        EXPECT(!world.last.has_count);
+        world_identify(&world, &note);
+        EXPECT_OK(world_apply(&world, note)->status);
+        world_reload(&world);
+        EXPECT(world_apply(&world, note)->replayed);
+        EXPECT_EQ(world.last.has_count, level == FEATURE_LEVEL_3);
+        world_close(&world);
+    }
+}
+
 TEST(product, a_variant_that_is_there_stays_and_another_sku_in_its_place_is_refused)
 {
     struct world world;

@@ -25,7 +25,7 @@ static const struct command rows[] = {
      "--replaces the first replaced hold.\n"
      "\n"
      "It covers stock, catalogue and hold writes, not customers. For writes that go shard by shard\n"
-     "(counts, whole deliveries, generated SKUs), applied means begun: retry those instead.\n",
+     "(counts, whole deliveries, generated SKUs), it shows may_be_partial: run those again.\n",
      "  souk outcome 01a22192-d331-7b39-94b9-0d8edb6a4a52 --sku MUG-RED\n"
      "  souk outcome order-7 --sku MUG-RED --request-time 2026-12-01T08:26:00Z\n",
      {{"sku", "SKU", "the SKU that the request wrote", BIND("sku_id")},
