@@ -62,8 +62,10 @@ def storm(batch):
     calm = (SECONDS / 2, "--batch", batch, "--clients", 32)
     before, _, _ = load(*calm)
     rate = before / batch  # at each of three nodes
+    began = time.monotonic()
     good, sent, memory = load(SECONDS, "--batch", batch, "--rate", rate, "--warmup", DEADLINE_S,
                               "--clients", int(rate * DEADLINE_S * 1.2), "--deadline-ms", DEADLINE_S * 1000)
+    lasted = time.monotonic() - began  # with the warm-up and the last deadlines, like the memory samples
     after, _, _ = load(*calm)
     early, late = max(memory[:len(memory) // 2]), max(memory[len(memory) // 2:])
     print(f"# {batch} to a message: {before:.0f} writes/s before, {good:.0f} of {sent:.0f} in the storm, "
@@ -71,7 +73,7 @@ def storm(batch):
     expect(sent >= 2.7 * before, "the loaders fell behind: that was no storm")
     expect(good >= GOODPUT_MIN * min(before, after), "too little work was done")
     expect(after >= before / 2, "the nodes do not recover")
-    expect(late - early <= good * SECONDS / 2 * REQUEST_BYTES + SLACK_BYTES, "memory grows")
+    expect(late - early <= good * lasted / 2 * REQUEST_BYTES + SLACK_BYTES, "memory grows")
     expect(terms() == led, "leaders changed")
     print(f"ok - in a storm of writes, {batch} to a message, most work is done and no lead is lost")
 
