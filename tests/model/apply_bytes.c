@@ -6,57 +6,22 @@
  * replicas need not run one binary. Fails when a kind of command that apply knows has not been
  * carried out.
  */
+#include "tests/model/apply_bytes.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "shard/base/feature_level.h"
-#include "shard/base/rng.h"
-#include "shard/inventory/inventory.h"
 #include "shard/storage/store.h"
 #include "tests/lib/memory_store.h"
 
-enum {
-    ENTRIES = 20000,
-    SKUS = 8,
-    PLACES = 3,
-    CHANNELS = 2,
-    HOLDS = 6, /* the newest: others have expired */
-    START_MS = 1700000000,
-    SHARDS = 2,
-    SEED = 9,
-    KINDS = 256,
-    PREPARE_MS = 2000,
-};
-
-struct shard {
-    struct store *store;
-    struct inventory *inventory;
-    struct key_range range;
-    uint64_t index;
-    uint64_t sequence; /* of the source's last item that lies here */
-};
-
-struct log_maker {
-    struct shard shards[SHARDS];
-    uint64_t outcomes; /* a hash over all of them */
-    uint32_t feature_level;
-    uint64_t done[KINDS];     /* commands carried out, by kind */
-    uint64_t sequence, lines; /* of the source; of the import */
-    struct inventory_source source;
-    struct rng rng;
-    struct arena arena;
-    struct inventory_hold_id holds[HOLDS];
-    uint64_t hold_count, requests;
-    int64_t now_ms;
-};
-
-static uint64_t pick(struct log_maker *maker, uint64_t bound)
+uint64_t pick(struct log_maker *maker, uint64_t bound)
 {
     return rng_below(&maker->rng, bound);
 }
 
-static struct slice pick_name(struct log_maker *maker, char letter, uint64_t count)
+struct slice pick_name(struct log_maker *maker, char letter, uint64_t count)
 {
     const char text[2] = {letter, (char)('0' + pick(maker, count))};
     return arena_slice(&maker->arena, slice_of(text, sizeof text));
@@ -264,6 +229,11 @@ static void make_command(struct log_maker *maker, struct inventory_command *comm
     } else {
         make_hold(maker, command);
     }
+    make_identity(maker, command);
+}
+
+void make_identity(struct log_maker *maker, struct inventory_command *command)
+{
     maker->requests++;
     command->identity = (struct inventory_identity){
         .kind = INVENTORY_IDENTITY_REQUEST,
@@ -281,6 +251,8 @@ static uint64_t outcome_mix(uint64_t hash, const struct inventory_outcome *outco
         hash = hash_mix(hash ^ (uint64_t)outcome->level.buckets[i]);
     }
     hash = hash_mix(hash ^ outcome->hold.hold_id.unique);
+    hash = hash_mix(hash ^ (uint64_t)outcome->delivery_units);
+    hash = hash_mix(hash ^ (uint64_t)outcome->count.found);
     return hash_mix(hash ^ (uint64_t)outcome->count.lost);
 }
 
@@ -309,7 +281,7 @@ static int print_rows(struct store *store)
 
 /* --- The shards --------------------------------------------------------------------------- */
 
-static struct shard *shard_of(struct log_maker *maker, uint64_t hash)
+struct shard *shard_of(struct log_maker *maker, uint64_t hash)
 {
     struct shard *shard = maker->shards;
     while (!key_range_contains(shard->range, hash)) {
@@ -319,9 +291,8 @@ static struct shard *shard_of(struct log_maker *maker, uint64_t hash)
 }
 
 /* One entry. */
-static void shard_apply(struct log_maker *maker, struct shard *shard,
-                        const struct inventory_command *command,
-                        struct inventory_outcome *out)
+void shard_apply(struct log_maker *maker, struct shard *shard,
+                 const struct inventory_command *command, struct inventory_outcome *out)
 {
     inventory_entry_begin(shard->inventory, &(struct apply_position){
                                                 .index = ++shard->index,
@@ -337,7 +308,7 @@ static void shard_apply(struct log_maker *maker, struct shard *shard,
 }
 
 /* What they have to tell each other, until nothing is left. */
-static void shards_talk(struct log_maker *maker)
+void shards_talk(struct log_maker *maker)
 {
     const struct inventory_moment now = {.monotonic_us = (uint64_t)maker->now_ms * 1000,
                                          .bounded_ms = maker->now_ms};
@@ -504,6 +475,9 @@ static void apply_one(struct log_maker *maker)
     default:
         break;
     }
+    if (maker->feature_level >= FEATURE_LEVEL_3) {
+        apply_level_3(maker);
+    }
     if (pick(maker, 4)) { /* else later, so that some ask what became of a hold */
         shards_talk(maker);
     }
@@ -569,7 +543,9 @@ int main(void)
     shards_open(&maker);
     source_open(&maker);
     for (int step = 1; step <= ENTRIES; step++) {
-        maker.feature_level = step <= ENTRIES / 2 ? FEATURE_LEVEL_1 : FEATURE_LEVEL_2;
+        maker.feature_level = step <= ENTRIES / 3       ? FEATURE_LEVEL_1
+                              : step <= 2 * ENTRIES / 3 ? FEATURE_LEVEL_2
+                                                        : FEATURE_LEVEL_3;
         apply_one(&maker);
         for (int s = 0; s < SHARDS && step % 1000 == 0; s++) {
             printf("%d %d %016" PRIx64 "\n", step, s,

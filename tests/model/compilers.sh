@@ -20,9 +20,9 @@ for name in clang clang-14 clang-15 clang-16 clang-17 clang-18 clang-19; do
 done
 
 sources=("$top"/shard/inventory/*.c "$top"/shard/inventory/*/*.c
-    "$top"/shard/base/*.c "$top/shard/storage/key.c"
+    "$top"/shard/base/*.c "$top/shard/storage/key.c" "$top/shard/storage/ancestry.c"
          "$top/shard/storage/store_batch.c" "$top/tests/lib/memory_store.c"
-         "$top/tests/model/apply_bytes.c")
+         "$top/tests/model/apply_bytes.c" "$top/tests/model/apply_bytes_level3.c")
 
 # build NAME COMPILER...: the program's output is $work/NAME.
 build() {
@@ -30,6 +30,7 @@ build() {
   shift
   mkdir "$work/$name.o"
   for source in "${sources[@]}"; do
+    [[ $source != */build_info.c ]] || continue # it needs what CMake generates
     "$@" -std=c17 -D_GNU_SOURCE -DNDEBUG -I"$top" -c "$source" \
       -o "$work/$name.o/$(basename "$(dirname "$source")")_$(basename "$source").o"
   done
