@@ -16,6 +16,7 @@
 
 enum {
     CALL_MAGIC = 0x43414c4c,
+    CALL_CAUSE_BYTES = 192,
     CALL_HELD_BACK_MS =
         500, /* the pause after an attempt that was: about what a node has queued */
     CALL_BUDGET_SLACK_MS = 250, /* for connecting, and the way there and back */
@@ -53,7 +54,10 @@ struct call {
     unsigned channel;
     bool unavailable;   /* the last attempt's address was, or it was silent */
     bool maybe_applied; /* an attempt went out whose end is not known */
-    bool quorum_lost;   /* as the last response said */
+    /* QUORUM_LOST or SHARD_MOVING if the last response said so, else OK; and its message. */
+    enum status cause;
+    char cause_message[CALL_CAUSE_BYTES];
+    bool unconnected; /* the last attempt reached no node */
 
     const ProtobufCMessage *response;
     struct rpc_client_call *response_owner;
@@ -213,13 +217,17 @@ static bool call_end_unknown(const struct rpc_status *status)
 
 static void call_fail(struct call *call, const struct rpc_status *status)
 {
-    const struct rpc_status quorum_lost = {.status = STATUS_QUORUM_LOST,
-                                           .code = status_code(STATUS_QUORUM_LOST),
-                                           .message = status_text(STATUS_QUORUM_LOST),
-                                           .reason = status_name(STATUS_QUORUM_LOST)};
-    /* A retry in the last moments of the deadline must not hide the known cause. */
-    if (call->quorum_lost && status->code == STATUS_CODE_DEADLINE_EXCEEDED) {
-        status = &quorum_lost;
+    const struct rpc_status cause = {.status = call->cause,
+                                     .code = status_code(call->cause),
+                                     .message = call->cause_message,
+                                     .reason = status_name(call->cause)};
+    /* A retry in the last moments of the deadline, or on a node that is down, must not hide the
+     * known cause. */
+    if (status->code == STATUS_CODE_DEADLINE_EXCEEDED
+            ? call->cause == STATUS_QUORUM_LOST
+            : call->cause != STATUS_OK && call->unconnected &&
+                  status->code == STATUS_CODE_UNAVAILABLE) {
+        status = &cause;
     }
     error_from_status(status, &call->error);
     call->error.attempts = call->attempts;
@@ -263,8 +271,14 @@ static void call_go_on(struct call *call, const struct world_answer *answer)
     }
     call->maybe_applied =
         call->maybe_applied || (!answer->unsent && call_end_unknown(&answer->status));
-    if (attempt.code != STATUS_CODE_DEADLINE_EXCEEDED) {
-        call->quorum_lost = attempt.status == STATUS_QUORUM_LOST;
+    call->unconnected = answer->unsent && attempt.status == STATUS_UNREACHABLE;
+    if (attempt.status == STATUS_QUORUM_LOST || attempt.status == STATUS_SHARD_MOVING) {
+        call->cause = attempt.status;
+        snprintf(call->cause_message, sizeof call->cause_message, "%s",
+                 answer->status.message != NULL ? answer->status.message
+                                                : status_text(attempt.status));
+    } else if (attempt.code != STATUS_CODE_DEADLINE_EXCEEDED && !call->unconnected) {
+        call->cause = STATUS_OK;
     }
     rng_init(&rng, client_seed(call->client));
     attempt.now_us = client_now(call->client).monotonic_us;

@@ -148,6 +148,22 @@ TEST(call, that_never_left_is_unavailable_and_not_unknown)
     fake_world_free(world);
 }
 
+TEST(call, reports_the_shards_state_although_the_last_node_tried_was_down)
+{
+    static const enum status causes[] = {STATUS_QUORUM_LOST, STATUS_SHARD_MOVING};
+    for (unsigned i = 0; i < 2; i++) {
+        struct fake_world *world = fake_world_new(2);
+        world->script[0] = causes[i];
+        world->script[1] = world->script[2] = STATUS_UNREACHABLE;
+        world->script_count = 3;
+        world->unsent = true;
+        struct heard heard = adjust(world, 3, NULL, NULL);
+        EXPECT_EQ(heard.attempts, 3);
+        EXPECT_STRING(heard.reason, status_name(causes[i]));
+        fake_world_free(world);
+    }
+}
+
 TEST(call, does_not_repeat_a_refusal_and_hands_on_what_came_with_it)
 {
     struct fake_world *world = fake_world_new(1);
