@@ -232,6 +232,11 @@ static const char *next_by_code(const struct souk_error *error, const char *path
         return "souk status   shows which nodes are down; a shard needs a majority of "
                "its replicas. If they are lost for good, see soukd --recover";
     }
+    if (strcmp(path, "shard split") == 0 && error->code == SOUK_DEADLINE_EXCEEDED) {
+        return "souk status   shows whether the shard has split, which it still may; a "
+               "split "
+               "needs every replica to be up";
+    }
     if (error->code == SOUK_UNAVAILABLE) {
         return next_node_answered(error) ? "souk status   shows which nodes and shards "
                                            "are not ready; then try again"

@@ -49,6 +49,13 @@ TEST(next_step, fills_in_what_was_typed)
         "souk hold commit H1 --retake   reserves its units again, if they are available");
 }
 
+TEST(next_step, warns_that_an_unanswered_split_may_still_happen)
+{
+    EXPECT(strstr(after("shard split 3", SOUK_DEADLINE_EXCEEDED, "", ""), "still may"));
+    EXPECT(!strstr(after("shard split 3", SOUK_UNAVAILABLE, "SHARD_MOVING", ""),
+                   "still may"));
+}
+
 TEST(next_step, names_the_list_of_what_is_missing)
 {
     EXPECT_STRING(after("hold create A:1@berlin", SOUK_NOT_FOUND, "NOT_FOUND",
