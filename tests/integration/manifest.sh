@@ -46,6 +46,16 @@ voters_are() { # SHARD "NODES"
 }
 for node in 2 3; do exits 0 begun shard remove-replica 1 $node --yes; done
 await "shard 1 to be on node 1 alone" 30 voters_are 1 1
+node_kill 3
+exits 0 begun shard add-replica 1 3
+exits 0 begun shard remove-replica 1 1 --yes
+exits 1 'apart from any that are leaving' shard remove-replica 1 3 --yes
+exits 0 begun shard add-replica 1 1
+exits 0 begun shard remove-replica 1 3 --yes
+await "the move of shard 1 to be called off" 30 voters_are 1 1
+node_up 3
+echo "ok - adding the last voter again calls off its move"
+
 exits 0 begun shard add-replica 1 3
 exits 0 begun shard remove-replica 1 1 --yes
 await "shard 1 to move to node 3" 30 voters_are 1 3

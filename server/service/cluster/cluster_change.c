@@ -9,8 +9,13 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/refusal.h"
 #include "server/service/convert/reply.h"
+#include "shard/base/feature_level.h"
 #include "shard/placement/directory.h"
 #include "shard/replica/command.h"
+
+enum {
+    CHANGE_ASK_US = 1000 * 1000, /* for a node that may be down */
+};
 
 enum cluster_change_kind {
     CLUSTER_CHANGE_INIT,
@@ -29,6 +34,9 @@ struct cluster_change {
     uint64_t shard_id;
     uint64_t node_id;
     void (*allowed)(struct cluster_change *change); /* continues a manual change */
+    /* Of an addition: the node's replica that is leaving, or 0, in this version of the directory. */
+    uint64_t leaving_id;
+    uint64_t version;
 };
 
 /* --- Refusals ------------------------------------------------------------------------ */
@@ -76,10 +84,11 @@ static void change_refuse(struct cluster_change *change, enum status status)
                         "%s: souk cluster remove-node %s",
                         label.text, label.text);
         } else {
-            problem_set(
-                &problem, status, "node_id",
-                "node %s has the only replica of a shard; add one elsewhere first",
-                label.text);
+            problem_set(&problem, status, "node_id",
+                        "node %s has the only replica of a shard, apart from any that "
+                        "are leaving; first add one elsewhere, "
+                        "or add a leaving one again",
+                        label.text);
         }
         break;
     default:
@@ -154,6 +163,22 @@ static void change_submit(struct cluster_change *change)
     change_propose(change, &change->command, change_done);
 }
 
+static uint64_t change_find_leaving(const struct directory *directory,
+                                    const struct directory_command *command)
+{
+    uint64_t replica_id = 0;
+    size_t first, count = directory_shard_places(directory, command->shard_id, &first);
+    for (size_t i = first; i < first + count; i++) {
+        const struct directory_place *place = &directory->places[i];
+        if (place->node_id == command->node_id) { /* the node's newest counts */
+            replica_id = place->leaving && !place->let_go && !place->expired
+                             ? place->replica_id
+                             : 0;
+        }
+    }
+    return replica_id;
+}
+
 /* This node's copy of the directory may predate a pause, so a refusal is confirmed through the
  * log. */
 static void change_guard_read(struct shard_request *request)
@@ -163,6 +188,8 @@ static void change_guard_read(struct shard_request *request)
     struct directory directory;
     enum status status = shard_request_directory(request, &directory);
     bool managed = directory.generation > 0 && !directory.spec.paused;
+    change->leaving_id = change_find_leaving(&directory, &change->command);
+    change->version = directory.version;
     directory_close(&directory);
     if (status != STATUS_OK) {
         edge_fail_status(&change->edge, status);
@@ -184,6 +211,68 @@ static void change_guard(struct cluster_change *change,
     shard_request_init(&change->request, &change->edge, to_metadata());
     change->request.query.kind = REPLICA_QUERY_DIRECTORY;
     shard_request_send(&change->request, change_guard_read);
+}
+
+/* --- Adding a replica ------------------------------------------------------------------ */
+
+static void add_begin(struct cluster_change *change);
+
+static void add_kept(struct shard_request *request)
+{
+    struct cluster_change *change = CONTAINER_OF(request, struct cluster_change, request);
+    Souk__V1__AddReplicaResponse response = SOUK__V1__ADD_REPLICA_RESPONSE__INIT;
+    if (request->status == STATUS_ETAG_MISMATCH) {
+        add_begin(change);
+    } else if (!edge_failed(&change->edge, request->status)) {
+        response.replica_id = change->leaving_id;
+        souk__v1__cluster_service__add_replica__reply(change->edge.rpc, &response);
+    }
+}
+
+/* A shard's last voter is kept. It cannot go first, so a successor on its node could never start. */
+static void add_asked(struct shard_request *request)
+{
+    struct cluster_change *change = CONTAINER_OF(request, struct cluster_change, request);
+    const struct raft_members *members =
+        request->status == STATUS_OK ? &request->answer.replica->members : NULL;
+    if (members == NULL || raft_members_voter_count(members) > 1 ||
+        !raft_members_is_voter(members, change->leaving_id)) {
+        change_submit(change);
+        return;
+    }
+    const struct directory_command keep = {.kind = DIRECTORY_STEP,
+                                           .expected = change->version,
+                                           .step = {.action = DIRECTORY_ACTION_KEEP,
+                                                    .shard_id = change->command.shard_id,
+                                                    .node_id = change->command.node_id}};
+    change_propose(change, &keep, add_kept);
+}
+
+static void add_allowed(struct cluster_change *change)
+{
+    struct shard_request *request = &change->request;
+    if (change->leaving_id == 0 ||
+        service_cluster_level(change->edge.service) < FEATURE_LEVEL_2) {
+        change_submit(change);
+        return;
+    }
+    /* The leaving replica itself is asked, so that a shard without a leader does not hold this up. */
+    shard_request_init(request, &change->edge,
+                       to_replica(change->command.shard_id, change->command.node_id));
+    request->query = (struct replica_query){.kind = REPLICA_QUERY_STATUS};
+    uint64_t until_us = service_now().monotonic_us + CHANGE_ASK_US;
+    if (request->deadline_us == 0 || request->deadline_us > until_us) {
+        request->deadline_us = until_us;
+    }
+    shard_request_send(request, add_asked);
+}
+
+/* Through the log: this node's copy of the directory may predate the removal. */
+static void add_begin(struct cluster_change *change)
+{
+    change->allowed = add_allowed;
+    change_propose(change, &(struct directory_command){.kind = DIRECTORY_TICK},
+                   change_guard_read);
 }
 
 static enum status change_add_places(struct cluster_change *change)
@@ -260,6 +349,8 @@ static void change_one(struct rpc_call *rpc, void *context, enum cluster_change_
     change->command = *command;
     if (kind == CLUSTER_CHANGE_REMOVE_NODE) {
         change_submit(change);
+    } else if (kind == CLUSTER_CHANGE_ADD_REPLICA) {
+        add_begin(change);
     } else {
         change_guard(change, change_submit);
     }
