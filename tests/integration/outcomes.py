@@ -142,9 +142,12 @@ def error_of(call, **fields):
 
 
 def a_lost_quorum_names_its_shard(node, other, first, second):
-    shard = shard_of(node, second)
+    shard, parts = shard_of(node, second), {"parts": [{"sku_id": first, "quantity": 1}]}
+    kit = next(kit for kit in (f"kit{number}" for number in range(99))
+               if node.UpsertSku(sku={"sku_id": kit, "kit": parts}).stamp.shard_id != shard)
     os.kill(other.pid, signal.SIGKILL)
-    until(lambda: f"shard {shard}: a majority" in error_of(node.CreateHold, lines=lines([second]), timeout=1))
+    for skus in [second], [kit, second]:
+        until(lambda skus=skus: f"shard {shard}: a majority" in error_of(node.CreateHold, lines=lines(skus), timeout=1))
     assert "write" not in error_of(node.BatchGetStockLevels, sku_ids=[first, second], timeout=0.05)
 
 

@@ -89,7 +89,12 @@ static void kits_got(struct scatter *scatter)
             round->asked[i].size > 0 ? round->found[at++] : NULL;
         kits[i] = found != NULL && found->found ? found->sku->kit : kits[i];
     }
-    round->done(round->user, scatter_status(scatter), kits);
+    uint64_t failed_id = 0;
+    for (unsigned p = 0; p < scatter->part_count && failed_id == 0; p++) {
+        const struct shard_request *part = scatter->parts[p];
+        failed_id = part->status != STATUS_OK ? part->call.shard_id : 0;
+    }
+    round->done(round->user, scatter_status(scatter), failed_id, kits);
 }
 
 void kit_read(const struct edge *edge, const struct slice *sku_ids, uint32_t count,
@@ -97,7 +102,7 @@ void kit_read(const struct edge *edge, const struct slice *sku_ids, uint32_t cou
 {
     struct kit_round *round = sku_ids != NULL ? round_new(edge, edge->arena) : NULL;
     if (round == NULL) {
-        done(user, STATUS_TOO_LARGE, NULL);
+        done(user, STATUS_TOO_LARGE, 0, NULL);
         return;
     }
     round->asked = sku_ids;

@@ -5,8 +5,10 @@
 
 #include "server/service/call/scatter.h"
 
-/* `kits` has the parts of each SKU, which are empty unless it is a kit. */
-typedef void kit_read_done(void *user, enum status status, const struct slice *kits);
+/* `kits` has the parts of each SKU, which are empty unless it is a kit. `shard_id` is that of a
+ * failed read, or 0. */
+typedef void kit_read_done(void *user, enum status status, uint64_t shard_id,
+                           const struct slice *kits);
 
 /* Empty ids are skipped. Everything lives in the edge's arena, and `done` runs once, on any thread. */
 void kit_read(const struct edge *edge, const struct slice *sku_ids, uint32_t count,

@@ -174,10 +174,12 @@ static void parcels_sum_lines(struct parcels *parcels, struct arena *arena)
 }
 
 /* If a read has failed, the hold finds out by itself. */
-static void parcels_ask(void *user, enum status status, const struct slice *kits)
+static void parcels_ask(void *user, enum status status, uint64_t shard_id,
+                        const struct slice *kits)
 {
     struct parcels *parcels = user;
     struct scatter *scatter = &parcels->many->scatter;
+    (void)shard_id;
     if (status == STATUS_OK &&
         kit_expand(&parcels->command, kits, scatter->arena) == STATUS_OK) {
         parcels_sum_lines(parcels, scatter->arena);

@@ -285,11 +285,13 @@ static void hold_run_pause_task(struct runtime_task *task, struct moment now)
     hold_run_step(CONTAINER_OF(task, struct hold_run, task));
 }
 
-static void hold_run_expand(void *user, enum status status, const struct slice *kits)
+static void hold_run_expand(void *user, enum status status, uint64_t shard_id,
+                            const struct slice *kits)
 {
     struct hold_run *run = user;
     status = status == STATUS_OK ? kit_expand(&run->command, kits, run->arena) : status;
     if (status != STATUS_OK) {
+        run->shard_id = shard_id != 0 ? shard_id : run->shard_id; /* for the error */
         run->call.appended_count = 0;
         hold_run_end(run, status);
         return;

@@ -272,10 +272,12 @@ static void check_separate(struct edge_many *many, const struct slice *kits)
     }
 }
 
-static void check_got_kits(void *user, enum status status, const struct slice *kits)
+static void check_got_kits(void *user, enum status status, uint64_t shard_id,
+                           const struct slice *kits)
 {
     struct edge_many *many = user;
     const Souk__V1__CheckAvailabilityRequest *request = many->request;
+    (void)shard_id;
     if (edge_failed(&many->edge, status)) {
         return;
     }
