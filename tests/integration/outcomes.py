@@ -125,6 +125,15 @@ def a_retry_with_a_short_deadline_is_tried_again(node, other, first, second):
     until(lambda: not refusal(node.CreateHold, **request, timeout=0.15))
 
 
+def a_request_that_was_fenced_halfway_says_so(node, first, second):
+    """The first shard's part of a submission has arrived, and the second's is still on its way."""
+    key, counted = once(), [{"sku_id": sku, "counted": 70} for sku in (first, second)]
+    node.SubmitCount(**key, count_id="c", lines=counted[:1])
+    assert told(node, key, second) == (NOT_APPLIED, True)
+    assert "only partly applied" in error_of(node.SubmitCount, **key, count_id="c", lines=counted)
+    node.SubmitCount(count_id="c", lines=counted)
+
+
 def a_fenced_refusal_asks_for_a_new_key(node, other, first, second):
     key = once()
     with frozen(other):
@@ -218,6 +227,7 @@ def main():
     run(a_count_submission_has_an_outcome_per_shard, node, *skus)
     run(a_delivery_that_one_shard_refuses_is_partial, node, *skus)
     run(only_requests_that_go_shard_by_shard_may_be_partial, node, *skus)
+    run(a_request_that_was_fenced_halfway_says_so, node, *skus)
     run(a_count_is_replayed, node, skus[0])
     run(a_short_deadline_leaves_no_alias_reserved, node)
     run(a_kit_is_held_within_a_short_deadline, node, *skus)

@@ -11,9 +11,11 @@ enum command_exit outcome_show(struct cli *cli, json_t *shown, const json_t *res
     if (json_is_true(json_object_get(shown, "may_be_partial"))) {
         fprintf(stderr,
                 "%s goes shard by shard, and not every shard may have applied it; to "
-                "complete it, run it again with %s --request-id\n",
+                "complete it, run it again with %s\n",
                 cli_argument(cli, 0),
-                field_is(shown, "outcome", "applied") ? "the same" : "a new");
+                field_is(shown, "outcome", "applied")
+                    ? "the same --request-id, or with a new one if that is CANCELLED"
+                    : "a new --request-id");
     } else if (settled && cli_option(cli, "warehouse") != NULL) {
         fprintf(stderr,
                 "settled: %s of a warehouse whose certificate is named '%s' was not "

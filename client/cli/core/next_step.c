@@ -260,7 +260,7 @@ static bool next_is_cancel_of_held(const char *path, const struct souk_error *er
 
 const char *next_sentence(const struct command_line *line, const struct souk_error *error)
 {
-    if (next_is_settled(error)) {
+    if (next_is_settled(error) && strstr(error->message, "partly applied") == NULL) {
         return "this request was not applied and never will be: souk outcome settled it";
     }
     return line->command != NULL && next_is_cancel_of_held(line->command->path, error)

@@ -170,6 +170,24 @@ bool edge_many_read_ok(struct edge_many *many)
     return true;
 }
 
+bool edge_many_fenced_halfway(struct edge_many *many)
+{
+    bool applied = false, fenced = false;
+    struct problem problem;
+    for (unsigned p = 0; p < many->scatter.part_count; p++) {
+        applied |= many->scatter.parts[p]->status == STATUS_OK;
+        fenced |= many->scatter.parts[p]->status == STATUS_CANCELLED;
+    }
+    if (applied && fenced) {
+        problem_set(
+            &problem, STATUS_CANCELLED, "",
+            "this request was only partly applied, and GetOutcome has fenced the rest; "
+            "complete it with a new request_id");
+        edge_fail(&many->edge, &problem);
+    }
+    return applied && fenced;
+}
+
 Souk__V1__ReadStamp **edge_many_stamps(const struct edge_many *many, struct reply *reply,
                                        size_t *out_count)
 {

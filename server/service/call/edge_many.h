@@ -39,6 +39,9 @@ void edge_many_submit(struct edge_many *many, edge_many_finish *finish);
 
 /* Whether every part was read. If not, the call has been answered. */
 MUST_USE bool edge_many_read_ok(struct edge_many *many);
+/* For a write that each shard applies by itself. True: GetOutcome has fenced it on some shards after
+ * others had applied it, and the call has been answered with that. */
+MUST_USE bool edge_many_fenced_halfway(struct edge_many *many);
 /* The stamp of each part. */
 Souk__V1__ReadStamp **edge_many_stamps(const struct edge_many *many, struct reply *reply,
                                        size_t *out_count);

@@ -173,7 +173,8 @@ static void delivery_all_done(struct edge_many *many)
         SOUK__V1__RECEIVE_DELIVERY_RESPONSE__INIT;
     struct reply reply = {.arena = many->edge.arena};
     struct problem problem;
-    if (edge_failed(&many->edge, scatter_status(&many->scatter))) {
+    if (edge_many_fenced_halfway(many) ||
+        edge_failed(&many->edge, scatter_status(&many->scatter))) {
         return;
     }
     for (unsigned p = 0; p < many->scatter.part_count; p++) {

@@ -228,6 +228,9 @@ static bool count_refused(struct edge_many *many, const char *count_id, bool clo
     if (part == NULL) {
         return false;
     }
+    if (edge_many_fenced_halfway(many)) {
+        return true;
+    }
     if (part->call.status != STATUS_OK) {
         edge_fail_status(&many->edge, part->call.status);
         return true;
