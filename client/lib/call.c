@@ -57,6 +57,7 @@ struct call {
     /* QUORUM_LOST or SHARD_MOVING if the last response said so, else OK; and its message. */
     enum status cause;
     char cause_message[CALL_CAUSE_BYTES];
+    bool explained;   /* cause_message is that of a node's OUTCOME_UNKNOWN */
     bool unconnected; /* the last attempt reached no node */
 
     const ProtobufCMessage *response;
@@ -231,6 +232,11 @@ static void call_fail(struct call *call, const struct rpc_status *status)
     }
     error_from_status(status, &call->error);
     call->error.attempts = call->attempts;
+    if (call->explained && status->code == STATUS_CODE_DEADLINE_EXCEEDED &&
+        call->error.reason[0] == '\0') {
+        snprintf(call->error.message, sizeof call->error.message, "%s",
+                 call->cause_message);
+    }
     if (call->method->mutating) {
         memcpy(call->error.request_id, call->request_id, sizeof call->request_id);
         /* Nor does a refusal at the door tell what became of an earlier attempt. */
@@ -279,6 +285,15 @@ static void call_go_on(struct call *call, const struct world_answer *answer)
                                                 : status_text(attempt.status));
     } else if (attempt.code != STATUS_CODE_DEADLINE_EXCEEDED && !call->unconnected) {
         call->cause = STATUS_OK;
+    }
+    if (call->cause != STATUS_OK) {
+        call->explained = false;
+    } else if (attempt.status == STATUS_OUTCOME_UNKNOWN && call->method->mutating &&
+               answer->status.reason != NULL && answer->status.reason[0] != '\0' &&
+               answer->status.message != NULL) {
+        call->explained = true;
+        snprintf(call->cause_message, sizeof call->cause_message, "%s",
+                 answer->status.message);
     }
     rng_init(&rng, client_seed(call->client));
     attempt.now_us = client_now(call->client).monotonic_us;

@@ -32,6 +32,10 @@ static void fake_refuse(struct fake_world *fake, enum status status,
                                              .reason = status_name(status),
                                              .retry_after_ms = fake->retry_after_ms},
                                   .unsent = fake->unsent};
+    if (fake->attempt_count == fake->unanswered_attempt) {
+        answer.status.message = "Deadline Exceeded";
+        answer.status.reason = "";
+    }
     if (fake->detail.key != NULL) {
         answer.status.details = &fake->detail;
         answer.status.detail_count = 1;

@@ -29,7 +29,8 @@ struct fake_world {
     enum status script[FAKE_ATTEMPTS_MAX];
     unsigned script_count;
     uint32_t retry_after_ms;
-    uint64_t took_us; /* by which each attempt moves the clock */
+    uint64_t took_us;            /* by which each attempt moves the clock */
+    unsigned unanswered_attempt; /* counted from 1; it fails without a node's reason */
     bool replayed;
     bool unsent;              /* no attempt that fails has left */
     struct rpc_detail detail; /* of each refusal, when its key is set */

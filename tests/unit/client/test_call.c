@@ -10,6 +10,7 @@ struct heard {
     unsigned times;
     enum souk_code code;
     char reason[48];
+    char message[512];
     char request_id[65];
     bool outcome_unknown;
     bool replayed;
@@ -38,6 +39,7 @@ static void hear(void *context, const struct souk_stock_level_reply *reply,
     heard->attempts = error->attempts;
     heard->outcome_unknown = error->outcome_unknown;
     snprintf(heard->reason, sizeof heard->reason, "%s", error->reason);
+    snprintf(heard->message, sizeof heard->message, "%s", error->message);
     snprintf(heard->request_id, sizeof heard->request_id, "%s", error->request_id);
     if (souk_error_metadata(error, "available") != NULL) {
         snprintf(heard->metadata, sizeof heard->metadata, "%s",
@@ -162,6 +164,19 @@ TEST(call, reports_the_shards_state_although_the_last_node_tried_was_down)
         EXPECT_STRING(heard.reason, status_name(causes[i]));
         fake_world_free(world);
     }
+}
+
+TEST(call, keeps_a_nodes_explanation_although_its_last_attempt_timed_out)
+{
+    struct fake_world *world = fake_world_new(1);
+    world->script[0] = world->script[1] = STATUS_OUTCOME_UNKNOWN;
+    world->script_count = 2;
+    world->unanswered_attempt = 2;
+    struct heard heard = adjust(world, 2, NULL, NULL);
+    EXPECT_EQ(heard.code, SOUK_DEADLINE_EXCEEDED);
+    EXPECT(heard.outcome_unknown);
+    EXPECT_STRING(heard.message, "scripted");
+    fake_world_free(world);
 }
 
 TEST(call, does_not_repeat_a_refusal_and_hands_on_what_came_with_it)
