@@ -247,7 +247,7 @@ static void rounds_judge(struct shard_host *host, struct read_shard *shard,
             heard[count++] = &holder->position;
         }
     }
-    if (read_index_of(heard, count, &shard->newest.at)) {
+    if (count > 0 && read_index_of(heard, count, &shard->newest.at)) {
         rounds_confirm(host, shard, now);
     } else if (responses == shard->holder_count) {
         shard->asking = false;

@@ -25,7 +25,7 @@ const char *compiler_element(struct compiler *compiler, const char *field, size_
 enum status compiler_fail(struct compiler *compiler, const char *field,
                           const char *format, ...)
 {
-    char path[2 * COMPILER_PATH_BYTES], message[sizeof compiler->problem->message];
+    char path[3 * COMPILER_PATH_BYTES], message[sizeof compiler->problem->message];
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(message, sizeof message, format, arguments);

@@ -25,7 +25,7 @@ struct compiler {
      * compiles what is stored. */
     const struct Souk__V1__MerchandisingSpec *previous;
     const int64_t *trigger_since_ms; /* as in struct merchandising_source */
-    char entry[COMPILER_PATH_BYTES];
+    char entry[2 * COMPILER_PATH_BYTES]; /* a section's path and an index */
     char element[COMPILER_PATH_BYTES];
 };
 

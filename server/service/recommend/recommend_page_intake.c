@@ -94,7 +94,7 @@ static enum status placement_intake(struct page_call *call, size_t index,
     const Souk__V1__RecommendRequest *own = call->request->placements[index];
     const char *shared = page_field_set(own);
     struct problem inner;
-    char path[sizeof inner.field + sizeof "placements[20]."];
+    char path[sizeof inner.field + sizeof "placements[18446744073709551615]."];
     if (shared != NULL) {
         problem_set(&inner, STATUS_INVALID, shared,
                     "%s: applies to the whole page; set it there", shared);

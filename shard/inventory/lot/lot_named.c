@@ -44,7 +44,7 @@ int64_t lots_included_adjustment(const struct inventory *inventory,
                                  int64_t delta)
 {
     wide included = lots_included(inventory, level, occurred_ms, delta);
-    if (delta < 0 && level->sku->lots != SKU_LOTS_NONE &&
+    if (delta < 0 && level != NULL && level->sku->lots != SKU_LOTS_NONE &&
         lot_guess_is_deep(inventory, level)) {
         included -= guessed_apart(lot_guessed_find(inventory, level));
     }
