@@ -7,6 +7,7 @@ project(souk VERSION 0.3.0 LANGUAGES C
         DESCRIPTION "Distributed inventory and recommendation cluster over gRPC")
 
 option(SOUK_WERROR "Treat warnings as errors" OFF)
+option(SOUK_UNITY "Compile files in batches, which shortens a cold build" OFF)
 option(SOUK_FUZZ "Build the libFuzzer targets (needs clang)" OFF)
 option(SOUK_MUTANTS "Compile planted faults in; never for a release" OFF)
 option(SOUK_TESTS "Build the tests" ON)
@@ -21,21 +22,14 @@ set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
 include(GNUInstallDirs)
-find_package(PkgConfig REQUIRED)
-find_package(Threads REQUIRED)
-find_package(gRPC CONFIG REQUIRED)
-pkg_check_modules(PROTOBUF_C REQUIRED IMPORTED_TARGET libprotobuf-c)
-pkg_check_modules(LIBUV REQUIRED IMPORTED_TARGET libuv)
-pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
-find_library(ROCKSDB_LIBRARY rocksdb REQUIRED)
-find_library(ROARING_LIBRARY roaring REQUIRED)
-find_library(STEMMER_LIBRARY stemmer REQUIRED)
-find_library(UTF8PROC_LIBRARY utf8proc REQUIRED)
+include(deploy/cmake/dependencies.cmake)
+include(deploy/cmake/unity.cmake)
 
+# In depend mode, ccache does not run the preprocessor a second time on a miss.
 find_program(CCACHE ccache)
 if(CCACHE AND NOT DEFINED CMAKE_C_COMPILER_LAUNCHER)
-  set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
+  set(CMAKE_C_COMPILER_LAUNCHER env CCACHE_DEPEND=1 ${CCACHE})
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_C_COMPILER_LAUNCHER})
 endif()
 
 # Some sixty programs link gRPC: a fifth of the time with this linker, where it is there.
@@ -72,10 +66,12 @@ add_library(souk_warnings INTERFACE)
 target_compile_options(souk_warnings INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wdouble-promotion
   -Wformat=2 -Wstrict-prototypes -Wmissing-prototypes -Wold-style-definition
-  -Wnested-externs -Wredundant-decls -Wcast-align -Wcast-qual -Wwrite-strings
+  -Wnested-externs -Wredundant-decls -Wcast-align -Wwrite-strings
   -Wpointer-arith -Wundef -Wvla -Wswitch-enum -Wimplicit-fallthrough -Wnull-dereference
   -Wdate-time
   $<$<C_COMPILER_ID:GNU>:-Wduplicated-cond;-Wduplicated-branches;-Wlogical-op;-Wjump-misses-init;-Wrestrict>
+  # clang reports the casts in protobuf-c's __INIT macros wherever they are used.
+  $<$<C_COMPILER_ID:GNU>:-Wcast-qual>
   $<$<BOOL:${SOUK_WERROR}>:-Werror>)
 
 # souk_library(NAME SOURCES ... [PUBLIC ...] [PRIVATE ...]): one folder, one library.
@@ -84,6 +80,7 @@ function(souk_library name)
   add_library(${name} STATIC ${ARG_SOURCES})
   target_link_libraries(${name} PUBLIC souk_options ${ARG_PUBLIC}
                                 PRIVATE souk_warnings ${ARG_PRIVATE})
+  souk_unity(${name})
 endfunction()
 
 # souk_sources(VARIABLE): the C files of this directory and its modules, less main.c.

@@ -2,9 +2,6 @@
 # Code generation. Every .proto becomes, below ${CMAKE_BINARY_DIR}/proto,
 #     <file>.pb-c.[ch]    messages (protoc-gen-c)              -> souk_proto
 #     <file>.grpc-c.[ch]  typed stubs (protoc-gen-grpc-c)      -> souk_rpc, souk_stubs
-find_program(PROTOC protoc REQUIRED)
-find_program(PROTOC_GEN_C protoc-gen-c REQUIRED)
-find_path(PROTOBUF_PROTO_ROOT google/protobuf/timestamp.proto PATHS /usr/include REQUIRED)
 
 set(SOUK_PROTO_OUT ${CMAKE_BINARY_DIR}/proto)
 file(MAKE_DIRECTORY ${SOUK_PROTO_OUT})
@@ -58,6 +55,7 @@ function(souk_proto_library name)
   target_include_directories(${name} SYSTEM PUBLIC ${SOUK_PROTO_OUT} ${CMAKE_BINARY_DIR})
   target_compile_options(${name}
     PUBLIC "-DPROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(enum_name)=" PRIVATE -w)
+  souk_unity(${name})
 endfunction()
 
 file(GLOB_RECURSE SOUK_PROTO_FILES CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}

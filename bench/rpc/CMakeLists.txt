@@ -9,7 +9,6 @@ souk_program(bench_rpc SOURCES echo_c.c LINKS bench_rpc_common souk_bench_stubs)
 
 include(CheckLanguage)
 check_language(CXX)
-find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin)
 if(CMAKE_CXX_COMPILER AND TARGET gRPC::grpc++ AND GRPC_CPP_PLUGIN)
   enable_language(CXX)
   find_library(ABSL_SYNCHRONIZATION absl_synchronization)

@@ -1,13 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 # souk. All but main and the table of commands is a library, so that tests can link it.
-pkg_check_modules(SMARTCOLS REQUIRED IMPORTED_TARGET smartcols)
-pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
-pkg_check_modules(LIBARCHIVE REQUIRED IMPORTED_TARGET libarchive)
-pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET expat)
-pkg_check_modules(LIBCRYPTO REQUIRED IMPORTED_TARGET libcrypto)
-pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
-pkg_check_modules(RDKAFKA REQUIRED IMPORTED_TARGET rdkafka)
-find_library(CSV_LIBRARY csv REQUIRED)
 
 # soukd reads manifests too.
 set(manifest_sources core/text.c manifest/manifest.c manifest/manifest_cluster.c)

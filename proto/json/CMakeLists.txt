@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 souk_sources(sources)
 souk_library(souk_json
   SOURCES ${sources}

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 # The only code that speaks gRPC.
-find_package(ZLIB REQUIRED)
 souk_library(souk_rpc
   SOURCES rpc_burst.c rpc_bytes.c rpc_call.c rpc_client.c rpc_client_call.c
           rpc_client_stream.c rpc_gate.c rpc_guard.c rpc_health.c rpc_inlet.c rpc_memory.c rpc_message.c rpc_metrics.c rpc_reflection.c rpc_server.c

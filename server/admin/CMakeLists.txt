@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 # Layer 5: HTTP for the operator.
-pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
 
 set(type.html text/html)
 set(type.css text/css)

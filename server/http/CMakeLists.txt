@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 # Layer 5: the public API over HTTP.
-pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
-pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET gnutls)
 
 souk_library(souk_http_host SOURCES http_host.c PUBLIC souk_base)
 souk_library(souk_http

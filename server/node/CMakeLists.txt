@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 # Layer 6: a node put together.
-pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 souk_library(souk_config
   SOURCES config.c config_print.c
   PUBLIC souk_base

@@ -8,5 +8,3 @@ souk_library(souk_peer
   PRIVATE souk_build_info ${CMAKE_DL_LIBS})
 # Generated headers are not held to our warnings.
 target_include_directories(souk_peer SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
-set_source_files_properties(link.c link_streams.c peer_service.c join.c probe.c probe_service.c relay.c
-  PROPERTIES COMPILE_OPTIONS $<$<C_COMPILER_ID:Clang>:-Wno-cast-qual>)

@@ -78,7 +78,11 @@ enum stage_id {
 
 #define STAGE_OPS(name, group, phase, inputs)                                            \
     extern const struct stage_ops stage_##name##_ops;
+/* In a unity build, a stage's definition may precede this declaration. */
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wredundant-decls"
 STAGE_TABLE(STAGE_OPS, STAGE_NO_INPUT)
+#pragma GCC diagnostic pop
 #undef STAGE_OPS
 
 /* What the loop calls next of the current stage. */

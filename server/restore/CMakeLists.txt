@@ -7,6 +7,3 @@ souk_library(souk_restore
   PRIVATE souk_backup souk_coordinator souk_customer souk_inventory souk_node souk_replica
           souk_runtime souk_storage souk_json souk_manifest souk_peer souk_placement souk_rpc
           souk_service souk_stubs)
-# The generated __INIT macros cast a constant; clang reports that where they are used.
-set_source_files_properties(${sources}
-  PROPERTIES COMPILE_OPTIONS $<$<C_COMPILER_ID:Clang>:-Wno-cast-qual>)

@@ -1,4 +1,3 @@
 # SPDX-License-Identifier: Apache-2.0
 # Layer 1: the format of a backup.
-pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 souk_library(souk_backup SOURCES backup_format.c PUBLIC souk_base PRIVATE PkgConfig::ZSTD)

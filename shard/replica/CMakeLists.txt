@@ -5,6 +5,3 @@ souk_library(souk_replica
   SOURCES ${sources}
   PUBLIC souk_experiment souk_raft souk_placement souk_inventory souk_customer souk_insight souk_trigger souk_recommend souk_storage souk_base
   PRIVATE souk_backup souk_decode souk_pack souk_price souk_proto)
-# The generated __INIT macros cast a constant; clang reports that where they are used.
-set_source_files_properties(${sources}
-  PROPERTIES COMPILE_OPTIONS $<$<C_COMPILER_ID:Clang>:-Wno-cast-qual>)

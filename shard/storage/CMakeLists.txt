@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 # Layer 1: over shard/base, and the only folder that knows RocksDB.
-find_library(LZ4_LIBRARY lz4 REQUIRED)
 souk_library(souk_storage
   SOURCES ancestry.c file.c file_posix.c folder.c key.c log_batch.c log_index.c log_record.c log_store.c meta_row.c
           scrub.c scrub_manifest.c scrub_segment.c scrub_table.c

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # One libFuzzer target for each decoder; its seeds lie in corpus/<name of the target>. Where
 # the library is large and the decoder a few files of it, only those are built.
-pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 set(CLI ${CMAKE_SOURCE_DIR}/client/cli)
 set(COORDINATOR ${CMAKE_SOURCE_DIR}/server/coordinator)
 set(SERVICE ${CMAKE_SOURCE_DIR}/server/service)
@@ -50,7 +49,7 @@ souk_fuzz(fuzz_sets
   SOURCES fuzz_sets.c ${CLI}/formats/json_members.c ${CLI}/formats/line_reader.c ${CLI}/datasets/set_plan.c
           ${CLI}/datasets/set_reader.c ${CLI}/core/text.c
   LINKS souk_base PkgConfig::JANSSON)
-if(SOUK_FUZZ)
+if(TARGET fuzz_csv)
   target_include_directories(fuzz_csv PRIVATE ${CMAKE_SOURCE_DIR}/client/include)
   target_include_directories(fuzz_sets PRIVATE ${CMAKE_SOURCE_DIR}/client/include)
   target_include_directories(fuzz_intake SYSTEM PRIVATE ${CMAKE_BINARY_DIR})

@@ -16,8 +16,6 @@ add_library(souk_sim STATIC
   ../lib/crash_files.c ../lib/memory_store.c)
 target_link_libraries(souk_sim PUBLIC souk_sim_check souk_pipeline souk_host souk_roster souk_replica souk_storage
                                       m PRIVATE souk_proto souk_build_info souk_warnings)
-set_source_files_properties(trade/check_lots.c  # the generated __INIT macros cast a constant
-  PROPERTIES COMPILE_OPTIONS $<$<C_COMPILER_ID:Clang>:-Wno-cast-qual>)
 souk_program(souk-sim SOURCES main.c LINKS souk_sim)
 target_link_options(souk-sim PRIVATE -Wl,--as-needed)
 

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-find_library(CSV_LIBRARY csv REQUIRED)
 souk_test(test_cli
   SOURCES test_command.c test_confirm.c test_csv_reader.c test_export.c test_ledger_audit.c test_next_step.c
           test_manifest.c test_output.c test_progress.c test_rec_words.c test_rejects.c test_retail.c test_row_file.c

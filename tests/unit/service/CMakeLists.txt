@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-find_package(OpenSSL REQUIRED COMPONENTS Crypto)
 souk_test(test_service SOURCES test_answer_ring.c test_check.c test_intake.c test_keyring.c test_refusal.c
            test_quote_token.c test_slow_log.c LINKS souk_service OpenSSL::Crypto)
 target_include_directories(test_service SYSTEM PRIVATE ${CMAKE_BINARY_DIR})

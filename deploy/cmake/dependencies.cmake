@@ -1,0 +1,91 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# Finds everything that the build needs, and names all that is missing in one error.
+# docs/building.md lists the same libraries with their tested versions.
+find_package(PkgConfig QUIET)
+find_package(Threads REQUIRED)
+
+set(SOUK_MISSING)
+set(SOUK_MISSING_PACKAGES)
+
+macro(souk_require found name package)
+  if(NOT ${found})
+    string(APPEND SOUK_MISSING "  ${name} (Debian: ${package})\n")
+    list(APPEND SOUK_MISSING_PACKAGES ${package})
+  endif()
+endmacro()
+
+# Defines the target PkgConfig::<prefix>. Without pkg-config, the header shows whether the
+# library is missing too.
+macro(souk_find_module prefix module header package)
+  if(PKG_CONFIG_FOUND)
+    pkg_check_modules(${prefix} QUIET IMPORTED_TARGET ${module})
+    souk_require(${prefix}_FOUND ${module} ${package})
+  else()
+    find_path(${prefix}_HEADER_DIR ${header})
+    souk_require(${prefix}_HEADER_DIR ${module} ${package})
+  endif()
+endmacro()
+
+# Defines <prefix>_LIBRARY, for a library that not every distribution describes to pkg-config.
+macro(souk_find_library prefix library header package)
+  find_library(${prefix}_LIBRARY ${library})
+  find_path(${prefix}_HEADER_DIR ${header})
+  if(${prefix}_LIBRARY AND ${prefix}_HEADER_DIR)
+    set(${prefix}_FOUND TRUE)
+    include_directories(SYSTEM ${${prefix}_HEADER_DIR})
+  endif()
+  souk_require(${prefix}_FOUND lib${library} ${package})
+endmacro()
+
+macro(souk_find_program variable program package)
+  find_program(${variable} ${program})
+  souk_require(${variable} ${program} ${package})
+endmacro()
+
+souk_require(PKG_CONFIG_FOUND pkg-config pkg-config)
+souk_find_program(PROTOC          protoc          protobuf-compiler)
+souk_find_program(PROTOC_GEN_C    protoc-gen-c    protobuf-c-compiler)
+# gRPC's CMake package aborts unless its C++ library and plugins are installed too.
+souk_find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin protobuf-compiler-grpc)
+souk_find_library(GRPC_CPP  grpc++        grpcpp/grpcpp.h             libgrpc++-dev)
+souk_find_library(GRPC_CORE grpc          grpc/grpc.h                 libgrpc-dev)
+souk_find_library(CSV       csv           csv.h                       libcsv-dev)
+souk_find_library(LZ4       lz4           lz4.h                       liblz4-dev)
+souk_find_library(ROARING   roaring       roaring/roaring.h           libroaring-dev)
+souk_find_library(ROCKSDB   rocksdb       rocksdb/c.h                 librocksdb-dev)
+souk_find_library(STEMMER   stemmer       libstemmer.h                libstemmer-dev)
+souk_find_library(UTF8PROC  utf8proc      utf8proc.h                  libutf8proc-dev)
+souk_find_module(EXPAT      expat         expat.h                     libexpat1-dev)
+souk_find_module(GNUTLS     gnutls        gnutls/gnutls.h             libgnutls28-dev)
+souk_find_module(JANSSON    jansson       jansson.h                   libjansson-dev)
+souk_find_module(LIBARCHIVE libarchive    archive.h                   libarchive-dev)
+souk_find_module(LIBCRYPTO  libcrypto     openssl/evp.h               libssl-dev)
+souk_find_module(LIBUV      libuv         uv.h                        libuv1-dev)
+souk_find_module(LIBZ       zlib          zlib.h                      zlib1g-dev)
+souk_find_module(MICROHTTPD libmicrohttpd microhttpd.h                libmicrohttpd-dev)
+souk_find_module(PROTOBUF_C libprotobuf-c protobuf-c/protobuf-c.h     libprotobuf-c-dev)
+souk_find_module(RDKAFKA    rdkafka       librdkafka/rdkafka.h        librdkafka-dev)
+souk_find_module(SMARTCOLS  smartcols     libsmartcols/libsmartcols.h libsmartcols-dev)
+souk_find_module(XXHASH     libxxhash     xxhash.h                    libxxhash-dev)
+souk_find_module(YAML       yaml-0.1      yaml.h                      libyaml-dev)
+souk_find_module(ZSTD       libzstd       zstd.h                      libzstd-dev)
+if(SOUK_TESTS)
+  souk_find_module(CRITERION criterion criterion/criterion.h libcriterion-dev)
+endif()
+find_path(PROTOBUF_PROTO_ROOT google/protobuf/timestamp.proto)
+souk_require(PROTOBUF_PROTO_ROOT google/protobuf/timestamp.proto libprotobuf-dev)
+find_path(PROTOC_PROTO_ROOT google/protobuf/compiler/plugin.proto)
+souk_require(PROTOC_PROTO_ROOT google/protobuf/compiler/plugin.proto libprotoc-dev)
+
+if(SOUK_MISSING)
+  if(libcriterion-dev IN_LIST SOUK_MISSING_PACKAGES)
+    string(APPEND SOUK_MISSING "Only the tests need Criterion; -DSOUK_TESTS=OFF omits them. ")
+  endif()
+  message(FATAL_ERROR "Souk needs these libraries and programs, which were not found:\n${SOUK_MISSING}"
+    "On Debian, run deploy/install-deps. For other systems, see docs/building.md.")
+endif()
+
+find_package(OpenSSL REQUIRED)
+find_package(ZLIB REQUIRED)
+find_package(gRPC CONFIG REQUIRED)
