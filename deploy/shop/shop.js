@@ -63,7 +63,7 @@ async function beginVisitor() {
 }
 
 document.querySelector("form").onsubmit = (event) => {
-  const query = event.target.elements.query.value;
+  const query = document.querySelector("form").query.value;
   event.preventDefault();
   attempt(() => show("found", `Results for ${query}`, { query, stock: { mode: "STOCK_MODE_NONE" } }));
 };

@@ -5,7 +5,8 @@
     tests/check/lint.py [FILE|DIRECTORY...]     without arguments, the whole tree
 
 C goes to clang-tidy, shell scripts to shellcheck, JavaScript and TypeScript to ESLint, Go to gofmt,
-Python to ruff, and Python outside tests/ also to mypy. sdk.py compiles TypeScript, Go and Java.
+and Python to ruff. Outside tests/, mypy and tsc check the types of Python and JavaScript.
+sdk.py compiles TypeScript, Go and Java.
 lint_exempt.txt lists the files of the release, so no git history is needed.
 """
 import collections
@@ -77,6 +78,15 @@ def eslint(tree, paths):
                        f"--config={common.TOP / 'tests/check/eslint.config.cjs'}", *paths)
 
 
+def tsc(tree, paths):
+    """The scripts that run in a browser."""
+    scripts = [path for path in paths if path.endswith(".js") and not path.startswith("tests/")]
+    program = tools.npm("eslint", *tools.ESLINT_PACKAGES).with_name("tsc")
+    return scripts and findings_of(
+        tree, str(program), "--noEmit", "--allowJs", "--checkJs", "--skipLibCheck", "--target", "es2023",
+        "--module", "es2022", "--moduleDetection", "force", *scripts)
+
+
 def gofmt(tree, paths):
     """Syntax and format only; sdk.py checks the types."""
     done = lint_c.run([tools.installed("gofmt"), "-e", "-s", "-l", *paths], tree.root)
@@ -98,7 +108,7 @@ def mypy(tree, paths):
 
 LINTERS = {"clang-tidy": ("c", lint_c.clang_tidy), "ruff": ("python", ruff),
            "shellcheck": ("shell", shellcheck), "mypy": ("python", mypy),
-           "eslint": ("javascript", eslint), "gofmt": ("go", gofmt)}
+           "eslint": ("javascript", eslint), "tsc": ("javascript", tsc), "gofmt": ("go", gofmt)}
 
 
 def lint(name, tree, wanted=(".",)):
@@ -141,6 +151,8 @@ SELF_TESTS = {
     "eslint": ({"undefined": ({"a.js": "console.log(missing);\n"}, "no-undef"),
                 "typescript": ({"a.ts": "export let a: any;\n"}, "no-explicit-any")},
                {"a.js": "console.log(1);\n", "a.ts": "export const a: number[] = [];\n"}),
+    "tsc": ({"property": ({"a.js": "document.titel.trim();\n"}, "a.js(1")},
+            {"a.js": "document.title.trim();\n"}),
     "gofmt": ({"format": ({"a.go": "package  a\n"}, "a.go"), "syntax": ({"a.go": "func (\n"}, "a.go:1")},
               {"a.go": "package a\n"}),
     "mypy": ({"untyped": ({"a.py": UNTYPED}, "a.py:1")}, {"tests/a.py": UNTYPED}),

@@ -4,7 +4,8 @@
 
     tests/check/sdk.py [LANGUAGE...]
 
-Prints one TAP line per language. Java's warnings count as errors. Each run also plants a type error
+Prints one TAP line per language. The warnings of javac and go vet count as errors.
+Each run also plants a type error
 that only the generated code can reveal, and fails unless exactly that is found. So --self-test need
 not generate everything again; it tests how findings are judged.
 """
@@ -20,7 +21,7 @@ import lint
 import tools
 
 sys.path.append(str(common.TOP / "client/sdk"))
-from generate import api, go, stage
+from generate import api, stage
 
 EXAMPLES, DRIVERS = common.TOP / "client/examples", common.TOP / "tests/interop/sdk/drivers"
 QUICK_JVM = "-XX:TieredStopAtLevel=1"
@@ -41,7 +42,7 @@ SOURCES = {
 PLANTED = {
     "python": ("planted.py", 'import souk\nsouk.Client("").get_sku(timeout="")\n'),
     "typescript": ("src/planted.ts", 'import { Client } from "souk-client";\nnew Client("").getSku({ skuId: 1 });\n'),
-    "go": ("planted.go", "package souk\n\nfunc planted(c *Client) { c.GetSku(nil, 1) }\n"),
+    "go": ("planted/planted.go", 'package planted\n\nimport "souk"\n\nfunc f(c *souk.Client) { c.GetSku(nil, 1) }\n'),
     "java": ("planted.java", "class planted { int f(souk.client.Sender<?> s) { return s.position(); } }\n"),
 }
 
@@ -76,8 +77,7 @@ def command_of(language, directory):
     if language == "typescript":
         return ["node_modules/.bin/tsc", "--noEmit", "--declaration", "false"]
     if language == "go":
-        subprocess.run([*go.BUILD_TOOL, "gotype", common.TOP / "tests/check/gotype.go"], cwd=directory, check=True)
-        return ["./gotype"]
+        return ["go", "vet", "-trimpath", "-gcflags=all=-N -l -dwarf=false", "./..."]
     # The stubs are only parsed, which takes a tenth of the time of compiling them.
     return ["javac", f"-J{QUICK_JVM}", "-Xlint:all,-path", "-XDshould-stop.ifError=FLOW", "-XDrawDiagnostics",
             "-implicit:none", "-proc:none", "-cp", "lib/*", "-sourcepath", "src/main/java", "-d", "classes",
@@ -85,7 +85,7 @@ def command_of(language, directory):
 
 
 def judge(output, planted):
-    lines = [line for line in output.splitlines() if line[:1].strip() and line != "1 error"]
+    lines = [line for line in output.splitlines() if line[:1].strip("# \t") and line != "1 error"]
     others = [line for line in lines if f"{planted}:" not in line and f"{planted}(" not in line]
     return others + ([] if len(others) < len(lines) else [f"the error in {planted} was not found"])
 
@@ -99,6 +99,7 @@ def check(language, described):
             (directory / place).mkdir(exist_ok=True)
             shutil.copy(source, directory / place)
         planted, text = PLANTED[language]
+        (directory / planted).parent.mkdir(exist_ok=True)
         (directory / planted).write_text(text)
         done = subprocess.run(command_of(language, directory), cwd=directory, capture_output=True, text=True,
                               check=False)
@@ -106,7 +107,7 @@ def check(language, described):
 
 
 def unchecked():
-    known = {*(source for sources in SOURCES.values() for source in sources), common.TOP / "tests/check/gotype.go"}
+    known = {source for sources in SOURCES.values() for source in sources}
     return [f"{path}: nothing compiles it; add it to SOURCES" for path in lint.new_files(common.Tree(common.TOP))
             if path.endswith((".ts", ".go", ".java")) and not path.startswith(("client/sdk/", "bench/"))
             and common.TOP / path not in known]

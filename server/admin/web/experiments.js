@@ -25,6 +25,7 @@ function intervalBar({ value, interval }, control, [low, high], label) {
     svg("circle", { cx: x(value), cy: 11, r: 4 }));
 }
 
+/** @type {(key: string, rows: Record<string, any>[]) => Element} */
 function metricChart(key, rows) {
   const [name, format] = METRICS[key] ?? [title(key), decimal];
   const measured = rows.filter((row) => row[key]);

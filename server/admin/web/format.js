@@ -2,6 +2,7 @@
 // Numbers, times and protobuf values as text.
 
 export const DAY_MS = 86400e3;
+/** @type {[number, string][]} */
 const SPANS = [[DAY_MS, "day"], [3600e3, "hour"], [60e3, "minute"], [1e3, "second"]];
 
 export const count = (value) => value.toLocaleString("en", { maximumFractionDigits: 1 });

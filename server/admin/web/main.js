@@ -16,7 +16,8 @@ import { card, empty, html, link, pill, replace, tabs } from "./view.js";
 
 // Path, tab, the RPC without which it has nothing to show, and a function from the address's parameters
 // to nodes. A page without a tab belongs to the first of its section.
-const PAGES = [
+/** @type {[string, string, string, Function][]} */
+const PAGE_ROWS = [
   ["cluster", "Cluster", "GetCluster", clusterPage],
   ["stock", "Catalogue", "ListSkus", searchPage],
   ["stock/sku", "", "GetSku", skuPage],
@@ -30,7 +31,8 @@ const PAGES = [
   ["merchandising/experiments", "Experiments", "GetReport", experimentsPage],
   ["merchandising/more", "More", "GetMerchandising", morePage],
   ["customer", "Customer", "GetCustomer", customerPage],
-].map(([path, tab, needs, render]) => ({ path, tab, needs, render, section: path.split("/")[0] }));
+];
+const PAGES = PAGE_ROWS.map(([path, tab, needs, render]) => ({ path, tab, needs, render, section: path.split("/")[0] }));
 const SECTIONS = { cluster: "Cluster", stock: "Stock", merchandising: "Merchandising", customer: "Customer" };
 const main = document.querySelector("main");
 
@@ -51,12 +53,14 @@ function show() {
   const allowed = PAGES.filter((page) => may(page.needs));
   const { path, params } = current();
   const page = path ? PAGES.find((each) => each.path === path) : allowed[0];
-  const field = document.activeElement.name;
+  const field = document.activeElement.getAttribute("name");
   replace(document.getElementById("sections"), tabs(allowed.filter((each) => each.path === each.section)
     .map((each) => [SECTIONS[each.section], each.path, {}, each.section === page?.section])));
   replace(main, body(page, params, allowed));
   document.title = `${page ? `${page.tab || params.id} · ` : ""}Souk console`;
-  (main.querySelector(`form [name="${field}"]`) ?? main).focus({ preventScroll: true });
+  /** @type {HTMLElement} */
+  const control = main.querySelector(`form [name="${field}"]`);
+  (control ?? main).focus({ preventScroll: true });
   if (!field) scrollTo(0, 0);
 }
 

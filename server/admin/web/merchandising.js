@@ -35,7 +35,7 @@ const scheduleText = ({ start_time: start, end_time: end, days, from, until }) =
   start && `from ${dateTime(start)}`, end && `until ${dateTime(end)}`, days.join(" "),
   (from || until) && `${from || "00:00"}–${until || "24:00"}`].filter(Boolean).join(", ");
 
-function conditions({ placements = [], segments = [], when, schedule }) {
+function conditions({ placements = [], segments = [], when = "", schedule }) {
   const parts = [
     placements.length > 0 && [muted("in "), placements.join(", ")],
     segments.length > 0 && [muted("for "), segments.join(", ")],
@@ -45,7 +45,7 @@ function conditions({ placements = [], segments = [], when, schedule }) {
 }
 
 // A searchable table of one list of the document. `row(item, spec)` runs for the visible page only.
-function listCard(key, params, { titles, row, footnote }) {
+function listCard(key, params, { titles, row, footnote = null }) {
   const path = `merchandising/${key}`;
   return card(key, "", form(path, params, "Search", [["q", `Search the ${title(key).toLowerCase()}`, { type: "search" }]]))
     .load(async () => {

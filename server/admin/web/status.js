@@ -42,7 +42,7 @@ function problemsOf({ cluster, placement, evidence, nodes }, conditions) {
     ...nodes.filter((node) => node.refusal).map((node) => ({ subject: nodeName(node), message: node.refusal })),
     evicting.length > 0 && { subject: "Cluster",
       message: `Evidence is evicted from memory on ${plural(evicting.length, "customer shard")}; see souk rec rebuild --status.` },
-  ].filter(Boolean).sort((a, b) => Boolean(b.failing) - Boolean(a.failing));
+  ].filter(Boolean).sort((a, b) => Number(!a.failing) - Number(!b.failing));
 }
 
 function healthPill(problems) {

@@ -138,7 +138,7 @@ export function form(path, params, action, fields) {
 }
 
 // A table of the rows of an api.js pager, with a button for more.
-export async function feed(source, { titles, row, none, wanted = PAGE_ROWS }) {
+export async function feed(source, { titles, row, none = null, wanted = PAGE_ROWS }) {
   const first = await source.next(wanted);
   if (first.length === 0 && source.done) return none;
   const list = table(titles, first.map(row));
