@@ -3,6 +3,7 @@
 # timeout: 600
 # parallel: yes
 # all: only
+# ci: always
 # The walk of deploy/demo passes, leaves no process behind, and answers bad arguments.
 set -eu
 build=$1

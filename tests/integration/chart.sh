@@ -3,6 +3,8 @@
 # parallel: yes
 # targets: souk
 # timeout: 300
+# all: only
+# ci: always
 # The Helm chart without a server: its values, its rollout rules, and that the overlays match it.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -3,6 +3,7 @@
 # presets: release
 # timeout: 1200
 # all: only
+# ci: never, because it needs a Docker engine
 # deploy/compose.yaml does what the demo's cluster tour does. The image is SOUK_IMAGE, or is
 # built on SOUK_BASE_IMAGE (debian:12), which has to be here: nothing is pulled.
 . "$(dirname "$0")/shoppers.bash"

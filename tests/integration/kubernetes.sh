@@ -4,6 +4,7 @@
 # targets: soukd souk
 # timeout: 2400
 # all: only
+# ci: never, because it takes longer than a slice may
 # The Helm chart on a real API server, scheduler and controllers. The test stands in for the
 # kubelet and runs each pod's command as a local process.
 #     kubernetes.sh BUILD [scale|upgrade|bad_image|at_once|eviction|readers|restore]...

@@ -4,6 +4,7 @@
 # targets: soukd souk
 # timeout: 2400
 # all: only
+# ci: never, because it takes longer than a slice may
 # As kubernetes.sh, for the kustomize overlays.
 #     kubernetes_kustomize.sh BUILD [rollback|revocation|scale|restore]...
 # shellcheck source=deploy/kubernetes.bash

@@ -4,6 +4,7 @@
 # targets: soukd souk
 # timeout: 600
 # all: only
+# ci: always
 # Backups of this release and of 0.2, and a recovery, are restored onto clusters, shard by shard.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -4,6 +4,7 @@
 # targets: soukd souk
 # timeout: 600
 # all: only
+# ci: always
 # One node with the default shards splits its customer shard, grows to five nodes and six
 # customer shards under load, loses nodes during splits, and is restored and recovered. Node 9
 # has the same shop and is never split.

@@ -4,6 +4,7 @@
 # targets: soukd souk
 # timeout: 900
 # all: only
+# ci: always
 # One node with the default shards grows to five nodes with 8 SKU and 4 customer shards while it
 # sells. Then every replica moves, and the store is restored and recovered. Node 9 has the same
 # shop and is never split.

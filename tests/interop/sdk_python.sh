@@ -3,6 +3,7 @@
 # targets: soukd souk
 # timeout: 900
 # all: only
+# ci: always
 # Builds and installs the Python wheel, and runs the manual's samples and the conformance cases.
 set -eu
 exec /usr/bin/python3 -B "$(dirname "$0")/sdk/main.py" python "$@"

@@ -4,6 +4,7 @@
 # targets: souk-sim
 # timeout: 1800
 # all: only
+# ci: never, because it takes longer than a slice may
 # Sixty-four nodes, with readers and splits, under all faults.
 set -eu
 work=$(mktemp -d)

@@ -5,12 +5,25 @@ import concurrent.futures
 import dataclasses
 import fcntl
 import os
+import subprocess
 import sys
 
-from . import builds, groups, jobs, places, programs
+from . import builds, groups, jobs, places, programs, tiers
 from .report import Report
 
 QUICK_GROUPS = ["check", "unit"]
+
+
+def slice_number(text):
+    if text == "commit":
+        head = subprocess.run(["git", "-C", places.TOP, "rev-parse", "HEAD"], capture_output=True,
+                              text=True, check=False)
+        if head.returncode != 0:
+            raise argparse.ArgumentTypeError("this is not a git clone; give a number")
+        return tiers.slice_of_commit(head.stdout)
+    if not text.isdecimal() or not 1 <= int(text) <= tiers.SLICES:
+        raise argparse.ArgumentTypeError(f"give a number from 1 to {tiers.SLICES}, or 'commit'")
+    return int(text)
 
 
 def parse():
@@ -23,17 +36,27 @@ def parse():
                "release build alone; say unit-asan/NAME for the other. A NAME also selects "
                "tests that otherwise run only with --all, and builds only what they need.")
     parser.add_argument("names", nargs="*", metavar="NAME")
-    parser.add_argument("--quick", action="store_true", help="checks and unit tests, no sanitizers")
-    parser.add_argument("--all", action="store_true", help="also TSan, fuzzing, coverage, mutants, benchmarks and long fault runs")
+    parser.add_argument("--quick", action="store_true", help="only the default checks and unit tests")
+    parser.add_argument("--ci", action="store_true",
+                        help="the tests that CI always adds: linters, sanitizers, corpora, splits, "
+                             "restores and upgrades")
+    parser.add_argument("--slice", type=slice_number, metavar="N",
+                        help=f"slice N of the {tiers.SLICES} that CI takes turns with; "
+                             "'commit' chooses it by the hash of HEAD")
+    parser.add_argument("--all", action="store_true",
+                        help="every test, with longer fuzzing and fault runs")
     parser.add_argument("--repeat", type=int, default=1, metavar="N",
                         help="each test N times; SOUK_JOBS + 1 run side by side")
     parser.add_argument("--list", action="store_true", help="names what would run; builds nothing")
     parser.add_argument("--preset", help="build that unit tests and scripts use instead of release")
-    parser.add_argument("--strict", action="store_true", help="a skip counts as a failure")
+    parser.add_argument("--strict", action="store_true",
+                        help="a skip counts as a failure, unless a public data set is absent")
     parser.add_argument("--json", metavar="FILE", help="writes the results there")
     options = parser.parse_args()
     if options.repeat < 1:
         parser.error("--repeat is at least 1")
+    if (options.ci or options.slice) and (options.names or options.all or options.quick):
+        parser.error("--ci and --slice cannot be combined with --all, --quick or a NAME")
     return options
 
 
@@ -43,7 +66,9 @@ def groups_wanted(options):
     if not options.names:
         if options.quick:
             return QUICK_GROUPS
-        return [group for group in known if options.all or group not in groups.LONG_GROUPS]
+        if options.ci or options.slice:
+            return [group for group in known if groups.GROUP_TIERS.get(group) != tiers.MANUAL]
+        return [group for group in known if options.all or group not in groups.GROUP_TIERS]
     wanted = []
     for name in options.names:
         head = name.partition("/")[0]
@@ -51,7 +76,7 @@ def groups_wanted(options):
             wanted.append(head)
         else:
             wanted += [group for group in known
-                       if group not in ("unit-asan", "unit-tsan")
+                       if group not in ("unit-asan", "unit-tsan", "corpus")
                        and (group != "fuzz" or "fuzz" in name)]
     return [group for group in known if group in wanted]
 
@@ -74,8 +99,11 @@ def candidates(options, group_names):
     """The jobs of the tier, or those that the names may select; nothing has to be built."""
     found = [job for group in group_names
              for job in groups.jobs_of(group, options.preset, options.quick, options.all)]
+    if options.ci or options.slice:
+        return ([job for job in found if options.ci and job.tier == tiers.CI]
+                + (tiers.in_slice(found, options.slice) if options.slice else []))
     if not options.names:
-        return [job for job in found if options.all or not job.all_only]
+        return [job for job in found if options.all or job.tier == tiers.DEFAULT]
     return [job for job in found if is_named(job, options.names) or any(
         programs.may_have_test(places.folder_of(preset), job.name, name)
         for name in test_names(job, options.names) for preset in job.needs)]
@@ -150,6 +178,19 @@ def lock_build_root():
     return lock
 
 
+def install_tools(found, group_names):
+    """tests/run itself installs only what the default tier needs."""
+    if "fuzz" in group_names or any(job.tier != tiers.DEFAULT for job in found):
+        if subprocess.run([places.TOP / "deploy" / "install-deps"], check=False).returncode != 0:
+            sys.exit(1)
+
+
+def announce_slice(found, number):
+    os.environ["SOUK_SLICE"] = f"{number}/{tiers.SLICES}"
+    names = " ".join(job.full_name for job in found if job.tier == tiers.SLICED)
+    print(f"== slice {number} of {tiers.SLICES} (tests/run --slice {number}): {names}", flush=True)
+
+
 def main():
     options = parse()
     group_names = groups_wanted(options)
@@ -158,8 +199,11 @@ def main():
     lock = lock_build_root()
     report = Report(options.strict)
     built = builds.Builds(report)
+    install_tools(candidates(options, group_names), group_names)
     built.configure(presets_to_configure(options, group_names))
     found = candidates(options, group_names)
+    if options.slice:
+        announce_slice(found, options.slice)
     built.build_for(found)
     blocked = [job for job in found if built.unusable.intersection(job.needs)]
     for group in dict.fromkeys(job.group for job in blocked):

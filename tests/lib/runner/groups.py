@@ -5,18 +5,23 @@
     unit       build/release/bin/tests/test_*      (unit-asan: the same in build/asan)
     unit-tsan  the programs named in tests/tsan.list, in build/tsan
     fuzz       build/fuzz/bin/fuzz/fuzz_*
+    corpus     build/asan/bin/fuzz/fuzz_*, on the files of tests/fuzz/corpus
     bench      each benchmark of bench/run for a second
     <folder>   tests/<folder>/*.sh that are executable
 """
 import os
 
-from . import jobs, places, programs
+from . import jobs, places, programs, tiers
 
 NOT_SCRIPTS = {"lib", "check", "unit", "fuzz"}
 UNIT_PRESETS = {"unit": "release", "unit-asan": "asan", "unit-tsan": "tsan"}
-# Run only with --all or by name, like the scripts marked `# all: only`.
-LONG_GROUPS = {"unit-tsan", "fuzz", "bench"}
-# Under ASan only with --all or by name: long random runs of the simulator and its checkers.
+FUZZ_PRESETS = {"fuzz": "fuzz", "corpus": "asan"}
+# The groups that have no test in the default tier.
+GROUP_TIERS = {"unit-asan": tiers.CI, "unit-tsan": tiers.CI, "corpus": tiers.CI,
+               "fuzz": tiers.MANUAL, "bench": tiers.MANUAL}
+# The checks that need LLVM, Node.js, Go or Java.
+CI_CHECKS = {"format", "lint", "proto", "sdk"}
+# Under ASan only in a slice: long random runs of the simulator and its checkers.
 LONG_UNDER_ASAN = {"test_crash", "test_raft_schedules", "test_sim", "test_sim_check"}
 # The checks that read a build; the simulator links every library that must be pure.
 CHECK_TARGETS = {"symbols": ["souk-sim"], "lint": ["souk_proto"]}
@@ -54,7 +59,7 @@ def all_groups():
     if tsan_programs():
         groups.append("unit-tsan")
     if has_fuzz_targets():
-        groups.append("fuzz")
+        groups += FUZZ_PRESETS
     groups += script_groups()
     if (places.TOP / "bench" / "run").exists():
         groups.append("bench")
@@ -65,7 +70,7 @@ def presets_to_configure(group, preset):
     """The build that has to be configured before the group's programs are known."""
     if group in UNIT_PRESETS:
         return [preset if preset and group == "unit" else UNIT_PRESETS[group]]
-    return ["fuzz"] if group == "fuzz" else []
+    return [FUZZ_PRESETS[group]] if group in FUZZ_PRESETS else []
 
 
 def check_jobs():
@@ -75,10 +80,11 @@ def check_jobs():
         needs = {"release": CHECK_TARGETS[path.stem]} if path.stem in CHECK_TARGETS else {}
         # Without its cache, clang-tidy alone takes about three minutes of one core.
         timeout_s = places.TIMEOUT_S * (4 if path.stem in ("lint", "sdk") else 1)
+        tier = tiers.CI if path.stem in CI_CHECKS else tiers.DEFAULT
         found.append(jobs.Job("check", path.stem, command, "script", needs=needs,
-                              timeout_s=timeout_s, length_s=timeout_s))
+                              timeout_s=timeout_s, length_s=timeout_s, tier=tier))
         found.append(jobs.Job("check", f"{path.stem}-can-fail", command + ["--self-test"],
-                              "script"))
+                              "script", tier=tier))
     return found
 
 
@@ -99,7 +105,8 @@ def unit_jobs(group, preset, quick, long):
         f":suppressions={suppressions}" if suppressions.exists() else "")
     return [jobs.Job(group, name, [str(build / "bin" / "tests" / name)], "unit",
                      environment=environment, timeout_s=places.TIMEOUT_S * (10 if long else 2),
-                     all_only=group == "unit-asan" and name in LONG_UNDER_ASAN,
+                     tier=tiers.SLICED if group == "unit-asan" and name in LONG_UNDER_ASAN
+                     else GROUP_TIERS.get(group, tiers.DEFAULT),
                      needs={preset: [name]}) for name in names]
 
 
@@ -111,7 +118,17 @@ def fuzz_jobs(long):
     return [jobs.Job("fuzz", name,
                      [str(build / "bin" / "fuzz" / name), f"-max_total_time={each}", "-timeout=10",
                       "-rss_limit_mb=2048"],
-                     "fuzz", timeout_s=each + 60, needs={"fuzz": [name]}) for name in names]
+                     "fuzz", timeout_s=each + 60, needs={"fuzz": [name]}, tier=GROUP_TIERS["fuzz"])
+            for name in names]
+
+
+def corpus_jobs():
+    build = places.folder_of("asan")
+    return [jobs.Job("corpus", name,
+                     [build / "bin" / "fuzz" / name,
+                      *sorted((places.TESTS / "fuzz" / "corpus" / name).glob("*"))],
+                     "script", needs={"asan": [name]}, tier=GROUP_TIERS["corpus"])
+            for name in programs.declared(build, "fuzz")]
 
 
 def script_jobs(group, preset, long):
@@ -121,12 +138,12 @@ def script_jobs(group, preset, long):
     for path in executables(places.TESTS / group, "*.sh"):
         header = jobs.header_of(path)
         presets = [preset or "release" if name == "release" else name
-                   for name in header.get("presets", "release").split()]
+                   for name in header.get("presets", "release").split() if name != "none"]
         found.append(jobs.Job(
             group, path.stem, [str(path), str(build)], "script",
             timeout_s=float(header.get("timeout", places.TIMEOUT_S)) * (10 if long else 1),
             environment=environment, alone=header.get("parallel") != "yes",
-            all_only=header.get("all") == "only",
+            tier=tiers.of_script(path, header),
             length_s=float(header.get("timeout", places.TIMEOUT_S)),
             needs=dict.fromkeys(presets, header.get("targets", "programs").split())))
     return found
@@ -135,7 +152,8 @@ def script_jobs(group, preset, long):
 def bench_jobs():
     folders = sorted(path.parent.name for path in (places.TOP / "bench").glob("*/bench.py"))
     return [jobs.Job("bench", name, ["/usr/bin/python3", "-m", "runner.bench_smoke", name], "script",
-                     alone=True, needs={"release": ["all"]}) for name in folders]
+                     alone=True, needs={"release": ["all"]}, tier=GROUP_TIERS["bench"])
+            for name in folders]
 
 
 def jobs_of(group, preset=None, quick=False, long=False):
@@ -146,6 +164,8 @@ def jobs_of(group, preset=None, quick=False, long=False):
         return unit_jobs(group, wanted, quick, long)
     if group == "fuzz":
         return fuzz_jobs(long)
+    if group == "corpus":
+        return corpus_jobs()
     if group == "bench":
         return bench_jobs()
     return script_jobs(group, preset, long)

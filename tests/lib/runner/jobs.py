@@ -10,7 +10,7 @@ import signal
 import subprocess
 import time
 
-from . import places
+from . import places, tiers
 
 PASS, FAIL, SKIP = "pass", "fail", "skip"
 SCRIPT_SKIPPED = 77
@@ -42,7 +42,7 @@ class Job:
     only: list = dataclasses.field(default_factory=list)  # names of single tests
     alone: bool = False  # wants the machine for itself
     needs: dict = dataclasses.field(default_factory=dict)  # targets to build, by preset
-    all_only: bool = False  # runs with --all, and when a NAME selects it
+    tier: str = tiers.DEFAULT
     length_s: float = 0.0  # rather too much; the longest start first
     round: int = 0  # from 1 on when it is repeated: each has its own name and log
     cpu_s: float = 0.0  # what it took of the cores, known when it has ended
@@ -265,7 +265,7 @@ def header_of(script):
     found = {}
     text = pathlib.Path(script).read_text(errors="replace")
     for line in text.splitlines()[:20]:
-        match = re.match(r"^# (presets|targets|timeout|parallel|all): (.+)$", line)
+        match = re.match(r"^# (presets|targets|timeout|parallel|all|ci): (.+)$", line)
         if match:
             found[match.group(1)] = match.group(2).strip()
     return found

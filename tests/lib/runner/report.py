@@ -19,7 +19,7 @@ class Report:
         self.group_cpu_s = collections.Counter()
 
     def add(self, result):
-        if self.strict and result.result == jobs.SKIP:
+        if self.strict and result.result == jobs.SKIP and "SOUK_DATA" not in result.why:
             result.result = jobs.FAIL
             result.why = f"skipped, which --strict counts as a failure: {result.why}"
         self.results.append(result)
@@ -70,15 +70,11 @@ class Report:
             out.write("\n")
 
     def close(self, json_path):
-        print("\ngroup            seconds  budget  processor")
+        print("\ngroup            seconds  processor")
         for name, seconds in self.group_seconds.items():
-            budget = places.BUDGET_S.get(name)
-            mark = "  over its budget" if budget and seconds > budget else ""
-            print(f"{name:<16} {seconds:7.1f} {budget or '-':>7} "
-                  f"{self.group_cpu_s[name]:10.1f}{mark}")
-        budget = sum(places.BUDGET_S.get(name, 0) for name in self.group_seconds)
+            print(f"{name:<16} {seconds:7.1f} {self.group_cpu_s[name]:10.1f}")
         print(f"{'all':<16} {time.monotonic() - self.started:7.1f} "
-              f"{budget:>7} {sum(self.group_cpu_s.values()):10.1f}")
+              f"{sum(self.group_cpu_s.values()):10.1f}")
         failed = [result for result in self.results if result.result == jobs.FAIL]
         if failed:
             print("\nfailed:")
