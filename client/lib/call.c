@@ -10,6 +10,7 @@
 #include "client/lib/error.h"
 #include "client/lib/retry.h"
 #include "proto/json/message_json.h"
+#include "proto/pack/pack.h"
 #include "proto/rpc/rpc_client_call.h"
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
@@ -40,7 +41,7 @@ struct call {
     struct souk_client *client;
     const struct call_method *method;
     const struct rpc_method *rpc;
-    ProtobufCMessage *request;
+    struct slice request; /* packed, in the arena */
     rpc_function *done;
     void *context;
     struct call_waiter *waiter; /* instead of done and context */
@@ -255,7 +256,7 @@ static void call_fail(struct call *call, const struct rpc_status *status)
     call_deliver(call);
 }
 
-static void call_attempt(void *user);
+static void call_retry(void *user);
 
 /* An attempt has ended: so does the call, or another one follows. */
 static void call_go_on(struct call *call, const struct world_answer *answer)
@@ -311,7 +312,7 @@ static void call_go_on(struct call *call, const struct world_answer *answer)
     }
     call->unavailable = attempt.code == STATUS_CODE_UNAVAILABLE ||
                         attempt.code == STATUS_CODE_DEADLINE_EXCEEDED;
-    call->client->world->operations->alarm(call->client->world, start_us, call_attempt,
+    call->client->world->operations->alarm(call->client->world, start_us, call_retry,
                                            call);
 }
 
@@ -381,9 +382,8 @@ static uint64_t call_attempt_ms(const struct call *call, uint64_t left_ms)
     return most_ms < left_ms ? most_ms : left_ms;
 }
 
-static void call_attempt(void *user)
+static void call_attempt(struct call *call, struct route_key key)
 {
-    struct call *call = user;
     uint64_t now_us = client_now(call->client).monotonic_us;
     uint64_t left_ms =
         call->deadline_us > now_us ? (call->deadline_us - now_us) / 1000 : 0;
@@ -403,9 +403,6 @@ static void call_attempt(void *user)
     }
     call->attempts++;
     left_ms = call_attempt_ms(call, left_ms);
-    bool routed = call->method->mutating && call->attempts == 1 &&
-                  call->client->world->address_count > 1;
-    struct route_key key = routed ? route_key_of(call->request) : (struct route_key){0};
     if (!client_attempt_begin(call->client, call->unavailable, key, &call->channel)) {
         call->client->world->operations->alarm(call->client->world, now_us,
                                                call_held_back, call);
@@ -415,6 +412,20 @@ static void call_attempt(void *user)
     attempt.timeout_ms =
         left_ms > CALL_TIMEOUT_MOST_MS ? CALL_TIMEOUT_MOST_MS : (uint32_t)left_ms;
     call->client->world->operations->unary(call->client->world, &attempt);
+}
+
+static void call_retry(void *user)
+{
+    call_attempt(user, (struct route_key){0});
+}
+
+static struct slice call_pack(struct call *call, const ProtobufCMessage *message)
+{
+    struct packing packing;
+    size_t size = pack_begin(&packing, message);
+    uint8_t *bytes = arena_alloc(&call->arena, size);
+    pack_finish(&packing, bytes);
+    return slice_of(bytes, size);
 }
 
 static void call_begin(struct call *call, const void *request)
@@ -427,8 +438,12 @@ static void call_begin(struct call *call, const void *request)
         call_refuse(call, STATUS_CANCELLED, "the client is being closed");
         return;
     }
-    call->request = call->method->encode(call, request);
-    call_attempt(call);
+    /* The message and its routing key point into the caller's memory, which may be freed
+     * once this function returns. The call therefore keeps only the packed bytes. */
+    const ProtobufCMessage *message = call->method->encode(call, request);
+    bool routed = call->method->mutating && client->world->address_count > 1;
+    call->request = call_pack(call, message);
+    call_attempt(call, routed ? route_key_of(message) : (struct route_key){0});
 }
 
 void call_start(struct souk_client *client, const struct call_method *method,

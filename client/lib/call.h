@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * One unary call with its attempts: the request message, built once; the reply, built
+ * One unary call with its attempts: the request message, packed once; the reply, built
  * from the response; everything in one arena that goes when the caller is done with it.
  *
  *     start -> [attempt -> done -> pause]* -> deliver -> freed
@@ -28,7 +28,8 @@ struct call_method {
     const char *name; /* "AdjustStock" */
     bool mutating;
     size_t reply_size;
-    /* Builds the request message in the call's arena. `request` is the public struct. */
+    /* Builds the request message in the call's arena. `request` is the public struct,
+     * from which the message may borrow. */
     ProtobufCMessage *(*encode)(struct call *call, const void *request);
     /* Fills the zeroed reply; strings may be borrowed from the response. */
     void (*decode)(struct call *call, const ProtobufCMessage *response, void *out_reply);

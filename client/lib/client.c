@@ -269,7 +269,6 @@ static void client_got_routes(void *user, const struct world_answer *answer)
 /* Beside the calls, which do not wait for it. */
 static void client_ask_routes(struct souk_client *client)
 {
-    const Souk__V1__GetRoutesRequest request = SOUK__V1__GET_ROUTES_REQUEST__INIT;
     for (unsigned address = 0;
          address < client->world->address_count && client_enter(client); address++) {
         const struct client_asking asking = {client, address};
@@ -277,7 +276,7 @@ static void client_ask_routes(struct souk_client *client)
             client->world, &(const struct world_attempt){
                                .channel = address,
                                .method = &souk__v1__route_service__service.methods[0],
-                               .request = &request.base,
+                               .request = {0}, /* an empty GetRoutesRequest */
                                .timeout_ms = ROUTE_REFRESH_US / 1000,
                                .done = client_got_routes,
                                .user = memory_copy(&asking, sizeof asking)});

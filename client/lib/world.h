@@ -33,7 +33,7 @@ typedef void world_alarm(void *user);
 struct world_attempt {
     unsigned channel;
     const struct rpc_method *method;
-    const ProtobufCMessage *request; /* may go once `unary` returns */
+    struct slice request; /* packed; valid until `unary` returns or calls `done` */
     uint32_t timeout_ms;
     world_done *done; /* exactly once, on any thread, also before `unary` returns */
     void *user;

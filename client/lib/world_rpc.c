@@ -104,7 +104,7 @@ static void world_rpc_unary(struct world *world, const struct world_attempt *wan
     struct rpc_unary unary = {
         .channel = channel->rpc,
         .method = wanted->method,
-        .request = wanted->request,
+        .packed = wanted->request,
         .options = &options,
         .thunk = world_rpc_ended,
         .user = attempt,

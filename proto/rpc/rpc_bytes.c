@@ -28,6 +28,15 @@ grpc_byte_buffer *rpc_bytes_pack(const ProtobufCMessage *message)
     return buffer;
 }
 
+grpc_byte_buffer *rpc_bytes_copy(struct slice packed)
+{
+    grpc_slice slice =
+        grpc_slice_from_copied_buffer((const char *)packed.data, packed.size);
+    grpc_byte_buffer *buffer = grpc_raw_byte_buffer_create(&slice, 1);
+    grpc_slice_unref(slice);
+    return buffer;
+}
+
 struct slice rpc_bytes_of(const grpc_slice *slice)
 {
     return slice_of(GRPC_SLICE_START_PTR(*slice), GRPC_SLICE_LENGTH(*slice));

@@ -229,7 +229,8 @@ void rpc_client_call_start(const struct rpc_unary *unary,
     grpc_metadata_array_init(&call->trailers);
     arena_init(&call->arena, call->inline_arena, sizeof call->inline_arena,
                channel->options.arena_max_bytes);
-    call->request = rpc_bytes_pack(unary->request);
+    call->request = unary->request != NULL ? rpc_bytes_pack(unary->request)
+                                           : rpc_bytes_copy(unary->packed);
     call->handle = rpc_client_create_call(
         channel, unary->method, rpc_client_deadline(unary->options, RPC_CALL_TIMEOUT_MS));
     if (out_call != NULL) {

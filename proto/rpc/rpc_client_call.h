@@ -37,6 +37,7 @@ struct rpc_unary {
     struct rpc_channel *channel;
     const struct rpc_method *method;
     const ProtobufCMessage *request; /* packed before the start returns */
+    struct slice packed;             /* copied and sent instead, if `request` is NULL */
     const struct rpc_call_options *options;
     rpc_client_thunk *thunk;
     rpc_function *done;

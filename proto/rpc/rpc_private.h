@@ -157,6 +157,7 @@ const char *rpc_tls_other_role(const struct rpc_tls *tls);
 
 grpc_byte_buffer *rpc_bytes_pack(const ProtobufCMessage *message);
 grpc_slice rpc_bytes_pack_slice(const ProtobufCMessage *message);
+grpc_byte_buffer *rpc_bytes_copy(struct slice packed);
 /* What is taken of a message that comes in. */
 struct rpc_rules {
     bool known_enums_only;

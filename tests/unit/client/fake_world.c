@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/rpc/rpc_message.h"
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 
@@ -15,6 +16,7 @@ static void fake_free(struct world *world)
 void fake_world_free(struct fake_world *world)
 {
     ASSERT(world->alarm_count == 0);
+    arena_close(&world->arena);
     free(world);
 }
 
@@ -47,19 +49,31 @@ static void fake_refuse(struct fake_world *fake, enum status status,
     attempt->done(attempt->user, &answer);
 }
 
+static const void *fake_unpack(struct fake_world *fake,
+                               const struct world_attempt *attempt)
+{
+    ProtobufCMessage *message = NULL;
+    struct problem problem;
+    enum status status = rpc_message_unpack(attempt->method->request, attempt->request,
+                                            false, &fake->arena, &message, &problem);
+    ASSERT(status == STATUS_OK);
+    return message;
+}
+
 static void fake_unary(struct world *world, const struct world_attempt *attempt)
 {
     struct fake_world *fake = CONTAINER_OF(world, struct fake_world, base);
-    const Souk__V1__AdjustStockRequest *request = (const void *)attempt->request;
+    const Souk__V1__AdjustStockRequest *request = fake_unpack(fake, attempt);
     struct fake_attempt *noted = &fake->attempts[fake->attempt_count];
     unsigned number = fake->attempt_count++;
     Souk__V1__AdjustStockResponse response;
     Souk__V1__StockLevel level;
     struct world_answer answer = {.replayed = fake->replayed, .response = &response.base};
     ASSERT(number < FAKE_ATTEMPTS_MAX);
-    if (attempt->request->descriptor == &souk__v1__adjust_stock_request__descriptor) {
+    if (attempt->method->request == &souk__v1__adjust_stock_request__descriptor) {
         snprintf(noted->request_id, sizeof noted->request_id, "%s", request->request_id);
     }
+    noted->request = arena_slice(&fake->arena, attempt->request);
     noted->timeout_ms = attempt->timeout_ms;
     noted->channel = attempt->channel;
     noted->at_us = fake->now.monotonic_us;
@@ -130,6 +144,7 @@ struct fake_world *fake_world_new(unsigned addresses)
         .is_callback_thread = fake_is_callback_thread,
     };
     struct fake_world *fake = memory_zalloc(sizeof *fake);
+    arena_init(&fake->arena, NULL, 0, 0);
     fake->base.operations = &operations;
     fake->base.channel_count = addresses;
     fake->base.address_count = addresses;

@@ -9,6 +9,7 @@
 #include "client/lib/client.h"
 #include "client/lib/world.h"
 #include "proto/souk/v1/stock.pb-c.h"
+#include "shard/base/arena.h"
 
 enum {
     FAKE_ATTEMPTS_MAX = 64,
@@ -16,6 +17,7 @@ enum {
 };
 
 struct fake_attempt {
+    struct slice request; /* as sent */
     char request_id[65];
     uint32_t timeout_ms;
     unsigned channel;
@@ -36,6 +38,7 @@ struct fake_world {
     struct rpc_detail detail; /* of each refusal, when its key is set */
     struct rpc_violation violation;
 
+    struct arena arena; /* holds the requests */
     struct fake_attempt attempts[FAKE_ATTEMPTS_MAX];
     unsigned attempt_count;
     struct {

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <souk/souk.h>
 
+#include "shard/base/memory.h"
 #include "tests/lib/test.h"
 #include "tests/unit/client/live_server.h"
 
@@ -112,6 +114,36 @@ TEST(hold_stream, sends_what_was_not_answered_again_under_the_same_ids)
         EXPECT_EQ(heard.times[i], 1);
         EXPECT(state.holds[i] >= 1);
     }
+}
+
+TEST(hold_stream, resends_requests_that_the_caller_has_freed)
+{
+    static struct live_state state;
+    struct souk_hold_stream *stream = NULL;
+    struct souk_client *client = NULL;
+    struct live_server server;
+    live_state_init(&state);
+    state.hold_break_after = 1;
+    live_server_start(&server, &state, 0);
+    const struct souk_client_options options = {.addresses = server.address};
+    EXPECT_EQ(souk_client_open(&options, &client, NULL), SOUK_OK);
+    EXPECT_EQ(souk_hold_stream_open(client, NULL, &stream, NULL), SOUK_OK);
+    char *id = memory_string("cart-17");
+    const struct souk_hold_create_request requests[] = {{.request_id = id},
+                                                        {.request_id = id}};
+    /* The server needs the lock, so it cannot break the stream before the id is freed. */
+    pthread_mutex_lock(&state.mutex);
+    EXPECT_EQ(souk_hold_stream_send(stream, requests, 2, NULL), SOUK_OK);
+    explicit_bzero(id, strlen(id));
+    free(id);
+    pthread_mutex_unlock(&state.mutex);
+    EXPECT_EQ(souk_hold_stream_drain(stream, NULL), SOUK_OK);
+    souk_hold_stream_close(stream);
+    souk_client_close(client);
+    live_server_stop(&server);
+    EXPECT_EQ(state.holds[0], 2);
+    EXPECT_STRING(state.hold_ids[0], "cart-17");
+    EXPECT(!state.hold_ids_changed);
 }
 
 TEST(hold_stream, refuses_a_message_of_none_and_goes_on)
