@@ -58,7 +58,7 @@ souk_client_open_with_key(const struct souk_client_options *options, const char 
  * from a callback. */
 SOUK_API void souk_client_close(struct souk_client *client);
 
-/* "0.3.0" */
+/* "0.4.0" */
 SOUK_API const char *souk_version(void);
 
 /* grpc.health.v1: is the server, or one service of it, ready? */

@@ -36,9 +36,9 @@ def watch_readiness_at_deletion():
 
 
 def install():
-    tag = "0.2" if not stages or "upgrade" in stages else "0.3"
+    tag = "0.2" if not stages or "upgrade" in stages else "0.4"
     site.create_namespace()
-    shell(manual("helm install", {"image.tag=0.3": f"image.tag={tag},minReadySeconds=1"}))
+    shell(manual("helm install", {"image.tag=0.4": f"image.tag={tag},minReadySeconds=1"}))
     site.await_pods(3)
     assert sorted(node["zone"] for node in site.members().values()) == ["a", "b", "c"]
     assert "ca.crl" not in site.secret("souk-server-tls")
@@ -79,8 +79,8 @@ def upgrade():
     verdict = site.souk("cluster", "can-stop", "souk-1", code=3)
     assert verdict["obstacles"] and not verdict["can_stop"]
     assert site.souk("cluster", "can-stop", "souk-0", "--wait=1m")["can_stop"]
-    upgrading = site.start(manual("--set image.tag=0.3\n"))
-    site.await_controller("0.3", "not ready: souk-0")
+    upgrading = site.start(manual("--set image.tag=0.4\n"))
+    site.await_controller("0.4", "not ready: souk-0")
     time.sleep(15)
     assert upgrading.poll() is None and not stops
     assert {pod.tag for pod in site.nodes().values()} == {"0.2"}
@@ -89,7 +89,7 @@ def upgrade():
 
     site.kubelet.down.clear()
     assert upgrading.wait(600) == 0
-    assert [pod.tag for pod in site.nodes().values()] == ["0.3"] * count
+    assert [pod.tag for pod in site.nodes().values()] == ["0.4"] * count
     assert len(stops) == count and not any(down for _, down in stops), stops
     assert site.souk("status")["feature_level"] == 2
     shell(manual("featureLevel=3"))
@@ -108,7 +108,7 @@ def bad_image():
 
     def return_as_they_were(*names):
         pods = site.recreate(*names)
-        assert [pod.tag for pod in pods] == ["0.3"] * len(names)
+        assert [pod.tag for pod in pods] == ["0.4"] * len(names)
         until(f"{names} to be ready", lambda: all(pod.ready for pod in pods))
         assert {settings(pod) for pod in pods} == {working}
         written = len(site.acknowledged())
@@ -149,7 +149,7 @@ def bad_image():
 def at_once():
     count = voters()
     shell(f"{UPGRADE} --set settings.slow_call_ms=888,minReadySeconds=3600")
-    site.await_controller("0.3", "less than minReadySeconds")
+    site.await_controller("0.4", "less than minReadySeconds")
     stops = site.watch_stops()
     before = site.nodes()
     shell(manual("working-revision=latest"))
@@ -176,7 +176,7 @@ def eviction():
     until("the evicted pod to go", lambda: site.nodes().get("souk-1") is not before["souk-1"])
     site.await_pods(len(before))
     site.kubectl("scale", "statefulset/souk", f"--replicas={voters() - 1}")
-    site.await_controller("0.3", f"scaling the StatefulSet souk to {len(before)} pods")
+    site.await_controller("0.4", f"scaling the StatefulSet souk to {len(before)} pods")
     site.await_pods(len(before))
     print("ok - one pod at a time may be evicted, and the controller undoes kubectl scale")
 
@@ -225,7 +225,7 @@ def restore():
     site.check_writes(written)
     assert site.souk("status")["cluster_id"] != old_cluster
     assert claims.items() < site.claims().items()
-    assert {pod.tag for pod in site.nodes().values()} == {"0.3"}
+    assert {pod.tag for pod in site.nodes().values()} == {"0.4"}
     failed = site.load.log.read_text().count("failed\n")
     print(f"ok - every volume is lost, and S3 restores all {len(written)} writes ({failed} failed)")
 
@@ -248,8 +248,8 @@ def restore():
 
     claims, certificate = site.claims(), site.secret("souk-client-tls")
     shell("helm uninstall souk -n souk")
-    values = f"image.tag=0.3,restore.generation=2,restore.backup={name}"
-    shell(manual("helm install", {"image.tag=0.3": values}))
+    values = f"image.tag=0.4,restore.generation=2,restore.backup={name}"
+    shell(manual("helm install", {"image.tag=0.4": values}))
     site.await_pods(3, prefix="souk-r2")
     site.check_writes(written)
     assert claims.items() < site.claims().items() and site.secret("souk-client-tls") == certificate
