@@ -31,9 +31,7 @@ look() {
   souk stock list -o json | jq -c '.levels | map([.sku_id, .held, .committed]) | sort[]'
   souk hold list --owner ada -o json | jq -c '.holds[] | [.reference, .state]'
   souk stock audit > /dev/null
-  # A watch starts only when no hold is undecided.
-  { timeout 2 "$bin/souk" --address "$(address 1)" hold watch -o jsonl 2> /dev/null || true; } |
-    jq -r 'select(.state == "committed") | .reference'
+  first_watched_order | jq -r .reference
 }
 
 if [ "${2:-}" = --write ]; then write_format; else check_format; fi

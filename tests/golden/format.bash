@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # What the tests of the stored formats share. A test sets `format`, sources this, and defines `fill`,
-# which writes the data, and `look`, which prints what it says.
+# which writes the data, and `look`, which prints what it says. It may also define `resume`, which
+# checks stored state that only a further write reveals.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/../integration/cluster.bash"
 golden=$(cd "$(dirname "$0")" && pwd)/folder_${format:?}
@@ -9,6 +10,17 @@ node_settings="--log-segment-bytes 1048576"
 
 souk() { souk_at 1 "$@"; }
 held() { souk hold create "$@" -o json | jq -r .hold_id; }
+# The first committed hold of a watch's snapshot. A watch starts only when no hold is undecided.
+first_watched_order() {
+  local watch status=0
+  exec {watch}< <(exec timeout 60 "$bin/souk" --address "$(address 1)" hold watch -o jsonl 2> /dev/null)
+  grep -m 1 '"state": *"committed"' <&"$watch" || status=$?
+  kill $! 2> /dev/null || true
+  exec {watch}<&-
+  return $status
+}
+
+resume() { :; }
 
 pack() { # NAME; without the files that name directories or this machine
   tar -C "$folder/node1" --owner 0 --group 0 --numeric-owner --exclude ports.json --exclude clock \
@@ -41,6 +53,7 @@ check_format() {
     fi
     look > "$folder/$name.txt" 2> "$folder/look.err" || fail "$name: $(cat "$folder/look.err")"
     diff -u "$golden/expected.txt" "$folder/$name.txt" >&2 || fail "$name says something else now"
+    resume "$name"
     node_stop 1
     echo "ok - format $format, $name, opens and says what it said"
   done
