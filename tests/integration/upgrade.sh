@@ -5,7 +5,8 @@
 # timeout: 900
 # all: only
 # A cluster of an earlier release is upgraded, rolled back, upgraded and finalized, under load.
-#     upgrade.sh BUILD [0.1|0.2]
+#     upgrade.sh BUILD [0.1|0.2|0.3]
+# The checks of finalizing apply when this build has a higher feature level than the release.
 # shellcheck source=tests/integration/shoppers.bash
 . "$(dirname "$0")/shoppers.bash"
 from=${2:-0.1}
@@ -16,6 +17,24 @@ old=$("$(dirname "$0")/../lib/released.sh" "$1" "$from") || {
 }
 cluster_begin "$1"
 new=$bin
+old_level=${from#0.}
+# A new store starts at the newest level.
+node_up 6
+new_level=$(souk_at 6 cluster status -o json | jq -er .feature_level)
+node_stop 6
+
+level_rises() { [ "$new_level" -gt "$old_level" ]; }
+
+read -r _ new_version new_commit < <("$new/soukd" --version | tr -d '()')
+old_version=$from.0
+# Nodes before 0.3 send no version, so the status derives it from their feature level.
+[ "$old_level" -ge 3 ] || old_version=$from
+[[ $new_version != "$from".* ]] || fail "this build reports version $new_version, like the release"
+
+versions_are() { # NODE VERSION...
+  souk_at "$1" cluster status -o json | jq -r '[.nodes[].version] | join(" ")' | diff - <(echo "${*:2}")
+}
+await_versions() { await "node $1 to report versions ${*:2}" 30 versions_are "$@"; }
 
 restart_as() { # BIN NODE...
   local release=$1 node
@@ -75,8 +94,8 @@ resume=$(sed -n 's/.*--token \([^ ]*\).*/\1/p' "$folder/watch.out")
 while_shopping mixed restart_as "$new" 2 3
 judged mixed 3
 versions=$(souk_at 2 cluster status -o json | jq -r '[.feature_level, .nodes[].version, .nodes[2].commit] | join(" ")')
-read -r _ version commit < <("$new/soukd" --version | tr -d '()')
-[ "$versions" = "${from#0.} $from $version $version $commit" ] || fail "status shows $versions"
+[ "$versions" = "$old_level $old_version $new_version $new_version $new_commit" ] || fail "status shows $versions"
+[ "$old_level" -lt 3 ] || await_versions 1 "$old_version" "$new_version" "$new_version"
 for leader in 1 2; do
   # shellcheck disable=SC2046
   lead $leader $(shard_ids 1)
@@ -84,17 +103,21 @@ for leader in 1 2; do
   all_verified 2
   page_continues 1 "$(first_page 2)"
   [ "$from" = 0.1 ] || holds_at 1 "$(quote 2)" > /dev/null || fail "the older node refuses a quote"
+  level_rises || continue
   refuses_to_finalize 3 "node 1 runs an earlier release"
   [ "$from" = 0.1 ] || "$new/souk" --address "$(address 1)" cluster finalize --dry-run 2>&1 > /dev/null |
     grep -q "runs an earlier release" || fail "a dry run does not say that its node is old"
 done
-echo "ok - nodes of both releases work together, and finalize names the older one"
+echo "ok - nodes of $old_version and $new_version work together"
+if level_rises; then echo "ok - finalize names the older node"; fi
 
 while_shopping upgraded restart_as "$new" 1
 judged upgraded 3
 shop_works upgraded
-level_is 1 "${from#0.}" || fail "the level rose by itself"
-pending=("cluster rotate-secret")
+await_versions 1 "$new_version" "$new_version" "$new_version"
+level_is 1 "$old_level" || fail "the level rose by itself"
+pending=()
+[ "$old_level" -ge 3 ] || pending+=("cluster rotate-secret")
 [ "$from" != 0.1 ] || pending+=("hold fulfil $order JUG" "hold return $order JUG" "hold create CUP --split"
   "stock adjust CUP shop +1 --lot L7" "stock movements --lot L7" "sku tracking CUP untracked")
 for words in "${pending[@]}"; do
@@ -103,32 +126,37 @@ for words in "${pending[@]}"; do
 done
 while_shopping back restart_as "$old" 3 2 1
 judged back 3
+[ "$old_level" -lt 3 ] || await_versions 1 "$old_version" "$old_version" "$old_version"
 shop_works back
 all_verified 1
 echo "ok - an upgrade that is not finalized can be rolled back"
 
 restart_as "$new" 1 2 3
-# shellcheck disable=SC2046
-lead 1 $(shard_ids 1)
-node_kill 3 # its leaders have not missed a heartbeat yet
-refuses_to_finalize 1 "node 3 does not respond"
-bin=$old node_up 3 # no shard was raised, so the earlier release can still follow them all
-await_settled 1 "1, 2, 3" 1000
-restart_as "$new" 3
+if level_rises; then
+  # shellcheck disable=SC2046
+  lead 1 $(shard_ids 1)
+  node_kill 3 # its leaders have not missed a heartbeat yet
+  refuses_to_finalize 1 "node 3 does not respond"
+  bin=$old node_up 3 # no shard was raised, so the earlier release can still follow them all
+  await_settled 1 "1, 2, 3" 1000
+  restart_as "$new" 3
+fi
 finalize() { souk_at 2 cluster finalize > /dev/null || fail "cluster finalize"; }
-[ "$from" = 0.1 ] || forgeable=$(quote 1)
+[ "$from" = 0.1 ] || earlier_quote=$(quote 1)
 while_shopping final finalize
 judged final 3
-for node in 1 2 3; do await "node $node to reach level 3" 10 level_is $node 3; done
+for node in 1 2 3; do await "node $node to reach level $new_level" 10 level_is $node "$new_level"; done
 finalize
 shop_works final
 souk_at 1 hold fulfil "$order" CUP JUG POT > /dev/null || fail "an order of the release does not ship in parts"
 souk_at 2 hold return "$order" JUG POT > /dev/null || fail "an order of the release takes no return"
 all_verified 1
-echo "ok - finalize raises the level under load, and can be repeated"
+echo "ok - finalize under load leaves the cluster at level $new_level, and can be repeated"
 
-if [ "$from" != 0.1 ]; then
-  { holds_at 3 "$forgeable" 2>&1 || true; } | grep -q QUOTE_EXPIRED || fail "a quote without a secret is accepted"
+if [ "$from" = 0.2 ]; then
+  { holds_at 3 "$earlier_quote" 2>&1 || true; } | grep -q QUOTE_EXPIRED || fail "a quote without a secret is accepted"
+elif [ "$old_level" -ge 3 ]; then
+  holds_at 3 "$earlier_quote" > /dev/null || fail "finalizing invalidated a signed quote"
 fi
 holds_at 3 "$(quote 1)" > /dev/null || fail "a new quote is refused"
 souk_at 1 cluster rotate-secret > /dev/null
@@ -136,13 +164,16 @@ page_continues 3 "$page"
 souk_at 1 stock adjust TEA shop +1 > /dev/null
 timeout 20 "$new/souk" --address "$(address 3)" stock watch TEA --token "$resume" --limit 1 > /dev/null ||
   fail "a watch of the release does not resume"
-echo "ok - page and resume tokens of the release outlast finalizing and a rotation; its quotes do not"
+echo "ok - page and resume tokens of the release outlast finalizing and a rotation"
 
-! timeout 20 "$old/soukd" --dir "$folder/node4" --port 0 --join "$(peer_address 1)" 2> "$folder/join.out" ||
-  fail "a node of the earlier release joined"
-grep -q "upgrade the joining node" "$folder/join.out" || fail "the join said: $(cat "$folder/join.out")"
+if level_rises; then
+  ! timeout 20 "$old/soukd" --dir "$folder/node4" --port 0 --join "$(peer_address 1)" 2> "$folder/join.out" ||
+    fail "a node of the earlier release joined"
+  grep -q "upgrade the joining node" "$folder/join.out" || fail "the join said: $(cat "$folder/join.out")"
+  echo "ok - a finalized cluster refuses the earlier release"
+fi
 node_up 5 --join "$(peer_address 1)"
 await_settled 1 "1, 2, 3, 4"
-await "the new node to reach level 3" 10 level_is 5 3
+await "the new node to reach level $new_level" 10 level_is 5 "$new_level"
 await "the new node to have the secret" 10 holds_at 5 "$(quote 1)"
-echo "ok - a finalized cluster refuses the earlier release and takes this one"
+echo "ok - a finalized cluster accepts a node of this release"

@@ -1,15 +1,21 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Prints the directory that holds soukd and souk of a release, for compatibility tests.
-#     released.sh BUILD [0.1|0.2]     builds the release from git history beside BUILD, once
-#     released.sh --available [0.1|0.2]   only tells, by its exit code, whether that is possible
-# SOUK_RELEASED_BIN (0.1) and SOUK_RELEASED_0_2_BIN name existing builds instead.
+#     released.sh BUILD [0.1|0.2|0.3]     builds the release from git history beside BUILD, once
+#     released.sh --available [0.1|0.2|0.3]   only tells, by its exit code, whether that is possible
+# SOUK_RELEASED_BIN (0.1), SOUK_RELEASED_0_2_BIN and SOUK_RELEASED_0_3_BIN name existing builds instead.
 # Exit 77: the history lacks the release.
 set -eu
 release=${2:-0.1}
+options=(-DCMAKE_C_FLAGS=-O1)
 case $release in
 0.1) commit=154885e existing=${SOUK_RELEASED_BIN:-} ;;
 0.2) commit=7e9ca7f0 existing=${SOUK_RELEASED_0_2_BIN:-} ;;
+0.3)
+    commit=9ff58009 existing=${SOUK_RELEASED_0_3_BIN:-}
+    # CI builds this release cold, where optimization and ccache only add time.
+    options=(-DCMAKE_C_FLAGS=-O0 -DCMAKE_C_COMPILER_LAUNCHER=)
+    ;;
 *)
     echo "released.sh: there is no release $release" >&2
     exit 2
@@ -32,7 +38,7 @@ flock 9
 if [ ! -e "$work/done" ]; then
     git -C "$top" archive "$commit" | tar -x -C "$work/source"
     {
-        cmake -S "$work/source" -B "$work/build" -G Ninja -DCMAKE_C_FLAGS=-O1 \
+        cmake -S "$work/source" -B "$work/build" -G Ninja "${options[@]}" \
             -DSOUK_TESTS=OFF -DSOUK_BENCH=OFF -DGRPC_PROTO_ROOT="$top/proto" &&
             ninja -C "$work/build" soukd souk
     } > "$work/log" 2>&1 || {
