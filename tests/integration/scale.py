@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cases of scale.sh. They share the demo's nodes, load and checks."""
 import pathlib
+import random
 import shutil
 import sys
 import tempfile
@@ -16,6 +17,7 @@ from tour_scale import apply, write_manifest
 BIN = pathlib.Path(sys.argv[1]).absolute() / "bin"
 WORK = pathlib.Path(tempfile.mkdtemp(prefix="souk-scale-"))
 FLAGS = "--log-segment-bytes", str(2 << 20)
+SLOW_SNAPSHOTS = "--snapshot-bytes-per-s", "65536"
 DIRECTORY = 1000000
 nodes = {}
 
@@ -31,10 +33,10 @@ def until(what, seen):
         time.sleep(0.2)
 
 
-def add(*numbers):
+def add(*numbers, flags=()):
     for number in numbers:
         nodes[number] = Node(BIN, WORK / f"n{number}", f"n{number}")
-        nodes[number].launch("0", "--join", f"127.0.0.1:{nodes[1].port('peer')}", *FLAGS)
+        nodes[number].launch("0", "--join", f"127.0.0.1:{nodes[1].port('peer')}", *FLAGS, *flags)
     for number in numbers:
         nodes[number].wait_until_ready()
 
@@ -54,20 +56,35 @@ def restart(*numbers):
         nodes[number].wait_until_ready()
 
 
+def fill_sku_shards():
+    """About 1 MB each. A new node needs over a minute for its six shards at the lowest rate limit."""
+    catalog, chance = WORK / "catalog.csv", random.Random(1)
+    rows = (f"filler-{number},Filler,{chance.randbytes(2000).hex()}\n" for number in range(3000))
+    catalog.write_text("sku_id,name,padding\n" + "".join(rows))
+    souk.ask("import", "catalog", catalog)
+
+
+def moving():
+    placement = souk.status()["placement"]
+    return placement["changing_shard_ids"] and placement["steps_remaining"] > 0
+
+
 def grows_to_six_although_the_planner_dies_midway():
-    add(4, 5, 6)
+    add(4, 5, 6, flags=SLOW_SNAPSHOTS)
     manifest = write_manifest(WORK, range(1, 7))
-    left = len(souk.ask("apply", "-f", manifest)["manifests"][0]["steps"])
-    deadline = time.monotonic() + 60
-    status = souk.status()  # a node that has not applied the manifest yet reports no steps
-    while not 0 < status["placement"]["steps_remaining"] < left - 5:
-        check(time.monotonic() < deadline, "the moves did not begin, or were over too soon")
-        status = souk.status()
+    souk.ask("apply", "-f", manifest)
+    until("the moves to begin", moving)
+    status = souk.status()
     leader = next(shard["leader_node_id"] for shard in status["shards"] if shard["shard_id"] == DIRECTORY)
     number = next(int(node["name"][1:]) for node in status["nodes"] if node["node_id"] == leader)
     nodes[number].kill()
     until("another planner", lambda: all(shard["from_leader"] for shard in souk.status()["shards"]))
+    check(souk.status()["placement"]["steps_remaining"] > 0, "the new planner has no moves left")
     restart(number)
+    for number in 4, 5, 6:  # lifts the rate limit
+        until(f"n{number} to be safe to stop", lambda n=number: souk.run("cluster", "can-stop", f"n{n}")[0] == 0)
+        stop_all([nodes[number]])
+        restart(number)
     for node in apply(souk, manifest):
         check((node["sku_replicas"], node["customer_replicas"]) == (6, 4), f"{node}")
     until("souk_shards_led to sum to 20", lambda: gauge("souk_shards_led", range(1, 7)) == 20)
@@ -130,6 +147,7 @@ try:
     add(2, 3)
     souk = client(1, 2, 3)
     apply(souk, write_manifest(WORK, (1, 2, 3)))
+    fill_sku_shards()
     load = Load(souk, WORK)
     with load.running():
         run(grows_to_six_although_the_planner_dies_midway)
