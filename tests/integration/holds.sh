@@ -8,6 +8,7 @@
 # held once. With one shard down a hold over several holds nothing, and says so in time.
 . "$(dirname "$0")/cluster.bash"
 cluster_begin "$1"
+node_settings="--http-port 0"
 cluster_form
 skus=24
 carts=3000
@@ -51,7 +52,8 @@ grep -q "trying again" "$folder/held.err" || fail "the stream was over before it
 echo "ok - a stream of carts outlives its node, and each is held once"
 
 # Shard 2 lives on node 3 alone, which dies; the others still have their majority.
-node_up 1
+# Requests through node 1 stay undecided instead of being aborted.
+node_up 1 --hold-prepare-ms 60000
 await_settled 2 "1, 2, 3"
 for node in 1 2; do
   souk_at 3 shard remove-replica 2 $node --yes > /dev/null || fail "shard remove-replica 2 $node"
@@ -60,6 +62,10 @@ for node in 1 2; do
 done
 souk_at 3 stock list -o json > "$folder/before.json" || fail "stock list"
 node_kill 3
+others_are_led() {
+  cluster_is 1 "all(s['from_leader'] and s['leader_node_id'] != 3 for s in c['shards'] if s['shard_id'] != 2)"
+}
+await "the other shards to have leaders" 30 others_are_led
 there=() gone=() asking=()
 for ((i = 0; i < skus; i++)); do
   souk_at 1 stock get "h$i" main --deadline 5s > /dev/null 2>&1 &
@@ -77,12 +83,16 @@ assert silent == set(sys.argv[1:]) and any("no such SKU" in words for words in w
 }
 await "a ranking to name the shard that is down" 10 ranked_right
 
-# The node responds shortly before the deadline, which a stalled machine can make it miss.
-unavailable() { # LINES
-  souk_at 1 hold create "$@" --deadline 3s -o json > "$folder/refused.json" 2> /dev/null && fail "held: $*"
-  grep '"code": "UNAVAILABLE"' "$folder/refused.json" || { cat "$folder/refused.json" && false; }
+# One attempt. Only the node enforces the deadline, so its response cannot lose a race with the client's timer.
+responds() { # NODE METHOD REQUEST WORDS
+  local response
+  response=$(curl -sS --noproxy '*' --max-time 30 -H 'Connect-Timeout-Ms: 6000' --json "$3" \
+    "http://$loopback:$(port "$1" http)/souk.v1.HoldService/$2") || fail "$2 got no response"
+  [[ $response == *"$4"* ]] || fail "$2 $3: $response"
 }
-down() { await "UNAVAILABLE for $*" 10 unavailable "$@"; }
+keyed() { jq -c --arg id "key-$SRANDOM" '. + {request_id: $id, request_time: (now | todate)}'; }
+cart() { jq -n '{lines: [$ARGS.positional[] | {sku_id: ., quantity: 1}]}' --args "$@" | keyed; }
+down() { responds 2 CreateHold "$(cart "$@")" '"unavailable"'; }
 down "${there[0]}" "${there[1]}" "${gone[0]}"
 down "${gone[0]}" "${there[0]}"
 node_up 3
@@ -95,26 +105,17 @@ assert before == after, [(sku, before[sku], after[sku]) for sku in before if bef
 await "nothing to be held" 20 same_as_before
 echo "ok - case 26: a hold over several shards with one down holds nothing and is refused in time"
 
-# Several orders, since each can be tried once and a stalled machine can miss the deadline.
-for _ in 1 2 3 4 5; do
-  order=$(souk_at 1 hold create "${there[0]}" "${gone[0]}" -o json | jq -r .hold_id)
-  souk_at 1 hold commit "$order" > /dev/null || fail "hold commit"
-  echo "$order" >> "$folder/orders"
-done
+order=$(souk_at 1 hold create "${there[0]}" "${gone[0]}" -o json | jq -r .hold_id)
+souk_at 1 hold commit "$order" > /dev/null || fail "hold commit"
 "$bin/souk" --address "$(address 1)" hold watch "$order" > "$folder/watch" 2> /dev/null &
 node_pid[9]=$!
 await "a watch's snapshot to show the state" 10 grep 'state=committed' "$folder/watch"
 node_kill 9 3
-fulfil_says() { { souk_at 1 hold fulfil "$order" --deadline 1500ms 2>&1 || true; } | grep "$1"; }
-while read -r order && ! fulfil_says 'response from shard 2;' >&2; do :; done < "$folder/orders"
-[ -n "$order" ] || fail "no fulfilment names the shard that it waits for"
-await "a further change to point to souk status" 10 fulfil_says 'whether a shard is down'
+await "the other shards to have leaders" 30 others_are_led
+responds 1 FulfilHold "$(keyed <<< "{\"hold_id\": \"$order\"}")" 'response from shard 2;'
+said=$(souk_at 1 hold fulfil "$order" --deadline 60s 2>&1) && fail "an order was fulfilled without its shard"
+[[ $said == *'whether a shard is down'* ]] || fail "a further change does not point to souk status: $said"
 echo "ok - a request that waits for another shard names it"
 
-batch_says() {
-  jq -n --arg there "${there[0]}" --arg gone "${gone[0]}" --arg id "batch-$RANDOM" \
-    '{requests: [{request_id: $id, request_time: (now | todate), lines: [($there, $gone) | {sku_id: ., quantity: 1}]}]}' |
-    souk_at 1 call HoldService/BatchCreateHolds - --deadline 1500ms | tee /dev/stderr | grep "$1"
-}
-await "an item of a batch to name the shard" 10 batch_says 'response from shard 2;'
+responds 1 BatchCreateHolds "{\"requests\": [$(cart "${there[0]}" "${gone[0]}")]}" 'response from shard 2;'
 echo "ok - so does an item of a batch"
