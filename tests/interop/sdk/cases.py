@@ -105,7 +105,9 @@ def an_unknown_outcome_returns_the_request_to_resend(client, cluster, proxy):
     proxy.faults = [cut(0, 1), refuse(StatusCode.UNAVAILABLE, "QUORUM_LOST"), hang]
     started = time.monotonic()
     error = client.error("call", method="AdjustStock", request=adjustment(sku), timeout_ms=2000)
-    assert 1.9 < time.monotonic() - started < 8
+    assert time.monotonic() - started > 1.9
+    # Every attempt carries the call's deadline, which gRPC rounds up.
+    assert all(call["timeout_s"] < 2.1 for call in proxy.calls[1:]), proxy.calls
     assert (error["reason"], error["outcome_unknown"]) == ("QUORUM_LOST", True), error
     assert uuid.UUID(error["request"]["requestId"]).version == 7
     client.call("AdjustStock", **error["request"])

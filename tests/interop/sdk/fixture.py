@@ -160,7 +160,8 @@ class Proxy(grpc.GenericRpcHandler):
                 context.abort(error.code(), error.details())
 
         def handle(requests, context):
-            self.calls.append({"time": time.monotonic(), **dict(details.invocation_metadata)})
+            self.calls.append({"time": time.monotonic(), "timeout_s": context.time_remaining(),
+                               **dict(details.invocation_metadata)})
             responses = forward(requests, context)
             return self.faults.pop(0)(responses, context) if self.faults else responses
 
