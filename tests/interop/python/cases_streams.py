@@ -202,9 +202,9 @@ def test_case_31_a_stream_cut_off_by_its_deadline_tells_on_the_next_one(world):
     sku = server.sku(world.name(), 0)
     stream = Stream(server, source, timeout=0.001)
     refused(lambda: list(stream.answers), "DEADLINE_EXCEEDED")
-    stream = Stream(server, source, timeout=0.5).opened()
+    stream = Stream(server, source, timeout=0.5)  # may end before it has opened
     for number in range(100):
-        stream.send(stream.last + 1 + number * 100, [delta(sku, 1)] * 100)
+        stream.send(1 + number * 100, [delta(sku, 1)] * 100)
     refused(lambda: list(stream.answers), "DEADLINE_EXCEEDED")
     again = Stream(server, source).opened()
     for first in range(again.last + 1, 10000, 100):

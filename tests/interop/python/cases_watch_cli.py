@@ -10,6 +10,20 @@ def watch(world, server, *words):
     return start_souk(server, "stock", "watch", *words)
 
 
+def started_watch(world, server, *words):
+    """Shows every change from now on, however late it connects: an earlier watch supplies its token."""
+    file = world.work / f"{world.name()}.token"
+    with watch(world, server, *words, "--token-file", str(file)) as earlier:
+        try:
+            deadline = time.monotonic() + CALL_SECONDS
+            while not (token := file.exists() and file.read_text().strip()):
+                assert time.monotonic() < deadline, "the watch did not start"
+                time.sleep(0.02)
+        finally:
+            earlier.kill()
+    return watch(world, server, *words, "--token", token)
+
+
 def lines(process, count):
     return [json.loads(process.stdout.readline()) for _ in range(count)]
 
@@ -47,9 +61,8 @@ def test_the_command_told_at_the_end_of_a_watch_goes_on_with_all_that_was_asked_
     server = world.shared
     skus = [server.sku(world.name(), 5) for _ in range(2)]
     other = server.sku(world.name(), 5)
-    process = watch(world, server, *skus, "--location", "main", "--changes-only", "--alerts",
-                    "low_stock", "--low-stock", "4", "--limit", "1")
-    time.sleep(0.3)
+    process = started_watch(world, server, *skus, "--location", "main", "--changes-only", "--alerts",
+                            "low_stock", "--low-stock", "4", "--limit", "1")
     server.adjust(other, -1)
     server.adjust(skus[0], -1)
     _, err = process.communicate(timeout=20)
@@ -152,9 +165,8 @@ def test_a_watch_outlives_its_server(world):
 def test_a_watch_of_alerts_is_a_table_that_grows(world):
     server = world.shared
     sku = server.sku(world.name(), 5)
-    process = watch(world, server, sku, "--changes-only", "--alerts", "low_stock,back_in_stock",
-                    "--low-stock", "2", "--limit", "2")
-    time.sleep(0.3)
+    process = started_watch(world, server, sku, "--changes-only", "--alerts", "low_stock,back_in_stock",
+                            "--low-stock", "2", "--limit", "2")
     for quantity in (-1, -2, -2, 1):
         server.adjust(sku, quantity)
     out, err = process.communicate(timeout=20)
