@@ -294,10 +294,9 @@ def test_a_watcher_that_reads_too_slowly_is_sent_away_with_its_token(world):
         refusal = refused(lambda: take(watch, 200000), "RESOURCE_EXHAUSTED", "WATCH_TOO_SLOW")
         assert 0 < sum(seen.values()) < 200000, seen
         # It may have passed entries since that had nothing to tell; of changes it skips none.
-        again = Watch(server, timeout=60, resume_token=refusal.metadata["resume_token"])
-        take(again, 200000)
+        resume_slow_watch(refusal, lambda token: Watch(server, timeout=60, resume_token=token),
+                          lambda again: take(again, 200000))
         same(set(seen.values()), {50000})
-        again.close()
 
 
 def test_a_server_that_stops_sends_its_watchers_elsewhere(world):

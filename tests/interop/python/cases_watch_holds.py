@@ -188,10 +188,8 @@ def test_a_watcher_of_holds_that_reads_too_slowly_is_sent_away_with_its_token(wo
 
         refusal = refused(lambda: take(watch), "RESOURCE_EXHAUSTED", "WATCH_TOO_SLOW")
         assert 0 < len(seen) < 4000, len(seen)
-        again = Watch(server, timeout=60, resume_token=refusal.metadata["resume_token"])
-        take(again)
+        resume_slow_watch(refusal, lambda token: Watch(server, timeout=60, resume_token=token), take)
         same(len(set(seen)), 4000)
-        again.close()
 
 
 def test_souk_hold_watch_shows_holds_then_changes_and_goes_on_from_its_token(world):

@@ -241,6 +241,23 @@ def refused(call, code, reason=None, field=None):
     return refusal
 
 
+def resume_slow_watch(refusal, open_watch, take):
+    """Resumes a watch until `take` has all. On a busy machine the reader is too slow again, and
+    each token must then lead on from the one before."""
+    while True:
+        token = refusal.metadata["resume_token"]
+        watch = open_watch(token)
+        try:
+            take(watch)
+        except grpc.RpcError as error:
+            refusal = Refusal(error)
+            same(refusal.reason, "WATCH_TOO_SLOW")
+            assert refusal.metadata["resume_token"] != token, "the watch made no progress"
+        else:
+            watch.close()
+            return
+
+
 def trailers(call, request, **options):
     """(response, trailers) of a unary call."""
     response, done = call.with_call(request, timeout=CALL_SECONDS, **options)
