@@ -71,6 +71,7 @@ souk_find_module(XXHASH     libxxhash     xxhash.h                    libxxhash-
 souk_find_module(YAML       yaml-0.1      yaml.h                      libyaml-dev)
 souk_find_module(ZSTD       libzstd       zstd.h                      libzstd-dev)
 if(SOUK_TESTS)
+  souk_find_program(PYTHON3 python3 python3)
   souk_find_module(CRITERION criterion criterion/criterion.h libcriterion-dev)
 endif()
 find_path(PROTOBUF_PROTO_ROOT google/protobuf/timestamp.proto)

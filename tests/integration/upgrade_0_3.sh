@@ -4,5 +4,6 @@
 # targets: soukd souk shoppers souk-check
 # timeout: 1200
 # all: only
+# ci: always
 # upgrade.sh, from release 0.3.
 exec "$(dirname "$0")/upgrade.sh" "$1" 0.3

@@ -2,27 +2,23 @@
 # SPDX-License-Identifier: Apache-2.0
 # Prints the directory that holds soukd and souk of a release, for compatibility tests.
 #     released.sh BUILD [0.1|0.2|0.3]     builds the release from git history beside BUILD, once
-#     released.sh --available [0.1|0.2|0.3]   only tells, by its exit code, whether that is possible
 # SOUK_RELEASED_BIN (0.1), SOUK_RELEASED_0_2_BIN and SOUK_RELEASED_0_3_BIN name existing builds instead.
 # Exit 77: the history lacks the release.
 set -eu
 release=${2:-0.1}
-options=(-DCMAKE_C_FLAGS=-O1)
+# CI builds releases cold, where optimization and ccache only add time.
+options=(-DCMAKE_C_FLAGS=-O0 -DCMAKE_C_COMPILER_LAUNCHER=)
 case $release in
 0.1) commit=154885e existing=${SOUK_RELEASED_BIN:-} ;;
 0.2) commit=7e9ca7f0 existing=${SOUK_RELEASED_0_2_BIN:-} ;;
-0.3)
-    commit=9ff58009 existing=${SOUK_RELEASED_0_3_BIN:-}
-    # CI builds this release cold, where optimization and ccache only add time.
-    options=(-DCMAKE_C_FLAGS=-O0 -DCMAKE_C_COMPILER_LAUNCHER=)
-    ;;
+0.3) commit=9ff58009 existing=${SOUK_RELEASED_0_3_BIN:-} ;;
 *)
     echo "released.sh: there is no release $release" >&2
     exit 2
     ;;
 esac
 if [ -n "$existing" ]; then
-    [ "$1" = --available ] || echo "$existing"
+    echo "$existing"
     exit 0
 fi
 top=$(cd "$(dirname "$0")/../.." && pwd)
@@ -30,7 +26,6 @@ if ! git -C "$top" cat-file -e "$commit^{commit}" 2> /dev/null; then
     echo "probe failed: commit $commit is not in this clone; run git fetch --unshallow"
     exit 77
 fi
-[ "$1" != --available ] || exit 0
 work=$(cd "$1/.." && pwd)/released-$release
 mkdir -p "$work/source"
 exec 9> "$work/lock"

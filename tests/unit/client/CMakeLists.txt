@@ -2,7 +2,7 @@
 file(GLOB public_headers CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/client/include/souk/*.h)
 add_custom_command(
   OUTPUT start_cases.c
-  COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/start_cases.py start_cases.c ${public_headers}
+  COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/start_cases.py start_cases.c ${public_headers}
   DEPENDS start_cases.py ${public_headers} VERBATIM)
 
 souk_test(test_client SOURCES fake_world.c test_balance.c test_call.c test_convert.c test_error.c test_retry.c test_route.c
