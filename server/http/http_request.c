@@ -308,6 +308,7 @@ void http_request_append(struct http_request *request, struct slice bytes)
         buffer_init(body);
     }
     request_charge(request, body->capacity);
+    request->connection->buffered_bytes = body->size;
 }
 
 static enum MHD_Result request_respond(struct http_request *request)
@@ -320,7 +321,8 @@ static enum MHD_Result request_respond(struct http_request *request)
         (age_max_ms != 0 && now_ms - connection->opened_ms > age_max_ms)) {
         MHD_add_response_header(request->response, "Connection", "close");
     }
-    connection->due_ms = now_ms + server->transfer_ms;
+    http_connection_await_client(connection, server->transfer_ms);
+    connection->buffered_bytes = request->charged_bytes;
     return MHD_queue_response(connection->handle, request->code, request->response);
 }
 
@@ -360,6 +362,7 @@ void http_request_free(struct http_request *request)
         MHD_destroy_response(request->response);
     }
     request_charge(request, 0);
+    request->connection->buffered_bytes = 0;
     buffer_close(&request->exchange.body);
     arena_close(&request->arena);
     free(request);

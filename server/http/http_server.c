@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <time.h>
 #include <unistd.h>
@@ -23,7 +24,9 @@
 
 enum {
     HTTP_TRANSFER_MS_MAX = 30000,
-    HTTP_CROWDED_IDLE_MS = 1000, /* replaces idle_ms at the limit of connections */
+    /* At the limit of connections, a client has so long, plus the time of its bytes. */
+    HTTP_CROWDED_WAIT_MS = 1000,
+    HTTP_CROWDED_BYTES_PER_MS = 64,
     HTTP_TICK_MS = 100,
     HTTP_LINGER_MS = 200,         /* for the responses of calls that a stop has ended */
     HTTP_BUFFER_BYTES = 24 << 10, /* of a connection, besides its request's headers */
@@ -62,7 +65,13 @@ static void connection_name_peer(struct http_connection *connection)
     }
 }
 
-static gnutls_session_t connection_session(const struct http_connection *connection)
+void http_connection_await_client(struct http_connection *connection, uint32_t limit_ms)
+{
+    connection->waiting_since_ms = http_now_ms();
+    connection->due_ms = connection->waiting_since_ms + limit_ms;
+}
+
+gnutls_session_t http_connection_session(const struct http_connection *connection)
 {
     return MHD_get_connection_info(connection->handle, MHD_CONNECTION_INFO_GNUTLS_SESSION)
         ->tls_session;
@@ -75,6 +84,7 @@ static void server_on_connection(void *user, struct MHD_Connection *handle, void
     struct http_connection *connection = *state;
     if (event == MHD_CONNECTION_NOTIFY_CLOSED) {
         list_remove(&connection->node);
+        list_remove(&connection->handshake);
         server->connection_count--;
         http_tls_unref(connection->tls);
         buffer_close(&connection->certificate);
@@ -87,11 +97,13 @@ static void server_on_connection(void *user, struct MHD_Connection *handle, void
     connection->fd =
         MHD_get_connection_info(handle, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
     connection->opened_ms = http_now_ms();
-    connection->idle_since_ms = connection->opened_ms;
-    connection->due_ms = connection->opened_ms + server->transfer_ms;
+    http_connection_await_client(connection, server->transfer_ms);
+    list_init(&connection->handshake);
     connection_name_peer(connection);
     if (server->tls != NULL) {
-        connection->tls = http_tls_attach(server->tls, connection_session(connection));
+        list_append(&server->handshakes, &connection->handshake);
+        connection->tls =
+            http_tls_attach(server->tls, http_connection_session(connection));
     }
     list_append(&server->connections, &connection->node);
     server->connection_count++;
@@ -114,12 +126,12 @@ static enum MHD_Result http_server_handle(void *user, struct MHD_Connection *han
     if (*state == NULL) {
         struct http_connection *connection = connection_of(handle);
         if (connection->tls != NULL && !connection->verified) {
-            http_tls_client_certificate(connection->tls, connection_session(connection),
+            http_tls_client_certificate(connection->tls,
+                                        http_connection_session(connection),
                                         &connection->certificate);
             connection->verified = true;
         }
-        connection->due_ms = http_now_ms() + server->transfer_ms;
-        connection->idle_since_ms = 0;
+        http_connection_await_client(connection, server->transfer_ms);
         server->open_requests++;
         *state = http_request_new(connection, verb, path);
         return http_request_skips_body(*state) ? http_request_advance(*state) : MHD_YES;
@@ -141,9 +153,7 @@ static void server_on_completed(void *user, struct MHD_Connection *handle, void 
         http_request_free(*state);
         *state = NULL;
         server->open_requests--;
-        struct http_connection *connection = connection_of(handle);
-        connection->idle_since_ms = http_now_ms();
-        connection->due_ms = connection->idle_since_ms + server->options.idle_ms;
+        http_connection_await_client(connection_of(handle), server->options.idle_ms);
     }
 }
 
@@ -157,9 +167,11 @@ static void server_close_overdue(struct http_server *server, uint64_t now_ms)
          node = node->next) {
         const struct http_connection *connection =
             LIST_ENTRY(node, struct http_connection, node);
-        if (connection->due_ms <= now_ms ||
-            (crowded && connection->idle_since_ms != 0 &&
-             connection->idle_since_ms + HTTP_CROWDED_IDLE_MS <= now_ms)) {
+        bool stalled = connection->due_ms != UINT64_MAX &&
+                       connection->waiting_since_ms + HTTP_CROWDED_WAIT_MS +
+                               connection->buffered_bytes / HTTP_CROWDED_BYTES_PER_MS <=
+                           now_ms;
+        if (connection->due_ms <= now_ms || (crowded && stalled)) {
             shutdown(connection->fd, SHUT_RDWR);
         }
     }
@@ -189,6 +201,7 @@ static void server_turn(struct http_server *server)
 {
     struct pollfd watched[] = {
         {.fd = server->wake_fd, .events = POLLIN},
+        {.fd = server->handshake_fd, .events = POLLIN},
         {.fd = MHD_get_daemon_info(server->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd,
          .events = POLLIN}};
     MHD_UNSIGNED_LONG_LONG wait_ms;
@@ -196,10 +209,12 @@ static void server_turn(struct http_server *server)
     if (MHD_get_timeout(server->daemon, &wait_ms) != MHD_YES || wait_ms > HTTP_TICK_MS) {
         wait_ms = HTTP_TICK_MS;
     }
-    if (wait_ms > 0 && poll(watched, 2, (int)wait_ms) > 0 && watched[0].revents != 0) {
+    if (wait_ms > 0 && poll(watched, 3, (int)wait_ms) > 0 && watched[0].revents != 0) {
         (void)eventfd_read(server->wake_fd, &wakes);
     }
+    http_handshakes_resume_ready(server);
     MHD_run(server->daemon);
+    http_handshakes_suspend(server);
 }
 
 void http_connection_resume(struct http_connection *connection)
@@ -275,6 +290,8 @@ enum status http_server_start(const struct http_server_options *options,
     server->tls = tls;
     server->tls_loaded_ms = http_now_ms();
     list_init(&server->connections);
+    list_init(&server->handshakes);
+    list_init(&server->suspended_handshakes);
     errno = 0;
     server->daemon = server_listen(server, &address);
     if (server->daemon == NULL) {
@@ -289,6 +306,8 @@ enum status http_server_start(const struct http_server_options *options,
     server->port = MHD_get_daemon_info(server->daemon, MHD_DAEMON_INFO_BIND_PORT)->port;
     server->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     ASSERT(server->wake_fd >= 0);
+    server->handshake_fd = epoll_create1(EPOLL_CLOEXEC);
+    ASSERT(server->handshake_fd >= 0);
     server->inlet = rpc_inlet_open(rpc);
     ASSERT(pthread_create(&server->thread, NULL, server_run, server) == 0);
     pthread_setname_np(server->thread, "souk-http");
@@ -322,10 +341,12 @@ void http_server_stop(struct http_server *server, uint32_t grace_ms)
         close(listener);
     }
     server_finish_requests(server, grace_ms);
-    rpc_inlet_close(server->inlet); /* no connection is suspended after this */
+    rpc_inlet_close(server->inlet); /* no call is suspended after this */
     server->inlet = NULL;
     server_finish_requests(server, HTTP_LINGER_MS);
+    http_handshakes_resume_all(server);
     MHD_stop_daemon(server->daemon);
+    close(server->handshake_fd);
     close(server->wake_fd);
     http_tls_unref(server->tls);
     free(server);

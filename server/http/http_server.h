@@ -28,7 +28,7 @@ struct http_server_options {
     const char *hosts;          /* names accepted as Host without TLS, comma-separated */
     struct rpc_tls_options tls; /* without a certificate: plaintext */
     struct http_policy policy;
-    unsigned connections_max; /* then idle ones are closed, and new ones wait */
+    unsigned connections_max; /* then stalled ones are closed, and new ones wait */
     /* From a response to the next request's last header. Up to 30 s, it also limits each of: the
      * handshake and first headers, a request's body, a response. */
     uint32_t idle_ms;
