@@ -265,6 +265,18 @@ static void request_check_size(struct http_request *request, uint64_t bytes)
     }
 }
 
+/* Load balancers send neither a credential nor a known Host, so this reveals only the state. */
+static void request_report_health(struct http_request *request)
+{
+    const struct http_policy *policy = &request->connection->server->options.policy;
+    request->code = policy->why_unready(policy->user) == NULL
+                        ? MHD_HTTP_OK
+                        : MHD_HTTP_SERVICE_UNAVAILABLE;
+    request->response = MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT);
+    ASSERT(request->response != NULL);
+    MHD_add_response_header(request->response, "Cache-Control", "no-store");
+}
+
 struct http_request *http_request_new(struct http_connection *connection,
                                       const char *verb, const char *path)
 {
@@ -276,7 +288,12 @@ struct http_request *http_request_new(struct http_connection *connection,
                               .prepare = request_prepare,
                               .done = request_done};
     arena_init(&request->arena, request->inline_arena, sizeof request->inline_arena, 0);
-    request->code = request_read_head(request, verb, path);
+    if (strcmp(path, "/health/ready") == 0 &&
+        (strcmp(verb, "GET") == 0 || strcmp(verb, "HEAD") == 0)) {
+        request_report_health(request);
+    } else {
+        request->code = request_read_head(request, verb, path);
+    }
     request->closes = request->code != 0; /* its framing may be ambiguous */
     const char *length = request_header(request, "Content-Length");
     request_check_size(request, length != NULL ? strtoull(length, NULL, 10) : 0);

@@ -18,6 +18,8 @@ struct http_policy {
     bool (*allows_origin)(void *user, struct slice origin);
     /* Whether a body may be larger than WORKING_MEMORY_SMALL_BYTES. */
     bool (*trusts)(void *user, struct slice authorization, bool has_certificate);
+    /* NULL while the node is ready; else the reason, in static storage. */
+    const char *(*why_unready)(void *user);
     void *user;
 };
 

@@ -482,7 +482,7 @@ static enum status node_start_http(struct node *node, struct problem *problem)
         .port = (uint16_t)settings->http_port,
         .hosts = settings->http_hosts,
         .tls = client_tls_files(settings),
-        .policy = {node_allows_origin, node_trusts, node},
+        .policy = {node_allows_origin, node_trusts, node_why_unready, node},
         .connections_max = (unsigned)settings->http_connections_max,
         .idle_ms = (uint32_t)settings->http_idle_s * 1000};
     TRY(http_server_start(&options, node->server, problem, &node->http));

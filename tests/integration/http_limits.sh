@@ -27,6 +27,8 @@ exec {idle}<&-
 kill -STOP "${node_pid[1]}" "${node_pid[2]}"
 put late -H 'Connect-Timeout-Ms: 300' --max-time 10
 expect "$code" '.code == "deadline_exceeded" or .code == "unavailable"'
+unready() { [ "$(curl -s --noproxy '*' -w '%{http_code}' "$url/health/ready")" = 503 ]; }
+await "the health path to fail" 60 unready
 (put open && expect "$code" '.code == "deadline_exceeded" or .code == "unavailable"') &
 open=$!
 await "the call to be open" 20 sh -c "ss -Htn state established '( dport = :${url##*:} )' | grep -q ."
