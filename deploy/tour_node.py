@@ -132,6 +132,7 @@ class Node:
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(
                 [self.program, "--dir", str(self.data), "--port", wanted, "--http-port", "0",
+                 "--http-require-credentials", "always",
                  *self.naming, *flags],
                 stdout=log, stderr=log, stdin=subprocess.DEVNULL, start_new_session=True,
                 preexec_fn=self._die_with_the_tour)

@@ -34,6 +34,7 @@ struct access {
     struct rpc_guard guard;
     bool certified; /* callers present certificates */
     bool require_roles;
+    bool http_closed; /* to callers without a credential, even before the first key */
     _Atomic(uint64_t) audited_calls;
     pthread_mutex_t lock; /* of the rest, and of what changes in a caller */
     struct callers callers;
@@ -293,6 +294,12 @@ static enum status access_identify(struct access *access, const struct rpc_pass 
             "this node requires %san API key, sent as Authorization: Bearer KEY",
             access->certified ? "a client certificate of its CA or " : "");
     }
+    if (http && !access->certified && access->http_closed) {
+        return problem_set(
+            problem, STATUS_UNAUTHENTICATED, "",
+            "this node requires an API key, and the cluster has none; run souk key "
+            "create, or set http_require_credentials to after_first_key");
+    }
     if (http && !access->certified) {
         TRY(access_require_current(access, problem));
     }
@@ -316,8 +323,9 @@ bool access_trusts(struct access *access, struct slice authorization,
 {
     struct slice text = key_text_in_header(authorization);
     if (text.size == 0) {
-        return access->certified ? has_certificate
-                                 : !key_cache_in_use(access->options.keys);
+        return access->certified
+                   ? has_certificate
+                   : !access->http_closed && !key_cache_in_use(access->options.keys);
     }
     struct key_version *keys = key_cache_pin(access->options.keys);
     const api_key *key = key_version_verify(keys, text);
@@ -518,6 +526,9 @@ enum status access_open(const struct access_options *options, struct access **ou
                                        .user = access};
     access->certified = certified;
     access->require_roles = require_roles;
+    access->http_closed =
+        strcmp(settings->http_require_credentials, "always") == 0 ||
+        (options->restored && strcmp(settings->http_require_credentials, "auto") == 0);
     access->revocation = revocation;
     pthread_mutex_init(&access->lock, NULL);
     ssize_t drawn = getrandom(&seed, sizeof seed, 0);

@@ -18,6 +18,7 @@ struct access_options {
     /* Whether the cache has all changes from before this node started. Any thread. */
     bool (*keys_current)(void *user);
     void *user;
+    bool restored; /* the store may lack keys that its original had */
 };
 
 /* Checks the settings and the files that they name. */

@@ -437,7 +437,8 @@ static enum status node_start_server(struct node *node, struct problem *problem)
     char address[sizeof settings->listen + 16];
     TRY(client_tls_open(settings, &node->tls, problem));
     TRY(access_open(
-        &(struct access_options){settings, node->keys, node_keys_current, node},
+        &(struct access_options){settings, node->keys, node_keys_current, node,
+                                 folder_has_restore_tag(folder_identity(node->folder))},
         &node->access, problem));
     rpc_server_options_init(&options);
     options.guard = access_guard(node->access);

@@ -153,6 +153,8 @@ struct folder_identity staging_identity(const struct backup_header *header)
     ssize_t drawn =
         getrandom(&identity.pseudonym_mask, sizeof identity.pseudonym_mask, 0);
     ASSERT(drawn == (ssize_t)sizeof identity.pseudonym_mask);
+    identity.pseudonym_mask =
+        (identity.pseudonym_mask & ~FOLDER_RESTORE_TAG_BITS) | FOLDER_RESTORE_TAG;
     drawn = getrandom(&identity.secrets.token, SECRET_BYTES, 0);
     ASSERT(drawn == SECRET_BYTES);
     memcpy(identity.cluster_id, header->pseudonym_id, sizeof identity.cluster_id);

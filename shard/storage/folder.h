@@ -43,6 +43,17 @@ struct folder_identity {
     struct cluster_secrets secrets; /* stored if first_feature_level is 3 or more */
 };
 
+/* A restore or recovery puts this tag into the otherwise random pseudonym_mask, which every node of
+ * the cluster inherits. Such a store may lack API keys that the original had. Stores that were
+ * restored without the tag keep their access rules. */
+#define FOLDER_RESTORE_TAG      UINT64_C(0x5e57040000000000)
+#define FOLDER_RESTORE_TAG_BITS UINT64_C(0xffffff0000000000)
+
+static inline bool folder_has_restore_tag(const struct folder_identity *identity)
+{
+    return (identity->pseudonym_mask & FOLDER_RESTORE_TAG_BITS) == FOLDER_RESTORE_TAG;
+}
+
 struct folder;
 
 /*

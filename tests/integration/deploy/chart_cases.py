@@ -135,6 +135,8 @@ def options_render():
     settings = made["ConfigMap", "souk-settings"]["data"]["soukd.yaml"]
     assert "memory_budget_bytes: 3000000000\n" in settings
     assert {"require_peer_tls": "true", "console": "off"}.items() <= yaml.safe_load(settings).items()
+    assert "http_require_credentials: always\n" in settings
+    assert "http_require_credentials" not in str(render("settings.http_port=7480,settings.http_require_credentials=auto"))
     server = made["Certificate", "souk-server-tls"]["spec"]
     assert (server["dnsNames"][-1], server["ipAddresses"]) == ("shop.example", ["192.0.2.1", "2001:db8::1"])
     assert {"name": "http", "containerPort": 7480} in reader["ports"]

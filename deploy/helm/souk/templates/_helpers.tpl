@@ -107,6 +107,12 @@ peer_tls_key: /etc/souk/peer-tls/tls.key
 {{- $switch := has (get $defaults $name) (list "on" "off") }}
 {{- $_ := set $settings $name (ternary (ternary "on" "off" $value) (toString $value) $switch) }}
 {{- end }}
+{{- end }}
+{{- /* "auto" is the node's default, and is left out for images that lack the setting. */}}
+{{- if eq (toString $settings.http_require_credentials) "auto" }}
+{{- $_ := unset $settings "http_require_credentials" }}
+{{- else if include "souk.httpPort" . }}
+{{- $_ := merge $settings (dict "http_require_credentials" "always") }}
 {{- end -}}
 # The settings of every node. docs/reference.md lists the others.
 {{ include "souk.fixedSettings" . }}
