@@ -21,6 +21,12 @@ http_port: -1
 # Comma-separated host names that the HTTP port answers to without TLS, besides IP addresses and localhost (text)
 http_hosts: ""
 
+# When the HTTP port denies calls without an API key or certificate; auto: once the cluster has had a key, or if it was restored. tls_client_authority implies always (auto|always|after_first_key)
+http_require_credentials: "auto"
+
+# Comma-separated IP addresses or CIDR ranges of proxies whose X-Forwarded-For header names the client, for rate limits and the audit log (text)
+http_trusted_proxies: ""
+
 # Open connections of the HTTP port, at about 64 KiB each; at the limit, idle ones are closed and new ones wait (1..1000000)
 http_connections_max: 1024
 

@@ -56,6 +56,11 @@ bool rpc_pass_from_inlet(const struct rpc_pass *pass)
     return pass->call->exchange != NULL;
 }
 
+const char *rpc_pass_proxy(const struct rpc_pass *pass)
+{
+    return pass->call->exchange != NULL ? pass->call->exchange->proxy : NULL;
+}
+
 const void *rpc_call_guard_state(const struct rpc_call *call)
 {
     return call->pass.state;

@@ -54,6 +54,8 @@ struct slice rpc_pass_certificate(const struct rpc_pass *pass);
 struct slice rpc_pass_header(const struct rpc_pass *pass, const char *key);
 /* Whether the call came through an inlet, and not over gRPC. */
 bool rpc_pass_from_inlet(const struct rpc_pass *pass);
+/* The proxy that forwarded the call for its peer, or NULL. Valid only during `admit`. */
+const char *rpc_pass_proxy(const struct rpc_pass *pass);
 /* rpc_pass.state; NULL without a guard. */
 const void *rpc_call_guard_state(const struct rpc_call *call);
 /* Of a unary call, as set by rpc_call_set_request_id; else "". */

@@ -37,6 +37,7 @@ struct rpc_result {
 struct rpc_exchange {
     size_t method;            /* from rpc_inlet_find */
     const char *peer;         /* as rpc_call_peer returns it */
+    const char *proxy;        /* that forwarded the call for `peer`; NULL: none */
     struct slice certificate; /* PEM, verified by the transport; empty: none */
     const struct rpc_metadatum *headers;
     size_t header_count;

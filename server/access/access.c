@@ -45,6 +45,7 @@ struct access {
 struct access_call {
     struct caller *caller;
     const char *peer;
+    const char *proxy;                 /* as rpc_pass_proxy returns it */
     uint64_t audit_number;             /* 0 until its start is recorded */
     const struct warehouse *warehouse; /* NULL: the caller is not bound */
     /* Of a publishable key, whose calls are all short; else NULL. */
@@ -151,7 +152,8 @@ static enum status access_require_confidential(const struct access *access,
                                                struct problem *problem)
 {
     return access->settings->tls_certificate[0] != '\0' ||
-                   peer_address_is_loopback(call->peer)
+                   peer_address_is_loopback(call->proxy != NULL ? call->proxy
+                                                                : call->peer)
                ? STATUS_OK
                : problem_set(
                      problem, STATUS_UNAUTHENTICATED, "",
@@ -376,6 +378,7 @@ static enum status access_admit(void *user, struct rpc_pass *pass,
                            status_text(STATUS_TOO_LARGE));
     }
     call->peer = rpc_call_peer(pass->call);
+    call->proxy = rpc_pass_proxy(pass);
     pass->state = call;
     enum status status = access_identify(access, pass, key_text, problem);
     if (call->caller == NULL) {

@@ -9,15 +9,13 @@
 #include <stdatomic.h>
 
 #include "proto/rpc/rpc_inlet.h"
+#include "server/http/http_proxy.h"
 #include "server/http/http_server.h"
 #include "shard/base/list.h"
 
-enum {
-    HTTP_PEER_BYTES = 80,
-};
-
 struct http_server {
     struct http_server_options options;
+    struct http_proxies proxies;
     struct rpc_server *rpc;
     struct rpc_inlet *inlet; /* NULL once the grace is over */
     struct MHD_Daemon *daemon;
@@ -46,6 +44,7 @@ struct http_connection {
     uint64_t waiting_since_ms; /* for the client to send or read */
     size_t buffered_bytes;     /* of the request's body, later of its response */
     uint64_t due_ms;           /* then it is closed; UINT64_MAX while a call runs */
+    struct in6_addr address;
     char peer[HTTP_PEER_BYTES];
     struct http_tls *tls;
     bool verified; /* `certificate` is known */

@@ -89,9 +89,10 @@ static void response_allow_origin(const struct http_request *request)
     MHD_add_response_header(response, "Vary", "Origin");
     if (request->preflight) {
         MHD_add_response_header(response, "Access-Control-Allow-Methods", "POST");
-        MHD_add_response_header(response, "Access-Control-Allow-Headers",
-                                "Authorization, Content-Type, Connect-Protocol-Version, "
-                                "Connect-Timeout-Ms, X-User-Agent");
+        MHD_add_response_header(
+            response, "Access-Control-Allow-Headers",
+            "Authorization, Content-Type, Connect-Protocol-Version, "
+            "Connect-Timeout-Ms, X-User-Agent, Traceparent, Tracestate, Baggage");
         MHD_add_response_header(response, "Access-Control-Max-Age", "7200");
     } else {
         MHD_add_response_header(response, "Access-Control-Expose-Headers",
@@ -202,6 +203,20 @@ static enum MHD_Result request_take_header(void *user, enum MHD_ValueKind kind,
     return MHD_YES;
 }
 
+static void request_find_client(struct http_request *request)
+{
+    const struct http_connection *connection = request->connection;
+    struct in6_addr client =
+        http_proxies_client(&connection->server->proxies, connection->address,
+                            request->headers, request->exchange.header_count);
+    if (!IN6_ARE_ADDR_EQUAL(&client, &connection->address)) {
+        char *peer = arena_alloc(&request->arena, HTTP_PEER_BYTES);
+        http_peer_format(&client, 0, peer);
+        request->exchange.peer = peer;
+        request->exchange.proxy = connection->peer;
+    }
+}
+
 /* Returns 0, or the HTTP status of the refusal in request->problem. */
 static unsigned request_read_head(struct http_request *request, const char *verb,
                                   const char *path)
@@ -224,6 +239,7 @@ static unsigned request_read_head(struct http_request *request, const char *verb
     request->headers =
         arena_alloc(&request->arena, (count + 1) * sizeof(struct rpc_metadatum));
     MHD_get_connection_values(handle, MHD_HEADER_KIND, request_take_header, request);
+    request_find_client(request);
     request->method = rpc_inlet_find(server->inlet, path, &request->exchange.method);
     const struct http_policy *policy = &server->options.policy;
     const char *origin = request_header(request, "Origin");

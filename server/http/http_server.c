@@ -41,28 +41,18 @@ uint64_t http_now_ms(void)
 
 /* --- Connections ------------------------------------------------------------------------ */
 
-/* As gRPC names a peer, so that a caller's rate limit covers both ports. */
 static void connection_name_peer(struct http_connection *connection)
 {
     const struct sockaddr *client =
         MHD_get_connection_info(connection->handle, MHD_CONNECTION_INFO_CLIENT_ADDRESS)
             ->client_addr;
     union http_address address = {0};
-    char text[INET6_ADDRSTRLEN];
     bool v4 = client->sa_family == AF_INET;
     memcpy(&address, client, v4 ? sizeof address.v4 : sizeof address.v6);
     unsigned port = ntohs(v4 ? address.v4.sin_port : address.v6.sin6_port);
-    if (v4 || IN6_IS_ADDR_V4MAPPED(&address.v6.sin6_addr)) {
-        inet_ntop(AF_INET,
-                  v4 ? (const void *)&address.v4.sin_addr
-                     : &address.v6.sin6_addr.s6_addr[12],
-                  text, sizeof text);
-        snprintf(connection->peer, sizeof connection->peer, "ipv4:%s:%u", text, port);
-    } else {
-        inet_ntop(AF_INET6, &address.v6.sin6_addr, text, sizeof text);
-        snprintf(connection->peer, sizeof connection->peer, "ipv6:%%5B%s%%5D:%u", text,
-                 port);
-    }
+    connection->address =
+        v4 ? http_address_map(address.v4.sin_addr) : address.v6.sin6_addr;
+    http_peer_format(&connection->address, port, connection->peer);
 }
 
 void http_connection_await_client(struct http_connection *connection, uint32_t limit_ms)
@@ -273,6 +263,8 @@ enum status http_server_start(const struct http_server_options *options,
 {
     union http_address address;
     struct http_tls *tls = NULL;
+    struct http_proxies proxies;
+    TRY(http_proxies_parse(options->trusted_proxies, &proxies, problem));
     if (!http_address_parse(options->address, options->port, &address)) {
         return problem_set(problem, STATUS_INVALID, "listen",
                            "listen is '%.100s'; with http_port it must be an IP address, "
@@ -286,6 +278,7 @@ enum status http_server_start(const struct http_server_options *options,
     server->options = *options;
     server->transfer_ms =
         options->idle_ms < HTTP_TRANSFER_MS_MAX ? options->idle_ms : HTTP_TRANSFER_MS_MAX;
+    server->proxies = proxies;
     server->rpc = rpc;
     server->tls = tls;
     server->tls_loaded_ms = http_now_ms();

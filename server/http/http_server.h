@@ -25,10 +25,11 @@ struct http_policy {
 
 /* Strings must outlive the server. */
 struct http_server_options {
-    const char *address;        /* as for http_address_parse */
-    uint16_t port;              /* 0: the system chooses, see http_server_port */
-    const char *hosts;          /* names accepted as Host without TLS, comma-separated */
-    struct rpc_tls_options tls; /* without a certificate: plaintext */
+    const char *address;         /* as for http_address_parse */
+    uint16_t port;               /* 0: the system chooses, see http_server_port */
+    const char *hosts;           /* names accepted as Host without TLS, comma-separated */
+    const char *trusted_proxies; /* as for http_proxies_parse */
+    struct rpc_tls_options tls;  /* without a certificate: plaintext */
     struct http_policy policy;
     unsigned connections_max; /* then stalled ones are closed, and new ones wait */
     /* From a response to the next request's last header. Up to 30 s, it also limits each of: the

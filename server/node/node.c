@@ -482,6 +482,7 @@ static enum status node_start_http(struct node *node, struct problem *problem)
         .address = settings->listen,
         .port = (uint16_t)settings->http_port,
         .hosts = settings->http_hosts,
+        .trusted_proxies = settings->http_trusted_proxies,
         .tls = client_tls_files(settings),
         .policy = {node_allows_origin, node_trusts, node_why_unready, node},
         .connections_max = (unsigned)settings->http_connections_max,

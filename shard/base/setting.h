@@ -24,6 +24,7 @@
     N(http_port,            -1, -1, 65535,  "",                     "Port for JSON over HTTP, on the address and with the TLS settings of the client port; -1: off, 0 picks a free port") \
     S(http_hosts,           "",             "",                     "Comma-separated host names that the HTTP port answers to without TLS, besides IP addresses and localhost") \
     S(http_require_credentials, "auto",     "auto|always|after_first_key", "When the HTTP port denies calls without an API key or certificate; auto: once the cluster has had a key, or if it was restored. tls_client_authority implies always") \
+    S(http_trusted_proxies, "",             "",                     "Comma-separated IP addresses or CIDR ranges of proxies whose X-Forwarded-For header names the client, for rate limits and the audit log") \
     N(http_connections_max, 1024, 1, 1000000, "",                   "Open connections of the HTTP port, at about 64 KiB each; at the limit, idle ones are closed and new ones wait") \
     N(http_idle_s,          75, 1, 3600,    "s",                    "Time after which the HTTP port closes an idle connection; a request or response may take as long to transfer, but at most 30 s") \
     S(tls_certificate,      "",             "",                     "PEM certificate presented to clients (see souk cert), reloaded every minute; empty: plaintext") \

@@ -50,6 +50,19 @@ cluster_begin() {
   trap cluster_end EXIT
 }
 
+# Unpacks the Debian packages of missing programs. Installing would start services on public ports.
+unpack_programs() { # PROGRAM...
+  local tools program
+  tools=$(cd "$bin/../.." && pwd)/tools/$1
+  PATH=$PATH:$tools/usr/bin:$tools/usr/sbin
+  for program; do
+    command -v "$program" > /dev/null && continue
+    (cd "$folder" && apt-get -qq download "$program") || skip "cannot download $program; run apt-get update"
+    mkdir -p "$tools"
+    dpkg-deb --extract "$folder/$program"_*.deb "$tools"
+  done
+}
+
 await() {
   local what=$1 end=$((SECONDS + $2))
   shift 2

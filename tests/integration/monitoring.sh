@@ -11,15 +11,7 @@
 top=$(cd "$(dirname "$0")/../.." && pwd)
 cluster_begin "$1"
 
-# Unpacked, not installed: Debian's package would start a service on a public port.
-tools=$(cd "$1/.." && pwd)/tools/prometheus
-PATH=$PATH:$tools/usr/bin
-for tool in prometheus promtool; do # one package in Debian 12, two in 13
-  command -v "$tool" > /dev/null && continue
-  (cd "$folder" && apt-get -qq download "$tool") || skip "cannot download $tool"
-  mkdir -p "$tools"
-  dpkg-deb --extract "$folder/$tool"_*.deb "$tools"
-done
+unpack_programs prometheus promtool # one package in Debian 12, two in 13
 
 promtool test rules "$top/deploy/monitoring/alerts_test.yaml" || fail "promtool test rules"
 
