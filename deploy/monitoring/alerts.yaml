@@ -3,6 +3,29 @@
 groups:
   - name: souk
     rules:
+      - alert: SoukClusterDown
+        expr: >-
+          count by (job, namespace) (last_over_time(souk_ready[1d]))
+          unless count by (job, namespace) (souk_ready)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node of the Souk cluster {{ $labels.job }} responds to scrapes."
+          runbook: docs/monitoring.md#soukclusterdown
+      - alert: SoukCheckoutFailing
+        # `for` exceeds the window, so that the errors of one failover do not fire it.
+        expr: >-
+          sum by (job, namespace, method, reason) (rate(souk_rpc_errors_total{
+          method=~".+/(CreateHold|BatchCreateHolds|StreamHolds|ExtendHold|CommitHold|ReleaseHold|FulfilHold|QuotePrices)",
+          reason=~".+_FULL|OVERLOADED|QUORUM_LOST|NOT_LEADER|SHARD_MOVING|UNREACHABLE|OUTCOME_UNKNOWN|INTERNAL|IO|CHECKSUM"}[2m])) > 0
+          unless sum by (job, namespace, method, reason) (rate(souk_rpc_errors_total[2m]))
+          < on (job, namespace, method) group_left ()
+          0.01 * sum by (job, namespace, method) (rate(souk_rpc_method_ended_total[2m]))
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.method }} keeps failing with {{ $labels.reason }}."
+          runbook: docs/monitoring.md#soukcheckoutfailing
       - alert: SoukNodeDown
         expr: up == 0 and on (job, instance) last_over_time(souk_ready[1d])
         for: 2m

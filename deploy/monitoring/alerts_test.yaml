@@ -4,6 +4,35 @@
 rule_files: [alerts.yaml]
 evaluation_interval: 1m
 tests:
+  - name: SoukClusterDown
+    interval: 1m
+    input_series:
+      - {series: 'souk_ready{job="lost",instance="a"}', values: 1 stale}
+      - {series: 'souk_ready{job="lost",instance="b"}', values: 1 stale}
+      - {series: 'souk_ready{job="degraded",instance="c"}', values: 1 stale}
+      - {series: 'souk_ready{job="degraded",instance="d"}', values: 1x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukClusterDown",alertstate="firing"}', eval_time: 1m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukClusterDown",alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{job="lost",severity="critical"}', value: 1}]
+  - name: SoukCheckoutFailing
+    interval: 1m
+    input_series:
+      - {series: 'souk_rpc_method_ended_total{method="s/CreateHold"}', values: 0+1000x30}
+      - {series: 'souk_rpc_errors_total{method="s/CreateHold",reason="MEMORY_FULL"}', values: 0+20x30}
+      - {series: 'souk_rpc_errors_total{method="s/CreateHold",reason="OVERLOADED"}', values: 0+5x30}
+      - {series: 'souk_rpc_errors_total{method="s/CreateHold",reason="QUORUM_LOST"}', values: 0 900x30}
+      - {series: 'souk_rpc_errors_total{method="s/CreateHold",reason="INSUFFICIENT_STOCK"}', values: 0+500x30}
+      - {series: 'souk_rpc_errors_total{method="s/StreamHolds",reason="DISK_FULL"}', values: 0+20x30}
+      - {series: 'souk_rpc_errors_total{method="s/Recommend",reason="OVERLOADED"}', values: 0+500x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukCheckoutFailing",alertstate="firing"}', eval_time: 3m, exp_samples: []}
+      - expr: sum by (reason, severity) (ALERTS{alertname="SoukCheckoutFailing",alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{reason="MEMORY_FULL",severity="critical"}', value: 1}
+          - {labels: '{reason="DISK_FULL",severity="critical"}', value: 1}
   - name: SoukNodeDown
     interval: 1m
     input_series:

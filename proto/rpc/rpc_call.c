@@ -319,6 +319,11 @@ static void tally_add(_Atomic(uint64_t) *cell, uint64_t amount)
     atomic_fetch_add_explicit(cell, amount, memory_order_relaxed);
 }
 
+void rpc_call_count_error(const struct rpc_call *call, enum status status)
+{
+    tally_add(&call->binding->tally.errors[status], 1);
+}
+
 static void call_count(struct rpc_tally *tally, const struct rpc_call *call, bool unary,
                        uint64_t took_us)
 {
@@ -326,6 +331,7 @@ static void call_count(struct rpc_tally *tally, const struct rpc_call *call, boo
     tally_add(&tally->ended, 1);
     if (call->outcome != STATUS_OK) {
         tally_add(&tally->refused, 1);
+        rpc_call_count_error(call, call->outcome);
     }
     if (unary) {
         tally_add(&tally->took_us, took_us);

@@ -46,6 +46,8 @@ int64_t rpc_call_deadline_us(const struct rpc_call *call);
 /* "ipv4:127.0.0.1:40312": not authenticated. Only inside the handler, or inside `open` of
  * a stream; lives in the arena. */
 const char *rpc_call_peer(struct rpc_call *call);
+/* Counts the failure of one item of a batch or stream, which does not fail the call. Any thread. */
+void rpc_call_count_error(const struct rpc_call *call, enum status status);
 
 /*
  * The value of a request header (lower case; "-bin" values decoded), {NULL, 0} when

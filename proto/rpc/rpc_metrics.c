@@ -41,6 +41,25 @@ static void metrics_render_latency(const struct rpc_server *server,
     }
 }
 
+static void metrics_render_errors(const struct rpc_server *server, struct buffer *out)
+{
+    static const char name[] = "souk_rpc_errors_total";
+    struct rpc_method_count count;
+    char labels[RPC_METRICS_LABELS_BYTES];
+    exposition_family(
+        out, name, METRIC_KIND_COUNTER,
+        "Failed calls, and failed holds within batches and streams, by reason");
+    for (size_t i = 0; rpc_server_count(server, i, &count); i++) {
+        for (unsigned status = 0; status < STATUS_COUNT; status++) {
+            if (count.errors[status] > 0) {
+                snprintf(labels, sizeof labels, "method=\"%s\",reason=\"%s\"",
+                         count.path + 1, status_name((enum status)status));
+                exposition_sample(out, name, labels, (int64_t)count.errors[status]);
+            }
+        }
+    }
+}
+
 void rpc_metrics_render(const struct rpc_server *server, bool legacy_names,
                         struct buffer *out)
 {
@@ -57,6 +76,7 @@ void rpc_metrics_render(const struct rpc_server *server, bool legacy_names,
     for (size_t i = 0; metrics_next(server, &i, &count, labels);) {
         exposition_sample(out, refused, labels, (int64_t)count.refused);
     }
+    metrics_render_errors(server, out);
     metrics_render_latency(server, EXPOSITION_SECONDS, out);
     if (legacy_names) {
         metrics_render_latency(server, EXPOSITION_MICROSECONDS, out);

@@ -10,6 +10,7 @@
  * Appends, with method="souk.v1.StockService/AdjustStock" for a label:
  *     souk_rpc_method_ended_total      calls and streams that ended, however they did
  *     souk_rpc_method_refused_total    those with a status other than OK
+ *     souk_rpc_errors_total            those and failed items, with a label for the reason
  *     souk_rpc_method_latency_seconds  of unary calls, a histogram: arrival to answer
  *     souk_rpc_method_latency_us       the same in microseconds, with `legacy_names`
  * From rpc_server_start to rpc_server_free; any thread.

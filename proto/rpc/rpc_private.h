@@ -186,6 +186,7 @@ struct slice rpc_bytes_find(const grpc_metadata_array *metadata, const char *key
 struct rpc_tally {
     _Atomic(uint64_t) ended;
     _Atomic(uint64_t) refused;
+    _Atomic(uint64_t) errors[STATUS_COUNT];
     _Atomic(uint64_t) took_us;                 /* unary calls, as below */
     _Atomic(uint64_t) buckets[METRIC_BUCKETS]; /* metric_bucket */
 };

@@ -99,6 +99,10 @@ bool rpc_server_count(const struct rpc_server *server, size_t method,
         .ended = atomic_load_explicit(&binding->tally.ended, memory_order_relaxed),
         .refused = atomic_load_explicit(&binding->tally.refused, memory_order_relaxed),
         .took_us = atomic_load_explicit(&binding->tally.took_us, memory_order_relaxed)};
+    for (unsigned i = 0; i < STATUS_COUNT; i++) {
+        out_count->errors[i] =
+            atomic_load_explicit(&binding->tally.errors[i], memory_order_relaxed);
+    }
     for (unsigned i = 0; i < METRIC_BUCKETS; i++) {
         out_count->buckets[i] =
             atomic_load_explicit(&binding->tally.buckets[i], memory_order_relaxed);

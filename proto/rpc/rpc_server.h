@@ -95,6 +95,7 @@ struct rpc_method_count {
     const char *path; /* "/souk.v1.StockService/AdjustStock" */
     uint64_t ended;   /* the refused ones, too */
     uint64_t refused;
+    uint64_t errors[STATUS_COUNT];    /* of calls, and from rpc_call_count_error */
     uint64_t took_us;                 /* of unary calls: all together, */
     uint64_t buckets[METRIC_BUCKETS]; /* and how many took how long: metric_bucket */
 };

@@ -23,7 +23,7 @@ RULES = {rule["alert"]: rule for group in
 SHARDS = {"1", "2", "3", "4", "5", "1000000"}
 SOUK, ADDRESS, FOLDER = sys.argv[1], sys.argv[2], pathlib.Path(sys.argv[3])
 NODES = [f"127.0.0.1:{port}" for port in sys.argv[4:7]]
-PIDS = {2: int(sys.argv[7]), 3: int(sys.argv[8])}
+PIDS = dict(enumerate(map(int, sys.argv[7:10]), 1))
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
@@ -112,6 +112,11 @@ def check_values(prometheus):
         "shard", "sum by (shard) (souk_shard_leader)") == dict.fromkeys(SHARDS, 1))
     eventually("the SKU shards hold one level", lambda: prometheus.by(
         "table", f"sum by (table) (souk_shard_rows{node})") == {"sku": 1, "customer": 0})
+    request = {"request_id": "too-many", "request_time": time.strftime("%FT%TZ", time.gmtime()),
+               "lines": [{"sku_id": "MUG", "quantity": 1000}]}
+    souk("call", "BatchCreateHolds", json.dumps({"requests": [request]}))
+    eventually("a hold that fails within a batch is counted", lambda: prometheus.by(
+        "reason", 'souk_rpc_errors_total{method=~".+/BatchCreateHolds"}') == {"INSUFFICIENT_STOCK": 1})
     disk = os.statvfs(FOLDER)
     size = prometheus.by("instance", "souk_disk_size_bytes")[NODES[0]]
     assert size == disk.f_blocks * disk.f_frsize, size
@@ -160,6 +165,15 @@ def check_failures(prometheus):
     eventually("a lost majority matches SoukShardLeaderless and SoukNodeNotReady", lambda: (
         matched("SoukShardLeaderless", "shard") == SHARDS
         and matched("SoukNodeNotReady", "instance") == {NODES[0]}))
+    assert not matched("SoukCheckoutFailing", "method") and not matched("SoukClusterDown", "job")
+
+    def holds_fail():
+        subprocess.run([SOUK, "--address", ADDRESS, "hold", "create", "MUG:1", "--deadline", "2s"],
+                       capture_output=True, check=False)
+        return matched("SoukCheckoutFailing", "method") == {"souk.v1.HoldService/CreateHold"}
+    eventually("refused holds match SoukCheckoutFailing", holds_fail)
+    os.kill(PIDS[1], signal.SIGKILL)
+    eventually("losing every node matches SoukClusterDown", lambda: matched("SoukClusterDown", "job") == {"shop"})
 
 
 def main():

@@ -25,5 +25,5 @@ cluster_form
 lead 1 1 2 3 4 5
 
 /usr/bin/python3 -B "$top/tests/integration/monitoring.py" "$bin/souk" "$(address 1)" "$folder" \
-  "$(port 1 admin)" "$(port 2 admin)" "$(port 3 admin)" "${node_pid[2]}" "${node_pid[3]}" ||
+  "$(port 1 admin)" "$(port 2 admin)" "$(port 3 admin)" "${node_pid[1]}" "${node_pid[2]}" "${node_pid[3]}" ||
   fail monitoring.py

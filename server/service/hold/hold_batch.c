@@ -77,6 +77,13 @@ void hold_item_end(struct batch_item *item, const struct hold_run *run)
     }
 }
 
+void hold_item_count(const struct batch_item *item, const struct rpc_call *rpc)
+{
+    if (item->status != STATUS_OK) {
+        rpc_call_count_error(rpc, item->status);
+    }
+}
+
 void hold_result(struct reply *reply, const Souk__V1__CreateHoldRequest *request,
                  const struct batch_item *item, Souk__V1__BatchCreateHoldsResult *out)
 {
@@ -153,6 +160,7 @@ static void hold_batch_reply(struct edge_many *many)
     response.results = reply_alloc(&reply, batch->count * sizeof *response.results);
     for (uint32_t i = 0; i < batch->count && !reply.failed; i++) {
         hold_result(&reply, request->requests[i], &batch->items[i], &results[i]);
+        hold_item_count(&batch->items[i], many->edge.rpc);
         response.results[response.n_results++] = &results[i];
     }
     if (reply.failed) {

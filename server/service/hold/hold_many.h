@@ -20,6 +20,8 @@ MUST_USE enum status hold_intake(struct edge *edge,
                                  struct inventory_command *out, struct problem *problem);
 /* Records how the item's run ended. The item borrows from the run and its arena. */
 void hold_item_end(struct batch_item *item, const struct hold_run *run);
+/* Adds a failed item to the errors of its method. */
+void hold_item_count(const struct batch_item *item, const struct rpc_call *rpc);
 /* How one of many ended, for its caller. */
 void hold_result(struct reply *reply, const Souk__V1__CreateHoldRequest *request,
                  const struct batch_item *item, Souk__V1__BatchCreateHoldsResult *out);

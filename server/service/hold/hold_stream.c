@@ -141,7 +141,11 @@ static enum status hold_stream_answer(struct hold_stream *stream)
     status = souk__v1__hold_service__stream_holds__send(stream->rpc, &response);
     arena_close(&arena);
     for (size_t i = 0; status == STATUS_OK && i < answers.n_answers; i++) {
-        hold_item_free(LIST_ENTRY(list_pop(&stream->answered), struct hold_item, link));
+        struct hold_item *item =
+            LIST_ENTRY(stream->answered.next, struct hold_item, link);
+        list_remove(&item->link);
+        hold_item_count(&item->end, rpc_stream_call(stream->rpc));
+        hold_item_free(item);
     }
     return status;
 }

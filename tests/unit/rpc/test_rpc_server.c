@@ -377,6 +377,8 @@ static void log_counted(const struct rpc_call_record *record, void *user)
             "1\n") != NULL);
     EXPECT(strstr((const char *)text.data, "EchoService/Echo\",le=\"+Inf\"} 1\n") !=
            NULL);
+    EXPECT(strstr((const char *)text.data,
+                  "EchoService/Echo\",reason=\"INSUFFICIENT_STOCK\"} 1\n") != NULL);
     EXPECT(strstr((const char *)text.data, "EchoService/Count") == NULL); /* not called */
     buffer_close(&text);
 }
