@@ -55,7 +55,7 @@ def render(values: str = "") -> Resources:
     if done.returncode != 0:
         sys.exit(done.stderr)
     text = re.sub(r"(souk-(?:settings|manifest))-[0-9a-f]{10}", r"\1", done.stdout)
-    text = re.sub(r".*annotations: \{(souk.dev/nodes-checksum|helm.sh/).*\n", "", text)
+    text = re.sub(r".*annotations: \{\"?(souk.dev/nodes-checksum|helm.sh/).*\n", "", text)
     text = text.replace('"registry.example/souk:dev"', "souk")
     documents = [each for each in yaml.safe_load_all(text) if each]
     for each in documents:

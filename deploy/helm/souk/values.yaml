@@ -56,6 +56,19 @@ tolerations: []
 affinity: {}
 networkPolicy: true
 
+# These apply to every pod, including those of hooks and backups.
+podLabels: {}
+podAnnotations: {}
+priorityClassName: ""
+# The user and group. "auto" leaves both to an admission controller. Choose it when you install,
+# because the files on the volumes keep their owner.
+userId: 999
+# An existing ServiceAccount for the pods that store, back up and restore data, for example to reach
+# an object store. The controller and the other hooks keep their own.
+serviceAccountName: ""
+# The server certificate has the Services' names with and without this suffix.
+clusterDomain: cluster.local
+
 tls:
   # generate: a hook issues the missing certificates from a CA in the Secret souk-authority.
   # cert-manager: Certificate resources. existing: you create the Secrets.

@@ -130,7 +130,7 @@ spec:
     matchLabels: {app.kubernetes.io/name: souk, app.kubernetes.io/component: controller}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: souk, app.kubernetes.io/component: controller, souk.dev/client: 'true'}
+      labels: {app.kubernetes.io/component: controller, app.kubernetes.io/name: souk, souk.dev/client: 'true'}
     spec:
       serviceAccountName: souk-controller
       enableServiceLinks: false
@@ -195,7 +195,7 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/component: node, app.kubernetes.io/name: souk}
-      annotations: {prometheus.io/scrape: 'true', prometheus.io/port: '7402'}
+      annotations: {prometheus.io/port: '7402', prometheus.io/scrape: 'true'}
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 120

@@ -93,6 +93,8 @@ def bad_values_are_refused():
         "votres=6": "votres",
         "backup.kep=3": "kep",
         "voters=2": "voters",
+        "userId=0": "userId",
+        r"podLabels.app\.kubernetes\.io/name=x": "the chart sets",
         "replicationFactor=5": "at least replicationFactor",
         "backup.location=s3://bucket": "location",
         "settings.slow_cal_ms=5": "no such setting",
@@ -145,6 +147,25 @@ def options_render():
     admitted = [rule["ports"] for rule in made["NetworkPolicy", "souk"]["spec"]["ingress"]]
     assert [{"port": "grpc"}, {"port": "http"}] in admitted
     print("ok - monitoring comes from deploy/monitoring, and the other options reach their resources")
+
+
+def pod_options_reach_every_pod():
+    values = ("podLabels.team=shop,podAnnotations.mesh=none,priorityClassName=high,userId=1000660000,"
+              "serviceAccountName=store,readers=1,restore.generation=1,restore.backup=latest")
+    text = run(*TEMPLATE, "--no-hooks=false", "--namespace=shop", f"--set={values}")
+    accounts = {}
+    for each in filter(None, yaml.safe_load_all(text)):
+        if pod := each.get("spec", {}).get("jobTemplate", each).get("spec", {}).get("template"):
+            assert (pod["metadata"]["labels"]["team"], pod["metadata"]["annotations"]["mesh"]) == ("shop", "none")
+            assert pod["spec"]["priorityClassName"] == "high"
+            assert pod["spec"]["securityContext"]["runAsUser"] == 1000660000
+            assert "team" not in str(each["spec"].get("selector"))
+            accounts[each["metadata"]["name"]] = pod["spec"]["serviceAccountName"]
+    assert {name for name in accounts if accounts[name] == "store"} == {
+        "souk-r1", "souk-r1-reader", "souk-backup", "souk-verify"}, accounts
+    assert "souk.shop.svc,souk.shop.svc.cluster.local," in text
+    assert "runAsUser" not in str(render("userId=auto"))
+    print("ok - labels, annotations, priority and user reach every pod, and no selector")
 
 
 def plan(*states, working="old", current="old", replacing=None, **counts):
@@ -233,6 +254,7 @@ def recreated_pods_get_the_working_revision():
 a_copy_reads_another_location_and_writes_its_own()
 bad_values_are_refused()
 options_render()
+pod_options_reach_every_pod()
 rollouts_keep_a_majority()
 recreated_pods_get_the_working_revision()
 overlays_match_the_chart()

@@ -17,9 +17,11 @@ securityContext:
 enableServiceLinks: false
 securityContext:
   runAsNonRoot: true
-  runAsUser: 999
-  runAsGroup: 999
-  fsGroup: 999
+  {{- if ne (toString .Values.userId) "auto" }}
+  {{- range list "runAsUser" "runAsGroup" "fsGroup" }}
+  {{ . }}: {{ $.Values.userId | default 999 | int }}
+  {{- end }}
+  {{- end }}
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 {{- with .Values.image.pullSecrets }}
@@ -28,11 +30,31 @@ imagePullSecrets:
   - name: {{ quote . }}
   {{- end }}
 {{- end }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
 {{- with .Values.nodeSelector }}
 nodeSelector: {{ toJson . }}
 {{- end }}
 {{- with .Values.tolerations }}
 tolerations: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* Takes (list $ LABELS ANNOTATIONS). checks.yaml keeps the values off the chart's own keys. */}}
+{{- define "souk.podMetadata" -}}
+{{- $v := (first .).Values -}}
+labels: {{ merge dict ($v.podLabels | default dict) (index . 1) | toJson }}
+{{- with merge dict ($v.podAnnotations | default dict) (last .) }}
+annotations: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* For the pods that do not call Kubernetes. */}}
+{{- define "souk.serviceAccount" -}}
+automountServiceAccountToken: false
+{{- with .Values.serviceAccountName }}
+serviceAccountName: {{ quote . }}
 {{- end }}
 {{- end }}
 
@@ -50,8 +72,12 @@ tolerations: {{ toJson . }}
 {{- end }}
 
 {{- define "souk.hosts" -}}
-{{- $domain := printf "%s.svc" .Release.Namespace }}
-{{- concat (list (print "souk." $domain) (print "souk-reader." $domain) (print "*.souk-peers." $domain) "localhost") .Values.tls.hosts | join "," }}
+{{- $hosts := list "localhost" }}
+{{- range list "souk" "souk-reader" "*.souk-peers" }}
+{{- $host := printf "%s.%s.svc" . $.Release.Namespace }}
+{{- $hosts = concat $hosts (list $host (print $host "." ($.Values.clusterDomain | default "cluster.local"))) }}
+{{- end }}
+{{- concat $hosts .Values.tls.hosts | join "," }}
 {{- end }}
 
 {{- define "souk.clientEnv" -}}

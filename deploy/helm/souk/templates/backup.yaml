@@ -31,10 +31,10 @@ spec:
       activeDeadlineSeconds: 82800
       template:
         metadata:
-          labels: {app.kubernetes.io/name: souk, app.kubernetes.io/component: backup, souk.dev/client: "true"}
+          {{- include "souk.podMetadata" (list $ (dict "app.kubernetes.io/name" "souk" "app.kubernetes.io/component" "backup" "souk.dev/client" "true") dict) | nindent 10 }}
         spec:
           restartPolicy: Never
-          automountServiceAccountToken: false
+          {{- include "souk.serviceAccount" $ | nindent 10 }}
           {{- include "souk.pod" . | nindent 10 }}
           containers:
             - name: backup

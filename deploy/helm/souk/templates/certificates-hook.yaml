@@ -36,6 +36,7 @@ metadata: {{- include "souk.certificatesHook" 0 | nindent 2 }}
 spec:
   backoffLimit: 2
   template:
+    metadata: {{- include "souk.podMetadata" (list $ dict dict) | nindent 6 }}
     spec:
       restartPolicy: Never
       serviceAccountName: souk-certificates

@@ -26,6 +26,13 @@
 {{- if has (include "souk.httpPort" .) (list "0" "7400" "7401" "7402") }}
 {{- fail "settings.http_port: must be a fixed port other than 7400, 7401 and 7402" }}
 {{- end }}
+{{- range $value := list "podLabels" "podAnnotations" }}
+{{- range get $v $value | default dict | keys }}
+{{- if or (hasPrefix "souk.dev/" .) (has . (list "app.kubernetes.io/name" "app.kubernetes.io/component")) }}
+{{- fail (printf "%s: the chart sets %s" $value .) }}
+{{- end }}
+{{- end }}
+{{- end }}
 
 {{- $known := .Files.Get "files/default-settings.yaml" | fromYaml }}
 {{- $fixed := concat (include "souk.fixedSettings" . | fromYaml | keys) (list "name" "zone" "join" "peer_advertise") }}

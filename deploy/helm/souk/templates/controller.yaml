@@ -46,9 +46,9 @@ spec:
     matchLabels: {app.kubernetes.io/name: souk, app.kubernetes.io/component: controller}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: souk, app.kubernetes.io/component: controller, souk.dev/client: "true"}
       # A new pod for any change of the nodes, so that waiting for it waits for that change.
-      annotations: {souk.dev/nodes-checksum: {{ include (print .Template.BasePath "/nodes.yaml") . | sha256sum | quote }}}
+      {{- $annotations := dict "souk.dev/nodes-checksum" (include (print .Template.BasePath "/nodes.yaml") . | sha256sum) }}
+      {{- include "souk.podMetadata" (list $ (dict "app.kubernetes.io/name" "souk" "app.kubernetes.io/component" "controller" "souk.dev/client" "true") $annotations) | nindent 6 }}
     spec:
       serviceAccountName: souk-controller
       {{- include "souk.pod" . | nindent 6 }}

@@ -27,14 +27,11 @@ spec:
     matchLabels: {{ toJson $labels }}
   template:
     metadata:
-      labels: {{ toJson $labels }}
-      annotations:
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "7402"
-        # Not in a ConfigMap, which Helm would delete while an earlier revision still needs it.
-        souk.dev/settings: {{ include "souk.settings" $ | toJson }}
+      # The settings are not in a ConfigMap, which Helm would delete while an earlier revision still needs it.
+      {{- $annotations := dict "prometheus.io/scrape" "true" "prometheus.io/port" "7402" "souk.dev/settings" (include "souk.settings" $) }}
+      {{- include "souk.podMetadata" (list $ $labels $annotations) | nindent 6 }}
     spec:
-      automountServiceAccountToken: false
+      {{- include "souk.serviceAccount" $ | nindent 6 }}
       terminationGracePeriodSeconds: 120
       {{- include "souk.pod" $ | nindent 6 }}
       {{- with $v.affinity }}

@@ -12,9 +12,10 @@ metadata:
 spec:
   backoffLimit: 0
   template:
+    metadata: {{- include "souk.podMetadata" (list $ dict dict) | nindent 6 }}
     spec:
       restartPolicy: Never
-      automountServiceAccountToken: false
+      {{- include "souk.serviceAccount" $ | nindent 6 }}
       {{- include "souk.pod" . | nindent 6 }}
       containers:
         - name: verify

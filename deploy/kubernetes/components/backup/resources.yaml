@@ -23,7 +23,7 @@ spec:
       activeDeadlineSeconds: 82800
       template:
         metadata:
-          labels: {app.kubernetes.io/name: souk, app.kubernetes.io/component: backup, souk.dev/client: 'true'}
+          labels: {app.kubernetes.io/component: backup, app.kubernetes.io/name: souk, souk.dev/client: 'true'}
         spec:
           restartPolicy: Never
           automountServiceAccountToken: false

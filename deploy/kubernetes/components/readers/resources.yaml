@@ -37,7 +37,7 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/component: reader, app.kubernetes.io/name: souk}
-      annotations: {prometheus.io/scrape: 'true', prometheus.io/port: '7402'}
+      annotations: {prometheus.io/port: '7402', prometheus.io/scrape: 'true'}
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 120
