@@ -47,7 +47,7 @@ resources:
   limits: {memory: 4Gi}
 # Replaces `resources` for readers, unless empty.
 readerResources: {}
-# Kubernetes refuses to change these on an installed release.
+# To change these on an installed release, see "Growing the volumes" in docs/kubernetes.md.
 storage:
   size: 50Gi
   className: ""

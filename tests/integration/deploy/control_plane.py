@@ -46,6 +46,9 @@ class ControlPlane:
             "config", "set-context", "test", "--cluster=test", "--user=test", "--namespace=souk"
         )
         self.kubectl("config", "use-context", "test")
+        self.call("POST", "/apis/storage.k8s.io/v1/storageclasses", {
+            "metadata": {"name": "local", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}},
+            "provisioner": "kubernetes.io/no-provisioner", "allowVolumeExpansion": True})
         common = [f"--kubeconfig={self.config}", "--leader-elect=false", "--secure-port=0"]
         self.spawn("kube-controller-manager", *common, f"--controllers={','.join(CONTROLLERS)}")
         self.spawn("kube-scheduler", *common)
@@ -121,6 +124,7 @@ class ControlPlane:
         for path in (f"{name}-{letter}" for letter in "abcdef"):
             volume = {
                 "capacity": {"storage": "1Ti"},
+                "storageClassName": "local",
                 "accessModes": ["ReadWriteOnce"],
                 "hostPath": {"path": f"/{path}"},
             }

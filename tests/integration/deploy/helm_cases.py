@@ -199,6 +199,27 @@ def readers():
     print("ok - readers go from 0 to 2, and drain on the way back; one value splits a shard")
 
 
+def volumes():
+    before, earlier = site.nodes(), revision()
+    stops = site.watch_stops()
+
+    def sizes():
+        sets = site.api.call("GET", "/apis/apps/v1/namespaces/souk/statefulsets")["items"]
+        assert not stops and site.nodes() == before, stops
+        assert sum(each["spec"]["replicas"] for each in sets) == len(before)
+        return {each["spec"]["volumeClaimTemplates"][0]["spec"]["resources"]["requests"]["storage"] for each in sets}
+
+    shell(manual("storage.size=100Gi"))
+    assert sizes() == {"100Gi"}
+    shell(f"{UPGRADE} --set minReadySeconds=2 && {WAIT}")
+    assert sizes() == {"100Gi"}
+    site.kubectl("delete", "statefulset", "--all", "--cascade=orphan")
+    shell(manual("helm rollback", {"REVISION": earlier}))
+    assert sizes() == {"50Gi"}
+    site.check_writes()
+    print("ok - growing the volumes, a later upgrade and a rollback stop no pod")
+
+
 def restore():
     count, reader_count = voters(), len(site.nodes()) - voters()
     site.start_object_store()
@@ -257,4 +278,4 @@ def restore():
 
 
 install()
-run_stages([scale, upgrade, bad_image, at_once, eviction, readers, restore], stages)
+run_stages([scale, upgrade, bad_image, at_once, eviction, readers, volumes, restore], stages)
