@@ -469,6 +469,13 @@ bool access_is_public(const struct rpc_call *call)
     return state != NULL && state->public_key != NULL;
 }
 
+char *const *access_public_attributes(const struct rpc_call *call, size_t *out_count)
+{
+    const struct access_call *state = rpc_call_guard_state(call);
+    *out_count = state->public_key->n_attributes;
+    return state->public_key->attributes;
+}
+
 const struct credential *access_credential(const struct rpc_call *call)
 {
     static const struct credential nobody = {.role = ROLE_NONE};

@@ -66,11 +66,17 @@ enum word_field {
  */
 uint32_t word_seam(bool in_name, struct slice left, struct slice right);
 
+/* The names of the only attributes whose words count. A NULL pointer to this stands for all. */
+struct word_attributes {
+    size_t count;
+    const char *names[];
+};
+
 /* Visits the first WORDS_OF_SKU_MAX words, field by field. Values that are URLs are skipped. */
 typedef void sku_word_visit(void *context, enum word_field field,
                             const struct word *word);
-void sku_words_each(const struct inventory_sku *sku, sku_word_visit *visit,
-                    void *context);
+void sku_words_each(const struct inventory_sku *sku, const struct word_attributes *only,
+                    sku_word_visit *visit, void *context);
 
 /* --- Ids ------------------------------------------------------------------------------- */
 
@@ -131,6 +137,8 @@ struct word_query {
         [WORD_QUERY_WORDS_MAX]; /* word i and the next; empty unless both are letters */
     uint32_t count;
     struct word_id id;
+    /* It does not travel, so an index finds more SKUs than word_query_matches accepts. */
+    const struct word_attributes *attributes;
 };
 
 /* The form in which a query travels: "LANGUAGE:TEXT". Empty past the arena's limit. */

@@ -23,7 +23,7 @@ fails() { # REASON COMMAND...
 }
 {
   for location in berlin hamburg; do souk location put $location; done
-  for sku in MUG TEA; do souk sku put $sku --name "$sku" colour=red && souk stock set $sku berlin 77; done
+  for sku in MUG TEA; do souk sku put $sku --name "$sku" colour=red supplier=acme-works && souk stock set $sku berlin 77; done
   souk events record purchase TEA --customer ann
   souk customer prefer ann no-mugs 'sku_id = MUG' --never
 } > /dev/null
@@ -86,6 +86,16 @@ post RecommendService/Recommend "{\"visitorId\": \"$visitor\", \"filter\": \"att
 expect 200 '([.items[].skuId] | sort) == ["MUG", "TEA"] and all(.items[]; .stock == {inStock: true})'
 post RecommendService/RecommendPage '{"placements": [{"query": "tea"}]}'
 expect 200 '.placements[0].items[0].stock == {inStock: true}'
+# A search reads only the attributes that the key lists.
+post RecommendService/Recommend '{"query": "red mug"}'
+expect 200 '[.items[].skuId] == ["MUG"]'
+for query in acme 'mug acm' acmeworks; do
+  souk call Recommend "{\"query\": \"$query\"}" | grep -q MUG || fail "the shop itself cannot find $query"
+  post RecommendService/Recommend "{\"query\": \"$query\"}"
+  expect 200 '.items == null'
+  post RecommendService/RecommendPage "{\"placements\": [{\"placement\": \"trending\", \"query\": \"$query\"}]}"
+  expect 200 '.placements[0].items == null'
+done
 post StockService/CheckAvailability '{"lines": [{"skuId": "MUG", "quantity": 1}, {"skuId": "TEA", "quantity": 1, "locationId": "hamburg"}]}'
 expect 200 '. == {results: [{status: {}}, {status: {code: 9, reason: "INSUFFICIENT_STOCK"}}]}'
 # Lines that share a part are not summed, which would count its 78 units.

@@ -10,7 +10,7 @@ struct service;
 /* Both forms of the query are in the arena, or empty if `text` is. INVALID, UPGRADE_PENDING, TOO_LARGE. */
 struct intake_query {
     struct slice packed;
-    const struct word_query *parsed;
+    struct word_query *parsed;
 };
 
 MUST_USE enum status intake_query(const struct service *service, const char *text,

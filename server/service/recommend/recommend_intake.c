@@ -314,6 +314,28 @@ static bool recommend_wanted_match(const void *context, const struct inventory_s
     return filter_match(wanted->filter, sku) && word_query_matches(wanted->words, sku);
 }
 
+/* A match would reveal the value of an attribute that a publishable key may not read. */
+static enum status recommend_restrict_query(struct recommend_run *run,
+                                            struct word_query *query,
+                                            struct problem *problem)
+{
+    size_t count;
+    char *const *names = access_public_attributes(run->edge.rpc, &count);
+    struct word_attributes *only =
+        arena_zalloc(run->edge.arena, sizeof *only + count * sizeof *names);
+    if (only == NULL) {
+        return recommend_memory("query", problem);
+    }
+    for (; only->count < count; only->count++) {
+        only->names[only->count] = arena_string(run->edge.arena, names[only->count]);
+        if (only->names[only->count] == NULL) {
+            return recommend_memory("query", problem);
+        }
+    }
+    query->attributes = only;
+    return STATUS_OK;
+}
+
 /* The query joins the filter, so whatever finds a candidate, only matches are shown. */
 static enum status recommend_query_text(struct recommend_run *run,
                                         const Souk__V1__RecommendRequest *request,
@@ -329,6 +351,9 @@ static enum status recommend_query_text(struct recommend_run *run,
                                       "query: missing; the placement '%.64s' needs one",
                                       plan->placement_name)
                         : STATUS_OK;
+    }
+    if (access_is_public(run->edge.rpc)) {
+        TRY(recommend_restrict_query(run, query.parsed, problem));
     }
     const struct recommend_wanted wanted = {plan->filter_context, query.parsed};
     plan->query = query.packed;

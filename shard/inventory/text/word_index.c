@@ -154,7 +154,7 @@ static void change_sku(struct word_change *change, const struct inventory_sku *s
 {
     struct word_index *index = change->index;
     struct word_id id;
-    sku_words_each(sku, change_word, change);
+    sku_words_each(sku, NULL, change_word, change);
     word_id_of(sku->sku_id, &id);
     index->id_parts |= id.parts;
     for (uint32_t at = 0; at < id.size; at++) {

@@ -169,6 +169,7 @@ enum status word_query_parse(struct slice packed, struct word_query *out_query,
                                   .stemmer = {.language = out_query->language}};
     language_fold(slice_of(packed.data, language), out_query->language);
     out_query->count = 0;
+    out_query->attributes = NULL;
     TRY(word_language_check("query", out_query->language, problem));
     if (text.size <= WORD_QUERY_BYTES_MAX) {
         words_split(text, query_add, &parser);
@@ -251,13 +252,14 @@ static void split_visit_rest(void *context, enum word_field field,
 }
 
 static bool sku_has_split(const struct inventory_sku *sku,
+                          const struct word_attributes *only,
                           const struct query_word *wanted, struct word_stemmer *stemmer)
 {
     struct split_matcher matcher = {.stemmer = stemmer, .wanted = wanted};
     if (wanted->root_size == 0) {
         return false;
     }
-    sku_words_each(sku, split_visit_left, &matcher);
+    sku_words_each(sku, only, split_visit_left, &matcher);
     for (unsigned in_name = 0; in_name < 2; in_name++) {
         for (uint64_t left = matcher.lefts[in_name]; left != 0 && !matcher.found;
              left &= left - 1) {
@@ -267,7 +269,7 @@ static bool sku_has_split(const struct inventory_sku *sku,
             if (matcher.seams[in_name][seam]) {
                 query_word_rest(wanted, at, stemmer, &matcher.rest);
                 matcher.rest_in_name = in_name;
-                sku_words_each(sku, split_visit_rest, &matcher);
+                sku_words_each(sku, only, split_visit_rest, &matcher);
             }
         }
     }
@@ -303,9 +305,10 @@ bool word_query_matches(const struct word_query *query, const struct inventory_s
                                   .stemmer = {.language = query->language},
                                   .missing = (UINT64_C(1) << query->count) - 1};
     struct word_id id;
-    sku_words_each(sku, matcher_visit, &matcher);
+    sku_words_each(sku, query->attributes, matcher_visit, &matcher);
     while (matcher.missing != 0 &&
-           sku_has_split(sku, &query->words[__builtin_ctzll(matcher.missing)],
+           sku_has_split(sku, query->attributes,
+                         &query->words[__builtin_ctzll(matcher.missing)],
                          &matcher.stemmer)) {
         matcher.missing &= matcher.missing - 1;
     }

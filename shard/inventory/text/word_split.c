@@ -249,7 +249,18 @@ static void sku_walk_text(struct sku_walk *walk, enum word_field field, struct s
     }
 }
 
-void sku_words_each(const struct inventory_sku *sku, sku_word_visit *visit, void *context)
+static bool attribute_counts(const struct word_attributes *only, struct slice name)
+{
+    for (size_t i = 0; only != NULL && i < only->count; i++) {
+        if (slice_equal(name, slice_from_string(only->names[i]))) {
+            return true;
+        }
+    }
+    return only == NULL;
+}
+
+void sku_words_each(const struct inventory_sku *sku, const struct word_attributes *only,
+                    sku_word_visit *visit, void *context)
 {
     struct sku_walk walk = {.visit = visit, .context = context};
     sku_walk_text(&walk, WORD_FIELD_NAME, sku->name);
@@ -261,7 +272,8 @@ void sku_words_each(const struct inventory_sku *sku, sku_word_visit *visit, void
         bool option = i < sku->option_count;
         const struct inventory_attribute *each =
             option ? &sku->options[i] : &sku->attributes[i - sku->option_count];
-        if (each->kind == INVENTORY_ATTRIBUTE_TEXT) {
+        if (each->kind == INVENTORY_ATTRIBUTE_TEXT &&
+            (option || attribute_counts(only, each->name))) {
             sku_walk_text(&walk, option ? WORD_FIELD_LABEL : WORD_FIELD_ATTRIBUTE,
                           each->text);
         }
