@@ -8,7 +8,8 @@ static const uint64_t WAREHOUSE_SCOPE_SEED = 0x77617265686f7573U;
 
 static struct slice warehouse_location_at(const struct warehouse *warehouse, size_t at)
 {
-    return slice_from_string((const char *)warehouse->locations.data + at);
+    const char *id = (const char *)warehouse->locations.data + at;
+    return slice_of(id, strnlen(id, warehouse->locations.size - at));
 }
 
 uint64_t warehouse_scope(struct slice name)

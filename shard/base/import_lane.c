@@ -280,8 +280,9 @@ enum import_verdict import_lanes_judge(const struct import_lanes *lanes,
     struct import_place place;
     *out_last = lane != NULL ? lane->last : 0;
     if (line->line <= *out_last) {
-        return lane_refused_find(lane, line->line, &place) ? IMPORT_APPLY
-                                                           : IMPORT_DUPLICATE;
+        return lane != NULL && lane_refused_find(lane, line->line, &place)
+                   ? IMPORT_APPLY
+                   : IMPORT_DUPLICATE;
     }
     if (line->prev_line > *out_last) {
         return IMPORT_GAP;
