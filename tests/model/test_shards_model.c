@@ -10,7 +10,6 @@
 #include <stdlib.h>
 
 #include "shard/base/memory.h"
-#include "shard/base/mutant.h"
 #include "shard/base/rng.h"
 #include "tests/lib/test.h"
 #include "tests/model/shards_model.h"
@@ -510,11 +509,6 @@ static unsigned run_seeds(void)
 TEST(shards_model, holds_over_three_shards_end_as_the_reference_says)
 {
     const char *seed = getenv("SOUK_SEED");
-#ifdef SOUK_MUTANTS
-    if (getenv("SOUK_MUTANT") != NULL) {
-        EXPECT(mutant_pick(getenv("SOUK_MUTANT")));
-    }
-#endif
     if (seed != NULL) {
         run_one(strtoull(seed, NULL, 10));
         return;

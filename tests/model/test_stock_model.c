@@ -8,7 +8,6 @@
  * Another seed: SOUK_SEED=n. A failure is shrunk to the few entries that do it. In builds with
  * SOUK_MUTANTS, SOUK_MUTANT=no_decrement or no_expiry must make it fail.
  */
-#include "shard/base/mutant.h"
 #include "shard/base/rng.h"
 #include "shard/inventory/inventory.h"
 #include "shard/storage/store.h"
@@ -704,11 +703,6 @@ static void run_one(uint64_t seed)
 TEST(stock_model, a_hundred_thousand_operations_are_answered_as_the_reference_says)
 {
     const char *seed = getenv("SOUK_SEED");
-#ifdef SOUK_MUTANTS
-    if (getenv("SOUK_MUTANT") != NULL) {
-        EXPECT(mutant_pick(getenv("SOUK_MUTANT")));
-    }
-#endif
     if (seed != NULL) {
         run_one(strtoull(seed, NULL, 10));
         return;

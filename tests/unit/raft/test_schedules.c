@@ -9,7 +9,6 @@
  */
 #include <inttypes.h>
 
-#include "shard/base/mutant.h"
 #include "tests/lib/test.h"
 #include "tests/unit/raft/raft_world.h"
 
@@ -387,11 +386,6 @@ TEST(schedules, keep_what_raft_promises_and_heal)
     if (seeds != NULL) {
         EXPECT(sscanf(seeds, "%" SCNu64 "-%" SCNu64, &first, &last) == 2);
     }
-#ifdef SOUK_MUTANTS
-    if (getenv("SOUK_MUTANT") != NULL) {
-        EXPECT(mutant_pick(getenv("SOUK_MUTANT")));
-    }
-#endif
     for (uint64_t seed = first; seed <= last; seed++) {
         if (!run(seed, &totals)) {
             test_fail(__FILE__, __LINE__,

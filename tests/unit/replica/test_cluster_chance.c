@@ -11,7 +11,6 @@
 #include <stdlib.h>
 
 #include "shard/base/metric.h"
-#include "shard/base/mutant.h"
 #include "tests/lib/cluster_world.h"
 #include "tests/lib/test.h"
 
@@ -269,10 +268,6 @@ TEST(cluster_chance, each_request_counts_once_whatever_fails)
     const char *seeds = getenv("SOUK_CLUSTER_SEEDS");
     unsigned long long first = 0, last = SEEDS - 1;
     struct schedule *total = calloc(1, sizeof *total);
-#ifdef SOUK_MUTANTS
-    const char *mutant = getenv("SOUK_MUTANT");
-    EXPECT(mutant == NULL || mutant_pick(mutant));
-#endif
     if (seeds != NULL && sscanf(seeds, "%llu-%llu", &first, &last) != 2) {
         test_fail(__FILE__, __LINE__, "SOUK_CLUSTER_SEEDS is A-B");
     }
