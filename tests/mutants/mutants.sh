@@ -5,9 +5,8 @@
 # timeout: 900
 # parallel: yes
 # all: only
-# Each planted fault that touches stock, storage or replication is caught by an invariant
-# within 2,000 seeds, and without one the same build is sound on the seed that showed it.
-# Those that the list says are not seen by worlds are the tour's (tests/demo/mutants.sh).
+# The simulator catches each mutant of seeds.txt within 2,000 seeds, and passes the same seed
+# without it. SOUK_SLICE=K/N runs every Nth mutant, starting at the Kth.
 set -u
 build=${SOUK_BUILD_ROOT:-$(dirname "$1")}/mutants
 sim=$build/bin/souk-sim
@@ -18,32 +17,30 @@ if [ ! -x "$sim" ]; then
     exit 77
 fi
 
-# Where the first seed that shows it is known to lie; --all looks from 1.
-declare -A from=([raft_older_term_counted]=315 [hold_part_expires]=216 [ingest_no_marker]=67
-    [hold_log_times]=336 [restore_unfenced]=25 [raft_read_without_quorum]=326)
-[ -n "${SOUK_TEST_LONG:-}" ] && from=()
+slice=${SOUK_SLICE:-1/1}
+if ! [[ $slice =~ ^[1-9][0-9]*/[1-9][0-9]*$ ]] || [ "${slice%/*}" -gt "${slice#*/}" ]; then
+    echo "SOUK_SLICE is '$slice'; expected K/N with 1 <= K <= N" >&2
+    exit 2
+fi
+grep -v '^#\|^$' "$(dirname "$0")/seeds.txt" | sed -n "${slice%/*}~${slice#*/}p" > "$work/slice"
 
 failed=0
-seeds=
-for mutant in $("$sim" --list-mutants | grep -v 'not seen here' | cut -d' ' -f1); do
-    nodes=3 profile=all
-    [ "$mutant" = read_without_tick ] && nodes=1      # a leader alone has no excuse
-    [ "$mutant" = raft_non_voter_counted ] && nodes=5 # with two, quorums still meet
-    [ "$mutant" = raft_read_without_quorum ] && profile=net # whoever led lives on, cut off
-    case $mutant in split_* | backorder_ships | ledger_trimmed_early) profile="split" ;; esac
-    "$sim" --seeds "${from[$mutant]:-1}-2000" --nodes $nodes --profile $profile --mutant "$mutant" \
-        --json > "$work/out" 2> /dev/null
+seeds=()
+while read -r mutant nodes profile first; do
+    "$sim" --seeds "$first-$((first + 1999))" --nodes "$nodes" --profile "$profile" \
+        --mutant "$mutant" --json > "$work/out" 2> /dev/null
     caught=$(sed -n 's/.*"caught_at_seed":\([0-9]*\).*/\1/p' "$work/out")
     invariant=$(sed -n 's/.*"invariant":"\([a-z_]*\)".*/\1/p' "$work/out")
     if [ -n "$caught" ] && [ -n "$invariant" ]; then
         printf 'ok - %s\n' "$mutant"
         printf '%-20s seed %-5s %s\n' "$mutant" "$caught" "$invariant"
-        seeds="$seeds $nodes:$profile:$caught"
+        [ "$caught" = "$first" ] || echo "# to save time, start $mutant at $caught in seeds.txt"
+        seeds+=("$nodes:$profile:$caught")
     else
         failed=1
         printf 'not ok - %s\n' "$mutant"
     fi
-done
+done < "$work/slice"
 
 # A schedule that is played again and fails names itself.
 echo "world seed=1 profile=calm nodes=3 minutes=1" > "$work/calm.txt"
@@ -58,7 +55,17 @@ else
     cat "$work/out" >&2
 fi
 
-# The same build without a fault, on each seed that showed one, and on the first forty.
+# --save writes the header that regressions.sh reads.
+"$sim" --seeds 1-9 --profile calm --mutant no_decrement --save "$work/saved.txt" > "$work/out" 2>&1
+if grep -qx '# mutant: no_decrement' "$work/saved.txt"; then
+    echo "ok - a_saved_schedule_names_its_mutant"
+else
+    failed=1
+    echo "not ok - a_saved_schedule_names_its_mutant"
+    cat "$work/out" >&2
+fi
+
+# The same build without a fault, on each seed that showed one. A full run adds the first forty.
 sound() # NODES PROFILE SEEDS
 {
     if ! "$sim" --nodes "$1" --profile "$2" --seeds "$3" --failures "$work" > "$work/out" 2>&1; then
@@ -67,10 +74,10 @@ sound() # NODES PROFILE SEEDS
         cat "$work/out" >&2
     fi
 }
-for pair in $(printf '%s\n' $seeds | sort -u); do
+for pair in $(printf '%s\n' "${seeds[@]}" | sort -u); do
     IFS=: read -r nodes profile seed <<< "$pair"
     sound "$nodes" "$profile" "$seed-$seed"
 done
-sound 3 all 1-40
+[ "$slice" != 1/1 ] || sound 3 all 1-40
 [ "$failed" = 1 ] || echo "ok - sound_without_a_fault_on_the_same_seeds"
 exit $failed

@@ -31,6 +31,7 @@ struct arguments {
     bool no_shrink;
     const char *history;
     const char *replay;
+    const char *save;     /* file for the first failing schedule */
     const char *failures; /* folder for shrunk schedules */
     uint64_t hours;       /* qualifying ones to reach; 0: the seeds say when it ends */
 };
@@ -42,11 +43,12 @@ static const char usage[] =
     "FILE]\n"
     "                [--replay FILE] [--failures DIR] [--no-shrink] [--list-mutants] "
     "[--help]\n"
-    "                [--hours H [--seeds A | --seeds-from-clock]]\n"
+    "                [--hours H [--seeds A | --seeds-from-clock]] [--save FILE]\n"
     "\n"
     "Runs a whole cluster for M simulated minutes of faults from each seed, and judges\n"
     "what its clients were told. A failing schedule is shortened and written to DIR "
     "(.).\n"
+    "--save stops at the first violation, also of a mutant, and writes it to FILE.\n"
     "Profile scale adds three spare nodes and a changing manifest to the faults of all.\n"
     "Profile split adds up to six shard splits to those of scale.\n"
     "Profile readers adds changing roles and shard sizes to those of split.\n"
@@ -105,18 +107,9 @@ static bool pick_mutant(const char *name)
     return false;
 }
 
-/* What they break is nothing that a world looks at; the tour of deploy/demo does. */
-static bool mutant_is_tours(enum mutant mutant)
-{
-    return mutant == MUTANT_clicks_ignored || mutant == MUTANT_erase_incomplete;
-}
-
 static void list_mutants(void)
 {
-#define LIST_MUTANT(identifier, text)                                                    \
-    printf("%-26s %s%s\n", #identifier, text,                                            \
-           mutant_is_tours(MUTANT_##identifier) ? " [not seen here: tests/run demo]"     \
-                                                : "");
+#define LIST_MUTANT(identifier, text) printf("%-26s %s\n", #identifier, text);
     MUTANT_TABLE(LIST_MUTANT)
 #undef LIST_MUTANT
 }
@@ -155,6 +148,9 @@ static bool argument(struct arguments *arguments, const char *name, const char *
         return true;
     } else if (strcmp(name, "--replay") == 0) {
         arguments->replay = value;
+        return true;
+    } else if (strcmp(name, "--save") == 0) {
+        arguments->save = value;
         return true;
     } else if (strcmp(name, "--failures") == 0) {
         arguments->failures = value;
@@ -249,7 +245,9 @@ static void write_failure(const struct arguments *arguments,
                           const struct sim_options *options,
                           const struct sim_world *world, char *out_replay)
 {
-    char path[PATH_BYTES];
+    char numbered[PATH_BYTES];
+    const char *path = arguments->save != NULL ? arguments->save : numbered;
+    const char *mutant = arguments->report.mutant;
     struct sim_schedule schedule;
     const struct sim_violation *violation = &world->history.violation;
     schedule_copy(&schedule, &world->schedule);
@@ -263,14 +261,18 @@ static void write_failure(const struct arguments *arguments,
             isatty(STDERR_FILENO) ? "\n" : "", options->seed, violation->invariant,
             (int)SHRINK_RUNS_MAX);
     (void)shrink(options, violation->invariant, &interrupted, &schedule);
-    snprintf(path, sizeof path, "%s/sim-%s-%" PRIu64 ".txt", arguments->failures,
+    snprintf(numbered, sizeof numbered, "%s/sim-%s-%" PRIu64 ".txt", arguments->failures,
              sim_profile_name(options->profile), options->seed);
     FILE *file = fopen(path, "w");
     if (file != NULL) {
         fprintf(file, "# %s: %s\n", violation->invariant, violation->why);
+        if (mutant != NULL) {
+            fprintf(file, "# mutant: %s\n", mutant);
+        }
         schedule_write(&schedule, file);
         fclose(file);
-        snprintf(out_replay, SIM_REPLAY_BYTES, "souk-sim --replay %s", path);
+        snprintf(out_replay, SIM_REPLAY_BYTES, "souk-sim --replay %s%s%s", path,
+                 mutant != NULL ? " --mutant " : "", mutant != NULL ? mutant : "");
     } else {
         perror(path);
     }
@@ -308,8 +310,9 @@ static bool run_seed(struct arguments *arguments, const struct sim_options *opti
     if (!sound) {
         char replay[SIM_REPLAY_BYTES];
         name_replay(arguments, options, replay);
-        if (report->mutant == NULL && options->schedule == NULL &&
-            !arguments->no_shrink) {
+        if (arguments->save != NULL ||
+            (report->mutant == NULL && options->schedule == NULL &&
+             !arguments->no_shrink)) {
             write_failure(arguments, options, world, replay);
         }
         report_violation(report, options->seed, &world->history.violation, replay);
@@ -375,7 +378,7 @@ static void run_seeds(struct arguments *arguments)
         } else {
             show_progress(report, seed, &shown);
         }
-        if (!sound && report->mutant != NULL) {
+        if (!sound && (report->mutant != NULL || arguments->save != NULL)) {
             report->caught_at_seed = seed;
             return;
         }
