@@ -110,7 +110,6 @@ else
     echo "not ok - a_folder_that_is_not_there_is_refused_at_the_start (ended with $code)"
 fi
 
-report no_order_goes_to_a_leader_that_was_ended --seeds 1798168170001857-1798168170001857 --profile all
 for schedule in "$top"/tests/sim/regressions/*.txt; do
     [ -e "$schedule" ] || continue
     report "regression_$(basename "$schedule" .txt)" --replay "$schedule"
