@@ -4,6 +4,7 @@
 
 #include "tests/lib/test.h"
 #include "tests/sim/check/check.h"
+#include "tests/unit/sim_check/sample.h"
 
 enum {
     HOLD = 10,
@@ -364,4 +365,29 @@ TEST(multi_holds, a_request_has_one_answer)
     }
     EXPECT_EQ(checker_violations(checker), 1);
     checker_free(checker);
+}
+
+/* A prepared shipment of two units takes only one from on_hand, and leaves `left`. */
+static bool short_shipment_is_caught(int64_t left)
+{
+    struct torn torn;
+    struct check_verdict verdict;
+    begin(&torn);
+    row(&torn, 1, HOLD, 0);
+    row(&torn, 1, COMMIT, 0);
+    row(&torn, 1, STOCK, 0);
+    torn.levels[1][HISTORY_ON_HAND] = left + 1;
+    torn.events[torn.count - 1].row.after[HISTORY_ON_HAND] = left + 1;
+    row(&torn, 1, FULFIL, 0);
+    torn.events[torn.count - 1].row.after[HISTORY_ON_HAND] = left;
+    struct checker *checker = sample_check(torn.events, torn.count, &verdict);
+    bool found = sample_found(&verdict, CHECK_CONSERVATION);
+    checker_free(checker);
+    return found;
+}
+
+TEST(multi_holds, a_shipment_of_vanished_units_stops_at_zero)
+{
+    EXPECT(!short_shipment_is_caught(0));
+    EXPECT(short_shipment_is_caught(1));
 }

@@ -327,6 +327,20 @@ TEST(checks, a_leader_without_what_was_applied_is_found_by_logs_alone)
     EXPECT(!found_in(good, 5, CHECK_RAFT));
 }
 
+TEST(checks, a_slow_candidate_may_lack_what_a_later_term_committed)
+{
+    struct history_event events[] = {seen(HISTORY_STORED, 1, 1, 1, 9),
+                                     seen(HISTORY_STORED, 2, 1, 1, 9),
+                                     seen(HISTORY_STORED, 1, 2, 3, 8),
+                                     seen(HISTORY_STORED, 2, 2, 3, 8),
+                                     told(seen(HISTORY_COMMIT, 1, 2, 3, 0), 1, 1, 3),
+                                     seen(HISTORY_APPLIED, 1, 2, 0, 0),
+                                     seen(HISTORY_LEADER, 3, 0, 2, 0)};
+    EXPECT(!found_in(events, 7, CHECK_RAFT));
+    events[6] = seen(HISTORY_LEADER, 3, 0, 4, 0);
+    EXPECT(found_in(events, 7, CHECK_RAFT));
+}
+
 TEST(checks, a_vote_is_told_to_one_candidate_of_a_term)
 {
     struct history_event events[] = {
