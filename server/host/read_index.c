@@ -21,6 +21,8 @@ static bool position_has_majority(const struct replica_position *position,
     for (uint32_t v = 0; v < position->voter_count; v++) {
         bool responded = false;
         for (uint32_t i = 0; i < count; i++) {
+            votes += MUTANT(read_index_counts_twice) && responded &&
+                     heard[i]->replica_id == position->voters[v];
             responded = responded || heard[i]->replica_id == position->voters[v];
         }
         votes += responded;

@@ -2,6 +2,7 @@
 #include "server/host/tend.h"
 
 #include "shard/base/feature_level.h"
+#include "shard/base/mutant.h"
 #include "shard/placement/rollout.h"
 
 /* --- Nodes that were removed ---------------------------------------------------------- */
@@ -115,7 +116,8 @@ struct placement_step tend_next(const struct replica *replica,
             member->active &=
                 member->voter
                     ? replica_heard_since(replica, member->replica_id, learnt_us)
-                    : replica_hears(replica, member->replica_id);
+                    : replica_hears(replica, member->replica_id) ||
+                          MUTANT(silent_learner_promoted);
         }
         member->counted =
             group.shard_id == DIRECTORY_SHARD_ID &&
@@ -129,7 +131,7 @@ bool tend_claims(const struct replica *replica, const struct directory *director
 {
     uint64_t leads = replica_node_of(replica, replica_leader(replica));
     uint64_t here = replica_node_of(replica, replica_id(replica));
-    return directory_node_removed(directory, leads) &&
+    return directory_node_removed(directory, leads) && !MUTANT(removed_leader_stays) &&
            directory_find_node(directory, here) != NULL &&
            replica_standing(replica) == REPLICA_IN_TOUCH;
 }

@@ -81,6 +81,26 @@
     X(sale_repeated,     "a report of an order that comes again is stored again")       \
     X(copy_unordered,    "a copy takes events that do not follow on from its end")      \
     X(restore_unfenced,  "a step of a rebuild applies whatever has happened since it was read") \
+    X(sole_voter_reads, "the only voter among learners serves reads before it leads")   \
+    X(last_member_reads, "the last member of a group serves reads before it leads")     \
+    X(damaged_install_resumed, "a snapshot install is resumed from a damaged log")      \
+    X(rebuild_stale_members, "a rebuild uses the dead replica's member list")           \
+    X(unreadable_leader_stays, "a leader that cannot read its state keeps leading")     \
+    X(damaged_discard_fails, "a replica with damaged rows cannot be discarded")         \
+    X(damaged_ledger_kept, "a retired shard's damaged ledger is never deleted")         \
+    X(raft_activity_forgotten, "all followers count as silent after a quorum check")    \
+    X(raft_learner_blocks, "a learner that blocks an election does not campaign")       \
+    X(raft_quiet_with_learner, "a group with a learner goes quiet")                     \
+    X(silent_learner_promoted, "a learner that has missed heartbeats is promoted")      \
+    X(removed_leader_stays, "followers do not claim leadership from a removed node")    \
+    X(silent_node_dropped, "the metadata group drops a silent node before other groups do") \
+    X(failed_move_not_undone, "a repair does not keep the source of a failed move")     \
+    X(read_index_counts_twice, "a replica that responds twice counts twice")            \
+    X(old_requests_kept, "request ids age from their arrival, not their own time")      \
+    X(replacement_unsettled, "a replacement that ends early does not take over units")  \
+    X(backorder_ties_unordered, "heap layout orders backorders that share a place")     \
+    X(backorder_loss_missed, "a loss is ignored while no backorder is listed as served") \
+    X(staged_refusal_unfenced, "a shard that refused a staged hold may accept it later") \
     X(replica_id_reused,  "the directory gives the next replica the id of the last one")
 /* clang-format on */
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/placement/placement_step.h"
 
+#include "shard/base/mutant.h"
 #include "shard/placement/topology.h"
 
 const struct directory_place *placement_find_place(const struct directory *directory,
@@ -184,7 +185,7 @@ static struct placement_step next_farewell(const struct directory *directory,
             continue;
         }
         if (member->replica_id != group->leader_replica_id) {
-            if (member->counted) {
+            if (member->counted && (member->active || !MUTANT(silent_node_dropped))) {
                 continue;
             }
             return step_of(leaving ? PLACEMENT_REMOVE : PLACEMENT_DEMOTE, member);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "shard/base/memory.h"
+#include "shard/base/mutant.h"
 #include "shard/placement/plan_private.h"
 
 const char *plan_action_name(enum directory_action action)
@@ -249,7 +250,7 @@ static bool plan_repair(struct plan *plan, const struct plan_shard *shard)
     unsigned kept = plan_pick(&plan->load[PLAN_REPLICAS], shard->table,
                               shard->keepable & plan->topology.serving, false);
     /* A move whose destination has failed, or is no longer wanted, is undone. */
-    if (kept != NO_NODE &&
+    if (kept != NO_NODE && !MUTANT(failed_move_not_undone) &&
         node_set_count(shard->holders & plan->topology.serving) < plan->factor) {
         return plan_take(plan, true, PLAN_REPAIR, DIRECTORY_ACTION_KEEP, shard, kept);
     }

@@ -46,7 +46,7 @@ struct raft_progress *raft_progress_find(struct raft *raft, uint64_t replica_id)
 
 bool raft_progress_answers(const struct raft_progress *progress)
 {
-    return progress->active || progress->was_active;
+    return progress->active || (progress->was_active && !MUTANT(raft_activity_forgotten));
 }
 
 void raft_progress_sync(struct raft *raft)

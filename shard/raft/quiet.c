@@ -25,8 +25,8 @@ bool raft_is_quiet(const struct raft *raft)
                  raft->read_count == 0 && quiet_is_idle(raft);
     for (uint32_t i = 0; quiet && i < raft->progress_count; i++) {
         /* A learner is promoted only while its replies are fresh. */
-        quiet = raft->progress[i].voter && raft->progress[i].quiet &&
-                raft->progress[i].match == raft->commit;
+        quiet = (raft->progress[i].voter || MUTANT(raft_quiet_with_learner)) &&
+                raft->progress[i].quiet && raft->progress[i].match == raft->commit;
     }
     return quiet;
 }

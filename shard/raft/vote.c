@@ -193,7 +193,7 @@ void raft_vote_pre_request(struct raft *raft, const struct raft_message *message
     if (grant) {
         reply->flags = RAFT_FLAG_GRANTED;
         reply->term = message->term;
-    } else if (vote_learner_blocks(raft, message)) {
+    } else if (vote_learner_blocks(raft, message) && !MUTANT(raft_learner_blocks)) {
         vote_begin_pre_vote(raft);
     }
 }

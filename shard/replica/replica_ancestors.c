@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "shard/base/memory.h"
+#include "shard/base/mutant.h"
 #include "shard/inventory/split.h"
 #include "shard/replica/replica_private.h"
 #include "shard/replica/replica_split.h"
@@ -108,7 +109,10 @@ static void sweep_retired(struct sweep *sweep, uint64_t shard_id,
         return;
     }
     key_bounds_order(shard_id, all ? 0 : 1, all ? 0 : from, &sweep->start, &sweep->end);
-    if (sweep_first(sweep, &first) != STATUS_NOT_FOUND) { /* damaged rows go, too */
+    enum status found = sweep_first(sweep, &first);
+    /* Damaged rows are deleted too. */
+    if (found != STATUS_NOT_FOUND &&
+        !(MUTANT(damaged_ledger_kept) && found != STATUS_OK)) {
         store_batch_delete_range(batch, buffer_slice(&sweep->start),
                                  buffer_slice(&sweep->end));
     }

@@ -2,6 +2,7 @@
 /* What goes into a replica: proposals and ticks. */
 #include "shard/base/assert.h"
 #include "shard/base/metric.h"
+#include "shard/base/mutant.h"
 #include "shard/replica/entry.h"
 #include "shard/replica/replica_position.h"
 #include "shard/replica/replica_private.h"
@@ -175,7 +176,8 @@ void replica_unreadable(struct replica *replica, enum status status)
     uint32_t others = raft_members_voter_count(members) -
                       raft_members_is_voter(members, replica->options.replica_id);
     if ((status == STATUS_CHECKSUM || status == STATUS_IO) &&
-        replica->failed == STATUS_OK && others >= raft_members_quorum(members)) {
+        replica->failed == STATUS_OK && others >= raft_members_quorum(members) &&
+        !MUTANT(unreadable_leader_stays)) {
         replica->failed = status;
         replica_step_down(replica);
     }

@@ -2,6 +2,7 @@
 /* Opening a replica: from store and log to a core that can step. */
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/base/mutant.h"
 #include "shard/replica/replica_private.h"
 
 enum key_table replica_table(enum replica_kind kind)
@@ -148,7 +149,7 @@ static enum status open_resume_install(struct replica *replica)
     struct log_bounds bounds;
     enum status status =
         log_store_bounds(replica->options.log, replica->options.replica_id, &bounds);
-    if (status == STATUS_OK && bounds.damaged) {
+    if (status == STATUS_OK && bounds.damaged && !MUTANT(damaged_install_resumed)) {
         return STATUS_CHECKSUM; /* the marker's end may be what is damaged */
     }
     if (status == STATUS_NOT_FOUND || (status == STATUS_OK && !bounds.noted)) {
@@ -200,7 +201,7 @@ static enum status open_whose_rows(struct replica *replica, struct problem *prob
 static enum status open_dispensable(struct replica *replica, struct problem *problem)
 {
     const struct replica_options *options = &replica->options;
-    if (options->members != NULL) {
+    if (options->members != NULL && !MUTANT(rebuild_stale_members)) {
         replica->members = *options->members;
     } else {
         TRY(open_load_members(replica));

@@ -3,13 +3,15 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
+#include "shard/base/mutant.h"
 #include "shard/replica/replica_private.h"
 
 bool replica_leads(const struct replica *replica)
 {
     /* The only voter of several members may have been led by one that votes no more, which
      * knows of commits that are not applied here: it asks like anybody else. */
-    return replica->role == RAFT_LEADER || replica->single;
+    return replica->role == RAFT_LEADER || replica->single ||
+           (MUTANT(sole_voter_reads) && replica->lone);
 }
 
 void replica_raft_note_members(struct replica *replica)
@@ -17,7 +19,7 @@ void replica_raft_note_members(struct replica *replica)
     const struct raft_members *members = raft_members(replica->raft);
     replica->only = members->count == 1 &&
                     members->member[0].replica_id == replica->options.replica_id;
-    replica->single = replica->single && replica->only;
+    replica->single = (replica->single || MUTANT(last_member_reads)) && replica->only;
     replica->lone = raft_members_voter_count(members) == 1 &&
                     raft_members_is_voter(members, replica->options.replica_id);
 }

@@ -178,7 +178,7 @@ void replica_read(struct replica *replica, struct moment now, struct replica_rea
         list_append(&replica->outcome_reads, &read->link);
     } else if (replica_read_due(replica, now, read)) {
         list_append(&replica->untold_reads, &read->link);
-    } else if (replica->single) {
+    } else if (replica->single || (MUTANT(sole_voter_reads) && replica->lone)) {
         /* All that was ever acknowledged is applied here, and nobody else can do so. */
         replica_serve_read(replica, now, read);
     } else {

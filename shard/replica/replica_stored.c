@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a replica that does not run has in store and log: whose it is, and taking it away. */
+#include "shard/base/mutant.h"
 #include "shard/replica/replica_private.h"
 
 enum status replica_stored_id(struct store *store, uint64_t shard_id,
@@ -81,7 +82,7 @@ enum status replica_discard(const struct replica_options *options)
     uint64_t stored = 0;
     enum status status = replica_stored_id(options->store, options->shard_id, &stored);
     /* Rows whose owner cannot be read are left to whoever opens the shard here next. */
-    TRY(status == STATUS_CHECKSUM ? STATUS_OK : status);
+    TRY(status == STATUS_CHECKSUM && !MUTANT(damaged_discard_fails) ? STATUS_OK : status);
     store_batch_init(&discard.batch);
     status = store_file_list(options->store, stored_visit_file, &discard);
     if (stored == options->replica_id) {

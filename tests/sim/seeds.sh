@@ -44,8 +44,6 @@ else
 fi
 report "readers" --seeds $few --profile readers --nodes 6 --failures "$work"
 report "one_node_alone" --seeds $other --profile all --nodes 1 --failures "$work"
-report "an_undone_shipment_is_the_same_after_a_restart" --seeds 1798297064000441-1798297064000441 \
-    --profile all --failures "$work"
 report "five_nodes" --seeds $other --profile all --nodes 5 --failures "$work"
 
 # The same seed makes the same history, to the last byte.

@@ -52,7 +52,7 @@ static struct request_chunk *requests_chunk_add(struct inventory *inventory,
     struct request_chunk *chunk = memory_zalloc(sizeof *chunk);
     chunk->sequence = sequence;
     chunk->start_ms = start_ms;
-    chunk->due_ms = INT64_MIN;
+    chunk->due_ms = MUTANT(old_requests_kept) ? start_ms : INT64_MIN;
     list_append(&inventory->chunks, &chunk->chunks);
     return chunk;
 }

@@ -549,7 +549,7 @@ static void part_prepare(struct inventory *inventory,
     }
     /* At or below the floor, a PREPARE is refused for good without a tombstone. */
     if (message->staged && outcome.status != STATUS_OK &&
-        message->request_ms > inventory->floor_ms) {
+        message->request_ms > inventory->floor_ms && !MUTANT(staged_refusal_unfenced)) {
         part_fence(inventory, message);
     }
     part_vote(inventory, &vote, &outcome, report);
@@ -759,7 +759,8 @@ static void part_become(struct inventory *inventory, struct part_row *part,
             part_fulfil(inventory, part, &shortages);
         }
     } else {
-        if (part->state == HOLD_STATE_TENTATIVE && message->state != HOLD_STATE_ABORTED) {
+        if (part->state == HOLD_STATE_TENTATIVE && message->state != HOLD_STATE_ABORTED &&
+            !MUTANT(replacement_unsettled)) {
             part_settle(inventory,
                         part); /* it was HELD, though that word was overtaken */
         }

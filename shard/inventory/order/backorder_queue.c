@@ -13,7 +13,8 @@ void backorder_level_changed(struct inventory *inventory, struct level_row *leve
 {
     struct level_orders *orders = level->orders;
     /* Not `served` alone: lines that wait in full leave it lazily, and are back after a restart. */
-    bool has_lines = orders->served.count > 0 || orders->queue.count > 0;
+    bool has_lines = orders->served.count > 0 ||
+                     (orders->queue.count > 0 && !MUTANT(backorder_loss_missed));
     if (lost > 0 && has_lines && state_level_3(inventory) &&
         !MUTANT(backorder_stays_served)) {
         orders->lost += lost;
@@ -83,7 +84,8 @@ static bool queue_line_before(const struct backorder *a, const struct backorder 
 {
     uint64_t x = a->part != NULL ? a->part->id.unique : a->hold->id.unique;
     uint64_t y = b->part != NULL ? b->part->id.unique : b->hold->id.unique;
-    return x != y ? x < y : queue_line_index(a) < queue_line_index(b);
+    return !MUTANT(backorder_ties_unordered) &&
+           (x != y ? x < y : queue_line_index(a) < queue_line_index(b));
 }
 
 static bool queue_tie(const struct heap_node *a, const struct heap_node *b)

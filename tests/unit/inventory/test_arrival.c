@@ -199,6 +199,31 @@ SHOP_TEST(a_shipment_that_a_value_includes_keeps_its_allotment_used)
     EXPECT_EQ(shop_level(shop, "B@L1").allotments[0].left, 1);
 }
 
+/* A loss removes a fully backordered line from the served heap, and a restart puts it back. */
+TEST(arrival, an_undone_shipment_is_backordered_alike_after_a_restart)
+{
+    int64_t backordered[2];
+    for (unsigned restarts = 0; restarts < 2; restarts++) {
+        struct shop *shop = shop_open_at(1, FEATURE_LEVEL_3);
+        shop->reloads = restarts;
+        shop_set(shop, "B@L1", 4);
+        shop_allow_backorder(shop, "B@L1", 20);
+        const struct inventory_hold_id id = shop_sell(shop, "B:2");
+        wait_until(shop, 5);
+        EXPECT_OK(order_at(shop, id, "ship B:2", 1));
+        shop_adjust(shop, "B@L1", STOCK_BUCKET_SAFETY_STOCK, 5);
+        (void)shop_sell(shop, "B:3");
+        EXPECT_OK(set_at(shop, 1, 3));
+        EXPECT_OK(order_at(shop, id, "unship B:2", 2));
+        const struct inventory_hold *hold =
+            shop_get(shop, INVENTORY_QUERY_HOLD, id)->holds;
+        backordered[restarts] = hold->lines[hold->line_count - 1].backordered;
+        shop_close(shop);
+    }
+    EXPECT_EQ(backordered[0], backordered[1]);
+    EXPECT_EQ(backordered[0], 2);
+}
+
 /* --- Any mix, in any order ----------------------------------------------------------------- */
 
 enum event_kind {

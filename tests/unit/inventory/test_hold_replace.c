@@ -211,6 +211,43 @@ TEST(hold_replace, a_cart_over_three_shards_changes_in_one_decision_or_not_at_al
     shards_close(&shards);
 }
 
+TEST(hold_replace, a_participant_that_misses_the_decision_still_takes_over_the_units)
+{
+    struct shards shards;
+    struct inventory_hold_line lines[SHARDS_MAX];
+    shards_open(&shards, 2);
+    shards_stock(&shards, UNITS);
+    struct inventory_hold_id old = held(&shards, 4);
+    struct inventory_command command = replace_all(&shards, 6, &old, lines);
+    EXPECT(shards_apply(&shards, &command)->pending);
+    for (unsigned i = 0; i < 2; i++) { /* PREPARE, then the vote */
+        shards_pull(&shards);
+        EXPECT_EQ(shards.parcel_count, 1);
+        shards_deliver(&shards, 0);
+        shards_drop(&shards, 0);
+    }
+    const struct inventory_hold_id id =
+        shards_outcome(&shards, &command)->outcome->hold.hold_id;
+    shards_pull(&shards);
+    while (shards.parcel_count > 0) {
+        shards_drop(&shards, 0);
+    }
+    EXPECT_OK(shards_change(&shards, INVENTORY_HOLD_RELEASE, id)->status);
+    shards_carry(&shards);
+
+    struct world *participant = &shards.worlds[1];
+    const struct slice sku = S(shards_sku(&shards, 1));
+    world_read(participant, (struct inventory_query){.kind = INVENTORY_QUERY_MOVEMENTS,
+                                                     .sku_ids = &sku,
+                                                     .sku_count = 1});
+    const struct inventory_movement *last = &participant->answer.movements[0];
+    EXPECT_EQ(last->hold_id.unique, id.unique);
+    EXPECT_EQ(last->before[STOCK_BUCKET_HELD] - last->after[STOCK_BUCKET_HELD], 6);
+    shards_come_clean(&shards);
+    shards_expect(&shards, 0, 0, UNITS);
+    shards_close(&shards);
+}
+
 TEST(hold_replace, the_home_stays_where_it_was_though_no_line_lies_there_any_more)
 {
     struct shards shards;

@@ -171,6 +171,26 @@ TEST(request, full_memory_refuses_before_append_and_frees_after_ten_minutes)
     world_close(&world);
 }
 
+TEST(request, full_memory_of_old_ids_is_freed_at_once)
+{
+    static const struct hash128 none = {0, 0};
+    struct world world;
+    struct inventory_command tick;
+    world_open(&world);
+    world.options.request_memory_max_bytes = 200000;
+    world_reload(&world);
+    while (inventory_room(world.inventory, none) == STATUS_OK) {
+        struct inventory_command command = world_adjust_command("A", "L1", 1);
+        world_identify(&world, &command);
+        command.identity.request_ms -= INVENTORY_REQUEST_KEEP_LEAST_MS;
+        EXPECT_STATUS(world_apply(&world, command)->status, STATUS_NOT_FOUND);
+    }
+    EXPECT(inventory_tick_wanted(world.inventory, world.now_ms, &tick));
+    EXPECT_OK(world_apply(&world, tick)->status);
+    EXPECT_OK(inventory_room(world.inventory, none));
+    world_close(&world);
+}
+
 TEST(request, full_memory_has_room_for_what_it_would_only_tell_again)
 {
     struct world world;

@@ -731,3 +731,54 @@ TEST(cluster, log_time_follows_the_members_clocks_and_not_a_leader_s_that_runs_a
     world_call_close(&call);
     cluster_close(&cluster);
 }
+
+/* The demoted leader may have acknowledged writes that the remaining voter has not applied. */
+TEST(cluster, the_only_voter_serves_no_read_before_it_leads)
+{
+    struct cluster_world cluster;
+    struct world_call call;
+    const struct slice sku = slice_from_string("A"), location = slice_from_string("L");
+    cluster_open(&cluster, 2);
+    stock(&cluster, "A", 1);
+    unsigned demoted = cluster_await_leader(&cluster, WORLD_SKU_SHARD);
+    unsigned voter = follower_of(&cluster, demoted);
+    EXPECT_OK(cluster_change(&cluster, WORLD_SKU_SHARD, RAFT_DEMOTE, demoted));
+    cluster.nodes[voter].hung = true; /* it cannot persist its own vote */
+    cluster_run_ms(&cluster, 100);
+    const struct replica_status status = cluster_status(&cluster, voter, WORLD_SKU_SHARD);
+    EXPECT_EQ(raft_members_voter_count(&status.members), 1);
+    EXPECT(status.role != RAFT_LEADER);
+    world_call_init(&call);
+    call.query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
+                                        .inventory = {.kind = INVENTORY_QUERY_LEVEL,
+                                                      .sku_ids = &sku,
+                                                      .sku_count = 1,
+                                                      .location_ids = &location,
+                                                      .location_count = 1}};
+    EXPECT(cluster_call(&cluster, voter, &call, WORLD_SKU_SHARD, 200));
+    EXPECT_STATUS(call.call.status, STATUS_NOT_LEADER);
+    world_call_close(&call);
+    cluster.nodes[voter].hung = false;
+    EXPECT_EQ(cluster_on_hand(&cluster, "A"), 1);
+    cluster_close(&cluster);
+}
+
+/* A removed node may never learn of its removal, so it cannot be relied on to step down. */
+TEST(cluster, a_follower_claims_leadership_from_a_removed_node)
+{
+    static struct directory directory = {
+        .nodes = {{.node_id = 1}, {.node_id = 2}, {.node_id = 3}},
+        .node_count = 3,
+        .next_node_id = 4};
+    struct cluster_world cluster;
+    cluster_open(&cluster, 3);
+    unsigned leader = cluster_await_leader(&cluster, WORLD_SKU_SHARD);
+    const struct replica *follower =
+        cluster_replica(&cluster, follower_of(&cluster, leader), WORLD_SKU_SHARD);
+    cluster_run_ms(&cluster, 500);
+    EXPECT(!tend_claims(follower, &directory));
+    directory.nodes[leader - 1] = directory.nodes[--directory.node_count];
+    EXPECT(tend_claims(follower, &directory));
+    EXPECT(!tend_claims(cluster_replica(&cluster, leader, WORLD_SKU_SHARD), &directory));
+    cluster_close(&cluster);
+}

@@ -481,3 +481,74 @@ TEST(cluster_install, a_leader_that_cannot_read_its_log_for_a_follower_ends)
     cluster_kill(&cluster, leader);
     cluster_close(&cluster);
 }
+
+TEST(cluster_install, a_replica_with_a_damaged_descriptor_can_be_discarded)
+{
+    struct cluster_world cluster;
+    uint64_t stored = 0;
+    cluster_open(&cluster, 3);
+    fill(&cluster);
+    struct cluster_node *node = &cluster.nodes[3];
+    const struct replica_options options = {
+        .store = node->world.store,
+        .log = node->world.log,
+        .kind = REPLICA_SKU,
+        .shard_id = WORLD_SKU_SHARD,
+        .replica_id = cluster_replica_id(&cluster, 3, WORLD_SKU_SHARD)};
+    host_retire(node->world.host, WORLD_SKU_SHARD);
+    flip_meta(node, WORLD_SKU_SHARD, META_DESCRIPTOR);
+    EXPECT_STATUS(replica_stored_id(options.store, WORLD_SKU_SHARD, &stored),
+                  STATUS_CHECKSUM);
+    EXPECT_OK(replica_discard(&options));
+    cluster_close(&cluster);
+}
+
+static void append_note(struct cluster_node *node, uint64_t replica_id, struct slice note)
+{
+    struct log_batch batch;
+    log_batch_init(&batch);
+    log_batch_add_note(&batch, replica_id, note);
+    EXPECT_OK(log_store_append(node->world.log, &batch));
+    log_batch_close(&batch);
+}
+
+/* Flips a bit of the first occurrence of `text` in the first log segment. */
+static void flip_log_text(struct cluster_node *node, const char *text)
+{
+    const char *path = "/log/0000000000000001.segment";
+    const struct slice bytes = crash_files_bytes(node->world.files, path);
+    const uint8_t *found = memmem(bytes.data, bytes.size, text, strlen(text));
+    EXPECT(found != NULL);
+    EXPECT(crash_files_flip(node->world.files, path, (uint64_t)(found - bytes.data), 0));
+}
+
+/* The record that ends an install is lost, and the snapshot's files are gone. Only CHECKSUM makes
+ * the node rebuild the replica; any other error keeps it from starting. */
+TEST(cluster_install, an_install_marker_in_a_damaged_log_is_reported_as_damage)
+{
+    struct cluster_world cluster;
+    struct buffer marker = {0};
+    cluster_open(&cluster, 3);
+    fill(&cluster);
+    unsigned joiner = cluster_add(&cluster);
+    struct cluster_node *node = &cluster.nodes[joiner];
+    uint64_t id = cluster_replica_id(&cluster, joiner, WORLD_SKU_SHARD);
+    EXPECT_OK(cluster_change(&cluster, WORLD_SKU_SHARD, RAFT_ADD_LEARNER, joiner));
+    for (unsigned i = 0;
+         i < 1000 && log_store_note(node->world.log, id, &marker) != STATUS_OK; i++) {
+        cluster_step(&cluster);
+    }
+    EXPECT(marker.size > 0);
+    cluster_expect_same(&cluster, WORLD_SKU_SHARD);
+    cluster_flush(&cluster, joiner);
+    cluster_run_ms(&cluster, 100);
+    append_note(node, id, buffer_slice(&marker));
+    append_note(node, id, slice_from_string("lost record"));
+    append_note(node, id + 1, slice_from_string("not a torn tail"));
+    cluster_kill(&cluster, joiner);
+    flip_log_text(node, "lost record");
+    EXPECT_STATUS(cluster_boot(&cluster, joiner), STATUS_CHECKSUM);
+    world_kill(&node->world);
+    buffer_close(&marker);
+    cluster_close(&cluster);
+}

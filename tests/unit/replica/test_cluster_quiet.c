@@ -107,3 +107,19 @@ TEST(quiet, lost_messages_start_no_election_and_writes_go_through)
     EXPECT_EQ(terms(&cluster, leader), before);
     cluster_close(&cluster);
 }
+
+/* A learner is promoted only while its replies are fresh. */
+TEST(quiet, a_group_with_a_learner_stays_awake)
+{
+    struct cluster_world cluster;
+    unsigned leader = open_idle(&cluster, FEATURE_LEVEL_2);
+    EXPECT_EQ(quiet_replicas(&cluster), 3);
+    for (uint64_t shard = 1; shard <= CLUSTER_SHARDS; shard++) {
+        EXPECT_OK(cluster_change(&cluster, shard, RAFT_DEMOTE, leader % 3 + 1));
+    }
+    cluster_run_ms(&cluster, 10000);
+    for (uint64_t shard = 1; shard <= CLUSTER_SHARDS; shard++) {
+        EXPECT(!replica_is_quiet(cluster_replica(&cluster, leader, shard)));
+    }
+    cluster_close(&cluster);
+}
