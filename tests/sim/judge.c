@@ -154,6 +154,7 @@ void judge_invoke(struct sim_history *history, const struct sim_operation *opera
 static void judge_answer(const struct sim_result *result, struct history_call *call)
 {
     call->status = result->status;
+    call->settled = call->op == HISTORY_OP_MULTI_MERGE && result->settled;
     call->replayed = result->replayed;
     call->shard = result->stamp.shard_id;
     /* What became of a request is told by whoever has applied it, however far behind. */

@@ -148,6 +148,7 @@ static void node_answer_write(const struct node_call *call, struct sim_result *r
         return;
     }
     node_answer_outcome(&outcome->inventory, result);
+    result->settled = result->has_hold && !result->unsettled && !result->replayed;
 }
 
 static void node_answer_read(const struct node_call *call, struct sim_result *result)
@@ -164,6 +165,7 @@ static void node_answer_read(const struct node_call *call, struct sim_result *re
             result->status = answer->outcome->status;
             node_answer_outcome(answer->outcome, result);
             result->unsettled = answer->pending_count > 0;
+            result->settled = result->has_hold && !result->unsettled;
         }
         return;
     }

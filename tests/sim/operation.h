@@ -170,6 +170,7 @@ struct sim_result {
     bool replayed;
     bool pending;   /* a hold over several shards that is not decided yet */
     bool unsettled; /* not applied by all its shards yet */
+    bool settled; /* known to be applied by all; a replayed write may have neither flag */
     bool forgotten; /* what became of it: nobody will ever tell */
     uint32_t next_attempt;
     uint64_t leader; /* node + 1 to try next; 0: not known */

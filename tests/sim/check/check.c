@@ -200,6 +200,9 @@ static void check_invoke(struct checker *checker, const struct history_call *ask
         check_holds_piecemeal(checker->holds, asked->hold);
         check_holds_piecemeal(checker->holds, asked->donor);
     }
+    if (asked->op == HISTORY_OP_MULTI_MERGE) {
+        check_holds_merge_begin(checker->holds, asked);
+    }
     if (asked->op == HISTORY_OP_MULTI_COMMIT && asked->late) {
         check_holds_late(checker->holds, asked->hold);
         check_multi_late(checker->multi, asked->hold);
@@ -238,6 +241,9 @@ static void check_answer(struct checker *checker, const struct history_event *ev
         call->told = event->call;
         check_progress(checker, client);
         check_holds_missing(checker->holds, call, checker->short_memory);
+    }
+    if (call->asked.op == HISTORY_OP_MULTI_MERGE) {
+        check_holds_merge_end(checker->holds, call);
     }
     if (history_op_spans(call->asked.op)) {
         check_multi_call(checker->multi, call);

@@ -36,12 +36,19 @@ struct hold_missing {
     int64_t units;         /* that it has by the ledger */
 };
 
+/* The merges that name a hold, as the target or as the donor. */
+struct hold_merges {
+    uint32_t undecided;  /* includes those whose response was lost */
+    uint64_t decided_us; /* when the latest of the others ended */
+};
+
 struct check_holds {
     struct check_report *report;
     struct check_facts facts;     /* hold id -> struct hold_fact */
     struct check_facts units;     /* hold id mixed with a level -> struct hold_units */
     struct check_facts piecemeal; /* ids of holds whose lines may end in several rows */
     struct check_facts missing;   /* hold id -> struct hold_missing */
+    struct check_facts merges;    /* hold id -> struct hold_merges */
     uint64_t open;
 };
 
@@ -57,6 +64,8 @@ struct check_holds *check_holds_new(struct check_report *report)
                      &report->forgotten);
     check_facts_init(&holds->missing, sizeof(struct hold_missing), CHECK_HOLDS_MAX,
                      &report->forgotten);
+    check_facts_init(&holds->merges, sizeof(struct hold_merges), CHECK_HOLDS_MAX,
+                     &report->forgotten);
     return holds;
 }
 
@@ -66,6 +75,7 @@ void check_holds_free(struct check_holds *holds)
     check_facts_close(&holds->facts);
     check_facts_close(&holds->units);
     check_facts_close(&holds->missing);
+    check_facts_close(&holds->merges);
     free(holds);
 }
 
@@ -83,18 +93,46 @@ enum {
     MERGE_MS_MAX = 15000,
 };
 
-/* A merge that began in time delays expiry until both shards have its result, which an outage of either
- * prolongs. */
-static int64_t holds_due_ms(const struct check_holds *holds,
-                            const struct history_call *told)
+void check_holds_merge_begin(struct check_holds *holds, const struct history_call *asked)
 {
-    bool merging =
-        check_facts_find(&holds->piecemeal, told->hold.anchor, told->hold.unique) != NULL;
+    const struct history_hold_id ids[] = {asked->hold, asked->donor};
+    for (unsigned i = 0; i < 2; i++) {
+        bool is_new;
+        struct hold_merges *merges =
+            check_facts_put(&holds->merges, ids[i].anchor, ids[i].unique, &is_new);
+        merges->undecided++;
+    }
+}
+
+void check_holds_merge_end(struct check_holds *holds, const struct check_call *call)
+{
+    const struct history_hold_id ids[] = {call->asked.hold, call->asked.donor};
+    for (unsigned i = 0; i < 2 && (call->failed || call->told.settled); i++) {
+        struct hold_merges *merges =
+            check_facts_find(&holds->merges, ids[i].anchor, ids[i].unique);
+        if (merges != NULL) {
+            merges->undecided--;
+            merges->decided_us = call->ended_us;
+        }
+    }
+}
+
+/* A merge delays expiry until both shards have its result, which an outage of either prolongs.
+ * Only a call that overlaps that time may see the delay. */
+static int64_t holds_due_ms(const struct check_holds *holds,
+                            const struct check_call *call)
+{
+    const struct history_call *told = &call->told;
+    const struct hold_merges *merges =
+        check_facts_find(&holds->merges, told->hold.anchor, told->hold.unique);
+    bool merging = merges != NULL &&
+                   (merges->undecided > 0 || call->invoked_us <= merges->decided_us);
     return told->expire_ms + (merging ? MERGE_MS_MAX : 0);
 }
 
-static void holds_time(struct check_holds *holds, const struct history_call *told)
+static void holds_time(struct check_holds *holds, const struct check_call *call)
 {
+    const struct history_call *told = &call->told;
     if (told->hold_state == HISTORY_HOLD_EXPIRED &&
         (told->end_ms < told->expire_ms || told->log_ms < told->expire_ms)) {
         check_fail(holds->report, CHECK_HOLDS,
@@ -104,7 +142,7 @@ static void holds_time(struct check_holds *holds, const struct history_call *tol
                    told->expire_ms, told->number);
     }
     if (told->hold_state == HISTORY_HOLD_HELD &&
-        told->log_ms >= holds_due_ms(holds, told) &&
+        told->log_ms >= holds_due_ms(holds, call) &&
         holds->open <= CHECK_EXPIRE_PER_ENTRY) {
         check_fail(holds->report, CHECK_HOLDS,
                    "hold %lx-%lx is HELD at log time %ld and was due at %ld (operation "
@@ -119,7 +157,7 @@ static void holds_past(struct check_holds *holds, const struct check_call *call)
 {
     const struct history_call *told = &call->told;
     if (told->hold_state == HISTORY_HOLD_HELD && call->asked.past_ms != 0 &&
-        holds_due_ms(holds, told) <= call->asked.past_ms) {
+        holds_due_ms(holds, call) <= call->asked.past_ms) {
         check_fail(holds->report, CHECK_HOLDS,
                    "hold %lx-%lx is HELD %ld ms after it was due (operation %lu)",
                    told->hold.anchor, told->hold.unique,
@@ -198,7 +236,7 @@ void check_holds_call(struct check_holds *holds, const struct check_call *call)
         told->index == 0) {
         return;
     }
-    holds_time(holds, told);
+    holds_time(holds, call);
     holds_past(holds, call);
     known = check_facts_put(&holds->facts, told->hold.anchor, told->hold.unique, &is_new);
     known->shard = told->shard;

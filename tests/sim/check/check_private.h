@@ -104,6 +104,9 @@ void check_holds_missing(struct check_holds *holds, const struct check_call *cal
 void check_holds_finish(struct check_holds *holds);
 /* A commit was asked for that may come after the hold has expired. */
 void check_holds_late(struct check_holds *holds, struct history_hold_id id);
+/* A merge is requested, and its response arrives. */
+void check_holds_merge_begin(struct check_holds *holds, const struct history_call *asked);
+void check_holds_merge_end(struct check_holds *holds, const struct check_call *call);
 void check_holds_piecemeal(struct check_holds *holds, struct history_hold_id id);
 /* HELD and COMMITTED as far as clients know. */
 uint64_t check_holds_open(const struct check_holds *holds);

@@ -184,6 +184,7 @@ struct history_call {
     /* answers */
     enum status status;
     bool replayed;
+    bool settled; /* MULTI_MERGE: the shards of both holds have applied the outcome */
     uint64_t shard, index; /* where it was decided or read; index 0: not told */
     int64_t log_ms;        /* log time there */
     bool has_level;
