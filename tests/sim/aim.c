@@ -5,6 +5,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/raft/message.h"
+#include "shard/replica/command.h"
 #include "shard/replica/peer.h"
 #include "tests/sim/judge.h"
 #include "tests/sim/world.h"
@@ -15,13 +16,20 @@ void aim_init(struct sim_world *world)
     sim_stream_init(&world->aim.rng, world->options.seed, SIM_STREAM_AIM);
 }
 
+void aim_close(struct sim_world *world)
+{
+    for (unsigned i = 0; i < SIM_AIM_REFUSALS_MAX; i++) {
+        buffer_close(&world->aim.delayed[i].command);
+    }
+}
+
 void aim_heal(struct sim_world *world)
 {
     struct sim_aim *aim = &world->aim;
     memset(aim->votes, 0, sizeof aim->votes);
     memset(aim->installs, 0, sizeof aim->installs);
     memset(aim->falling, 0, sizeof aim->falling);
-    aim->leaders = aim->splits = aim->holds = 0;
+    aim->leaders = aim->splits = aim->holds = aim->refusals = 0;
     aim->silent_until_us = 0;
 }
 
@@ -75,6 +83,8 @@ void aim_arm(struct sim_world *world, const struct sim_fault *fault, bool on)
         aim_count(&aim->splits, on);
     } else if (fault->kind == SIM_FAULT_CUT_AT_HOLD) {
         aim_count(&aim->holds, on);
+    } else if (fault->kind == SIM_FAULT_DELAY_REFUSALS) {
+        aim_count(&aim->refusals, on);
     } else {
         aim_count(&aim->leaders, on);
         aim_those_who_lead(world, on);
@@ -175,6 +185,36 @@ void aim_holds(struct sim_node *node)
             node->world->now_us + rng_below(&aim->rng, SIM_AIM_SILENCE_MOST_US);
         aim_plan(node, 0, (enum sim_strike)rng_below(&aim->rng, SIM_STRIKE_DEAF + 1));
     }
+}
+
+bool aim_delays(struct sim_world *world, struct slice command, struct slice *out_refusal)
+{
+    enum {
+        VOTE_YES = 1, /* the stored code of STATUS_OK */
+    };
+    struct inventory_command decoded;
+    struct arena arena;
+    bool delays = false;
+    if (world->aim.refusals == 0) {
+        return false;
+    }
+    arena_init(&arena, NULL, 0, 0);
+    if (command_decode_sku(command, &arena, &decoded) == STATUS_OK &&
+        decoded.kind == INVENTORY_HOLD_VOTE) {
+        const struct inventory_hold_message *vote = &decoded.hold_message;
+        uint64_t key = hash_mix(vote->hold_id.unique ^ vote->sku_hash);
+        struct sim_refusal *refusal = &world->aim.delayed[key % SIM_AIM_REFUSALS_MAX];
+        delays = vote->code != VOTE_YES;
+        if (delays) {
+            refusal->key = key;
+            buffer_clear(&refusal->command);
+            buffer_append_slice(&refusal->command, command);
+        } else if (refusal->key == key) {
+            *out_refusal = buffer_slice(&refusal->command);
+        }
+    }
+    arena_close(&arena);
+    return delays;
 }
 
 void aim_strike(struct sim_node *node)

@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "shard/base/buffer.h"
 #include "tests/sim/network.h"
 #include "tests/sim/schedule.h"
 
@@ -25,6 +26,7 @@ enum {
     SIM_AIM_SILENCE_MOST_US = 4000000,
     SIM_AIM_BOOT_LEAST_US = 1000,
     SIM_AIM_BOOT_MOST_US = 40000,
+    SIM_AIM_REFUSALS_MAX = 64,
 };
 
 enum sim_strike {
@@ -32,6 +34,12 @@ enum sim_strike {
     SIM_STRIKE_POWER,
     SIM_STRIKE_KILL,
     SIM_STRIKE_DEAF, /* other nodes do not hear it for a while, nor it them */
+};
+
+/* A participant's "no" vote that the network holds back. */
+struct sim_refusal {
+    uint64_t key; /* a hash of the hold and the SKU */
+    struct buffer command;
 };
 
 struct sim_aim {
@@ -48,9 +56,13 @@ struct sim_aim {
         uint64_t replica_id;      /* 0: nobody is about to fall */
         unsigned appends;         /* that it may still send */
     } falling[2 * SIM_NODES_MAX]; /* by the place of the shard */
+
+    unsigned refusals;                                /* active delay_refusals faults */
+    struct sim_refusal delayed[SIM_AIM_REFUSALS_MAX]; /* by key; a collision loses one */
 };
 
 void aim_init(struct sim_world *world);
+void aim_close(struct sim_world *world);
 /* A fault of such a kind begins, or ends. */
 void aim_arm(struct sim_world *world, const struct sim_fault *fault, bool on);
 void aim_heal(struct sim_world *world);
@@ -64,6 +76,9 @@ void aim_stores(struct sim_node *node, uint64_t takes_us);
 void aim_splits(struct sim_node *node);
 /* The node acknowledges a hold across shards, perhaps before the votes are in its log. */
 void aim_holds(struct sim_node *node);
+/* A message is about to leave for a SKU shard. Returns true if it is a "no" vote that is held back.
+ * If it is a "yes" that contradicts such a vote, sets `out_refusal`, which must be sent first. */
+bool aim_delays(struct sim_world *world, struct slice command, struct slice *out_refusal);
 /* The event that was planned. */
 void aim_strike(struct sim_node *node);
 

@@ -223,6 +223,7 @@ static void node_strike(struct sim_world *world, const struct sim_fault *fault)
     case SIM_FAULT_CUT_AT_INSTALL:
     case SIM_FAULT_CUT_AT_SPLIT:
     case SIM_FAULT_CUT_AT_HOLD:
+    case SIM_FAULT_DELAY_REFUSALS:
         aim_arm(world, fault, true);
         break;
     case SIM_FAULT_FLUSH_OTHERS:
@@ -295,7 +296,8 @@ void nemesis_relent(struct sim_world *world, size_t place)
     } else if ((fault->kind >= SIM_FAULT_CUT_AT_VOTE &&
                 fault->kind <= SIM_FAULT_CUT_AT_INSTALL) ||
                fault->kind == SIM_FAULT_CUT_AT_SPLIT ||
-               fault->kind == SIM_FAULT_CUT_AT_HOLD) {
+               fault->kind == SIM_FAULT_CUT_AT_HOLD ||
+               fault->kind == SIM_FAULT_DELAY_REFUSALS) {
         aim_arm(world, fault, false);
     } else if (fault->kind == SIM_FAULT_PAUSE) {
         return; /* it ends by itself */

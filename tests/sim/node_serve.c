@@ -379,7 +379,10 @@ static void node_take_parcel(struct sim_node *node, const struct sim_packet *pac
 void node_send_parcel(struct sim_node *node, const struct host_parcel *parcel)
 {
     struct sim_world *world = node->world;
-    if (world->now_us < world->aim.silent_until_us) {
+    struct slice refusal = {0};
+    if (world->now_us < world->aim.silent_until_us ||
+        (parcel->parcel.kind == REPLICA_SKU &&
+         aim_delays(world, parcel->parcel.command, &refusal))) {
         return;
     }
     uint64_t shard_id = world_owner(
@@ -390,6 +393,9 @@ void node_send_parcel(struct sim_node *node, const struct host_parcel *parcel)
     unsigned to = leader != 0
                       ? home_of_replica(world, leader)
                       : shard->members[rng_below(&node->rng, shard->member_count)];
+    if (refusal.size > 0) {
+        node_post_parcel(node, to, 0, shard_id, refusal);
+    }
     node_post_parcel(node, to, 0, shard_id, parcel->parcel.command);
 }
 

@@ -187,6 +187,19 @@ static void plot_holds(struct plot *plot)
     }
 }
 
+/* Coordinators hear no refusals, so they repeat PREPARE while the stock changes. */
+static void plot_refusals(struct plot *plot)
+{
+    sim_stream_init(&plot->rng, plot->schedule->seed, SIM_STREAM_REFUSALS);
+    for (uint64_t from_us = 0; from_us < plot->end_us; from_us += 60 * SECOND_US) {
+        if (sim_percent(&plot->rng, 20)) {
+            uint64_t at_us = from_us + rng_below(&plot->rng, 40 * SECOND_US);
+            plot_add(plot, SIM_FAULT_DELAY_REFUSALS, 0, at_us,
+                     sim_between(&plot->rng, 10 * SECOND_US, 20 * SECOND_US));
+        }
+    }
+}
+
 void plot_draw(struct sim_schedule *schedule)
 {
     static void (*const plots[])(struct plot *) = {plot_succession, plot_votes,
@@ -203,6 +216,9 @@ void plot_draw(struct sim_schedule *schedule)
     if ((schedule->profile & SIM_PROFILE_CRASH) != 0) {
         plot_leaps(&plot);
         plot_holds(&plot);
+    }
+    if ((schedule->profile & SIM_PROFILE_NET) != 0) {
+        plot_refusals(&plot);
     }
     if (!variant.stormy) {
         return;

@@ -70,6 +70,7 @@ enum sim_profile {
     X(SPLIT, "split", SPLITS, 0) /* from here on, only plots add them */                 \
     X(CUT_AT_SPLIT, "cut_at_split", SPLITS, 8000)                                        \
     X(CUT_AT_HOLD, "cut_at_hold", CRASH, 8000)                                           \
+    X(DELAY_REFUSALS, "delay_refusals", NET, 20000)                                      \
     X(CLOCK_LEAP, "clock_leap", CRASH, 6000)
 
 enum sim_fault_kind {

@@ -312,6 +312,7 @@ void world_close(struct sim_world *world)
     for (unsigned i = 0; i < world->node_count; i++) {
         node_close(&world->nodes[i]);
     }
+    aim_close(world);
     while (sim_heap_pop(&world->heap, &event)) {
         if (event.kind == SIM_EVENT_PACKET) {
             network_release(&world->network, event.data);
