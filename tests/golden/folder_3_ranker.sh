@@ -22,7 +22,9 @@ fill() {
 has_model() { [ "$(souk rec ranker -o json | jq -r '.tasks[0]')" = session ]; }
 
 look() {
-  souk rec evaluate -o json | jq -c '.run, .events, (.evaluations[] | [.task, .outcome, .trees, .trained])'
+  # Adding 0 makes every version of jq print 1.0 as 1.
+  souk rec evaluate -o json | jq '(.. | numbers) += 0' |
+    jq -c '.run, .events, (.evaluations[] | [.task, .outcome, .trees, .trained])'
   souk rec ranker -o json | jq -c '[.enabled, .tasks]'
   souk rec ranker on > /dev/null
   await "the models to be renewed or replaced" 100 has_model

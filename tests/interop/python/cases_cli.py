@@ -301,9 +301,10 @@ def events_file(world, rows):
 def begin_import(world, server, rows, *options):
     """An import that is under way."""
     path, before = events_file(world, rows), server.totals().events
-    running = start_souk(
-        server, "import", "events", str(path), "--batch", "20", *options,
-        preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
+    # A child inherits an ignored signal but not a handler. With preexec_fn, gRPC's fork handler
+    # would run, which on Debian 13 never returns.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    running = start_souk(server, "import", "events", str(path), "--batch", "20", *options)
     deadline = time.monotonic() + START_SECONDS
     while server.totals().events == before and time.monotonic() < deadline:
         time.sleep(0.002)

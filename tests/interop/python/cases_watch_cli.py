@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """souk stock watch."""
-import resource
 import shlex
 
 from world import *
@@ -104,13 +103,12 @@ def test_a_limit_inside_a_batch_makes_progress_and_loses_nothing(world):
     same(seen, [1, 2, 3, 4, 5])
 
 
-def run_into(server, path, *words, size_max=resource.RLIM_INFINITY):
+def run_into(server, path, *words, size_max="unlimited"):
     """Runs souk with its output in a file; returns what it said about failing."""
     with open(path, "w") as out:
         done = subprocess.run(
-            [SOUK, "--address", server.address, *words], stdout=out, stderr=subprocess.PIPE,
-            text=True, timeout=10,
-            preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (size_max, size_max)))
+            ["prlimit", f"--fsize={size_max}", SOUK, "--address", server.address, *words],
+            stdout=out, stderr=subprocess.PIPE, text=True, timeout=10)
     same((words, done.returncode), (words, 1))
     return done.stderr
 
