@@ -46,6 +46,7 @@ function(souk_proto_generate messages_var stubs_var root out)
 endfunction()
 
 # souk_proto_library(NAME SOURCES... LINKS...): generated code, compiled without our warnings.
+# It consists of tables and one-line wrappers, which gain nothing from optimization.
 function(souk_proto_library name)
   cmake_parse_arguments(ARG "" "" "SOURCES;LINKS" ${ARGN})
   add_library(${name} STATIC ${ARG_SOURCES})
@@ -54,7 +55,7 @@ function(souk_proto_library name)
   # one more value, _..._IS_INT_SIZE, that no switch names; here enums are ints anyway.
   target_include_directories(${name} SYSTEM PUBLIC ${SOUK_PROTO_OUT} ${CMAKE_BINARY_DIR})
   target_compile_options(${name}
-    PUBLIC "-DPROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(enum_name)=" PRIVATE -w)
+    PUBLIC "-DPROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(enum_name)=" PRIVATE -w -Og)
   souk_unity(${name})
 endfunction()
 

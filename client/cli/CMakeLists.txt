@@ -10,11 +10,22 @@ souk_library(souk_manifest
 
 souk_sources(sources)
 list(REMOVE_ITEM sources ${manifest_sources})
+
+# Commands parse options, wait for the server and print, so optimizing them only lengthens the build.
+set(command_sources ${sources})
+list(FILTER command_sources INCLUDE REGEX "^(backup|commands|manifest|views)/")
+list(REMOVE_ITEM sources ${command_sources})
+add_library(souk_commands OBJECT ${command_sources})
+target_compile_options(souk_commands PRIVATE -Og)
+souk_unity(souk_commands)
+
 souk_library(souk_cli
-  SOURCES ${sources}
+  SOURCES ${sources} $<TARGET_OBJECTS:souk_commands>
   PUBLIC souk_client souk_manifest souk_base PkgConfig::JANSSON
   PRIVATE souk_admin souk_backup PkgConfig::YAML PkgConfig::SMARTCOLS PkgConfig::LIBARCHIVE PkgConfig::LIBCRYPTO
           PkgConfig::EXPAT PkgConfig::RDKAFKA ${CSV_LIBRARY} ${UTF8PROC_LIBRARY})
+get_target_property(libraries souk_cli LINK_LIBRARIES)
+target_link_libraries(souk_commands PRIVATE ${libraries})
 souk_program(souk SOURCES main.c LINKS souk_cli)
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME cli)
 install(TARGETS souk RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
