@@ -24,7 +24,7 @@ struct compiler {
     /* The document that this one is about to replace. NULL if there is none, and when a node
      * compiles what is stored. */
     const struct Souk__V1__MerchandisingSpec *previous;
-    const int64_t *trigger_since_ms; /* as in struct merchandising_source */
+    const int64_t *trigger_since_ms;     /* as in struct merchandising_source */
     char entry[2 * COMPILER_PATH_BYTES]; /* a section's path and an index */
     char element[COMPILER_PATH_BYTES];
 };

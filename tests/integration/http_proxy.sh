@@ -14,6 +14,7 @@ top=$(cd "$(dirname "$0")/../.." && pwd)
 cluster_begin "$1"
 unpack_programs nginx
 
+# shellcheck disable=SC2016  # The backticks are Markdown's.
 sed -n '/^```yaml/,/^```/{/^http_/p}' "$top/docs/http.md" > "$folder/soukd.yaml"
 node_up 1 --config "$folder/soukd.yaml" --http-port 0 --audit-log "$folder/audit"
 "$bin/souk" cert authority "$folder" > /dev/null
