@@ -135,7 +135,7 @@ def repeated(found, rounds):
 
 def run_jobs(found, report):
     """First those that share the machine, the longest in front, then one after the other
-    those that want it for themselves."""
+    those that want it for themselves, with the background jobs beside them."""
     done = 0
 
     def finish(job, outcome):
@@ -143,15 +143,19 @@ def run_jobs(found, report):
         done += 1
         report.finished(job, outcome, done, len(found))
 
-    together = [job for job in found if not job.alone]
+    together = [job for job in found if not job.alone and not job.background]
     together.sort(key=lambda job: (job.round, -job.length_s))
     with concurrent.futures.ThreadPoolExecutor(places.SIDE_BY_SIDE) as pool:
         running = {pool.submit(jobs.run, job): job for job in together}
         for future in concurrent.futures.as_completed(running):
             finish(running[future], future.result())
-    for job in found:
-        if job.alone:
-            finish(job, jobs.run(job))
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        running = {pool.submit(jobs.run, job): job for job in found if job.background}
+        for job in found:
+            if job.alone:
+                finish(job, jobs.run(job))
+        for future, job in running.items():
+            finish(job, future.result())
 
 
 def list_only(options, group_names):

@@ -78,11 +78,12 @@ def check_jobs():
     for path in executables(places.TESTS / "check", "*.py"):
         command = ["/usr/bin/python3", str(path)]
         needs = {"release": CHECK_TARGETS[path.stem]} if path.stem in CHECK_TARGETS else {}
-        # Without its cache, clang-tidy alone takes about three minutes of one core.
-        timeout_s = places.TIMEOUT_S * (4 if path.stem in ("lint", "sdk") else 1)
+        # Without its cache, clang-tidy alone takes about seven minutes of one core.
+        timeout_s = places.TIMEOUT_S * (8 if path.stem in CI_CHECKS else 1)
         tier = tiers.CI if path.stem in CI_CHECKS else tiers.DEFAULT
         found.append(jobs.Job("check", path.stem, command, "script", needs=needs,
-                              timeout_s=timeout_s, length_s=timeout_s, tier=tier))
+                              timeout_s=timeout_s, length_s=timeout_s, tier=tier,
+                              background=tier == tiers.CI))
         found.append(jobs.Job("check", f"{path.stem}-can-fail", command + ["--self-test"],
                               "script", tier=tier))
     return found

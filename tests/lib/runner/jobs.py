@@ -16,6 +16,8 @@ PASS, FAIL, SKIP = "pass", "fail", "skip"
 SCRIPT_SKIPPED = 77
 TAIL_LINES = 40
 REPORT_BYTES_MAX = 6000
+# With autogroup scheduling, nice only ranks the processes of one session.
+LOWEST_PRIORITY = ["sh", "-c", 'echo 19 2> /dev/null > /proc/self/autogroup; exec nice -n 19 "$@"', "-"]
 
 TAP_LINE = re.compile(r"^(not )?ok\b\s*\d*\s*-?\s*(.*)$")
 TAP_SECONDS = re.compile(r"\s*\((\d+\.\d+)s\)\s*$")
@@ -41,6 +43,7 @@ class Job:
     environment: dict = dataclasses.field(default_factory=dict)
     only: list = dataclasses.field(default_factory=list)  # names of single tests
     alone: bool = False  # wants the machine for itself
+    background: bool = False  # uses the CPU that jobs running alone leave idle
     needs: dict = dataclasses.field(default_factory=dict)  # targets to build, by preset
     tier: str = tiers.DEFAULT
     length_s: float = 0.0  # rather too much; the longest start first
@@ -104,6 +107,8 @@ def execute(job, command):
         name = f"{tool}_OPTIONS"
         extra = f"log_path={job.reports()}/{tool.lower()}"
         environment[name] = ":".join(filter(None, [environment.get(name), extra]))
+    if job.background:
+        command = LOWEST_PRIORITY + command
     with open(job.log(), "wb") as log:
         process = subprocess.Popen(
             command, stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT,
