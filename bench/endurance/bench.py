@@ -120,4 +120,4 @@ def start(context: Any) -> list[Case]:
     return [Case("peak resident memory", "MiB", bench.run, bar=f"ours <= {bench.budget_mib}"),
             Case("range of memory, last third", "%", lambda _: bench.result("growth"),
                  bar="ours <= 5"),
-            Case("longest refusal", "s", lambda _: bench.result("refused"), bar="ours <= 600")]
+            Case("longest refusal", "s", lambda _: bench.result("refused"), bar="ours <= 2")]

@@ -192,13 +192,14 @@ static enum status call_pass_gate(struct rpc_call *call, struct problem *problem
         .request_bytes = size <= server->options.message_max_bytes ? size : 0,
         .left_us = call->deadline_us - call->arrived_us,
         .wait_max_us = (int64_t)server->options.wait_max_ms * RPC_US_PER_MS,
+        .exempt = call->pass.priority == RPC_PRIORITY_CRITICAL,
         .yields = call->pass.priority == RPC_PRIORITY_LOW &&
                   call->arrived_us < call->seat->yield_until_us,
     };
     if (asking.wait_max_us == 0 || call->method->kind != RPC_UNARY) {
         return STATUS_OK;
     }
-    if (call->pass.priority == RPC_PRIORITY_HIGH &&
+    if ((call->pass.priority == RPC_PRIORITY_HIGH || asking.exempt) &&
         rpc_gate_strained(gate, call->arrived_us, asking)) {
         call->seat->yield_until_us = call->arrived_us + RPC_GATE_YIELD_US;
     }

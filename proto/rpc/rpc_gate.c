@@ -40,7 +40,7 @@ bool rpc_gate_strained(const struct rpc_gate *gate, int64_t now_us,
 bool rpc_gate_enter(struct rpc_gate *gate, int64_t now_us, struct rpc_gate_call call)
 {
     if ((call.yields && gate->open_calls >= RPC_GATE_OPEN_CALLS_MIN) ||
-        gate_exceeds(gate, now_us, call, 1)) {
+        (!call.exempt && gate_exceeds(gate, now_us, call, 1))) {
         return false;
     }
     gate->open_calls++;

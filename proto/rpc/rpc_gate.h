@@ -41,6 +41,7 @@ struct rpc_gate_call {
     uint64_t request_bytes;
     int64_t left_us;     /* until its deadline; above 0 */
     int64_t wait_max_us; /* however far that is */
+    bool exempt;         /* it is counted, and never refused */
     bool yields;         /* to other work: at most RPC_GATE_OPEN_CALLS_MIN may be open */
 };
 

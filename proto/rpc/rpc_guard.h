@@ -16,6 +16,7 @@ enum rpc_priority {
     RPC_PRIORITY_NORMAL,
     RPC_PRIORITY_HIGH,
     RPC_PRIORITY_LOW,
+    RPC_PRIORITY_CRITICAL, /* like HIGH, and never refused for the length of its queue */
 };
 
 /* One call, as the guard sees it. */

@@ -24,6 +24,7 @@ static bool memory_refuses(const struct rpc_call *call, enum working_memory_leve
         return true;
     case RPC_PRIORITY_NORMAL:
         return large || level >= WORKING_MEMORY_CRITICAL;
+    case RPC_PRIORITY_CRITICAL:
     case RPC_PRIORITY_HIGH:
         return large && level >= WORKING_MEMORY_CRITICAL;
     }

@@ -61,8 +61,10 @@ static uint32_t status_retry_after_ms(const struct rpc_status *status)
     if (status->retry_after_ms != 0) {
         return status->retry_after_ms;
     }
-    if (status->status == STATUS_REQUEST_MEMORY_FULL ||
-        status->status == STATUS_MEMORY_FULL) {
+    if (status->status == STATUS_REQUEST_MEMORY_FULL) {
+        return RPC_STATUS_RETRY_PACED_MS;
+    }
+    if (status->status == STATUS_MEMORY_FULL) {
         return RPC_STATUS_RETRY_MEMORY_MS;
     }
     return status->status == STATUS_OVERLOADED ? RPC_STATUS_RETRY_AFTER_MS : 0;

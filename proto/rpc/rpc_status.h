@@ -27,7 +27,8 @@ enum {
     RPC_STATUS_MESSAGE_MAX = 512,   /* bytes of the message sent; cut at a character */
     RPC_STATUS_DETAILS_MAX = 64,    /* metadata entries, and violations, sent or read */
     RPC_STATUS_RETRY_AFTER_MS = 50, /* RetryInfo of an OVERLOADED that names no delay */
-    RPC_STATUS_RETRY_MEMORY_MS = 60000, /* and of a REQUEST_MEMORY_FULL */
+    RPC_STATUS_RETRY_MEMORY_MS = 60000, /* and of a MEMORY_FULL */
+    RPC_STATUS_RETRY_PACED_MS = 1000,   /* and of a REQUEST_MEMORY_FULL */
 };
 
 /* One entry of ErrorInfo.metadata. */

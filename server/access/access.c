@@ -362,7 +362,9 @@ static enum status access_admit(void *user, struct rpc_pass *pass,
 {
     struct access *access = user;
     const struct role_rule *rule = pass->rule;
-    if (rule != NULL && (rule->flags & (RULE_URGENT | RULE_SHEDDABLE)) != 0) {
+    if (rule != NULL && (rule->flags & RULE_FINISHES) != 0) {
+        pass->priority = RPC_PRIORITY_CRITICAL;
+    } else if (rule != NULL && (rule->flags & (RULE_URGENT | RULE_SHEDDABLE)) != 0) {
         pass->priority =
             (rule->flags & RULE_URGENT) != 0 ? RPC_PRIORITY_HIGH : RPC_PRIORITY_LOW;
     }

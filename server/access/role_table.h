@@ -14,10 +14,11 @@ enum role_flag {
     RULE_UNBOUND = 1 << 4,   /* a warehouse that is not bound to locations */
     RULE_AUDITED = 1 << 5,   /* whoever calls it */
     RULE_HEALTH = 1 << 6,    /* needs no role and is not rate limited */
-    RULE_URGENT = 1 << 7,    /* a stock write: RPC_PRIORITY_HIGH */
+    RULE_URGENT = 1 << 7,    /* a stock write or a step of checkout: RPC_PRIORITY_HIGH */
     RULE_SHEDDABLE = 1 << 8, /* RPC_PRIORITY_LOW */
     RULE_SUPPORT = 1 << 9,
     RULE_CONFIDENTIAL = 1 << 10, /* returns a secret: only over TLS or loopback */
+    RULE_FINISHES = 1 << 11,     /* ends a hold: RPC_PRIORITY_CRITICAL */
 };
 
 struct role_rule {

@@ -5,7 +5,7 @@
 #include "shard/base/assert.h"
 
 WIRE_KNOWS(replica_query, 424);
-WIRE_KNOWS(replica_status, 5048);
+WIRE_KNOWS(replica_status, 5056);
 WIRE_KNOWS(replica_stamp, 40);
 WIRE_KNOWS(raft_follower, 48); /* clock_offset_ms stays on its node */
 WIRE_KNOWS(raft_members, 1552);

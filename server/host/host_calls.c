@@ -57,7 +57,8 @@ void host_harvest(struct shard_host *host, struct host_shard *shard)
 static enum status host_propose(struct shard_host *host, struct host_shard *shard,
                                 struct moment now, struct shard_call *call)
 {
-    if (host->queued_bytes > (size_t)host->settings->proposal_queue_max_bytes) {
+    if (!shard_call_fits(call, replica_kind(shard->replica), host->queued_bytes,
+                         (size_t)host->settings->proposal_queue_max_bytes)) {
         return STATUS_OVERLOADED;
     }
     call->work.proposal = (struct replica_proposal){

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/host/shard_call.h"
+#include "shard/replica/replica.h"
 
 enum {
     /* What a call costs beside its commands: the structs and the answer. */
@@ -59,4 +60,26 @@ size_t shard_call_bytes(const struct shard_call *call)
         bytes += call->commands[i].size;
     }
     return bytes;
+}
+
+static enum priority shard_call_priority(const struct shard_call *call,
+                                         enum replica_kind kind)
+{
+    if (call->kind == SHARD_CALL_PROPOSE) {
+        return replica_command_priority(kind, call->commands[0]);
+    }
+    if (call->kind == SHARD_CALL_MULTI || call->fresh.since_us != 0) {
+        return PRIORITY_PERSONAL; /* recommendations and stale reads */
+    }
+    /* A hold reads kits, prices and its buyer first. A commit reads its hold and its outcome. */
+    return call->kind == SHARD_CALL_READ && replica_query_is_bulk(call->query)
+               ? PRIORITY_HOLD
+               : PRIORITY_FINISH;
+}
+
+bool shard_call_fits(const struct shard_call *call, enum replica_kind kind, size_t queued,
+                     size_t size)
+{
+    return queued <= priority_limit(PRIORITY_PERSONAL, size) ||
+           queued <= priority_limit(shard_call_priority(call, kind), size);
 }

@@ -18,6 +18,7 @@
  *   NOT_LEADER, OVERLOADED, DISK_FULL, EPOCH_CHANGED, TOO_LARGE, DRAINING, and
  *   OUTCOME_UNKNOWN with `appended_count` 0: nothing was logged and nothing ever will be
  *                    (REFUSED)
+ *   REQUEST_MEMORY_FULL: outcomes[0, decided_count) stand, and the rest was not logged
  *   OUTCOME_UNKNOWN with `appended_count` > 0: outcomes[0, decided_count) stand, the rest
  *                    may or may not be applied; ask again with the same ids (DROPPED)
  * A call whose deadline passes before it is proposed ends OUTCOME_UNKNOWN with
@@ -152,5 +153,8 @@ void shard_call_init_node(struct shard_call *call, uint64_t node_id,
                           struct slice question);
 /* What the call weighs against proposal_queue_max_bytes. */
 size_t shard_call_bytes(const struct shard_call *call);
+/* Whether a queue of this nominal size, with `queued` in it, has room for a call of its priority. */
+bool shard_call_fits(const struct shard_call *call, enum replica_kind kind, size_t queued,
+                     size_t size);
 
 #endif

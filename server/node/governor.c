@@ -12,6 +12,7 @@
  */
 #include "server/node/governor.h"
 
+#include <limits.h>
 #include <malloc.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -63,8 +64,9 @@ struct governor {
     struct memory_share share;
     _Atomic bool stopped;
     _Atomic bool busy;
-    uint64_t round_us;        /* when the last round began */
-    _Atomic unsigned pending; /* calls of this phase */
+    _Atomic unsigned alarm_percent; /* the use at which more kinds of write are refused */
+    uint64_t round_us;              /* when the last round began */
+    _Atomic unsigned pending;       /* calls of this phase */
     struct runtime_task start;
     struct runtime_timer timer;
     struct runtime_timer watch;
@@ -72,7 +74,7 @@ struct governor {
     struct governor_shard *shards;
     unsigned shard_count;
     uint64_t round;
-    uint64_t warned_round[2]; /* of short windows, of caps; 0: never */
+    uint64_t warned_round[3]; /* of short windows, of caps, of request ids; 0: never */
 };
 
 /* `at_node` 0 asks the leader. `done` runs also when the call cannot be submitted. */
@@ -148,7 +150,8 @@ static void governor_show_windows(struct governor *governor)
 static void governor_show_caps(struct governor *governor)
 {
     const struct settings *settings = governor->options.settings;
-    int64_t imports = 0, refused = 0, sources = 0, unowned = 0, level_1 = 0, waiting = 0;
+    int64_t imports = 0, refused = 0, sources = 0, unowned = 0, level_1 = 0,
+            request_ids = 0, waiting = 0;
     int64_t indexed = 0;
     for (unsigned i = 0; i < governor->shard_count; i++) {
         const struct shard_usage *usage = &governor->shards[i].status.usage;
@@ -157,6 +160,7 @@ static void governor_show_caps(struct governor *governor)
         percent_raise(&sources, usage->sources, settings->sources_max);
         percent_raise(&unowned, usage->unowned_holds, settings->unowned_holds_max);
         percent_raise(&level_1, usage->level_1_caps_percent, 100);
+        percent_raise(&request_ids, usage->request_room_percent, 100);
         indexed += (int64_t)governor->shards[i].status.evidence.sessions;
         waiting += (int64_t)governor->shards[i].status.evidence.waiting;
     }
@@ -171,6 +175,14 @@ static void governor_show_caps(struct governor *governor)
                          : 0);
     metric_gauge_set(METRIC_SESSIONS_INDEXED, indexed);
     metric_gauge_set(METRIC_SESSIONS_WAITING, waiting);
+    metric_gauge_set(METRIC_REQUEST_ROOM, request_ids);
+    if (request_ids >= GOVERNOR_CAP_WARN_PERCENT && governor_may_warn(governor, 2)) {
+        log_event(LOG_WARN,
+                  "request ids are filling their memory, and from 100% on stock feeds "
+                  "are slowed; "
+                  "use a stock stream, or raise memory_budget_bytes",
+                  LOG_U64("percent", (uint64_t)request_ids));
+    }
     if (level_1 >= GOVERNOR_CAP_WARN_PERCENT && governor_may_warn(governor, 1)) {
         log_event(LOG_WARN,
                   "events or profile writes are near a cap of feature level 1; run souk "
@@ -204,15 +216,15 @@ static bool governor_is_near(const struct shard_usage *usage,
 {
     return allowance->full || usage->evicted ||
            usage->evidence_bytes > allowance->evidence_bytes / 2 ||
-           usage->request_bytes > allowance->request_bytes / 2 ||
+           usage->request_bytes > allowance->request_bytes / 4 ||
            usage->ended_bytes > allowance->ended_bytes / 2;
 }
 
 static void governor_tell(struct governor *governor, struct governor_shard *shard)
 {
     const struct replica_status *status = &shard->status;
-    const struct shard_allowance allowance =
-        memory_share_of(&governor->share, &status->usage);
+    const struct shard_allowance allowance = memory_share_of(
+        &governor->share, status->kind == REPLICA_CUSTOMER, &status->usage);
     struct governor_call *ask = &shard->ask;
     ask->query = (struct replica_query){.kind = REPLICA_QUERY_MESSAGE,
                                         .message.method = REPLICA_METHOD_ALLOWANCE};
@@ -260,6 +272,10 @@ static void governor_watch_process(struct governor *governor)
                                  ? share->budget_bytes / 100 *
                                        (MEMORY_TIGHT_PERCENT - percent)
                                  : 0);
+    const unsigned holds_percent =
+        share->used_percent < MEMORY_HOLDS_PERCENT ? MEMORY_HOLDS_PERCENT : UINT_MAX;
+    atomic_store(&governor->alarm_percent,
+                 share->full ? holds_percent : MEMORY_FULL_PERCENT);
     metric_gauge_set(METRIC_MEMORY_FULL, share->full);
     if (share->full != was_full) {
         log_event(
@@ -282,8 +298,9 @@ static void governor_show_evidence_share(const struct governor *governor)
             (shard->status.role == RAFT_LEADER ||
              runtime_may_vote(governor->options.runtime, shard->shard_id))) {
             uint64_t percent =
-                1 + usage->evidence_bytes * 100 /
-                        (memory_share_of(&governor->share, usage).evidence_bytes + 1);
+                1 +
+                usage->evidence_bytes * 100 /
+                    (memory_share_of(&governor->share, true, usage).evidence_bytes + 1);
             fullest = percent > fullest ? percent : fullest;
         }
     }
@@ -296,6 +313,7 @@ static void governor_divide(struct governor *governor)
     struct shard_usage *total = &share->total;
     *total = (struct shard_usage){0};
     share->sku_replicas = share->customer_replicas = 0;
+    share->customer_request_bytes = 0;
     for (unsigned i = 0; i < governor->shard_count; i++) {
         const struct replica_status *status = &governor->shards[i].status;
         share->sku_replicas += status->kind == REPLICA_SKU;
@@ -303,6 +321,8 @@ static void governor_divide(struct governor *governor)
         total->fixed_bytes += status->usage.fixed_bytes;
         total->evidence_bytes += status->usage.evidence_bytes;
         total->request_bytes += status->usage.request_bytes;
+        share->customer_request_bytes +=
+            status->kind == REPLICA_CUSTOMER ? status->usage.request_bytes : 0;
         total->ended_bytes += status->usage.ended_bytes;
     }
     uint64_t count_bytes = runtime_degrees_bytes(governor->options.runtime);
@@ -432,8 +452,8 @@ static void governor_watch(struct runtime_timer *timer, struct moment now)
     unsigned percent = memory_use_read(budget_bytes);
     uint64_t interval_us = memory_watch_interval_us(budget_bytes, percent);
     governor_limit_requests(budget_bytes, percent);
-    if (governor_lasting_percent(budget_bytes, percent) >= MEMORY_FULL_PERCENT &&
-        metric_value(METRIC_MEMORY_FULL) == 0) {
+    if (governor_lasting_percent(budget_bytes, percent) >=
+        atomic_load(&governor->alarm_percent)) {
         governor_begin_round(governor, now);
     }
     if (interval_us < GOVERNOR_INTERVAL_US) {

@@ -12,10 +12,14 @@ enum {
     SHARE_PROCESS_BYTES =
         64 << 20, /* of that: buffers that do not scale with the budget */
     SHARE_REQUESTS_PERCENT = 30,
+    SHARE_REQUESTS_LEAST_PERCENT = 12, /* while the process has room */
+    SHARE_REQUESTS_LAST_PERCENT = 3,   /* and when it has none */
+    SHARE_REQUESTS_CUSTOMER_PARTS = 3,
     SHARE_ENDED_PERCENT = 15,
     SHARE_EVIDENCE_LEAST_PERCENT = 5,
     SHARE_WORKING_PERCENT = 10,
     SHARE_WORKING_LEAST_PERCENT = 2,
+    SHARE_WORKING_UP_TO_PERCENT = 95,
     SHARE_CACHE_PARTS = 32,     /* of the budget: each cache or queue gets one */
     SHARE_RETURN_S = 60,        /* for one percent of what was withheld to come back */
     SHARE_CEILING_PERCENT = 97, /* requests pass the ceiling by a step each */
@@ -32,6 +36,11 @@ enum {
 static uint64_t least_of(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
+}
+
+static uint64_t most_of(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
 }
 
 static uint64_t left_of(uint64_t whole, uint64_t taken)
@@ -146,7 +155,7 @@ uint64_t memory_working_limit(uint64_t budget_bytes, unsigned used_percent,
 {
     uint64_t percent = budget_bytes / 100;
     uint64_t others = left_of(used_percent * percent, working_bytes);
-    uint64_t room = left_of(MEMORY_FULL_PERCENT * percent, others) / 2;
+    uint64_t room = left_of(SHARE_WORKING_UP_TO_PERCENT * percent, others) / 2;
     return room < SHARE_WORKING_LEAST_PERCENT * percent
                ? SHARE_WORKING_LEAST_PERCENT * percent
                : least_of(room, SHARE_WORKING_PERCENT * percent);
@@ -184,8 +193,23 @@ static struct customer_limits share_sessions(const struct memory_share *share)
     return sessions;
 }
 
+/* Customer shards get a part of the pool, and SKU shards what they leave of it. A SKU shard paces its
+ * feeds from half of its allowance on, so the use of the others counts twice. */
+static uint64_t share_requests(const struct memory_share *share, uint64_t pool,
+                               bool of_customers, uint64_t own)
+{
+    const uint64_t part = pool / SHARE_REQUESTS_CUSTOMER_PARTS;
+    if (of_customers) {
+        return share_part(part, share->customer_replicas,
+                          left_of(share->customer_request_bytes, own));
+    }
+    return share_part(
+        pool - least_of(part, share->customer_request_bytes), share->sku_replicas,
+        2 * left_of(share->total.request_bytes, share->customer_request_bytes + own));
+}
+
 struct shard_allowance memory_share_of(const struct memory_share *share,
-                                       const struct shard_usage *usage)
+                                       bool of_customers, const struct shard_usage *usage)
 {
     const struct shard_usage *total = &share->total;
     const int64_t *limits = share->limits.values;
@@ -194,18 +218,22 @@ struct shard_allowance memory_share_of(const struct memory_share *share,
     /* What cannot be evicted squeezes evidence first, then ended holds, then request ids. */
     uint64_t room = left_of(percent * SHARE_STATE_PERCENT,
                             SHARE_PROCESS_BYTES + total->fixed_bytes + least);
-    uint64_t requests =
-        least_of(percent * SHARE_REQUESTS_PERCENT, room > least ? room : least);
+    uint64_t requests = least_of(percent * SHARE_REQUESTS_PERCENT,
+                                 most_of(room, percent * SHARE_REQUESTS_LEAST_PERCENT));
     room = left_of(room, total->request_bytes);
     uint64_t ended = least_of(percent * SHARE_ENDED_PERCENT, room > least ? room : least);
+    /* Neither may grow into the memory that open holds need. */
+    uint64_t unused = percent * left_of(SHARE_CEILING_PERCENT, share->used_percent);
+    requests = least_of(requests, most_of(total->request_bytes + unused,
+                                          percent * SHARE_REQUESTS_LAST_PERCENT));
+    ended = least_of(ended, most_of(total->ended_bytes + unused / 4, percent));
     uint64_t evidence = least + left_of(room, total->ended_bytes + share->withheld_bytes);
     return (struct shard_allowance){
         .evidence_bytes =
             share_part(evidence, share->customer_replicas,
                        left_of(total->evidence_bytes, usage->evidence_bytes)),
         .request_bytes =
-            least_of(share_part(requests, share->sku_replicas + share->customer_replicas,
-                                left_of(total->request_bytes, usage->request_bytes)),
+            least_of(share_requests(share, requests, of_customers, usage->request_bytes),
                      limits[CLUSTER_LIMIT_REQUEST_ID_MEMORY] != 0
                          ? (uint64_t)limits[CLUSTER_LIMIT_REQUEST_ID_MEMORY]
                          : share->request_max_bytes),
@@ -214,6 +242,7 @@ struct shard_allowance memory_share_of(const struct memory_share *share,
         .event_retention_ms = limits[CLUSTER_LIMIT_EVENT_RETENTION] * 1000,
         .ledger_retention_ms = limits[CLUSTER_LIMIT_LEDGER_RETENTION] * 1000,
         .full = share->full,
+        .spares_holds = share->used_percent < MEMORY_HOLDS_PERCENT,
         /* Shards rebuild at the same time, so none may count on what the others leave. */
         .rebuild_bytes = share_part(evidence, share->customer_replicas, evidence),
         .sessions = share_sessions(share),
@@ -223,6 +252,7 @@ struct shard_allowance memory_share_of(const struct memory_share *share,
 void memory_share_observe(struct memory_share *share, unsigned used_percent)
 {
     uint64_t percent = share->budget_bytes / 100;
+    share->used_percent = used_percent;
     share->full =
         used_percent >= (share->full ? MEMORY_ROOM_PERCENT : MEMORY_FULL_PERCENT);
     if (used_percent < MEMORY_TIGHT_PERCENT) {

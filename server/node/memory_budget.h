@@ -23,8 +23,9 @@ enum {
     MEMORY_BUDGET_BYTES_MIN = 256 << 20,
     MEMORY_TIGHT_PERCENT =
         85, /* from here on evidence yields, and free pages are returned */
-    MEMORY_FULL_PERCENT = 95,
-    MEMORY_ROOM_PERCENT = 90, /* below it a full node takes writes again */
+    MEMORY_FULL_PERCENT = 93,   /* the catalogue, profiles and events stop growing */
+    MEMORY_ROOM_PERCENT = 90,   /* below it a full node takes writes again */
+    MEMORY_HOLDS_PERCENT = 100, /* new holds stop too */
 };
 
 struct memory_budget {
@@ -72,14 +73,17 @@ struct memory_share {
     struct cluster_limits limits;
     struct customer_limits sessions; /* the settings; all zero until `limits` are known */
     bool full;
+    unsigned used_percent;
     unsigned peak_percent;    /* of use, since it was last below MEMORY_TIGHT_PERCENT */
     struct shard_usage total; /* the four sizes, summed over its replicas */
+    uint64_t customer_request_bytes; /* of the total */
     unsigned sku_replicas;
     unsigned customer_replicas;
 };
 
 /* A replica may take an equal part of each pool, or all that the others leave of it. */
 struct shard_allowance memory_share_of(const struct memory_share *share,
+                                       bool of_customers,
                                        const struct shard_usage *usage);
 /* Follows the measured use, once a second: sets `full` and `withheld_bytes`. */
 void memory_share_observe(struct memory_share *share, unsigned used_percent);

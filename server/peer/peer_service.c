@@ -222,7 +222,7 @@ static void talk_serve(struct talk *talk, uint64_t id, struct slice bytes)
     enum status status = call_decode_request(bytes, system_clock_monotonic_us(), call);
     if (status != STATUS_OK) {
         shard_call_init_transfer(call, 0, 0); /* nothing to answer but the status */
-    } else if (before >= TALK_CALLS_MAX) {
+    } else if (!runtime_call_fits(talk->peers->runtime, call, before, TALK_CALLS_MAX)) {
         status = STATUS_OVERLOADED;
     } else {
         metric_add(METRIC_CALLS_FROM_ELSEWHERE, 1);

@@ -308,17 +308,26 @@ static bool loop_write_state(struct loop *loop, struct moment now)
     return written;
 }
 
+static bool loop_store_exceeds(const struct loop *loop, uint64_t dirty_bytes,
+                               enum priority priority)
+{
+    return loop->state_job_bytes + dirty_bytes >
+               priority_limit(priority, loop->apply_share_bytes) ||
+           dirty_bytes > priority_limit(priority, HOST_STATE_BATCH_BYTES_MAX);
+}
+
 static void loop_judge_pressure(struct loop *loop)
 {
     /* What is not even in a job counts only behind one: else it is about to be. */
     uint64_t dirty_bytes = loop->state_job_bytes > 0 ? host_dirty_bytes(loop->host) : 0;
     struct replica_pressure pressure = {
         .disk_full = atomic_load_explicit(&loop->disk_full, memory_order_relaxed),
-        .store_stall = loop->state_job_bytes + dirty_bytes > loop->apply_share_bytes ||
-                       dirty_bytes > HOST_STATE_BATCH_BYTES_MAX,
+        .store_stall = loop_store_exceeds(loop, dirty_bytes, PRIORITY_FINISH),
+        .store_behind = loop_store_exceeds(loop, dirty_bytes, PRIORITY_FEED),
     };
     if (pressure.disk_full == loop->pressure.disk_full &&
-        pressure.store_stall == loop->pressure.store_stall) {
+        pressure.store_stall == loop->pressure.store_stall &&
+        pressure.store_behind == loop->pressure.store_behind) {
         return;
     }
     loop->pressure = pressure;

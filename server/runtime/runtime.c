@@ -199,6 +199,14 @@ void runtime_stop(struct runtime *runtime)
 
 /* --- Hand-over --------------------------------------------------------------------- */
 
+bool runtime_call_fits(const struct runtime *runtime, const struct shard_call *call,
+                       size_t queued, size_t size)
+{
+    const struct runtime_place *place = runtime_find(runtime, call->shard_id);
+    return place != NULL ? shard_call_fits(call, place->kind, queued, size)
+                         : queued < size;
+}
+
 enum status runtime_submit(struct runtime *runtime, struct shard_call *call)
 {
     const struct runtime_place *place = runtime_find(runtime, call->shard_id);
@@ -213,7 +221,8 @@ enum status runtime_submit(struct runtime *runtime, struct shard_call *call)
     enum status status = STATUS_OK;
     if (atomic_load(&runtime->draining)) {
         status = STATUS_DRAINING;
-    } else if (before + bytes > runtime->queue_share_bytes && before > 0) {
+    } else if (before > 0 && !shard_call_fits(call, place->kind, before + bytes,
+                                              runtime->queue_share_bytes)) {
         metric_add(METRIC_PROPOSALS_OVERLOADED, 1);
         status = STATUS_OVERLOADED;
     }

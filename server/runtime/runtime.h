@@ -131,6 +131,9 @@ void runtime_stop(struct runtime *runtime);
  *   EPOCH_CHANGED  no such shard here
  */
 MUST_USE enum status runtime_submit(struct runtime *runtime, struct shard_call *call);
+/* shard_call_fits, for a queue outside the runtime. Any thread. */
+bool runtime_call_fits(const struct runtime *runtime, const struct shard_call *call,
+                       size_t queued, size_t size);
 
 /*
  * With a network, a call whose shard is led elsewhere goes there, at most once on each

@@ -61,6 +61,8 @@
     X(RANKER_FAILURES,      COUNTER,   "souk_ranker_failures_total",      "Training runs of the ranker that failed on this node") \
     X(MEMORY_TRAINING,      GAUGE,     "souk_memory_training_bytes",      "Memory that a training run of the ranker may take, in bytes") \
     X(EVENT_ID_WINDOW,      GAUGE,     "souk_event_id_window_seconds",    "Time for which a repeated event id is a duplicate, on the shard where it is shortest; 604800 unless memory is short") \
+    X(COMMANDS_PACED,       COUNTER,   "souk_commands_paced_total",       "Writes that this node admitted at a limited rate, because the memory for request ids was short") \
+    X(REQUEST_ROOM,         GAUGE,     "souk_limit_request_ids_percent",  "Request ids of the last 10 minutes on the fullest SKU shard, in percent of the amount from which stock feeds are slowed") \
     X(REQUEST_WINDOW,       GAUGE,     "souk_request_id_window_seconds",  "Length of the idempotency window on the shard where it is shortest; 86400 unless memory is short") \
     X(EXPIRED_WINDOW,       GAUGE,     "souk_expired_hold_window_seconds", "Time for which an expired hold can be committed late, on the shard where it is shortest; 86400 unless memory is short") \
     X(SESSIONS_INDEXED,     GAUGE,     "souk_evidence_sessions", "Sessions that this node's replicas use as recommendation evidence") \

@@ -100,7 +100,7 @@ enum status_retry {
     X(VERSION,                DATA_LOSS,           NEVER,  "stored data has a format that this version cannot read") \
     X(FOLDER_IN_USE,          FAILED_PRECONDITION, NEVER,  "another process has this data directory open") \
     X(IO,                     INTERNAL,            NEVER,  "a disk or file operation failed") \
-    X(REQUEST_MEMORY_FULL,    RESOURCE_EXHAUSTED,  SAME,   "the idempotency window is full and cannot drop request ids of the last 10 minutes; raise request_id_memory_max_bytes (souk limit set) or memory_budget_bytes, or write more slowly")
+    X(REQUEST_MEMORY_FULL,    RESOURCE_EXHAUSTED,  SAME,   "writes are being slowed, because the request ids of the last 10 minutes fill their memory; raise request_id_memory_max_bytes (souk limit set) or memory_budget_bytes, or write more slowly")
 /* clang-format on */
 
 enum status {

@@ -15,6 +15,7 @@ struct hash128 requests_key(const struct inventory *inventory,
 void requests_begin_scopes(struct inventory *inventory);
 /* For request_record.share; 0 if there is no scope, or no place for one more. */
 uint8_t requests_share(struct inventory *inventory, uint64_t scope);
+uint64_t requests_scope_bytes(const struct inventory *inventory, uint64_t scope);
 /* Is its outcome remembered, and for good? Nothing is written when it is asked for again. */
 bool requests_stands(const struct inventory *inventory, struct hash128 id);
 /* Sets out->next_attempt for the outcome of this attempt. */

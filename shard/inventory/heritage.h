@@ -28,10 +28,6 @@ void heritage_encode(struct buffer *out, const struct heritage *heritage);
 MUST_USE enum status heritage_decode(struct slice value, struct heritage *out);
 
 struct inventory;
-/* inventory_room for a request in a key space; 0 is the shared one. A warehouse that has most of
- * the memory is refused before it is full. */
-MUST_USE enum status inventory_scoped_room(const struct inventory *inventory,
-                                           struct hash128 request_id, uint64_t scope);
 
 struct restored_shard {
     struct key_range range;

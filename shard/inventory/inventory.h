@@ -100,11 +100,6 @@ void inventory_raise_level(struct inventory *inventory, uint32_t feature_level);
 
 /* --- Before append (the leader) ------------------------------------------------------
  */
-/* OK, or REQUEST_MEMORY_FULL: nothing in the memory of request ids may go yet, and this one
- * would add to it: an outcome that stands is told again at any time. Ask for commands with a
- * request id only, and for lines of holds, with none. */
-MUST_USE enum status inventory_room(const struct inventory *inventory,
-                                    struct hash128 request_id);
 /* When the next hold is due (Unix ms), INT64_MAX if none. */
 int64_t inventory_next_due(const struct inventory *inventory);
 /* Does the shard itself want a TICK at this bounded time: a hold is due, or the memory of

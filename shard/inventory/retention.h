@@ -18,6 +18,7 @@ struct inventory_allowance {
     uint64_t request_bytes;
     uint64_t ended_bytes;
     int64_t ledger_retention_ms; /* 0: keep */
+    int64_t now_ms;
 };
 void inventory_allow(struct inventory *inventory,
                      const struct inventory_allowance *allowance);

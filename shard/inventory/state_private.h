@@ -16,6 +16,7 @@
 #include "shard/base/list.h"
 #include "shard/base/map.h"
 #include "shard/base/memory.h"
+#include "shard/inventory/admission.h"
 #include "shard/inventory/allot.h"
 #include "shard/inventory/delivery_private.h"
 #include "shard/inventory/heritage.h"
@@ -215,8 +216,9 @@ struct request_record {
     int64_t request_ms;
     uint32_t attempt;
     uint32_t result_size;
-    bool replaced; /* by a higher attempt: no longer in the map */
-    uint8_t share; /* 1 + its place in inventory->shares; 0: none. Not stored. */
+    bool replaced;   /* by a higher attempt: no longer in the map */
+    uint8_t share;   /* 1 + its place in inventory->shares; 0: none. Not stored. */
+    uint8_t account; /* enum request_account. Not stored. */
     uint8_t result[];
 };
 
@@ -244,6 +246,7 @@ struct request_chunk {
     struct request_record *last;
     struct request_record *unwritten; /* first not yet collected */
     struct request_slab *slabs;
+    uint64_t recent_bytes[REQUEST_ACCOUNTS]; /* its part of struct admission */
 };
 
 /* The movements of one entry, and what became of holds in it, encoded as their rows. */
@@ -314,6 +317,7 @@ struct inventory {
     uint64_t request_bytes;
     struct request_share shares[UINT8_MAX]; /* for admission; not of the state */
     uint8_t share_count;
+    struct admission admission;
     int64_t floor_ms;
     int64_t log_ms;
     uint64_t hold_sequence;

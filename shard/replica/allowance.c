@@ -23,6 +23,7 @@ enum status allowance_pack(uint64_t node_id, const struct shard_allowance *allow
     message.consent_opt_in = allowance->sessions.opt_in != 0;
     message.rebuild_bytes = allowance->rebuild_bytes;
     message.full = allowance->full;
+    message.spares_holds = allowance->spares_holds;
     return message_pack(&message.base, arena, out_request);
 }
 
@@ -61,6 +62,7 @@ enum status allowances_take(struct allowances *all, struct slice request,
                       .event_retention_ms = message->event_retention_ms,
                       .ledger_retention_ms = message->ledger_retention_ms,
                       .full = message->full,
+                      .spares_holds = message->spares_holds,
                       .rebuild_bytes = message->rebuild_bytes,
                       .sessions = {message->session_gap_ms, message->session_items_max,
                                    message->bucket_sessions_max,
@@ -103,6 +105,8 @@ struct shard_allowance allowances_least(const struct allowances *all, uint64_t n
         least.ledger_retention_ms =
             allowance_longer(least.ledger_retention_ms, one->ledger_retention_ms);
         least.rebuild_bytes = allowance_less(least.rebuild_bytes, one->rebuild_bytes);
+        least.spares_holds =
+            (!least.full || least.spares_holds) && (!one->full || one->spares_holds);
         least.full = least.full || one->full;
         if (memcmp(&least.sessions, &one->sessions, sizeof one->sessions) != 0) {
             least.sessions = (struct customer_limits){0};

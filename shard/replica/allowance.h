@@ -38,7 +38,8 @@ struct shard_usage {
     uint64_t sources;
     uint64_t unowned_holds;
     uint32_t level_1_caps_percent;
-    bool evicted; /* evidence could be rebuilt */
+    uint32_t request_room_percent; /* from 100 on, writes are paced */
+    bool evicted;                  /* evidence could be rebuilt */
 };
 
 struct shard_allowance {
@@ -51,6 +52,8 @@ struct shard_allowance {
     struct customer_limits sessions; /* all zero: not known, so nothing changes */
     uint64_t rebuild_bytes; /* of evidence, whatever other shards take; 0: not known */
     bool unanimous;         /* set by allowances_confirm */
+    int64_t now_ms;         /* set by the replica */
+    bool spares_holds;      /* `full` does not apply to new holds */
 };
 
 struct allowances {

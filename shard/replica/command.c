@@ -119,7 +119,7 @@ static bool peek_identity(struct slice identity, struct hash128 *out_id)
 
 enum status command_peek(struct slice bytes, struct command_peek *out_peek)
 {
-    struct command_peek peek = {0};
+    struct command_peek peek = {.bytes = bytes};
     struct reader reader;
     reader_init(&reader, bytes);
     uint8_t version = read_u8(&reader);

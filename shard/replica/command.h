@@ -60,6 +60,7 @@ struct command_peek {
     uint64_t anchor;  /* the key that has to lie in the shard's range */
     bool has_request; /* its outcome is remembered under a request id */
     struct hash128 request_id;
+    struct slice bytes;    /* of the whole command, borrowed */
     struct slice identity; /* its message, borrowed */
     struct slice payload;  /* the message of the kind, borrowed */
 };

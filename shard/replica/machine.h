@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "shard/base/priority.h"
 #include "shard/inventory/inventory.h"
 #include "shard/recommend/degrees.h"
 #include "shard/replica/command.h"
@@ -25,6 +26,13 @@ enum machine_due {
     MACHINE_DUE_NOTHING, /* answer at once */
     MACHINE_DUE_TICK,
     MACHINE_DUE_FULL, /* as TICK, but of a later one */
+};
+
+/* For commands that have no room among the request ids. */
+struct machine_pace {
+    uint64_t
+        window_bytes; /* that they may add in ten minutes; 0: they are refused at once */
+    uint64_t added_bytes; /* so far, by all commands that count against that */
 };
 
 struct machine_ops {
@@ -48,9 +56,11 @@ struct machine_ops {
      * between the commands of an entry, so where they cost much an entry has few. */
     size_t entry_bytes_max;
 
-    /* Before append. OK, OVERLOADED, DISK_FULL, MEMORY_FULL, REQUEST_MEMORY_FULL, VERSION. */
+    /* Before append. OK, OVERLOADED, DISK_FULL, MEMORY_FULL, VERSION, or REQUEST_MEMORY_FULL for
+     * a command that has to be paced. */
     enum status (*admit)(const struct machine *machine, const struct command_peek *peek,
                          bool disk_full);
+    struct machine_pace (*pace)(const struct machine *machine, enum priority priority);
     /* The limits for `admit` and for its TICKs from now on; NULL where none apply. */
     void (*allow)(struct machine *machine, const struct shard_allowance *allowance);
     /* When something is due by itself (Unix ms), INT64_MAX if never. */

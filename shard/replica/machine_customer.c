@@ -249,12 +249,26 @@ static enum status customer_machine_room(const struct machine_customer *customer
                    ? STATUS_OVERLOADED
                    : STATUS_OK;
     }
+    /* Above the three quarters from which old ids are evicted. Erasures have room beyond all others. */
+    uint64_t room = peek->kind == CUSTOMER_ERASE ? allowance->request_bytes / 2 * 3
+                                                 : allowance->request_bytes / 5 * 4;
     return !customer->capped && peek->has_request &&
-                   customer_usage(customer->shard).request_bytes >=
-                       allowance->request_bytes &&
+                   customer_usage(customer->shard).request_bytes >= room &&
                    !customer_request_known(customer->shard, peek->request_id)
                ? STATUS_REQUEST_MEMORY_FULL
                : STATUS_OK;
+}
+
+static struct machine_pace customer_machine_pace(const struct machine *machine,
+                                                 enum priority priority)
+{
+    const struct machine_customer *customer = customer_of_const(machine);
+    const uint64_t limit = customer->allowance.request_bytes;
+    (void)priority;
+    return (struct machine_pace){
+        .window_bytes = customer_usage(customer->shard).request_bytes < limit / 4 * 5
+                            ? limit / 5
+                            : 0};
 }
 
 static enum status customer_machine_admit(const struct machine *machine,
@@ -591,6 +605,7 @@ static const struct machine_ops customer_ops = {
     .entry_end = customer_machine_end,
     .entry_bytes_max = ENTRY_BYTES_MAX,
     .admit = customer_machine_admit,
+    .pace = customer_machine_pace,
     .allow = customer_machine_allow,
     .next_due = customer_machine_next_due,
     .tick_wanted = customer_machine_tick_wanted,

@@ -7,7 +7,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
-#include "shard/inventory/heritage.h"
+#include "shard/inventory/admission.h"
 #include "shard/inventory/retention.h"
 #include "shard/replica/claim_message.h"
 #include "shard/replica/delivery_message.h"
@@ -28,6 +28,7 @@ struct machine_sku {
     struct arrivals *arrivals;
     uint64_t index; /* of the newest entry begun, or loaded */
     bool memory_full;
+    bool spares_holds;
     /* Names of the next TICK. */
     uint64_t sku_hashes[INVENTORY_TICK_NAMES_MAX];
     struct inventory_hold_id holds[INVENTORY_TICK_NAMES_MAX];
@@ -226,35 +227,59 @@ static bool sku_grows(uint32_t kind)
 static void sku_allow(struct machine *machine, const struct shard_allowance *allowance)
 {
     sku_of(machine)->memory_full = allowance->full;
+    sku_of(machine)->spares_holds = allowance->spares_holds;
     inventory_allow(sku_of(machine)->inventory,
                     &(const struct inventory_allowance){
                         .request_bytes = allowance->request_bytes,
                         .ended_bytes = allowance->ended_bytes,
-                        .ledger_retention_ms = allowance->ledger_retention_ms});
+                        .ledger_retention_ms = allowance->ledger_retention_ms,
+                        .now_ms = allowance->now_ms});
+}
+
+static bool sku_finishes_hold(const struct machine_sku *sku, struct slice bytes)
+{
+    struct inventory_command command;
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    bool finishes = command_decode_sku(bytes, &arena, &command) == STATUS_OK &&
+                    inventory_finishes_hold(sku->inventory, &command);
+    arena_close(&arena);
+    return finishes;
 }
 
 static enum status sku_admit(const struct machine *machine,
                              const struct command_peek *peek, bool disk_full)
 {
-    bool message = inventory_command_is_message((enum inventory_command_kind)peek->kind);
+    const struct machine_sku *sku = sku_of_const(machine);
     if (!inventory_command_known(peek->kind)) {
         return STATUS_VERSION;
     }
+    const enum priority priority = inventory_command_priority(peek->kind);
     if (disk_full && !sku_frees(peek->kind)) {
         return STATUS_DISK_FULL;
     }
-    if (sku_of_const(machine)->memory_full && sku_grows(peek->kind) &&
-        !inventory_request_decided(sku_of_const(machine)->inventory, peek->request_id)) {
+    if (sku->memory_full && sku_grows(peek->kind) &&
+        !(sku->spares_holds && priority == PRIORITY_HOLD) &&
+        !inventory_request_decided(sku->inventory, peek->request_id)) {
         return STATUS_MEMORY_FULL;
     }
-    /* What a line or a home is told only ends what is there already; but a line begins. */
-    if (peek->kind == INVENTORY_HOLD_PREPARE) {
-        return inventory_room(sku_of_const(machine)->inventory, (struct hash128){0, 0});
+    if (!peek->has_request ||
+        inventory_command_is_message((enum inventory_command_kind)peek->kind)) {
+        return STATUS_OK;
     }
-    return peek->has_request && !message
-               ? inventory_scoped_room(sku_of_const(machine)->inventory, peek->request_id,
-                                       command_peek_scope(peek))
-               : STATUS_OK;
+    enum status status = inventory_room(sku->inventory, priority, peek->request_id,
+                                        command_peek_scope(peek));
+    return status != STATUS_OK && priority == PRIORITY_FINISH &&
+                   sku_finishes_hold(sku, peek->bytes)
+               ? STATUS_OK
+               : status;
+}
+
+static struct machine_pace sku_pace(const struct machine *machine, enum priority priority)
+{
+    const struct inventory *inventory = sku_of_const(machine)->inventory;
+    return (struct machine_pace){inventory_paced_bytes(inventory, priority),
+                                 inventory_added_bytes(inventory, priority)};
 }
 
 static int64_t sku_next_due(const struct machine *machine)
@@ -470,6 +495,7 @@ static void sku_counters(const struct machine *machine, struct replica_status *o
     out_status->usage = (struct shard_usage){
         .fixed_bytes = usage.fixed_bytes + out_status->evidence_bytes,
         .request_bytes = answer.counters.request_bytes,
+        .request_room_percent = inventory_room_used_percent(sku->inventory),
         .ended_bytes = usage.ended_bytes,
         .requests_from_ms = usage.requests_from_ms,
         .expired_from_ms = usage.expired_from_ms,
@@ -487,6 +513,7 @@ static const struct machine_ops sku_ops = {
     .expect = sku_expect,
     .entry_end = sku_entry_end,
     .admit = sku_admit,
+    .pace = sku_pace,
     .allow = sku_allow,
     .next_due = sku_next_due,
     .tick_wanted = sku_tick_wanted,

@@ -56,6 +56,7 @@ enum status replica_open_begin(const struct replica_options *options, struct mom
     list_init(&replica->proposals);
     replica->next_append = &replica->proposals;
     list_init(&replica->done_proposals);
+    replica_pace_init(&replica->pace);
     list_init(&replica->untold_reads);
     list_init(&replica->ticked_reads);
     list_init(&replica->asking_reads);

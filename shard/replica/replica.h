@@ -41,6 +41,7 @@
 
 #include "shard/base/clock.h"
 #include "shard/base/feature_level.h"
+#include "shard/base/priority.h"
 #include "shard/base/setting.h"
 #include "shard/base/status.h"
 #include "shard/raft/members.h"
@@ -236,9 +237,12 @@ bool replica_is_searched(const struct replica *replica);
 
 /* What presses on the node. Ticks, releases and expiry go on whatever it says. */
 struct replica_pressure {
-    bool disk_full;   /* disk_full_percent is passed */
-    bool store_stall; /* the queue of state writes is full: no proposals, no appends */
+    bool disk_full; /* disk_full_percent is passed */
+    bool
+        store_stall; /* the queue of state writes is full: no appends, and only orders finish */
+    bool store_behind; /* it is nearly full: only checkout is proposed */
 };
+enum priority replica_command_priority(enum replica_kind kind, struct slice command);
 void replica_set_pressure(struct replica *replica, struct replica_pressure pressure);
 
 /* --- Write ------------------------------------------------------------------------- */

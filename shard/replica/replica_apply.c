@@ -48,7 +48,9 @@ static enum status replica_decide(struct replica *replica, struct slice command)
     proposal->decided_count++;
     proposal->stamp = replica_stamp(replica);
     if (proposal->decided_count == proposal->command_count) {
-        replica_end_proposal(replica, proposal, STATUS_OK);
+        replica_end_proposal(replica, proposal,
+                             proposal->shortened ? STATUS_REQUEST_MEMORY_FULL
+                                                 : STATUS_OK);
     }
     return STATUS_OK;
 }

@@ -3,6 +3,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/metric.h"
 #include "shard/base/mutant.h"
+#include "shard/inventory/admission.h"
 #include "shard/replica/entry.h"
 #include "shard/replica/replica_position.h"
 #include "shard/replica/replica_private.h"
@@ -42,42 +43,76 @@ void replica_pass_allowance(struct replica *replica, struct moment now)
             allowances_confirm(&replica->allowances, now.monotonic_us,
                                raft_members(replica->raft), &least);
         }
+        least.now_ms = replica_bounded_ms(replica, now);
         replica->machine->ops->allow(replica->machine, &least);
     }
 }
 
 /* --- Proposals --------------------------------------------------------------------- */
 
-static enum status replica_admit(const struct replica *replica,
-                                 const struct replica_proposal *proposal)
+enum priority replica_command_priority(enum replica_kind kind, struct slice command)
+{
+    struct command_peek peek;
+    if (kind == REPLICA_DIRECTORY) {
+        return PRIORITY_HOLD; /* repairs depend on it */
+    }
+    if (command_peek(command, &peek) != STATUS_OK) {
+        return PRIORITY_PERSONAL;
+    }
+    if (kind == REPLICA_SKU) {
+        return inventory_command_priority(peek.kind);
+    }
+    return peek.kind == CUSTOMER_SALE ? PRIORITY_HOLD : PRIORITY_PERSONAL;
+}
+
+enum status replica_admit_command(const struct replica *replica, struct slice command)
 {
     size_t size_max = (size_t)replica->options.settings->log_entry_max_bytes;
+    const struct replica_pressure *pressure = &replica->pressure;
+    struct command_peek peek;
     if (replica->freeze.wanted != 0 || replica_freeze_blocks(replica)) {
         return STATUS_SHARD_MOVING;
     }
-    if (replica->pressure.store_stall) {
+    if ((pressure->store_stall || pressure->store_behind) &&
+        replica_command_priority(replica_kind(replica), command) <
+            (pressure->store_stall ? PRIORITY_FINISH : PRIORITY_HOLD)) {
         return STATUS_OVERLOADED;
     }
+    if (command.size + ENTRY_HEADER_BYTES + ENTRY_COMMAND_OVERHEAD_BYTES > size_max) {
+        return STATUS_TOO_LARGE;
+    }
+    if (command_peek(command, &peek) != STATUS_OK) {
+        return STATUS_VERSION;
+    }
+    if (peek.has_anchor && !key_range_contains(replica->options.range, peek.anchor)) {
+        return STATUS_EPOCH_CHANGED;
+    }
+    enum status status =
+        replica->machine->ops->admit(replica->machine, &peek, pressure->disk_full);
+    /* At level 1 the node that forwarded it may not know the status. */
+    bool unknown = status == STATUS_MEMORY_FULL && !replica->only &&
+                   replica->feature_level < FEATURE_LEVEL_2;
+    return unknown ? STATUS_OVERLOADED : status;
+}
+
+static enum status replica_admit(const struct replica *replica,
+                                 const struct replica_proposal *proposal)
+{
     for (size_t i = 0; i < proposal->command_count; i++) {
-        struct slice command = proposal->commands[i];
-        struct command_peek peek;
-        if (command.size + ENTRY_HEADER_BYTES + ENTRY_COMMAND_OVERHEAD_BYTES > size_max) {
-            return STATUS_TOO_LARGE;
-        }
-        if (command_peek(command, &peek) != STATUS_OK) {
-            return STATUS_VERSION;
-        }
-        if (peek.has_anchor && !key_range_contains(replica->options.range, peek.anchor)) {
-            return STATUS_EPOCH_CHANGED;
-        }
-        enum status status = replica->machine->ops->admit(replica->machine, &peek,
-                                                          replica->pressure.disk_full);
-        /* At level 1 the node that forwarded it may not know the status. */
-        bool unknown = status == STATUS_MEMORY_FULL && !replica->only &&
-                       replica->feature_level < FEATURE_LEVEL_2;
-        TRY(unknown ? STATUS_OVERLOADED : status);
+        TRY(replica_admit_command(replica, proposal->commands[i]));
     }
     return STATUS_OK;
+}
+
+void replica_enqueue(struct replica *replica, struct replica_proposal *proposal)
+{
+    for (size_t i = 0; i < proposal->command_count; i++) {
+        replica->waiting_bytes += proposal->commands[i].size;
+    }
+    list_append(&replica->proposals, &proposal->link);
+    if (replica->next_append == &replica->proposals) {
+        replica->next_append = &proposal->link;
+    }
 }
 
 /* Replies of other shards can end a wait before they are committed. */
@@ -104,23 +139,20 @@ enum status replica_propose(struct replica *replica, struct moment now,
     proposal->appended_count = 0;
     proposal->decided_count = 0;
     proposal->stamp = replica_stamp(replica);
-    proposal->status =
+    proposal->shortened = false;
+    enum status status = proposal->status =
         replica_leads(replica) && replica->failed == STATUS_OK && !replica->abandoned
             ? replica_admit(replica, proposal)
             : STATUS_NOT_LEADER;
-    if (proposal->status != STATUS_OK) {
-        return proposal->status;
+    if (status == STATUS_REQUEST_MEMORY_FULL) {
+        status = replica_pace_add(replica, now, proposal);
+    } else if (status == STATUS_OK) {
+        replica_pace_before(replica, now, proposal);
+        replica_enqueue(replica, proposal);
+        replica_receive_replies(replica, now, proposal);
     }
-    for (size_t i = 0; i < proposal->command_count; i++) {
-        replica->waiting_bytes += proposal->commands[i].size;
-    }
-    list_append(&replica->proposals, &proposal->link);
-    if (replica->next_append == &replica->proposals) {
-        replica->next_append = &proposal->link;
-    }
-    replica->proposal_count++;
-    replica_receive_replies(replica, now, proposal);
-    return STATUS_OK;
+    replica->proposal_count += status == STATUS_OK;
+    return status;
 }
 
 void replica_end_proposal(struct replica *replica, struct replica_proposal *proposal,
@@ -156,6 +188,7 @@ void replica_step_down(struct replica *replica)
         replica_end_proposal(replica, proposal,
                              appended ? STATUS_OUTCOME_UNKNOWN : STATUS_NOT_LEADER);
     }
+    replica_pace_abandon(replica);
     metric_add(METRIC_PROPOSALS_DROPPED, dropped);
     replica->entry_count = 0;
     replica->tick_due = false;
@@ -330,6 +363,7 @@ void replica_tick(struct replica *replica, struct moment now)
     replica_tick_core(replica, now);
     replica_snapshot_tick(replica, now);
     replica_pass_allowance(replica, now);
+    replica_pace_tick(replica, now);
     if (replica->role == RAFT_LEADER && !replica_tick_on_its_way(replica)) {
         replica->tick_due = replica->machine->ops->tick_wanted(
             replica->machine, replica_bounded_ms(replica, now));
@@ -389,6 +423,7 @@ uint64_t replica_next_tick_us(const struct replica *replica, struct moment now)
         replica->backup.paused_until_us < next_us) {
         next_us = replica->backup.paused_until_us;
     }
+    next_us = replica->pace.due_us < next_us ? replica->pace.due_us : next_us;
     uint64_t install_us = install_next_us(&replica->install);
     next_us = install_us < next_us ? install_us : next_us;
     if (replica->sending.stage == SENDING_CUTTING) {

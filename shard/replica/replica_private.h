@@ -12,6 +12,7 @@
 #include "shard/replica/replica.h"
 #include "shard/replica/replica_backup.h"
 #include "shard/replica/replica_freeze.h"
+#include "shard/replica/replica_pace.h"
 #include "shard/replica/sending.h"
 #include "shard/storage/meta_row.h"
 
@@ -126,6 +127,7 @@ struct replica {
     size_t proposal_count;
     size_t waiting_bytes;
     struct list done_proposals;
+    struct replica_pace pace;
     struct buffer payload; /* of the entry being made */
 
     /* Reads that need a TICK that is not appended yet, and those whose TICK is; those that

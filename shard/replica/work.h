@@ -265,6 +265,10 @@ struct replica_proposal {
     struct replica_stamp stamp; /* of the last decided command */
     size_t appended_count;
     size_t decided_count;
+    /* replica_pace.c, which may shorten `command_count` to the commands that it has admitted. */
+    size_t admitted_count;
+    uint64_t paced_until_us;
+    bool shortened;
 };
 
 struct replica_read {

@@ -63,16 +63,19 @@ def request_ids_grow_online():
     leader.UpsertLocation(location={"location_id": "main"})
     leader.UpsertSku(sku={"sku_id": "S0"})
     one = {"sku_id": "S0", "location_id": "main", "quantity": 1}
-    for _ in range(15):
-        reason(lambda: leader.BatchAdjustStock(
-            requests=[{**once(), "adjustment": one} for _ in range(1000)]))
-    assert reason(adjust) == "REQUEST_MEMORY_FULL"
+
+    def batch_fits():
+        return leader.BatchAdjustStock(
+            requests=[{**once(), "adjustment": one} for _ in range(1000)]).results[-1].status.code == 0
+
+    assert not all(batch_fits() for _ in range(15))
+    assert reason(adjust) is None
     status = souk("status")
     assert status.returncode == 3 and ": REQUEST_MEMORY_FULL: " in status.stdout, status
     assert "must be from 1048576" in souk("limit", "set", "request_id_memory_max_bytes", "5").stderr
     assert "souk limit list" in souk("limit", "set", "colour", "5").stderr
     assert souk("limit", "set", "request_id_memory_max_bytes", "67108864").returncode == 0
-    eventually("request id memory is raised without a restart", lambda: reason(adjust) is None)
+    eventually("request id memory is raised without a restart", batch_fits)
 
 
 def session_limits_change_online():

@@ -425,14 +425,6 @@ void inventory_apply(struct inventory *inventory, const struct inventory_command
 
 /* --- Before append ---------------------------------------------------------------------------- */
 
-enum status inventory_room(const struct inventory *inventory, struct hash128 request_id)
-{
-    return inventory->request_bytes < inventory->options.request_memory_max_bytes ||
-                   requests_stands(inventory, request_id)
-               ? STATUS_OK
-               : STATUS_REQUEST_MEMORY_FULL;
-}
-
 int64_t inventory_next_due(const struct inventory *inventory)
 {
     const struct heap_node *node = heap_peek(&inventory->due);

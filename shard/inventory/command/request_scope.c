@@ -8,12 +8,6 @@
  */
 #include "shard/inventory/inventory_private.h"
 
-enum {
-    /* A warehouse may take so many times the memory that is still free, so some always stays
-     * (Choudhury and Hahne, "Dynamic Queue Length Thresholds", 1998). */
-    SHARE_OF_FREE = 8,
-};
-
 struct hash128 inventory_request_scoped(struct hash128 request_id, uint64_t scope)
 {
     uint8_t bytes[2 * sizeof(uint64_t)];
@@ -105,26 +99,12 @@ uint8_t requests_share(struct inventory *inventory, uint64_t scope)
     return (uint8_t)(place + 1);
 }
 
-static bool scope_has_room(const struct inventory *inventory, uint64_t scope)
+uint64_t requests_scope_bytes(const struct inventory *inventory, uint64_t scope)
 {
-    uint64_t used = inventory->request_bytes,
-             most = inventory->options.request_memory_max_bytes;
-    for (unsigned i = 0; used < most && i < inventory->share_count; i++) {
+    for (unsigned i = 0; scope != 0 && i < inventory->share_count; i++) {
         if (inventory->shares[i].scope == scope) {
-            return inventory->shares[i].bytes / SHARE_OF_FREE < most - used;
+            return inventory->shares[i].bytes;
         }
     }
-    return used < most;
-}
-
-enum status inventory_scoped_room(const struct inventory *inventory,
-                                  struct hash128 request_id, uint64_t scope)
-{
-    if (scope == 0) {
-        return inventory_room(inventory, request_id);
-    }
-    return scope_has_room(inventory, scope) || requests_stands(inventory, request_id) ||
-                   requests_stands(inventory, inventory_request_scoped(request_id, scope))
-               ? STATUS_OK
-               : STATUS_REQUEST_MEMORY_FULL;
+    return 0;
 }

@@ -99,6 +99,8 @@ static struct request_record *requests_chunk_append(struct inventory *inventory,
     if (values->share != 0) {
         inventory->shares[values->share - 1].bytes += requests_record_bytes(result.size);
     }
+    admission_charge(&inventory->admission, chunk, values->account,
+                     requests_record_bytes(result.size));
     *record = *values;
     record->result_size = (uint32_t)result.size;
     if (result.size != 0) {
@@ -157,6 +159,8 @@ void requests_remember(struct inventory *inventory, const struct inventory_ident
         .request_ms = id->request_ms,
         .attempt = id->attempt,
         .share = requests_share(inventory, id->scope),
+        .account =
+            (uint8_t)admission_account(inventory_command_priority(inventory->apply.kind)),
     };
     requests_add(inventory, &values, id->request_id.low, result);
 }
@@ -179,6 +183,7 @@ static void requests_chunk_free(struct inventory *inventory, struct request_chun
         inventory->request_bytes -= sizeof *slab + slab->size;
         free(slab);
     }
+    admission_refund(&inventory->admission, chunk);
     list_remove(&chunk->chunks);
     free(chunk);
 }
@@ -314,6 +319,14 @@ bool requests_part_take(struct request_chunk *chunk, struct buffer *out)
     return true;
 }
 
+/* A stored record lacks its command. Feeds get the doubtful ones, so checkout never loses room. */
+static uint8_t requests_stored_account(struct slice result)
+{
+    struct inventory_hold_id hold_id;
+    return result.size == 0 || result_hold_id(result, &hold_id) ? REQUEST_ACCOUNT_CHECKOUT
+                                                                : REQUEST_ACCOUNT_FEED;
+}
+
 enum status requests_part_load(struct inventory *inventory, uint64_t sequence,
                                uint32_t part, struct slice value)
 {
@@ -346,7 +359,9 @@ enum status requests_part_load(struct inventory *inventory, uint64_t sequence,
                                               .anchor = stored.anchor,
                                               .fingerprint = stored.fingerprint,
                                               .request_ms = stored.request_ms,
-                                              .attempt = stored.attempt};
+                                              .attempt = stored.attempt,
+                                              .account =
+                                                  requests_stored_account(stored.result)};
         /* The lower half of a split keeps its parent's rows. */
         if (inventory->ancestry.count == 0 || state_owns(inventory, stored.anchor)) {
             (void)requests_chunk_append(inventory, chunk, &values, stored.id.low,

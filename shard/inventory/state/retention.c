@@ -20,6 +20,7 @@ void inventory_allow(struct inventory *inventory,
     inventory->options.request_memory_max_bytes = allowance->request_bytes;
     inventory->retention.ended_max_bytes = allowance->ended_bytes;
     inventory->retention.ledger_ms = allowance->ledger_retention_ms;
+    admission_advance(inventory, allowance->now_ms);
 }
 
 /* --- Ended holds ----------------------------------------------------------------------- */

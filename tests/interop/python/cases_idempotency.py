@@ -88,10 +88,9 @@ def test_a_full_memory_of_request_ids_names_its_setting(world):
                 for _ in range(1000)]), timeout=CALL_SECONDS).results
             if results[-1].status.code:
                 break
-        refusal = refused(lambda: server.adjust("a", 1), "RESOURCE_EXHAUSTED",
-                          "REQUEST_MEMORY_FULL")
-        assert "request_id_memory_max_bytes" in refusal.message, refusal
-        same(refusal.retry.retry_delay.seconds, 60)
+        same(results[-1].status.code, 8)  # RESOURCE_EXHAUSTED
+        assert "request_id_memory_max_bytes" in results[-1].status.message, results[-1]
+        server.adjust("a", 1)  # is slowed, not refused
         before = server.level("a").on_hand
         assert before >= 5000
         server.adjust("a", 1, request_id=known)  # is told what became of it

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/inventory/admission.h"
 #include "tests/lib/test.h"
 #include "tests/unit/inventory/world.h"
 
@@ -157,16 +158,17 @@ TEST(request, full_memory_refuses_before_append_and_frees_after_ten_minutes)
     world.options.request_memory_max_bytes = 200000;
     world.inventory = inventory_new(&world.options);
     world_stock(&world, "A", "L1", 10);
-    EXPECT_OK(inventory_room(world.inventory, none));
-    while (inventory_room(world.inventory, none) == STATUS_OK) {
+    EXPECT_OK(inventory_room(world.inventory, PRIORITY_FEED, none, 0));
+    while (inventory_room_used_percent(world.inventory) < 200) {
         EXPECT_OK(world_adjust(&world, "A", "L1", 1)->status);
     }
-    EXPECT_STATUS(inventory_room(world.inventory, none), STATUS_REQUEST_MEMORY_FULL);
+    EXPECT_STATUS(inventory_room(world.inventory, PRIORITY_FEED, none, 0),
+                  STATUS_REQUEST_MEMORY_FULL);
     EXPECT(!inventory_tick_wanted(world.inventory, world.now_ms + 599999, &tick));
     world.now_ms += INVENTORY_REQUEST_KEEP_LEAST_MS;
     EXPECT(inventory_tick_wanted(world.inventory, world.now_ms, &tick));
     EXPECT_OK(world_apply(&world, tick)->status);
-    EXPECT_OK(inventory_room(world.inventory, none));
+    EXPECT_OK(inventory_room(world.inventory, PRIORITY_FEED, none, 0));
     EXPECT_EQ(inventory_request_floor_ms(world.inventory), WORLD_START_MS);
     world_close(&world);
 }
@@ -179,7 +181,7 @@ TEST(request, full_memory_of_old_ids_is_freed_at_once)
     world_open(&world);
     world.options.request_memory_max_bytes = 200000;
     world_reload(&world);
-    while (inventory_room(world.inventory, none) == STATUS_OK) {
+    while (inventory_room_used_percent(world.inventory) < 200) {
         struct inventory_command command = world_adjust_command("A", "L1", 1);
         world_identify(&world, &command);
         command.identity.request_ms -= INVENTORY_REQUEST_KEEP_LEAST_MS;
@@ -187,7 +189,7 @@ TEST(request, full_memory_of_old_ids_is_freed_at_once)
     }
     EXPECT(inventory_tick_wanted(world.inventory, world.now_ms, &tick));
     EXPECT_OK(world_apply(&world, tick)->status);
-    EXPECT_OK(inventory_room(world.inventory, none));
+    EXPECT_OK(inventory_room(world.inventory, PRIORITY_FEED, none, 0));
     world_close(&world);
 }
 
@@ -208,13 +210,16 @@ TEST(request, full_memory_has_room_for_what_it_would_only_tell_again)
     world.inventory = inventory_new(&world.options);
     world_stock(&world, "A", "L1", 10);
     world_identify(&world, &applied);
-    EXPECT_STATUS(inventory_room(world.inventory, applied.identity.request_id),
-                  STATUS_REQUEST_MEMORY_FULL);
+    EXPECT_STATUS(
+        inventory_room(world.inventory, PRIORITY_FEED, applied.identity.request_id, 0),
+        STATUS_REQUEST_MEMORY_FULL);
     EXPECT_OK(world_apply(&world, applied)->status);
-    EXPECT_OK(inventory_room(world.inventory, applied.identity.request_id));
+    EXPECT_OK(
+        inventory_room(world.inventory, PRIORITY_FEED, applied.identity.request_id, 0));
     world_identify(&world, &refused);
     EXPECT_STATUS(world_apply(&world, refused)->status, STATUS_INSUFFICIENT_STOCK);
-    EXPECT_OK(inventory_room(world.inventory, refused.identity.request_id));
+    EXPECT_OK(
+        inventory_room(world.inventory, PRIORITY_FEED, refused.identity.request_id, 0));
     world_close(&world);
 }
 
@@ -239,13 +244,13 @@ TEST(request, of_a_clock_far_ahead_is_kept_and_keeps_no_others_in_memory)
     struct inventory_command ahead = adjust_from_tomorrow(&world);
     for (unsigned round = 0; round < 3; round++) {
         int64_t filled_ms = world.now_ms;
-        while (inventory_room(world.inventory, none) == STATUS_OK) {
+        while (inventory_room_used_percent(world.inventory) < 200) {
             EXPECT_OK(world_adjust(&world, "A", "L1", 1)->status);
         }
         world.now_ms += INVENTORY_REQUEST_KEEP_LEAST_MS;
         EXPECT(inventory_tick_wanted(world.inventory, world.now_ms, &tick));
         EXPECT_OK(world_apply(&world, tick)->status);
-        EXPECT_OK(inventory_room(world.inventory, none));
+        EXPECT_OK(inventory_room(world.inventory, PRIORITY_FEED, none, 0));
         EXPECT_EQ(inventory_request_floor_ms(world.inventory), filled_ms);
         world_reload(&world);
         EXPECT(world_apply(&world, ahead)->replayed);

@@ -47,7 +47,7 @@ static int settle(struct world *world, uint64_t ended_bytes, int64_t ledger_ms)
     struct inventory_command tick;
     int ticks = 0;
     inventory_allow(world->inventory,
-                    &(struct inventory_allowance){UINT64_MAX, ended_bytes, ledger_ms});
+                    &(struct inventory_allowance){UINT64_MAX, ended_bytes, ledger_ms, 0});
     while (inventory_tick_wanted(world->inventory, world->now_ms, &tick)) {
         EXPECT(++ticks < 100);
         EXPECT_OK(world_apply(world, tick)->status);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The key spaces of bound warehouses, and requests that began before there were any. */
+#include "shard/inventory/admission.h"
 #include "shard/inventory/heritage.h"
 #include "shard/replica/command.h"
 #include "tests/lib/test.h"
@@ -154,7 +155,7 @@ TEST(scope, a_request_that_was_fenced_before_level_3_stays_so)
 
 static enum status room(struct world *world, uint64_t scope)
 {
-    return inventory_scoped_room(world->inventory, (struct hash128){0, 0}, scope);
+    return inventory_room(world->inventory, PRIORITY_FEED, (struct hash128){0, 0}, scope);
 }
 
 TEST(scope, one_warehouse_leaves_room_for_the_keys_of_others)
@@ -175,7 +176,8 @@ TEST(scope, one_warehouse_leaves_room_for_the_keys_of_others)
     }
     EXPECT_OK(room(&world, HAMBURG));
     EXPECT_OK(room(&world, 0));
-    EXPECT_OK(inventory_scoped_room(world.inventory, (struct hash128){7, 7}, BERLIN));
+    EXPECT_OK(
+        inventory_room(world.inventory, PRIORITY_FEED, (struct hash128){7, 7}, BERLIN));
     world.now_ms += INT64_C(2) * INVENTORY_REQUEST_KEEP_AIM_MS;
     world_tick(&world);
     EXPECT_OK(room(&world, BERLIN));

@@ -122,16 +122,17 @@ TEST(memory_budget, evidence_yields_first_and_a_busy_shard_takes_what_others_lea
                                  .sku_replicas = 4,
                                  .customer_replicas = 1};
     const struct shard_usage idle = {0}, busy = {.request_bytes = 280 * MIB};
-    EXPECT_EQ(memory_share_of(&share, &idle).evidence_bytes, 586 * MIB);
+    EXPECT_EQ(memory_share_of(&share, false, &idle).evidence_bytes, 586 * MIB);
     share.total = (struct shard_usage){
         .fixed_bytes = 70 * MIB, .request_bytes = 280 * MIB, .ended_bytes = 100 * MIB};
-    EXPECT_EQ(memory_share_of(&share, &idle).evidence_bytes, 136 * MIB);
-    EXPECT_EQ(memory_share_of(&share, &busy).request_bytes, 300 * MIB);
-    EXPECT_EQ(memory_share_of(&share, &idle).request_bytes, 60 * MIB);
+    EXPECT_EQ(memory_share_of(&share, false, &idle).evidence_bytes, 136 * MIB);
+    EXPECT_EQ(memory_share_of(&share, false, &busy).request_bytes, 300 * MIB);
+    EXPECT_EQ(memory_share_of(&share, false, &idle).request_bytes, 75 * MIB);
+    EXPECT_EQ(memory_share_of(&share, true, &idle).request_bytes, 100 * MIB);
     share.limits.values[CLUSTER_LIMIT_REQUEST_ID_MEMORY] = 2 * MIB;
-    EXPECT_EQ(memory_share_of(&share, &busy).request_bytes, 2 * MIB);
+    EXPECT_EQ(memory_share_of(&share, false, &busy).request_bytes, 2 * MIB);
     share.total.fixed_bytes = 900 * MIB;
-    EXPECT_EQ(memory_share_of(&share, &idle).evidence_bytes, 50 * MIB);
+    EXPECT_EQ(memory_share_of(&share, false, &idle).evidence_bytes, 50 * MIB);
 }
 
 TEST(memory_budget, a_full_node_stays_full_until_it_has_real_room)
@@ -139,7 +140,7 @@ TEST(memory_budget, a_full_node_stays_full_until_it_has_real_room)
     static const struct {
         unsigned percent;
         bool full;
-    } steps[] = {{94, false}, {95, true}, {90, true}, {89, false}};
+    } steps[] = {{92, false}, {93, true}, {90, true}, {89, false}};
     struct memory_share share = {.budget_bytes = 1000 * MIB};
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         memory_share_observe(&share, steps[i].percent);
@@ -171,4 +172,22 @@ TEST(memory_budget, requests_and_measurements_follow_the_room_that_is_left)
     EXPECT(memory_watch_interval_us(budget, 40) > 1000000);
     EXPECT(memory_watch_interval_us(budget, 90) < 130000);
     EXPECT_EQ(memory_watch_interval_us(budget, 99), 20 * 1000);
+}
+
+TEST(memory_budget, holds_outlast_other_writes_and_profiles_leave_them_request_ids)
+{
+    struct memory_share share = {
+        .budget_bytes = 1000 * MIB,
+        .request_max_bytes = 1024 * MIB,
+        .total = {.fixed_bytes = 700 * MIB, .request_bytes = 200 * MIB},
+        .customer_request_bytes = 200 * MIB,
+        .sku_replicas = 1,
+        .customer_replicas = 1};
+    const struct shard_usage idle = {0};
+    memory_share_observe(&share, 96);
+    struct shard_allowance allowance = memory_share_of(&share, false, &idle);
+    EXPECT(allowance.full && allowance.spares_holds);
+    EXPECT_EQ(allowance.request_bytes, 80 * MIB);
+    memory_share_observe(&share, 100);
+    EXPECT(!memory_share_of(&share, false, &idle).spares_holds);
 }

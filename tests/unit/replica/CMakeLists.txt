@@ -11,7 +11,7 @@ souk_test(test_replica_cluster SOURCES test_cluster.c test_cluster_install.c
 souk_test(test_replica_install SOURCES test_install.c test_peer.c LINKS souk_test_shards)
 souk_test(test_replica
   SOURCES test_allowance.c test_change_feed.c test_entry.c test_erase.c test_log_time.c test_reads.c test_replica.c test_restart.c
-          test_sources.c
+          test_priority.c test_sources.c
   LINKS souk_test_shards)
 souk_test(test_split SOURCES test_split.c test_split_cluster.c test_split_directory.c test_split_sku.c
   LINKS souk_test_shards)

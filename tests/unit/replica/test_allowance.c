@@ -19,10 +19,10 @@ TEST(allowance, the_smallest_node_counts_until_it_falls_silent)
 {
     struct allowances all = {0};
     offer(&all, 1, 0,
-          (struct shard_allowance){10, 500, 30, 0, 2000, true, {0}, 0, false});
+          (struct shard_allowance){10, 500, 30, 0, 2000, true, {0}, 0, false, 0, false});
     offer(&all, 2, 1000,
           (struct shard_allowance){
-              100, 200, 300, 1000, 1000, false, {5, 6, 7, 0}, 0, false});
+              100, 200, 300, 1000, 1000, false, {5, 6, 7, 0}, 0, false, 0, false});
     struct shard_allowance least = allowances_least(&all, 1000, 7);
     EXPECT(least.evidence_bytes == 10 && least.request_bytes == 200 && least.full);
     EXPECT(least.event_retention_ms == 0 && least.ledger_retention_ms == 2000);
