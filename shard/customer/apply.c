@@ -21,7 +21,7 @@ void customer_entry_begin(struct customer_shard *shard, uint64_t index, int64_t 
     }
     customer_forget(shard);
     outbox_expire(shard->outbox, shard->log_ms);
-    orders_forget_old(shard);
+    orders_entry_begin(shard);
     erased_expire(shard->markers, shard->log_ms);
 }
 
@@ -42,6 +42,7 @@ void customer_entry_end(struct customer_shard *shard)
         }
     }
     shard->open = false;
+    customer_evict_idle(shard);
 }
 
 int64_t customer_clamp_ms(int64_t occurred_ms, int64_t log_ms, bool imported)

@@ -47,6 +47,10 @@ enum {
     CUSTOMER_CLOCK_BEHIND_DAYS = 3653, /* ten years */
 };
 
+enum {
+    CUSTOMER_IDLE_ROWS_DEFAULT = 1024,
+};
+
 struct customer_options {
     uint64_t shard_id;
     struct customer_range range;
@@ -60,6 +64,8 @@ struct customer_options {
     uint64_t event_ids_max;     /* event ids remembered; 0: CUSTOMER_EVENT_IDS_DEFAULT */
     uint64_t requests_max;      /* requests remembered; 0: CUSTOMER_REQUESTS_DEFAULT */
     uint64_t memory_events_max; /* evidence events held in memory; 0: the default */
+    uint32_t
+        idle_rows_max; /* orders, and idle visitors' consent, that stay in memory; 0: the default */
 };
 
 enum {
@@ -365,6 +371,11 @@ void customer_collect(struct customer_shard *shard, struct store_batch *batch);
 /* All batches collected at or below this index are in the store: event blocks that only
  * waited to be readable leave memory. */
 void customer_flushed(struct customer_shard *shard, uint64_t index);
+/* Leaves orders and idle visitors' consent to the store (cold_rows.h). Call it before each read. */
+void customer_evict_idle(struct customer_shard *shard);
+/* IO, CHECKSUM or VERSION if such a row could not be read since the last call. The result of a read is
+ * then wrong, and after an entry so is the shard's state. */
+MUST_USE enum status customer_take_failure(struct customer_shard *shard);
 /* Bytes that a collect would write now, about: the host's measure for an early flush. */
 uint64_t customer_dirty_bytes(const struct customer_shard *shard);
 

@@ -157,7 +157,7 @@ void customer_collect(struct customer_shard *shard, struct store_batch *batch)
     outbox_collect(shard->outbox, batch);
     orders_collect(shard->orders, batch);
     erased_collect(shard->markers, batch);
-    personas_collect(&shard->personas, batch);
+    personas_collect(&shard->personas, shard->index, batch);
     collect_lanes(&collect);
     collect_requests(&collect);
     if (shard->shard_dirty) {
@@ -198,6 +198,22 @@ void customer_flushed(struct customer_shard *shard, uint64_t index)
            LIST_ENTRY(shard->erasing.next, struct erased_row, list)->index <= index) {
         free(LIST_ENTRY(list_pop(&shard->erasing), struct erased_row, list));
     }
+    customer_evict_idle(shard);
+}
+
+void customer_evict_idle(struct customer_shard *shard)
+{
+    personas_evict(shard);
+    orders_evict(shard->orders, shard->options.idle_rows_max,
+                 shard->eviction.flushed_index);
+}
+
+enum status customer_take_failure(struct customer_shard *shard)
+{
+    const enum status of_personas = shard->personas.cold.failure,
+                      of_orders = orders_take_failure(shard->orders);
+    shard->personas.cold.failure = STATUS_OK;
+    return of_personas != STATUS_OK ? of_personas : of_orders;
 }
 
 uint64_t customer_dirty_bytes(const struct customer_shard *shard)

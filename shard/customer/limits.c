@@ -11,6 +11,7 @@
 #include "shard/customer/customer_private.h"
 
 enum {
+    SWEEP_COLD_EVENTS = 8,   /* that take as long as reading one cold row */
     SWEEP_EVENTS_MAX = 4096, /* of one step, to keep the loop responsive */
 };
 
@@ -101,6 +102,10 @@ static void limits_restate(struct customer_shard *shard, uint64_t from, uint64_t
     const struct map *maps[] = {&shard->customers, &shard->personas.nodes};
     struct hash128 *owners = NULL;
     size_t count = 0, capacity = 0;
+    uint64_t fetched = from;
+    do {
+        fetched = personas_fetch_next(&shard->personas, fetched);
+    } while (fetched != 0 && fetched <= to - 1);
     for (unsigned m = 0; m < 2; m++) {
         uint64_t rank = from;
         do {
@@ -181,9 +186,10 @@ bool customer_limits_plan(const struct customer_shard *shard,
         return false;
     }
     /* Ranks are uniform, so an equal share of them has about an equal share of the events. */
-    uint64_t width =
-        UINT64_MAX /
-        ((shard->memory_events + shard->personas.nodes.count) / SWEEP_EVENTS_MAX + 1);
+    uint64_t width = UINT64_MAX / ((shard->memory_events + shard->personas.nodes.count +
+                                    SWEEP_COLD_EVENTS * shard->personas.cold.count) /
+                                       SWEEP_EVENTS_MAX +
+                                   1);
     trim->limits = limits.now;
     trim->limits.sessions_max = target->sessions_max;
     trim->sweep_to = width < UINT64_MAX - limits.swept ? limits.swept + width : 0;

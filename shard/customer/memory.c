@@ -96,6 +96,8 @@ void customer_row_drop(struct customer_shard *shard, struct customer_row *row)
         census_leave(&shard->census, row->id);
     }
     shard->copy_rows -= row->is_copy;
+    persona_note_idle(&shard->personas,
+                      persona_node_in_memory(&shard->personas, row->id));
     map_remove(&shard->customers, &row->node);
     list_remove(&row->touched);
     list_remove(&row->dirty);

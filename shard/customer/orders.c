@@ -17,8 +17,17 @@ enum {
 
 /* --- Erasure ------------------------------------------------------------------------------- */
 
+static enum order_choice order_choose_first(void *context,
+                                            const struct stored_order *order)
+{
+    (void)context;
+    (void)order;
+    return ORDER_FETCH_LAST;
+}
+
 bool orders_exist(const struct customer_shard *shard, struct hash128 actor)
 {
+    orders_fetch(shard->orders, actor, order_choose_first, NULL);
     return order_actor_find(shard->orders, actor) != NULL;
 }
 
@@ -26,6 +35,7 @@ void orders_detach(struct customer_shard *shard, struct hash128 profile,
                    struct hash128 customer)
 {
     struct buffer sealed_id = {0};
+    orders_fetch(shard->orders, profile, NULL, NULL);
     for (const struct order_actor *owner;
          (owner = order_actor_find(shard->orders, profile)) != NULL;) {
         struct order_row *row =
@@ -47,6 +57,7 @@ int64_t orders_erase(struct customer_shard *shard, struct hash128 actor,
                      struct buffer *holds)
 {
     int64_t after_ms = shard->log_ms;
+    orders_fetch(shard->orders, actor, NULL, NULL);
     for (const struct order_actor *owner;
          (owner = order_actor_find(shard->orders, actor)) != NULL;) {
         struct order_row *row =
@@ -61,14 +72,15 @@ int64_t orders_erase(struct customer_shard *shard, struct hash128 actor,
     return after_ms;
 }
 
-void orders_forget_old(struct customer_shard *shard)
+void orders_entry_begin(struct customer_shard *shard)
 {
     int64_t purged_ms = shard->trimmed.purge_before_ms,
             kept_ms = shard->log_ms - ORDER_KEEP_MS;
-    const struct heap *aging = &shard->orders->aging;
-    for (unsigned i = 0; i < FORGET_PER_ENTRY_MAX && aging->count > 0; i++) {
-        struct order_row *row = CONTAINER_OF(heap_peek(aging), struct order_row, aging);
-        if (row->changed_ms >= purged_ms && row->changed_ms >= kept_ms) {
+    shard->orders->index = shard->index;
+    for (unsigned i = 0; i < FORGET_PER_ENTRY_MAX; i++) {
+        struct order_row *row =
+            orders_oldest(shard->orders, purged_ms > kept_ms ? purged_ms : kept_ms);
+        if (row == NULL) {
             break;
         }
         const struct customer_row *buyer = customer_find(shard, row->actor->id);
@@ -348,31 +360,49 @@ void orders_note_event(struct customer_shard *shard, const struct customer_event
 
 /* --- Reads --------------------------------------------------------------------------------- */
 
+struct order_page {
+    const struct order_place *after;
+    struct order_place *places;
+    uint32_t room;
+    uint32_t count;
+};
+
+static void order_page_add(struct order_page *page, const struct order_place *place)
+{
+    if ((page->after->placed_ms != 0 && order_place_compare(place, page->after) <= 0) ||
+        (page->count == page->room &&
+         order_place_compare(place, &page->places[page->room - 1]) > 0)) {
+        return;
+    }
+    uint32_t at = page->count < page->room ? page->count++ : page->room - 1;
+    for (; at > 0 && order_place_compare(place, &page->places[at - 1]) < 0; at--) {
+        page->places[at] = page->places[at - 1];
+    }
+    page->places[at] = *place;
+}
+
+static enum order_choice order_page_add_cold(void *page, const struct stored_order *order)
+{
+    order_page_add(page, &order->row.place);
+    return ORDER_LEAVE;
+}
+
 uint32_t orders_list(const struct customer_shard *shard, struct hash128 actor,
                      const struct order_place *after, uint32_t count,
                      struct order_place *out)
 {
     const struct order_actor *owner = order_actor_find(shard->orders, actor);
-    uint32_t found = 0;
-    if (owner == NULL || count == 0) {
+    struct order_page page = {.after = after, .places = out, .room = count};
+    if (count == 0) {
         return 0;
     }
     /* Backwards, because most were added in order, and then few displace another. */
-    for (const struct list *link = owner->orders.previous; link != &owner->orders;
-         link = link->previous) {
-        const struct order_place *place =
-            &LIST_ENTRY(link, const struct order_row, of_actor)->place;
-        if ((after->placed_ms != 0 && order_place_compare(place, after) <= 0) ||
-            (found == count && order_place_compare(place, &out[count - 1]) > 0)) {
-            continue;
-        }
-        uint32_t at = found < count ? found++ : count - 1;
-        for (; at > 0 && order_place_compare(place, &out[at - 1]) < 0; at--) {
-            out[at] = out[at - 1];
-        }
-        out[at] = *place;
+    for (const struct list *link = owner != NULL ? owner->orders.previous : NULL;
+         owner != NULL && link != &owner->orders; link = link->previous) {
+        order_page_add(&page, &LIST_ENTRY(link, const struct order_row, of_actor)->place);
     }
-    return found;
+    orders_fetch(shard->orders, actor, order_page_add_cold, &page);
+    return page.count;
 }
 
 bool orders_buyer(const struct customer_shard *shard, struct hash128 hold_id,
@@ -386,8 +416,19 @@ bool orders_buyer(const struct customer_shard *shard, struct hash128 hold_id,
     return row != NULL;
 }
 
+static enum order_choice order_choose_named(void *context,
+                                            const struct stored_order *order)
+{
+    (void)context;
+    return order->sealed_id.size > 0 ? ORDER_FETCH_LAST : ORDER_LEAVE;
+}
+
 struct slice orders_sealed_id(const struct customer_shard *shard, struct hash128 actor)
 {
     const struct order_actor *owner = order_actor_find(shard->orders, actor);
+    if (owner == NULL || owner->sealed_id.size == 0) {
+        orders_fetch(shard->orders, actor, order_choose_named, NULL);
+        owner = order_actor_find(shard->orders, actor);
+    }
     return owner != NULL ? owner->sealed_id : slice_of(NULL, 0);
 }

@@ -22,6 +22,7 @@
 struct customer_shard;
 struct key_state;
 struct orders;
+struct store;
 struct store_batch;
 
 /* After its last change. Later corrections are dropped. */
@@ -45,7 +46,7 @@ uint32_t orders_list(const struct customer_shard *shard, struct hash128 actor,
                      const struct order_place *after, uint32_t count,
                      struct order_place *out);
 /* False if this shard knows no buyer of the hold. The sealed id is empty for an order that only
- * events have named, and is borrowed until the next entry. */
+ * events have named, and is borrowed until the next entry or read. */
 bool orders_buyer(const struct customer_shard *shard, struct hash128 hold_id,
                   struct hash128 *out_actor, struct slice *out_sealed_id);
 /* Of the actor, or of a sub-profile's customer. Empty unless one of its orders has brought it. */
@@ -63,7 +64,7 @@ bool orders_have_acks(const struct customer_shard *shard);
 
 /* --- For the other files of this directory ----------------------------------------------- */
 
-struct orders *orders_new(void);
+struct orders *orders_new(struct store *store);
 void orders_free(struct orders *orders);
 /* INVALID. */
 MUST_USE enum status orders_apply(struct customer_shard *shard,
@@ -80,7 +81,11 @@ int64_t orders_erase(struct customer_shard *shard, struct hash128 actor,
 /* Gives a sub-profile's orders to its customer, without their events or later corrections. */
 void orders_detach(struct customer_shard *shard, struct hash128 profile,
                    struct hash128 customer);
-void orders_forget_old(struct customer_shard *shard);
+/* Deletes some orders that have expired. */
+void orders_entry_begin(struct customer_shard *shard);
+/* Leaves all but `rows_max` orders to the store, as far as that has them. */
+void orders_evict(struct orders *orders, uint32_t rows_max, uint64_t flushed_index);
+MUST_USE enum status orders_take_failure(struct orders *orders);
 void orders_collect(struct orders *orders, struct store_batch *batch);
 /* CHECKSUM, VERSION. */
 MUST_USE enum status orders_load(struct orders *orders, const struct key_state *key,

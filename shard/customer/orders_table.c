@@ -41,11 +41,13 @@ static bool order_older(const struct heap_node *left, const struct heap_node *ri
                                           : order_place_compare(&a->place, &b->place) > 0;
 }
 
-struct orders *orders_new(void)
+struct orders *orders_new(struct store *store)
 {
     struct orders *orders = memory_zalloc(sizeof *orders);
     map_init(&orders->rows);
     map_init(&orders->actors);
+    list_init(&orders->recent);
+    orders->cold = (struct cold_rows){.store = store, .kind = ROW_ORDER};
     heap_init(&orders->aging, order_older);
     store_batch_init(&orders->staged);
     return orders;
@@ -57,10 +59,9 @@ static bool order_equal(const struct map_node *node, const void *id)
                         *(const struct hash128 *)id);
 }
 
-struct order_row *order_find(const struct orders *orders, struct hash128 id)
+struct order_row *order_in_memory(const struct orders *orders, struct hash128 id)
 {
-    struct map_node *node =
-        map_find(&orders->rows, hash_mix(id.low ^ id.high), order_equal, &id);
+    struct map_node *node = map_find(&orders->rows, order_hash(id), order_equal, &id);
     return node != NULL ? CONTAINER_OF(node, struct order_row, node) : NULL;
 }
 
@@ -96,8 +97,8 @@ struct order_row *order_add(struct orders *orders, struct order_place place,
     row->place = place;
     row->actor = order_actor_get(orders, actor);
     list_append(&row->actor->orders, &row->of_actor);
-    map_insert(&orders->rows, &row->node,
-               hash_mix(place.hold_id.low ^ place.hold_id.high));
+    map_insert(&orders->rows, &row->node, order_hash(place.hold_id));
+    list_append(&orders->recent, &row->recent);
     orders->bytes += sizeof *row + OVERHEAD_BYTES;
     return row;
 }
@@ -124,12 +125,13 @@ void order_add_notes(struct orders *orders, struct order_row *row, struct slice 
     }
 }
 
-static void order_free(struct orders *orders, struct order_row *row)
+void order_free(struct orders *orders, struct order_row *row)
 {
     struct order_actor *actor = row->actor;
     map_remove(&orders->rows, &row->node);
     heap_remove(&orders->aging, &row->aging);
     list_remove(&row->of_actor);
+    list_remove(&row->recent);
     orders->bytes -= sizeof *row + OVERHEAD_BYTES + row->notes.size;
     free((void *)(uintptr_t)row->notes.data);
     free(row);
@@ -150,6 +152,7 @@ void orders_free(struct orders *orders)
     }
     map_close(&orders->rows);
     map_close(&orders->actors);
+    cold_rows_close(&orders->cold);
     heap_close(&orders->aging);
     store_batch_close(&orders->staged);
     free(orders->acks);
@@ -158,7 +161,7 @@ void orders_free(struct orders *orders)
 
 uint64_t orders_bytes(const struct orders *orders)
 {
-    return orders->bytes;
+    return orders->bytes + orders->cold.bytes;
 }
 
 /* --- The store ----------------------------------------------------------------------------- */
@@ -212,10 +215,26 @@ static void order_age(struct orders *orders, struct order_row *row, int64_t chan
     heap_push(&orders->aging, &row->aging);
 }
 
+static uint64_t order_digest(const struct order_row *row)
+{
+    struct buffer bytes = {0};
+    order_key(&bytes, row);
+    order_encode(&bytes, row, order_sealed_id(row));
+    uint64_t digest = hash64(buffer_slice(&bytes), ROW_ORDER);
+    buffer_close(&bytes);
+    return digest;
+}
+
 void order_put(struct orders *orders, struct order_row *row, int64_t changed_ms)
 {
     struct buffer key = {0}, value = {0};
     order_age(orders, row, changed_ms);
+    orders->digest -= row->digest;
+    row->digest = order_digest(row);
+    orders->digest += row->digest;
+    row->changed_index = orders->index;
+    list_remove(&row->recent);
+    list_append(&orders->recent, &row->recent);
     order_key(&key, row);
     order_encode(&value, row, order_sealed_id(row));
     store_batch_put(&orders->staged, buffer_slice(&key), buffer_slice(&value));
@@ -229,6 +248,7 @@ void order_delete(struct orders *orders, struct order_row *row)
     order_key(&key, row);
     store_batch_delete(&orders->staged, buffer_slice(&key));
     buffer_close(&key);
+    orders->digest -= row->digest;
     order_free(orders, row);
 }
 
@@ -243,23 +263,37 @@ uint64_t orders_dirty_bytes(const struct orders *orders)
     return orders->staged.change_count > 0 ? store_batch_bytes(&orders->staged) : 0;
 }
 
+enum status order_parse(const struct key_state *key, struct slice value,
+                        struct stored_order *out)
+{
+    TRY(key->id.size == 3 * sizeof(uint64_t)
+            ? order_decode(value, &out->row, &out->sealed_id)
+            : STATUS_CHECKSUM);
+    out->actor = (struct hash128){key->hash, load_be64(key->id.data)};
+    out->row.place.hold_id =
+        (struct hash128){load_be64(key->id.data + 8), load_be64(key->id.data + 16)};
+    return STATUS_OK;
+}
+
+struct order_row *order_restore(struct orders *orders, const struct stored_order *stored)
+{
+    struct order_row *row = order_add(orders, stored->row.place, stored->actor);
+    row->version = stored->row.version;
+    row->by_events = stored->row.by_events;
+    row->detached = stored->row.detached;
+    order_add_notes(orders, row, stored->row.notes);
+    order_name(orders, row, stored->sealed_id);
+    order_age(orders, row, stored->row.changed_ms);
+    row->digest = order_digest(row);
+    return row;
+}
+
 enum status orders_load(struct orders *orders, const struct key_state *key,
                         struct slice value)
 {
-    struct order_row stored = {0};
-    struct slice sealed_id;
-    TRY(key->id.size == 3 * sizeof(uint64_t) ? order_decode(value, &stored, &sealed_id)
-                                             : STATUS_CHECKSUM);
-    stored.place.hold_id =
-        (struct hash128){load_be64(key->id.data + 8), load_be64(key->id.data + 16)};
-    struct order_row *row = order_add(
-        orders, stored.place, (struct hash128){key->hash, load_be64(key->id.data)});
-    row->version = stored.version;
-    row->by_events = stored.by_events;
-    row->detached = stored.detached;
-    order_add_notes(orders, row, stored.notes);
-    order_name(orders, row, sealed_id);
-    order_age(orders, row, stored.changed_ms);
+    struct stored_order stored;
+    TRY(order_parse(key, value, &stored));
+    orders->digest += order_restore(orders, &stored)->digest;
     return STATUS_OK;
 }
 
@@ -276,16 +310,12 @@ enum status orders_rewind(struct slice value, int64_t now_ms, struct buffer *out
 
 uint64_t orders_digest(const struct orders *orders)
 {
-    struct buffer bytes = {0};
-    uint64_t sum = 0;
-    for (const struct map_node *node = map_next(&orders->rows, NULL); node != NULL;
-         node = map_next(&orders->rows, node)) {
-        const struct order_row *row = CONTAINER_OF(node, const struct order_row, node);
-        buffer_clear(&bytes);
-        order_key(&bytes, row);
-        order_encode(&bytes, row, order_sealed_id(row));
-        sum += hash64(buffer_slice(&bytes), ROW_ORDER);
-    }
-    buffer_close(&bytes);
-    return sum;
+    return orders->digest;
+}
+
+enum status orders_take_failure(struct orders *orders)
+{
+    const enum status status = orders->cold.failure;
+    orders->cold.failure = STATUS_OK;
+    return status;
 }

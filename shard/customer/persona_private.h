@@ -5,6 +5,7 @@
 
 #include "shard/base/list.h"
 #include "shard/base/map.h"
+#include "shard/customer/cold_rows.h"
 #include "shard/customer/customer.h"
 
 struct customer_row;
@@ -33,6 +34,7 @@ struct persona_node {
     bool is_copy;
     bool copy_complete;
     bool withdrawing;
+    bool is_plain;     /* it holds only the actor's own consent and id */
     uint8_t withdrawn; /* whatever the reason, except the actor's own profile */
     uint8_t stated;    /* the purposes that the default does not decide */
     uint8_t passed;    /* persona.withdrawn */
@@ -43,6 +45,8 @@ struct persona_node {
     struct list member;
     struct persona_summary summary;
     struct list dirty;
+    struct list idle;      /* it may leave memory, */
+    uint64_t stored_index; /* once this entry is flushed */
     struct list unsettled;
     uint64_t due_us;    /* of the leader: when its messages are sent again */
     uint32_t next_link; /* and how far that has come */
@@ -56,6 +60,10 @@ struct persona_node {
 
 struct personas {
     struct map nodes;
+    struct cold_rows cold;
+    struct list idle;
+    uint32_t idle_count;
+    uint64_t digest; /* of all rows, the cold ones too */
     struct list dirty;
     struct list unsettled; /* by due_us */
     struct list to_copy;   /* changed, and to be sent at once */
@@ -71,13 +79,21 @@ struct personas {
 };
 
 /* persona_store.c */
-void personas_init(struct personas *personas);
+void personas_init(struct personas *personas, struct store *store);
 void personas_close(struct personas *personas);
 MUST_USE enum status personas_load(struct customer_shard *shard, struct hash128 actor,
                                    struct slice value);
-void personas_collect(struct personas *personas, struct store_batch *batch);
-uint64_t personas_digest(const struct personas *personas);
-/* NULL if the actor has no persona. */
+void personas_collect(struct personas *personas, uint64_t index,
+                      struct store_batch *batch);
+/* Without a read of the store. A deleted persona has a node until it is collected. */
+struct persona_node *persona_node_in_memory(const struct personas *personas,
+                                            struct hash128 actor);
+/* Gives a cold row its node again. */
+struct persona_node *persona_node_restore(struct personas *personas, struct hash128 actor,
+                                          const struct persona *persona,
+                                          struct slice bytes);
+void persona_node_free(struct personas *personas, struct persona_node *node);
+/* NULL if the actor has no persona. Borrowed until the next entry or read. */
 const struct persona_node *persona_find(const struct customer_shard *shard,
                                         struct hash128 actor);
 /* The slices are valid until the actor's next persona_put. */
@@ -100,6 +116,16 @@ static inline bool persona_is_linked(const struct persona_node *node)
     return node != NULL && node->owned && !node->leaving &&
            node->owner.high != node->actor.high;
 }
+
+/* persona_cold.c: the consent of an actor who is not in memory stays in the store */
+/* Reads the actor's row if it is cold; else NULL. */
+struct persona_node *persona_fetch(struct personas *personas, struct hash128 actor);
+/* Reads the cold rows with the least tag from `rank` on. Returns a rank after them, or 0 if no cold row has one. */
+uint64_t personas_fetch_next(struct personas *personas, uint64_t rank);
+/* After its row was collected or read, or its actor has left memory. `node` may be NULL. */
+void persona_note_idle(struct personas *personas, struct persona_node *node);
+void persona_note_busy(struct personas *personas, struct persona_node *node);
+void personas_evict(struct customer_shard *shard);
 
 /* persona_summary.c */
 /* Made on demand, and borrowed until the next entry. */

@@ -17,10 +17,19 @@ static bool node_equal(const struct map_node *node, const void *key)
                         *(const struct hash128 *)key);
 }
 
+struct persona_node *persona_node_in_memory(const struct personas *personas,
+                                            struct hash128 actor)
+{
+    return (void *)map_find(&personas->nodes, actor.low, node_equal, &actor);
+}
+
+/* Reading a cold row changes where it is kept, and nothing else. */
 static struct persona_node *node_find(const struct personas *personas,
                                       struct hash128 actor)
 {
-    return (void *)map_find(&personas->nodes, actor.low, node_equal, &actor);
+    struct persona_node *node = persona_node_in_memory(personas, actor);
+    return node != NULL ? node
+                        : persona_fetch((struct personas *)(uintptr_t)personas, actor);
 }
 
 const struct persona_node *persona_find(const struct customer_shard *shard,
@@ -135,21 +144,49 @@ static void node_schedule(struct personas *personas, struct persona_node *node,
     node->version = version;
 }
 
+static struct persona_node *node_add(struct personas *personas, struct hash128 actor)
+{
+    struct persona_node *node = memory_zalloc(sizeof *node);
+    node->actor = actor;
+    list_init(&node->members);
+    list_init(&node->member);
+    list_init(&node->dirty);
+    list_init(&node->idle);
+    list_init(&node->unsettled);
+    list_init(&node->copying);
+    map_insert(&personas->nodes, &node->node, actor.low);
+    personas->bytes += NODE_BYTES;
+    return node;
+}
+
+void persona_node_free(struct personas *personas, struct persona_node *node)
+{
+    map_remove(&personas->nodes, &node->node);
+    personas->bytes -= NODE_BYTES + node->size;
+    free(node->bytes);
+    free(node);
+}
+
 static struct persona_node *node_get(struct personas *personas, struct hash128 actor)
 {
     struct persona_node *node = node_find(personas, actor);
-    if (node == NULL) {
-        node = memory_zalloc(sizeof *node);
-        node->actor = actor;
-        list_init(&node->members);
-        list_init(&node->member);
-        list_init(&node->dirty);
-        list_init(&node->unsettled);
-        list_init(&node->copying);
-        map_insert(&personas->nodes, &node->node, actor.low);
-        personas->bytes += NODE_BYTES;
-    }
-    return node;
+    return node != NULL ? node : node_add(personas, actor);
+}
+
+static uint64_t node_digest(const struct persona_node *node)
+{
+    return node->size > 0 ? hash64(slice_of(node->bytes, node->size),
+                                   node->actor.high ^ hash_mix(node->actor.low))
+                          : 0;
+}
+
+static void node_copy_bytes(struct personas *personas, struct persona_node *node,
+                            struct slice bytes)
+{
+    personas->bytes += bytes.size - node->size;
+    free(node->bytes);
+    node->size = bytes.size;
+    node->bytes = bytes.size > 0 ? memory_copy(bytes.data, bytes.size) : NULL;
 }
 
 static void node_describe(struct personas *personas, struct persona_node *node,
@@ -173,9 +210,25 @@ static void node_describe(struct personas *personas, struct persona_node *node,
     node->is_copy = persona->copy.is_copy;
     node->copy_complete = persona->copy.complete;
     node->withdrawing = persona->withdrawing != 0;
+    node->is_plain = !persona->owned && !persona->leaving && !node->is_copy &&
+                     !node->withdrawing &&
+                     persona->link_count + persona->older_links + persona->profile_count +
+                             persona->preference_count ==
+                         0;
     node->variant_key = persona->copy.is_copy
                             ? persona_variant_key(persona, persona->copy.of)
                             : persona->variant_key;
+}
+
+struct persona_node *persona_node_restore(struct personas *personas, struct hash128 actor,
+                                          const struct persona *persona,
+                                          struct slice bytes)
+{
+    struct persona_node *node = node_add(personas, actor);
+    node_describe(personas, node, persona);
+    node_schedule(personas, node, persona);
+    node_copy_bytes(personas, node, bytes);
+    return node;
 }
 
 /* Takes over `bytes`, the encoding of `persona`. */
@@ -190,10 +243,10 @@ static struct persona_node *node_set(struct customer_shard *shard, struct hash12
     node_describe(personas, node, persona);
     node_schedule(personas, node, persona);
     sender_schedule(shard, node, persona);
-    personas->bytes += bytes->size - node->size;
-    free(node->bytes);
-    node->size = bytes->size;
-    node->bytes = bytes->size > 0 ? memory_copy(bytes->data, bytes->size) : NULL;
+    persona_note_busy(personas, node);
+    personas->digest -= node_digest(node);
+    node_copy_bytes(personas, node, buffer_slice(bytes));
+    personas->digest += node_digest(node);
     buffer_close(bytes);
     persona_summary_invalidate(shard, actor);
     if (row != NULL) {
@@ -223,8 +276,10 @@ void persona_put(struct customer_shard *shard, struct hash128 actor,
 
 /* --- The store --------------------------------------------------------------------------- */
 
-void personas_init(struct personas *personas)
+void personas_init(struct personas *personas, struct store *store)
 {
+    personas->cold = (struct cold_rows){.store = store, .kind = ROW_PERSONA};
+    list_init(&personas->idle);
     list_init(&personas->dirty);
     list_init(&personas->unsettled);
     list_init(&personas->to_copy);
@@ -242,6 +297,7 @@ void personas_close(struct personas *personas)
         node = next;
     }
     map_close(&personas->nodes);
+    cold_rows_close(&personas->cold);
     free(personas->replies);
     buffer_close(&personas->block);
 }
@@ -253,11 +309,12 @@ enum status personas_load(struct customer_shard *shard, struct hash128 actor,
     struct buffer bytes = {0};
     TRY(value.size > 0 ? persona_decode(value, &persona) : STATUS_CHECKSUM);
     buffer_append_slice(&bytes, value);
-    (void)node_set(shard, actor, &persona, &bytes);
+    persona_note_idle(&shard->personas, node_set(shard, actor, &persona, &bytes));
     return STATUS_OK;
 }
 
-void personas_collect(struct personas *personas, struct store_batch *batch)
+void personas_collect(struct personas *personas, uint64_t index,
+                      struct store_batch *batch)
 {
     struct buffer key = {0};
     struct list *link;
@@ -267,29 +324,15 @@ void personas_collect(struct personas *personas, struct store_batch *batch)
         row_key_customer(&key, ROW_PERSONA, node->actor);
         if (node->size > 0) {
             store_batch_put(batch, buffer_slice(&key), slice_of(node->bytes, node->size));
+            node->stored_index = index;
+            persona_note_idle(personas, node);
         } else {
             store_batch_delete(batch, buffer_slice(&key));
             ASSERT(list_empty(&node->members));
-            map_remove(&personas->nodes, &node->node);
-            personas->bytes -= NODE_BYTES;
-            free(node);
+            persona_node_free(personas, node);
         }
     }
     buffer_close(&key);
-}
-
-uint64_t personas_digest(const struct personas *personas)
-{
-    uint64_t digest = 0;
-    for (struct map_node *each = map_next(&personas->nodes, NULL); each != NULL;
-         each = map_next(&personas->nodes, each)) {
-        const struct persona_node *node = CONTAINER_OF(each, struct persona_node, node);
-        if (node->size > 0) {
-            digest += hash64(slice_of(node->bytes, node->size),
-                             node->actor.high ^ hash_mix(node->actor.low));
-        }
-    }
-    return digest;
 }
 
 /* --- Messages ---------------------------------------------------------------------------- */

@@ -60,8 +60,15 @@ const struct customer_row *customer_behind(const struct customer_shard *shard,
 
 bool customer_next_persona(const struct customer_shard *shard, struct hash128 *actor)
 {
-    const struct persona_node *node = (const void *)actor_after(
-        &shard->personas.nodes, offsetof(struct persona_node, actor), *actor);
+    struct personas *personas = (struct personas *)(uintptr_t)&shard->personas;
+    const struct persona_node *node;
+    uint64_t fetched = map_rank(actor->low);
+    do {
+        fetched = personas_fetch_next(personas, fetched);
+        node = (const void *)actor_after(&personas->nodes,
+                                         offsetof(struct persona_node, actor), *actor);
+    } while (fetched != 0 && personas->cold.failure == STATUS_OK &&
+             (node == NULL || map_rank(node->actor.low) >= fetched));
     *actor = node != NULL ? node->actor : *actor;
     return node != NULL;
 }

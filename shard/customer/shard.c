@@ -25,6 +25,9 @@ struct customer_shard *customer_new(const struct customer_options *options,
     if (shard->options.memory_events_max == 0) {
         shard->options.memory_events_max = CUSTOMER_MEMORY_EVENTS_DEFAULT;
     }
+    if (shard->options.idle_rows_max == 0) {
+        shard->options.idle_rows_max = CUSTOMER_IDLE_ROWS_DEFAULT;
+    }
     list_init(&shard->request_order);
     list_init(&shard->request_gone);
     list_init(&shard->touched);
@@ -35,10 +38,10 @@ struct customer_shard *customer_new(const struct customer_options *options,
     import_lanes_init(&shard->lanes);
     list_init(&shard->dirty_requests);
     list_init(&shard->flying);
-    personas_init(&shard->personas);
+    personas_init(&shard->personas, options->store);
     event_ids_init(&shard->ids);
     shard->outbox = outbox_new();
-    shard->orders = orders_new();
+    shard->orders = orders_new(options->store);
     shard->markers = erased_new();
     session_cut_init(&shard->cut);
     return shard;
@@ -346,6 +349,7 @@ static enum status load_rows(struct load *load)
     enum status status = store_cursor_open(options->store, &scan, &cursor);
     while (status == STATUS_OK && cursor->valid) {
         status = load_row(load, cursor->key, cursor->value);
+        customer_evict_idle(load->shard);
         if (status == STATUS_OK) {
             store_cursor_next(cursor);
         }
@@ -421,7 +425,7 @@ enum status customer_load(struct customer_shard *shard)
     free(load.ids);
     free(load.marks);
     free(load.requests);
-    return status;
+    return status != STATUS_OK ? status : customer_take_failure(shard);
 }
 
 /* --- Counters and digest ------------------------------------------------------------------- */
@@ -447,7 +451,8 @@ struct customer_counters customer_counters(const struct customer_shard *shard)
                 (sizeof *shard->ids.ring + 2 * sizeof *shard->ids.index) +
             shard->requests.count * sizeof(struct request_row) +
             outbox_bytes(shard->outbox) + orders_bytes(shard->orders) +
-            erased_bytes(shard->markers) + shard->personas.bytes + shard->dirty_bytes,
+            erased_bytes(shard->markers) + shard->personas.bytes +
+            shard->personas.cold.bytes + shard->dirty_bytes,
     };
 }
 
@@ -538,7 +543,7 @@ uint64_t customer_digest(const struct customer_shard *shard)
         digest += hash64(slice_of(&shard->trimmed, sizeof shard->trimmed), 0);
     }
     digest += customer_limits_digest(shard) + digest_cache(&shard->cache);
-    digest += personas_digest(&shard->personas);
+    digest += shard->personas.digest;
     digest += import_lanes_digest(&shard->lanes);
     digest += outbox_digest(shard->outbox);
     digest += orders_digest(shard->orders) + erased_digest(shard->markers);

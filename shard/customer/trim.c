@@ -96,8 +96,9 @@ struct customer_usage customer_usage(const struct customer_shard *shard)
     return (struct customer_usage){
         .fixed_bytes = shard->profiles * (row_bytes + TRIM_ALLOCATION_BYTES) +
                        shard->profile_bytes + shard->personas.bytes +
-                       outbox_bytes(shard->outbox) + orders_bytes(shard->orders) +
-                       erased_bytes(shard->markers) + spare_bytes,
+                       shard->personas.cold.bytes + outbox_bytes(shard->outbox) +
+                       orders_bytes(shard->orders) + erased_bytes(shard->markers) +
+                       spare_bytes,
         .evidence_bytes = (shard->actors + 2 * shard->persons) *
                               (row_bytes + 2 * (uint64_t)TRIM_ALLOCATION_BYTES) +
                           shard->event_slots * sizeof(struct session_event) +

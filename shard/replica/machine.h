@@ -42,7 +42,7 @@ struct machine_ops {
 
     /* Apply: as of inventory_entry_begin, _apply, _entry_end. `decode` is reset by the
      * caller between commands, `answers` outlives the call. VERSION: the bytes cannot be
-     * read here, so the replica must stop; every other refusal is an outcome. */
+     * read here, and IO or CHECKSUM: a stored row cannot. The replica must then stop; every other refusal is an outcome. */
     void (*entry_begin)(struct machine *machine, const struct apply_position *position);
     enum status (*apply)(struct machine *machine, struct slice command,
                          struct arena *decode, struct arena *answers,
@@ -112,6 +112,8 @@ struct machine_ops {
 
 struct machine {
     const struct machine_ops *ops;
+    enum status
+        failure; /* an entry was not applied whole, so the state is neither read nor stored */
     _Atomic(uint32_t) readers; /* searches and digests on other threads */
     uint32_t digests;          /* of those; meanwhile nothing is applied or flushed */
 };

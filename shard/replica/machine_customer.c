@@ -81,9 +81,17 @@ static enum status customer_machine_load(struct machine *machine, uint64_t index
     return customer_load(customer_of(machine)->shard);
 }
 
+/* The leader's messages and waits look up personas too, but need none that can be cold. */
+static void customer_machine_forget_failure(const struct machine_customer *customer)
+{
+    const enum status ignored = customer_take_failure(customer->shard);
+    (void)ignored;
+}
+
 static void customer_machine_begin(struct machine *machine,
                                    const struct apply_position *position)
 {
+    customer_machine_forget_failure(customer_of(machine));
     customer_of(machine)->index = position->index;
     customer_of(machine)->capped = position->feature_level < FEATURE_LEVEL_2;
     customer_set_feature_level(customer_of(machine)->shard, position->feature_level);
@@ -131,6 +139,7 @@ static enum status customer_machine_apply(struct machine *machine, struct slice 
     }
     if (status == STATUS_OK) {
         customer_apply(customer_of(machine)->shard, &command, answers, &out->customer);
+        TRY(customer_take_failure(customer_of(machine)->shard));
     } else {
         memset(&out->customer, 0, sizeof out->customer);
         out->customer.status = STATUS_INVALID;
@@ -148,6 +157,7 @@ static enum status customer_machine_apply(struct machine *machine, struct slice 
 static void customer_machine_end(struct machine *machine)
 {
     customer_entry_end(customer_of(machine)->shard);
+    machine->failure = customer_take_failure(customer_of(machine)->shard);
     const struct customer_turnover turnover =
         customer_take_turnover(customer_of(machine)->shard);
     if (turnover.evicted + turnover.restored > 0) {
@@ -449,6 +459,8 @@ static void customer_machine_read(const struct machine *machine,
     struct arena *arena = read->arena;
     struct read_result result = {.arena = arena, .may_defer = read->may_defer};
     struct recommend_customer_found *found;
+    customer_machine_forget_failure(customer);
+    customer_evict_idle(customer->shard);
     switch (query->kind) {
     case REPLICA_QUERY_PROFILE:
         out->status =
@@ -500,6 +512,8 @@ static void customer_machine_read(const struct machine *machine,
         break;
     }
     recall_job_begin(machine, customer->shard, read, bounded_ms);
+    const enum status failure = customer_take_failure(customer->shard);
+    out->status = failure != STATUS_OK ? failure : out->status;
 }
 
 static bool customer_machine_take_degrees(struct machine *machine,
@@ -649,6 +663,7 @@ struct machine *machine_customer_new(const struct replica_options *options)
         .range = range,
         .hash_seed = options->hash_seed,
         .store = options->store,
+        .idle_rows_max = options->idle_rows_max,
         .session_gap_ms = options->settings->session_gap_s * MILLISECONDS,
         .session_items_max = (uint32_t)options->settings->session_items_max,
         .sessions_max = (uint32_t)options->settings->bucket_sessions_max,

@@ -253,7 +253,8 @@ static void replica_collect_snapshot(struct replica *replica, struct store_batch
 
 uint64_t replica_collect_state(struct replica *replica, struct store_batch *batch)
 {
-    if (!install_freezes(&replica->install) && !replica_is_digesting(replica)) {
+    if (!install_freezes(&replica->install) && !replica_is_digesting(replica) &&
+        replica->machine->failure == STATUS_OK) {
         replica_tell_metrics(replica);
         replica->machine->ops->collect(replica->machine, batch);
         replica_collect_meta(replica, batch);

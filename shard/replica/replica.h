@@ -119,6 +119,7 @@ struct replica_options {
     uint32_t feature_level_supported;
     size_t snapshot_chunk_bytes;
     size_t raft_message_bytes; /* struct raft_limits.message_bytes_max */
+    uint32_t idle_rows_max;    /* of struct customer_options */
 };
 
 /*

@@ -184,6 +184,7 @@ enum status replica_apply_entry(struct replica *replica, const struct log_entry 
         replica->machine->ops->entry_begin(replica->machine, &position);
         TRY(replica_apply_payload(replica, entry));
         replica->machine->ops->entry_end(replica->machine);
+        TRY(replica->machine->failure);
     }
     replica_serve_digests(replica);
     metric_add(METRIC_ENTRIES_APPLIED, 1);

@@ -70,6 +70,10 @@ bool replica_read_machine(struct replica *replica, struct moment now,
 {
     bool sheddable = read->arena != NULL && replica_query_is_bulk(read->query);
     const struct arena mark = sheddable ? *read->arena : (struct arena){0};
+    if (replica->machine->failure != STATUS_OK) {
+        read->answer->status = STATUS_NOT_LEADER;
+        return true;
+    }
     read->slicing.more = false;
     read->feature_level = replica->feature_level;
     replica->machine->ops->read(replica->machine, read,

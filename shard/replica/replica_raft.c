@@ -275,7 +275,7 @@ static void raft_apply(struct replica *replica)
             status = raft_apply_from_log(replica, i);
         }
         if (status != STATUS_OK) {
-            replica->failed = status;
+            replica->failed = replica->machine->failure = status;
             replica_step_down(replica);
             return;
         }

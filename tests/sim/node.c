@@ -156,6 +156,7 @@ static enum status node_add_replica(struct sim_node *node, unsigned place, bool 
         .healthy_voters = seat->healthy_voters,
         .snapshot_chunk_bytes = SIM_CHUNK_BYTES,
         .raft_message_bytes = node->world->variant.raft_message_bytes,
+        .idle_rows_max = 1,
     };
     struct replica *replica;
     TRY(replica_open(&options, node_now(node), NULL, &replica));

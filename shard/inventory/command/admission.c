@@ -34,6 +34,7 @@ enum priority inventory_command_priority(uint32_t kind)
     case INVENTORY_HOLD_FULFIL:
     case INVENTORY_HOLD_CANCEL:
     case INVENTORY_ORDER_CHANGE:
+    case INVENTORY_SALE_ACK:
     case INVENTORY_TICK:
         return PRIORITY_FINISH;
     case INVENTORY_HOLD_CREATE:

@@ -100,6 +100,7 @@ void world_open(struct world *world)
                                   .store = store,
                                   .session_gap_ms = 1800 * 1000,
                                   .session_items_max = 200,
+                                  .idle_rows_max = 1,
                                   .sessions_max = EVIDENCE_BUCKET_SESSIONS_DEFAULT};
     arena_init(&world->arena, NULL, 0, 0);
     world_start(world);
