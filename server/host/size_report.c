@@ -86,10 +86,13 @@ bool size_report_make(struct size_report *report, const struct shard_host *host,
         const struct shard_usage *usage = &status.usage;
         const struct shard_size *recorded =
             sizes_find(&directory->sizes, status.shard_id);
+        /* A customer shard is split by this sum, and its request ids only fill what the budget leaves. */
+        const uint64_t request_bytes =
+            status.kind == REPLICA_SKU ? usage->request_bytes : 0;
         struct shard_size size = {
             .shard_id = status.shard_id,
-            .memory_bytes = usage->fixed_bytes + usage->evidence_bytes +
-                            usage->request_bytes + usage->ended_bytes,
+            .memory_bytes = usage->fixed_bytes + usage->evidence_bytes + request_bytes +
+                            usage->ended_bytes,
             .fixed_bytes = usage->fixed_bytes,
             .writes_per_s = report_writes_per_s(report, &status, recorded, now_us)};
         if (report_leads(replica) && command->size_count < SIZE_REPORT_SHARDS_MAX) {

@@ -154,6 +154,39 @@ enum status split_apply(struct directory *directory, const struct split_command 
 
 /* --- The leader's decisions ------------------------------------------------------------ */
 
+/* In units of 2^48 keys, rounded up. */
+static uint64_t split_width(const struct layout_shard *shard)
+{
+    return ((shard->end - 1 - shard->start) >> 48) + 1;
+}
+
+/*
+ * The bytes that a split would divide. In a SKU shard, request ids and ended holds only fill what the
+ * budget leaves. Hashing spreads the catalogue evenly, so what exceeds twice the density of another
+ * shard belongs to a few hot SKUs.
+ */
+static uint64_t split_divisible(const struct directory *directory,
+                                const struct layout *layout,
+                                const struct layout_shard *shard)
+{
+    const struct shard_size *size = sizes_find(&directory->sizes, shard->shard_id);
+    if (size == NULL || shard->table != LAYOUT_SKU) {
+        return size != NULL ? size->memory_bytes : 0;
+    }
+    uint64_t bytes = size->fixed_bytes;
+    for (size_t i = 0; i < layout->shard_count && bytes > directory->spec.shard_max_bytes;
+         i++) {
+        const struct layout_shard *other = &layout->shards[i];
+        size = sizes_find(&directory->sizes, other->shard_id);
+        if (size != NULL && other->table == LAYOUT_SKU && other->retired_by == 0) {
+            uint64_t even =
+                2 * size->fixed_bytes * split_width(shard) / split_width(other);
+            bytes = even < bytes ? even : bytes;
+        }
+    }
+    return bytes;
+}
+
 /* The largest shard above the spec's limit that can be split; 0: none. */
 static uint64_t split_oversized(const struct directory *directory,
                                 const struct layout *layout, uint32_t buckets)
@@ -163,10 +196,11 @@ static uint64_t split_oversized(const struct directory *directory,
          i++) {
         const struct shard_size *size = &directory->sizes.shards[i];
         const struct layout_shard *shard = layout_find(layout, size->shard_id);
-        if (size->memory_bytes > largest && shard != NULL &&
-            layout_cut(shard, buckets) != 0) {
+        const uint64_t bytes =
+            shard != NULL ? split_divisible(directory, layout, shard) : 0;
+        if (bytes > largest && layout_cut(shard, buckets) != 0) {
             shard_id = size->shard_id;
-            largest = size->memory_bytes;
+            largest = bytes;
         }
     }
     return shard_id;
@@ -190,14 +224,15 @@ uint64_t split_wanted(const struct directory *directory, const struct layout *la
 
 /* Into how many shards the limit divides one, if each half has half of its bytes. */
 static uint32_t split_pieces(const struct directory *directory,
+                             const struct layout *layout,
                              const struct layout_shard *shard, uint32_t buckets)
 {
-    const struct shard_size *size = sizes_find(&directory->sizes, shard->shard_id);
     const uint64_t most_bytes = directory->spec.shard_max_bytes;
+    const uint64_t bytes =
+        most_bytes != 0 ? split_divisible(directory, layout, shard) : 0;
     struct layout_shard piece = *shard;
     uint32_t pieces = 1;
-    while (size != NULL && most_bytes != 0 && size->memory_bytes / pieces > most_bytes &&
-           layout_cut(&piece, buckets) != 0) {
+    while (bytes / pieces > most_bytes && layout_cut(&piece, buckets) != 0) {
         piece.end = layout_cut(&piece, buckets);
         pieces *= 2;
     }
@@ -217,7 +252,7 @@ uint32_t split_count_left(const struct directory *directory, const struct layout
             const struct layout_shard *shard = &layout->shards[i];
             if (shard->table == table && shard->retired_by == 0) {
                 shards++;
-                pieces += split_pieces(directory, shard, buckets);
+                pieces += split_pieces(directory, layout, shard, buckets);
             }
         }
         count += (listed > pieces ? listed : pieces) - shards;

@@ -186,11 +186,12 @@ TEST(plan_sizes, the_largest_shard_above_the_limit_is_split_and_its_halves_are_n
     struct directory *directory = &model->directory;
     struct layout layout = {0};
     for (uint64_t id = 1; id <= 11; id++) {
-        layout_add(&layout,
-                   &(struct layout_shard){
-                       .shard_id = id, .table = id == 9 ? LAYOUT_CUSTOMER : LAYOUT_SKU});
+        layout_add(&layout, &(struct layout_shard){
+                                .shard_id = id,
+                                .table = id == 9 ? LAYOUT_CUSTOMER : LAYOUT_SKU,
+                                .end = id == 3 || id == 9 ? 0 : UINT64_C(1) << 60});
     }
-    model_set_size(model, 3, 600, 0);
+    model_set_size(model, 3, 1200, 0); /* half of it is fixed */
     model_set_size(model, 9, 700, 0);
     EXPECT_EQ(split_wanted(directory, &layout, 64), 0);
     EXPECT_EQ(split_count_left(directory, &layout, 64), 0);
@@ -205,7 +206,30 @@ TEST(plan_sizes, the_largest_shard_above_the_limit_is_split_and_its_halves_are_n
     EXPECT_EQ(split_wanted(directory, &layout, 1), 3); /* one bucket cannot be cut */
     sizes_split(&directory->sizes, 3, 10);
     EXPECT_EQ(split_wanted(directory, &layout, 1), 0);
-    EXPECT_EQ(sizes_find(&directory->sizes, 11)->memory_bytes, 300 << 20);
+    EXPECT_EQ(sizes_find(&directory->sizes, 11)->fixed_bytes, 300 << 20);
+    layout_close(&layout);
+    model_free(model);
+}
+
+TEST(plan_sizes, neither_request_ids_nor_a_hot_sku_split_a_shard)
+{
+    struct model *model = model_sized(10000, 100, 1);
+    struct directory *directory = &model->directory;
+    struct layout layout = {0};
+    for (uint64_t id = 1; id <= 9; id++) {
+        layout_add(&layout,
+                   &(struct layout_shard){
+                       .shard_id = id, .table = id == 9 ? LAYOUT_CUSTOMER : LAYOUT_SKU});
+    }
+    directory->spec.shard_max_bytes = 256 << 20;
+    model_set_size(model, 3, 2000, 0);
+    EXPECT_EQ(split_wanted(directory, &layout, 64), 0);
+    for (uint64_t id = 1; id <= 8; id++) {
+        model_set_size(model, id, 500, 0);
+    }
+    EXPECT_EQ(split_count_left(directory, &layout, 64), 0);
+    model_set_size(model, 3, 600, 0);
+    EXPECT_EQ(split_wanted(directory, &layout, 64), 3);
     layout_close(&layout);
     model_free(model);
 }
@@ -217,11 +241,12 @@ TEST(plan_sizes, a_preview_lists_the_splits_of_halves_too)
     struct layout layout = {0};
     uint64_t ids[4] = {0};
     for (uint64_t id = 1; id <= 9; id++) {
-        layout_add(&layout,
-                   &(struct layout_shard){
-                       .shard_id = id, .table = id == 9 ? LAYOUT_CUSTOMER : LAYOUT_SKU});
+        layout_add(&layout, &(struct layout_shard){
+                                .shard_id = id,
+                                .table = id == 9 ? LAYOUT_CUSTOMER : LAYOUT_SKU,
+                                .end = id == 3 || id == 9 ? 0 : UINT64_C(1) << 60});
     }
-    model_set_size(model, 3, 400, 0);
+    model_set_size(model, 3, 800, 0);
     model_set_size(model, 9, 700, 0);
     EXPECT_EQ(split_preview(directory, &layout, 64, 4, ids), 0);
     directory->spec.shard_max_bytes = 256 << 20;
