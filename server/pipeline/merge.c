@@ -90,7 +90,10 @@ static enum status merge_start(void *stage, struct stage_env *env)
     TRY(self->scores == NULL ? STAGE_NEW_ZEROED(env, self->scores, 1) : STATUS_OK);
     TRY(merge_gather(search, env, &parts));
     struct merged_scores *out = self->scores;
-    struct arena *arena = env->arena;
+    /* The sums replace what one shard would have returned, which the request's limit does not cover. */
+    struct stage_env sums = *env;
+    struct arena *arena = sums.arena =
+        search->result_count > 1 ? arena_child(env->arena, 0) : env->arena;
     if ((sources & SOURCE_BIT(NEIGHBOURS)) != 0) {
         TRY(recommend_merge(parts.neighbours, parts.neighbours_count, arena,
                             &out->neighbours));
@@ -103,11 +106,11 @@ static enum status merge_start(void *stage, struct stage_env *env)
     }
     if ((sources & SOURCE_BIT(CONTENT)) != 0) {
         TRY(merge_content(parts.content, parts.content_count,
-                          search->sku.content.seed_count, env, &out->content));
+                          search->sku.content.seed_count, &sums, &out->content));
     }
     if ((sources & SOURCE_BIT(WORDS)) != 0) {
         TRY(merge_content(parts.words, parts.words_count, search->sku.words.seed_count,
-                          env, &out->words));
+                          &sums, &out->words));
     }
     if ((sources & SOURCE_BIT(ARRIVALS)) != 0) {
         TRY(arrivals_merge(parts.arrivals, parts.arrivals_count, env->plan->arrivals.pool,

@@ -184,17 +184,26 @@ static enum status votes_merge(const struct walk_votes *a, const struct walk_vot
     return STATUS_OK;
 }
 
-/* Merges neighbours in rounds, so that a vote is copied once per doubling of the lists. */
+/* Merges neighbours in rounds, so that a vote is copied once per doubling of the lists. Only the sum
+ * stays in the arena, whose use therefore does not grow with the number of shards. */
 static enum status votes_merge_all(struct walk_votes *lists, size_t count,
                                    struct arena *arena, struct walk_votes *out)
 {
+    enum status status = STATUS_OK;
+    struct arena rounds;
+    arena_init(&rounds, NULL, 0, 0);
     for (size_t step = 1; step < count; step *= 2) {
-        for (size_t i = 0; i + step < count; i += 2 * step) {
-            TRY(votes_merge(&lists[i], &lists[i + step], arena, &lists[i]));
+        for (size_t i = 0; i + step < count && status == STATUS_OK; i += 2 * step) {
+            status = votes_merge(&lists[i], &lists[i + step], &rounds, &lists[i]);
         }
     }
     *out = count > 0 ? lists[0] : (struct walk_votes){0};
-    return STATUS_OK;
+    if (status == STATUS_OK && rounds.used_bytes > 0) {
+        out->votes = arena_copy(arena, out->votes, out->count * sizeof *out->votes);
+        status = out->votes != NULL ? STATUS_OK : STATUS_TOO_LARGE;
+    }
+    arena_close(&rounds);
+    return status;
 }
 
 enum status walk_merge(const struct walk_partial *const *partials, size_t partial_count,

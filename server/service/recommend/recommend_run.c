@@ -16,6 +16,8 @@
 enum {
     /* Of one run; above, no other replica is asked. */
     RECOMMEND_HEDGES_BYTES_MAX = 1 << 20,
+    /* Added to the limit of its arena, for the calls of all rounds to one shard. */
+    RECOMMEND_SHARD_BYTES = 256 << 10,
 };
 
 static void recommend_run_pump(struct recommend_run *run, struct moment now);
@@ -527,6 +529,10 @@ static void recommend_run_begin(struct runtime_task *task, struct moment now)
             runtime_degrees(runtime, run->home, (enum recommend_degrees)kind);
     }
     if (run->edge.rpc != NULL) {
+        run->edge.arena->limit_bytes +=
+            (size_t)RECOMMEND_SHARD_BYTES *
+            (shard_map_count(run->plan.map, SHARD_MAP_SKU) +
+             shard_map_count(run->plan.map, SHARD_MAP_CUSTOMER));
         timeline_mark(rpc_call_timeline(run->edge.rpc), TIMELINE_SHARD, now.monotonic_us);
     }
     run->hedge_us = UINT64_MAX;
