@@ -181,6 +181,9 @@ static enum status context_take(struct stage_context *self, struct stage_env *en
     }
     if (!member && !self->owner_asked) {
         self->variant_key = persona_variant_key(&persona, env->plan->actor);
+        if (!env->plan->is_customer && persona.owned) {
+            self->linked_to = persona.owner;
+        }
         if (context_names_owner(env->plan, &persona)) {
             self->owner = persona.owner;
             return STATUS_OK;

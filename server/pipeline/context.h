@@ -34,6 +34,7 @@ struct stage_context {
     const struct customer_context *with_preferences; /* NULL: there are none */
     const struct facts *facts;                       /* NULL: not needed, or late */
     uint64_t variant_key;                            /* assigns experiments */
+    struct hash128 linked_to; /* the customer of a linked visitor; else zero */
     struct impression_list impressions;
     struct context_member *members;
     uint32_t member_count;

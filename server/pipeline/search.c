@@ -56,6 +56,19 @@ static uint32_t bucket_sample(const struct recommend_plan *plan, uint32_t sample
     return stage_min(sample, limit / plan->bucket_count);
 }
 
+/* A linked visitor's events are evidence under their customer, next to what that customer bought. */
+static bool asker_is_linked(const struct stage_search *self)
+{
+    return !persona_same(self->history->context->linked_to, (struct hash128){0});
+}
+
+static struct hash128 asker_in_evidence(const struct stage_search *self,
+                                        const struct recommend_plan *plan)
+{
+    return asker_is_linked(self) ? self->history->context->linked_to
+                                 : context_actor(plan);
+}
+
 static void query_neighbours(struct stage_search *self, const struct stage_env *env)
 {
     const struct recommend_plan *plan = env->plan;
@@ -72,8 +85,9 @@ static void query_neighbours(struct stage_search *self, const struct stage_env *
         .buckets = UINT64_MAX,
         .exclude_session = self->history->session_hash,
         /* If the actor's open session is unknown, all of their sessions are excluded. */
-        .exclude_customer = plan->has_actor && !self->history->read,
-        .customer = context_actor(plan),
+        .exclude_customer =
+            plan->has_actor && (!self->history->read || asker_is_linked(self)),
+        .customer = asker_in_evidence(self, plan),
         .positional = options->positional,
         .directed =
             options->positional && plan->ranker != NULL && plan->placement->learned,
@@ -127,7 +141,7 @@ static void query_walks(struct stage_search *self, const struct stage_env *env)
         .bucket_count = plan->bucket_count,
         .buckets = UINT64_MAX,
         .exclude_customer = plan->has_actor,
-        .customer = context_actor(plan)};
+        .customer = asker_in_evidence(self, plan)};
     self->customer.walk_then = self->customer.walk;
     self->customer.walk_then.window = plan->walk.window;
 }
