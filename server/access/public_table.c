@@ -172,7 +172,7 @@ static const struct public_field recommend_response[] = {
         {"reasons", FIELDS({"kind"}, {"fallback"}), .keep = keep_reason},
         {"stock", FIELDS({"in_stock", .derive = derive_in_stock})},
         {"offer", FIELDS({"list_price", money}, {"offered_price", money}, {"personalized"}, {"description"})})},
-    {"answer_id"}, {"coverage", coverage},
+    {"answer_id"}, {"coverage", coverage}, {"degraded"},
     {NULL},
 };
 
@@ -186,7 +186,7 @@ const struct public_method public_table[] = {
     /* No name or price: it also returns SKUs that are not released. */
     {"RecommendService/RankItems",
      FIELDS(SHOPPER_FIELDS, {"placement", .check = check_placement}, {"sku_ids"}),
-     FIELDS({"items", FIELDS({"item", FIELDS({"sku_id"}, {"rank"})}, {"sellable"})}, {"answer_id"}, {"coverage", coverage})},
+     FIELDS({"items", FIELDS({"item", FIELDS({"sku_id"}, {"rank"})}, {"sellable"})}, {"answer_id"}, {"coverage", coverage}, {"degraded"})},
     {"StockService/CheckAvailability",
      FIELDS({"lines", FIELDS({"sku_id"}, {"quantity"}, {"location_id"}), check_lines},
             {"location_ids"}, {"channel"}, {"allow_backorder"}, {"allow_preorder"}),

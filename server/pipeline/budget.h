@@ -28,6 +28,7 @@ struct budget {
     uint64_t
         scan_end_us; /* shared by the rounds of one probe, scan or run of catalogue pages */
     uint32_t slices;
+    bool work_spent; /* recommend_plan.work_max */
     struct recommend_phase_report phases[RECOMMEND_PHASES];
 };
 
@@ -43,7 +44,8 @@ void budget_use_grace(struct budget *budget);
 
 static inline bool budget_spent(const struct budget *budget)
 {
-    return budget->now_us >= budget->soft_us + budget->grace_used_us;
+    return budget->work_spent ||
+           budget->now_us >= budget->soft_us + budget->grace_used_us;
 }
 
 static inline bool budget_scan_spent(const struct budget *budget)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/pipeline/context.h"
 
+#include "server/pipeline/tier.h"
 #include "shard/customer/persona_context.h"
 #include "shard/insight/facts.h"
 #include "shard/merchandising/document.h"
@@ -42,6 +43,13 @@ bool context_needs(const struct recommend_plan *plan, enum recommend_needs needs
 
 enum recommend_actions context_actions_used(const struct recommend_plan *plan)
 {
+    bool lists_seen =
+        plan->exclude_seen ||
+        (plan->placement->exclusions & PLACEMENT_EXCLUDE_SEEN) != 0 ||
+        (tier_sources(plan->placement, 0, UINT32_MAX) & SOURCE_BIT(RECENTLY_VIEWED)) != 0;
+    if (plan->degraded && !lists_seen) {
+        return RECOMMEND_ACTIONS_NONE;
+    }
     if (context_needs(plan, RECOMMEND_NEEDS_HISTORY)) {
         return RECOMMEND_ACTIONS_ALWAYS;
     }

@@ -183,6 +183,12 @@ static enum status flow_check_coverage(struct recommend_flow *flow)
     if (flow->cut_short) {
         flow_note_cut_short(flow);
     }
+    if (flow->seeds.degraded) {
+        flow_note_customers(
+            flow,
+            UINT64_MAX >> (64 - shard_map_count(flow->plan.map, SHARD_MAP_CUSTOMER)),
+            COVERAGE_SHED);
+    }
     flow_note_customers(flow, flow->tables.lacking, COVERAGE_STALE);
     flow_note_customers(flow, missing, COVERAGE_PARTIAL);
     return coverage_fraction(&flow->coverage) < flow->plan.min_coverage
@@ -213,10 +219,37 @@ static enum status flow_call(struct recommend_flow *flow, struct stage_env *env)
     return status;
 }
 
+uint32_t recommend_flow_work_done(const struct recommend_flow *flow)
+{
+    enum {
+        ROUND = 2,
+        SEEDS_PER_UNIT = 2,
+        CANDIDATES_PER_UNIT = 64,
+    };
+    const struct recommend_phase_report *phases = flow->budget.phases;
+    return phases[RECOMMEND_SEARCH].rounds *
+               (ROUND + flow->seeds.count / SEEDS_PER_UNIT) +
+           (phases[RECOMMEND_ELIGIBLE].rounds + phases[RECOMMEND_CATALOGUE].rounds) *
+               ROUND +
+           (flow->candidates.count + flow->batch.first + flow->batch.count) /
+               CANDIDATES_PER_UNIT;
+}
+
+/* Candidates that were found are still checked, so scans stop first. */
+static void flow_limit_work(struct recommend_flow *flow)
+{
+    if (flow->plan.work_max != 0 &&
+        recommend_flow_work_done(flow) > flow->plan.work_max) {
+        flow->budget.slices = BUDGET_SLICES_MAX;
+        flow->budget.work_spent |= flow->stage == STAGE_selection;
+    }
+}
+
 /* Calls the current stage, or moves to the next one if it has ended. */
 static enum status flow_step(struct recommend_flow *flow)
 {
     const struct stage_row *row = &stage_rows[flow->stage];
+    flow_limit_work(flow);
     if (flow->call == STAGE_CALL_NONE) {
         if (flow->stage == STAGE_answer) {
             recommend_flow_abort(flow, flow_check_coverage(flow));

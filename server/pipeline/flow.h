@@ -51,6 +51,8 @@ void recommend_flow_resume(struct recommend_flow *flow, struct moment now);
 /* Ends the flow with this status, unless it is done. Not during recommend_flow_work. */
 void recommend_flow_abort(struct recommend_flow *flow, enum status status);
 bool recommend_flow_done(const struct recommend_flow *flow);
+/* An estimate of the CPU time so far, in units of about half a millisecond. It reads no clock. */
+uint32_t recommend_flow_work_done(const struct recommend_flow *flow);
 
 /* Whether the reason's evidence count is a lower bound. */
 bool recommend_flow_at_least(const struct recommend_flow *flow,

@@ -168,6 +168,9 @@ struct recommend_plan {
 
     uint64_t soft_us;  /* monotonic: answer by then */
     uint64_t grace_us; /* monotonic, >= soft_us: wait so long for min_coverage */
+    bool degraded;     /* only the sources that cost next to nothing are used */
+    uint32_t
+        work_max; /* of recommend_flow_work_done, after which it ends with what it has; 0: any */
     double min_coverage;
     bool missing_ranges_only; /* of the coverage in the response */
 };

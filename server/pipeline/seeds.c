@@ -127,6 +127,12 @@ static enum status seeds_start(void *stage, struct stage_env *env)
     }
     self->sources &=
         plan->feature_level >= FEATURE_LEVEL_3 ? UINT32_MAX : ~SOURCE_BIT(WORDS);
+    if (plan->degraded) {
+        const uint32_t kept = SOURCE_BIT(TRENDING) | SOURCE_BIT(POPULAR) |
+                              SOURCE_BIT(RECENTLY_VIEWED) | SOURCE_BIT(QUERY);
+        self->degraded = (tier_sources(plan->placement, 0, UINT32_MAX) & ~kept) != 0;
+        self->sources &= kept;
+    }
     return STATUS_OK;
 }
 

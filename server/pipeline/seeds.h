@@ -27,6 +27,7 @@ struct stage_seeds {
     enum recommend_seed_origin click_origin;
     uint32_t walk_customers; /* that a walk visits per seed, within the budget */
     uint32_t sources;        /* the set of sources that have the input they need */
+    bool degraded;           /* the plan is, and the placement has lost a source by it */
 };
 
 uint32_t seeds_count_from(const struct stage_seeds *seeds,

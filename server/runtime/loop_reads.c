@@ -82,7 +82,9 @@ struct runtime_sight runtime_sight(const struct runtime *runtime, uint64_t shard
     return (struct runtime_sight){.loop = place->loop->index,
                                   .only_here = runtime->network == NULL ||
                                                (place->leads && !place->follower_reads),
-                                  .orphaned = place->standing == REPLICA_ORPHANED};
+                                  .orphaned = place->standing == REPLICA_ORPHANED,
+                                  .read_here = runtime->network == NULL || place->leads ||
+                                               (place->follower_reads && place->follows)};
 }
 
 bool runtime_may_vote(const struct runtime *runtime, uint64_t shard_id)

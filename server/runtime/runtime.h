@@ -214,6 +214,7 @@ struct runtime_sight {
     unsigned loop;
     bool only_here; /* this node leads it, and no other serves its reads */
     bool orphaned;  /* REPLICA_ORPHANED */
+    bool read_here; /* a replica on this node serves its reads */
 };
 struct runtime_sight runtime_sight(const struct runtime *runtime, uint64_t shard_id);
 /* Returns `fresh.since_us` for the calls of a request that has arrived. Unless they may be stale,

@@ -26,6 +26,7 @@ struct runtime_place {
     _Atomic(bool) follower_reads;            /* likewise */
     _Atomic(bool) may_vote;                  /* likewise */
     _Atomic(bool) leads;                     /* likewise */
+    _Atomic(bool) follows;                   /* likewise: a replica here is in touch */
     uint64_t trusted_until_us;               /* without a leader; its loop's */
     /* Its loop's. */
     uint64_t leader_node_id; /* that answered last from elsewhere; 0: not known */

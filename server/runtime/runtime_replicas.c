@@ -79,6 +79,8 @@ void runtime_note_standing(struct runtime_place *place, struct moment now)
     const struct replica *replica = host_replica(place->loop->host, place->shard_id);
     enum replica_standing standing =
         replica != NULL ? replica_standing(replica) : REPLICA_OUTSIDE;
+    atomic_store_explicit(&place->follows, standing == REPLICA_IN_TOUCH,
+                          memory_order_relaxed);
     if (place->subscription.active) {
         standing = place->subscription.index != 0 ? REPLICA_IN_TOUCH : REPLICA_OUTSIDE;
     }

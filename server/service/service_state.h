@@ -12,7 +12,7 @@ struct answer_memory;
 struct erasures;
 struct hedge;
 struct rpc_server;
-struct scan_gate;
+struct recommend_gates;
 struct token_signer;
 
 enum {
@@ -61,7 +61,7 @@ struct service {
     struct shard_call_desk desk;
     struct hedge *hedges; /* one for each loop, which owns it */
     unsigned hedge_count;
-    struct scan_gate *scan_gates; /* likewise */
+    struct recommend_gates *gates; /* likewise */
     struct bundle_pauses *bundle_pauses;
 };
 

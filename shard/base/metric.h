@@ -114,6 +114,7 @@
     X(RECOMMEND_TOKENS,     HISTOGRAM, "souk_recommend_tokens_us",         "Time a recommendation spent reading the attributes of its seed SKUs") \
     X(RECOMMEND_SEARCH,     HISTOGRAM, "souk_recommend_search_us",         "Time a recommendation spent searching all shards for candidates") \
     X(RECOMMEND_RANK,       HISTOGRAM, "souk_recommend_rank_us",           "Time a recommendation spent merging candidates and checking stock") \
+    X(RECOMMEND_DEGRADED,   COUNTER,   "souk_recommendations_degraded_total", "Recommendations that got popular items, because the node was overloaded or a page had reached its work limit") \
     X(RECOMMEND_PARTIAL,    COUNTER,   "souk_recommendations_partial_total", "Recommendations served with coverage below 1") \
     X(READ_ROUNDS,          COUNTER,   "souk_read_rounds_total",           "ReadIndex rounds begun for follower reads; one round serves all waiting requests") \
     X(READS_FALLEN_BACK,    COUNTER,   "souk_reads_fallen_back_total",     "Follower reads sent to the leader because a replica lagged, no majority responded or a hold had to expire") \

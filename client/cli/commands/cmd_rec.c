@@ -254,7 +254,11 @@ static void rec_say_next(const struct cli *cli, const json_t *shown)
 {
     bool holdout = field_is(shown, "variant", "holdout");
     bool empty = json_array_size(json_object_get(shown, "items")) == 0;
-    if (rec_coverage(shown) < 1) {
+    if (json_is_true(json_object_get(shown, "degraded"))) {
+        fputs("degraded: the node is overloaded, so these items are not personal; try: "
+              "souk top\n",
+              stderr);
+    } else if (rec_coverage(shown) < 1) {
         fprintf(stderr,
                 "incomplete: coverage %.0f%%; try: a longer --budget, another node, or "
                 "souk status\n",

@@ -135,6 +135,7 @@ const struct view answer_view = {
         {"answer_time", view_time},
         {"consent_used", view_omit}, /* an explanation shows it */
         {"relevance_loss", view_value},
+        {"degraded", view_value},
         {"experiment", view_inline, .view = &assignment_view},
         RULE_FIELDS),
 };
@@ -186,6 +187,7 @@ const struct view ranking_view = {
         {"coverage", view_inline, .view = &coverage_view},
         {"answer_time", view_omit},
         {"consent_used", view_omit},
+        {"degraded", view_value},
         {"experiment", view_inline, .view = &assignment_view},
         RULE_FIELDS),
 };

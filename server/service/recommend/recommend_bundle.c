@@ -124,6 +124,9 @@ static bool bundle_submit(struct recommend_run *run, const struct replica_query 
         return false;
     }
     run->bundles = bundle;
+    if (node_id != run->edge.service->options.node_id) {
+        recommend_admission_yield(run);
+    }
     run->asks_open++;
     if (replicated) {
         bool search = multi->step == MULTI_READ && ask->kind == RECOMMEND_SEARCH;

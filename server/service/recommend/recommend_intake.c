@@ -19,6 +19,8 @@
 
 enum {
     RECOMMEND_DAY_MS = 24 * 60 * 60 * 1000,
+    RECOMMEND_PUBLIC_WORK_MAX =
+        160, /* of a request with a publishable key; a usual page takes a third */
 };
 
 _Static_assert((int)RECOMMEND_STOCK_NONE == (int)SOUK__V1__STOCK_MODE__STOCK_MODE_NONE &&
@@ -459,6 +461,7 @@ static enum status recommend_common(struct recommend_run *run,
     run->plan.seed_ids = seeds.ids;
     run->plan.seed_count = seeds.count;
     run->plan.feature_level = service_cluster_level(run->edge.service);
+    run->plan.work_max = access_is_public(run->edge.rpc) ? RECOMMEND_PUBLIC_WORK_MAX : 0;
     recommend_chance(&run->plan);
     TRY(recommend_stock(run, common->stock, problem));
     run->plan.context.channel = run->plan.demand.channel;

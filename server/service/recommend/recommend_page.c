@@ -10,6 +10,7 @@
 
 enum {
     PAGE_ITEMS_ON_LOOP_MAX = RECOMMEND_FLOW_COUNT_MAX, /* a job packs more */
+    PAGE_PART_WORK_MIN = 4, /* of a part, when the page has used up its limit */
 };
 
 static void page_show(struct page_call *call, uint64_t sku_hash, uint64_t product)
@@ -120,6 +121,7 @@ static void part_finish(struct recommend_run *run)
         page_take_placement(call, run, &reply);
     }
     call->stamp_count += recommend_stamps(run, call->stamps + call->stamp_count);
+    call->work_done += recommend_flow_work_done(&run->flow);
     call->costly |= run->items != NULL;
     if (reply.failed) {
         edge_fail_memory(&run->edge);
@@ -151,6 +153,11 @@ static void page_run_next(struct page_call *call)
                         ? now_us + (call->soft_us - now_us) * 2 / (left + 1)
                         : call->soft_us;
     plan->grace_us = plan->soft_us + call->grace_us;
+    if (plan->work_max != 0) {
+        plan->degraded = call->work_done >= plan->work_max;
+        plan->work_max =
+            PAGE_PART_WORK_MIN + (plan->degraded ? 0 : plan->work_max - call->work_done);
+    }
     plan->merchandising = merchandising_ref(call->document);
     part->page.skus = call->skus;
     part->page.products = call->products;

@@ -28,8 +28,9 @@ struct page_call {
     struct page_part *parts;
     uint32_t part_count;
     uint32_t next;
-    uint64_t soft_us;  /* monotonic: the end of the whole budget */
-    uint64_t grace_us; /* the length of the grace period */
+    uint32_t work_done; /* by the parts so far */
+    uint64_t soft_us;   /* monotonic: the end of the whole budget */
+    uint64_t grace_us;  /* the length of the grace period */
     const struct content_slot *slots[PAGE_SLOTS_MAX];
 
     /* What the page shows so far, as in struct recommend_page_part. */

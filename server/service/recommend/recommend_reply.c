@@ -307,6 +307,7 @@ void recommend_reply_answer(struct recommend_run *run, struct reply *reply,
     answer->consent_used =
         recommend_reply_consent(recommend_consent(run), &answer->n_consent_used);
     answer->answer_time = reply_time(reply, flow->env.wall_ms);
+    answer->degraded = flow->seeds.degraded;
     const struct rule_effects effects = rule_effects_of(flow, reply);
     answer->merchandising_version = effects.version;
     answer->experiment = recommend_reply_trial(&flow->enrollment.trial, reply);
@@ -332,6 +333,7 @@ void recommend_reply_rank(struct recommend_run *run, struct reply *reply,
     answer->consent_used =
         recommend_reply_consent(recommend_consent(run), &answer->n_consent_used);
     answer->answer_time = reply_time(reply, flow->env.wall_ms);
+    answer->degraded = flow->seeds.degraded;
     const struct rule_effects effects = rule_effects_of(flow, reply);
     answer->merchandising_version = effects.version;
     answer->experiment = recommend_reply_trial(&flow->enrollment.trial, reply);

@@ -169,6 +169,7 @@ static void recommend_run_look_late(struct recommend_run *run, struct moment now
             recommend_question_look_at(question, question->hedge_us);
         } else if (recommend_question_hedges(question, now)) {
             question->hedge_us = 0;
+            recommend_admission_yield(run);
             recommend_hedge_begin(question, now);
         } else {
             recommend_question_look_at(question, now.monotonic_us + RECOMMEND_LOOK_US);
@@ -347,6 +348,9 @@ void recommend_run_send(struct recommend_run *run, const struct recommend_ask *a
     if (local) {
         return; /* no other replica is nearer */
     }
+    if (!runtime_sight(run->edge.service->runtime, question->call.shard_id).read_here) {
+        recommend_admission_yield(run);
+    }
     question->node_id = recommend_run_hedge(run)->nodes_of[ask->table][ask->shard];
     if (recommend_question_orphaned(question)) {
         recommend_question_look_at(question, now.monotonic_us);
@@ -409,15 +413,37 @@ static void recommend_run_note_stages(const struct recommend_run *run)
     }
 }
 
+/* An empty answer says that nothing fits, which is not known if the queue took the time or the sources. */
+static bool recommend_run_starved(const struct recommend_run *run)
+{
+    const struct recommend_flow *flow = &run->flow;
+    bool starved = flow->cut_short || (flow->seeds.degraded && flow->upsell.only_similar);
+    if (!run->admission.queued || flow->status != STATUS_OK || flow->answer.count > 0 ||
+        stage_fills_slots(&flow->plan)) {
+        return false;
+    }
+    for (unsigned i = 0; i < shard_map_count(flow->plan.map, SHARD_MAP_SKU); i++) {
+        const enum coverage_outcome outcome =
+            flow->coverage.ranges[SHARD_MAP_SKU][i].outcome;
+        starved |= outcome == COVERAGE_TIMED_OUT || outcome == COVERAGE_SHED;
+    }
+    return starved;
+}
+
 static void recommend_run_finish(struct recommend_run *run, struct moment now)
 {
     struct service *service = run->edge.service;
     const struct recommend_flow *flow = &run->flow;
     runtime_timer_clear(service->runtime, run->home, &run->timer);
     run->finished = true;
+    run->flow.status = recommend_run_starved(run) ? STATUS_OVERLOADED : flow->status;
+    metric_add(METRIC_RECOMMEND_DEGRADED,
+               flow->status == STATUS_OK && flow->seeds.degraded);
     recommend_run_note_stages(run);
     metric_add(METRIC_RECOMMENDATIONS, 1);
-    metric_observe_us(METRIC_RECOMMEND_LATENCY, now.monotonic_us - flow->budget.start_us);
+    metric_observe_us(METRIC_RECOMMEND_LATENCY,
+                      now.monotonic_us - (run->admission.queued ? run->edge.fresh.since_us
+                                                                : flow->budget.start_us));
     if (coverage_fraction(&flow->coverage) < 1.0) {
         metric_add(METRIC_RECOMMEND_PARTIAL, 1);
     }
@@ -452,15 +478,16 @@ static void recommend_run_fire(struct runtime_timer *timer, struct moment now)
  * turn up when the flow moves on. */
 static bool recommend_run_admitted(struct recommend_run *run, struct moment now)
 {
-    struct scan_gate *gate = &run->edge.service->scan_gates[run->home];
+    struct gate *gate = &run->edge.service->gates[run->home].scans;
     if (run->scan_round != run->flow.round) {
-        struct scan_ticket *next = scan_gate_leave(gate, &run->scan);
+        gate_leave(gate, &run->scan);
+        struct gate_ticket *next = gate_admit_next(gate);
         run->scan_round = run->flow.round;
         if (next != NULL) {
             recommend_run_go_on(CONTAINER_OF(next, struct recommend_run, scan), now);
         }
     }
-    return !recommend_flow_scans(&run->flow) || scan_gate_enter(gate, &run->scan);
+    return !recommend_flow_scans(&run->flow) || gate_enter(gate, &run->scan, 1);
 }
 
 static void recommend_run_pump(struct recommend_run *run, struct moment now)
@@ -474,6 +501,7 @@ static void recommend_run_pump(struct recommend_run *run, struct moment now)
            (asks = recommend_flow_next_alike(&run->flow, &count)) != NULL) {
         recommend_bundles_send(run, asks, count, now);
     }
+    recommend_admission_update(run);
     if (recommend_flow_done(&run->flow)) {
         recommend_run_finish(run, now);
         return;
@@ -484,6 +512,7 @@ static void recommend_run_pump(struct recommend_run *run, struct moment now)
     }
     if (now.monotonic_us >= run->hedge_us) {
         recommend_run_look_late(run, now);
+        recommend_admission_update(run);
     }
     uint64_t due_us = recommend_flow_due(&run->flow);
     run->timer.fire = recommend_run_fire;
@@ -514,9 +543,9 @@ static uint64_t recommend_shards_lacking(const struct service *service)
     return lacking;
 }
 
-static void recommend_run_begin(struct runtime_task *task, struct moment now)
+void recommend_run_begin(struct recommend_run *run, enum status admitted,
+                         struct moment now)
 {
-    struct recommend_run *run = CONTAINER_OF(task, struct recommend_run, step);
     struct runtime *runtime = run->edge.service->runtime;
     struct recommend_tables tables = {.trending = runtime_trending(runtime, run->home),
                                       .lacking =
@@ -546,9 +575,18 @@ static void recommend_run_begin(struct runtime_task *task, struct moment now)
     arena_init(&run->job_arena, NULL, 0, RECOMMEND_ANSWER_BYTES_MAX);
     arena_charge(&run->job_arena, run->edge.arena->request);
     recommend_flow_start(&run->flow, &run->plan, &tables, run->edge.arena, now);
+    if (admitted != STATUS_OK) {
+        metric_add(METRIC_RPC_SHED, 1);
+        recommend_flow_abort(&run->flow, admitted);
+    }
     recommend_run_check_memory(run);
     recommend_run_pump(run, now);
     recommend_run_leave(run);
+}
+
+static void recommend_run_arrive(struct runtime_task *task, struct moment now)
+{
+    recommend_admit(CONTAINER_OF(task, struct recommend_run, step), now);
 }
 
 void recommend_run_start(struct recommend_run *first)
@@ -569,7 +607,7 @@ void recommend_run_start(struct recommend_run *first)
     }
     for (struct recommend_run *run = first, *next; run != NULL; run = next) {
         next = run->next;
-        run->step.run = recommend_run_begin;
+        run->step.run = recommend_run_arrive;
         runtime_post_paced(service->runtime, run->home, &run->step);
     }
 }

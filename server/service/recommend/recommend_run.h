@@ -8,10 +8,10 @@
 #define SOUK_SERVER_SERVICE_RECOMMEND_RUN_H
 
 #include "proto/souk/v1/recommend.pb-c.h"
-#include "server/coordinator/scan_gate.h"
 #include "server/pipeline/flow.h"
 #include "server/runtime/runtime.h"
 #include "server/service/call/edge.h"
+#include "server/service/recommend/recommend_admission.h"
 
 struct recommend_run {
     struct edge edge; /* rpc is NULL inside a batch */
@@ -53,7 +53,8 @@ struct recommend_run {
     struct recommend_question *questions; /* all that were asked, newest first */
     struct recommend_bundle *bundles;     /* likewise, the calls to several shards */
     struct recommend_question *spare;     /* of slices that are over, to be used again */
-    struct scan_ticket scan;
+    struct recommend_admission admission;
+    struct gate_ticket scan;
     uint32_t scan_round; /* the flow's round that the ticket is for */
 };
 

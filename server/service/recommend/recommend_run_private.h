@@ -30,6 +30,9 @@ struct recommend_question {
 #define RECOMMEND_LOOK_US          20000
 #define RECOMMEND_ANSWER_BYTES_MAX (32 << 20) /* of one call */
 
+/* Starts the flow. With another status than OK, the run ends at once. */
+void recommend_run_begin(struct recommend_run *run, enum status admitted,
+                         struct moment now);
 struct hedge *recommend_run_hedge(const struct recommend_run *run);
 struct call_freshness recommend_ask_freshness(const struct recommend_run *run,
                                               const struct recommend_ask *ask);

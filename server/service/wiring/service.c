@@ -13,7 +13,6 @@
 #include "proto/souk/v1/recommend.pb-c.h"
 #include "proto/souk/v1/stock.pb-c.h"
 #include "server/coordinator/hedge.h"
-#include "server/coordinator/scan_gate.h"
 #include "server/service/call/location_repair.h"
 #include "server/service/call/service_private.h"
 #include "server/service/cluster/last_backup.h"
@@ -27,6 +26,7 @@
 #include "server/service/price/codes.h"
 #include "server/service/price/sampler.h"
 #include "server/service/ranker/ranker_holder.h"
+#include "server/service/recommend/recommend_admission.h"
 #include "server/service/token.h"
 #include "server/service/trigger/trigger_scanner.h"
 #include "shard/base/log.h"
@@ -74,10 +74,9 @@ struct service *service_new(const struct service_options *options)
     service->hedges = memory_zalloc(service->hedge_count * sizeof *service->hedges);
     service->bundle_pauses =
         memory_zalloc(service->hedge_count * sizeof *service->bundle_pauses);
-    service->scan_gates =
-        memory_alloc(service->hedge_count * sizeof *service->scan_gates);
+    service->gates = memory_alloc(service->hedge_count * sizeof *service->gates);
     for (unsigned i = 0; i < service->hedge_count; i++) {
-        scan_gate_init(&service->scan_gates[i]);
+        recommend_gates_init(&service->gates[i]);
         hedge_init(&service->hedges[i], service->map,
                    (uint32_t)service->settings->hedge_percent);
     }
@@ -150,7 +149,7 @@ void service_free(struct service *service)
         }
         free(service->hedges);
         free(service->bundle_pauses);
-        free(service->scan_gates);
+        free(service->gates);
     }
     free(service);
 }

@@ -260,6 +260,21 @@ TEST(recommend_flow, consent_that_cannot_be_read_counts_as_withdrawn)
     }
 }
 
+TEST(recommend_flow, a_degraded_plan_gets_popular_items_and_says_so)
+{
+    struct world world;
+    struct recommend_flow flow;
+    uint64_t session[5];
+    world_init(&world, &(struct world_options){.customer_shards = 4, .sku_shards = 2});
+    struct recommend_plan plan = world_plan(&world, session, 3);
+    plan.degraded = true;
+    world_ask(&world, &plan, &flow);
+    EXPECT_EQ(flow.answer.count, 10);
+    EXPECT_EQ(flow.answer.items[0].item->reasons[0].kind, RECOMMEND_REASON_POPULAR);
+    EXPECT(flow.seeds.degraded && coverage_fraction(&flow.coverage) < 1);
+    world_close(&world);
+}
+
 TEST(recommend_flow, too_little_coverage_fails_only_when_asked_to)
 {
     struct world world;
