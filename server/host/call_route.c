@@ -124,7 +124,8 @@ struct call_step call_route_next(struct shard_call *call, uint64_t node_id,
         return (struct call_step){.next = CALL_NEXT_FORWARD, .node_id = leader};
     }
     uint64_t at_us = now_us + route_pause_us(call);
-    if (route_pause_is_last(call, now_us, at_us)) {
+    if (route_pause_is_last(call, now_us, at_us) ||
+        (travel->in_outage && travel->attempts >= CALL_ATTEMPTS_IN_OUTAGE)) {
         return route_give_up(call);
     }
     return (struct call_step){.next = CALL_NEXT_PAUSE, .at_us = at_us};
@@ -147,4 +148,15 @@ bool call_silence_skips(struct call_silence *silence, uint64_t node_id, uint64_t
     }
     silence->until_us = now_us + CALL_SILENCE_US;
     return false;
+}
+
+void call_outage_note(struct call_outage *outage, enum status status, uint64_t begin_us,
+                      uint64_t now_us, uint64_t elections_us)
+{
+    if (status == STATUS_QUORUM_LOST) {
+        outage->since_us = outage->since_us != 0 ? outage->since_us : begin_us;
+        outage->known = now_us - outage->since_us >= elections_us;
+    } else if (status != STATUS_OUTCOME_UNKNOWN) { /* a timeout says nothing either way */
+        *outage = (struct call_outage){0};
+    }
 }

@@ -30,6 +30,7 @@ enum {
     CALL_ANSWER_SHARE = 8, /* and of a short one such a part */
     /* A node that did not answer is passed over for so long, which outlasts an election. */
     CALL_SILENCE_US = 5 * 1000 * 1000,
+    CALL_ATTEMPTS_IN_OUTAGE = 3,
 };
 
 enum call_next {
@@ -74,5 +75,14 @@ void call_silence_note(struct call_silence *silence, uint64_t node_id, bool answ
 /* Whether to ask another holder of the shard instead. One call in each CALL_SILENCE_US still
  * goes to the node, because it may be back and the only one that leads. */
 bool call_silence_skips(struct call_silence *silence, uint64_t node_id, uint64_t now_us);
+
+/* Tells a shard that has lost its quorum from one that is electing a leader. */
+struct call_outage {
+    uint64_t since_us; /* when the first of the failed probes began; 0: none has failed */
+    bool known;        /* they have failed for longer than elections take */
+};
+/* A probe, which is a read that needs a quorum, has ended. */
+void call_outage_note(struct call_outage *outage, enum status status, uint64_t begin_us,
+                      uint64_t now_us, uint64_t elections_us);
 
 #endif

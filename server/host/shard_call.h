@@ -126,6 +126,7 @@ struct shard_call {
         uint32_t attempts;
         bool from_elsewhere; /* it came from another node, and goes to no third */
         bool perhaps_done;   /* an attempt ended without telling */
+        bool in_outage;      /* its shard is known to have no quorum (call_route.h) */
         bool leader_only;    /* no other replica could serve the read */
         struct read_index read_index; /* of this attempt */
     } travel;

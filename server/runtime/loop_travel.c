@@ -124,6 +124,11 @@ static void travel_learn(struct loop *loop, const struct shard_call *call,
 /* An attempt has ended. */
 static void travel_go_on(struct loop *loop, uint64_t now_us, struct shard_call *call)
 {
+    if (call->status != STATUS_OK) {
+        const struct outage_probe *probe =
+            &runtime_find(loop->runtime, call->shard_id)->probe;
+        call->travel.in_outage = probe->outage.known && call != probe->call;
+    }
     for (;;) {
         struct call_step step = call_route_next(call, loop->node_id, now_us);
         if (step.next == CALL_NEXT_FORWARD && !call_bytes_can_go(call)) {
@@ -134,6 +139,7 @@ static void travel_go_on(struct loop *loop, uint64_t now_us, struct shard_call *
             travel_end(loop, call);
             return;
         case CALL_NEXT_PAUSE:
+            runtime_find(loop->runtime, call->shard_id)->probe.suspected = true;
             travel_pause(loop, call, step.at_us);
             return;
         case CALL_NEXT_FORWARD:

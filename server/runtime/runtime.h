@@ -225,6 +225,9 @@ void runtime_survey(struct runtime *runtime, unsigned loop, struct moment now);
 /* Any thread: as of the last survey; OUTSIDE also where there is no replica, or one that has heard no
  * leader yet, or none for RUNTIME_ORPHANED_TICKS_MAX: its group may have gone on without it. */
 enum replica_standing runtime_standing(const struct runtime *runtime, uint64_t shard_id);
+/* Any thread: whether this node has found no leader of the shard for longer than elections take. */
+bool runtime_shard_is_down(const struct runtime *runtime, uint64_t shard_id);
+bool runtime_has_outage(const struct runtime *runtime); /* of any shard */
 /* Any thread: whether a periodic look at all replicas can be skipped, because there are many, they
  * have been idle since the look at `last_us`, and that is less than `most_us` ago. */
 bool runtime_idle_since(const struct runtime *runtime, uint64_t last_us, uint64_t most_us,

@@ -8,6 +8,7 @@
 #include "server/host/call_route.h"
 #include "server/runtime/job_pool.h"
 #include "server/runtime/loop.h"
+#include "server/runtime/outage_probe.h"
 #include "server/runtime/purger.h"
 #include "server/runtime/subscription.h"
 #include "shard/base/map.h"
@@ -32,6 +33,7 @@ struct runtime_place {
     uint64_t leader_node_id; /* that answered last from elsewhere; 0: not known */
     uint64_t probe_us;       /* when carry.c next checks that */
     struct call_silence silence;
+    struct outage_probe probe;
     uint32_t holders_tried;
     struct subscription subscription;
     struct publisher publisher;
@@ -49,6 +51,7 @@ struct runtime {
     _Atomic(uint32_t) *child_hints; /* by shard id: the later place that was last found */
     _Atomic(struct runtime_split_listener *) split_listener;
     _Atomic(bool) splitting;
+    _Atomic(int) shards_down;
     _Atomic(uint64_t) free_bytes; /* of the memory budget */
     _Atomic(uint64_t) copies_bytes;
     _Atomic(uint64_t) split_us;  /* when the last split ended here; 0: none has */

@@ -99,6 +99,7 @@ void runtime_survey(struct runtime *runtime, unsigned loop, struct moment now)
         if (runtime->places[i].loop == &runtime->loops[loop]) {
             subscription_tend(&runtime->places[i], now);
             runtime_note_standing(&runtime->places[i], now);
+            outage_probe_tend(&runtime->places[i], now.monotonic_us);
             const struct replica *replica =
                 host_replica(runtime->loops[loop].host, runtime->places[i].shard_id);
             atomic_store_explicit(&runtime->places[i].leads,

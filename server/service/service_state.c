@@ -135,3 +135,16 @@ enum status service_require_id(const struct service *service, const char *field,
     snprintf(feature, sizeof feature, "this value of %s", field);
     return service_require_level(service, FEATURE_LEVEL_2, feature, problem);
 }
+
+bool service_key_is_down(const struct service *service, uint64_t sku_hash)
+{
+    unsigned place = shard_map_find(service->map, SHARD_MAP_SKU, sku_hash);
+    return runtime_shard_is_down(
+        service->runtime, shard_map_range(service->map, SHARD_MAP_SKU, place)->shard_id);
+}
+
+bool service_sku_is_down(const struct service *service, struct slice sku_id)
+{
+    return runtime_has_outage(service->runtime) &&
+           service_key_is_down(service, hash64(sku_id, service->map->hash_seed));
+}

@@ -110,4 +110,8 @@ static inline struct node_label service_node_label(const struct service *service
     return service->options.label_of(service->options.user, node_id);
 }
 
+/* Whether the SKU shard of a key, or of a SKU, is known to have no quorum. */
+bool service_key_is_down(const struct service *service, uint64_t sku_hash);
+bool service_sku_is_down(const struct service *service, struct slice sku_id);
+
 #endif

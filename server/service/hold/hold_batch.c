@@ -41,6 +41,18 @@ static enum status hold_take_quote(struct edge *edge, const char *token,
     return STATUS_OK;
 }
 
+/* A hold does not wait long for a shard that is known to be down. */
+static void hold_avoid_outage(const struct edge *edge,
+                              struct inventory_hold_create *create)
+{
+    for (uint32_t i = 0; i < create->line_count; i++) {
+        if (service_sku_is_down(edge->service, create->lines[i].sku_id) &&
+            create->prepare_ms > HOLD_FLOW_PREPARE_MS_MIN) {
+            create->prepare_ms = HOLD_FLOW_PREPARE_MS_MIN;
+        }
+    }
+}
+
 enum status hold_intake_one(struct edge *edge, const Souk__V1__CreateHoldRequest *request,
                             struct inventory_command *out, struct problem *problem)
 {
@@ -51,6 +63,7 @@ enum status hold_intake_one(struct edge *edge, const Souk__V1__CreateHoldRequest
                       problem));
     TRY(intake_hold(request, service->settings, edge->arena, &out->hold_create, problem));
     out->hold_create.parallel_commit = service_cluster_level(service) >= FEATURE_LEVEL_3;
+    hold_avoid_outage(edge, &out->hold_create);
     TRY(intake_buyer(service, request->buyer, edge->arena, &out->hold_create.buyer,
                      problem));
     return hold_take_quote(edge, request->quote_token, &out->hold_create, problem);

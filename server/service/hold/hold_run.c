@@ -120,6 +120,20 @@ static void hold_run_unheard(struct hold_run *run)
                  run->outcome.inventory.pending ? STATUS_OUTCOME_UNKNOWN : STATUS_OK);
 }
 
+/* Whether only shards without a quorum have yet to apply a change that is decided. */
+static bool hold_run_waits_in_vain(const struct hold_run *run)
+{
+    const struct inventory_answer *answer = &run->answer.inventory;
+    if (run->call.status != STATUS_OK || answer->status != STATUS_OK) {
+        return runtime_shard_is_down(run->service->runtime, run->shard_id);
+    }
+    bool all = !answer->outcome->pending;
+    for (uint32_t i = 0; all && i < answer->pending_count; i++) {
+        all = service_key_is_down(run->service, answer->pending_hashes[i]);
+    }
+    return all;
+}
+
 /* The question has ended. May it be asked again? */
 static bool hold_run_asks_again(const struct hold_run *run)
 {
@@ -129,7 +143,7 @@ static bool hold_run_asks_again(const struct hold_run *run)
                 run->call.status == STATUS_OUTCOME_UNKNOWN;
     bool open = run->call.status == STATUS_OK && answer->status == STATUS_OK &&
                 (answer->outcome->pending || answer->pending_count > 0);
-    return (late || open) &&
+    return (late || open) && !hold_run_waits_in_vain(run) &&
            hold_flow_ask_until_us(service_now().monotonic_us, run->wait_us) != 0;
 }
 

@@ -230,3 +230,29 @@ TEST(call_route, a_node_that_was_silent_once_is_asked_again)
     call_silence_note(&silence, 3, true, later_us);
     EXPECT(!call_silence_skips(&silence, 3, later_us));
 }
+
+TEST(call_route, a_known_outage_ends_a_call_after_a_few_attempts)
+{
+    struct shard_call call = ended(STATUS_NOT_LEADER, 0);
+    call.travel.attempts = CALL_ATTEMPTS_IN_OUTAGE;
+    EXPECT_EQ(call_route_next(&call, HERE, NOW_US).next, CALL_NEXT_PAUSE);
+    call.travel.in_outage = true;
+    call.leader_node_id = 2;
+    EXPECT_EQ(call_route_next(&call, HERE, NOW_US).next, CALL_NEXT_FORWARD);
+    call.leader_node_id = 0;
+    EXPECT_EQ(call_route_next(&call, HERE, NOW_US).next, CALL_NEXT_DONE);
+    EXPECT_STATUS(call.status, STATUS_QUORUM_LOST);
+}
+
+TEST(call_route, an_election_is_no_outage)
+{
+    struct call_outage outage = {0};
+    call_outage_note(&outage, STATUS_QUORUM_LOST, 10, 59, 50);
+    call_outage_note(&outage, STATUS_OUTCOME_UNKNOWN, 59, 100, 50);
+    EXPECT_EQ(outage.known, false);
+    call_outage_note(&outage, STATUS_QUORUM_LOST, 100, 101, 50);
+    EXPECT_EQ(outage.known, true);
+    call_outage_note(&outage, STATUS_OK, 101, 102, 50);
+    call_outage_note(&outage, STATUS_QUORUM_LOST, 102, 103, 50);
+    EXPECT_EQ(outage.known, false);
+}

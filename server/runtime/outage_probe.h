@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Probes shards whose leader this node does not hear, so that calls can fail fast in a known outage.
+ * It runs on the shard's loop.
+ */
+#ifndef SOUK_SERVER_RUNTIME_OUTAGE_PROBE_H
+#define SOUK_SERVER_RUNTIME_OUTAGE_PROBE_H
+
+#include <stdatomic.h>
+
+#include "server/host/call_route.h"
+
+struct runtime_place;
+
+struct outage_probe {
+    struct call_outage outage;
+    _Atomic(bool) down;      /* outage.known, for any thread */
+    bool suspected;          /* a call has found no leader */
+    uint64_t next_us;        /* no probe of a working shard before this */
+    struct shard_call *call; /* in flight, or NULL */
+};
+
+/* In each survey. */
+void outage_probe_tend(struct runtime_place *place, uint64_t now_us);
+
+#endif
