@@ -143,8 +143,12 @@ bool edge_many_read_ok(struct edge_many *many)
 {
     struct problem problem;
     for (unsigned p = 0; p < many->scatter.part_count; p++) {
-        const struct shard_request *part = many->scatter.parts[p];
+        struct shard_request *part = many->scatter.parts[p];
         enum status status = part->status;
+        if (status == STATUS_QUORUM_LOST && many->allow_partial) {
+            memset(&part->answer, 0, sizeof part->answer);
+            continue;
+        }
         if (status == STATUS_NOT_FOUND && part->query.kind == REPLICA_QUERY_INVENTORY &&
             part->query.inventory.locations_known &&
             part->answer.inventory.missing_count > 0) {
@@ -188,14 +192,34 @@ bool edge_many_fenced_halfway(struct edge_many *many)
     return applied && fenced;
 }
 
+char **edge_many_unavailable(const struct edge_many *many, char *const *ids, size_t count,
+                             struct reply *reply, size_t *out_count)
+{
+    char **unavailable = many->allow_partial
+                             ? (char **)reply_alloc(reply, count * sizeof *unavailable)
+                             : NULL;
+    *out_count = 0;
+    for (unsigned p = 0; unavailable != NULL && p < many->scatter.part_count; p++) {
+        const struct shard_request *part = many->scatter.parts[p];
+        for (uint32_t i = 0; part->status != STATUS_OK && i < part->item_count; i++) {
+            unavailable[(*out_count)++] =
+                reply_text(reply, slice_from_string(ids[part->items[i]]));
+        }
+    }
+    return unavailable;
+}
+
 Souk__V1__ReadStamp **edge_many_stamps(const struct edge_many *many, struct reply *reply,
                                        size_t *out_count)
 {
     Souk__V1__ReadStamp **stamps =
         reply_alloc(reply, (many->scatter.part_count + 1) * sizeof *stamps);
-    *out_count = stamps != NULL ? many->scatter.part_count : 0;
-    for (unsigned p = 0; p < *out_count; p++) {
-        stamps[p] = reply_stamp(reply, &many->scatter.parts[p]->call.stamp);
+    *out_count = 0;
+    for (unsigned p = 0; stamps != NULL && p < many->scatter.part_count; p++) {
+        if (!many->allow_partial || many->scatter.parts[p]->status == STATUS_OK) {
+            stamps[(*out_count)++] =
+                reply_stamp(reply, &many->scatter.parts[p]->call.stamp);
+        }
     }
     return stamps;
 }

@@ -15,6 +15,7 @@ struct edge_many {
     const void *request;
     edge_many_finish *finish;
     void *user;
+    bool allow_partial; /* a read of a shard without a quorum counts as an empty answer */
 };
 
 /* Both return NULL when the call has been answered. */
@@ -42,7 +43,10 @@ MUST_USE bool edge_many_read_ok(struct edge_many *many);
 /* For a write that each shard applies by itself. True: GetOutcome has fenced it on some shards after
  * others had applied it, and the call has been answered with that. */
 MUST_USE bool edge_many_fenced_halfway(struct edge_many *many);
-/* The stamp of each part. */
+/* After edge_many_read_ok: those of the request's ids whose part was not read. */
+char **edge_many_unavailable(const struct edge_many *many, char *const *ids, size_t count,
+                             struct reply *reply, size_t *out_count);
+/* The stamp of each part that succeeded. */
 Souk__V1__ReadStamp **edge_many_stamps(const struct edge_many *many, struct reply *reply,
                                        size_t *out_count);
 void edge_many_trailers(struct edge_many *many);

@@ -156,6 +156,10 @@ static void catalog_fill_batch(struct edge_many *many, struct reply *reply,
     response->skus = reply_alloc(reply, (asked + 1) * sizeof *response->skus);
     response->missing_sku_ids =
         reply_alloc(reply, (asked + 1) * sizeof *response->missing_sku_ids);
+    const Souk__V1__BatchGetSkusRequest *request = many->request;
+    response->unavailable_sku_ids =
+        edge_many_unavailable(many, request->sku_ids, request->n_sku_ids, reply,
+                              &response->n_unavailable_sku_ids);
     response->stamps = edge_many_stamps(many, reply, &response->n_stamps);
     if (reply->failed) {
         return;
@@ -202,6 +206,7 @@ static void catalog_batch_get_skus(struct rpc_call *rpc,
         edge_fail(&many->edge, &problem);
         return;
     }
+    many->allow_partial = request->allow_partial;
     edge_many_submit(many, catalog_got_batch);
 }
 

@@ -149,7 +149,12 @@ static void check_fill(const struct edge_many *many, struct reply *reply,
         const struct shard_request *part = many->scatter.parts[p];
         for (uint32_t i = 0; i < part->item_count; i++) {
             size_t index = part->items[i];
-            const struct inventory_check *check = &part->answer.inventory.checks[i];
+            const struct inventory_check unread = {.status = part->status,
+                                                   .requested =
+                                                       request->lines[index]->quantity,
+                                                   .distance_m = -1};
+            const struct inventory_check *check =
+                part->status == STATUS_OK ? &part->answer.inventory.checks[i] : &unread;
             response->results[index] =
                 check_result(reply, request->lines[index], index, check);
             response->all_available =
@@ -335,6 +340,7 @@ static void check_ask(struct edge_many *many)
         check_kits_date(checked->kits, checked->dates, checked->count, lines);
     }
     asked.check_lines = lines;
+    many->allow_partial = request->allow_partial;
     if (status != STATUS_OK ||
         check_question_take(&many->edge, request, &asked, &problem) != STATUS_OK ||
         edge_many_by_sku(many, "lines", sku_ids, request->n_lines, &asked, &problem) !=

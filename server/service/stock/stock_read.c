@@ -71,6 +71,10 @@ static void stock_fill_levels(struct edge_many *many, struct reply *reply,
     response->levels = reply_alloc(reply, (levels + 1) * sizeof *response->levels);
     response->missing_sku_ids =
         reply_alloc(reply, (missing + 1) * sizeof *response->missing_sku_ids);
+    const Souk__V1__BatchGetStockLevelsRequest *request = many->request;
+    response->unavailable_sku_ids =
+        edge_many_unavailable(many, request->sku_ids, request->n_sku_ids, reply,
+                              &response->n_unavailable_sku_ids);
     response->stamps = edge_many_stamps(many, reply, &response->n_stamps);
     for (unsigned p = 0; p < many->scatter.part_count && !reply->failed; p++) {
         const struct inventory_answer *answer = &many->scatter.parts[p]->answer.inventory;
@@ -142,6 +146,7 @@ void stock_batch_get_levels(struct rpc_call *rpc,
         edge_fail(&many->edge, &problem);
         return;
     }
+    many->allow_partial = request->allow_partial;
     query.location_ids = locations;
     if (edge_many_by_sku(many, "sku_ids", request->sku_ids, request->n_sku_ids, &query,
                          &problem) != STATUS_OK) {

@@ -36,6 +36,7 @@ static const struct command rows[] = {
       {"near", "LATITUDE,LONGITUDE", "in degrees; pick the nearest location that has enough", BIND("near", bind_place)},
       {"backorder", NULL, "count the backorder limit as available", BIND("allow_backorder", bind_switch)},
       {"preorder", NULL, "count expected deliveries too; implies --backorder", BIND("allow_preorder", bind_switch)},
+      {"partial", NULL, "check the other lines if a shard has no quorum", BIND("allow_partial", bind_switch)},
       OPTION_MAX_STALENESS},
      RPC("StockService/CheckAvailability", "results", &availability_view, "lines", .rest = {"lines", bind_hold_line},
          .show = stock_show_availability)},
