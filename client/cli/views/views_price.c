@@ -174,6 +174,7 @@ const struct view quote_view = {
         {"prices", view_list_always, .view = &price_view},
         {"totals", view_optional, .view = &price_totals_view},
         {"codes", view_list, .view = &code_result_view},
+        {"public_fallback", view_value},
         {"quote_token", view_value},
         {"expire_time", view_time},
         {"merchandising_version", view_omit}),

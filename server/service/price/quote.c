@@ -119,6 +119,10 @@ static enum status quote_take(struct quote *quote, const struct shard_request *c
                               struct problem *problem)
 {
     enum status status = call->status;
+    if (quote->shopper_shard_down != 0 &&
+        (call == quote->buyer || call == quote->facts)) {
+        return STATUS_OK;
+    }
     if (call == quote->buyer) {
         status = price_buyer_take(call, &quote->run.buyer);
         quote->run.buyer_read = true;
@@ -156,7 +160,8 @@ static void quote_visit(void *user)
         quote_fail_status(quote, status);
         return;
     }
-    if (quote_set_terms(quote, &problem) != STATUS_OK) {
+    if (quote_set_terms(quote, &problem) != STATUS_OK ||
+        quote_check_fallback(quote, &problem) != STATUS_OK) {
         quote_fail(quote, &problem);
         return;
     }
@@ -167,7 +172,9 @@ static void quote_visit(void *user)
 static void quote_choose(struct scatter *scatter)
 {
     struct quote *quote = quote_of(scatter);
-    bool costly = quote->run.line_count > QUOTE_LINES_ON_LOOP_MAX ||
+    quote_note_outage(quote);
+    bool costly = quote->shopper_shard_down != 0 ||
+                  quote->run.line_count > QUOTE_LINES_ON_LOOP_MAX ||
                   quote->shopper.digest != NULL ||
                   segments_work(quote->run.document, &quote->shopper) > FILTER_SLICE_WORK;
     edge_continue(&quote->edge, costly, quote_visit, quote);
@@ -253,6 +260,7 @@ static void quote_got_inputs(struct scatter *scatter)
     if (kit_read_stock(scatter, quote_got_inputs)) {
         return;
     }
+    quote_note_outage(quote);
     for (unsigned p = 0; p < scatter->part_count; p++) {
         const struct shard_request *call = scatter->parts[p];
         if (quote_take(quote, call, &problem) != STATUS_OK) {

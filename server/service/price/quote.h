@@ -34,6 +34,9 @@ struct quote {
     struct facts_query query;
     struct facts shopper;
     uint64_t variant_key; /* of the id in the request, also if its account was merged */
+    uint64_t
+        shopper_shard_down; /* the shard that kept the shopper from being read, or 0 */
+    bool public_fallback;
     struct price_scope scope;
     struct entered_code *entered; /* of each code of the request */
 };
@@ -47,6 +50,12 @@ MUST_USE enum status quote_check(struct quote *quote, struct problem *problem);
 /* --- quote_terms.c -------------------------------------------------------------------------- */
 /* Once the SKUs, the shopper and the order are read: sets the run's prices, codes and cart. */
 MUST_USE enum status quote_set_terms(struct quote *quote, struct problem *problem);
+
+/* --- quote_fallback.c ----------------------------------------------------------------------- */
+/* If a read of the shopper in the last round found no quorum, goes on as for a stranger. */
+void quote_note_outage(struct quote *quote);
+/* After quote_set_terms. QUORUM_LOST if the shopper is unknown, matters, and the request needs them. */
+MUST_USE enum status quote_check_fallback(struct quote *quote, struct problem *problem);
 
 /* --- quote_bind.c --------------------------------------------------------------------------- */
 /* After the run: sets the terms under which a hold gets each line's price. */

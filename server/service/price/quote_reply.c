@@ -153,6 +153,7 @@ static void quote_send(void *user)
         response.quote_token = quote_sign(quote, buffer_slice(&prices), expire_ms);
         response.expire_time = reply_time(&reply, expire_ms);
     }
+    response.public_fallback = quote->public_fallback;
     response.merchandising_version = document != NULL ? document->version : 0;
     buffer_close(&prices);
     merchandising_unpin(document);

@@ -26,6 +26,7 @@ static const struct command rows[] = {
      {{"customer", "ID", "the shopper, if signed in", BIND("customer_id")},
       {"visitor", "ID", "the shopper, if not", BIND("visitor_id")},
       {"for-hold", NULL, "also print a quote token", BIND("for_hold", bind_switch)},
+      {"public-fallback", NULL, "accept the public prices if the shopper's shard is down", BIND("allow_public_fallback", bind_switch)},
       {"totals", NULL, "apply cart promotions, and show line and order totals", BIND("totals", bind_switch)},
       {"code", "CODE", "a code that the shopper entered; may be repeated", BIND("codes", bind_each, .repeats = true)},
       {"lowest", NULL, "show the lowest public price of the last 30 days, and of the 30 before the present price", BIND("lowest_prices", bind_switch)},
