@@ -23,6 +23,8 @@ struct souk_client {
         [SOUK_ADDRESSES_MAX];      /* round robin over the channels of an address */
     atomic_uint preferred_address; /* the one that answered last */
     atomic_bool closing;
+    souk_on_watch_wait *on_watch_wait; /* may be NULL */
+    void *watch_wait_context;
 
     pthread_mutex_t mutex;
     pthread_cond_t idle;

@@ -112,12 +112,18 @@ static void watch_attempts(struct watch *watch, int64_t outage_max_ms)
         uint64_t pause_ms, now_us;
         watch_try(watch, skipped);
         now_us = client_now(watch->client).monotonic_us;
-        failures = watch->heard ? 1 : failures + 1;
+        /* The other shards may still be heard while one has no quorum. */
+        failures = watch->heard && watch->status != STATUS_QUORUM_LOST ? 1 : failures + 1;
         heard_us = watch->heard ? now_us : heard_us;
         watch->error.attempts = failures;
         if (!watch_goes_on(watch) ||
             now_us - heard_us > (uint64_t)outage_max_ms * UINT64_C(1000)) {
             return;
+        }
+        if (watch->client->on_watch_wait != NULL && watch->code == SOUK_UNAVAILABLE &&
+            (failures > 1 || watch->status == STATUS_QUORUM_LOST)) {
+            watch->client->on_watch_wait(&watch->error,
+                                         watch->client->watch_wait_context);
         }
         skipped += watch->code == SOUK_UNAVAILABLE;
         for (pause_ms = retry_pause_ms(failures, &rng); pause_ms > 0;
@@ -150,4 +156,11 @@ enum souk_code watch_run(struct watch *watch, int64_t outage_max_ms,
         souk_error_clear(&watch->error);
     }
     return watch->code;
+}
+
+void souk_client_on_watch_wait(struct souk_client *client, souk_on_watch_wait *on_wait,
+                               void *context)
+{
+    client->on_watch_wait = on_wait;
+    client->watch_wait_context = context;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/cli/commands/rpc_command.h"
+#include "client/cli/core/progress.h"
 
 static bool watch_view_find_start(struct watch_view *view)
 {
@@ -22,6 +23,18 @@ static bool watch_view_find_start(struct watch_view *view)
     return true;
 }
 
+static void watch_view_wait(const struct souk_error *error, void *context)
+{
+    enum {
+        REPEAT_US = 15 * 1000 * 1000
+    };
+    struct watch_view *view = context;
+    if (progress_now_us() >= view->next_notice_us) {
+        view->next_notice_us = progress_now_us() + REPEAT_US;
+        fprintf(stderr, "waiting: %s\n", error->message);
+    }
+}
+
 bool watch_view_open(struct watch_view *view)
 {
     buffer_init(&view->token);
@@ -30,6 +43,9 @@ bool watch_view_open(struct watch_view *view)
     if (!cli_option_number(view->cli, "limit", 1, INT64_MAX, &view->left) ||
         !watch_view_find_start(view) || cli_client(view->cli) == NULL) {
         return false;
+    }
+    if (view->cli->watch_sink == NULL) {
+        souk_client_on_watch_wait(view->cli->client, watch_view_wait, view);
     }
     cli_catch_interrupts();
     view->events = view->cli->output.format == OUTPUT_JSON ? json_array() : NULL;

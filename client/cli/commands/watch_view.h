@@ -29,6 +29,7 @@ struct watch_view {
     struct buffer stored;
     struct token_file file;
     struct problem file_problem; /* its status is OK until a save fails */
+    uint64_t next_notice_us;     /* when it may next say that it waits */
     bool limit_reached;
     bool titled;
 };

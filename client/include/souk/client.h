@@ -58,6 +58,13 @@ souk_client_open_with_key(const struct souk_client_options *options, const char 
  * from a callback. */
 SOUK_API void souk_client_close(struct souk_client *client);
 
+/* Runs on the thread of a watch that cannot reach a node or a shard, before each pause. The watch
+ * keeps trying for its outage_max_ms. `error` is valid until this returns. */
+typedef void souk_on_watch_wait(const struct souk_error *error, void *context);
+/* Call this before the client's first watch. */
+SOUK_API void souk_client_on_watch_wait(struct souk_client *client,
+                                        souk_on_watch_wait *on_wait, void *context);
+
 /* "0.4.0" */
 SOUK_API const char *souk_version(void);
 

@@ -106,6 +106,15 @@ static void watch_fail(struct watch *watch, enum status status)
     pthread_mutex_unlock(&watch->mutex);
 }
 
+static enum status watch_without_quorum(const struct watch_part *part,
+                                        struct problem *problem)
+{
+    return problem_set(problem, STATUS_QUORUM_LOST, "",
+                       "shard %llu has no quorum; the watch can resume once a majority "
+                       "of its replicas is back",
+                       (unsigned long long)part->shard_id);
+}
+
 static bool watch_is_over(struct watch *watch)
 {
     bool over;
@@ -249,6 +258,9 @@ static void watch_answering(struct runtime_task *task, struct moment now)
     pthread_mutex_lock(&watch->mutex);
     if (watch->kind->read(part, &step, &problem)) {
         go_on = watch_take(part, step);
+    } else if (part->request.status == STATUS_QUORUM_LOST) {
+        (void)watch_without_quorum(part, &problem);
+        watch_finish(watch, &problem);
     } else if (problem.status != STATUS_OK) {
         watch_finish(watch, &problem);
     } else {
@@ -454,8 +466,26 @@ static bool watch_find_loops(struct watch *watch)
     return true;
 }
 
+/* A snapshot that cannot be completed is not begun, or every retry would repeat the rest of it. */
+static enum status watch_check_quorums(const struct watch *watch, struct problem *problem)
+{
+    for (unsigned p = 0; p < watch->part_count; p++) {
+        const struct watch_part *part = watch->parts[p];
+        if (part->phase == WATCH_SNAPSHOT &&
+            runtime_shard_is_down(watch->service->runtime, part->shard_id)) {
+            return watch_without_quorum(part, problem);
+        }
+    }
+    return STATUS_OK;
+}
+
 void watch_start(struct watch *watch, enum status status, const struct problem *problem)
 {
+    struct problem outage;
+    if (status == STATUS_OK) {
+        status = watch_check_quorums(watch, &outage);
+        problem = &outage;
+    }
     if (status != STATUS_OK) {
         watch->parts_unready = 1; /* there is no token to tell */
         watch->finished = true;
