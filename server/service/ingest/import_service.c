@@ -92,13 +92,11 @@ static void import_open(struct rpc_stream *rpc, void *context)
     struct service *service = context;
     struct import_stream *stream = memory_zalloc(sizeof *stream);
     unsigned skus = shard_map_count(service->map, SHARD_MAP_SKU);
-    /* With several SKU shards a message may go in segments, whose chains must not be
-     * crossed by the next message's. */
-    unsigned window = skus > 1 ? 1 : (unsigned)service->settings->stream_credit_max;
     stream->service = service;
     import_flow_init(&stream->flow,
                      skus + shard_map_count(service->map, SHARD_MAP_CUSTOMER));
-    ordered_stream_open(&stream->ordered, rpc, &ops, window);
+    /* One message at a time: the next would overtake one that is retried or goes in segments. */
+    ordered_stream_open(&stream->ordered, rpc, &ops, 1);
 }
 
 static enum status import_take_open(struct import_stream *stream,
