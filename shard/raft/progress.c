@@ -163,6 +163,13 @@ void raft_progress_reject(struct raft *raft, struct raft_progress *progress,
                           const struct raft_message *message)
 {
     uint64_t prev = message->index;
+    /* The follower lacks what it once acknowledged, as after a start from an old disk snapshot.
+     * If the rejection is merely late, forgetting the match costs one more probe. */
+    if (progress->state == RAFT_PROBE && prev > 0 && prev == progress->match &&
+        prev + 1 == progress->next) {
+        progress->match = 0;
+        raft->regressed_id = progress->replica_id;
+    }
     bool stale = prev <= progress->match || prev >= progress->next ||
                  (progress->state == RAFT_PROBE && prev + 1 != progress->next);
     if (stale || progress->state == RAFT_SNAPSHOT_NEEDED) {
@@ -344,4 +351,11 @@ void raft_progress_fetched(struct raft *raft, const struct raft_fetched *fetched
         }
         progress_sent(progress, message->index + message->entry_count, bytes);
     }
+}
+
+uint64_t raft_take_regressed(struct raft *raft)
+{
+    uint64_t replica_id = raft->regressed_id;
+    raft->regressed_id = 0;
+    return replica_id;
 }

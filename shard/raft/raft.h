@@ -483,4 +483,8 @@ struct raft_counters {
 };
 void raft_counters(const struct raft *raft, struct raft_counters *out_counters);
 
+/* Once: a follower that turned out to lack entries which it had acknowledged; or 0. The leader
+ * sends them again. */
+uint64_t raft_take_regressed(struct raft *raft);
+
 #endif

@@ -132,6 +132,7 @@ struct raft {
     /* Leader. */
     struct raft_progress progress[RAFT_MEMBERS_MAX];
     uint32_t progress_count;
+    uint64_t regressed_id;
     uint64_t term_start; /* index of the no-op of this term */
     bool heartbeat_due;
     uint64_t transfer_target;

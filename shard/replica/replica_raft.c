@@ -510,6 +510,9 @@ void replica_raft_step(struct replica *replica, struct moment now,
             break;
         }
     }
+    if (raft_take_regressed(replica->raft) != 0) {
+        metric_add(METRIC_FOLLOWERS_REGRESSED, 1);
+    }
     replica_note_quiet(replica, now);
     replica_serve_waiting(replica, now);
     if (replica->outcomes_index != replica->applied_index) {
