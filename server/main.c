@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "server/node/config.h"
+#include "server/node/crash_log.h"
 #include "server/node/node.h"
 #include "server/restore/restore.h"
 #include "server/runtime/system_clock.h"
@@ -149,14 +150,25 @@ static bool main_restore(const struct settings *settings,
 {
     const struct recover_options options = {.others = flags->recover_from,
                                             .backup = flags->recover_to,
+                                            .stop_before = flags->stop_before,
                                             .accept_missing_shards =
                                                 flags->accept_missing_shards,
                                             .rewind_time = flags->rewind_time != NULL};
     struct problem problem;
+    struct applying crashes[CRASH_LOG_ENTRIES_MAX];
     enum status status;
+    crash_log_watch(NULL);
     if (settings->dir[0] == '\0') {
         status = problem_set(&problem, STATUS_INVALID, "dir",
                              "name the data directory with --dir DIR");
+    } else if (flags->recover && flags->stop_before == NULL &&
+               crash_log_read(settings->dir, crashes) > 0) {
+        status = problem_set(&problem, STATUS_INVALID, "recover",
+                             "a log entry crashes this build, and nothing was changed; "
+                             "use a build with a fix, or give up that entry and the "
+                             "shard's later ones with --stop-before %llu:%llu",
+                             (unsigned long long)crashes[0].shard_id,
+                             (unsigned long long)crashes[0].index);
     } else if (options.rewind_time &&
                restore_check_clock(flags->rewind_time, system_clock_wall_ms(),
                                    &problem) != STATUS_OK) {
@@ -206,6 +218,7 @@ int main(int argc, char **argv)
     if (flags.no_serve || flags.recover_to != NULL) {
         return EXIT_SUCCESS;
     }
+    crash_log_watch(settings.dir[0] != '\0' ? settings.dir : NULL);
     /* gRPC's threads from the restore would not have the signals blocked. */
     return restores && flags.manifest != NULL ? main_exec(argv)
                                               : main_serve(&settings, argv);

@@ -113,6 +113,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} damaged files; replace the node."
           runbook: docs/monitoring.md#soukstoragedamaged
+      - alert: SoukReplicaStopped
+        expr: souk_replicas_stopped > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has stopped {{ $value }} replicas, because a log entry crashes them."
+          runbook: docs/monitoring.md#soukreplicastopped
       - alert: SoukClockWrong
         expr: abs(souk_clock_step_seconds) > 30 or abs(souk_clock_error_seconds) > 30 or souk_clock_skew_seconds > 30
         labels: {severity: warning}

@@ -169,6 +169,16 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukStorageDamaged",alertstate="firing"})
         eval_time: 4m
         exp_samples: [{labels: '{instance="a",severity="critical"}', value: 1}]
+  - name: SoukReplicaStopped
+    interval: 1m
+    input_series:
+      - {series: 'souk_replicas_stopped{instance="a"}', values: 0 1x10}
+      - {series: 'souk_replicas_stopped{instance="b"}', values: 0x10}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukReplicaStopped",alertstate="firing"}', eval_time: 0m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukReplicaStopped",alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{instance="a",severity="critical"}', value: 1}]
   - name: SoukClockWrong
     interval: 1m
     input_series:

@@ -34,6 +34,7 @@ struct config_flags {
     const char *recover_from; /* likewise */
     const char *manifest;     /* likewise */
     const char *recover_to;   /* likewise */
+    const char *stop_before;  /* likewise */
     const char *rewind_time;  /* likewise; the present time, as the operator says */
     bool recover;
     bool accept_missing_shards;

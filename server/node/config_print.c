@@ -47,6 +47,8 @@ void config_print_help(struct buffer *out)
         "    --recover-from A,B       also read these surviving data directories\n"
         "    --recover-to BACKUP      write the result as a backup, shard by shard, and "
         "exit\n"
+        "    --stop-before SHARD:INDEX,...  discard this log entry and the shard's later "
+        "ones\n"
         "    --accept-missing-shards  start shards that no survivor has as empty\n"
         "  --rewind-time NOW with --restore or --recover: move times that are in the "
         "future to now;\n"

@@ -201,6 +201,9 @@ static enum health_lag health_shard_lag(struct health *health, uint64_t shard_id
     const struct directory_place *own =
         directory_own_place(&health->directory, shard_id, health->options.node_id);
     struct replica_status local;
+    if (runtime_stopped_at(runtime, shard_id).index != 0) {
+        return HEALTH_LAG_NONE; /* the other shards are served */
+    }
     if (own != NULL) {
         return health_lag(health, own, &local);
     }

@@ -152,7 +152,8 @@ static uint64_t newcomers_here(const struct newcomers *newcomers, uint64_t shard
 {
     const struct shard_host *host = runtime_host(newcomers->runtime, newcomers->loop);
     const struct replica *replica = host_replica(host, shard_id);
-    return replica != NULL ? replica_id(replica) : 0;
+    return replica != NULL ? replica_id(replica)
+                           : runtime_stopped_at(newcomers->runtime, shard_id).replica_id;
 }
 
 static void newcomers_retire(struct newcomers *newcomers)

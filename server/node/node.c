@@ -21,6 +21,7 @@
 #include "server/node/clock_monitor.h"
 #include "server/node/cluster.h"
 #include "server/node/config.h"
+#include "server/node/crash_log.h"
 #include "server/node/descriptors.h"
 #include "server/node/disk.h"
 #include "server/node/gauges.h"
@@ -308,6 +309,9 @@ static enum status node_start_runtime(struct node *node, struct problem *problem
                                           .node_id = identity->node_id,
                                           .network = cluster_network(node->cluster),
                                           .disk_dir = folder_path(node->folder)};
+        struct applying crashes[CRASH_LOG_ENTRIES_MAX];
+        options.crashes = crashes;
+        options.crash_count = crash_log_read(options.disk_dir, crashes);
         node_random(&options.seed, sizeof options.seed);
         status = runtime_start(&options, problem, &node->runtime);
     }

@@ -31,7 +31,9 @@ struct recovery {
     size_t survivor_count;
     struct layout layout;
     struct backup_header header;
-    bool *behind; /* of each shard of the header: it may lack acknowledged writes */
+    uint64_t
+        *stop_before; /* of each shard of the header: the first index to discard, or 0 */
+    bool *behind;     /* of each shard of the header: it may lack acknowledged writes */
 };
 
 static enum status recover_add_survivor(struct recovery *recovery, const char *dir)
@@ -215,6 +217,54 @@ static enum status recover_check_missing(const struct recovery *recovery, bool a
     return STATUS_OK;
 }
 
+static enum status recover_add_stop(struct recovery *recovery,
+                                    unsigned long long shard_id, unsigned long long index)
+{
+    unsigned copies;
+    const struct survivor_copy copy = recover_choose(recovery, shard_id, &copies);
+    size_t at = 0;
+    while (at < recovery->header.shard_count &&
+           recovery->header.shards[at].shard_id != shard_id) {
+        at++;
+    }
+    if (at == recovery->header.shard_count || copy.survivor == NULL ||
+        recovery->stop_before[at] != 0) {
+        return problem_set(recovery->staging.problem, STATUS_INVALID, "stop_before",
+                           "--stop-before: shard %llu is named twice, or no survivor has "
+                           "it; nothing was changed",
+                           shard_id);
+    }
+    if (index <= copy.applied.index || index > copy.last_index) {
+        return problem_set(
+            recovery->staging.problem, STATUS_INVALID, "stop_before",
+            "--stop-before: shard %llu has stored its state up to index %llu, and its "
+            "log ends at %llu; name an entry after the first and up to the second",
+            shard_id, (unsigned long long)copy.applied.index,
+            (unsigned long long)copy.last_index);
+    }
+    recovery->stop_before[at] = index;
+    return STATUS_OK;
+}
+
+static enum status recover_parse_stops(struct recovery *recovery, const char *text)
+{
+    recovery->stop_before =
+        memory_zalloc(recovery->header.shard_count * sizeof(uint64_t));
+    while (text != NULL) {
+        char *end;
+        unsigned long long shard_id = strtoull(text, &end, 10);
+        unsigned long long index =
+            end != text && *end == ':' ? strtoull(end + 1, &end, 10) : 0;
+        if (index == 0 || (*end != ',' && *end != '\0')) {
+            return problem_set(recovery->staging.problem, STATUS_INVALID, "stop_before",
+                               "--stop-before: expected SHARD:INDEX, such as 5:1042");
+        }
+        TRY(recover_add_stop(recovery, shard_id, index));
+        text = *end == ',' ? end + 1 : NULL;
+    }
+    return STATUS_OK;
+}
+
 static enum status recover_unreadable(const struct recovery *recovery,
                                       const struct survivor_copy *copy, uint64_t shard_id,
                                       enum status status)
@@ -337,10 +387,26 @@ static enum status recover_shard(struct recovery *recovery, struct backup_shard 
     struct replica_options options = staging_replica(&recovery->staging, shard);
     struct replica_row_ranges ranges;
     unsigned copies;
-    const struct survivor_copy copy = recover_choose(recovery, shard->shard_id, &copies);
+    struct survivor_copy copy = recover_choose(recovery, shard->shard_id, &copies);
+    const uint64_t stop_before = recovery->stop_before[shard - recovery->header.shards];
     if (copy.survivor == NULL) {
         *out_behind = true;
         return STATUS_OK;
+    }
+    if (stop_before != 0) {
+        log_event(
+            LOG_WARN, "discarding the end of a shard's log",
+            LOG_U64("shard", shard->shard_id), LOG_U64("first_index", stop_before),
+            LOG_U64("entries", copy.last_index - stop_before + 1),
+            LOG_STRING("gives_up",
+                       shard->table == KEY_TABLE_SKU
+                           ? "the stock changes, holds and catalog edits in these entries"
+                       : shard->table == KEY_TABLE_CUSTOMER
+                           ? "the events, profile edits, consent changes and erasures in "
+                             "these entries"
+                           : "the changes to API keys, merchandising and the manifest in "
+                             "these entries"));
+        copy.last_index = stop_before - 1;
     }
     options.store = copy.survivor->store;
     enum status status = recover_unreadable(recovery, &copy, shard->shard_id,
@@ -359,7 +425,8 @@ static enum status recover_shard(struct recovery *recovery, struct backup_shard 
     TRY(staging_place(&recovery->staging, shard, copy.feature_level));
     TRY(recover_copy_log(recovery, &copy, shard->shard_id));
     TRY(recover_replay(&recovery->staging, shard));
-    bool complete = recover_is_complete(copy.survivor, shard->shard_id, copies) &&
+    bool complete = stop_before == 0 &&
+                    recover_is_complete(copy.survivor, shard->shard_id, copies) &&
                     layout_children(&recovery->layout, shard->shard_id) == NULL;
     *out_behind = !complete;
     log_event(complete ? LOG_INFO : LOG_WARN,
@@ -399,6 +466,7 @@ static enum status recover_all(struct recovery *recovery,
     TRY(recover_open_survivors(recovery, options->others));
     recover_list_shards(recovery);
     TRY(recover_check_missing(recovery, options->accept_missing_shards));
+    TRY(recover_parse_stops(recovery, options->stop_before));
     recovery->behind = memory_zalloc(recovery->header.shard_count * sizeof(bool));
     if (options->backup != NULL) {
         return recover_into_backup(recovery, options->backup);
@@ -435,6 +503,7 @@ enum status restore_survivors(const struct settings *settings,
     backup_builder_close(&recovery->builder);
     backup_header_close(&recovery->header);
     layout_close(&recovery->layout);
+    free(recovery->stop_before);
     free(recovery->behind);
     free(recovery);
     return status;

@@ -36,6 +36,8 @@ MUST_USE enum status restore_check_clock(const char *stated, int64_t now_ms,
 struct recover_options {
     const char *others; /* further survivors' directories, separated by commas; or NULL */
     const char *backup; /* the directory that gets the result as a backup; or NULL */
+    const char
+        *stop_before; /* SHARD:INDEX,... of the first entries to discard; or NULL */
     bool accept_missing_shards;
     bool rewind_time;
 };

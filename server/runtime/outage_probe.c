@@ -89,7 +89,8 @@ void outage_probe_tend(struct runtime_place *place, uint64_t now_us)
         probe_note(place, STATUS_OK, now_us, now_us);
     } else if (probe->call == NULL && (failing || now_us >= probe->next_us)) {
         probe->next_us = now_us + PROBE_INTERVAL_US;
-        if (failing || probe->suspected || holder_is_disconnected(place)) {
+        if (failing || probe->suspected || place->stopped_index != 0 ||
+            holder_is_disconnected(place)) {
             probe_send(place, now_us);
         }
     }

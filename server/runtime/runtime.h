@@ -35,6 +35,7 @@
 #include "shard/base/status.h"
 #include "shard/recommend/sources.h"
 #include "shard/recommend/trending.h"
+#include "shard/replica/applying.h"
 #include "shard/replica/replica.h"
 #include "shard/storage/file.h"
 #include "shard/storage/key.h"
@@ -108,6 +109,9 @@ struct runtime_options {
     const struct runtime_network *network; /* NULL: there are no other nodes */
     /* Whose file system is watched for disk_full_percent; NULL: none is. */
     const char *disk_dir;
+    /* Entries that crash apply. Their replicas are not opened, and keep their rows and logs. */
+    const struct applying *crashes;
+    size_t crash_count;
     struct file_system *files; /* asked for its space; NULL: the real one */
 };
 
@@ -228,6 +232,8 @@ enum replica_standing runtime_standing(const struct runtime *runtime, uint64_t s
 /* Any thread: whether this node has found no leader of the shard for longer than elections take. */
 bool runtime_shard_is_down(const struct runtime *runtime, uint64_t shard_id);
 bool runtime_has_outage(const struct runtime *runtime); /* of any shard */
+/* Any thread: the entry at which the shard's replica here is stopped; its index is 0 if it is not. */
+struct applying runtime_stopped_at(const struct runtime *runtime, uint64_t shard_id);
 /* Any thread: whether a periodic look at all replicas can be skipped, because there are many, they
  * have been idle since the look at `last_us`, and that is less than `most_us` ago. */
 bool runtime_idle_since(const struct runtime *runtime, uint64_t last_us, uint64_t most_us,

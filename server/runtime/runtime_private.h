@@ -21,6 +21,8 @@ struct runtime_place {
     struct key_range range;
     struct loop *loop;
     uint64_t damaged_replica_id; /* left out at the start; 0: none */
+    uint64_t stopped_replica_id;
+    _Atomic(uint64_t) stopped_index; /* that crashes it; 0: it is not stopped */
     _Atomic(bool) retired; /* split: its children have places, and the map names them */
     bool closed;           /* for that; its loop's */
     _Atomic(enum replica_standing) standing; /* written by its loop */

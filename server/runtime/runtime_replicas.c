@@ -9,6 +9,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
+#include "shard/base/metric.h"
 
 struct replica_options runtime_replica_options(const struct runtime *runtime,
                                                const struct runtime_shard *shard)
@@ -226,6 +227,44 @@ void runtime_place_init(struct runtime_place *place, const struct runtime_shard 
     list_init(&place->publisher.polls);
 }
 
+static enum status runtime_check_crashes(const struct runtime *runtime,
+                                         const struct runtime_shard *shard,
+                                         struct runtime_place *place,
+                                         struct problem *problem)
+{
+    for (size_t i = 0; i < runtime->options.crash_count && place->stopped_index == 0;
+         i++) {
+        const struct applying *crash = &runtime->options.crashes[i];
+        if (crash->shard_id != shard->shard_id ||
+            crash->replica_id != shard->replica_id) {
+            continue;
+        }
+        if (shard->shard_id == DIRECTORY_SHARD_ID) {
+            return problem_set(
+                problem, STATUS_INTERNAL, "dir",
+                "an entry of the metadata group crashes this build; use a build with a "
+                "fix, or soukd --recover --stop-before %llu:%llu",
+                (unsigned long long)crash->shard_id, (unsigned long long)crash->index);
+        }
+        place->stopped_replica_id = crash->replica_id;
+        place->stopped_index = crash->index;
+        metric_gauge_add(METRIC_REPLICAS_STOPPED, 1);
+        log_event(LOG_ERROR, "a replica is stopped, because a log entry crashes it",
+                  LOG_U64("shard", crash->shard_id), LOG_U64("index", crash->index),
+                  LOG_STRING("see", "docs/operations.md#a-crash-in-apply"));
+    }
+    return STATUS_OK;
+}
+
+struct applying runtime_stopped_at(const struct runtime *runtime, uint64_t shard_id)
+{
+    const struct runtime_place *place = runtime_find(runtime, shard_id);
+    return place != NULL && place->stopped_index != 0
+               ? (struct applying){shard_id, place->stopped_replica_id,
+                                   place->stopped_index}
+               : (struct applying){0};
+}
+
 /* `*out` stays NULL if there is none here, or it has to wait for what the others say (runtime_open). */
 static enum status runtime_begin_shard(struct runtime *runtime,
                                        const struct runtime_shard *shard,
@@ -248,7 +287,9 @@ static enum status runtime_begin_shard(struct runtime *runtime,
     if (shard->replica_id != 0 && shard->joins) {
         status = replica_stored_id(options.store, shard->shard_id, &stored);
     }
-    if (shard->replica_id == 0 || (stored != 0 && stored != shard->replica_id)) {
+    TRY(runtime_check_crashes(runtime, shard, place, problem));
+    if (shard->replica_id == 0 || place->stopped_index != 0 ||
+        (stored != 0 && stored != shard->replica_id)) {
         return STATUS_OK;
     }
     if (status == STATUS_OK) {
@@ -419,6 +460,10 @@ void runtime_open(struct runtime *runtime, struct runtime_opening *opening)
     subscription_tend(place, system_clock_now());
     if (!place->subscription.active) {
         runtime_forget_degrees(place); /* nothing would keep them current */
+    }
+    if (atomic_exchange(&place->stopped_index, 0) !=
+        0) { /* it is replaced or discarded */
+        metric_gauge_add(METRIC_REPLICAS_STOPPED, -1);
     }
     opening->runtime = runtime;
     opening->replica = NULL;

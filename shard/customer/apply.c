@@ -4,6 +4,7 @@
 
 #include "shard/base/feature_level.h"
 #include "shard/base/identifier.h"
+#include "shard/base/mutant.h"
 #include "shard/base/uuid.h"
 #include "shard/customer/customer_private.h"
 
@@ -145,6 +146,8 @@ static void event_store(struct customer_shard *shard, const struct customer_even
                         bool of_shop)
 {
     struct customer_event stored = *event;
+    ASSERT(!MUTANT(apply_crashes) ||
+           !slice_equal(event->detail, slice_from_string("crash")));
     if (event->profile_id.size > 0) {
         persona_profile_add(shard,
                             persona_profile_actor(event->customer, event->profile_id),

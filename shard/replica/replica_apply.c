@@ -3,6 +3,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/metric.h"
 #include "shard/base/mutant.h"
+#include "shard/replica/applying.h"
 #include "shard/replica/entry.h"
 #include "shard/replica/replica_private.h"
 
@@ -159,7 +160,8 @@ static enum status replica_apply_payload(struct replica *replica,
                                       : replica_apply_commands(replica, entry);
 }
 
-enum status replica_apply_entry(struct replica *replica, const struct log_entry *entry)
+static enum status replica_apply_marked(struct replica *replica,
+                                        const struct log_entry *entry)
 {
     int64_t log_time_ms;
     TRY(replica_entry_time(replica, entry, &log_time_ms));
@@ -191,6 +193,22 @@ enum status replica_apply_entry(struct replica *replica, const struct log_entry 
     metric_add(METRIC_COMMANDS_APPLIED, replica->commands_applied - applied);
     metric_add(METRIC_COMMANDS_REPLAYED, replica->commands_replayed - replayed);
     return STATUS_OK;
+}
+
+static _Thread_local volatile struct applying applying;
+
+struct applying replica_applying(void)
+{
+    return applying;
+}
+
+enum status replica_apply_entry(struct replica *replica, const struct log_entry *entry)
+{
+    applying = (struct applying){replica->options.shard_id, replica->options.replica_id,
+                                 entry->index};
+    enum status status = replica_apply_marked(replica, entry);
+    applying.index = 0;
+    return status;
 }
 
 /* A follower's log time stands still between entries, so its own clock judges. One that is wrong

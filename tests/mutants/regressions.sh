@@ -78,6 +78,7 @@ each_mutant_has_one_script()
     {
         rows seeds.txt | cut -d' ' -f1
         awk '$1 == "expect_caught" { print $2 }' "$tests/demo/mutants.sh"
+        sed -n 's/^export SOUK_MUTANT=//p' "$tests"/mutants/*.sh
     } | sort -u > "$work/others"
     sort -u "$work/proved" | sort - "$work/others" | diff "$work/table" - ||
         fail "'<': no script covers this mutant; '>': it is unknown, or covered twice"

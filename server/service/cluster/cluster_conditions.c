@@ -122,8 +122,26 @@ static void conditions_of_writes(const struct conditions_desk *desk,
     }
 }
 
+static void conditions_of_crashes(const struct service *service,
+                                  enum shard_map_table table, struct conditions *list)
+{
+    for (unsigned i = 0; i < shard_map_count(service->map, table); i++) {
+        const struct applying entry = runtime_stopped_at(
+            service->runtime, shard_map_range(service->map, table, i)->shard_id);
+        if (entry.index != 0) {
+            conditions_add(
+                list, "REPLICA_STOPPED", true,
+                "shard %llu is stopped here, because the log entry at index %llu crashes "
+                "this build; see docs/operations.md#a-crash-in-apply",
+                (unsigned long long)entry.shard_id, (unsigned long long)entry.index);
+        }
+    }
+}
+
 static void conditions_of_files(const struct service *service, struct conditions *list)
 {
+    conditions_of_crashes(service, SHARD_MAP_SKU, list);
+    conditions_of_crashes(service, SHARD_MAP_CUSTOMER, list);
     struct scrubber_state state;
     scrubber_look(service->options.scrubber, &state);
     if (state.damaged_count > 0) {
