@@ -15,7 +15,8 @@ enum feature_level {
     FEATURE_LEVEL_1 = 1, /* release 0.1 */
     FEATURE_LEVEL_2 = 2, /* release 0.2 */
     FEATURE_LEVEL_3 = 3, /* release 0.3 */
-    FEATURE_LEVEL_NEWEST = FEATURE_LEVEL_3,
+    FEATURE_LEVEL_4 = 4, /* release 0.4 */
+    FEATURE_LEVEL_NEWEST = FEATURE_LEVEL_4,
 };
 
 #endif

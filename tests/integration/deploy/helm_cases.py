@@ -92,8 +92,8 @@ def upgrade():
     assert [pod.tag for pod in site.nodes().values()] == ["0.4"] * count
     assert len(stops) == count and not any(down for _, down in stops), stops
     assert site.souk("status")["feature_level"] == 2
-    shell(manual("featureLevel=3"))
-    assert site.souk("status")["feature_level"] == 3
+    shell(manual("featureLevel=4"))
+    assert site.souk("status")["feature_level"] == 4
     site.check_writes()
     print("ok - it then restarts one pod at a time, and finalizes only when told to")
 
