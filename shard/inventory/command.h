@@ -355,6 +355,8 @@ struct inventory_hold_create {
     /* The handler's plan for that, and no part of what was asked: ids of locations, each followed
      * by a NUL. A line without a location uses the first that has enough in stock. */
     struct slice preferred;
+    /* Level 4, BEST_EFFORT: a byte for each line, which is 1 if its shard is down and is not to be asked. */
+    struct slice unavailable;
     /* Not in the log. */
     struct slice quote_accounts; /* for the handler to compare (quote_accounts.h) */
     int64_t expire_by_ms;        /* in place of `prices`, as in a PREPARE */
@@ -466,6 +468,8 @@ enum hold_report {
     HOLD_REPORT_NONE = 0,
     HOLD_REPORT_FULFILLED = 1,
     HOLD_REPORT_SHORT = 2,
+    HOLD_REPORT_BYPASSED =
+        3, /* level 4, never in a message: the shard was not asked, and has no part */
 };
 
 struct inventory_message_line {

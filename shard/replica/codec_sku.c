@@ -170,7 +170,8 @@ CODEC(hold_create, HoldCreate, struct inventory_hold_create,
     (NUMBER, owner_holds_max) (NUMBER, unowned_holds_max) (NUMBER, lines_max) (NUMBER, nonce)
     (NUMBER, prepare_ms) (NUMBER, best_effort_spans) (NUMBER, uncountable_is_short)
     (BYTES, prices) (BYTES, buyer) (NUMBER, quote_expire_ms) (NUMBER, allow_split)
-    (NUMBER, fewest_parcels) (NUMBER, allow_preorder) (BYTES, preferred) (NUMBER, parallel_commit) NEAR_ROWS)
+    (NUMBER, fewest_parcels) (NUMBER, allow_preorder) (BYTES, preferred) (NUMBER, parallel_commit)
+    (BYTES, unavailable) NEAR_ROWS)
 
 CODEC(hold_change, HoldChange, struct inventory_hold_change,
     (MESSAGE, hold_id, hold_id, command_hold_id)

@@ -41,13 +41,24 @@ static enum status hold_take_quote(struct edge *edge, const char *token,
     return STATUS_OK;
 }
 
-/* A hold does not wait long for a shard that is known to be down. */
+/* A best-effort hold leaves out shards that are known to be down. Another waits only briefly for them. */
 static void hold_avoid_outage(const struct edge *edge,
                               struct inventory_hold_create *create)
 {
+    bool bypasses = create->mode == HOLD_MODE_BEST_EFFORT &&
+                    service_cluster_level(edge->service) >= FEATURE_LEVEL_4;
+    uint8_t *unavailable = NULL;
     for (uint32_t i = 0; i < create->line_count; i++) {
-        if (service_sku_is_down(edge->service, create->lines[i].sku_id) &&
-            create->prepare_ms > HOLD_FLOW_PREPARE_MS_MIN) {
+        if (!service_sku_is_down(edge->service, create->lines[i].sku_id)) {
+            continue;
+        }
+        if (bypasses && unavailable == NULL) {
+            unavailable = arena_zalloc(edge->arena, create->line_count);
+        }
+        if (unavailable != NULL) {
+            unavailable[i] = 1;
+            create->unavailable = slice_of(unavailable, create->line_count);
+        } else if (create->prepare_ms > HOLD_FLOW_PREPARE_MS_MIN) {
             create->prepare_ms = HOLD_FLOW_PREPARE_MS_MIN;
         }
     }

@@ -20,6 +20,16 @@
 
 /* --- On the way ---------------------------------------------------------------------- */
 
+/* The first line whose shard is up; 0 also if there is none. */
+static size_t hold_first_available(const struct inventory_hold_create *create)
+{
+    const uint8_t *found =
+        create->unavailable.size > 0
+            ? memchr(create->unavailable.data, 0, create->unavailable.size)
+            : NULL;
+    return found != NULL ? (size_t)(found - create->unavailable.data) : 0;
+}
+
 static void hold_one_ended(struct hold_run *run)
 {
     struct edge_one *one = run->user;
@@ -32,6 +42,18 @@ static void hold_one_ended(struct hold_run *run)
     if (run->status == STATUS_OUTCOME_UNKNOWN && run->pending_count > 0) {
         struct problem problem;
         hold_run_problem(run, &problem);
+        edge_fail(&one->edge, &problem);
+    } else if (run->status == STATUS_QUORUM_LOST &&
+               run->command.kind == INVENTORY_HOLD_CREATE &&
+               run->command.hold_create.replace_count == 0 &&
+               hold_first_available(&run->command.hold_create) > 0) {
+        struct problem problem;
+        problem_set(
+            &problem, run->status, "",
+            "shard %llu has no quorum, and keeps this request's id because it has the "
+            "first SKU; to hold the rest, send a new request that starts with lines[%zu]",
+            (unsigned long long)run->shard_id,
+            hold_first_available(&run->command.hold_create));
         edge_fail(&one->edge, &problem);
     } else {
         edge_command_ended(one);
@@ -73,8 +95,20 @@ static void hold_created(struct edge_one *one)
     const struct inventory_outcome *outcome = &one->outcome->inventory;
     struct reply reply = {.arena = one->edge.arena};
     Souk__V1__CreateHoldResponse response = SOUK__V1__CREATE_HOLD_RESPONSE__INIT;
+    const struct slice unavailable = one->asked->hold_create.unavailable;
     response.hold = reply_hold(&reply, &outcome->hold);
     response.stamp = reply_stamp(&reply, &one->call.stamp);
+    if (unavailable.size > 0) {
+        response.unavailable_sku_ids =
+            reply_alloc(&reply, unavailable.size * sizeof(char *));
+    }
+    for (size_t i = 0;
+         !reply.failed && i < unavailable.size && i < outcome->hold.line_count; i++) {
+        if (unavailable.data[i] != 0 && outcome->hold.lines[i].granted == 0) {
+            response.unavailable_sku_ids[response.n_unavailable_sku_ids++] =
+                reply_text(&reply, outcome->hold.lines[i].sku_id);
+        }
+    }
     if (reply.failed) {
         edge_fail_memory(&one->edge);
         return;

@@ -130,6 +130,11 @@ void hold_home_begin(struct inventory *inventory, struct hold_row *hold,
     uint64_t *hashes = memory_alloc(most * sizeof *hashes);
     uint32_t *first_lines = memory_alloc(most * sizeof *first_lines);
     uint32_t count = home_count_shares(hold, inventory, hashes, first_lines);
+    const uint32_t may_bypass =
+        command->mode == HOLD_MODE_BEST_EFFORT &&
+                inventory->apply.position.feature_level >= FEATURE_LEVEL_4
+            ? count
+            : 0;
     count += hold_price_shares(inventory, hold, hashes + count, first_lines + count);
     struct hold_home *home = hold_home_new(count);
     wide due_ms = (wide)inventory->log_ms + command->prepare_ms;
@@ -148,6 +153,12 @@ void hold_home_begin(struct inventory *inventory, struct hold_row *hold,
     for (uint32_t i = 0; i < count; i++) {
         home->shares[i].sku_hash = hashes[i];
         home->shares[i].first_line = first_lines[i];
+    }
+    for (uint32_t i = 0; i < may_bypass; i++) {
+        uint32_t line = hold->lines[first_lines[i]].origin;
+        if (line < command->unavailable.size && command->unavailable.data[line] != 0) {
+            home->shares[i].report = HOLD_REPORT_BYPASSED;
+        }
     }
     hold->home = home;
     staging_begin(inventory, hold, command);
@@ -401,9 +412,10 @@ static void home_nothing(struct inventory *inventory, struct hold_row *hold)
                                                 .allow_preorder = hold->allow_preorder};
     struct inventory_outcome why = {.status = STATUS_INSUFFICIENT_STOCK,
                                     .field = INVENTORY_FIELD_QUANTITY};
-    bool contended = false;
+    bool contended = false, bypassed = false;
     for (uint32_t i = 0; i < hold->home->share_count; i++) {
         contended = contended || hold->home->shares[i].report == HOLD_REPORT_SHORT;
+        bypassed = bypassed || hold->home->shares[i].report == HOLD_REPORT_BYPASSED;
     }
     for (uint32_t i = 0; i < hold->line_count; i++) {
         const struct hold_line_row *line = &hold->lines[i];
@@ -422,6 +434,8 @@ static void home_nothing(struct inventory *inventory, struct hold_row *hold)
     if (contended) {
         why = (struct inventory_outcome){.status = STATUS_STOCK_CONTENDED,
                                          .field = INVENTORY_FIELD_QUANTITY};
+    } else if (bypassed) {
+        why = (struct inventory_outcome){.status = STATUS_QUORUM_LOST};
     }
     hold_home_abort(inventory, hold, &why);
 }
@@ -469,6 +483,14 @@ static void home_blame_kits(const struct hold_row *hold, struct inventory_outcom
     arena_close(&arena);
 }
 
+static void share_note_report(struct hold_share *share,
+                              const struct inventory_hold_message *message)
+{
+    if (share->report != HOLD_REPORT_BYPASSED) {
+        share->report = (uint8_t)message->report;
+    }
+}
+
 static void home_vote(struct inventory *inventory, struct hold_row *hold,
                       struct hold_share *share,
                       const struct inventory_hold_message *message)
@@ -499,7 +521,7 @@ static void home_vote(struct inventory *inventory, struct hold_row *hold,
         hold_price_allow_stripes(inventory, hold, share->sku_hash);
     }
     share->voted = true;
-    share->report = (uint8_t)message->report;
+    share_note_report(share, message);
     kit_windows_hear(hold, message);
     hold_home_place(inventory, hold, share, message);
     backorder_hear(inventory, hold, message);
@@ -577,7 +599,7 @@ static void home_ack(struct inventory *inventory, struct hold_row *hold,
     if (share->report != HOLD_REPORT_FULFILLED ||
         (hold->state != HOLD_STATE_CANCELLED &&
          (hold->state != HOLD_STATE_COMMITTED || inventory->ancestry.count == 0))) {
-        share->report = (uint8_t)message->report;
+        share_note_report(share, message);
     }
     hold_dirty(inventory, hold);
     if (home->fulfilling && share->acked == home->version &&

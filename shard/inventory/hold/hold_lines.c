@@ -181,7 +181,12 @@ void hold_home_cover(struct inventory *inventory, struct hold_row *hold, uint32_
 {
     for (uint32_t i = first; i < hold->line_count; i++) {
         uint64_t sku_hash = hold->lines[i].sku->node.hash;
-        if (hold->lines[i].remote && hold_home_share(hold, sku_hash) == NULL) {
+        struct hold_share *share =
+            hold->lines[i].remote ? hold_home_share(hold, sku_hash) : NULL;
+        if (share != NULL && share->report == HOLD_REPORT_BYPASSED && share->voted &&
+            hold->lines[i].granted > 0) {
+            share->report = HOLD_REPORT_NONE; /* an edit or a merge has given it a part */
+        } else if (hold->lines[i].remote && share == NULL) {
             hold_home_add_share(
                 inventory, hold,
                 (struct hold_share){.sku_hash = sku_hash, .first_line = i}, request_ms);

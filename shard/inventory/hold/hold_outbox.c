@@ -12,6 +12,7 @@
 
 #include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/state/rows.h"
 
 enum {
     OUTBOX_MAIL_MAX = 65536, /* more are dropped: they are asked for again */
@@ -319,6 +320,17 @@ static bool parcel_of_home(const struct inventory *inventory, struct hold_home *
         bool prepares = share_prepares(hold, share);
         if (!share_waits(hold, share)) {
             continue;
+        }
+        if (share->report ==
+            HOLD_REPORT_BYPASSED) { /* the reply of a shard without a part */
+            parcel_address(out, prepares ? INVENTORY_HOLD_VOTE : INVENTORY_HOLD_ACK,
+                           hold->id.anchor);
+            out->hold_message = (struct inventory_hold_message){
+                .hold_id = hold->id,
+                .sku_hash = share->sku_hash,
+                .version = prepares ? 0 : home->version,
+                .code = prepares ? result_code(STATUS_OK) : 0};
+            return true;
         }
         if (prepares && staging_time_out(hold, share, now_ms, &out->hold_message)) {
             parcel_address(out, INVENTORY_HOLD_VOTE, hold->id.anchor);

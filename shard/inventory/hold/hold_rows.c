@@ -226,7 +226,7 @@ static void get_shares(struct reader *reader, struct hold_home *home, uint32_t l
         share->acked = read_varint(reader);
         share->report = read_u8(reader);
         first_line = read_varint(reader);
-        if (first_line >= line_count || share->report > HOLD_REPORT_SHORT ||
+        if (first_line >= line_count || share->report > HOLD_REPORT_BYPASSED ||
             share->acked > home->version) {
             reader_fail(reader);
             return;

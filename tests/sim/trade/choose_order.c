@@ -113,6 +113,9 @@ static void choose_create(struct trade_choice *choice)
     bool kit = choose_lines(choice, old);
     create->mode = choice->operation->mode =
         !kit && percent(choice, 10) ? HOLD_MODE_BEST_EFFORT : HOLD_MODE_ALL_OR_NOTHING;
+    if (create->mode == HOLD_MODE_BEST_EFFORT && create->nonce % 2 == 0) {
+        create->unavailable = slice_of("\0\1\0\1", 4);
+    }
     create->channel = slice_from_string(percent(choice, 30) ? "web" : "");
     create->allow_backorder = percent(choice, 60);
     create->allow_preorder = create->allow_backorder && percent(choice, 35);

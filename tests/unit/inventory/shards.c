@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "shard/base/encode.h"
 #include "shard/inventory/split.h"
 #include "shard/replica/command.h"
 #include "shard/storage/ancestry.h"
@@ -410,5 +411,20 @@ void shards_stumble(struct shards *shards, struct shards_chances *chances, int s
         if (rng_below(&chances->rng, 100) >= chances->repeat) {
             shards_drop(shards, at);
         }
+    }
+}
+
+void shards_encode_rows(struct shards *shards, struct buffer *out)
+{
+    for (unsigned i = 0; i < shards->count; i++) {
+        struct store_cursor *cursor;
+        world_flush(&shards->worlds[i]);
+        EXPECT_OK(
+            store_cursor_open(shards->worlds[i].store, &(struct store_scan){0}, &cursor));
+        for (; cursor->valid; store_cursor_next(cursor)) {
+            encode_bytes(out, cursor->key);
+            encode_bytes(out, cursor->value);
+        }
+        store_cursor_close(cursor);
     }
 }

@@ -105,4 +105,7 @@ void shards_stumble(struct shards *shards, struct shards_chances *chances, int s
 void shards_expect(struct shards *shards, int64_t held, int64_t committed,
                    int64_t on_hand);
 
+/* Flushes every shard, and appends all keys and values. */
+void shards_encode_rows(struct shards *shards, struct buffer *out);
+
 #endif

@@ -482,17 +482,7 @@ TEST(staging, commands_and_rows_keep_their_bytes)
         encode_bytes(&bytes, cart.shards.parcels[i].bytes);
     }
     cart_step(&cart);
-    for (unsigned i = 0; i < cart.shards.count; i++) {
-        struct store_cursor *cursor;
-        world_flush(&cart.shards.worlds[i]);
-        EXPECT_OK(store_cursor_open(cart.shards.worlds[i].store, &(struct store_scan){0},
-                                    &cursor));
-        for (; cursor->valid; store_cursor_next(cursor)) {
-            encode_bytes(&bytes, cursor->key);
-            encode_bytes(&bytes, cursor->value);
-        }
-        store_cursor_close(cursor);
-    }
+    shards_encode_rows(&cart.shards, &bytes);
     golden_expect("golden/inventory/staged_hold.bin", buffer_slice(&bytes));
     buffer_close(&bytes);
     shards_close(&cart.shards);
