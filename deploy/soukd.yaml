@@ -126,6 +126,9 @@ call_wait_max_ms: 2000
 # Rate limit of each API key, client certificate or, with neither, IP address; excess requests fail with QUOTA. Operator certificates are exempt. 0 disables it (0..100000000 requests/s)
 caller_requests_per_s: 0
 
+# Sessions a day from one IP address, recorded with a publishable key at this node, that count as evidence for other shoppers. Further ones personalize only their own visitor. 0 disables the limit (0..16 sessions)
+address_evidence_sessions: 4
+
 # Age at which a client is asked to reconnect, so that load spreads to new nodes; open requests and streams continue. 0 disables it (0..604800 s)
 connection_age_max_s: 0
 

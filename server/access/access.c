@@ -11,6 +11,7 @@
 #include "proto/rpc/rpc_call.h"
 #include "server/access/audit.h"
 #include "server/access/callers.h"
+#include "server/access/evidence_quota.h"
 #include "server/access/key_cache.h"
 #include "server/access/location_check.h"
 #include "server/access/peer_address.h"
@@ -18,6 +19,7 @@
 #include "server/access/revocation.h"
 #include "server/access/role_table.h"
 #include "shard/base/assert.h"
+#include "shard/base/hash.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
@@ -38,6 +40,8 @@ struct access {
     _Atomic(uint64_t) audited_calls;
     pthread_mutex_t lock; /* of the rest, and of what changes in a caller */
     struct callers callers;
+    uint64_t seed;
+    struct evidence_quota evidence;
     struct revocation *revocation; /* NULL: there is no list */
 };
 
@@ -51,6 +55,7 @@ struct access_call {
     /* Of a publishable key, whose calls are all short; else NULL. */
     struct key_version *keys;
     const api_key *public_key;
+    struct access *access;
     bool denied;
 };
 
@@ -265,6 +270,7 @@ static enum status access_identify_key(struct access *access, struct access_call
     if (key != NULL && call->caller->credential.role == ROLE_PUBLISHABLE) {
         call->keys = keys;
         call->public_key = key;
+        call->access = access;
     } else {
         key_version_unpin(keys);
     }
@@ -471,6 +477,25 @@ bool access_is_public(const struct rpc_call *call)
     return state != NULL && state->public_key != NULL;
 }
 
+bool access_counts_as_evidence(const struct rpc_call *call, uint64_t actor,
+                               struct slice session_id, int64_t now_us)
+{
+    const struct access_call *state =
+        access_is_public(call) ? rpc_call_guard_state(call) : NULL;
+    if (state == NULL || state->access->settings->address_evidence_sessions == 0) {
+        return true;
+    }
+    struct access *access = state->access;
+    uint64_t network = hash_mix(peer_address_network(state->peer) ^ access->seed);
+    uint32_t session = (uint32_t)hash64(session_id, actor ^ access->seed);
+    pthread_mutex_lock(&access->lock);
+    bool counts = evidence_quota_admit(
+        &access->evidence, network, session,
+        (uint32_t)access->settings->address_evidence_sessions, now_us);
+    pthread_mutex_unlock(&access->lock);
+    return counts;
+}
+
 char *const *access_public_attributes(const struct rpc_call *call, size_t *out_count)
 {
     const struct access_call *state = rpc_call_guard_state(call);
@@ -546,6 +571,7 @@ enum status access_open(const struct access_options *options, struct access **ou
     ssize_t drawn = getrandom(&seed, sizeof seed, 0);
     ASSERT(drawn == (ssize_t)sizeof seed);
     callers_init(&access->callers, seed);
+    access->seed = seed;
     *out_access = access;
     return STATUS_OK;
 }

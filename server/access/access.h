@@ -34,6 +34,9 @@ bool access_trusts(struct access *access, struct slice authorization,
 /* Whether the call has a publishable key, for what public_table.h cannot tell from a request. `call`
  * may be NULL. */
 bool access_is_public(const struct rpc_call *call);
+/* False if the call has a publishable key, and its address has used its quota (evidence_quota.h). */
+bool access_counts_as_evidence(const struct rpc_call *call, uint64_t actor,
+                               struct slice session_id, int64_t now_us);
 /* The attributes that the publishable key of such a call may read. Valid while its handler runs. */
 char *const *access_public_attributes(const struct rpc_call *call, size_t *out_count);
 /* Who makes a call of an audited RPC. Any other caller may count as one without a role. */

@@ -48,6 +48,7 @@
     X(BACKUP_MAX_AGE,       GAUGE,     "souk_backup_max_age_seconds",     "The setting backup_max_age_s; 0 below feature level 3, where backups are not recorded") \
     X(FOLLOWERS_REGRESSED,  COUNTER,   "souk_raft_followers_regressed_total", "Times that a follower lacked entries which it had acknowledged, as after a start from an old disk snapshot; its leader sends them again") \
     X(REPLICAS_STOPPED,     GAUGE,     "souk_replicas_stopped",           "Replicas of this node that are stopped because a log entry crashes them") \
+    X(EVENTS_PRIVATE,       COUNTER,   "souk_events_private_total",       "Events that do not count as evidence, because their address exceeded address_evidence_sessions") \
     X(SCRUB_DAMAGED,        GAUGE,     "souk_scrub_damaged_files",        "RocksDB files and log segments of this node in which a scrub has found damage") \
     X(SCRUB_COMPLETED,      GAUGE,     "souk_scrub_last_completed_timestamp_seconds", "End of this node's last complete scrub, in Unix seconds; 0 if there has been none") \
     X(SCRUB_BYTES,          COUNTER,   "souk_scrub_read_bytes_total",     "Bytes that scrubs have checked") \

@@ -58,6 +58,7 @@
     N(deadline_max_ms,      60000, 10, 3600000, "ms",               "Deadline of requests that set none, and the longest deadline honoured") \
     N(call_wait_max_ms,     2000, 0, 3600000, "ms",                 "Load shedding: a request expected to queue longer than this, or than a third of its deadline, fails at once with OVERLOADED; 0 disables shedding") \
     N(caller_requests_per_s, 0, 0, 100000000, "requests/s",         "Rate limit of each API key, client certificate or, with neither, IP address; excess requests fail with QUOTA. Operator certificates are exempt. 0 disables it") \
+    N(address_evidence_sessions, 4, 0, 16,  "sessions",             "Sessions a day from one IP address, recorded with a publishable key at this node, that count as evidence for other shoppers. Further ones personalize only their own visitor. 0 disables the limit") \
     N(connection_age_max_s, 0, 0, 604800,   "s",                    "Age at which a client is asked to reconnect, so that load spreads to new nodes; open requests and streams continue. 0 disables it") \
     N(stop_grace_ms,        5000, 0, 600000, "ms",                  "Time that in-flight requests get to finish after SIGTERM") \
     N(batch_max_items,      1000, 1, 100000, "",                    "Maximum items in one batch request") \

@@ -13,11 +13,17 @@ static struct session_event session_event_make(const struct customer_event *even
                                                uint64_t ordinal)
 {
     int64_t quantity = event->quantity > 0 ? event->quantity : 1;
+    const struct slice prefix = slice_from_string(CUSTOMER_PRIVATE_SESSION_PREFIX),
+                       id = event->session_id;
+    bool is_private =
+        id.size >= prefix.size && memcmp(id.data, prefix.data, prefix.size) == 0;
     return (struct session_event){
+        .is_private = is_private,
         .occurred_ms = event->occurred_ms,
         .ordinal = ordinal,
         .sku_hash = event->sku_hash,
-        .explicit_hash = session_explicit_hash(event->session_id),
+        .explicit_hash = session_explicit_hash(
+            is_private ? slice_of(id.data + prefix.size, id.size - prefix.size) : id),
         .quantity = quantity < UINT32_MAX ? (uint32_t)quantity : UINT32_MAX,
         .kind = (uint8_t)event->kind,
     };
@@ -159,11 +165,43 @@ static uint64_t session_content(const struct customer_session *session)
     return hash_mix(items ^ (uint64_t)session->end_ms);
 }
 
+/* The events of a row that are evidence for others. */
+struct shared_history {
+    struct session_event *events;
+    uint64_t *places; /* may be NULL */
+    uint32_t event_kept;
+    bool owned;
+};
+
+static struct shared_history shared_history_of(const struct customer_row *history)
+{
+    struct shared_history shared = {.events = history->events, .places = history->places};
+    for (uint32_t i = 0; i < history->event_kept; i++) {
+        if (history->events[i].is_private && !shared.owned) {
+            shared.owned = true;
+            shared.events =
+                memory_copy(shared.events, history->event_kept * sizeof *shared.events);
+            if (shared.places != NULL) {
+                shared.places = memory_copy(shared.places,
+                                            history->event_kept * sizeof *shared.places);
+            }
+        }
+        if (shared.owned) {
+            shared.events[shared.event_kept] = history->events[i];
+        }
+        if (shared.owned && shared.places != NULL) {
+            shared.places[shared.event_kept] = history->places[i];
+        }
+        shared.event_kept += !history->events[i].is_private;
+    }
+    return shared;
+}
+
 /* Tells of one session if it is new or changed; notes it in the scratch. */
 static uint32_t derive_session(struct customer_shard *shard, struct customer_row *row,
-                               uint32_t items_max, uint32_t place, uint32_t told_count)
+                               const struct shared_history *history, uint32_t items_max,
+                               uint32_t place, uint32_t told_count)
 {
-    const struct customer_row *history = customer_history_row(row);
     const struct session_part *part = &shard->cut.sessions[place];
     struct customer_session session = {
         .session_hash = part->session_hash, .customer = row->id, .end_ms = part->end_ms};
@@ -209,9 +247,9 @@ static uint64_t actions_content(const struct customer_action *actions, uint32_t 
 }
 
 /* Tells the whole history, when it differs from what was told. */
-static void derive_history(struct customer_shard *shard, struct customer_row *row)
+static void derive_history(struct customer_shard *shard, struct customer_row *row,
+                           const struct shared_history *history)
 {
-    const struct customer_row *history = customer_history_row(row);
     uint32_t count = 0;
     if (shard->sink.history_put == NULL) {
         return;
@@ -229,15 +267,15 @@ static void derive_history(struct customer_shard *shard, struct customer_row *ro
     }
 }
 
-static void derive_habits(struct customer_shard *shard, struct customer_row *row)
+static void derive_habits(struct customer_shard *shard, struct customer_row *row,
+                          const struct shared_history *history)
 {
     struct customer_habits habits = {0};
     if (shard->sink.habits_change == NULL) {
         return;
     }
     if (customer_is_evidence(row)) {
-        habits =
-            tally_habits(&shard->tally, &shard->cut, customer_history_row(row)->events);
+        habits = tally_habits(&shard->tally, &shard->cut, history->events);
     }
     shard->sink.habits_change(shard->sink.context, &row->told_habits, &habits);
     row->told_habits = habits;
@@ -248,17 +286,22 @@ void customer_derive(struct customer_shard *shard, struct customer_row *row)
     if (row->person_stale) {
         person_build(shard, row);
     }
-    const struct customer_row *history = customer_history_row(row);
+    const struct shared_history shared = shared_history_of(customer_history_row(row)),
+                                *history = &shared;
     const struct session_rules rules = customer_rules_of(shard, row);
     uint32_t count = 0, seen = 0;
     session_cut_make(&shard->cut, row->id, history->events,
                      customer_is_evidence(row) ? history->event_kept : 0, &rules);
-    derive_history(shard, row);
+    derive_history(shard, row, history);
     left_out_tell(shard, row);
-    derive_habits(shard, row);
+    derive_habits(shard, row, history);
     tally_begin(&shard->tally, &shard->cut);
     for (uint32_t i = 0; i < shard->cut.session_count; i++) {
-        count = derive_session(shard, row, rules.items_max, i, count);
+        count = derive_session(shard, row, history, rules.items_max, i, count);
+    }
+    if (shared.owned) {
+        free(shared.events);
+        free(shared.places);
     }
     if (count > 0) {
         qsort(shard->told, count, sizeof *shard->told, told_compare);

@@ -45,6 +45,15 @@ static void actor_encode(struct hash128 id, const struct customer_row *history,
     }
 }
 
+static bool has_private_event(const struct customer_row *history)
+{
+    uint32_t at = 0;
+    while (at < history->event_kept && !history->events[at].is_private) {
+        at++;
+    }
+    return at < history->event_kept;
+}
+
 bool customer_replay_page(const struct customer_shard *shard, uint64_t hash_max,
                           struct hash128 *after, struct buffer *out)
 {
@@ -55,7 +64,8 @@ bool customer_replay_page(const struct customer_shard *shard, uint64_t hash_max,
         }
         *after = row->id;
         if (customer_hash(row->id) <= hash_max && customer_is_evidence(row) &&
-            customer_history_row(row)->event_kept > 0) {
+            customer_history_row(row)->event_kept > 0 &&
+            !has_private_event(customer_history_row(row))) {
             actor_encode(row->id, customer_history_row(row), out);
         }
     }

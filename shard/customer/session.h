@@ -95,6 +95,7 @@ struct session_event {
     uint64_t explicit_hash; /* of the explicit session id; 0 none */
     uint32_t quantity;      /* at least 1, cut to 32 bits */
     uint8_t kind;           /* enum customer_event_kind */
+    bool is_private;        /* see CUSTOMER_PRIVATE_SESSION_PREFIX */
 };
 
 /* The sorted order, total among the events of a customer. */

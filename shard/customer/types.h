@@ -121,6 +121,10 @@ enum customer_event_author {
 #define CUSTOMER_ORDER_ID_PREFIX "order:"
 #define CUSTOMER_UNDO_ID_PREFIX  "order-undo:"
 
+/* A session whose id begins like this personalizes for its own actor, and is no evidence for others.
+ * Like the prefixes above, it survives an export. */
+#define CUSTOMER_PRIVATE_SESSION_PREFIX "souk-private:"
+
 enum customer_event_author customer_event_author(const struct customer_event *event);
 
 /* A standing action: an event with an item of a kind that makes sessions, less what a

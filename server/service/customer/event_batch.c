@@ -2,9 +2,12 @@
 #include "server/service/customer/event_batch.h"
 
 #include "proto/rpc/rpc_message.h"
+#include "server/access/access.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/check.h"
 #include "server/service/convert/intake.h"
+#include "shard/base/feature_level.h"
+#include "shard/base/metric.h"
 #include "shard/replica/command.h"
 #include "shard/replica/persona_message.h"
 
@@ -30,6 +33,31 @@ static enum status event_part_fill(struct shard_request *part, void *user)
     return STATUS_OK;
 }
 
+/* Beyond the quota of its address, a page's event goes into a private session. */
+static void event_limit_weight(struct event_batch *batch, struct customer_event *event)
+{
+    const struct slice prefix = slice_from_string(CUSTOMER_PRIVATE_SESSION_PREFIX);
+    struct slice id = event->session_id;
+    if (!access_is_public(batch->edge.rpc) ||
+        service_cluster_level(batch->edge.service) < FEATURE_LEVEL_4 ||
+        access_counts_as_evidence(batch->edge.rpc, event->customer.low, id,
+                                  (int64_t)service_now().monotonic_us)) {
+        return;
+    }
+    /* A long id loses whole characters at its start. */
+    while (id.size > 0 && (prefix.size + id.size > CUSTOMER_SESSION_ID_BYTES_MAX ||
+                           (id.data[0] & 0xc0) == 0x80)) {
+        id = slice_of(id.data + 1, id.size - 1);
+    }
+    uint8_t *marked = arena_alloc(batch->scatter.arena, prefix.size + id.size);
+    memcpy(marked, prefix.data, prefix.size);
+    if (id.size > 0) {
+        memcpy(marked + prefix.size, id.data, id.size);
+    }
+    event->session_id = slice_of(marked, prefix.size + id.size);
+    metric_add(METRIC_EVENTS_PRIVATE, 1);
+}
+
 enum status event_batch_make(struct event_batch *batch, Souk__V1__Event **events,
                              size_t count, struct problem *problem)
 {
@@ -49,6 +77,7 @@ enum status event_batch_make(struct event_batch *batch, Souk__V1__Event **events
         struct customer_event *event = &batch->events[accepted];
         if (rpc_message_fault(&events[i]->base, problem) == STATUS_OK &&
             intake_event(service, events[i], 0, now_ms, event, problem) == STATUS_OK) {
+            event_limit_weight(batch, event);
             keys[accepted] = customer_hash(event->customer);
             batch->places[accepted++] = i;
         } else {
