@@ -2,6 +2,7 @@
 """One node that a benchmark fills and calls from Python. Only the node's CPU time counts."""
 import concurrent.futures
 import http.client
+import importlib
 import json
 import subprocess
 import sys
@@ -25,19 +26,43 @@ def post(connection: http.client.HTTPConnection, path: str, body: bytes) -> byte
     return text
 
 
-class Node:
-    """Starts the node, and makes the package souk.v1 importable."""
-
-    def __init__(self, context: Context, name: str = "node") -> None:
-        try:
-            import grpc
-        except ImportError as error:
-            raise Unavailable("python3-grpcio is not installed") from error
+def import_grpc(context: Context) -> Any:
+    """Returns the module grpc, and makes the package souk.v1 importable."""
+    try:
+        import grpc
+    except ImportError as error:
+        raise Unavailable("python3-grpcio is not installed") from error
+    if str(context.folder) not in sys.path:
         protos = context.source / "proto"
         subprocess.run(["protoc", "-I", protos, "-I", "/usr/include", f"--python_out={context.folder}",
                         *protos.glob("souk/v1/*.proto")], check=True)
         sys.path.insert(0, str(context.folder))
-        self.context, self.grpc = context, grpc
+    return grpc
+
+
+class Stubs:
+    """A gRPC connection of its own to a running node, without retries."""
+
+    def __init__(self, context: Context, address: str) -> None:
+        self.grpc = import_grpc(context)
+        self.channel = self.grpc.insecure_channel(address, [("grpc.use_local_subchannel_pool", 1)])
+
+    def write(self, method: str, **fields: Any) -> Any:
+        """Starts a method such as HoldService.CreateHold with a new request id, and returns its future."""
+        service, name = method.split(".")
+        messages = importlib.import_module(f"souk.v1.{service.removesuffix('Service').lower()}_pb2")
+        request = getattr(messages, f"{name}Request")(request_id=uuid.uuid4().hex,
+                                                      request_time={"seconds": int(time.time())}, **fields)
+        parse = getattr(messages, f"{name}Response").FromString
+        call = self.channel.unary_unary(f"/souk.v1.{service}/{name}", response_deserializer=parse)
+        return call.future(request.SerializeToString(), timeout=10)
+
+
+class Node:
+    """Starts the node, and makes the package souk.v1 importable."""
+
+    def __init__(self, context: Context, name: str = "node") -> None:
+        self.context, self.grpc = context, import_grpc(context)
         self.process, self.port = context.node(context.folder / name, ["--http-port", "0"])
         self.http_port = json.loads((context.folder / name / "ports.json").read_text())["http"]
         self.connection = http.client.HTTPConnection("127.0.0.1", self.http_port)

@@ -63,6 +63,8 @@ static void slot_count(struct load_slot *slot, uint64_t now_us)
         counts->items += slot->items - slot->failed;
         counts->failed += slot->failed;
         counts->shown += slot->shown;
+        counts->empty += slot->empty;
+        counts->partial += slot->partial;
     }
     if (slot->due_us >= load->measure_from_us && slot->due_us < load->measure_to_us) {
         histogram_add(&counts->latency_us, now_us - slot->due_us);

@@ -75,10 +75,12 @@ struct load_slot {
     struct rng rng;
     enum load_kind kind;
     unsigned items;
-    unsigned failed; /* of them */
-    unsigned open;   /* of them, not answered: on a stream of holds */
-    unsigned shown;  /* items recommended in all of them */
-    uint64_t due_us; /* where its latency starts */
+    unsigned failed;  /* of them */
+    unsigned open;    /* of them, not answered: on a stream of holds */
+    unsigned shown;   /* items recommended in all of them */
+    unsigned empty;   /* recommendations without items */
+    unsigned partial; /* and those without full coverage */
+    uint64_t due_us;  /* where its latency starts */
     char (*sku_ids)
         [KEY_CHOICE_SKU_BYTES]; /* several per item, for recommendations and --lines */
     const char **sku_pointers;

@@ -187,7 +187,7 @@ static void event_start(struct load_slot *slot)
 
 void load_operation_start(struct load_slot *slot)
 {
-    slot->shown = 0;
+    slot->shown = slot->empty = slot->partial = 0;
     slot->kind = mix_next(&slot->load->options.mix, &slot->rng);
     switch (slot->kind) {
     case LOAD_RESERVE:

@@ -33,13 +33,23 @@ static uint32_t recommend_flags(const struct load *load)
     return load->options.missing_ranges ? SOUK_RECOMMEND_MISSING_RANGES_ONLY : 0;
 }
 
+static void recommend_count(struct load_slot *slot,
+                            const struct souk_recommend_reply *reply)
+{
+    slot->shown += (unsigned)reply->item_count;
+    slot->empty += reply->item_count == 0;
+    slot->partial += reply->coverage < 1;
+}
+
 /* --- One at a time ----------------------------------------------------------------- */
 
 static void recommend_done(void *context, const struct souk_recommend_reply *reply,
                            const struct souk_error *error)
 {
     struct load_slot *slot = context;
-    slot->shown = reply != NULL ? (unsigned)reply->item_count : 0;
+    if (reply != NULL) {
+        recommend_count(slot, reply);
+    }
     load_finish(slot, error);
 }
 
@@ -63,7 +73,9 @@ static void stream_answers(void *context, const struct souk_recommend_answers *a
     ASSERT(slot != NULL && answers->result_count == slot->items);
     for (size_t i = 0; i < answers->result_count; i++) {
         load_count_item(slot, &answers->results[i].status);
-        slot->shown += (unsigned)answers->results[i].reply.item_count;
+        if (answers->results[i].status.code == SOUK_OK) {
+            recommend_count(slot, &answers->results[i].reply);
+        }
     }
     load_finish(slot, NULL);
 }

@@ -24,10 +24,12 @@ struct load_reason {
 };
 
 struct load_counts {
-    uint64_t calls;  /* messages answered */
-    uint64_t items;  /* operations in them that ended OK */
-    uint64_t failed; /* and those that did not */
-    uint64_t shown;  /* items recommended */
+    uint64_t calls;   /* messages answered */
+    uint64_t items;   /* operations in them that ended OK */
+    uint64_t failed;  /* and those that did not */
+    uint64_t shown;   /* items recommended */
+    uint64_t empty;   /* recommendations without items */
+    uint64_t partial; /* and those without full coverage */
     struct histogram latency_us;
 };
 

@@ -39,6 +39,8 @@ static void print_kinds(const struct load_cell *sum, double seconds, bool open)
         print_latency(&counts->latency_us, open);
         if (i == LOAD_RECOMMEND && counts->items > 0) {
             printf(",\"shown_mean\":%.2f", (double)counts->shown / (double)counts->items);
+            printf(",\"empty\":%llu,\"partial\":%llu", (unsigned long long)counts->empty,
+                   (unsigned long long)counts->partial);
         }
         printf("}");
         comma = ",";
