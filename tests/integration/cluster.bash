@@ -174,6 +174,15 @@ cluster_form() {
   await_settled 1 "1, 2, 3"
 }
 
+# Nodes n1, n2 and n3, with one replica of each data shard.
+cluster_form_unreplicated() {
+  node_flags() { echo --name "n$1"; }
+  cluster_form
+  printf '%s\n' 'apiVersion: souk.dev/v1' 'kind: Cluster' 'spec:' '  replicationFactor: 1' \
+    '  shards: {sku: 4, customer: 1}' '  nodes: [{name: n1}, {name: n2}, {name: n3}]' > "$folder/manifest.yaml"
+  await "the manifest" 90 souk_at 1 apply -f "$folder/manifest.yaml" --wait
+}
+
 # As its successor sees it.
 others_lead() { # INSTEAD OF NODE
   cluster_is $(($1 % 3 + 1)) "all(s['from_leader'] and s['leader_node_id'] != $1 for s in c['shards'])"

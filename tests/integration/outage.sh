@@ -1,0 +1,21 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# targets: soukd souk
+# timeout: 240
+# parallel: yes
+# all: only
+# Three nodes with one replica of each shard, so that a dead node takes only its own shards down.
+# shellcheck source=cluster.bash
+. "$(dirname "$0")/cluster.bash"
+# shellcheck source=python.bash
+. "$(dirname "$0")/python.bash"
+cluster_begin "$1"
+cluster_form_unreplicated
+victim=$(leader_of 1 5)
+survivor=$((victim % 3 + 1))
+export SOUK=$bin/souk
+PHASE=outage python_with outage.py $survivor "$victim"
+node_up "$victim"
+PHASE=recovery python_with outage.py $survivor "$victim"
+await "a clean audit" 30 souk_at $survivor stock audit
+echo "ok - the audit finds no stranded unit"
