@@ -153,10 +153,11 @@ bool call_silence_skips(struct call_silence *silence, uint64_t node_id, uint64_t
 void call_outage_note(struct call_outage *outage, enum status status, uint64_t begin_us,
                       uint64_t now_us, uint64_t elections_us)
 {
-    if (status == STATUS_QUORUM_LOST) {
+    if (status == STATUS_QUORUM_LOST || status == STATUS_OUTCOME_UNKNOWN) {
         outage->since_us = outage->since_us != 0 ? outage->since_us : begin_us;
         outage->known = now_us - outage->since_us >= elections_us;
-    } else if (status != STATUS_OUTCOME_UNKNOWN) { /* a timeout says nothing either way */
+        outage->silent |= status == STATUS_OUTCOME_UNKNOWN;
+    } else {
         *outage = (struct call_outage){0};
     }
 }

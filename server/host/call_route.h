@@ -80,6 +80,7 @@ bool call_silence_skips(struct call_silence *silence, uint64_t node_id, uint64_t
 struct call_outage {
     uint64_t since_us; /* when the first of the failed probes began; 0: none has failed */
     bool known;        /* they have failed for longer than elections take */
+    bool silent;       /* one went unanswered, so calls would wait too */
 };
 /* A probe, which is a read that needs a quorum, has ended. */
 void call_outage_note(struct call_outage *outage, enum status status, uint64_t begin_us,

@@ -157,8 +157,9 @@ void loop_take_call(struct loop *loop, struct moment now, struct shard_call *cal
         return;
     }
     struct runtime_place *place = runtime_find(loop->runtime, call->shard_id);
-    if (atomic_load_explicit(&place->retired, memory_order_relaxed)) {
-        call->status = STATUS_EPOCH_CHANGED;
+    bool retired = atomic_load_explicit(&place->retired, memory_order_relaxed);
+    if (retired || outage_probe_refuses(place, call)) {
+        call->status = retired ? STATUS_EPOCH_CHANGED : STATUS_QUORUM_LOST;
         call->appended_count = call->decided_count = 0;
         loop_end_call(loop, call);
         return;

@@ -242,6 +242,10 @@ static void travel_take_back(struct loop *loop, struct moment now,
     }
     travel_learn(loop, call, call->travel.sent_to, back->status == STATUS_OK,
                  now.monotonic_us);
+    if (call->at_node == 0) {
+        outage_probe_learn(runtime_find(loop->runtime, call->shard_id), call,
+                           back->status == STATUS_OK, now.monotonic_us);
+    }
     buffer_close(&back->answer);
     free(back);
     travel_go_on(loop, now.monotonic_us, call);

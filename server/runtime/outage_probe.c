@@ -9,7 +9,7 @@
 #include "shard/base/memory.h"
 
 enum {
-    PROBE_DEADLINE_US = 500 * 1000,
+    PROBE_DEADLINE_US = 1000 * 1000,
     PROBE_INTERVAL_US = 1000 * 1000,
 };
 
@@ -90,10 +90,40 @@ void outage_probe_tend(struct runtime_place *place, uint64_t now_us)
     } else if (probe->call == NULL && (failing || now_us >= probe->next_us)) {
         probe->next_us = now_us + PROBE_INTERVAL_US;
         if (failing || probe->suspected || place->stopped_index != 0 ||
+            host_replica(place->loop->host, place->shard_id) != NULL ||
             holder_is_disconnected(place)) {
             probe_send(place, now_us);
         }
     }
+}
+
+void outage_probe_learn(struct runtime_place *place, const struct shard_call *call,
+                        bool answered, uint64_t now_us)
+{
+    struct outage_probe *probe = &place->probe;
+    if (!answered) {
+        probe->suspected = true;
+        probe->outage.silent |= call == probe->call;
+    } else if (call->status == STATUS_OK && call->kind == SHARD_CALL_PROPOSE) {
+        probe_note(place, STATUS_OK, now_us, now_us); /* it is only slow */
+    }
+}
+
+bool outage_probe_refuses(const struct runtime_place *place,
+                          const struct shard_call *call)
+{
+    const struct outage_probe *probe = &place->probe;
+    if (!probe->outage.known || !probe->outage.silent || call == probe->call ||
+        call->at_node != 0 || call->travel.from_elsewhere) {
+        return false;
+    }
+    const struct replica *replica = host_replica(place->loop->host, place->shard_id);
+    if (replica != NULL && replica_standing(replica) == REPLICA_IN_TOUCH) {
+        return false;
+    }
+    /* A replica here may serve the other reads by itself. */
+    return replica == NULL || call->kind == SHARD_CALL_PROPOSE ||
+           (call->fresh.since_us != 0 && call->fresh.staleness_us == 0);
 }
 
 bool runtime_shard_is_down(const struct runtime *runtime, uint64_t shard_id)

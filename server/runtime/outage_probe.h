@@ -23,4 +23,11 @@ struct outage_probe {
 /* In each survey. */
 void outage_probe_tend(struct runtime_place *place, uint64_t now_us);
 
+/* An attempt of a call has come back from another node, or has timed out. */
+void outage_probe_learn(struct runtime_place *place, const struct shard_call *call,
+                        bool answered, uint64_t now_us);
+/* Whether the call is to fail without an attempt, which would wait for a frozen node. */
+bool outage_probe_refuses(const struct runtime_place *place,
+                          const struct shard_call *call);
+
 #endif

@@ -29,6 +29,10 @@ put late -H 'Connect-Timeout-Ms: 300' --max-time 10
 expect "$code" '.code == "deadline_exceeded" or .code == "unavailable"'
 unready() { [ "$(curl -s --noproxy '*' -w '%{http_code}' "$url/health/ready")" = 503 ]; }
 await "the health path to fail" 60 unready
+# A call stays open only until the outage is known, so start another one.
+kill -CONT "${node_pid[1]}" "${node_pid[2]}"
+await "writes to work again" 60 souk_at 3 sku put open
+kill -STOP "${node_pid[1]}" "${node_pid[2]}"
 (put open && expect "$code" '.code == "deadline_exceeded" or .code == "unavailable"') &
 open=$!
 await "the call to be open" 20 sh -c "ss -Htn state established '( dport = :${url##*:} )' | grep -q ."

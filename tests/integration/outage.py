@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Cases of outage.sh. The second node has the customer shard and a SKU shard, and is killed."""
+"""Cases of outage.sh. The second node has the customer shard and a SKU shard, and is killed or frozen."""
 import os
 import signal
 import subprocess
@@ -34,6 +34,13 @@ def fill():
         node.SetStock(sku_id=sku, location_id="main", on_hand=5)
     node.RecordEvents(events=[{"event_id": sku, "customer_id": "ann", "kind": "EVENT_KIND_PURCHASE", "sku_id": sku}
                               for sku in SKUS])
+
+
+def outage_is_known():
+    """Of every shard that the manifest puts on that node."""
+    with open(os.environ["LOG"], encoding="utf-8") as log:
+        said = log.read()
+    return all(f'has no quorum" shard={shard}\n' in said for shard in os.environ["LOST"].split())
 
 
 def reads():
@@ -84,7 +91,8 @@ def quotes(up):
 
 def outage():
     fill()
-    os.kill(int(sys.argv[4]), signal.SIGKILL)
+    os.kill(int(sys.argv[4]), signal.Signals[os.environ["SIGNAL"]])
+    until(outage_is_known)
     up, down = reads()
     holds(up, down)
     quotes(up)

@@ -224,6 +224,10 @@ static bool bundle_part_init(struct recommend_run *run, const struct replica_que
                  .node_id = sight.only_here ? service->options.node_id : 0},
         .ask = ask,
         .loop = sight.loop};
+    if (runtime_has_outage(service->runtime) &&
+        runtime_shard_is_down(service->runtime, shard_id)) {
+        return false;
+    }
     if (sight.orphaned || query->kind != REPLICA_QUERY_MESSAGE) {
         return !sight.orphaned;
     }

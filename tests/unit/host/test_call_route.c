@@ -248,10 +248,9 @@ TEST(call_route, an_election_is_no_outage)
 {
     struct call_outage outage = {0};
     call_outage_note(&outage, STATUS_QUORUM_LOST, 10, 59, 50);
-    call_outage_note(&outage, STATUS_OUTCOME_UNKNOWN, 59, 100, 50);
-    EXPECT_EQ(outage.known, false);
-    call_outage_note(&outage, STATUS_QUORUM_LOST, 100, 101, 50);
-    EXPECT_EQ(outage.known, true);
+    EXPECT(!outage.known && !outage.silent);
+    call_outage_note(&outage, STATUS_OUTCOME_UNKNOWN, 59, 60, 50);
+    EXPECT(outage.known && outage.silent);
     call_outage_note(&outage, STATUS_OK, 101, 102, 50);
     call_outage_note(&outage, STATUS_QUORUM_LOST, 102, 103, 50);
     EXPECT_EQ(outage.known, false);
