@@ -117,5 +117,5 @@ said=$(souk_at 1 hold fulfil "$order" --deadline 60s 2>&1) && fail "an order was
 [[ $said == *'whether a shard is down'* ]] || fail "a further change does not point to souk status: $said"
 echo "ok - a request that waits for another shard names it"
 
-responds 1 BatchCreateHolds "{\"requests\": [$(cart "${there[0]}" "${gone[0]}")]}" 'response from shard 2;'
+responds 1 BatchCreateHolds "{\"requests\": [$(cart "${there[0]}" "${gone[0]}")]}" 'shard 2'
 echo "ok - so does an item of a batch"

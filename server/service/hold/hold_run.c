@@ -330,6 +330,25 @@ static bool hold_run_reads_kits(struct hold_run *run)
     return true;
 }
 
+/* If a hold was refused for a shard that is known to be down, makes that the shard of the error. */
+static bool hold_run_names_outage(struct hold_run *run)
+{
+    const struct inventory_hold_create *create = &run->command.hold_create;
+    const struct shard_map *map = run->service->map;
+    bool lost = run->command.kind == INVENTORY_HOLD_CREATE &&
+                run->outcome.inventory.status == STATUS_QUORUM_LOST &&
+                run->outcome.inventory.next_attempt != 0;
+    for (uint32_t i = 0; lost && i < create->line_count; i++) {
+        if (service_sku_is_down(run->service, create->lines[i].sku_id)) {
+            unsigned place = shard_map_find(
+                map, SHARD_MAP_SKU, hash64(create->lines[i].sku_id, map->hash_seed));
+            run->shard_id = shard_map_range(map, SHARD_MAP_SKU, place)->shard_id;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A participant that a split pauses looks like one without a quorum, but is back soon. */
 static void hold_run_finish(struct hold_run *run)
 {
@@ -341,7 +360,7 @@ static void hold_run_finish(struct hold_run *run)
         run->flow.attempt = outcome->next_attempt;
         hold_run_attempt(run);
     } else {
-        hold_run_end(run, STATUS_OK);
+        hold_run_end(run, hold_run_names_outage(run) ? STATUS_QUORUM_LOST : STATUS_OK);
     }
 }
 
@@ -418,6 +437,11 @@ bool hold_run_resume(struct hold_run *run, const struct inventory_outcome *outco
 void hold_run_problem(const struct hold_run *run, struct problem *out)
 {
     char shards[HOLD_RUN_SHARDS_NAMED_MAX * sizeof ", 18446744073709551615"] = "";
+    if (run->status == STATUS_QUORUM_LOST) {
+        problem_set(out, run->status, "", "shard %" PRIu64 ": %s", run->shard_id,
+                    status_text(run->status));
+        return;
+    }
     if (run->status != STATUS_OUTCOME_UNKNOWN || run->pending_count == 0) {
         problem_set(out, run->status, "", "%s", status_text(run->status));
         return;
