@@ -276,8 +276,11 @@ static void call_go_on(struct call *call, const struct world_answer *answer)
         call_succeed(call, answer);
         return;
     }
-    call->maybe_applied =
-        call->maybe_applied || (!answer->unsent && call_end_unknown(&answer->status));
+    /* A server names a field to change only for an attempt that it has not logged. */
+    bool refused =
+        attempt.status == STATUS_QUORUM_LOST && answer->status.violation_count > 0;
+    call->maybe_applied = call->maybe_applied || (!answer->unsent && !refused &&
+                                                  call_end_unknown(&answer->status));
     call->unconnected = answer->unsent && attempt.status == STATUS_UNREACHABLE;
     if (attempt.status == STATUS_QUORUM_LOST || attempt.status == STATUS_SHARD_MOVING) {
         call->cause = attempt.status;

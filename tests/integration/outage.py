@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Cases of outage.sh. The second node has the customer shard and a SKU shard, and is killed or frozen."""
+import json
 import os
 import signal
 import subprocess
@@ -16,6 +17,10 @@ BEST_EFFORT = "HOLD_MODE_BEST_EFFORT"
 
 def lines(*skus):
     return [{"sku_id": sku, "quantity": 1} for sku in skus]
+
+
+def souk(*words):
+    return json.loads(subprocess.check_output([os.environ["SOUK"], "--address", sys.argv[1], *words, "-o", "json"]))
 
 
 def quorum_lost(call, **fields):
@@ -70,7 +75,9 @@ def holds(up, down):
     node.SetStock(sku_id=up[1], location_id="main", on_hand=0)
     quorum_lost(node.CreateHold, lines=lines(up[1], down[0]), mode=BEST_EFFORT)
     kept = node.CreateHold(lines=lines(up[2], down[0]), mode=BEST_EFFORT, owner="later").hold
+    quorum_lost(node.CreateHold, lines=lines(up[2], down[0]), mode=BEST_EFFORT, owner="later", replaces=[kept.hold_id])
     node.CommitHold(hold_id=kept.hold_id)
+    assert souk("hold", "create", down[0], up[4], "--best-effort")["unavailable_sku_ids"] == down[:1]
     print("ok - a best-effort hold takes the rest, and ships during the outage")
 
 
@@ -118,8 +125,7 @@ def recovery():
         return found.on_hand, found.held, found.committed
 
     until(lambda: level() == (5, 0, 0))
-    subprocess.run([os.environ["SOUK"], "--address", sys.argv[1], "hold", "edit", order.hold_id, "add", f"{bypassed}:2"],
-                   check=True, stdout=subprocess.DEVNULL)
+    souk("hold", "edit", order.hold_id, "add", f"{bypassed}:2")
     until(lambda: level() == (5, 0, 2))
     node.CancelHold(hold_id=order.hold_id)
     until(lambda: level() == (5, 0, 0))

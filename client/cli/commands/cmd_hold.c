@@ -205,3 +205,20 @@ void hold_explain_create(const struct cli *cli)
         }
     }
 }
+
+/* The first line of a best-effort hold needs a shard that is up, and the error names such a line.
+ * Starting with it is safe only for a key that nobody has sent before, or will repeat. */
+bool hold_amend_create(const struct cli *cli, json_t *request)
+{
+    const struct souk_error *error = &cli->error;
+    const char *bracket =
+        error->violation_count > 0 ? strchr(error->violations[0].field, '[') : NULL;
+    json_t *lines = json_object_get(request, "lines");
+    if (bracket == NULL || strcmp(error->reason, "QUORUM_LOST") != 0 ||
+        error->outcome_unknown || cli_option(cli, "request-id") != NULL) {
+        return false;
+    }
+    size_t first = strtoul(bracket + 1, NULL, 10);
+    return json_array_insert(lines, 0, json_array_get(lines, first)) == 0 &&
+           json_array_remove(lines, first + 1) == 0;
+}

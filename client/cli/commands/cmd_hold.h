@@ -14,5 +14,6 @@ rpc_command_check hold_check_buyer, hold_check_quote;
 enum command_exit cli_hold_buyers(struct cli *cli);
 rpc_command_filter hold_has_state;
 void hold_explain_create(const struct cli *cli);
+bool hold_amend_create(const struct cli *cli, json_t *request);
 
 #endif

@@ -199,6 +199,16 @@ static void object_fill(struct cli *cli, const struct rpc_command *rpc, json_t *
     }
 }
 
+static bool rpc_command_amend(struct cli_pager *pager, const struct rpc_command *rpc)
+{
+    if (pager->result != COMMAND_FAILED || rpc->amend == NULL ||
+        !rpc->amend(pager->cli, pager->request)) {
+        return false;
+    }
+    souk_error_clear(&pager->cli->error);
+    return cli_pager_next(pager);
+}
+
 static enum command_exit rpc_command_call(struct cli_pager *pager,
                                           const struct rpc_command *rpc)
 {
@@ -207,7 +217,7 @@ static enum command_exit rpc_command_call(struct cli_pager *pager,
     enum command_exit result = COMMAND_OK;
     if (rpc->rows != NULL) {
         result = rows_collect(pager, rpc, shown);
-    } else if (cli_pager_next(pager)) {
+    } else if (cli_pager_next(pager) || rpc_command_amend(pager, rpc)) {
         object_fill(cli, rpc, pager->response, shown);
     } else {
         result = pager->result;

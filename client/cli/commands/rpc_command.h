@@ -41,6 +41,8 @@ struct rpc_command {
     rpc_command_check *check;
     rpc_command_filter *filter;
     rpc_command_show *show;
+    /* After cli->error: true if it has changed the request, which is then sent once more. */
+    bool (*amend)(const struct cli *cli, json_t *request);
     void (*explain)(
         const struct cli *cli); /* adds a hint before cli->error is reported */
     void (*explain_empty)(struct cli *cli); /* adds a hint if a list has no rows */

@@ -77,6 +77,7 @@ const struct view hold_response_view = {
         {"retaken", view_value},
         {"refund", view_money, .text = "currency"},
         {"pending_shards", view_value},
+        {"unavailable_sku_ids", view_value},
         {"stamp", view_omit}),
 };
 

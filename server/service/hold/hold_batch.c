@@ -45,7 +45,8 @@ static enum status hold_take_quote(struct edge *edge, const char *token,
 static void hold_avoid_outage(const struct edge *edge,
                               struct inventory_hold_create *create)
 {
-    bool bypasses = create->mode == HOLD_MODE_BEST_EFFORT &&
+    /* A replacement would give up the units that the cart has there. */
+    bool bypasses = create->mode == HOLD_MODE_BEST_EFFORT && create->replace_count == 0 &&
                     service_cluster_level(edge->service) >= FEATURE_LEVEL_4;
     uint8_t *unavailable = NULL;
     for (uint32_t i = 0; i < create->line_count; i++) {

@@ -45,15 +45,17 @@ static void hold_one_ended(struct hold_run *run)
         edge_fail(&one->edge, &problem);
     } else if (run->status == STATUS_QUORUM_LOST &&
                run->command.kind == INVENTORY_HOLD_CREATE &&
-               run->command.hold_create.replace_count == 0 &&
+
                hold_first_available(&run->command.hold_create) > 0) {
         struct problem problem;
+        char line[sizeof "lines[18446744073709551615]"];
+        snprintf(line, sizeof line, "lines[%zu]",
+                 hold_first_available(&run->command.hold_create));
         problem_set(
-            &problem, run->status, "",
+            &problem, run->status, line,
             "shard %llu has no quorum, and keeps this request's id because it has the "
-            "first SKU; to hold the rest, send a new request that starts with lines[%zu]",
-            (unsigned long long)run->shard_id,
-            hold_first_available(&run->command.hold_create));
+            "first SKU; to hold the rest, send a new request that starts with %s",
+            (unsigned long long)run->shard_id, line);
         edge_fail(&one->edge, &problem);
     } else {
         edge_command_ended(one);

@@ -43,7 +43,7 @@ static const struct command rows[] = {
       {"replaces", "HOLD,...", "atomically replace these holds of the same owner", BIND("replaces", bind_items)},
       OPTIONS_BUYER, OPTION_REFERENCE(""), OPTION_REQUEST_ID},
      RPC_HOLD("CreateHold", .rest = {"lines", bind_hold_line}, .defaults = "{\"mode\": \"HOLD_MODE_ALL_OR_NOTHING\"}",
-         .strict_text = true, .check = hold_check_create, .explain = hold_explain_create)},
+         .strict_text = true, .check = hold_check_create, .explain = hold_explain_create, .amend = hold_amend_create)},
     {"hold get", "HOLD", 1, 1, "show one hold", NULL, "  souk hold get HOLD\n", {OPTION_MAX_STALENESS},
      RPC_HOLD("GetHold", .arguments = {{"hold_id"}}, .strict_text = true)},
     {"hold list", "", 0, 0, "list the holds of an owner",
