@@ -94,6 +94,15 @@ def quotes(up):
         public = node.QuotePrices(lines=lines(sku), customer_id="ann", allow_public_fallback=True)
         assert public.prices[0].promotion == "sale" and public.public_fallback, public
     print("ok - a signed-in quote succeeds, or falls back to the public price")
+    limited = [{"name": f"first-{number}", "percent": "20", "limit_total": 9} for number in range(60)]
+    version = node.ApplyMerchandising(spec={"promotions": limited}).version
+    request = {"lines": lines(up[3]), "for_hold": True, "allow_public_fallback": True}
+    until(lambda: node.QuotePrices(**request).merchandising_version == version)
+    assert "promotion 'first-" in quorum_lost(node.QuotePrices, lines=lines(up[3]))
+    quote = node.QuotePrices(**request)
+    assert quote.public_fallback and quote.prices[0].promotion, quote
+    node.CreateHold(lines=lines(up[3]), quote_token=quote.quote_token)
+    print("ok - a quote can do without the promotions that a lost shard counts")
 
 
 def outage():

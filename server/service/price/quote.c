@@ -74,8 +74,9 @@ static void quote_make_profile(struct quote *quote)
 static void quote_priced(struct price_run *run)
 {
     struct quote *quote = quote_of(&run->scatter);
-    if (run->status != STATUS_OK) {
-        quote_fail_status(quote, run->status);
+    struct problem problem;
+    if (quote_check_limits_read(quote, &problem) != STATUS_OK) {
+        quote_fail(quote, &problem);
     } else if (quote->request->for_hold && run->is_customer &&
                !buyer_known(run->buyer.own) && price_run_has_uses(run)) {
         quote_make_profile(quote);

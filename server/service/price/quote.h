@@ -57,6 +57,10 @@ void quote_note_outage(struct quote *quote);
 /* After quote_set_terms. QUORUM_LOST if the shopper is unknown, matters, and the request needs them. */
 MUST_USE enum status quote_check_fallback(struct quote *quote, struct problem *problem);
 
+/* After the run: its status, unless the request accepts prices without the promotions whose uses are unknown. */
+MUST_USE enum status quote_check_limits_read(struct quote *quote,
+                                             struct problem *problem);
+
 /* --- quote_bind.c --------------------------------------------------------------------------- */
 /* After the run: sets the terms under which a hold gets each line's price. */
 void quote_bind_lines(struct quote *quote);

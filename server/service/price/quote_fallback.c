@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Quotes while the shopper's shard has no quorum. */
+/* Quotes while the shard of the shopper, or of a limited promotion, has no quorum. */
 #include <inttypes.h>
 
 #include "server/service/price/quote.h"
@@ -116,4 +116,25 @@ enum status quote_check_fallback(struct quote *quote, struct problem *problem)
                            quote->shopper_shard_down);
     }
     return STATUS_OK;
+}
+
+enum status quote_check_limits_read(struct quote *quote, struct problem *problem)
+{
+    const struct price_run *run = &quote->run;
+    if (run->status == STATUS_QUORUM_LOST && quote->request->allow_public_fallback) {
+        quote->public_fallback = true;
+        return STATUS_OK;
+    }
+    for (uint32_t i = 0; run->status == STATUS_QUORUM_LOST && i < run->use_count; i++) {
+        if (run->uses[i].unread) {
+            return problem_set(
+                problem, run->status, "",
+                "the shard that counts the promotion '%.64s' has no quorum; retry, or "
+                "set allow_public_fallback to quote without it",
+                run->document->promotions->all[run->uses[i].promotion].name);
+        }
+    }
+    return run->status == STATUS_OK
+               ? STATUS_OK
+               : problem_set(problem, run->status, "", "%s", status_text(run->status));
 }
