@@ -103,6 +103,20 @@ static void pace_release(struct replica *replica, struct pace_queue *queue,
     }
 }
 
+/* Every other turn goes to the first single command, which would starve behind large batches. */
+static void pace_serve_single(const struct replica *replica, struct pace_queue *queue)
+{
+    queue->single_turn ^= queue->credit > 0;
+    for (struct list *link = queue->proposals.next;
+         queue->single_turn && queue->credit > 0 && link != &queue->proposals;
+         link = link->next) {
+        if (replica_proposal_of(link)->command_count == 1) {
+            (void)pace_admit(replica, queue, replica_proposal_of(link));
+            return;
+        }
+    }
+}
+
 static void pace_serve(struct replica *replica, struct moment now, enum priority priority)
 {
     struct pace_queue *queue = &replica->pace.queues[priority];
@@ -112,6 +126,7 @@ static void pace_serve(struct replica *replica, struct moment now, enum priority
     const struct machine_pace pace =
         replica->machine->ops->pace(replica->machine, priority);
     pace_refill(queue, pace, now.monotonic_us);
+    pace_serve_single(replica, queue);
     for (struct list *link = queue->proposals.next, *next; link != &queue->proposals;
          link = next) {
         struct replica_proposal *proposal = replica_proposal_of(link);
@@ -132,8 +147,8 @@ enum status replica_pace_add(struct replica *replica, struct moment now,
     enum priority priority = pace_priority(replica, proposal);
     priority = priority < PRIORITY_HOLD ? priority : PRIORITY_HOLD;
     struct pace_queue *queue = &replica->pace.queues[priority];
-    if (queue->bytes >
-        (size_t)replica->options.settings->proposal_queue_max_bytes / PACE_QUEUE_PARTS) {
+    if (queue->bytes > (size_t)replica->options.settings->proposal_queue_max_bytes /
+                           PACE_QUEUE_PARTS * (proposal->command_count == 1 ? 2 : 1)) {
         return STATUS_REQUEST_MEMORY_FULL;
     }
     const uint64_t halfway_us = now.monotonic_us / 2 + proposal->deadline_us / 2;

@@ -13,6 +13,7 @@
 
 struct pace_queue {
     struct list proposals;
+    bool single_turn;
     size_t bytes;
     int64_t credit;         /* in thousandths of a byte */
     uint64_t prepaid_bytes; /* estimates, for commands that are not applied yet */

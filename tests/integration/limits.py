@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Cases of limits.sh. The first node leads; the second follows, with a budget of 256 MiB."""
+import concurrent.futures
 import itertools
 import os
 import subprocess
@@ -69,7 +70,10 @@ def request_ids_grow_online():
             requests=[{**once(), "adjustment": one} for _ in range(1000)]).results[-1].status.code == 0
 
     assert not all(batch_fits() for _ in range(15))
-    assert reason(adjust) is None
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        batches = [pool.submit(lambda: [batch_fits() for _ in range(2)]) for _ in range(2)]
+        while not all(batch.done() for batch in batches):
+            assert reason(adjust) is None
     status = souk("status")
     assert status.returncode == 3 and ": REQUEST_MEMORY_FULL: " in status.stdout, status
     assert "must be from 1048576" in souk("limit", "set", "request_id_memory_max_bytes", "5").stderr

@@ -78,6 +78,7 @@ static void stock_batch_adjusted(struct edge_many *many)
         souk__v1__batch_adjust_stock_result__init(&results[i]);
         refusal_names_of_adjust(request->requests[i], &names);
         if (batch_item_problem(item, &names, &problem) != STATUS_OK) {
+            rpc_call_count_error(many->edge.rpc, problem.status);
             results[i].status = reply_item_status(&reply, &problem);
         } else {
             results[i].status = reply_item_ok(&reply);
