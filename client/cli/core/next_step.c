@@ -138,8 +138,8 @@ static const char *next_by_reason(const char *reason)
         {"REQUEST_MEMORY_FULL",
          "soukd --request-id-memory-max-bytes BYTES   with more than now; nothing was "
          "applied"},
-        {"PERMISSION_DENIED",
-         "use a certificate that allows this call; see souk cert client --help"},
+        {"PERMISSION_DENIED", "use a certificate or API key that allows this call; see "
+                              "souk cert client --help or souk key create --help"},
         {"OVERLOADED", "try again in a moment; nothing was applied"},
         {"BAD_FILTER", "souk rec --help   shows what a filter looks like"},
         {"COVERAGE_BELOW_MINIMUM", "souk status   shows which shard does not respond"},
