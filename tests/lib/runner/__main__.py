@@ -115,11 +115,15 @@ def narrowed(found, names):
     for job in found:
         if not names or is_named(job, names):
             kept.append(job)
-        elif os.path.exists(job.command[0]):
+        elif job.kind == "unit" and os.path.exists(job.command[0]):
             only = [test for test in jobs.list_unit_tests(job.command[0])
                     if any(name in test for name in test_names(job, names))]
             kept += [dataclasses.replace(job, only=only)] if only else []
     return kept
+
+
+def unknown_names(found, names):
+    return [name for name in names if not narrowed(found, [name])]
 
 
 def presets_to_configure(options, group_names):
@@ -159,7 +163,8 @@ def run_jobs(found, report):
 
 
 def list_only(options, group_names):
-    for job in narrowed(candidates(options, group_names), options.names):
+    found = narrowed(candidates(options, group_names), options.names)
+    for job in found:
         print(job.full_name)
         for test in job.only:
             print(f"{job.full_name}::{test}")
@@ -167,7 +172,8 @@ def list_only(options, group_names):
         if not (places.folder_of(preset) / "build.ninja").exists():
             print(f"(build/{preset} does not exist yet; its programs are not listed)",
                   file=sys.stderr)
-    return 0
+    unknown = unknown_names(found, options.names)
+    return f"no test is called {', '.join(unknown)}" if unknown else 0
 
 
 def lock_build_root():
@@ -213,9 +219,8 @@ def main():
     for group in dict.fromkeys(job.group for job in blocked):
         print(f"== {group}: tests that need {', '.join(sorted(built.unusable))} are not run")
     ready = narrowed([job for job in found if job not in blocked], options.names)
-    if options.names and not ready and not built.unusable:
-        report.add(jobs.Result(" ".join(options.names), jobs.FAIL, 0.0,
-                               "nothing is called this; tests/run --all --list names all"))
+    for name in [] if built.unusable else unknown_names(ready, options.names):
+        report.add(jobs.Result(name, jobs.FAIL, 0.0, "nothing is called this; tests/run --all --list names all"))
     run_jobs(repeated(ready, options.repeat), report)
     lock.close()
     return report.close(options.json)
