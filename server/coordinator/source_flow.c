@@ -32,6 +32,8 @@ void source_flow_init(struct source_flow *flow, const struct source_flow_options
     flow->shards = memory_zalloc(options->shard_count * sizeof *flow->shards);
     for (unsigned s = 0; s < options->shard_count; s++) {
         list_init(&flow->shards[s].queue);
+        flow->shards[s].window = SOURCE_WINDOW_FIRST;
+        flow->shards[s].fastest_us = UINT64_MAX;
     }
     list_init(&flow->batches);
     list_init(&flow->released);
@@ -188,6 +190,17 @@ static void flow_less_credit(struct source_flow *flow)
     flow->credit = flow->credit > 1 ? flow->credit / 2 : 1;
 }
 
+/* The window grows only while it is in use, or a sudden burst would find it wide open. */
+static void flow_size_window(struct source_shard *shard, uint64_t took_us)
+{
+    shard->fastest_us = took_us < shard->fastest_us ? took_us : shard->fastest_us;
+    if (took_us - shard->fastest_us > SOURCE_QUEUE_DELAY_US) {
+        shard->window -= shard->window > 1;
+    } else if (shard->asked + 1 >= shard->window) {
+        shard->window++;
+    }
+}
+
 void source_flow_answered(struct source_flow *flow, struct source_part *part,
                           const struct source_answer *answer, uint64_t now_us)
 {
@@ -197,6 +210,7 @@ void source_flow_answered(struct source_flow *flow, struct source_part *part,
     shard->asked--;
     flow->asked--;
     if (status == STATUS_OK) {
+        flow_size_window(shard, now_us > part->asked_us ? now_us - part->asked_us : 0);
         flow_decided(flow, part, answer);
     } else if (shard->stopped) {
         flow_part_over(part);
@@ -265,10 +279,12 @@ static bool flow_shard_ready(struct source_shard *shard, uint64_t now_us)
     return true;
 }
 
-static void flow_part_ask(struct source_flow *flow, struct source_part *part)
+static void flow_part_ask(struct source_flow *flow, struct source_part *part,
+                          uint64_t now_us)
 {
     struct source_shard *shard = &flow->shards[part->shard];
     part->state = SOURCE_PART_ASKED;
+    part->asked_us = now_us;
     part->behind = shard->queue.next != &part->link;
     shard->asked++;
     flow->asked++;
@@ -277,7 +293,7 @@ static void flow_part_ask(struct source_flow *flow, struct source_part *part)
 static struct source_part *flow_ask_shard(struct source_flow *flow,
                                           struct source_shard *shard, uint64_t now_us)
 {
-    if (!flow_shard_ready(shard, now_us)) {
+    if (!flow_shard_ready(shard, now_us) || shard->asked >= shard->window) {
         return NULL;
     }
     for (struct list *node = shard->queue.next, *next; node != &shard->queue;
@@ -291,7 +307,7 @@ static struct source_part *flow_ask_shard(struct source_flow *flow,
             flow_part_over(part);
             continue;
         }
-        flow_part_ask(flow, part);
+        flow_part_ask(flow, part, now_us);
         return part;
     }
     return NULL;
@@ -311,7 +327,7 @@ static struct source_part *flow_ask_in_order(struct source_flow *flow, uint64_t 
             if (!flow_shard_ready(&flow->shards[part->shard], now_us)) {
                 return NULL;
             }
-            flow_part_ask(flow, part);
+            flow_part_ask(flow, part, now_us);
             return part;
         }
     }

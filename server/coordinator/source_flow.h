@@ -44,6 +44,9 @@ enum {
     SOURCE_LOG_TRIES_MAX = 5,     /* at the end; what is not logged is sent again */
     SOURCE_PAUSE_LEAST_US = 5000, /* before a shard is asked again; doubles */
     SOURCE_PAUSE_MOST_US = 500000,
+    /* Checkouts queue behind a stream's parts, so it keeps only as many at a shard as delay them this long. */
+    SOURCE_QUEUE_DELAY_US = 30000,
+    SOURCE_WINDOW_FIRST = 4,
     SOURCE_ACK_FAILURES_MAX = 1000, /* beyond, an Ack covers no further batch */
 };
 
@@ -60,6 +63,7 @@ struct source_part {
     struct source_batch *batch;
     unsigned shard;
     enum source_part_state state;
+    uint64_t asked_us;
     bool behind; /* others stood before it as it was asked */
 };
 
@@ -128,6 +132,8 @@ struct source_step {
 struct source_shard {
     struct list queue; /* parts not over, in order */
     unsigned asked;
+    unsigned window;     /* of parts that may be asked at once */
+    uint64_t fastest_us; /* that a part has taken */
     bool held;    /* nothing is asked until all have come back and the pause is over */
     bool stopped; /* nothing is asked any more */
     uint64_t pause_us;

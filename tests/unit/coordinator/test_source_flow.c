@@ -685,3 +685,32 @@ TEST(source_flow, manual_checkpoints_move_only_at_a_barrier)
     EXPECT_EQ(stream.flow.logged, 2 * SOURCE_LOG_EVERY);
     source_flow_close(&stream.flow);
 }
+
+static unsigned ask_all(struct stream *stream)
+{
+    while (next(stream)) {
+        if (stream->step.kind != SOURCE_STEP_ASK) {
+            source_flow_sent(&stream->flow, &stream->step);
+        }
+    }
+    return stream->flow.asked;
+}
+
+TEST(source_flow, keeps_fewer_parts_at_a_shard_while_they_queue)
+{
+    struct stream stream;
+    stream_open(&stream, BATCHES_MAX, 0);
+    for (uint64_t sequence = 1; sequence <= 20; sequence++) {
+        stream_batch(&stream, sequence, sequence, 1);
+    }
+    EXPECT_EQ(ask_all(&stream), SOURCE_WINDOW_FIRST);
+    answer(&stream, 0, 0, STATUS_OK);
+    EXPECT_EQ(ask_all(&stream), SOURCE_WINDOW_FIRST + 1);
+    for (unsigned batch = 1; batch < 10; batch++) {
+        stream.now_us += SOURCE_QUEUE_DELAY_US + 1;
+        answer(&stream, batch, 0, STATUS_OK);
+        EXPECT(ask_all(&stream) > 0);
+    }
+    EXPECT_EQ(ask_all(&stream), 1);
+    source_flow_close(&stream.flow);
+}
