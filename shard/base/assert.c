@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+bool assert_invariants;
+
 _Noreturn void assert_failed(const char *file, int line, const char *function,
                              const char *condition)
 {

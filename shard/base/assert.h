@@ -6,6 +6,8 @@
 #ifndef SOUK_SHARD_BASE_ASSERT_H
 #define SOUK_SHARD_BASE_ASSERT_H
 
+#include <stdbool.h>
+
 /* Prints where and what, then aborts. Never returns. */
 _Noreturn void assert_failed(const char *file, int line, const char *function,
                              const char *condition);
@@ -13,13 +15,12 @@ _Noreturn void assert_failed(const char *file, int line, const char *function,
 #define ASSERT(condition)                                                                \
     ((condition) ? (void)0 : assert_failed(__FILE__, __LINE__, __func__, #condition))
 
-/* For checks too dear for production: whole-structure invariants. */
-#ifdef SOUK_DEAR_ASSERTS
-#define DASSERT(condition) ASSERT(condition)
-#else
-#define DASSERT(condition) ((void)0)
-#endif
+/* Whether DASSERT checks anything. Only the simulator and the unit tests set it, before they start threads.
+ * A server must not: an assertion that fails in apply fails on every replica, and stops the shard. */
+extern bool assert_invariants;
 
-#define UNREACHABLE() assert_failed(__FILE__, __LINE__, __func__, "unreachable")
+#define DASSERT(condition) ASSERT(!assert_invariants || (condition))
+
+#define UNREACHABLE()      assert_failed(__FILE__, __LINE__, __func__, "unreachable")
 
 #endif

@@ -2,15 +2,8 @@
 /*
  * Holds in memory, and what the files that decide about them call of each other.
  *
- * A hold's life (anything else is refused with the status of hold_change.c's table):
- *
- *     create -> HELD -> COMMITTED -> FULFILLED
- *                 |         +------> CANCELLED
- *                 +-> RELEASED | EXPIRED          ended: kept for INVENTORY_ENDED_KEEP_MS
- *
- * A hold over several shards begins TENTATIVE and becomes HELD or ABORTED; hold_home.c has
- * its record at the home, hold_part.c what stands for it where its other lines lie. One that
- * has EXPIRED is TENTATIVE again while a late commit takes its units (hold_retake.c).
+ * hold_life.h has a hold's phases and transitions. For a hold over several shards, hold_home.c is the
+ * coordinator, and hold_part.c the participant for each SKU on another shard.
  */
 #ifndef SOUK_SHARD_INVENTORY_HOLD_H
 #define SOUK_SHARD_INVENTORY_HOLD_H
@@ -19,6 +12,7 @@
 #include "shard/base/list.h"
 #include "shard/base/map.h"
 #include "shard/inventory/geo.h"
+#include "shard/inventory/hold_life.h"
 #include "shard/inventory/inventory.h"
 
 struct backorder;
@@ -436,7 +430,8 @@ struct hold_moved {
 /* Nothing, if there is no quantity. */
 void hold_move(struct inventory *inventory, const struct hold_moved *moved,
                enum stock_reason reason);
-void hold_turn(struct inventory *inventory, struct hold_row *hold, enum hold_state state,
+/* hold_transition, which also moves the units, and tells watchers and participants. */
+void hold_turn(struct inventory *inventory, struct hold_row *hold, enum hold_phase to,
                enum stock_reason reason);
 bool hold_may_fulfil(struct hold_row *hold, struct inventory_outcome *out);
 void hold_dirty(struct inventory *inventory, struct hold_row *hold);

@@ -45,7 +45,7 @@ static inline bool hold_may_be_held(const struct hold_row *hold)
 }
 
 /* Stages a hold whose home has just been made, unless the home has more to decide than the votes do. */
-void staging_begin(const struct inventory *inventory, struct hold_row *hold,
+void staging_begin(struct inventory *inventory, struct hold_row *hold,
                    const struct inventory_hold_create *command);
 void staging_end(struct hold_home *home);
 /* A vote has reached the leader, and is not applied yet. True: the hold is acknowledged now. */

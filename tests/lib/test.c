@@ -24,17 +24,18 @@ static char test_folders[TEST_FOLDERS_MAX][TEST_PATH_BYTES];
 static unsigned test_folder_count;
 static pid_t test_folder_owner;
 
-#ifdef SOUK_MUTANTS
 /* A constructor, because Criterion owns main() and runs each case in a new process. */
-__attribute__((constructor)) static void test_pick_mutant(void)
+__attribute__((constructor)) static void test_set_up_process(void)
 {
+    assert_invariants = true;
+#ifdef SOUK_MUTANTS
     const char *name = getenv("SOUK_MUTANT");
     if (name != NULL && !mutant_pick(name)) {
         fprintf(stderr, "SOUK_MUTANT: no mutant is named '%s'\n", name);
         exit(2);
     }
-}
 #endif
+}
 
 static int test_remove(const char *path, const struct stat *info, int kind,
                        struct FTW *place)

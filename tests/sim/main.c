@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/base/mutant.h"
 #include "tests/sim/report.h"
@@ -97,6 +98,8 @@ static bool pick_mutant(const char *name)
 {
 #ifdef SOUK_MUTANTS
     if (mutant_pick(name)) {
+        assert_invariants =
+            false; /* a mutant tests the checkers, so it must reach them */
         return true;
     }
     fprintf(stderr, "souk-sim: no mutant %s; --list-mutants names them\n", name);
@@ -430,6 +433,7 @@ static void keep_memory(void)
 int main(int count, char **values)
 {
     struct arguments arguments;
+    assert_invariants = true;
     int code = parse(&arguments, count, values);
     keep_memory();
     if (code >= 0) {

@@ -45,6 +45,9 @@ void inventory_entry_end(struct inventory *inventory)
     redemptions_forget_old(inventory);
     lots_forget_old(inventory);
     ledger_block_close(inventory);
+    if (assert_invariants) {
+        holds_assert_invariants(inventory);
+    }
     flush_stage_settled(inventory);
     inventory->apply.open = false;
 }

@@ -144,29 +144,20 @@ static enum inventory_hold_event_kind hold_event_of(enum hold_state state)
     return kinds[state];
 }
 
-void hold_turn(struct inventory *inventory, struct hold_row *hold, enum hold_state state,
+void hold_turn(struct inventory *inventory, struct hold_row *hold, enum hold_phase to,
                enum stock_reason reason)
 {
-    /* What turns out not to be retaken was told to have expired before. */
-    bool retaken_not = hold->state == HOLD_STATE_TENTATIVE && state == HOLD_STATE_EXPIRED;
-    bool told = state != hold->state && state != HOLD_STATE_ABORTED && !retaken_not;
+    const enum hold_state before = hold->state;
     hold_replace_refuse(inventory, hold);
-    if (hold->state == HOLD_STATE_HELD || hold->state == HOLD_STATE_TENTATIVE) {
+    if (before == HOLD_STATE_HELD || before == HOLD_STATE_TENTATIVE) {
         state_hold_undue(inventory, hold);
     }
-    hold->state = state;
+    hold_transition(inventory, hold, to);
     hold_move_lines(inventory, hold, reason);
-    if (state != HOLD_STATE_COMMITTED) {
-        hold->end_ms = inventory->log_ms;
-        inventory->holds_open--;
-        hold->owner->open_count--;
-        if (hold->home == NULL) { /* else once all shards have applied it */
-            hold->end_sequence = ++inventory->end_sequence;
-            retention_hold_ended(inventory, hold);
-        }
-    }
-    if (told) {
-        hold_tell(inventory, hold, hold_event_of(state));
+    /* Watchers hear of an undecided hold only if it succeeds. */
+    if (before == HOLD_STATE_TENTATIVE ? to == HOLD_PHASE_COMMITTED
+                                       : hold->state != before) {
+        hold_tell(inventory, hold, hold_event_of(hold->state));
     }
     if (hold->home != NULL) {
         hold_home_changed(inventory, hold);
@@ -191,7 +182,7 @@ static void hold_expire(struct inventory *inventory, struct hold_row *hold)
     } else if (hold->state == HOLD_STATE_TENTATIVE) {
         hold_home_overdue(inventory, hold);
     } else {
-        hold_turn(inventory, hold, HOLD_STATE_EXPIRED, STOCK_REASON_EXPIRE);
+        hold_turn(inventory, hold, HOLD_PHASE_EXPIRED, STOCK_REASON_EXPIRE);
         inventory->holds_expired++;
     }
     backorder_fill(inventory); /* before the present command can take the units */
@@ -284,7 +275,7 @@ bool hold_sell(const struct inventory *inventory, struct hold_row *hold,
 
 void hold_commit_sold(struct inventory *inventory, struct hold_row *hold)
 {
-    hold_turn(inventory, hold, HOLD_STATE_COMMITTED, STOCK_REASON_COMMIT);
+    hold_turn(inventory, hold, HOLD_PHASE_COMMITTED, STOCK_REASON_COMMIT);
     for (uint32_t i = 0; i < hold->line_count; i++) {
         struct hold_line_row *line = &hold->lines[i];
         hold->partly = hold->partly || line->back > 0;
@@ -405,13 +396,13 @@ static void hold_carry_out(struct inventory *inventory, enum inventory_command_k
     } else if (kind == INVENTORY_HOLD_COMMIT) {
         hold_commit(inventory, hold, command, arena, out);
     } else if (kind == INVENTORY_HOLD_RELEASE) {
-        hold_turn(inventory, hold, HOLD_STATE_RELEASED, STOCK_REASON_RELEASE);
+        hold_turn(inventory, hold, HOLD_PHASE_RELEASED, STOCK_REASON_RELEASE);
     } else if (hold->home != NULL) {
         hold_home_carry_out(inventory, kind, hold, out);
     } else if (kind == INVENTORY_HOLD_CANCEL) {
-        hold_turn(inventory, hold, HOLD_STATE_CANCELLED, STOCK_REASON_CANCEL);
+        hold_turn(inventory, hold, HOLD_PHASE_CANCELLED, STOCK_REASON_CANCEL);
     } else if (hold_may_fulfil(hold, out)) {
-        hold_turn(inventory, hold, HOLD_STATE_FULFILLED, STOCK_REASON_FULFIL);
+        hold_turn(inventory, hold, HOLD_PHASE_FULFILLED, STOCK_REASON_FULFIL);
     }
 }
 

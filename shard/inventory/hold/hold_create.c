@@ -543,7 +543,7 @@ static struct hold_row *hold_build(struct inventory *inventory,
         hold_fill_line(&hold->lines[i], &command->lines[placed[i].origin], &placed[i]);
         spans = spans || placed[i].remote;
     }
-    hold->state = spans ? HOLD_STATE_TENTATIVE : HOLD_STATE_HELD;
+    hold_transition(inventory, hold, spans ? HOLD_PHASE_PREPARING : HOLD_PHASE_HELD);
     if (spans) {
         hold_home_begin(inventory, hold, command);
         hold->home->windows = kit_windows_new(command, placed);

@@ -306,13 +306,13 @@ void hold_home_abort(struct inventory *inventory, struct hold_row *hold,
                      const struct inventory_outcome *why)
 {
     home_undecided_no_more(hold);
-    if (hold->home->lapsed != NULL) {
+    if (hold_phase(hold) == HOLD_PHASE_RETAKING) {
         hold_retake_undone(inventory, hold);
-    } else if (hold->state == HOLD_STATE_EXPIRED) { /* staged: the units are free */
-        hold->state = HOLD_STATE_ABORTED;
+    } else if (hold_phase(hold) == HOLD_PHASE_STAGED_EXPIRED) { /* the units are free */
+        hold_transition(inventory, hold, HOLD_PHASE_ABORTED);
         hold_home_changed(inventory, hold);
     } else {
-        hold_turn(inventory, hold, HOLD_STATE_ABORTED, STOCK_REASON_RELEASE);
+        hold_turn(inventory, hold, HOLD_PHASE_ABORTED, STOCK_REASON_RELEASE);
         hold_replace_forget(inventory, hold);
     }
     hold_home_tell(inventory, hold, why);
@@ -323,7 +323,7 @@ void hold_home_overdue(struct inventory *inventory, struct hold_row *hold)
     struct inventory_outcome why = {.status = STATUS_QUORUM_LOST};
     if (hold_staged(hold)) {
         home_drop_tentative(hold);
-        hold_turn(inventory, hold, HOLD_STATE_EXPIRED, STOCK_REASON_EXPIRE);
+        hold_turn(inventory, hold, HOLD_PHASE_STAGED_EXPIRED, STOCK_REASON_EXPIRE);
         return;
     }
     if (hold->expire_ms <= inventory->log_ms && hold->home->lapsed == NULL) {
@@ -349,7 +349,7 @@ static void home_hold(struct inventory *inventory, struct hold_row *hold)
         hold_home_tell(inventory, hold, &outcome);
         return;
     }
-    hold->state = HOLD_STATE_HELD;
+    hold_transition(inventory, hold, HOLD_PHASE_HELD);
     hold_replace_done(inventory, hold);
     if (hold->due_ms != hold->expire_ms) {
         state_hold_due_set(inventory, hold, hold->expire_ms);
@@ -366,14 +366,8 @@ static void home_vote_late(struct inventory *inventory, struct hold_row *hold)
     if (!hold_home_voted(hold->home)) {
         return;
     }
-    int64_t end_ms = hold->end_ms;
     home_undecided_no_more(hold);
-    hold->state = HOLD_STATE_HELD;
-    hold->end_ms = 0;
-    hold_tell(inventory, hold, HOLD_EVENT_CREATED);
-    hold->state = HOLD_STATE_EXPIRED;
-    hold->end_ms = end_ms;
-    hold_tell(inventory, hold, HOLD_EVENT_EXPIRED);
+    hold_report_late_creation(inventory, hold);
     inventory->holds_expired++;
     hold_home_tell(inventory, hold,
                    &(struct inventory_outcome){.status = STATUS_OK, .created = true});

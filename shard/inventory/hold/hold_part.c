@@ -194,7 +194,7 @@ static void part_settle(struct inventory *inventory, struct part_row *part)
 {
     struct hold_replaced *replaced = part->replaced;
     part_decided(inventory, part);
-    part->state = HOLD_STATE_HELD;
+    participant_transition(part, HOLD_STATE_HELD);
     for (uint32_t i = 0; replaced != NULL && i < replaced->count; i++) {
         struct part_row *other = part_replaced(inventory, part, i);
         if (other != NULL && other->borrower == part) {
@@ -394,7 +394,7 @@ static void part_build(struct inventory *inventory,
     part = state_part_alloc(count, message->reference, message->channel);
     part->sku = placed[0].sku;
     part->id = message->hold_id;
-    part->state = HOLD_STATE_TENTATIVE;
+    participant_transition(part, HOLD_STATE_TENTATIVE);
     part->version = message->version;
     part->again = message->version > HOLD_VERSION_FIRST;
     part->create_ms = inventory->log_ms;
@@ -586,7 +586,7 @@ static void part_commit(struct inventory *inventory, struct part_row *part,
         part_settle(inventory, part);
     }
     hold_part_refuse_borrower(inventory, part);
-    part->state = HOLD_STATE_COMMITTED;
+    participant_transition(part, HOLD_STATE_COMMITTED);
     state_part_due(part);
     part_sell(inventory, part, message);
     part_move(inventory, part, STOCK_REASON_COMMIT);
@@ -631,7 +631,7 @@ void hold_part_append(struct inventory *inventory,
         part = state_part_alloc(0, message->reference, message->channel);
         part->sku = line->level->sku;
         part->id = message->hold_id;
-        part->state = state;
+        participant_transition(part, state);
         part->version = message->version;
         part->again = message->version > HOLD_VERSION_FIRST;
         part->allow_backorder = message->allow_backorder;

@@ -177,7 +177,7 @@ void hold_replace_now(struct inventory *inventory,
 {
     for (uint32_t i = 0; i < command->replace_count; i++) {
         hold_turn(inventory, state_hold_find(inventory, command->replaces[i]),
-                  HOLD_STATE_RELEASED, STOCK_REASON_RELEASE);
+                  HOLD_PHASE_RELEASED, STOCK_REASON_RELEASE);
     }
 }
 
@@ -268,7 +268,7 @@ void hold_replace_done(struct inventory *inventory, struct hold_row *hold)
         struct hold_row *other = replaced_row(inventory, hold, i);
         if (other != NULL && other->state == HOLD_STATE_HELD) {
             other->replacer = NULL;
-            hold_turn(inventory, other, HOLD_STATE_RELEASED, STOCK_REASON_RELEASE);
+            hold_turn(inventory, other, HOLD_PHASE_RELEASED, STOCK_REASON_RELEASE);
         }
     }
     for (uint32_t i = 0; i < hold->line_count; i++) {

@@ -98,17 +98,6 @@ static void retake_refuse(const struct retake *retake, struct inventory_outcome 
     out->line = retake_line(retake, out->line);
 }
 
-/* Out of those that have ended; not decided yet. */
-static void retake_revive(struct inventory *inventory, struct hold_row *hold)
-{
-    list_remove(&hold->ended);
-    inventory->ended_count--;
-    hold->end_sequence = 0;
-    hold->state = HOLD_STATE_TENTATIVE;
-    hold->owner->open_count++;
-    inventory->holds_open++;
-}
-
 /* To the rows that have its names now, as after a restart. */
 static void retake_bind(struct inventory *inventory, struct hold_line_row *line)
 {
@@ -176,15 +165,12 @@ static void retake_sold(struct inventory *inventory, struct hold_row *hold)
         struct hold_line_row *line = &hold->lines[i];
         line->level = line->granted > 0 ? line->level : NULL;
     }
-    hold->end_ms = 0;
-    hold_turn(inventory, hold, HOLD_STATE_COMMITTED, STOCK_REASON_COMMIT);
+    hold_turn(inventory, hold, HOLD_PHASE_COMMITTED, STOCK_REASON_COMMIT);
 }
 
 void hold_retake_done(struct inventory *inventory, struct hold_row *hold)
 {
     struct hash128 request_id = inventory->apply.request_id;
-    free(hold->home->lapsed);
-    hold->home->lapsed = NULL;
     inventory->apply.request_id = hold->home->ask.request_id;
     retake_sold(inventory, hold);
     inventory->apply.request_id = request_id;
@@ -192,28 +178,21 @@ void hold_retake_done(struct inventory *inventory, struct hold_row *hold)
 
 void hold_retake_undone(struct inventory *inventory, struct hold_row *hold)
 {
-    struct hold_lapsed *lapsed = hold->home->lapsed;
-    int64_t end_ms = hold->end_ms;
-    hold->home->lapsed = NULL;
-    hold_turn(inventory, hold, HOLD_STATE_EXPIRED, STOCK_REASON_EXPIRE);
-    hold->end_ms = end_ms;
+    int64_t *granted =
+        memory_copy(hold->home->lapsed->granted, hold->line_count * sizeof *granted);
+    hold_turn(inventory, hold, HOLD_PHASE_EXPIRED, STOCK_REASON_EXPIRE);
     for (uint32_t i = 0; i < hold->line_count; i++) {
-        hold->lines[i].granted = lapsed->granted[i];
+        hold->lines[i].granted = granted[i];
     }
-    free(lapsed);
+    free(granted);
 }
 
 static void retake_ask(struct inventory *inventory, const struct retake *retake,
                        struct inventory_outcome *out)
 {
     struct hold_row *hold = retake->hold;
-    struct hold_lapsed *lapsed = hold_lapsed_new(hold->line_count);
-    for (uint32_t i = 0; i < hold->line_count; i++) {
-        lapsed->granted[i] = hold->lines[i].granted;
-    }
-    retake_revive(inventory, hold);
+    hold_transition(inventory, hold, HOLD_PHASE_RETAKING);
     retake_lines(inventory, retake);
-    hold->home->lapsed = lapsed;
     hold_home_again(inventory, hold, retake->command->prepare_ms);
     out->pending = hold->state == HOLD_STATE_TENTATIVE;
     out->retaken = !out->pending;
@@ -254,7 +233,7 @@ void hold_retake(struct inventory *inventory, struct hold_row *hold,
     } else if (hold->home != NULL) {
         retake_ask(inventory, &retake, out);
     } else {
-        retake_revive(inventory, hold);
+        hold_transition(inventory, hold, HOLD_PHASE_RETAKING);
         retake_lines(inventory, &retake);
         retake_sold(inventory, hold);
         out->retaken = true;

@@ -40,12 +40,12 @@ static void round_begin(struct inventory *inventory, struct hold_row *hold,
         hold_dirty(inventory, hold);
         return;
     }
-    home->fulfilling = true;
     home->shortage_count = 0;
     if (!home->own_fulfilled) {
-        hold_turn(inventory, hold, HOLD_STATE_COMMITTED, STOCK_REASON_FULFIL);
+        hold_turn(inventory, hold, HOLD_PHASE_SHIPPING, STOCK_REASON_FULFIL);
         home->own_fulfilled = true;
     } else {
+        hold_transition(inventory, hold, HOLD_PHASE_SHIPPING);
         hold_home_changed(inventory, hold);
     }
 }
@@ -58,13 +58,13 @@ void hold_home_carry_out(struct inventory *inventory, enum inventory_command_kin
         return;
     }
     if (!hold->home->fulfilling) {
-        hold_turn(inventory, hold, HOLD_STATE_CANCELLED, STOCK_REASON_CANCEL);
+        hold_turn(inventory, hold, HOLD_PHASE_CANCELLED, STOCK_REASON_CANCEL);
         return;
     }
     /* What has left is known when the round is over; Cancel covers the rest. */
     out->status = hold_home_wait(inventory, hold, INVENTORY_HOLD_CANCEL);
     if (out->status == STATUS_OK) {
-        hold->home->cancelling = true;
+        hold_transition(inventory, hold, HOLD_PHASE_CANCELLING);
         out->pending = true;
         hold_dirty(inventory, hold);
     }
@@ -80,9 +80,8 @@ void hold_round_over(struct inventory *inventory, struct hold_row *hold)
         all = all && (share->report == HOLD_REPORT_FULFILLED ||
                       !hold_share_granted(hold, share));
     }
-    home->fulfilling = false;
     if (all) {
-        hold_turn(inventory, hold, HOLD_STATE_FULFILLED, STOCK_REASON_FULFIL);
+        hold_turn(inventory, hold, HOLD_PHASE_FULFILLED, STOCK_REASON_FULFIL);
     } else {
         outcome_refuse(&outcome, STATUS_INSUFFICIENT_STOCK, INVENTORY_FIELD_QUANTITY);
         for (uint32_t i = 0; i < home->shortage_count; i++) {
@@ -90,10 +89,11 @@ void hold_round_over(struct inventory *inventory, struct hold_row *hold)
         }
         outcome.line = outcome.shortage_count > 0 ? outcome.shortages[0].line : 0;
         if (home->cancelling) {
-            hold_turn(inventory, hold, HOLD_STATE_CANCELLED, STOCK_REASON_CANCEL);
+            hold_turn(inventory, hold, HOLD_PHASE_CANCELLED, STOCK_REASON_CANCEL);
+        } else {
+            hold_transition(inventory, hold, HOLD_PHASE_COMMITTED);
         }
     }
-    home->cancelling = false;
     hold_home_tell(inventory, hold, &outcome);
     hold_dirty(inventory, hold);
 }

@@ -16,7 +16,7 @@ static bool staging_possible(const struct hold_row *hold,
            command->replace_count == 0 && !hold_price_promoted(hold);
 }
 
-void staging_begin(const struct inventory *inventory, struct hold_row *hold,
+void staging_begin(struct inventory *inventory, struct hold_row *hold,
                    const struct inventory_hold_create *command)
 {
     struct hold_home *home = hold->home;
@@ -30,8 +30,7 @@ void staging_begin(const struct inventory *inventory, struct hold_row *hold,
         home->staging->index = inventory->apply.position.index;
         buffer_init(&home->staging->locations);
     }
-    home->due_ms = 0;
-    hold->due_ms = hold->expire_ms;
+    hold_transition(inventory, hold, HOLD_PHASE_STAGED);
 }
 
 void staging_end(struct hold_home *home)

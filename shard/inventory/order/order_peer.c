@@ -28,7 +28,7 @@ bool order_peer_link(struct inventory *inventory, struct order_step *step)
         if (donor == NULL || hold_verdict_held(donor) != STATUS_OK) {
             return false;
         }
-        donor->locked = true;
+        hold_transition(inventory, donor, HOLD_PHASE_LOCKED);
         order_schedule(inventory, donor);
     }
     map_insert(&inventory->prepared, &step->node, hash_mix(step->id ^ step->key));
@@ -223,9 +223,10 @@ static void peer_unlock(struct inventory *inventory, const struct order_step *st
                         bool merged)
 {
     struct hold_row *donor = state_hold_find(inventory, step->donor);
-    donor->locked = false;
     if (merged) {
-        hold_turn(inventory, donor, HOLD_STATE_RELEASED, STOCK_REASON_RELEASE);
+        hold_turn(inventory, donor, HOLD_PHASE_RELEASED, STOCK_REASON_RELEASE);
+    } else {
+        hold_transition(inventory, donor, HOLD_PHASE_HELD);
     }
     order_schedule(inventory, donor);
 }

@@ -202,15 +202,7 @@ static void step_reopen(struct inventory *inventory, struct hold_row *hold)
         hold->lines[i].shipped = inventory_line_shipped(&line);
         hold->lines[i].cancelled = inventory_line_cancelled(&line, hold->state);
     }
-    if (hold->end_sequence != 0) {
-        list_remove(&hold->ended);
-        inventory->ended_count--;
-    }
-    hold->end_sequence = 0;
-    hold->end_ms = hold->kept_ms = 0;
-    hold->state = HOLD_STATE_COMMITTED;
-    hold->owner->open_count++;
-    inventory->holds_open++;
+    hold_transition(inventory, hold, HOLD_PHASE_COMMITTED);
     hold_price_changed(inventory, hold);
 }
 
@@ -241,9 +233,9 @@ static void step_announce(struct inventory *inventory, struct hold_row *hold,
     } else if (open || hold->state != HOLD_STATE_COMMITTED) {
         hold_tell(inventory, hold, events[action]);
     } else if (shipped) {
-        hold_turn(inventory, hold, HOLD_STATE_FULFILLED, STOCK_REASON_FULFIL);
+        hold_turn(inventory, hold, HOLD_PHASE_FULFILLED, STOCK_REASON_FULFIL);
     } else {
-        hold_turn(inventory, hold, HOLD_STATE_CANCELLED, STOCK_REASON_CANCEL);
+        hold_turn(inventory, hold, HOLD_PHASE_CANCELLED, STOCK_REASON_CANCEL);
     }
 }
 
@@ -325,8 +317,7 @@ void order_step_begin(struct inventory *inventory, struct order_step *step,
         hold_price_changed(inventory, hold);
     }
     step->id = state_etag_mint(inventory);
-    hold->step = order_step_copy(step);
-    hold->step->hold = hold;
+    hold_set_step(hold, order_step_copy(step));
     order_items_pin(inventory, hold->step, 1);
     order_schedule(inventory, hold);
     order_step_send(inventory, hold->step);
@@ -394,7 +385,7 @@ static void step_finish(struct inventory *inventory, struct hold_row *hold)
     edit_price_finish(inventory, step);
     heap_remove(&inventory->steps, &step->outbox);
     order_step_free(step);
-    hold->step = NULL;
+    hold_set_step(hold, NULL);
     order_schedule(inventory, hold);
     hold_dirty(inventory, hold);
     if (!hold_home_acked(hold)) {

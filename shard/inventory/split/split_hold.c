@@ -65,7 +65,7 @@ static struct part_row *split_part_new(struct inventory *scratch,
     struct part_row *part = state_part_alloc(0, hold->reference, hold->channel);
     part->sku = sku;
     part->id = hold->id;
-    part->state = hold->state;
+    participant_transition(part, hold->state);
     part->version = home != NULL ? home->version : 1;
     part->again = part->version > 1;
     part->allow_backorder = hold->allow_backorder;

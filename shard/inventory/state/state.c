@@ -516,8 +516,7 @@ void state_hold_link(struct inventory *inventory, struct hold_row *hold)
     for (uint32_t i = 0; i < hold->line_count; i++) {
         hold->lines[i].sku->hold_refs++;
     }
-    if (hold->state == HOLD_STATE_HELD || hold->state == HOLD_STATE_COMMITTED ||
-        hold->state == HOLD_STATE_TENTATIVE) {
+    if (hold_state_open(hold->state)) {
         hold->owner->open_count++;
         inventory->holds_open++;
     }

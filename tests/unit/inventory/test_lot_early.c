@@ -107,6 +107,7 @@ SHOP_TEST(only_the_units_of_an_early_receipt_get_the_lot_and_they_expire)
     EXPECT_EQ(named.after[SOUND] - named.before[SOUND], 2);
     EXPECT_EQ(moved(shop, 'B', 0).after[SOUND], 6);
     shards_later(&shop->shards, 3 * HOUR_MS);
+    world_tick(shop_world(shop, 'B'));
     EXPECT_EQ(shop_level(shop, "B@L2").available, 4);
 }
 
