@@ -369,6 +369,11 @@ static inline bool state_level_3(const struct inventory *inventory)
     return inventory->apply.position.feature_level >= FEATURE_LEVEL_3;
 }
 
+static inline bool state_level_4(const struct inventory *inventory)
+{
+    return inventory->apply.position.feature_level >= FEATURE_LEVEL_4;
+}
+
 /* A dated decrease reports what has happened, so it is not refused for lack of units. */
 static inline bool state_takes_as_fact(const struct inventory *inventory,
                                        int64_t occurred_ms)

@@ -131,10 +131,7 @@ void hold_home_begin(struct inventory *inventory, struct hold_row *hold,
     uint32_t *first_lines = memory_alloc(most * sizeof *first_lines);
     uint32_t count = home_count_shares(hold, inventory, hashes, first_lines);
     const uint32_t may_bypass =
-        command->mode == HOLD_MODE_BEST_EFFORT &&
-                inventory->apply.position.feature_level >= FEATURE_LEVEL_4
-            ? count
-            : 0;
+        command->mode == HOLD_MODE_BEST_EFFORT && state_level_4(inventory) ? count : 0;
     count += hold_price_shares(inventory, hold, hashes + count, first_lines + count);
     struct hold_home *home = hold_home_new(count);
     wide due_ms = (wide)inventory->log_ms + command->prepare_ms;

@@ -421,6 +421,21 @@ static bool step_take_donor(struct order_step *step,
     return true;
 }
 
+/* A recovery may have lost the donor's units on this shard. A line without them would later free another hold's. */
+static bool step_donor_lost(const struct inventory *inventory,
+                            const struct order_step *step)
+{
+    for (uint32_t i = 0; state_level_4(inventory) && i < step->item_count; i++) {
+        const struct inventory_order_item *item = &step->items[i];
+        if (order_item_stocked(item) &&
+            state_owns(inventory, state_hash(inventory, item->sku_id)) &&
+            !order_item_adoptable(inventory, step, item)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void step_take_locations(struct order_step *step,
                                 const struct inventory_hold_message *message)
 {
@@ -449,6 +464,8 @@ static void step_vote(struct inventory *inventory, struct order_step *step,
         }
     } else if (outcome.status == STATUS_OK && !step_take_donor(step, message)) {
         outcome_refuse(&outcome, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LINES);
+    } else if (outcome.status == STATUS_OK && step_donor_lost(inventory, step)) {
+        outcome_refuse(&outcome, STATUS_HOLD_EXPIRED, INVENTORY_FIELD_DONOR);
     } else if (outcome.status == STATUS_OK) {
         sale_inherit(inventory, step->hold, message);
     }

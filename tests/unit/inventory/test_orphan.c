@@ -511,6 +511,7 @@ TEST(orphan, none_is_found_without_a_loss_and_nothing_stays_reserved_after_one)
     for (unsigned round = 0; round < test_rounds(200); round++) {
         struct history history = {.shop = stocked(),
                                   .chances = {.lose = 5, .repeat = 10}};
+        shards_set_level(&history.shop->shards, FEATURE_LEVEL_NEWEST);
         rng_init(&history.chances.rng, round + 1);
         for (char level[] = "A@L1"; level[0] <= 'C'; level[0]++) {
             shop_set(history.shop, level, 100);
