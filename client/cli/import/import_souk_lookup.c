@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the locations, currency, SKUs and events that an import depends on from the cluster. */
+#include <string.h>
+
+#include "client/cli/import/import_catalog.h"
+#include "client/cli/import/import_souk_private.h"
+#include "shard/base/feature_level.h"
+
+enum {
+    IMPORT_UNIT_PAGES_MAX = 10, /* of the catalogue, read only to warn of weighed goods */
+};
+
+/* A dry run works without a server. */
+static enum command_exit import_unanswered(struct import *import)
+{
+    if (!import->dry_run) {
+        return cli_failed(import->job->cli);
+    }
+    warnings_add(&import->job->warnings, 0,
+                 "no server responded, so its locations and catalogue are not known");
+    souk_error_clear(&import->job->cli->error);
+    return COMMAND_OK;
+}
+
+/* A store's only location is the default. */
+enum command_exit import_find_locations(struct import *import)
+{
+    struct cli *cli = import->job->cli;
+    struct souk_location_list_reply *reply = NULL, *before;
+    do {
+        const struct souk_location_list_request request = {
+            .page_size = CLI_PAGE_ROWS,
+            .page_token = reply != NULL ? reply->next_page_token : NULL};
+        bool first = reply == NULL;
+        enum souk_code code;
+        before = reply;
+        code = souk_location_list(cli->client, &request, NULL, &reply, &cli->error);
+        souk_reply_free(before);
+        if (code != SOUK_OK) {
+            return import_unanswered(import);
+        }
+        for (size_t i = 0; i < reply->location_count; i++) {
+            import_rules_locate(&import->rules, &reply->locations[i]);
+        }
+        if (first && reply->location_count == 1 && reply->next_page_token[0] == '\0') {
+            file_reader_default(import->reader, "location_id",
+                                reply->locations[0].location_id);
+        }
+    } while (reply->next_page_token[0] != '\0');
+    souk_reply_free(reply);
+    return COMMAND_OK;
+}
+
+/* The one currency of the catalogue's first page. A shop system's export never names its
+ * currency, so it can start a catalogue without one. */
+enum command_exit import_find_currency(struct import *import)
+{
+    const struct souk_sku_list_request request = {.page_size = CLI_PAGE_ROWS};
+    struct cli *cli = import->job->cli;
+    struct souk_sku_list_reply *reply = NULL;
+    char *currency = import->rules.currency;
+    bool priced = false;
+    if (souk_sku_list(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
+        return import_unanswered(import);
+    }
+    for (size_t i = 0; i < reply->sku_count; i++) {
+        const char *other = reply->skus[i].price.currency;
+        if (other[0] != '\0' && !priced) {
+            memcpy(currency, other, sizeof import->rules.currency);
+            priced = true;
+        } else if (other[0] != '\0' && strcmp(other, currency) != 0) {
+            currency[0] = '\0';
+        }
+    }
+    if (!priced && !import->vendor) {
+        currency[0] = '\0';
+    }
+    souk_reply_free(reply);
+    return COMMAND_OK;
+}
+
+enum command_exit import_find_skus(struct import *import)
+{
+    struct cli *cli = import->job->cli;
+    struct souk_sku_list_reply *reply = NULL, *before;
+    bool all = import->rules.units_wanted || import->rules.items != NULL;
+    unsigned pages = 0;
+    do {
+        const struct souk_sku_list_request request = {
+            .page_size = CLI_PAGE_ROWS,
+            .page_token = reply != NULL ? reply->next_page_token : NULL};
+        before = reply;
+        enum souk_code code =
+            souk_sku_list(cli->client, &request, NULL, &reply, &cli->error);
+        souk_reply_free(before);
+        if (code != SOUK_OK) {
+            return import_unanswered(import);
+        }
+        for (size_t i = 0; i < reply->sku_count; i++) {
+            import_catalog_note(&import->rules, &reply->skus[i]);
+        }
+    } while (reply->next_page_token[0] != '\0' &&
+             (all || ++pages < IMPORT_UNIT_PAGES_MAX));
+    souk_reply_free(reply);
+    return COMMAND_OK;
+}
+
+bool import_find_events(struct import *import)
+{
+    struct cli *cli = import->job->cli;
+    uint32_t level = 0;
+    if (import->cancelled > 0 &&
+        !import_feature_level(cli->client, import->job->outage_ms, &level, &cli->error)) {
+        return false;
+    }
+    import->stored.cancelling = level >= FEATURE_LEVEL_3;
+    uint64_t rows = import->asks + (import->stored.cancelling ? import->cancelled : 0);
+    return rows == 0 ||
+           import_stored_list(&import->stored, cli->client, rows, &cli->error);
+}

@@ -1,0 +1,318 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Surveys, counts or sends one row of an import, depending on the phase. */
+#include <inttypes.h>
+
+#include "client/cli/import/import_person.h"
+#include "client/cli/import/import_souk_private.h"
+#include "client/cli/import/import_value.h"
+#include "shard/base/feature_level.h"
+#include "shard/base/hash.h"
+
+/* The readings that the row's identity depends on; how many. */
+static size_t import_readings(const struct import *import,
+                              const struct souk_import_row *record,
+                              const struct souk_import_row *out[2])
+{
+    out[0] = import->former.use == IMPORT_FORMER_ID ? &import->former.record : record;
+    out[1] = &import->former.record;
+    return import->former.use == IMPORT_FORMER_ASKED ? 2 : 1;
+}
+
+static enum import_lane import_lane_of(const struct import *import, const struct row *row,
+                                       enum import_lane lane)
+{
+    if (row->refund) {
+        return IMPORT_LANE_REFUNDS;
+    }
+    return import->former.use == IMPORT_FORMER_NONE ||
+                   import->former.use == IMPORT_FORMER_ASKED
+               ? IMPORT_LANE_REVISED
+               : lane;
+}
+
+static enum import_lane import_settle(struct import *import, struct row *row,
+                                      struct souk_import_row *record)
+{
+    struct import_former *former = &import->former;
+    struct souk_event *event = &record->record.event,
+                      *earlier = &former->record.record.event;
+    enum import_lane lane = import_identity_lane(row);
+    if (former->use == IMPORT_FORMER_ID || former->use == IMPORT_FORMER_ASKED) {
+        former->row.warnings =
+            former->use == IMPORT_FORMER_ID &&
+                    earlier->occurred_time_ms == event->occurred_time_ms
+                ? row->warnings
+                : NULL;
+        (void)import_identity_settle(&import->identity, &former->row, &former->record);
+    }
+    if (former->use == IMPORT_FORMER_ID) {
+        event->event_id = earlier->event_id;
+        return lane;
+    }
+    lane = import_identity_settle(&import->identity, row, record);
+    if (former->use == IMPORT_FORMER_ASKED &&
+        import_stored_has(&import->stored, earlier)) {
+        if (!import_same_actor(event, earlier)) {
+            row_warn(row, "an earlier release imported this event for a customer such as "
+                          "NULL, or under an address with capitals; to move it, erase "
+                          "that customer and import the file again");
+        }
+        *event = *earlier;
+    }
+    return import_lane_of(import, row, lane);
+}
+
+/* Fetches the events of the actor, unless the store cannot have this one. */
+static bool import_ask(struct import *import, const struct souk_event *event, bool stray)
+{
+    struct cli *cli = import->job->cli;
+    char id[REQUEST_ID_BYTES_MAX + 1];
+    import_identity_first_id(&import->identity, event, id);
+    return (event->event_id == NULL && !import_stored_may_have(&import->stored, id)) ||
+           import_stored_fetch(&import->stored, cli->client, event, stray, &cli->error);
+}
+
+static bool import_count_row(struct import *import, const struct row *row,
+                             const struct souk_import_row *record)
+{
+    const struct souk_import_row *readings[2];
+    const struct souk_event *former = &import->former.record.record.event;
+    for (size_t i = import_readings(import, record, readings); i-- > 0;) {
+        import_identity_count(&import->identity, readings[i]);
+        if (row->skip == NULL) {
+            import_identity_stand(&import->identity, readings[i]);
+        }
+    }
+    return import->former.use != IMPORT_FORMER_ASKED || import->dry_run ||
+           import_ask(import, former, !import_same_actor(&record->record.event, former));
+}
+
+static bool import_survey_row(struct import *import, const struct row *row,
+                              const struct souk_import_row *record)
+{
+    const struct souk_import_row *readings[2];
+    import->rows += row->skip == NULL;
+    if (row->ambiguous && import->refusal[0] == '\0') {
+        (void)snprintf(import->refusal, sizeof import->refusal,
+                       "line %" PRIu64 ": %s. Nothing was imported", row->line,
+                       row->message);
+    }
+    if (record == NULL) {
+        return true;
+    }
+    if (row->skip == NULL) {
+        import->lanes |= 1U << import_lane_of(import, row, import_identity_lane(row));
+    }
+    import->matched += row->item_name != NULL;
+    import->asks += import->former.use == IMPORT_FORMER_ASKED;
+    import->vendor = import->vendor || row->mapping->vendor != NULL;
+    for (size_t i = import_readings(import, record, readings); i-- > 0;) {
+        if (!import_identity_note(&import->identity, readings[i])) {
+            (void)snprintf(import->refusal, sizeof import->refusal,
+                           "more than %d different rows are repeated; split the file",
+                           REPEATS_MAX);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* After settling. Returns the feature level that the event needs beyond its ids. */
+static uint32_t import_complete_event(struct souk_import_row *record,
+                                      enum import_lane *lane)
+{
+    const struct souk_import_full_event *full = &record->record.full_event;
+    record->kind = SOUK_IMPORT_FULL_EVENT;
+    if (full->hold_id != NULL || full->event.kind == SOUK_EVENT_CANCEL) {
+        *lane = *lane == IMPORT_LANE_REFUNDS ? *lane : IMPORT_LANE_ORDERS;
+        return FEATURE_LEVEL_3;
+    }
+    return full->profile_id != NULL ? FEATURE_LEVEL_2 : 0;
+}
+
+static bool import_send_row(struct import *import, struct row *row,
+                            struct souk_import_row *record)
+{
+    struct import_job *job = import->job;
+    enum import_lane lane =
+        record != NULL ? import_settle(import, row, record) : IMPORT_LANE_STRICT;
+    const char *reason = "INVALID";
+    if (record != NULL && import->rules.kind == IMPORT_EVENTS && !row->bad &&
+        import_complete_event(record, &lane) > import->rules.feature_level) {
+        reason = status_name(STATUS_UPGRADE_PENDING);
+        (void)row_bad(row, "row",
+                      "a hold_id, a profile_id or the kind cancel needs a finished "
+                      "upgrade; run souk cluster "
+                      "finalize, then import the rejected rows");
+    }
+    if ((lane == IMPORT_LANE_WIDE || (record != NULL && row->wide)) && !row->bad &&
+        import->rules.feature_level < FEATURE_LEVEL_2) {
+        reason = status_name(STATUS_UPGRADE_PENDING);
+        (void)row_bad(
+            row, "row",
+            "an id beyond A-Z a-z 0-9 . _ ~ : -, or a SKU without a name, needs "
+            "a finished upgrade; run souk cluster finalize, then import the file again");
+    }
+    if (import->dry_run) {
+        preview_row(&import->preview, row);
+    } else if (row->bad && import->reporting) {
+        import_job_reject_row(job, row, reason);
+    } else if (row->skip != NULL && import->reporting) {
+        import_job_skip(job, row->skip);
+    } else if (record != NULL && !row->bad && row->skip == NULL) {
+        import->lanes |= 1U << lane;
+        record->line = row->line << job->line_shift | row->part;
+        if (lane == import->lane) {
+            return import_job_add_row(job, record, row->source);
+        }
+    }
+    return import_job_drop(job);
+}
+
+static bool import_send_personas(struct import *import, struct row *row,
+                                 const struct souk_persona_record *personas, size_t count)
+{
+    struct import_job *job = import->job;
+    if (count > 0 && import->rules.feature_level < FEATURE_LEVEL_3) {
+        (void)row_bad(row, "souk_persona",
+                      "needs a finished upgrade; run souk cluster finalize, then import "
+                      "the file again");
+        buffer_clear(&job->text);
+        table_write_row(row->source, &job->text);
+        rejects_add(&job->rejects, row->line, status_name(STATUS_UPGRADE_PENDING),
+                    row->message, (const char *)job->text.data);
+        return import_job_drop(job);
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct souk_import_row record = {
+            .line = row->line << job->line_shift | i,
+            .kind = SOUK_IMPORT_PERSONA,
+            .record.persona = import_persona_copy(&personas[i], &job->arena)};
+        if (!import_job_add(job, &record)) {
+            return false;
+        }
+    }
+    return import_job_drop(job);
+}
+
+/* A cancelled purchase and its refund are counted like any others, so that all rows keep the ids
+ * that they had before the cancellation. Settles `record` when sending. */
+static bool import_cancelled_part(struct import *import, struct row *row,
+                                  struct souk_import_row *record, bool *out_stands)
+{
+    const struct souk_import_row *readings[2];
+    import_former_read(import->reader, &import->rules, &record->record.event,
+                       &import->former);
+    (void)import_readings(import, record, readings);
+    if (import->phase == IMPORT_SURVEY) {
+        return import_survey_row(import, row, record);
+    }
+    if (import->phase == IMPORT_COUNT) {
+        return import_count_row(import, row, record) &&
+               (row->refund || !import->stored.cancelling ||
+                import_ask(import, &readings[0]->record.event, false));
+    }
+    *out_stands = *out_stands || import_identity_stands(&import->identity, readings[0]);
+    (void)import_settle(import, row, record);
+    return true;
+}
+
+/* Makes `out` the cancellation of the row's purchase if the store has that, and else no event of
+ * that kind. It takes the id of the row's refund, so that only one of the two ever counts. */
+static bool import_cancellation(struct import *import, struct row *row,
+                                struct souk_import_row *out)
+{
+    struct souk_import_row refund;
+    bool stands = false;
+    if (!import_record_convert(&import->rules, row, out) || !import_event_ids(row, out) ||
+        out->record.event.kind != SOUK_EVENT_PURCHASE) {
+        out->record.event.kind = SOUK_EVENT_PURCHASE;
+        return true;
+    }
+    import->cancelled += import->phase == IMPORT_SURVEY;
+    if (!import_cancelled_part(import, row, out, &stands)) {
+        return false;
+    }
+    row->refund = true;
+    row_set(row, "kind", "return");
+    if (!row->refunded || !import_record_convert(&import->rules, row, &refund)) {
+        return true;
+    }
+    if (!import_cancelled_part(import, row, &refund, &stands)) {
+        return false;
+    }
+    if (import->phase == IMPORT_SEND && !stands &&
+        import_stored_cancel(&import->stored, &out->record.event)) {
+        out->record.event.event_id = refund.record.event.event_id;
+    }
+    return true;
+}
+
+/* Such a row is never rejected, and gives no warnings of its values. */
+static bool import_cancelled_row(struct import *import, struct row *row)
+{
+    struct import_job *job = import->job;
+    struct warnings *warnings = row->warnings;
+    struct souk_import_row record;
+    row->warnings = NULL;
+    bool fine = import_cancellation(import, row, &record);
+    row->warnings = warnings;
+    row->bad = row->ambiguous = false;
+    if (!fine || import->phase != IMPORT_SEND) {
+        return fine && import_job_drop(job);
+    }
+    if (import->dry_run) {
+        row_warn(
+            row,
+            "cancelled; if an earlier import brought the purchase, a real run undoes it");
+    }
+    if (record.record.event.kind != SOUK_EVENT_CANCEL) {
+        return import_send_row(import, row, NULL);
+    }
+    record.kind = SOUK_IMPORT_FULL_EVENT;
+    import->lanes |= 1U << IMPORT_LANE_CANCELS;
+    import->undone += import->reporting ? hash_mix(record.line) : 0;
+    return import->lane == IMPORT_LANE_CANCELS
+               ? import_job_add_row(job, &record, row->source)
+               : import_job_drop(job);
+}
+
+bool import_row(void *context, struct row *row)
+{
+    struct import *import = context;
+    if (!row->bad && row_is_cancelled(row)) {
+        return import_cancelled_row(import, row);
+    }
+    struct souk_import_row converted, *record = NULL;
+    const struct souk_persona_record *personas = NULL;
+    size_t count = 0;
+    bool good = !row->bad && row->skip == NULL &&
+                (import->rules.kind != IMPORT_CUSTOMERS ||
+                 import_personas(row, &personas, &count));
+    if (count > 0 && row_value(row, "customer_id") == NULL) {
+        row->skip = "no profile, counted among the personas";
+    } else if (good && import_record_convert(&import->rules, row, &converted) &&
+               (import->rules.kind != IMPORT_EVENTS ||
+                import_event_ids(row, &converted))) {
+        record = &converted;
+    }
+    import->former.use = IMPORT_FORMER_SAME;
+    if (record != NULL && import->rules.kind == IMPORT_EVENTS) {
+        import_former_read(import->reader, &import->rules, &record->record.event,
+                           &import->former);
+    }
+    count = row->bad ? 0 : count;
+    import->personas += import->phase == IMPORT_SURVEY ? count : 0;
+    if (import->phase == IMPORT_SEND_PERSONAS) {
+        return import_send_personas(import, row, personas, count);
+    }
+    if (import->phase == IMPORT_SEND) {
+        return import_send_row(import, row, record);
+    }
+    if (import->phase == IMPORT_COUNT && record != NULL &&
+        !import_count_row(import, row, record)) {
+        return false;
+    }
+    return (import->phase != IMPORT_SURVEY || import_survey_row(import, row, record)) &&
+           import_job_drop(import->job);
+}
