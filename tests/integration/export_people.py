@@ -140,8 +140,22 @@ def bad_personas_are_rejected():
     assert (found["rejected"], found["passes"][1]["refused"], found["passes"][1]["applied"]) == (4, 4, 16), found
 
 
+def rows_without_a_profile_count_by_their_outcome():
+    rows = [{"souk_persona": [{"visitor_id": "solo", "evidence_consent": False}]},
+            {"customer_id": "kim", "souk_persona": [{"visitor_id": "kim-1"}, {"visitor_id": "kim-2"}]},
+            {"souk_persona": [{"customer_id": "lee", "visitor_id": "lee-1"}]},
+            {"souk_persona": [{"customer_id": "lee", "merged_customer_id": "lee"}]}]
+    (FOLDER / "bare.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
+    for wanted in [4, 3, 0, 1, 0], [4, 0, 3, 1, 0]:
+        found = souk(COPIES[0], "import", "customers", FOLDER / "bare.jsonl", code=1)
+        assert [found[key] for key in ("rows", "applied", "duplicates", "rejected", "skipped_rows")] == wanted, found
+    exported = FOLDER / "customers.jsonl"
+    assert souk(COPIES[1], "import", "customers", exported)["rows"] == len(exported.read_text().splitlines())
+
+
 fill()
 run(a_copy_equals_the_original, COPIES[0], "csv")
 run(a_copy_equals_the_original, COPIES[1], "jsonl")
 run(erasures_remove_the_same_and_outlast_a_repeated_import)
 run(bad_personas_are_rejected)
+run(rows_without_a_profile_count_by_their_outcome)

@@ -169,6 +169,15 @@ static const char *import_job_text_of(struct import_job *job, uint64_t line)
     return NULL;
 }
 
+static void import_job_tally(struct import_pass *pass, const struct souk_import_ack *ack)
+{
+    pass->applied += ack->applied;
+    pass->duplicates += ack->duplicates;
+    pass->erased += souk_import_ack_people(ack)->erased;
+    pass->consent_granted += souk_import_ack_people(ack)->consent_granted;
+    pass->refused += ack->failure_count;
+}
+
 /* Callback thread. */
 static void import_job_acked(void *context, const struct souk_import_ack *ack)
 {
@@ -183,11 +192,10 @@ static void import_job_acked(void *context, const struct souk_import_ack *ack)
                     import_job_text_of(job, ack->failures[i].line));
     }
     (void)import_job_text_of(job, ack->through_line + 1);
-    import_job_pass(job)->applied += ack->applied;
-    import_job_pass(job)->duplicates += ack->duplicates;
-    import_job_pass(job)->erased += souk_import_ack_people(ack)->erased;
-    import_job_pass(job)->consent_granted += souk_import_ack_people(ack)->consent_granted;
-    import_job_pass(job)->refused += ack->failure_count;
+    import_job_tally(import_job_pass(job), ack);
+    if (job->counting_own) {
+        import_job_tally(&job->own, ack);
+    }
     pthread_mutex_unlock(&job->mutex);
 }
 
@@ -292,10 +300,26 @@ bool import_job_add(struct import_job *job, const struct souk_import_row *row)
 {
     job->rows[job->row_count++] = *row;
     import_job_pass(job)->rows++;
+    job->own.rows += job->counting_own;
     if (job->row_count == (size_t)job->batch ||
         job->arena.used_bytes + job->text_bytes > IMPORT_MESSAGE_BYTES_MAX) {
         return import_job_flush(job);
     }
+    return true;
+}
+
+bool import_job_count_as_rows(struct import_job *job, bool as_rows)
+{
+    if (job->counting_own == as_rows) {
+        return true;
+    }
+    if (!import_job_flush(job) ||
+        souk_import_drain(job->stream, &job->cli->error) != SOUK_OK) {
+        return false;
+    }
+    pthread_mutex_lock(&job->mutex);
+    job->counting_own = as_rows;
+    pthread_mutex_unlock(&job->mutex);
     return true;
 }
 
@@ -437,8 +461,9 @@ static struct import_pass import_job_all(const struct import_job *job,
 {
     struct import_pass all = {.name = "all", .rows = job->bad, .refused = job->bad};
     *out_skipped = 0;
-    for (size_t i = 0; i < job->pass_count; i++) {
-        const struct import_pass *pass = &job->passes[i];
+    for (size_t i = 0; i <= job->pass_count; i++) {
+        const struct import_pass *pass =
+            i < job->pass_count ? &job->passes[i] : &job->own;
         if (!pass->derived) {
             all.rows += pass->rows;
             all.applied += pass->applied;

@@ -85,6 +85,9 @@ struct import_job {
     pthread_mutex_t mutex; /* the passes: callbacks count into the last one */
     struct import_pass passes[IMPORT_PASSES_MAX];
     size_t pass_count;
+    struct import_pass
+        own;           /* the records of derived passes that count as rows of the file */
+    bool counting_own; /* the records in flight are such records */
     struct stream_texts
         texts; /* of unacknowledged rows, each after its number; under `mutex` */
     struct buffer text;
@@ -103,6 +106,9 @@ void import_job_close(struct import_job *job);
 bool import_job_begin(struct import_job *job, const char *pass, uint64_t total);
 bool import_job_add(struct import_job *job, const struct souk_import_row *row);
 bool import_job_end(struct import_job *job);
+/* In a derived pass, sets whether the next records count as rows of the file. An acknowledgement
+ * has only sums, so a change waits for the records in flight. False: cli->error says why. */
+bool import_job_count_as_rows(struct import_job *job, bool as_rows);
 /* import_job_add for a row of the reader, whose text goes to the rejects if it is refused. */
 bool import_job_add_row(struct import_job *job, const struct souk_import_row *record,
                         const struct table_row *source);

@@ -173,10 +173,12 @@ static bool import_send_personas(struct import *import, struct row *row,
                                  const struct souk_persona_record *personas, size_t count)
 {
     struct import_job *job = import->job;
+    bool without_profile = row_value(row, "customer_id") == NULL;
     if (count > 0 && import->rules.feature_level < FEATURE_LEVEL_3) {
         (void)row_bad(row, "souk_persona",
                       "needs a finished upgrade; run souk cluster finalize, then import "
                       "the file again");
+        job->bad += without_profile;
         buffer_clear(&job->text);
         table_write_row(row->source, &job->text);
         rejects_add(&job->rejects, row->line, status_name(STATUS_UPGRADE_PENDING),
@@ -184,6 +186,9 @@ static bool import_send_personas(struct import *import, struct row *row,
         return import_job_drop(job);
     }
     for (size_t i = 0; i < count; i++) {
+        if (!import_job_count_as_rows(job, without_profile)) {
+            return false;
+        }
         const struct souk_import_row record = {
             .line = row->line << job->line_shift | i,
             .kind = SOUK_IMPORT_PERSONA,
@@ -289,11 +294,11 @@ bool import_row(void *context, struct row *row)
     bool good = !row->bad && row->skip == NULL &&
                 (import->rules.kind != IMPORT_CUSTOMERS ||
                  import_personas(row, &personas, &count));
-    if (count > 0 && row_value(row, "customer_id") == NULL) {
-        row->skip = "no profile, counted among the personas";
-    } else if (good && import_record_convert(&import->rules, row, &converted) &&
-               (import->rules.kind != IMPORT_EVENTS ||
-                import_event_ids(row, &converted))) {
+    /* Only the pass of the personas sends and counts such a row. */
+    bool personas_only = count > 0 && row_value(row, "customer_id") == NULL;
+    if (good && !personas_only &&
+        import_record_convert(&import->rules, row, &converted) &&
+        (import->rules.kind != IMPORT_EVENTS || import_event_ids(row, &converted))) {
         record = &converted;
     }
     import->former.use = IMPORT_FORMER_SAME;
@@ -313,6 +318,7 @@ bool import_row(void *context, struct row *row)
         !import_count_row(import, row, record)) {
         return false;
     }
-    return (import->phase != IMPORT_SURVEY || import_survey_row(import, row, record)) &&
+    return (import->phase != IMPORT_SURVEY || personas_only ||
+            import_survey_row(import, row, record)) &&
            import_job_drop(import->job);
 }
