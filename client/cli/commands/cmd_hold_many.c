@@ -29,6 +29,7 @@ struct hold_job {
     struct souk_hold_create_request requests[SOUK_BATCH_MAX];
     uint64_t numbers[SOUK_BATCH_MAX]; /* their rows */
     size_t count;
+    size_t count_max;   /* holds in one message */
     struct arena arena; /* of the requests */
     /* By the sequence on the stream, the row; under many.mutex. */
     uint64_t *sent;
@@ -181,7 +182,7 @@ static bool hold_row(void *context, uint64_t number, struct row *row)
     }
     job->many.rows++;
     job->numbers[job->count++] = number;
-    return job->count < SOUK_BATCH_MAX || hold_flush(job);
+    return job->count < job->count_max || hold_flush(job);
 }
 
 /* Whoever sends row by row sees at once which were wrong. */
@@ -244,6 +245,9 @@ static enum command_exit hold_many(struct cli *cli, bool streamed)
         cli_option_number(cli, "window", 1, SOUK_HOLD_STREAM_WINDOW_MAX, &window) &&
         cli_option_duration(cli, "outage", &options.outage_max_ms)) {
         options.window = (uint32_t)window;
+        /* libsouk sends a message whole, even if it exceeds the window. With half a window in each,
+         * one message travels while the node works on the other. */
+        job->count_max = streamed ? (options.window + 1) / 2 : SOUK_BATCH_MAX;
         result = streamed && souk_hold_stream_open(cli->client, &options, &job->stream,
                                                    &cli->error) != SOUK_OK
                      ? cli_failed(cli)

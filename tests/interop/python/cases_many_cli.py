@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """souk hold stream, hold batch and stock batch: a row, an answer."""
+import concurrent.futures
+import types
+
 from world import *
 
 
@@ -75,6 +78,36 @@ def test_carts_are_held_once_though_their_server_is_killed(world):
     same(len({line["hold_id"] for line in answer["answers"]}), 3000)
     assert "trying again" in err, err
     same(server.end(), 0)
+
+
+def test_a_stream_of_carts_keeps_to_its_window(world):
+    def respond(requests, context):
+        """Answers nothing, and ends the stream once the client has had time to overrun."""
+        def read():
+            with contextlib.suppress(grpc.RpcError):
+                for request in requests:
+                    sizes.append(len(request.requests))
+        sizes.append(len(next(requests).requests))
+        reader = threading.Thread(target=read, daemon=True)
+        reader.start()
+        reader.join(0.3)
+        context.abort(grpc.StatusCode.PERMISSION_DENIED, "enough")
+
+    mock = grpc.server(concurrent.futures.ThreadPoolExecutor(1), handlers=[
+        grpc.method_handlers_generic_handler("souk.v1.HoldService", {
+            "StreamHolds": grpc.stream_stream_rpc_method_handler(
+                respond, hold_pb2.StreamHoldsRequest.FromString)})])
+    server = types.SimpleNamespace(address=f"127.0.0.1:{mock.add_insecure_port('127.0.0.1:0')}")
+    carts = world.work / "window.csv"
+    carts.write_text("lines\n" + 2000 * "a:1\n")
+    mock.start()
+    try:
+        for window in 1, 10, 512:
+            sizes = []
+            run(server, "hold", "stream", carts, "--window", window, code=1)
+            assert window / 2 <= sum(sizes) <= window, (window, sizes)
+    finally:
+        mock.stop(0)
 
 
 def test_a_file_of_adjustments_is_decided_row_by_row(world):
