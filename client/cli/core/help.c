@@ -31,8 +31,9 @@ static void command_help_children(const struct command_table *table,
         if (name == NULL) {
             continue;
         }
-        if (parent == NULL && strcmp(section, child->section) != 0) {
-            section = child->section;
+        const char *heading = parent == NULL ? child->section : "Commands";
+        if (strcmp(section, heading) != 0) {
+            section = heading;
             fprintf(out, "\n%s:\n", section);
         }
         snprintf(left, sizeof left, "%s %s", name, child->run ? child->arguments : "...");
@@ -75,13 +76,12 @@ void command_help(const struct command_table *table, const struct command *comma
     }
     fprintf(out, "souk %s - %s\n\n", command->path, command->summary);
     if (command->run == NULL) {
-        fprintf(out, "Usage: souk %s COMMAND ... [OPTIONS]\n\nCommands:\n",
-                command->path);
-        command_help_children(table, command, out);
+        fprintf(out, "Usage: souk %s COMMAND ... [OPTIONS]\n", command->path);
     } else {
         fprintf(out, "Usage: souk %s%s%s [OPTIONS]\n", command->path,
                 command->arguments[0] ? " " : "", command->arguments);
     }
+    command_help_children(table, command, out);
     if (command->details != NULL) {
         fprintf(out, "\n%s", command->details);
     }

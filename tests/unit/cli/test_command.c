@@ -287,6 +287,29 @@ TEST(command, help_has_each_heading_once)
     EXPECT(strstr(text, "\n\nTools:\n  call ") != NULL);
 }
 
+TEST(command, help_lists_every_subcommand)
+{
+    const struct command_table *table = command_table();
+    for (size_t i = 0; i < table->count; i++) {
+        const struct command *child = &table->commands[i], *parent = NULL;
+        for (size_t k = 0; k < table->count; k++) {
+            if (command_child_name(&table->commands[k], child) != NULL) {
+                parent = &table->commands[k];
+            }
+        }
+        const char *name = command_child_name(parent, child);
+        EXPECT(name != NULL); /* a command without a parent is at the top level */
+        static char text[16384];
+        char line[64];
+        FILE *out = fmemopen(text, sizeof text, "w");
+        command_help(table, parent, out);
+        fclose(out);
+        snprintf(line, sizeof line, "\n  %s ", name);
+        bool listed = strstr(text, line) != NULL && strstr(text, child->summary) != NULL;
+        EXPECT_STRING(listed ? child->path : "not listed", child->path);
+    }
+}
+
 TEST(command, bash_completes_commands_and_options)
 {
     FILE *shell = popen("bash", "w");
