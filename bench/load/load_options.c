@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "shard/base/build_info.h"
+
 void load_options_usage(FILE *out)
 {
     fputs(
@@ -42,6 +44,7 @@ void load_options_usage(FILE *out)
         "  --filter F      of a recommendation, --budget-ms N its time budget\n"
         "  --server PID    count its CPU time, too; may be repeated\n"
         "  --location L, --ttl-ms N, --deadline-ms N, --seed N\n"
+        "  --version       print the version and exit\n"
         "Prints one JSON object.\n",
         out);
 }
@@ -77,6 +80,7 @@ enum {
     OPTION_PLACEMENT,
     OPTION_FILTER,
     OPTION_QUERY,
+    OPTION_VERSION,
     OPTION_HELP,
     OPTION_NUMBERS, /* from here on: the rows of load_numbers */
 };
@@ -180,6 +184,9 @@ static bool parse_one(int option, struct load_options *options, double *numbers)
     case OPTION_FILTER:
         options->filter = optarg;
         return true;
+    case OPTION_VERSION:
+        printf("souk-load %s\n", build_info()->version);
+        exit(0);
     case OPTION_HELP:
         load_options_usage(stdout);
         exit(0);
@@ -262,6 +269,7 @@ bool load_options_parse(int argc, char **argv, struct load_options *out_options)
         {"placement", required_argument, NULL, OPTION_PLACEMENT},
         {"query", required_argument, NULL, OPTION_QUERY},
         {"filter", required_argument, NULL, OPTION_FILTER},
+        {"version", no_argument, NULL, OPTION_VERSION},
         {"help", no_argument, NULL, OPTION_HELP},
     };
     const char *environment = getenv("SOUK_ADDRESS");
