@@ -47,11 +47,5 @@ if(NOT SOUK_SANITIZE AND NOT SOUK_FUZZ)
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/_souk DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
 endif()
 install(PROGRAMS ${CMAKE_SOURCE_DIR}/deploy/demo DESTINATION ${CMAKE_INSTALL_DATADIR}/souk)
-install(FILES ${CMAKE_SOURCE_DIR}/deploy/tour.py ${CMAKE_SOURCE_DIR}/deploy/tour_cluster.py
-              ${CMAKE_SOURCE_DIR}/deploy/tour_load.py ${CMAKE_SOURCE_DIR}/deploy/tour_scale.py
-              ${CMAKE_SOURCE_DIR}/deploy/tour_node.py ${CMAKE_SOURCE_DIR}/deploy/tour_files.py
-              ${CMAKE_SOURCE_DIR}/deploy/tour_shop.py ${CMAKE_SOURCE_DIR}/deploy/tour_shoppers.py
-        DESTINATION ${CMAKE_INSTALL_DATADIR}/souk)
-install(DIRECTORY ${CMAKE_SOURCE_DIR}/deploy/tour_steps ${CMAKE_SOURCE_DIR}/deploy/shop
-        DESTINATION ${CMAKE_INSTALL_DATADIR}/souk
-        FILES_MATCHING PATTERN *.py PATTERN *.html PATTERN *.js)
+install(DIRECTORY ${CMAKE_SOURCE_DIR}/deploy/tour DESTINATION ${CMAKE_INSTALL_DATADIR}/souk
+        FILES_MATCHING PATTERN *.py PATTERN *.html PATTERN *.js PATTERN __pycache__ EXCLUDE)

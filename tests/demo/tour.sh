@@ -34,7 +34,7 @@ code=0
     code=$?
 [ "$code" = 0 ] || { cat "$work/out" "$work/err" && fail "the tour ended with $code"; }
 steps=$(grep -Ec '^[0-9]+\. ' "$work/out")
-[ "$steps" -eq $((21 + $(find "$top/deploy/tour_steps" -name '*.py' | wc -l))) ] ||
+[ "$steps" -eq $((21 + $(find "$top/deploy/tour/steps" -name '*.py' | wc -l))) ] ||
     fail "the tour ran $steps steps"
 grep -q "All $steps steps passed" "$work/out" || fail "the tour did not say that all went well"
 ! grep -q 'SOUK_ADDRESS' "$work/out" || fail "the tour tells the address of a node that is gone"

@@ -72,7 +72,7 @@ def shops_with_a_publishable_key(page):
     souk("sku", "put", "POT", "--name", markup)
     souk("stock", "set", "POT", "berlin", "3")
     config = {"urls": [URL]}
-    origin = runpy.run_path(pathlib.Path(__file__).parents[2] / "deploy/tour_shop.py")["serve"](lambda: config)
+    origin = runpy.run_path(pathlib.Path(__file__).parents[2] / "deploy/tour/tour_shop.py")["serve"](lambda: config)
     config["key"] = souk("key", "create", "--role", "publishable", "--origin", origin)["secret"]
     visit(page, f"{origin}/")
     page.wait_for("#yours button", markup + "in stock")

@@ -8,7 +8,7 @@ import tempfile
 import time
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "deploy"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "deploy/tour"))
 
 from tour_load import Load
 from tour_node import Node, Souk, check, stop_all

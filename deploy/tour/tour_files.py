@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The steps in tour_steps/. Each file defines step(tour), whose docstring is its title."""
+"""The steps in steps/. Each file defines step(tour), whose docstring is its title."""
 import contextlib
 import json
 import pathlib
@@ -12,7 +12,7 @@ Step = tuple[str, Callable[[Any], None]]
 
 def steps() -> tuple[Step, ...]:
     """In the order of the file names: 20_rules.py is the step 'rules'."""
-    files = sorted((pathlib.Path(__file__).parent / "tour_steps").glob("*.py"))
+    files = sorted((pathlib.Path(__file__).parent / "steps").glob("*.py"))
     return tuple((file.stem.partition("_")[2].replace("_", " "), runpy.run_path(str(file))["step"])
                  for file in files)
 
