@@ -28,6 +28,9 @@ PURCHASES_MAX = 20
 EVENTS_MAX = 50000000
 SEED_MAX = 2**63 - 1
 STREAM_PAIRS = 500
+# The steps that run without --full.
+SHORT_TOUR = {"start", "import", "last unit", "stream", "recommendation", "sold out", "console",
+              "shop", "three nodes", "leader dies", "scale"}
 
 
 class Tour:
@@ -100,13 +103,13 @@ class Tour:
                      for entry in self.souk.ask(*wanted)["files"]]
         for kind, path in files:
             rejects = ("--rejects", self.work / f"{kind}.rejects.csv")
-            self.show("import", kind, path.name)
+            print(f"   $ souk import {kind} {path.name}", end="", flush=True)
             done = self.souk.ask("import", kind, path, *rejects, limit_s=IMPORT_LIMIT_S)
             check(done["rejected"] == 0, f"{path}: {done['rejected']} rows were refused")
             check(done["applied"] + done["duplicates"] + done["skipped_rows"] == done["rows"],
                   f"{path}: {done['rows']} rows, {done['applied']} applied, "
                   f"{done['duplicates']} known, {done['skipped_rows']} skipped")
-            self.say(f"     {done['rows']} rows in {done['seconds']:.1f} s")
+            self.say(f"   ({done['rows']} rows in {done['seconds']:.1f} s)")
         kind, path = files[0]
         again = self.souk.ask("import", kind, path, "--rejects", self.work / "again.rejects.csv",
                               limit_s=IMPORT_LIMIT_S)
@@ -483,6 +486,8 @@ class Tour:
         steps = self.STEPS + (tour_cluster.STEPS if len(self.nodes) > 1 else ())
         if self.options.nodes == 6:
             steps += (("scale", tour_scale.step_scale),)
+        if not self.options.full:
+            steps = [(name, step) for name, step in steps if name in SHORT_TOUR]
         for number, (name, step) in enumerate(steps, 1):
             self.say(f"\n{number}. {step.__doc__}")
             try:
@@ -494,6 +499,9 @@ class Tour:
                 print(f"demo: step '{name}' failed: {type(failure).__name__}: {failure}\n"
                       f"{self.node.log_end()}", file=sys.stderr)
                 return 1
+        if not self.options.full:
+            self.say("\nWith --full, the tour also shows carts, forecasts, personalization, prices "
+                     "and experiments.")
         if self.options.once:
             self.say(f"\nAll {len(steps)} steps passed; shutting down. Without "
                      "--once the demo stays up for you to try.")
@@ -503,7 +511,8 @@ class Tour:
         self.say(f"   export SOUK_ADDRESS={self.souk.address} PATH=$PATH:{self.options.bin}")
         self.say(f"   souk rec --session {self.seed} --count 5 --explain")
         self.say(f"   souk rec --placement also-bought --seed {self.seed} --count 5")
-        self.say(f"   souk rec --placement trending --location {self.place} --count 5")
+        if self.place:
+            self.say(f"   souk rec --placement trending --location {self.place} --count 5")
         self.say(f"   souk hold create {self.seed}:2 --owner me --ttl 1m")
         self.say("   souk status")
         self.say(f"   http://127.0.0.1:{self.node.port('admin')}/     (the web console)")
@@ -565,6 +574,7 @@ def main():
     parser = Parser(prog="demo")
     parser.add_argument("--bin", required=True, type=pathlib.Path)
     parser.add_argument("--once", action="store_true")
+    parser.add_argument("--full", action="store_true")
     parser.add_argument("--data")
     parser.add_argument("--dir", type=pathlib.Path)
     parser.add_argument("--nodes", type=int, choices=(1, 3, 6), default=6)

@@ -5,7 +5,7 @@
     tests/demo/doc_examples.py BUILD [PAGE...] [--write]
 
 Each page gets an empty node, an empty directory and one shell; its blocks run in order.
-docs/architecture.md describes how to write an example. --write replaces output that does not
+docs/contributing.md describes how to write an example. --write replaces output that does not
 match, or that is a single "?", with the real output.
 """
 import argparse

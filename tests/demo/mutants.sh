@@ -21,7 +21,7 @@ failures=0
 expect_caught()
 {
     local mutant=$1 step=$2 code=0
-    SOUK_MUTANT=$mutant "$top/deploy/demo" --bin "$build/bin" --once --nodes 1 --events 10000 \
+    SOUK_MUTANT=$mutant "$top/deploy/demo" --bin "$build/bin" --full --once --nodes 1 --events 10000 \
         > "$work/out" 2> "$work/err" || code=$?
     if [ "$code" = 1 ] && grep -q "^demo: step '$step' failed:" "$work/err"; then
         echo "caught $mutant: $(head -c 200 "$work/err" | head -n 1)"
@@ -40,6 +40,6 @@ expect_caught erase_incomplete erased
 expect_caught lost_after_kill 'kill -9'
 
 # And without a fault the same build passes.
-"$top/deploy/demo" --bin "$build/bin" --once --nodes 1 --events 10000 > "$work/out" 2> "$work/err" ||
+"$top/deploy/demo" --bin "$build/bin" --full --once --nodes 1 --events 10000 > "$work/out" 2> "$work/err" ||
     { cat "$work/out" "$work/err" >&2 && failures=$((failures + 1)); }
 [ "$failures" = 0 ]

@@ -30,7 +30,7 @@ left_over()
 }
 
 code=0
-"$top/deploy/demo" --bin "$build/bin" --once --dir "$work/node" > "$work/out" 2> "$work/err" ||
+"$top/deploy/demo" --bin "$build/bin" --full --once --dir "$work/node" > "$work/out" 2> "$work/err" ||
     code=$?
 [ "$code" = 0 ] || { cat "$work/out" "$work/err" && fail "the tour ended with $code"; }
 steps=$(grep -Ec '^[0-9]+\. ' "$work/out")
@@ -43,14 +43,15 @@ grep -q "All $steps steps passed" "$work/out" || fail "the tour did not say that
 grep -Eq 'trending at [a-z]+-store' "$work/out" || fail "nothing trends in a shop"
 
 # By souk demo, on the same folder: rows are known, the walk goes on with what is there.
-SOUK_DEMO=$top/deploy/demo "$build/bin/souk" demo --once --nodes 3 --dir "$work/node" > "$work/out" \
+SOUK_DEMO=$top/deploy/demo "$build/bin/souk" demo --full --once --nodes 3 --dir "$work/node" > "$work/out" \
     2> "$work/err" || code=$?
 [ "$code" = 0 ] || { cat "$work/out" "$work/err" && fail "souk demo ended with $code"; }
+grep -q "All $((steps - 1)) steps passed" "$work/out" || fail "souk demo did not pass --full on"
 
 # The address that is told at first and at the end is that of the node that stays.
-"$top/deploy/demo" --bin "$build/bin" --nodes 3 --events 5000 > "$work/out" 2>&1 &
+"$top/deploy/demo" --bin "$build/bin" --events 5000 > "$work/out" 2>&1 &
 tour=$!
-for _ in $(seq 1200); do
+for _ in $(seq 2400); do
     grep -q 'stays up until' "$work/out" && break
     sleep 0.1
 done
@@ -59,6 +60,12 @@ last=$(sed -n 's/.*SOUK_ADDRESS=\([0-9.:]*\)[ ,].*/\1/p' "$work/out")
 "$build/bin/souk" --address "$last" status > "$work/status" 2>&1 ||
     fail "nobody serves the address that the demo tells: $(cat "$work/status" "$work/out")"
 [ "$first" = "$last" ] || fail "the demo told $first first, and is at $last"
+
+# The default tour is short, and leaves data for every page of the console.
+grep -q 'All 11 steps passed' "$work/out" && ! grep -qw None "$work/out" &&
+    [ "$(wc -l < "$work/out")" -le 100 ] || fail "the default tour printed: $(cat "$work/out")"
+/usr/bin/python3 -B "$top/tests/demo/console_data.py" "$build/bin/souk" "$last" ||
+    fail "a page of the console has no data"
 
 # Who kills a node, as the demo suggests, keeps the store, and gets the node back.
 kill -9 "$(sed -n 's/^ *kill -9 \([0-9]*\) .*/\1/p' "$work/out")"

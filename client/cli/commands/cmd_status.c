@@ -340,10 +340,10 @@ static enum command_exit status_become(struct cli *cli, const char *path,
 enum command_exit cli_demo(struct cli *cli)
 {
     static const char *const places[] = {"../share/souk/demo", "../../../deploy/demo"};
-    static const char *const passed[] = {"once",  "data",   "dir",
+    static const char *const passed[] = {"full",  "once",   "data", "dir",
                                          "nodes", "events", "seed"};
     const char *first[12];
-    char options[6][PATH_MAX + 16];
+    char options[sizeof passed / sizeof passed[0]][PATH_MAX + 16];
     char folder[PATH_MAX], path[PATH_MAX + 32];
     const char *given = getenv("SOUK_DEMO"); /* where the script lies, if elsewhere */
     size_t count = 0;

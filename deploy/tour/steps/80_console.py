@@ -51,6 +51,7 @@ def document() -> dict[str, Any]:
              "items": "price >= 30", "segments": ["win-back"], "limitTotal": 1000},
             {"name": "spring-weekends", "percent": "10", "items": "price >= 50",
              "schedule": {"startTime": ago(-60), "days": ["sat", "sun"]}}],
+        "priceLists": [{"name": "us", "currency": "USD", "markets": ["us"]}],
         "experiments": [{"name": EXPERIMENT, "placement": "home-page", "startTime": ago(14), "variants": [
             {"name": "trending"}, {"name": "personal", "placement": "home-for-you"}]}],
         "contentSlots": [{"name": "banner", "content": [
@@ -136,11 +137,14 @@ def step(tour: Any) -> None:
         file.write_text(json.dumps({"apiVersion": "souk.dev/v1", "kind": "Merchandising", "spec": document()}))
         tour.show("apply -f winter.yaml")
         souk.ask("apply", "-f", file)
+        for sku, (_, euros, _, _) in zip(SKUS, WINTER, strict=True):
+            souk.ask("price", "set", sku, f"{euros + 2} USD", "--list", "us")
         run_experiment(tour, rng)
         take_orders(tour)
         kinds = {entry["kind"] for entry in souk.ask("customer", "timeline", CUSTOMER)["entries"]}
         check(kinds >= {"order", "discount", "variant", "recommendation"}, f"the timeline has only {kinds}")
-    souk.ask("sku", "put", tour.lamp, "--name", "Reading lamp", "--price", "39.90 EUR")  # for a generated name
+    if tour.lamp:
+        souk.ask("sku", "put", tour.lamp, "--name", "Reading lamp", "--price", "39.90 EUR")  # for a generated name
     tour.show("backup run backups")
     souk.ask("backup", "run", tour.work / "backups")
     tour.say(f'   In the console, search the stock for "candle", or look up the customer "{CUSTOMER}".')

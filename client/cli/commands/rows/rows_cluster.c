@@ -19,7 +19,8 @@ static const struct command rows[] = {
      "SKUs, runs a tour that checks every result, and stays up until Ctrl-C.\n",
      "  souk demo\n  souk demo --once               ends after the tour\n"
      "  souk demo --data FILE          with the Online Retail invoices\n",
-     {{"once", NULL, "exit after the tour"}, {"data", "FILE", "load Online Retail invoices instead of synthetic data"},
+     {{"full", NULL, "also show carts, forecasts, personalization, prices, experiments and more faults"},
+      {"once", NULL, "exit after the tour"}, {"data", "FILE", "load Online Retail invoices instead of synthetic data"},
       {"dir", "D", "use and keep the data directory D"}, {"nodes", "N", "3 skips scaling to six nodes, 1 also the cluster steps (6)"},
       {"events", "N", "number of synthetic events (100000)"}, {"seed", "N", "random seed of the synthetic data (1)"}}, cli_demo},
     {"demo store", "DIRECTORY", 1, 1, "write the sample data as Souk CSV files",
@@ -213,8 +214,8 @@ static const struct command rows[] = {
      RPC("ShardService/SplitShard", .arguments = {SHARD})},
     {"shard verify", "SHARD", 1, 1, "check that a shard's replicas are identical, while it is online",
      "Each replica hashes its state in memory, and its node then scrubs all its files. Exits with 0 if all\n"
-     "replicas respond with the same digest and every scrub ends without damage, otherwise with 3. Nodes of\n"
-     "releases 0.1 and 0.2 are only compared. For many shards, use --no-scrub and one souk cluster scrub.\n",
+     "replicas respond with the same digest and every scrub ends without damage, otherwise with 3.\n"
+     "For many shards, use --no-scrub and one souk cluster scrub.\n",
      "  souk shard verify 1\n", {{"no-scrub", NULL, "compare the replicas, and read no files"}},
      RPC("ClusterService/VerifyShard", NULL, &shard_verify_view, .arguments = {SHARD}, .show = shard_show_verified)},
 };

@@ -228,7 +228,7 @@ static const struct command rows[] = {
      "FILE is a YAML document of the kind KafkaConnector. Its inputs apply stock updates, catalogue\n"
      "changes and events exactly once, and send rejected records to a dead-letter topic. Its outputs\n"
      "publish changes of stock, orders and triggers at least once. Both resume after any failure.\n"
-     "Run one process for each document. Needs feature level 3.\n",
+     "Run one process for each document.\n",
      "  souk kafka connector.yaml\n  souk kafka connector.yaml --once -o json\n",
      {{"once", NULL, "read the inputs to their end and exit; run no output"},
       {"skip-deleted", NULL, "go on although Kafka has deleted records that were not applied"},

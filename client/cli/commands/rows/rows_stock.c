@@ -226,8 +226,7 @@ static const struct command rows[] = {
 
     {"source", "", 0, 0, "list and delete the senders of stock and catalogue streams", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"source list", "", 0, 0, "list stream sources and their positions",
-     "A source that was last opened before feature level 3 has a key but no name. A warehouse that\n"
-     "is bound to locations sees only its own.\n",
+     "A warehouse that is bound to locations sees only its own sources.\n",
      "  souk source list\n", {{NULL, NULL, NULL}}, cli_source_list},
     {"source delete", "SOURCE", 1, 1, "delete a stream source to free its place under sources_max",
      "Ends the source's stream and forgets its position. Stock does not change. The source opens\n"
