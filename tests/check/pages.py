@@ -5,6 +5,8 @@
 Links, heading anchors and cited paths must exist, the README must link every page of docs/,
 and docs/api.md must list every RPC. `tests/check/pages.py --write` regenerates that list from
 the first sentence of each RPC's comment.
+
+The manual describes a new cluster, so only docs/upgrading.md names feature levels and earlier releases.
 """
 import posixpath
 import re
@@ -23,6 +25,14 @@ CITED = re.compile(r"(?<![\w/.$<>-])((?:bench|client|deploy|docs|proto|server|sh
 NOT_A_FILE = re.compile(r"[*{<]|\.(?:pb|grpc)-c\.|\b(?!README)[A-Z]{3,}")
 RPC = re.compile(r"((?:^ *//.*\n)*) *rpc (\w+)\((stream )?[\w.]+\)\s*returns \((stream )?", re.MULTILINE)
 STREAMING = {(False, False): "", (False, True): "server", (True, False): "client", (True, True): "both"}
+HISTORY = re.compile(r"\b(?:feature\s+levels?|level\s+[1-9]|(?:releases?|versions?|Souk)\s+0\.\d"
+                     r"|(?:earlier|older|previous)\s+releases?)\b", re.IGNORECASE)
+# Operators upgrade, and contributors keep upgrades working.
+HISTORY_PAGES = ("docs/upgrading.md", "docs/contributing.md")
+# Security warnings, and the generated rows of what exists for upgrades or changes with one.
+HISTORY_ALLOWED = re.compile(
+    r"^\*\*Security warning(?:.+\n)+|^\| `(?:FinalizeUpgrade|MULTI_SHARD_HOLD|metrics_legacy_names"
+    r"|souk_limit_level_1_percent|souk_backup_max_age_seconds)`.*", re.MULTILINE)
 
 
 def anchors(text):
@@ -55,6 +65,12 @@ def broken_references(tree, page, known):
             yield f"{page}: cites {cited}, which does not exist"
 
 
+def misplaced_history(tree, page):
+    if (page == "README.md" or page.startswith("docs/")) and page not in HISTORY_PAGES:
+        for words in HISTORY.findall(HISTORY_ALLOWED.sub("", tree.read(page))):
+            yield f"{page}: mentions '{' '.join(words.split())}', which belongs in docs/upgrading.md"
+
+
 def rpc_tables(tree):
     """The generated part of the API page, and the RPCs whose comment is unusable."""
     lines, faults = [], []
@@ -77,6 +93,7 @@ def violations(tree):
     known = known_paths(tree)
     pages = tree.sources(".md")
     found = [fault for page in pages for fault in broken_references(tree, page, known)]
+    found += [fault for page in pages for fault in misplaced_history(tree, page)]
     linked = {target for target, _ in LINK.findall(tree.read("README.md"))}
     found += [f"README.md: does not link {page}" for page in pages
               if page.startswith("docs/") and page not in linked]
@@ -88,7 +105,9 @@ def violations(tree):
 
 PROTO = "service A {\n  // Get returns it. More.\n  rpc Get(R) returns (stream S);\n}\n"
 CLEAN = {
-    "README.md": "[API](docs/api.md#the-rpcs), `proto/souk/v1/a`, `docs/PAGE.md`, `tests/*.sh`.\n",
+    "README.md": "[API](docs/api.md#the-rpcs), `proto/souk/v1/a`, `docs/PAGE.md`, `tests/*.sh`.\n"
+                 "\n**Security warning:** [upgrade](docs/upgrading.md)\nfrom release 0.1.\n\n",
+    "docs/upgrading.md": "Kits need feature level 3.\n",
     "proto/souk/v1/a.proto": PROTO,
     "tests/check/pages.py": "",
     API: "## The RPCs\n" + MARKER + "\n### [A](../proto/souk/v1/a.proto)\n\n| RPC | Streaming | Summary |\n"
@@ -101,6 +120,8 @@ PLANTED = {
     "page": (CLEAN | {"a/README.md": "See notes.md."}, "cites notes.md"),
     "readme": (CLEAN | {"a/README.md": "See shard/README.md."}, "cites shard/README.md"),
     "unlisted": (CLEAN | {"docs/new.md": ""}, "does not link docs/new.md"),
+    "level": (CLEAN | {"docs/kits.md": "Kits need feature\nlevel 3.\n"}, "mentions 'feature level'"),
+    "release": (CLEAN | {"README.md": CLEAN["README.md"] + "Release 0.2 differs.\n"}, "mentions 'Release 0.2'"),
     "rpc": (CLEAN | {"proto/souk/v1/a.proto": PROTO.replace("Get", "Put")}, "stale"),
     "comment": (CLEAN | {"proto/souk/v1/a.proto": PROTO.replace("// Get", "//")}, "comment of Get"),
 }

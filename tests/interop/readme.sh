@@ -30,9 +30,12 @@ sed -n '/^```python$/,/^```$/p' "$top/docs/getting-started.md" | sed '1d;$d' >"$
   echo "not ok - the page shows no Python client"
   exit 1
 }
-mkdir "$work/py"
-(cd "$top" && protoc -I proto --python_out="$work/py" --grpc_python_out="$work/py" \
-  --plugin=protoc-gen-grpc_python="$(command -v grpc_python_plugin)" proto/souk/v1/*.proto)
+# The sources of the Python package and its one dependency that Debian lacks, without a download.
+PYTHONPATH="$top/client/sdk" /usr/bin/python3 -B -c 'import pathlib, sys
+from generate import api, stage
+stage.stage(api.read(), "python", pathlib.Path(sys.argv[1]))' "$work/py"
+(cd "$top" && protoc -I proto --python_out="$work/py" proto/google/rpc/*.proto)
+echo "import google; google.__path__.append('$work/py/google')" >"$work/py/sitecustomize.py"
 
 "$bin/soukd" --dir "$work/data" --port 0 --log-level warn &
 server=$!
@@ -44,12 +47,14 @@ done
 port=$(/usr/bin/python3 -c 'import json, sys; print(json.load(open(sys.argv[1]))["client"])' \
   "$work/data/ports.json")
 
+sed -n '/^## Add stock/,/^## Reserve/s/^\$ //p' "$top/docs/getting-started.md" |
+  PATH="$bin:$PATH" SOUK_ADDRESS="127.0.0.1:$port" bash -e >/dev/null
 said=$(PYTHONPATH="$work/py" /usr/bin/python3 "$work/client.py" "127.0.0.1:$port")
 echo "$said"
 case "$said" in
-*"available now: 1") echo "ok - the documented client holds two of three mugs" ;;
+"refund 4.50 EUR") echo "ok - the documented client sells two packs of tea and refunds one" ;;
 *)
-  echo "not ok - the documented client: three mugs less two held leave one"
+  echo "not ok - the documented client: one returned pack refunds its price"
   exit 1
   ;;
 esac
