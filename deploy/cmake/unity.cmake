@@ -32,8 +32,8 @@ set(SOUK_UNITY_EXCLUDED
   "shard/inventory/text/word_split"
   "shard/merchandising/zone"
   "shard/recommend/(histories|matches|sources|walk)"
-  "shard/replica/(codec_directory|codec_sku|command|review_page|sending)"
-  "shard/replica/(timeline_message|trigger_message)"
+  "shard/replica/(codec_directory|codec_sku|command|sending)"
+  "shard/query/(review|triggers)"
   "tests/sim/check/check_.*")
 
 function(souk_unity target)

@@ -208,6 +208,49 @@ static inline void *mapping_array(struct arena *arena, size_t count, size_t item
         } \
     }
 
+/* (PAIRS, field, member, count, most, Item, first, second): each item is two numbers of the field. */
+#define MAPPING_ENCODE_PAIRS(field, member, count, most, Item, first, second) \
+    MAPPING_ALLOCATE(out->field, 2 * (size_t)in->count) \
+    for (size_t i = 0; i < in->count; i++) { \
+        out->field[out->n_##field++] = in->member[i].first; \
+        out->field[out->n_##field++] = in->member[i].second; \
+    }
+#define MAPPING_DECODE_PAIRS(field, member, count, most, Item, first, second) { \
+        MAPPING_REQUIRE(in->n_##field / 2 <= (most), STATUS_TOO_LARGE) \
+        __typeof__(Item) *items; \
+        MAPPING_ALLOCATE(items, in->n_##field / 2) \
+        for (size_t i = 0; i + 1 < in->n_##field; i += 2) { \
+            items[out->count++] = (Item){.first = in->field[i], .second = in->field[i + 1]}; \
+        } \
+        out->member = items; \
+    }
+
+/* (COLUMNS, member, count, Item, field, first, other, second): each item has its `first` number in
+ * one field and its `second` in the other. The decoder returns CHECKSUM if their lengths differ. */
+#define MAPPING_ENCODE_COLUMNS(member, count, Item, field, first, other, second) \
+    MAPPING_ALLOCATE(out->field, in->count) \
+    MAPPING_ALLOCATE(out->other, in->count) \
+    for (size_t i = 0; i < in->count; i++) { \
+        out->field[out->n_##field++] = in->member[i].first; \
+        out->other[out->n_##other++] = in->member[i].second; \
+    }
+#define MAPPING_DECODE_COLUMNS(member, count, Item, field, first, other, second) { \
+        MAPPING_REQUIRE(in->n_##field == in->n_##other, STATUS_CHECKSUM) \
+        __typeof__(Item) *items; \
+        MAPPING_ALLOCATE(items, in->n_##field) \
+        for (size_t i = 0; i < in->n_##field; i++) { \
+            items[out->count++] = (Item){.first = in->field[i], .second = in->other[i]}; \
+        } \
+        out->member = items; \
+    }
+
+/* (FLAGGED, field, member, mapping, flag): a struct that is sent if and only if the flag is set. */
+#define MAPPING_ENCODE_FLAGGED(field, member, mapping, flag) \
+    MAPPING_ENCODE_OPTIONAL(field, member, mapping, in->flag)
+#define MAPPING_DECODE_FLAGGED(field, member, mapping, flag) \
+    out->flag = in->field != NULL; \
+    MAPPING_DECODE_MESSAGE(field, member, mapping)
+
 /* (CUSTOM, name): calls name_encode and name_decode, for what no row can express. As the first row,
  * it may also name another mapping of the same types, which this one then extends. */
 #define MAPPING_ENCODE_CUSTOM(name) TRY(name##_encode(in, out, arena));

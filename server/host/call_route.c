@@ -20,8 +20,7 @@ static bool route_again(const struct shard_call *call)
          * other shards paused, and does not wait. */
         return call->kind == SHARD_CALL_PROPOSE ||
                (call->kind == SHARD_CALL_READ &&
-                (call->query->kind != REPLICA_QUERY_MESSAGE ||
-                 call->query->message.method != REPLICA_METHOD_BACKUP));
+                !replica_query_has_flag(call->query, QUERY_FAILS_IN_SPLIT));
     case STATUS_DISK_FULL:
         /* Its leader, if it is not alone, is about to let another one lead. */
         return call->leader_node_id != 0 &&

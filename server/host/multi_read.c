@@ -6,9 +6,7 @@
 bool multi_read_takes(const struct replica_query *query)
 {
     if (query->kind == REPLICA_QUERY_MESSAGE) {
-        return query->message.method == REPLICA_METHOD_ELIGIBLE ||
-               query->message.method == REPLICA_METHOD_IDENTIFY ||
-               query->message.method == REPLICA_METHOD_SIMILAR;
+        return query_has_flag(query->message.method, QUERY_MULTI);
     }
     if (query->kind == REPLICA_QUERY_INVENTORY) {
         return query->inventory.kind == INVENTORY_QUERY_AVAILABILITY;

@@ -14,7 +14,7 @@
 #include "server/service/convert/reply.h"
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
-#include "shard/replica/message.h"
+#include "shard/query/message.h"
 #include "shard/storage/file.h"
 
 enum {

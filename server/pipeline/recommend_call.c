@@ -5,17 +5,9 @@
 #include "shard/base/assert.h"
 #include "shard/base/feature_level.h"
 #include "shard/merchandising/document.h"
+#include "shard/query/customer_types.h"
+#include "shard/query/sku_types.h"
 #include "shard/recommend/histories.h"
-#include "shard/replica/eligibility_message.h"
-#include "shard/replica/facts_message.h"
-#include "shard/replica/impressions_message.h"
-
-static struct slice *call_message(struct replica_query *query, enum replica_method method)
-{
-    query->kind = REPLICA_QUERY_MESSAGE;
-    query->message.method = method;
-    return &query->message.request;
-}
 
 static void call_context(const struct recommend_plan *plan,
                          const struct recommend_ask *ask, struct replica_query *query)
@@ -67,8 +59,8 @@ static enum status call_search(const struct recommend_plan *plan,
     const struct sku_set within =
         set_in_range(ask->sku_search->content.within,
                      shard_map_range(plan->map, SHARD_MAP_SKU, ask->shard));
-    return similar_request_pack(ask->sku_search, &within, arena,
-                                call_message(query, REPLICA_METHOD_SIMILAR));
+    return QUERY_PACK(SIMILAR, arena, query,
+                      &(struct similar_query){*ask->sku_search, within});
 }
 
 /* For a shard that evaluates a filter or a condition. */
@@ -116,28 +108,27 @@ enum status recommend_call_query(const struct recommend_plan *plan,
         eligibility.words = plan->query;
         TRY(call_prices(plan, eligibility.filter.size + eligibility.condition_count > 0,
                         arena, &eligibility.price_scope));
-        return eligible_request_pack(&eligibility, arena,
-                                     call_message(out_query, REPLICA_METHOD_ELIGIBLE));
+        return QUERY_PACK(ELIGIBLE, arena, out_query, &eligibility);
     }
     if (ask->facts_wants != 0) {
         struct hash128 actor = ask->member != NULL ? *ask->member : plan->actor;
-        return facts_request_pack(
-            &(const struct facts_query){.customer = actor,
-                                        .now_ms = ask->facts_now_ms,
-                                        .wants = ask->facts_wants,
-                                        .calendar =
-                                            merchandising_calendar(plan->merchandising)},
-            arena, out_query);
+        const struct facts_request request = {
+            .query = {.customer = actor,
+                      .now_ms = ask->facts_now_ms,
+                      .wants = ask->facts_wants,
+                      .calendar = merchandising_calendar(plan->merchandising)}};
+        return QUERY_PACK(FACTS, arena, out_query, &request);
     }
     if (ask->impressions_after_ms != 0) {
-        return impressions_request_pack(
+        const struct impressions_query request = {
             ask->member != NULL ? *ask->member : context_actor(plan),
-            ask->impressions_after_ms, arena,
-            call_message(out_query, REPLICA_METHOD_IMPRESSIONS));
+            ask->impressions_after_ms};
+        return QUERY_PACK(IMPRESSIONS, arena, out_query, &request);
     }
     if (ask->kind == RECOMMEND_LOOKUP) {
-        return identify_request_pack(ask->sku_hashes, ask->sku_hash_count, arena,
-                                     call_message(out_query, REPLICA_METHOD_IDENTIFY));
+        return QUERY_PACK(
+            IDENTIFY, arena, out_query,
+            &(struct sku_set){.hashes = ask->sku_hashes, .count = ask->sku_hash_count});
     }
     if (ask->kind == RECOMMEND_SEARCH) {
         return call_search(plan, ask, arena, out_query);
@@ -162,7 +153,11 @@ enum status recommend_call_reply(const struct recommend_ask *ask,
                                  struct recommend_reply *reply)
 {
     if (ask->eligibility != NULL) {
-        return eligible_response_unpack(answer->response, arena, &reply->eligible);
+        struct eligibility_slice *found = arena_alloc(arena, sizeof *found);
+        TRY(found != NULL ? QUERY_UNPACK(ELIGIBLE, answer->response, arena, found)
+                          : STATUS_TOO_LARGE);
+        reply->eligible = found;
+        return STATUS_OK;
     }
     if (ask->facts_wants != 0) {
         struct facts *facts = arena_alloc(arena, sizeof *facts);
@@ -171,15 +166,25 @@ enum status recommend_call_reply(const struct recommend_ask *ask,
                              : STATUS_TOO_LARGE;
     }
     if (ask->impressions_after_ms != 0) {
-        return impressions_response_unpack(answer->response, arena, &reply->impressions,
-                                           &reply->impression_count);
+        struct actor_impressions list;
+        TRY(QUERY_UNPACK(IMPRESSIONS, answer->response, arena, &list));
+        reply->impressions = list.impressions;
+        reply->impression_count = list.count;
+        return STATUS_OK;
     }
     if (ask->kind == RECOMMEND_LOOKUP) {
-        return identify_response_unpack(answer->response, ask->sku_hash_count, arena,
-                                        &reply->identities);
+        struct identity_list list;
+        TRY(QUERY_UNPACK(IDENTIFY, answer->response, arena, &list));
+        TRY(list.count == ask->sku_hash_count ? STATUS_OK : STATUS_CHECKSUM);
+        reply->identities = list.identities;
+        return STATUS_OK;
     }
     if (ask->sku_search != NULL && ask->sku_search->content.within != NULL) {
-        return similar_response_unpack(answer->response, arena, &reply->sku);
+        struct recommend_sku_found *found = arena_alloc(arena, sizeof *found);
+        TRY(found != NULL ? QUERY_UNPACK(SIMILAR, answer->response, arena, found)
+                          : STATUS_TOO_LARGE);
+        reply->sku = found;
+        return STATUS_OK;
     }
     if (ask->sku_search != NULL) {
         reply->sku = answer->sku_found;

@@ -7,8 +7,8 @@
 #include "server/restore/fence.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
+#include "shard/query/message.h"
 #include "shard/replica/document_row.h"
-#include "shard/replica/message.h"
 
 struct copy_pass {
     struct staging *staging; /* NULL: nothing is written */

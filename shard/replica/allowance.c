@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "proto/souk/internal/v1/allowance.pb-c.h"
-#include "shard/replica/message.h"
+#include "shard/query/message.h"
 
 enum status allowance_pack(uint64_t node_id, const struct shard_allowance *allowance,
                            struct arena *arena, struct slice *out_request)

@@ -5,7 +5,7 @@
 
 #include "proto/pack/pack.h"
 #include "proto/souk/internal/v1/subscribe.pb-c.h"
-#include "shard/replica/message.h"
+#include "shard/query/message.h"
 
 #define PB(name) Souk__Internal__V1__##name
 

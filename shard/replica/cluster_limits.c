@@ -2,8 +2,8 @@
 #include "shard/replica/cluster_limits.h"
 
 #include "shard/base/encode.h"
+#include "shard/query/message.h"
 #include "shard/replica/codec.h"
-#include "shard/replica/message.h"
 
 enum {
     CLUSTER_LIMITS_VERSION = 1,

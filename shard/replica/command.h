@@ -24,13 +24,10 @@
 #include "shard/customer/command.h"
 #include "shard/inventory/command.h"
 #include "shard/placement/directory.h"
+#include "shard/query/message.h"
 
 enum {
     COMMAND_VERSION = 1,
-    /* Memory that unpacking may take: this much and so many times the size of the bytes.
-     * Legitimate commands take up to 16 times. */
-    COMMAND_DECODE_BYTES_FREE = 16 << 10,
-    COMMAND_DECODE_BYTES_FACTOR = 32,
 };
 
 /* The bytes live in the arena. TOO_LARGE past its limit. */

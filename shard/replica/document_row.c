@@ -3,8 +3,8 @@
 
 #include "proto/souk/internal/v1/merchandising.pb-c.h"
 #include "shard/base/feature_level.h"
+#include "shard/query/message.h"
 #include "shard/replica/codec.h"
-#include "shard/replica/message.h"
 #include "shard/replica/replica_private.h"
 
 static const struct document_kind {

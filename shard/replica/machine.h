@@ -118,6 +118,10 @@ struct machine {
     uint32_t digests;          /* of those; meanwhile nothing is applied or flushed */
 };
 
+/* Serves a MESSAGE read from the state that the machine has put into the context. */
+MUST_USE enum status machine_serve_query(struct query_context *context,
+                                         struct replica_read *read, int64_t bounded_ms);
+
 struct machine *machine_sku_new(const struct replica_options *options);
 const struct inventory *machine_sku_state(const struct machine *machine);
 struct machine *machine_customer_new(const struct replica_options *options);

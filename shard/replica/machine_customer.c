@@ -5,22 +5,12 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
+#include "shard/customer/orders.h"
 #include "shard/customer/persona_context.h"
+#include "shard/query/customer_types.h"
 #include "shard/replica/customer_indexes.h"
-#include "shard/replica/facts_message.h"
-#include "shard/replica/impressions_message.h"
 #include "shard/replica/machine.h"
-#include "shard/replica/order_message.h"
-#include "shard/replica/persona_message.h"
-#include "shard/replica/profile_page.h"
-#include "shard/replica/rebuild_message.h"
 #include "shard/replica/recall_job.h"
-#include "shard/replica/redemption_message.h"
-#include "shard/replica/report_page.h"
-#include "shard/replica/review_page.h"
-#include "shard/replica/timeline_message.h"
-#include "shard/replica/training_message.h"
-#include "shard/replica/trigger_message.h"
 
 struct machine_customer {
     struct machine machine;
@@ -404,51 +394,6 @@ static enum status customer_machine_together(const struct machine_customer *cust
     return STATUS_OK;
 }
 
-static enum status customer_machine_message(const struct machine_customer *customer,
-                                            const struct replica_message_query *query,
-                                            struct read_result *result)
-{
-    struct arena *arena = result->arena;
-    struct slice *out = &result->response;
-    switch (query->method) {
-    case REPLICA_METHOD_IMPRESSIONS:
-        return impressions_serve(customer->shard, query->request, arena, out);
-    case REPLICA_METHOD_BUYER_KEYS:
-        return buyer_keys_serve(customer->shard, query->request, arena, out);
-    case REPLICA_METHOD_BUYERS:
-        return buyers_serve(customer->shard, query->request, arena, out);
-    case REPLICA_METHOD_ORDERS:
-        return order_list_serve(customer->shard, query->request, arena, out);
-    case REPLICA_METHOD_ORDER_BUYERS:
-        return order_buyers_serve(customer->shard, query->request, arena, out);
-    case REPLICA_METHOD_TIMELINE:
-        return timeline_serve(customer->shard, query->request, result);
-    case REPLICA_METHOD_PROFILES:
-        return profile_page_serve(customer->shard, query->request, arena, out);
-    case REPLICA_METHOD_REPORT:
-        return report_page_serve(customer->shard, query->request, result);
-    case REPLICA_METHOD_REVIEW_INTEREST:
-        return review_interest_serve(customer->shard, query->request, result);
-    case REPLICA_METHOD_TRIGGER_SCAN:
-        return trigger_scan_serve(customer->shard, query->request, result);
-    case REPLICA_METHOD_TRIGGER_FEED:
-        return trigger_feed_serve(customer->shard, query->request, arena, out);
-    case REPLICA_METHOD_PERSONA:
-        return persona_serve(customer->shard, query->request, arena, out);
-    case REPLICA_METHOD_REBUILD_STATUS:
-        return rebuild_status_serve(customer->shard, arena, out);
-    case REPLICA_METHOD_TRAINING_SUMMARY:
-        return training_summary_serve(customer->shard, customer->loaded_index, arena,
-                                      out);
-    case REPLICA_METHOD_TRAINING_PAGE:
-        return training_page_serve(customer->shard, query->request, arena, out);
-    case REPLICA_METHOD_FACTS:
-        return facts_serve(customer->shard, customer->facts, query->request, result);
-    default:
-        return STATUS_UNIMPLEMENTED;
-    }
-}
-
 static void customer_machine_read(const struct machine *machine,
                                   struct replica_read *read, int64_t bounded_ms)
 {
@@ -457,7 +402,6 @@ static void customer_machine_read(const struct machine *machine,
     const struct replica_customer_query *about = &query->customer;
     struct replica_answer *out = read->answer;
     struct arena *arena = read->arena;
-    struct read_result result = {.arena = arena, .may_defer = read->may_defer};
     struct recommend_customer_found *found;
     customer_machine_forget_failure(customer);
     customer_evict_idle(customer->shard);
@@ -496,9 +440,11 @@ static void customer_machine_read(const struct machine *machine,
         out->status = customer_machine_together(customer, read);
         break;
     case REPLICA_QUERY_MESSAGE:
-        out->status = customer_machine_message(customer, &query->message, &result);
-        out->response = result.response;
-        read->job = result.job;
+        out->status = machine_serve_query(
+            &(struct query_context){.customers = customer->shard,
+                                    .facts = customer->facts,
+                                    .loaded_index = customer->loaded_index},
+            read, bounded_ms);
         break;
     case REPLICA_QUERY_STATUS:
     case REPLICA_QUERY_DIRECTORY:
@@ -584,6 +530,36 @@ static void customer_machine_set_leads(struct machine *machine, bool leads)
     persona_set_leads(customer_of(machine)->shard, leads);
 }
 
+static bool order_take_ack(struct customer_shard *shard, struct arena *scratch,
+                           struct replica_parcel *out_parcel)
+{
+    struct order_ack ack;
+    if (!orders_take_ack(shard, &ack)) {
+        return false;
+    }
+    const struct inventory_command command = {
+        .kind = INVENTORY_SALE_ACK,
+        .identity.anchor = ack.hold_id.high,
+        .hold_message = {.hold_id = {ack.hold_id.high, ack.hold_id.low},
+                         .version = ack.version}};
+    out_parcel->kind = REPLICA_SKU;
+    out_parcel->hash = ack.hold_id.high;
+    return command_encode_sku(&command, scratch, &out_parcel->command) == STATUS_OK;
+}
+
+static bool persona_take_parcel(struct customer_shard *shard, uint64_t now_us,
+                                struct arena *scratch, struct replica_parcel *out_parcel)
+{
+    struct customer_command command = {0};
+    if (!persona_take_message(shard, now_us, &command.persona)) {
+        return false;
+    }
+    command.kind = customer_persona_kind(command.persona.op);
+    out_parcel->kind = REPLICA_CUSTOMER;
+    out_parcel->hash = command.identity.anchor = customer_hash(command.persona.actor);
+    return command_encode_customer(&command, scratch, &out_parcel->command) == STATUS_OK;
+}
+
 static bool customer_machine_take_parcel(struct machine *machine, struct moment now,
                                          int64_t bounded_ms, struct arena *scratch,
                                          struct replica_parcel *out_parcel)
@@ -608,7 +584,8 @@ static bool customer_machine_query_waits(const struct machine *machine,
                                          uint64_t since_index)
 {
     (void)since_index;
-    return persona_query_waits(customer_of_const(machine)->shard, query);
+    return query->kind == REPLICA_QUERY_MESSAGE &&
+           persona_query_waits(customer_of_const(machine)->shard, &query->message);
 }
 
 static const struct machine_ops customer_ops = {

@@ -88,6 +88,13 @@ static void directory_limits_read(const struct machine_directory *directory,
     buffer_close(&bytes);
 }
 
+static void directory_document_read(const struct machine_directory *directory,
+                                    const struct replica_read *read)
+{
+    document_row_read(
+        &directory->documents[document_of_method(read->query->message.method)], read);
+}
+
 static enum status directory_token_keys_load(struct machine_directory *directory)
 {
     struct buffer key = {0}, value = {0};
@@ -282,16 +289,13 @@ static void directory_machine_read(const struct machine *machine,
     const struct machine_directory *directory = directory_of_const(machine);
     struct buffer bytes;
     (void)bounded_ms;
-    if (read->query->kind == REPLICA_QUERY_MESSAGE &&
-        read->query->message.method == REPLICA_METHOD_LIMITS) {
-        directory_limits_read(directory, read);
-        return;
+#define SERVE_ROW(name, number, machine, flags, Request, Response, serve)                \
+    if (read->query->message.method == (number)) {                                       \
+        serve(directory, read);                                                          \
+        return;                                                                          \
     }
-    if (read->query->kind == REPLICA_QUERY_MESSAGE &&
-        document_of_method(read->query->message.method) != DOCUMENTS) {
-        document_row_read(
-            &directory->documents[document_of_method(read->query->message.method)], read);
-        return;
+    if (read->query->kind == REPLICA_QUERY_MESSAGE) {
+        QUERY_TABLE(QUERY_SKIP, QUERY_SKIP, SERVE_ROW, QUERY_SKIP)
     }
     if (read->query->kind != REPLICA_QUERY_DIRECTORY) {
         read->answer->status = STATUS_INVALID;

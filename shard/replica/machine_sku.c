@@ -9,17 +9,8 @@
 #include "shard/base/memory.h"
 #include "shard/inventory/admission.h"
 #include "shard/inventory/retention.h"
-#include "shard/replica/claim_message.h"
-#include "shard/replica/delivery_message.h"
-#include "shard/replica/eligibility_message.h"
-#include "shard/replica/lot_page.h"
 #include "shard/replica/machine.h"
-#include "shard/replica/order_message.h"
-#include "shard/replica/redemption_message.h"
-#include "shard/replica/review_page.h"
 #include "shard/replica/sku_tokens.h"
-#include "shard/replica/source_page.h"
-#include "shard/replica/sourcing_message.h"
 
 struct machine_sku {
     struct machine machine;
@@ -104,40 +95,12 @@ static enum status sku_search(const struct machine_sku *sku, struct replica_read
 static enum status sku_read_message(const struct machine_sku *sku,
                                     struct replica_read *read, int64_t now_ms)
 {
-    struct slice request = read->query->message.request;
-    struct slice *response = &read->answer->response;
-    switch (read->query->message.method) {
-    case REPLICA_METHOD_ELIGIBLE:
-        return eligible_serve(sku->inventory, request, now_ms, read->arena, response);
-    case REPLICA_METHOD_IDENTIFY:
-        return identify_serve(sku->inventory, request, read->arena, response);
-    case REPLICA_METHOD_PROMOTION_USES:
-        return uses_serve(sku->inventory, request, read->arena, response);
-    case REPLICA_METHOD_REDEMPTIONS:
-        return redemptions_serve(sku->inventory, request, read->arena, response);
-    case REPLICA_METHOD_REVIEW_SKUS:
-        return review_skus_serve(sku->inventory, request, read->arena, response);
-    case REPLICA_METHOD_LOTS:
-        return lot_page_serve(sku->inventory, request, read->arena, response);
-    case REPLICA_METHOD_SOURCES:
-        return source_page_serve(sku->inventory, request, read->arena, response);
-    case REPLICA_METHOD_DELIVERIES:
-        return deliveries_serve(sku->inventory, request, read->arena, response);
-    case REPLICA_METHOD_PROMISES:
-        return promises_serve(sku->inventory, request, now_ms, read->arena, response);
-    case REPLICA_METHOD_SOURCING:
-        return sourcing_serve(sku->inventory, request, read->arena, response);
-    case REPLICA_METHOD_CLAIMS_SCAN:
-    case REPLICA_METHOD_CLAIMS_JUDGE:
-    case REPLICA_METHOD_CLAIMS_STAND:
-        return claims_serve(sku->inventory, &read->query->message, read->arena, response);
-    case REPLICA_METHOD_SIMILAR:
-        return similar_serve(&sku->tokens.indexes,
-                             sku_tokens_known(sku, read->tokens) ? read->tokens : NULL,
-                             request, replica_read_slicing(read), read->arena, response);
-    default:
-        return STATUS_UNIMPLEMENTED;
-    }
+    struct query_context context = {
+        .inventory = sku->inventory,
+        .content = &sku->tokens.indexes,
+        .tokens = sku_tokens_known(sku, read->tokens) ? read->tokens : NULL,
+        .decode_command = command_decode_sku};
+    return machine_serve_query(&context, read, now_ms);
 }
 
 /* --- The machine --------------------------------------------------------------------- */
@@ -353,6 +316,18 @@ static void sku_set_leads(struct machine *machine, bool leads)
 static void sku_raise_level(struct machine *machine, uint32_t feature_level)
 {
     inventory_raise_level(sku_of(machine)->inventory, feature_level);
+}
+
+static bool order_take_report(struct inventory *inventory, uint64_t now_us,
+                              struct arena *scratch, struct replica_parcel *out_parcel)
+{
+    struct customer_command command = {.kind = CUSTOMER_SALE};
+    if (!inventory_take_sale(inventory, now_us, &command.sale)) {
+        return false;
+    }
+    out_parcel->kind = REPLICA_CUSTOMER;
+    out_parcel->hash = command.identity.anchor = command.sale.route;
+    return command_encode_customer(&command, scratch, &out_parcel->command) == STATUS_OK;
 }
 
 static bool sku_take_parcel(struct machine *machine, struct moment now,

@@ -3,8 +3,8 @@
 
 #include "shard/base/memory.h"
 #include "shard/customer/recall.h"
-#include "shard/replica/impressions_message.h"
-#include "shard/replica/read_job.h"
+#include "shard/query/customer_types.h"
+#include "shard/query/read_job.h"
 
 struct recall_job {
     struct read_job job;
@@ -61,8 +61,7 @@ static bool recall_person(const struct replica_query *query, struct hash128 *out
         return query->customer.clicks_max > 0 || query->customer.actions_max > 0;
     }
     return query->kind == REPLICA_QUERY_MESSAGE &&
-           query->message.method == REPLICA_METHOD_IMPRESSIONS &&
-           impressions_request_actor(query->message.request, out_person) == STATUS_OK;
+           impressions_query_actor(&query->message, out_person);
 }
 
 void recall_job_begin(const struct machine *machine, struct customer_shard *shard,

@@ -3,7 +3,7 @@
 
 #include "proto/souk/internal/v1/backup.pb-c.h"
 #include "shard/backup/backup_format.h"
-#include "shard/replica/message.h"
+#include "shard/query/message.h"
 #include "shard/replica/replica_private.h"
 
 #define STEP(name) SOUK__INTERNAL__V1__SHARD_BACKUP_REQUEST__STEP__STEP_##name

@@ -10,43 +10,13 @@ static bool inventory_query_is_bulk(enum inventory_query_kind kind)
            kind != INVENTORY_QUERY_COUNTERS;
 }
 
-static bool method_is_bulk(uint32_t method)
-{
-    switch (method) {
-    case REPLICA_METHOD_ELIGIBLE:
-    case REPLICA_METHOD_IDENTIFY:
-    case REPLICA_METHOD_LOTS:
-    case REPLICA_METHOD_SIMILAR:
-    case REPLICA_METHOD_PROFILES:
-    case REPLICA_METHOD_ORDERS:
-    case REPLICA_METHOD_ORDER_BUYERS:
-    case REPLICA_METHOD_TIMELINE:
-    case REPLICA_METHOD_IMPRESSIONS:
-    case REPLICA_METHOD_REPORT:
-    case REPLICA_METHOD_REVIEW_SKUS:
-    case REPLICA_METHOD_REVIEW_INTEREST:
-    case REPLICA_METHOD_FACTS:
-    case REPLICA_METHOD_TRAINING_PAGE:
-    case REPLICA_METHOD_TRIGGER_SCAN:
-    case REPLICA_METHOD_TRIGGER_FEED:
-    case REPLICA_METHOD_REDEMPTIONS:
-    case REPLICA_METHOD_DELIVERIES:
-    case REPLICA_METHOD_PROMISES:
-    case REPLICA_METHOD_PERSONA:
-    case REPLICA_METHOD_MERCHANDISING:
-        return true;
-    default:
-        return false;
-    }
-}
-
 bool replica_query_is_bulk(const struct replica_query *query)
 {
     switch (query->kind) {
     case REPLICA_QUERY_INVENTORY:
         return inventory_query_is_bulk(query->inventory.kind);
     case REPLICA_QUERY_MESSAGE:
-        return method_is_bulk(query->message.method);
+        return query_has_flag(query->message.method, QUERY_BULK);
     case REPLICA_QUERY_PROFILE:
     case REPLICA_QUERY_CONTEXT:
     case REPLICA_QUERY_HISTORY:
@@ -63,6 +33,19 @@ bool replica_query_is_bulk(const struct replica_query *query)
         break;
     }
     return false;
+}
+
+enum status machine_serve_query(struct query_context *context, struct replica_read *read,
+                                int64_t bounded_ms)
+{
+    context->result =
+        (struct read_result){.arena = read->arena, .may_defer = read->may_defer};
+    context->slicing = replica_read_slicing(read);
+    context->now_ms = bounded_ms;
+    enum status status = query_serve(context, &read->query->message);
+    read->answer->response = context->result.response;
+    read->job = context->result.job;
+    return status;
 }
 
 bool replica_read_machine(struct replica *replica, struct moment now,

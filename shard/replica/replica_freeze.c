@@ -3,8 +3,8 @@
 
 #include "proto/souk/internal/v1/freeze.pb-c.h"
 #include "shard/base/mutant.h"
+#include "shard/query/message.h"
 #include "shard/replica/entry.h"
-#include "shard/replica/message.h"
 #include "shard/replica/replica_private.h"
 #include "shard/replica/replica_split.h"
 
@@ -155,9 +155,7 @@ bool replica_freeze_refuses(const struct replica *replica,
         return false;
     }
     if (query->kind == REPLICA_QUERY_MESSAGE) {
-        return query->message.method != REPLICA_METHOD_FEATURE_LEVEL &&
-               query->message.method != REPLICA_METHOD_FREEZE &&
-               query->message.method != REPLICA_METHOD_FREEZE_STATE;
+        return !query_has_flag(query->message.method, QUERY_WHILE_FROZEN);
     }
     /* An erasure from before the freeze is still confirmed. */
     return query->kind != REPLICA_QUERY_MEMBERS || query->at_index == 0;
@@ -196,16 +194,15 @@ static bool freeze_fits(const struct replica *replica)
     return status.usage.request_bytes + status.usage.ended_bytes < STORE_BATCH_BYTES_MAX;
 }
 
-enum status replica_freeze_serve(struct replica *replica, const struct replica_read *read)
+enum status replica_freeze_serve_state(struct replica *replica, struct moment now,
+                                       const struct replica_read *read)
 {
     Souk__Internal__V1__FreezeResponse response =
         SOUK__INTERNAL__V1__FREEZE_RESPONSE__INIT;
     const struct replica_freeze *freeze = &replica->freeze;
     bool sound = replica->failed == STATUS_OK && !install_freezes(&replica->install);
     struct raft_status core;
-    if (read->query->message.method == REPLICA_METHOD_FREEZE) {
-        TRY(freeze_take(replica, read));
-    }
+    (void)now;
     replica_core_status(replica, &core);
     response.replica_id = replica->options.replica_id;
     response.operation = freeze->row.operation;
@@ -216,6 +213,13 @@ enum status replica_freeze_serve(struct replica *replica, const struct replica_r
                      core.last_index <= replica->applied_index + FREEZE_LAG_MAX &&
                      freeze_fits(replica);
     return message_pack(&response.base, read->arena, &read->answer->response);
+}
+
+enum status replica_freeze_serve(struct replica *replica, struct moment now,
+                                 const struct replica_read *read)
+{
+    TRY(freeze_take(replica, read));
+    return replica_freeze_serve_state(replica, now, read);
 }
 
 enum status replica_freeze_request(uint64_t operation, bool thaw, struct arena *arena,

@@ -45,8 +45,10 @@ MUST_USE enum status freeze_row_read(struct store *store, uint64_t shard_id,
 
 enum status replica_freeze_load(struct replica *replica);
 /* Serves REPLICA_METHOD_FREEZE and REPLICA_METHOD_FREEZE_STATE. */
-enum status replica_freeze_serve(struct replica *replica,
+enum status replica_freeze_serve(struct replica *replica, struct moment now,
                                  const struct replica_read *read);
+enum status replica_freeze_serve_state(struct replica *replica, struct moment now,
+                                       const struct replica_read *read);
 bool replica_freeze_refuses(const struct replica *replica,
                             const struct replica_query *query);
 /* Frozen, or the entry that freezes or thaws is on its way: nothing else is appended. */

@@ -2,7 +2,7 @@
 /* Reads that are finished on another thread, and among them the digest. */
 #include "shard/replica/replica_job.h"
 
-#include "shard/replica/read_job.h"
+#include "shard/query/read_job.h"
 #include "shard/replica/replica_private.h"
 
 /* --- The digest ---------------------------------------------------------------------------- */

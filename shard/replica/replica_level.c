@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The feature level of a shard. It rises only when an operator finalizes an upgrade. */
 #include "proto/souk/internal/v1/upgrade.pb-c.h"
+#include "shard/query/message.h"
 #include "shard/replica/entry.h"
-#include "shard/replica/message.h"
 #include "shard/replica/replica_private.h"
 
 uint32_t replica_level_supported(const struct replica *replica)
@@ -38,8 +38,10 @@ static uint32_t replica_member_level(const struct replica *replica, uint64_t rep
     return 0;
 }
 
-enum status replica_serve_level(struct replica *replica, const struct replica_read *read)
+enum status replica_serve_level(struct replica *replica, struct moment now,
+                                const struct replica_read *read)
 {
+    (void)now;
     const struct raft_members *members = raft_members(replica->raft);
     Souk__Internal__V1__FeatureLevelResponse response =
         SOUK__INTERNAL__V1__FEATURE_LEVEL_RESPONSE__INIT;

@@ -200,7 +200,8 @@ uint32_t replica_level_supported(const struct replica *replica);
 void replica_raise_level(struct replica *replica, struct moment now);
 uint32_t replica_first_level(const struct replica *replica);
 /* Serves REPLICA_METHOD_FEATURE_LEVEL. */
-enum status replica_serve_level(struct replica *replica, const struct replica_read *read);
+enum status replica_serve_level(struct replica *replica, struct moment now,
+                                const struct replica_read *read);
 
 /* --- replica_open.c ------------------------------------------------------------------ */
 

@@ -12,9 +12,30 @@ void replica_end_read(struct replica *replica, struct replica_read *read,
     list_append(&replica->done_reads, &read->link);
 }
 
-static bool replica_is_method(const struct replica_query *query, uint32_t method)
+static enum status replica_serve_allowance(struct replica *replica, struct moment now,
+                                           const struct replica_read *read)
 {
-    return query->kind == REPLICA_QUERY_MESSAGE && query->message.method == method;
+    enum status status =
+        allowances_take(&replica->allowances, read->query->message.request, read->arena,
+                        now.monotonic_us);
+    replica_pass_allowance(replica, now);
+    return status;
+}
+
+typedef enum status replica_serve(struct replica *replica, struct moment now,
+                                  const struct replica_read *read);
+
+/* Returns NULL unless the replica serves the query itself, without its state machine. */
+static replica_serve *replica_own_query(const struct replica_query *query)
+{
+#define OWN_QUERY(name, number, machine, flags, Request, Response, serve)                \
+    [number] = (serve),
+    static replica_serve *const own[QUERY_METHODS_END] = {
+        QUERY_TABLE(QUERY_SKIP, QUERY_SKIP, QUERY_SKIP, OWN_QUERY)};
+    return query->kind == REPLICA_QUERY_MESSAGE &&
+                   query->message.method < QUERY_METHODS_END
+               ? own[query->message.method]
+               : NULL;
 }
 
 static enum status replica_serve_status(const struct replica *replica,
@@ -80,26 +101,14 @@ void replica_serve_read(struct replica *replica, struct moment now,
         }
         return;
     }
+    replica_serve *serve = replica_own_query(read->query);
     if (replica_freeze_refuses(replica, read->query)) {
         read->answer->status = STATUS_SHARD_MOVING;
-    } else if (replica_is_method(read->query, REPLICA_METHOD_FREEZE) ||
-               replica_is_method(read->query, REPLICA_METHOD_FREEZE_STATE)) {
-        read->answer->status = replica_freeze_serve(replica, read);
+    } else if (serve != NULL) {
+        read->answer->status = serve(replica, now, read);
     } else if (read->query->kind == REPLICA_QUERY_STATUS ||
                read->query->kind == REPLICA_QUERY_MEMBERS) {
         read->answer->status = replica_serve_status(replica, read);
-    } else if (read->query->kind == REPLICA_QUERY_MESSAGE &&
-               read->query->message.method == REPLICA_METHOD_FEATURE_LEVEL) {
-        read->answer->status = replica_serve_level(replica, read);
-    } else if (read->query->kind == REPLICA_QUERY_MESSAGE &&
-               read->query->message.method == REPLICA_METHOD_ALLOWANCE) {
-        read->answer->status =
-            allowances_take(&replica->allowances, read->query->message.request,
-                            read->arena, now.monotonic_us);
-        replica_pass_allowance(replica, now);
-    } else if (read->query->kind == REPLICA_QUERY_MESSAGE &&
-               read->query->message.method == REPLICA_METHOD_BACKUP) {
-        read->answer->status = replica_backup_serve(replica, now, read);
     } else if (!replica_read_machine(replica, now, read)) {
         list_append(&replica->paced_reads, &read->link);
         return;
@@ -144,7 +153,7 @@ static bool replica_reads_here(const struct replica *replica,
                                const struct replica_query *query)
 {
     return query->kind == REPLICA_QUERY_DIRECTORY ||
-           replica_is_method(query, REPLICA_METHOD_FREEZE_STATE) ||
+           replica_query_has_flag(query, QUERY_LOCAL) ||
            (query->kind == REPLICA_QUERY_STATUS &&
             (!query->at_leader || replica_leads(replica)));
 }

@@ -2,8 +2,8 @@
 #include "shard/replica/token_keys.h"
 
 #include "proto/souk/internal/v1/token_keys.pb-c.h"
+#include "shard/query/message.h"
 #include "shard/replica/codec.h"
-#include "shard/replica/message.h"
 #include "shard/replica/replica_private.h"
 
 enum {

@@ -24,6 +24,7 @@
 #include "shard/inventory/outcome.h"
 #include "shard/inventory/query.h"
 #include "shard/placement/directory.h"
+#include "shard/query/query.h"
 #include "shard/raft/raft.h"
 #include "shard/recommend/evidence.h"
 #include "shard/recommend/sources.h"
@@ -78,59 +79,8 @@ enum replica_query_kind {
     REPLICA_QUERY_DIGEST = 33,
     /* As STATUS at_leader, after a quorum's word: who belongs to the group, for sure. */
     REPLICA_QUERY_MEMBERS = 34,
-    /* A packed protobuf request and response (message.h). Every new query is one of these. */
+    /* A packed protobuf request and response (shard/query). Every new query is one of these. */
     REPLICA_QUERY_MESSAGE = 35,
-};
-
-/* The methods of REPLICA_QUERY_MESSAGE. The numbers travel between nodes. */
-enum replica_method {
-    REPLICA_METHOD_FEATURE_LEVEL = 1, /* any shard; souk/internal/v1/upgrade.proto */
-    REPLICA_METHOD_SUBSCRIBE = 2,     /* data shards; souk/internal/v1/subscribe.proto */
-    REPLICA_METHOD_BACKUP = 3,        /* any shard; souk/internal/v1/backup.proto */
-    REPLICA_METHOD_FREEZE = 4,        /* customer shards; souk/internal/v1/freeze.proto */
-    REPLICA_METHOD_FREEZE_STATE = 5,  /* likewise */
-    REPLICA_METHOD_ELIGIBLE = 10,     /* SKU shards; souk/internal/v1/eligibility.proto */
-    REPLICA_METHOD_IDENTIFY = 11,     /* likewise */
-    REPLICA_METHOD_SIMILAR = 12,      /* likewise */
-    REPLICA_METHOD_PROFILES = 50,     /* customer shards; profile_page.h */
-    REPLICA_METHOD_ALLOWANCE = 60,    /* data shards; allowance.h */
-    REPLICA_METHOD_LIMITS = 61,       /* the metadata group; cluster_limits.h */
-    REPLICA_METHOD_REBUILD_STATUS = 65,   /* customer shards; rebuild_message.h */
-    REPLICA_METHOD_MERCHANDISING = 80,    /* the metadata group; document_row.h */
-    REPLICA_METHOD_RANKER = 82,           /* likewise */
-    REPLICA_METHOD_API_KEYS = 85,         /* likewise */
-    REPLICA_METHOD_LAST_BACKUP = 86,      /* likewise */
-    REPLICA_METHOD_TRAINING_SUMMARY = 83, /* customer shards; training_message.h */
-    REPLICA_METHOD_TRAINING_PAGE = 84,    /* likewise */
-    REPLICA_METHOD_IMPRESSIONS = 81,      /* customer shards; impressions_message.h */
-    REPLICA_METHOD_REPORT = 110,          /* customer shards; report_page.h */
-    REPLICA_METHOD_REVIEW_SKUS = 115,     /* SKU shards; review_page.h */
-    REPLICA_METHOD_REVIEW_INTEREST = 116, /* customer shards; likewise */
-    REPLICA_METHOD_PERSONA = 70,          /* customer shards; persona_message.h */
-    REPLICA_METHOD_FACTS = 90,            /* customer shards; facts_message.h */
-    REPLICA_METHOD_TRIGGER_SCAN = 91,     /* customer shards; trigger_message.h */
-    REPLICA_METHOD_TRIGGER_FEED = 92,     /* likewise */
-    REPLICA_METHOD_PROMOTION_USES =
-        100,                          /* SKU shards; souk/internal/v1/redemption.proto */
-    REPLICA_METHOD_REDEMPTIONS = 101, /* likewise */
-    REPLICA_METHOD_BUYERS = 102,      /* customer shards; likewise */
-    REPLICA_METHOD_BUYER_KEYS = 103,  /* likewise; level 3 */
-    REPLICA_METHOD_SOURCES = 140,     /* SKU shards; source_page.h */
-    REPLICA_METHOD_CLAIMS_SCAN = 141, /* SKU shards, as the next two; claim_message.h */
-    REPLICA_METHOD_CLAIMS_JUDGE = 142,
-    REPLICA_METHOD_CLAIMS_STAND = 143,
-    REPLICA_METHOD_ORDERS = 150, /* customer shards; order_message.h */
-    REPLICA_METHOD_ORDER_BUYERS = 151,
-    REPLICA_METHOD_TIMELINE = 152,   /* customer shards; timeline_message.h */
-    REPLICA_METHOD_SOURCING = 160,   /* SKU shards; sourcing_message.h */
-    REPLICA_METHOD_DELIVERIES = 165, /* SKU shards, as the next; delivery_message.h */
-    REPLICA_METHOD_PROMISES = 166,
-    REPLICA_METHOD_LOTS = 180, /* SKU shards; lot_page.h */
-};
-
-struct replica_message_query {
-    uint32_t method; /* enum replica_method; an unknown one is UNIMPLEMENTED */
-    struct slice request;
 };
 
 /* Where a replica stands; also what operators see of a shard. */
@@ -209,6 +159,26 @@ struct replica_query {
         uint64_t digest_index;                 /* DIGEST */
     };
 };
+
+/* Makes the query a MESSAGE, and returns that part of it. */
+static inline struct replica_message_query *
+replica_query_message(struct replica_query *query)
+{
+    *query = (struct replica_query){.kind = REPLICA_QUERY_MESSAGE};
+    return &query->message;
+}
+
+/* Makes `out_query` the query of a row of shard/query/table.h. The last argument is its request. */
+#define QUERY_PACK(name, arena, out_query, ...)                                          \
+    query_pack(REPLICA_METHOD_##name, QUERY_REQUEST(name, __VA_ARGS__), arena,           \
+               replica_query_message(out_query))
+
+static inline bool replica_query_has_flag(const struct replica_query *query,
+                                          enum query_flag flag)
+{
+    return query->kind == REPLICA_QUERY_MESSAGE &&
+           query_has_flag(query->message.method, flag);
+}
 
 /* Whether a query of a data shard reads rows in bulk or for a shopper. Such a read may wait for
  * writes, and may be shed. The others are cheap, or are steps of a write or of administration. */

@@ -32,7 +32,9 @@ def function_violations(tree):
         return []
     done = subprocess.run(
         ["ctags", "--output-format=json", "--languages=C", "--map-C=+.h", "--kinds-C=f",
-         "--fields=+neS", "-I", "CODEC+,CODEC_FRAMED+",  # lists of fields, not functions
+         "--fields=+neS",
+         # These are lists of fields, not functions.
+         "-I", "CODEC+,CODEC_FRAMED+,QUERY_CODEC+,QUERY_ENCODER+,QUERY_MESSAGE+",
          "-L", "-", "-f", "-"],
         cwd=tree.root, input="\n".join(files), capture_output=True, text=True, check=False)
     if done.returncode != 0:

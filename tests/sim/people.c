@@ -6,8 +6,8 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/inventory/prices.h"
+#include "shard/query/customer_types.h"
 #include "shard/replica/command.h"
-#include "shard/replica/trigger_message.h"
 #include "tests/sim/world.h"
 
 enum {
@@ -199,14 +199,14 @@ static void send_triggers(struct sim_node *node, struct hash128 actor,
     struct trigger_stock stock[TRIGGER_SCAN_SKUS_MAX];
     struct trigger_scan_page page;
     struct replica_query query;
-    enum status status = trigger_scan_pack(
-        &(const struct trigger_scan_request){.now_ms = wall_ms(world), .rules = rules},
-        arena, &query);
+    enum status status = QUERY_PACK(
+        TRIGGER_SCAN, arena, &query,
+        &(const struct trigger_scan_request){.now_ms = wall_ms(world), .rules = rules});
     ASSERT(status == STATUS_OK);
     const struct replica_answer *answer =
         people_read(world, REPLICA_CUSTOMER, customer_hash(actor), &query, arena);
     if (answer == NULL || answer->status != STATUS_OK ||
-        trigger_scan_unpack(answer->response, arena, &page) != STATUS_OK) {
+        QUERY_UNPACK(TRIGGER_SCAN, answer->response, arena, &page) != STATUS_OK) {
         return;
     }
     for (unsigned i = 0; i < TRIGGER_SCAN_SKUS_MAX; i++) {

@@ -6,9 +6,8 @@
 
 #include "shard/base/memory.h"
 #include "shard/inventory/prices.h"
-#include "shard/replica/persona_message.h"
+#include "shard/query/customer_types.h"
 #include "shard/replica/replica_private.h"
-#include "shard/replica/trigger_message.h"
 #include "tests/sim/budget.h"
 #include "tests/sim/world.h"
 
@@ -218,12 +217,12 @@ static bool persona_read(struct verdict *verdict, unsigned person, struct person
     struct replica_query query;
     const struct persona_query asked = {.actor = people_actor(person)};
     const struct replica_answer *answer =
-        persona_request_pack(&asked, &verdict->arena, &query) == STATUS_OK
+        QUERY_PACK(PERSONA, &verdict->arena, &query, &asked) == STATUS_OK
             ? people_read(verdict->world, REPLICA_CUSTOMER, customer_hash(asked.actor),
                           &query, &verdict->arena)
             : NULL;
     if (answer == NULL ||
-        persona_response_unpack(answer->response, &verdict->arena, &view) != STATUS_OK) {
+        QUERY_UNPACK(PERSONA, answer->response, &verdict->arena, &view) != STATUS_OK) {
         return disagree(verdict, "a persona cannot be read");
     }
     *out = view.persona;
@@ -264,12 +263,13 @@ static bool triggers_agree(struct verdict *verdict, unsigned customer)
     struct replica_query query;
     const struct hash128 actor = people_actor(customer);
     const struct replica_answer *answer =
-        trigger_feed_pack_customer(actor, &verdict->arena, &query) == STATUS_OK
+        QUERY_PACK(TRIGGER_FEED, &verdict->arena, &query,
+                   &(struct trigger_feed_query){.customer = actor}) == STATUS_OK
             ? people_read(verdict->world, REPLICA_CUSTOMER, customer_hash(actor), &query,
                           &verdict->arena)
             : NULL;
-    if (answer == NULL ||
-        trigger_feed_unpack(answer->response, &verdict->arena, &page) != STATUS_OK) {
+    if (answer == NULL || QUERY_UNPACK(TRIGGER_FEED, answer->response, &verdict->arena,
+                                       &page) != STATUS_OK) {
         return disagree(verdict, "triggers cannot be read");
     }
     for (uint32_t i = 0; i < page.count; i++) {

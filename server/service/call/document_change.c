@@ -2,7 +2,7 @@
 #include "server/service/call/document_change.h"
 
 #include "shard/base/memory.h"
-#include "shard/replica/message.h"
+#include "shard/query/message.h"
 
 enum {
     ATTEMPTS_MAX = 16,
@@ -62,7 +62,6 @@ static void change_was_read(struct shard_request *request)
 void document_change_start(struct document_change *change)
 {
     shard_request_init(&change->request, change->edge, to_metadata());
-    shard_request_message(&change->request, document_method(change->document), NULL,
-                          NULL);
+    shard_request_query(&change->request, document_method(change->document), NULL);
     shard_request_send(&change->request, change_was_read);
 }

@@ -2,7 +2,7 @@
 #include "server/service/call/shard_request.h"
 
 #include "server/service/service_state.h"
-#include "shard/replica/message.h"
+#include "shard/query/message.h"
 
 void shard_request_init(struct shard_request *request, const struct edge *edge,
                         struct shard_address to)
@@ -28,17 +28,12 @@ struct slice *shard_request_commands(struct shard_request *request, size_t count
     return request->commands;
 }
 
-void shard_request_message(struct shard_request *request, enum replica_method method,
-                           const ProtobufCMessage *message,
-                           const ProtobufCMessageDescriptor *response_type)
+void shard_request_query(struct shard_request *request, enum replica_method method,
+                         const void *query)
 {
     request->query.kind = REPLICA_QUERY_MESSAGE;
-    request->query.message = (struct replica_message_query){.method = method};
-    request->response_type = response_type;
-    if (message != NULL) {
-        request->status =
-            message_pack(message, request->arena, &request->query.message.request);
-    }
+    request->unpacks_query = true;
+    request->status = query_pack(method, query, request->arena, &request->query.message);
 }
 
 void shard_request_node(struct shard_request *request, uint64_t node_id,
@@ -93,11 +88,16 @@ static enum status request_result(struct shard_request *request)
         return request->command_count == 1 ? request->outcomes[0].status : STATUS_OK;
     }
     TRY(request->answer.status);
-    if (request->response_type != NULL) {
-        TRY(message_unpack(request->response_type,
-                           request->kind == SHARD_CALL_NODE ? request->call.reply
-                                                            : request->answer.response,
-                           request->arena, &response));
+    if (request->unpacks_query) {
+        const enum replica_method method = request->query.message.method;
+        void *unpacked = arena_alloc(request->arena, query_response_size(method));
+        TRY(unpacked != NULL
+                ? query_unpack(method, request->answer.response, request->arena, unpacked)
+                : STATUS_TOO_LARGE);
+        request->response = unpacked;
+    } else if (request->response_type != NULL) {
+        TRY(message_unpack(request->response_type, request->call.reply, request->arena,
+                           &response));
         request->response = response;
     }
     return STATUS_OK;

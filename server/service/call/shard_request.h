@@ -4,7 +4,7 @@
  * through splits, and always ends by running `done` once. scatter.h runs several at once.
  *
  *     shard_request_init(request, edge, to_customer(actor));
- *     request->status = facts_request_pack(&query, request->arena, &request->query);
+ *     SHARD_QUERY(request, TIMELINE, &query);
  *     shard_request_send(request, done);
  *
  * The runtime finds the leader and retries after an election (server/host/call_route.h).
@@ -68,6 +68,7 @@ struct shard_request {
     size_t command_count;
     struct slice question;
     const ProtobufCMessageDescriptor *response_type;
+    bool unpacks_query;
     uint64_t transfer_to;
     enum shard_call_kind kind;
 
@@ -76,7 +77,7 @@ struct shard_request {
     enum status status;
     struct replica_answer answer;
     struct replica_outcome *outcomes; /* one per command */
-    const void *response;             /* of `response_type` */
+    const void *response;             /* of `response_type`, or of the query's row */
     struct shard_call call; /* has the stamp, and the status of the delivery alone */
 
     /* In a scatter. */
@@ -96,11 +97,12 @@ void shard_request_init(struct shard_request *request, const struct edge *edge,
 
 /* Makes it a proposal, and returns where to encode the commands. */
 struct slice *shard_request_commands(struct shard_request *request, size_t count);
-/* Makes it a protobuf query. `message` is NULL for an empty one, and `response_type` is NULL to
- * leave the response packed. */
-void shard_request_message(struct shard_request *request, enum replica_method method,
-                           const ProtobufCMessage *message,
-                           const ProtobufCMessageDescriptor *response_type);
+/* Makes it the query of a row of shard/query/table.h, and has its response unpacked on arrival. The
+ * last argument is the query's request, or NULL for an empty one. */
+#define SHARD_QUERY(request, name, ...)                                                  \
+    shard_request_query(request, REPLICA_METHOD_##name, QUERY_REQUEST(name, __VA_ARGS__))
+void shard_request_query(struct shard_request *request, enum replica_method method,
+                         const void *query);
 /* Makes it a question to the node-local handlers of `node_id`, which may be this node. The response
  * is `call.reply`. */
 void shard_request_node(struct shard_request *request, uint64_t node_id,

@@ -181,8 +181,7 @@ static void backup_round(struct backup_run *run, uint64_t deadline_us, uint64_t 
         }
         struct shard_request *request =
             scatter_add(&run->scatter, to_shard(part->shard.shard_id));
-        shard_request_message(request, REPLICA_METHOD_BACKUP, &run->request.base,
-                              &souk__internal__v1__shard_backup_response__descriptor);
+        SHARD_QUERY(request, BACKUP, &run->request);
         request->user = part;
         request->deadline_us = deadline_us;
         request->delay_us = delay_us;
@@ -304,8 +303,7 @@ static void backup_read_page(struct rpc_call *rpc,
     }
     asked.from_key = (ProtobufCBinaryData){key.size, (uint8_t *)(uintptr_t)key.data};
     shard_request_init(&reading->request, &reading->edge, to_replica(shard_id, node_id));
-    shard_request_message(&reading->request, REPLICA_METHOD_BACKUP, &asked.base,
-                          &souk__internal__v1__shard_backup_response__descriptor);
+    SHARD_QUERY(&reading->request, BACKUP, &asked);
     /* Any index: the pinned state is asked for, of a replica that need not lead any more. */
     reading->request.query.at_index = 1;
     shard_request_send(&reading->request, backup_page_read);

@@ -14,7 +14,7 @@
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
 #include "shard/base/steady_clock.h"
-#include "shard/replica/message.h"
+#include "shard/query/message.h"
 #include "shard/replica/replica_room.h"
 
 /* The reply is a GetClusterResponse. An earlier release takes the question for the id of an unknown

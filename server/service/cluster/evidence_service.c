@@ -54,8 +54,7 @@ static void evidence_rebuild(struct rpc_call *rpc,
 static enum status status_fill(struct shard_request *part, void *user)
 {
     (void)user;
-    shard_request_message(part, REPLICA_METHOD_REBUILD_STATUS, NULL,
-                          &souk__internal__v1__rebuild_status__descriptor);
+    SHARD_QUERY(part, REBUILD_STATUS, NULL);
     return STATUS_OK;
 }
 

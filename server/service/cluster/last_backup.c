@@ -12,7 +12,7 @@
 #include "server/service/convert/reply.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
-#include "shard/replica/message.h"
+#include "shard/query/message.h"
 
 enum {
     RECORD_NAME_BYTES_MAX = 128,

@@ -67,7 +67,7 @@ static void limit_list(struct rpc_call *rpc, const Souk__V1__ListLimitsRequest *
         return;
     }
     shard_request_init(&limit->request, &limit->edge, to_metadata());
-    shard_request_message(&limit->request, REPLICA_METHOD_LIMITS, NULL, NULL);
+    SHARD_QUERY(&limit->request, LIMITS, NULL);
     shard_request_send(&limit->request, limit_listed);
 }
 

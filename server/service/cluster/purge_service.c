@@ -14,7 +14,7 @@
 #include "server/service/convert/reply.h"
 #include "shard/base/memory.h"
 #include "shard/placement/directory.h"
-#include "shard/replica/message.h"
+#include "shard/query/message.h"
 
 /* A question to a node is this and a PurgeErasedRequest; the reply is a NodePurge. An earlier
  * release takes it for the id of an unknown recommendation, and returns NOT_FOUND. */

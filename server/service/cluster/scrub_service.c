@@ -8,7 +8,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/cluster/cluster_conditions.h"
 #include "server/service/convert/reply.h"
-#include "shard/replica/message.h"
+#include "shard/query/message.h"
 
 /* A question to a node is this and a ScrubRequest; the reply is a NodeScrub. An earlier release
  * returns NOT_FOUND. */

@@ -178,8 +178,7 @@ static void upgrade_ask(struct upgrade *upgrade, uint64_t delay_us)
     shard_request_init(
         request, &upgrade->edge,
         to_shard(upgrade_shard(upgrade->edge.service->map, upgrade->step)));
-    shard_request_message(request, REPLICA_METHOD_FEATURE_LEVEL, &message.base,
-                          &souk__internal__v1__feature_level_response__descriptor);
+    SHARD_QUERY(request, FEATURE_LEVEL, &message);
     request->delay_us = delay_us;
     shard_request_send(request, upgrade_answered);
 }

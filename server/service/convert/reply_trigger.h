@@ -5,7 +5,7 @@
 
 #include "proto/souk/v1/trigger.pb-c.h"
 #include "server/service/convert/reply.h"
-#include "shard/replica/trigger_message.h"
+#include "shard/query/customer_types.h"
 
 /* page->count of them. */
 Souk__V1__Trigger **reply_triggers(struct reply *reply,

@@ -343,8 +343,8 @@ static void export_answered(struct shard_request *call)
         return;
     }
     if (export->triggers_due && call->status == STATUS_OK) {
-        call->status = trigger_feed_unpack(export->request.answer.response,
-                                           &export->profile_memory, &export->triggers);
+        call->status = QUERY_UNPACK(TRIGGER_FEED, export->request.answer.response,
+                                    &export->profile_memory, &export->triggers);
     }
     if (call->status == STATUS_NOT_FOUND && export->profiled && !export->begun &&
         export->persona.view.rows[0].size > 0) {
@@ -445,8 +445,9 @@ static enum status export_begin(struct customer_export *export,
                       &export->query.customer.customer, problem));
     export->actor_id = arena_string(export->edge.arena,
                                     export->visitor ? request->visitor_id : customer_id);
-    enum status status = trigger_feed_pack_customer(
-        export->query.customer.customer, &export->profile_memory, &export->trigger_query);
+    enum status status = QUERY_PACK(
+        TRIGGER_FEED, &export->profile_memory, &export->trigger_query,
+        &(struct trigger_feed_query){.customer = export->query.customer.customer});
     ASSERT(status == STATUS_OK); /* the arena is nearly empty */
     return edge_read_options(&export->edge, request->read, problem);
 }

@@ -1,28 +1,44 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/customer/customer_list.h"
 
+#include "proto/souk/internal/v1/profiles.pb-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
-#include "shard/replica/profile_page.h"
+#include "shard/customer/row.h"
+#include "shard/query/customer_types.h"
+
+struct profile_page {
+    Souk__Internal__V1__ProfilesResponse stored;
+    struct customer_profile profiles[];
+};
 
 static enum status customer_list_ask(struct edge_list *list, const struct list_ask *ask,
                                      struct replica_query *out_query)
 {
     bool personas = list->listing.fingerprint != 0;
-    out_query->kind = REPLICA_QUERY_MESSAGE;
-    out_query->message.method = REPLICA_METHOD_PROFILES;
-    return profile_page_request(ask->page_token, ask->page_size, personas,
-                                list->edge.arena, &out_query->message.request);
+    return QUERY_PACK(
+        PROFILES, list->edge.arena, out_query,
+        &(struct profiles_query){ask->page_token, ask->page_size, personas});
 }
 
 static enum status customer_list_take(struct edge_list *list, struct edge_page *page)
 {
-    struct profile_page profiles;
-    TRY(profile_page_read(page->answer.response, list->edge.arena, &profiles));
-    page->count = profiles.count;
-    page->next_token = profiles.next;
-    page->decoded = arena_copy(list->edge.arena, &profiles, sizeof profiles);
-    return page->decoded != NULL ? STATUS_OK : STATUS_TOO_LARGE;
+    Souk__Internal__V1__ProfilesResponse stored;
+    struct arena *arena = list->edge.arena;
+    TRY(QUERY_UNPACK(PROFILES, page->answer.response, arena, &stored));
+    struct profile_page *out =
+        arena_alloc(arena, sizeof *out + stored.n_profiles * sizeof *out->profiles);
+    TRY(out != NULL ? STATUS_OK : STATUS_TOO_LARGE);
+    for (size_t i = 0; i < stored.n_profiles; i++) {
+        const ProtobufCBinaryData row = stored.profiles[i]->row;
+        TRY(row_profile_decode(slice_of(row.data, row.len), arena, &out->profiles[i]));
+        out->profiles[i].event_count = stored.profiles[i]->event_count;
+    }
+    out->stored = stored;
+    page->count = (uint32_t)stored.n_profiles;
+    page->next_token = slice_of(stored.next.data, stored.next.len);
+    page->decoded = out;
+    return STATUS_OK;
 }
 
 static void *customer_list_item(const struct edge_list *list, struct reply *reply,
@@ -41,8 +57,8 @@ static void customer_list_amend(const struct edge_list *list, struct reply *repl
     Souk__V1__ListCustomersResponse *out = response;
     (void)reply;
     if (profiles != NULL) {
-        out->persona_records = profiles->records;
-        out->n_persona_records = profiles->record_count;
+        out->persona_records = profiles->stored.records;
+        out->n_persona_records = profiles->stored.n_records;
     }
 }
 

@@ -8,8 +8,8 @@
 #include "server/service/convert/intake.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/metric.h"
+#include "shard/query/customer_types.h"
 #include "shard/replica/command.h"
-#include "shard/replica/persona_message.h"
 
 enum {
     COPIES_WAIT_US = PERSONA_RESEND_US + 100 * 1000,
@@ -131,7 +131,7 @@ static void event_batch_stored(struct scatter *scatter)
         wait->deadline_us = wait->deadline_us != 0 && wait->deadline_us < until_us
                                 ? wait->deadline_us
                                 : until_us;
-        wait->status = persona_request_pack(&query, wait->arena, &wait->query);
+        wait->status = QUERY_PACK(PERSONA, wait->arena, &wait->query, &query);
     }
     if (waits) {
         scatter_run(&batch->copies, event_batch_copied);

@@ -4,8 +4,8 @@
 #include "server/access/warehouse.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
+#include "shard/query/sku_types.h"
 #include "shard/replica/command.h"
-#include "shard/replica/delivery_message.h"
 
 static Souk__V1__Delivery *delivery_reply(struct reply *reply,
                                           const struct delivery_listed *listed)
@@ -266,13 +266,13 @@ static enum status delivery_list_ask(struct edge_list *list, const struct list_a
     struct delivery_query query = listing->query;
     query.page_size = ask->page_size;
     query.page_token = ask->page_token;
-    return deliveries_request_pack(&query, list->edge.arena, out_query);
+    return QUERY_PACK(DELIVERIES, list->edge.arena, out_query, &query);
 }
 
 static enum status delivery_list_take(struct edge_list *list, struct edge_page *page)
 {
     struct delivery_page deliveries;
-    TRY(deliveries_response_unpack(page->answer.response, list->edge.arena, &deliveries));
+    TRY(QUERY_UNPACK(DELIVERIES, page->answer.response, list->edge.arena, &deliveries));
     page->count = deliveries.count;
     page->next_token = deliveries.next_token;
     page->decoded = deliveries.found;

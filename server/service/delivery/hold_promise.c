@@ -70,8 +70,7 @@ static enum status promises_fill(struct shard_request *part, void *user)
                                                             (uint8_t *)line->location_id};
     }
     part->deadline_us = promises->deadline_us;
-    shard_request_message(part, REPLICA_METHOD_PROMISES, &asked.base,
-                          asked.base.descriptor);
+    SHARD_QUERY(part, PROMISES, &asked);
     return STATUS_OK;
 }
 

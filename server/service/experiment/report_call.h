@@ -14,7 +14,7 @@
 #include "shard/experiment/report.h"
 #include "shard/merchandising/document.h"
 #include "shard/merchandising/experiments.h"
-#include "shard/replica/report_page.h"
+#include "shard/query/report.h"
 
 struct report_call {
     struct edge edge;

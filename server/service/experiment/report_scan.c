@@ -8,7 +8,7 @@
 #include "server/service/service_state.h"
 #include "shard/base/memory.h"
 #include "shard/merchandising/segment.h"
-#include "shard/replica/facts_message.h"
+#include "shard/query/customer_types.h"
 
 enum {
     REPORTS_MAX = 4,
@@ -168,8 +168,8 @@ static enum status report_take_segments(struct report_call *call, struct slice p
 /* Also notes the SKUs that the page names. */
 static enum status report_take_page(struct report_call *call)
 {
-    TRY(report_page_read(&call->query, call->asked.answer.response, &call->arena,
-                         &call->page));
+    TRY(QUERY_UNPACK(REPORT, call->asked.answer.response, &call->arena, &call->page));
+    TRY(report_page_check(&call->query, &call->page));
     call->segments =
         arena_alloc(&call->arena, (call->page.count + 1) * sizeof *call->segments);
     for (size_t i = 0; i < call->page.count; i++) {
@@ -203,7 +203,7 @@ static void report_ask(struct report_call *call)
                                    &call->arena, &asked->query));
     } else {
         arena_reset(&call->arena);
-        asked->status = report_page_request(&call->query, &call->arena, &asked->query);
+        asked->status = QUERY_PACK(REPORT, &call->arena, &asked->query, &call->query);
     }
     shard_request_send(asked, report_answered);
 }

@@ -199,8 +199,7 @@ static void loader_ask_page(struct demand_loader *loader)
     page.first = loader->cursor;
     page.start_ms = service_now().wall_ms;
     loader_prepare(loader, &loader->page_arena);
-    shard_request_message(&loader->request, REPLICA_METHOD_REVIEW_SKUS, &page.base,
-                          &souk__internal__v1__review_sku_page__descriptor);
+    SHARD_QUERY(&loader->request, REVIEW_SKUS, &page);
     shard_request_send(&loader->request, loader_answered);
 }
 

@@ -77,12 +77,11 @@ static void review_ask_page(struct review_call *call, bool of_customers)
         &call->request, &call->edge,
         to_key(of_customers ? SHARD_MAP_CUSTOMER : SHARD_MAP_SKU, page.first));
     call->request.arena = call->page_arena;
-    shard_request_message(
-        &call->request,
-        of_customers ? REPLICA_METHOD_REVIEW_INTEREST : REPLICA_METHOD_REVIEW_SKUS,
-        &page.base,
-        of_customers ? &souk__internal__v1__review_interest_page__descriptor
-                     : &souk__internal__v1__review_sku_page__descriptor);
+    if (of_customers) {
+        SHARD_QUERY(&call->request, REVIEW_INTEREST, &page);
+    } else {
+        SHARD_QUERY(&call->request, REVIEW_SKUS, &page);
+    }
     shard_request_send(&call->request, review_answered);
 }
 

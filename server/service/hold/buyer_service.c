@@ -5,17 +5,15 @@
 #include <stdlib.h>
 
 #include "proto/pack/pack.h"
-#include "proto/souk/internal/v1/buyer.pb-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/persona/persona_read.h"
 #include "server/service/price/price_run.h"
 #include "server/service/token.h"
-#include "shard/customer/orders.h"
+#include "shard/query/orders.h"
 
 enum {
     ORDERS_PAGE_BYTES = 2 << 20, /* a page ends after the order that passes it */
-    BUYERS_MAX = 1000,
     PLACE_BYTES = 24,
 };
 
@@ -25,7 +23,7 @@ struct order_list {
     struct edge_many *many;
     struct page_query paging;
     struct persona_read persona;
-    Souk__Internal__V1__OrderPlace after;
+    struct order_place after;
     uint32_t page_size;
     struct order_place *places;
     size_t count;
@@ -92,16 +90,13 @@ static void orders_listed(struct edge_many *many)
     }
     size_t room = 1;
     for (unsigned p = 0; p < scatter->part_count; p++) {
-        room += ((const Souk__Internal__V1__OrderPlaces *)scatter->parts[p]->response)
-                    ->n_places;
+        room += ((const struct order_places *)scatter->parts[p]->response)->count;
     }
     list->places = arena_alloc(scatter->arena, room * sizeof *list->places);
     for (unsigned p = 0; p < scatter->part_count; p++) {
-        const Souk__Internal__V1__OrderPlaces *found = scatter->parts[p]->response;
-        for (size_t i = 0; i < found->n_places && i < list->page_size; i++) {
-            const Souk__Internal__V1__OrderPlace *place = found->places[i];
-            list->places[list->count++] = (struct order_place){
-                place->placed_ms, {place->hold_high, place->hold_low}};
+        const struct order_places *found = scatter->parts[p]->response;
+        for (size_t i = 0; i < found->count && i < list->page_size; i++) {
+            list->places[list->count++] = found->places[i];
         }
     }
     qsort(list->places, list->count, sizeof *list->places, orders_compare);
@@ -118,15 +113,8 @@ static void orders_listed(struct edge_many *many)
 
 static void orders_ask(struct order_list *list, struct hash128 actor)
 {
-    Souk__Internal__V1__OrderListRequest request =
-        SOUK__INTERNAL__V1__ORDER_LIST_REQUEST__INIT;
-    request.actor_high = actor.high;
-    request.actor_low = actor.low;
-    request.after = &list->after;
-    request.count = list->page_size;
-    shard_request_message(scatter_add(&list->many->scatter, to_customer(actor)),
-                          REPLICA_METHOD_ORDERS, &request.base,
-                          &souk__internal__v1__order_places__descriptor);
+    const struct order_list_query request = {actor, list->after, list->page_size};
+    SHARD_QUERY(scatter_add(&list->many->scatter, to_customer(actor)), ORDERS, &request);
 }
 
 static void orders_persona_read(struct persona_read *read)
@@ -162,15 +150,14 @@ static enum status orders_check(struct order_list *list,
         list->page_size < ORDERS_PAGE_MAX ? list->page_size : ORDERS_PAGE_MAX;
     list->paging =
         (struct page_query){PAGE_LIST_ORDERS, actor->low, service->map->hash_seed};
-    souk__internal__v1__order_place__init(&list->after);
     if (token[0] != '\0') {
         TRY(token_open_text(service, TOKEN_PAGE, &token, arena, problem));
         TRY(page_token_read(&list->paging, token, arena, &key, problem));
     }
     if (key.size == PLACE_BYTES) {
         list->after.placed_ms = (int64_t)load_be64(key.data);
-        list->after.hold_high = load_be64(key.data + 8);
-        list->after.hold_low = load_be64(key.data + 16);
+        list->after.hold_id.high = load_be64(key.data + 8);
+        list->after.hold_id.low = load_be64(key.data + 16);
     }
     return STATUS_OK;
 }
@@ -199,27 +186,26 @@ void buyer_list_orders(struct rpc_call *rpc, const Souk__V1__ListOrdersRequest *
 /* --- BatchGetBuyers: a hold does not say whose it is, so every customer shard is asked ------- */
 
 /* False if another shard has named the buyer better. */
-static bool buyers_name(const struct service *service,
-                        const Souk__Internal__V1__OrderBuyer *found, struct reply *reply,
-                        Souk__V1__OrderBuyer *out)
+static bool buyers_name(const struct service *service, const struct order_buyer *found,
+                        struct reply *reply, Souk__V1__OrderBuyer *out)
 {
-    ProtobufCBinaryData id = found->customer_id;
+    struct slice id = found->customer_id;
     bool visitor = false;
-    if (found->sealed_id.len > 0) {
-        id = found->sealed_id;
-        service_seal(service, found->actor_high, id.data, id.len);
-        visitor = *id.data++ == SERVICE_ACTOR_VISITOR;
-        id.len--;
+    if (found->sealed_id.size > 0) {
+        const size_t size = found->sealed_id.size;
+        uint8_t *plain = arena_copy(reply->arena, found->sealed_id.data, size);
+        service_seal(service, found->actor.high, plain, size);
+        visitor = plain[0] == SERVICE_ACTOR_VISITOR;
+        id = slice_of(plain + 1, size - 1);
     }
     /* A shard that has only events of the order may not know the id, while another does. */
-    if (found->sealed_id.len == 0 && out->actor_case != 0) {
+    if (found->sealed_id.size == 0 && out->actor_case != 0) {
         return false;
     }
-    if (id.len > 0) {
+    if (id.size > 0) {
         out->actor_case = visitor ? SOUK__V1__ORDER_BUYER__ACTOR_VISITOR_ID
                                   : SOUK__V1__ORDER_BUYER__ACTOR_CUSTOMER_ID;
-        *(visitor ? &out->visitor_id : &out->customer_id) =
-            reply_text(reply, slice_of(id.data, id.len));
+        *(visitor ? &out->visitor_id : &out->customer_id) = reply_text(reply, id);
     }
     return true;
 }
@@ -266,14 +252,13 @@ static void buyers_found(struct edge_many *many)
         response->buyers[i]->hold_id = request->hold_ids[i];
     }
     for (unsigned p = 0; p < many->scatter.part_count; p++) {
-        const Souk__Internal__V1__OrderBuyers *all = many->scatter.parts[p]->response;
-        for (size_t i = 0; i < all->n_buyers; i++) {
-            const Souk__Internal__V1__OrderBuyer *found = all->buyers[i];
+        const struct order_buyers *all = many->scatter.parts[p]->response;
+        for (size_t i = 0; i < all->count; i++) {
+            const struct order_buyer *found = &all->buyers[i];
             if (found->index < response->n_buyers &&
                 buyers_name(many->edge.service, found, &reply,
                             response->buyers[found->index])) {
-                owners[found->index] =
-                    (struct hash128){found->owner_high, found->owner_low};
+                owners[found->index] = found->owner;
             }
         }
     }
@@ -296,8 +281,7 @@ static void buyers_found(struct edge_many *many)
 
 static enum status buyers_fill(struct shard_request *part, void *asked)
 {
-    shard_request_message(part, REPLICA_METHOD_ORDER_BUYERS, asked,
-                          &souk__internal__v1__order_buyers__descriptor);
+    SHARD_QUERY(part, ORDER_BUYERS, asked);
     return STATUS_OK;
 }
 
@@ -305,15 +289,14 @@ static enum status buyers_ask(struct edge_many *many, struct problem *problem)
 {
     const Souk__V1__BatchGetBuyersRequest *request = many->request;
     struct reply memory = {.arena = many->scatter.arena};
-    Souk__Internal__V1__OrderPlaces *asked = reply_alloc(&memory, sizeof *asked);
+    struct order_places *asked = reply_alloc(&memory, sizeof *asked);
     TRY(service_require_level(many->edge.service, FEATURE_LEVEL_3, "BatchGetBuyers",
                               problem));
-    TRY(check_count("hold_ids", request->n_hold_ids, 1, BUYERS_MAX, problem));
-    souk__internal__v1__order_places__init(asked);
-    asked->n_places = request->n_hold_ids;
-    asked->places = (Souk__Internal__V1__OrderPlace **)reply_array(
-        &memory, asked->n_places, sizeof **asked->places);
-    for (size_t i = 0; i < asked->n_places; i++) {
+    TRY(check_count("hold_ids", request->n_hold_ids, 1, ORDER_BUYERS_MAX, problem));
+    struct order_place *places =
+        reply_alloc(&memory, request->n_hold_ids * sizeof *places);
+    *asked = (struct order_places){places, (uint32_t)request->n_hold_ids};
+    for (size_t i = 0; i < asked->count; i++) {
         struct inventory_hold_id id;
         if (inventory_hold_id_parse(slice_from_string(request->hold_ids[i]), &id) !=
             STATUS_OK) {
@@ -322,9 +305,7 @@ static enum status buyers_ask(struct edge_many *many, struct problem *problem)
             return problem_set(problem, STATUS_INVALID, field,
                                "%s: must be an id that CreateHold returned", field);
         }
-        souk__internal__v1__order_place__init(asked->places[i]);
-        asked->places[i]->hold_high = id.anchor;
-        asked->places[i]->hold_low = id.unique;
+        places[i] = (struct order_place){.hold_id = {id.anchor, id.unique}};
     }
     (void)scatter_all(&many->scatter, SHARD_MAP_CUSTOMER, buyers_fill, asked);
     return STATUS_OK;

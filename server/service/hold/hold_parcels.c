@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/souk/internal/v1/sourcing.pb-c.h"
 #include "server/coordinator/parcel_plan.h"
 #include "server/service/call/kit_read.h"
 #include "server/service/call/service_private.h"
 #include "server/service/hold/hold_change.h"
 #include "shard/inventory/kit.h"
 #include "shard/inventory/sourcing.h"
+#include "shard/query/sku_types.h"
 #include "shard/replica/command.h"
 
 struct parcels {
@@ -21,11 +21,6 @@ struct parcels {
     edge_finish *finish;
     struct inventory_hold_line *lines; /* those without a location, summed by SKU */
     uint32_t line_count;
-};
-
-struct offer {
-    struct sourcing_option option;
-    uint32_t line;
 };
 
 static enum status parcels_fill(struct shard_request *part, void *user)
@@ -48,8 +43,7 @@ static enum status parcels_fill(struct shard_request *part, void *user)
                         .near = hold->near,
                         .replaces = hold->replaces,
                         .replace_count = hold->replace_count}};
-    shard_request_message(part, REPLICA_METHOD_SOURCING, NULL,
-                          &souk__internal__v1__sourcing_options__descriptor);
+    SHARD_QUERY(part, SOURCING, NULL);
     return command_encode_sku(&asked, part->arena, &part->query.message.request);
 }
 
@@ -64,24 +58,22 @@ static bool parcels_named(const struct inventory_hold_create *hold,
     return false;
 }
 
-static struct offer *parcels_offers(const struct scatter *scatter, size_t *out_count)
+static struct sourcing_offer *parcels_offers(const struct scatter *scatter,
+                                             size_t *out_count)
 {
     struct buffer offers = {0};
     for (unsigned p = 0; p < scatter->part_count; p++) {
         const struct shard_request *part = scatter->parts[p];
-        const Souk__Internal__V1__SourcingOptions *found = part->response;
-        for (size_t i = 0; part->status == STATUS_OK && i < found->n_options; i++) {
-            const Souk__Internal__V1__SourcingOption *option = found->options[i];
-            if (option->line < part->item_count) {
-                const struct offer offer = {
-                    {slice_of(option->location_id.data, option->location_id.len),
-                     option->priority, option->distance_m},
-                    part->items[option->line]};
+        const struct sourcing_offers *found = part->response;
+        for (size_t i = 0; part->status == STATUS_OK && i < found->count; i++) {
+            struct sourcing_offer offer = found->offers[i];
+            if (offer.line < part->item_count) {
+                offer.line = part->items[offer.line];
                 buffer_append(&offers, &offer, sizeof offer);
             }
         }
     }
-    struct offer *sorted = arena_alloc(scatter->arena, offers.size + 1);
+    struct sourcing_offer *sorted = arena_alloc(scatter->arena, offers.size + 1);
     *out_count = offers.size / sizeof *sorted;
     if (*out_count > 0) {
         memcpy(sorted, offers.data, offers.size);
@@ -102,7 +94,7 @@ static void parcels_plan(const struct parcels *parcels, const struct scatter *sc
                          struct buffer *preferred)
 {
     size_t count;
-    const struct offer *offers = parcels_offers(scatter, &count);
+    const struct sourcing_offer *offers = parcels_offers(scatter, &count);
     struct slice *ids = arena_alloc(scatter->arena, (count + 1) * sizeof *ids);
     uint32_t *numbers = arena_alloc(scatter->arena, (count + 1) * sizeof *numbers);
     struct parcel_option *options =

@@ -12,7 +12,7 @@
 #include "shard/base/encode.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/log.h"
-#include "shard/replica/claim_message.h"
+#include "shard/query/sku_types.h"
 #include "shard/replica/command.h"
 
 enum {
@@ -146,14 +146,13 @@ static enum status orphan_narrow(struct orphan_run *run)
     run->page.count = 0;
     for (unsigned p = 0; p < run->scatter.part_count; p++) {
         const struct shard_request *call = run->scatter.parts[p];
-        struct claim_page kept;
+        const struct claim_page *kept = call->response;
         TRY(call->status);
-        TRY(claims_unpack(call->answer.response, run->scatter.arena, &kept));
-        if (kept.count > sent - run->page.count) {
+        if (kept->count > sent - run->page.count) {
             return STATUS_CHECKSUM;
         }
-        for (uint32_t i = 0; i < kept.count; i++) {
-            run->page.claims[run->page.count++] = kept.claims[i];
+        for (uint32_t i = 0; i < kept->count; i++) {
+            run->page.claims[run->page.count++] = kept->claims[i];
         }
     }
     return STATUS_OK;
@@ -167,11 +166,13 @@ static enum status orphan_fill_claims(struct shard_request *part, void *user)
     for (; some.count < part->item_count; some.count++) {
         some.claims[some.count] = run->page.claims[part->items[some.count]];
     }
-    return claims_request_pack(run->method, &some, part->arena, &part->query);
+    shard_request_query(part, run->method, &some);
+    return part->status;
 }
 
-/* Sends each claim to the shard that judges it, or else to its own. */
+/* Sends each claim to the shard that owns its key. */
 static void orphan_ask(struct orphan_run *run, enum replica_method method,
+                       uint64_t (*key_of)(const struct inventory_claim *claim),
                        void (*finish)(struct scatter *scatter))
 {
     struct scatter *scatter = &run->scatter;
@@ -179,9 +180,7 @@ static void orphan_ask(struct orphan_run *run, enum replica_method method,
     uint64_t *hashes = arena_alloc(scatter->arena, room * sizeof *hashes);
     run->method = method;
     for (uint32_t i = 0; i < run->page.count; i++) {
-        const struct inventory_claim *claim = &run->page.claims[i];
-        hashes[i] = method == REPLICA_METHOD_CLAIMS_JUDGE ? claim_judge_hash(claim)
-                                                          : claim_scan_hash(claim);
+        hashes[i] = key_of(&run->page.claims[i]);
     }
     (void)scatter_group(scatter, SHARD_MAP_SKU, hashes, run->page.count,
                         orphan_fill_claims, run);
@@ -248,7 +247,7 @@ static void orphan_judged(struct scatter *scatter)
     } else if (run->release != NULL) {
         orphan_release(run);
     } else {
-        orphan_ask(run, REPLICA_METHOD_CLAIMS_STAND, orphan_verified);
+        orphan_ask(run, REPLICA_METHOD_CLAIMS_STAND, claim_scan_hash, orphan_verified);
     }
 }
 
@@ -273,21 +272,18 @@ static void orphan_scanned(struct scatter *scatter)
     struct orphan_run *run = orphan_run_of(scatter);
     enum status status = scatter_status(scatter);
     uint32_t count = 0;
-    if (status == STATUS_OK) {
-        status =
-            claims_unpack(scatter->parts[0]->answer.response, scatter->arena, &run->page);
-    }
     if (status != STATUS_OK) {
         orphan_fail(run, status);
         return;
     }
+    run->page = *(const struct claim_page *)scatter->parts[0]->response;
     for (uint32_t i = 0; i < run->page.count; i++) {
         if (orphan_wanted(run, &run->page.claims[i])) {
             run->page.claims[count++] = run->page.claims[i];
         }
     }
     run->page.count = count;
-    orphan_ask(run, REPLICA_METHOD_CLAIMS_JUDGE, orphan_judged);
+    orphan_ask(run, REPLICA_METHOD_CLAIMS_JUDGE, claim_judge_hash, orphan_judged);
 }
 
 /* --- The request --------------------------------------------------------------------------- */
@@ -337,8 +333,7 @@ static enum status orphan_take(struct orphan_run *run, const char *token,
         &run->scatter,
         to_shard(shard_map_owner(run->edge.service->map, SHARD_MAP_SKU, run->shard_hash)
                      ->shard_id));
-    part->status = claims_request_pack(REPLICA_METHOD_CLAIMS_SCAN, &run->page,
-                                       part->arena, &part->query);
+    SHARD_QUERY(part, CLAIMS_SCAN, &run->page);
     return STATUS_OK;
 }
 

@@ -180,8 +180,7 @@ static enum status admin_take_token(struct source_admin *admin, const char *toke
 static enum status admin_fill_list(struct shard_request *part, void *user)
 {
     const struct source_admin *admin = user;
-    shard_request_message(part, REPLICA_METHOD_SOURCES, &admin->page.base,
-                          &souk__internal__v1__source_page__descriptor);
+    SHARD_QUERY(part, SOURCES, &admin->page);
     return STATUS_OK;
 }
 

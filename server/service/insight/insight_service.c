@@ -14,7 +14,7 @@
 #include "shard/base/feature_level.h"
 #include "shard/insight/activity.h"
 #include "shard/insight/favourite.h"
-#include "shard/replica/facts_message.h"
+#include "shard/query/customer_types.h"
 
 enum {
     HORIZON_DAYS_DEFAULT = 90,
@@ -467,7 +467,8 @@ static void insight_read_digest(struct insight_call *run)
                                       .as_of = run->as_of_ms != 0};
     shard_request_init(&run->request, run->edge, to_customer(query.customer));
     run->request.arena = run->page;
-    run->request.status = facts_request_pack(&query, run->page, &run->request.query);
+    run->request.status = QUERY_PACK(FACTS, run->page, &run->request.query,
+                                     &(struct facts_request){.query = query});
     shard_request_send(&run->request, insight_got_digest);
 }
 

@@ -10,8 +10,8 @@
 #include "server/service/merchandising/holder.h"
 #include "shard/base/memory.h"
 #include "shard/merchandising/triggers.h"
+#include "shard/query/message.h"
 #include "shard/replica/document_row.h"
-#include "shard/replica/message.h"
 
 enum {
     /* Of a change without an expected version that meets other changes. */
@@ -157,7 +157,7 @@ static void document_was_read(struct shard_request *done)
 static void document_read(struct document_call *call)
 {
     shard_request_init(&call->request, &call->edge, to_metadata());
-    shard_request_message(&call->request, REPLICA_METHOD_MERCHANDISING, NULL, NULL);
+    SHARD_QUERY(&call->request, MERCHANDISING, NULL);
     shard_request_send(&call->request, document_was_read);
 }
 

@@ -73,8 +73,8 @@ static enum status read_take(struct persona_read *read)
     TRY(read->request.status);
     if (read->visitor_view != NULL) {
         const struct persona_view *visitor = read->visitor_view;
-        TRY(persona_response_unpack(read->request.answer.response, read->visitor_arena,
-                                    read->visitor_view));
+        TRY(QUERY_UNPACK(PERSONA, read->request.answer.response, read->visitor_arena,
+                         read->visitor_view));
         /* It may have been unlinked meanwhile. */
         if (persona_same(visitor->persona.owner,
                          read->members[read->member_next].owner)) {
@@ -85,8 +85,8 @@ static enum status read_take(struct persona_read *read)
         return STATUS_OK;
     }
     read->stamp = read->request.call.stamp;
-    TRY(persona_response_unpack(read->request.answer.response, read->edge->arena,
-                                &read->view));
+    TRY(QUERY_UNPACK(PERSONA, read->request.answer.response, read->edge->arena,
+                     &read->view));
     if (read->view.unsettled) {
         return STATUS_OUTCOME_UNKNOWN;
     }
@@ -119,7 +119,7 @@ static void read_ask(struct persona_read *read)
         request->arena = read->visitor_arena;
     }
     request->fresh = (struct call_freshness){0};
-    request->status = persona_request_pack(&query, request->arena, &request->query);
+    request->status = QUERY_PACK(PERSONA, request->arena, &request->query, &query);
     shard_request_send(request, read_answered);
 }
 

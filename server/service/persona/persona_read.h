@@ -7,7 +7,7 @@
 #include "server/service/call/shard_request.h"
 #include "server/service/convert/reply.h"
 #include "shard/price/buyer.h"
-#include "shard/replica/persona_message.h"
+#include "shard/query/customer_types.h"
 
 /* A sub-profile, a linked visitor, a merged account, or a sub-profile of that. */
 struct persona_member {

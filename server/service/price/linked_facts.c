@@ -2,14 +2,15 @@
 #include "server/service/price/linked_facts.h"
 
 #include "shard/customer/persona.h"
-#include "shard/replica/facts_message.h"
+#include "shard/query/customer_types.h"
 
 enum status linked_facts_ask(struct scatter *scatter, const struct facts *own)
 {
     for (uint32_t i = 0; i < own->digest->link_count; i++) {
         const struct facts_query query = facts_link_query(own, i);
         struct shard_request *call = scatter_add(scatter, to_customer(query.customer));
-        TRY(facts_request_pack(&query, scatter->arena, &call->query));
+        TRY(QUERY_PACK(FACTS, scatter->arena, &call->query,
+                       &(struct facts_request){.query = query}));
     }
     return STATUS_OK;
 }

@@ -5,7 +5,7 @@
 #include "server/service/price/price_run.h"
 #include "server/service/service_state.h"
 #include "shard/base/feature_level.h"
-#include "shard/replica/redemption_message.h"
+#include "shard/query/sku_types.h"
 
 enum {
     /* A hold is acknowledged once it is decided, and its promotion's shard hears of that a moment later. */
@@ -21,7 +21,8 @@ struct shard_request *price_buyer_ask(struct scatter *scatter, struct hash128 cu
     call->query = (struct replica_query){.kind = REPLICA_QUERY_PROFILE,
                                          .customer = {.customer = customer}};
     if (service_cluster_level(scatter->edge->service) >= FEATURE_LEVEL_3) {
-        call->status = buyer_keys_request_pack(customer, call->arena, &call->query);
+        call->status = QUERY_PACK(BUYER_KEYS, call->arena, &call->query,
+                                  &(struct buyer_keys){.own = customer});
     }
     return call;
 }
@@ -34,7 +35,7 @@ enum status price_buyer_take(const struct shard_request *call,
         return call->status == STATUS_NOT_FOUND ? STATUS_OK : call->status;
     }
     if (call->query.kind == REPLICA_QUERY_MESSAGE) {
-        return buyer_keys_response_unpack(call->answer.response, call->arena, out_buyer);
+        return QUERY_UNPACK(BUYER_KEYS, call->answer.response, call->arena, out_buyer);
     }
     out_buyer->own =
         buyer_key(call->query.customer.customer, call->answer.profile.create_ms);
@@ -175,25 +176,30 @@ static enum status run_pack_uses(const struct price_run *run, struct shard_reque
     }
     const struct uses_query query = {.keys = keys,
                                      .key_count = count,
-                                     .buyer = &run->buyer,
+                                     .buyer = run->buyer.own,
+                                     .merged = run->buyer.merged,
+                                     .merged_count = run->buyer.merged_count,
                                      .replaced = run->replaced,
                                      .replaced_count = run->replaced_count,
                                      .stripes = stripes,
-                                     .codes = run->code_count > 0 ? codes : NULL};
-    return uses_request_pack(&query, part->arena, &part->query);
+                                     .codes = codes,
+                                     .code_count = run->code_count > 0 ? count : 0};
+    return QUERY_PACK(PROMOTION_USES, part->arena, &part->query, &query);
 }
 
 /* NULL, and the run has failed, if the call has no answer. */
 static const struct promotion_uses *
 run_take_uses(struct price_run *run, const struct shard_request *call, uint32_t count)
 {
-    struct promotion_uses *uses = arena_alloc(run->scatter.arena, count * sizeof *uses);
+    struct uses_list list = {0};
     enum status status = call->status;
     if (status == STATUS_OK) {
-        status = uses_response_unpack(call->answer.response, call->arena, count, uses);
+        status = QUERY_UNPACK(PROMOTION_USES, call->answer.response, run->scatter.arena,
+                              &list);
     }
+    status = status == STATUS_OK && list.count != count ? STATUS_CHECKSUM : status;
     run_fail(run, status);
-    return status == STATUS_OK ? uses : NULL;
+    return status == STATUS_OK ? list.uses : NULL;
 }
 
 /* The places of the promotions that have stripes. */

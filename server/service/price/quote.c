@@ -251,7 +251,8 @@ static enum status quote_ask_shopper(struct quote *quote)
                                         .wants = wants | FACTS_LINKED,
                                         .calendar = quote->run.document->calendar};
     quote->facts = scatter_add(&run->scatter, to_customer(run->actor));
-    return facts_request_pack(&quote->query, run->scatter.arena, &quote->facts->query);
+    return QUERY_PACK(FACTS, run->scatter.arena, &quote->facts->query,
+                      &(struct facts_request){.query = quote->query});
 }
 
 static void quote_got_inputs(struct scatter *scatter)

@@ -6,7 +6,7 @@
 #include "server/service/price/codes.h"
 #include "server/service/price/price_service.h"
 #include "shard/inventory/price_book.h"
-#include "shard/replica/facts_message.h"
+#include "shard/query/customer_types.h"
 
 struct quote {
     struct edge edge;

@@ -25,7 +25,7 @@ static enum status read_merge(struct redemption_read *read)
         const struct shard_request *call = scatter->parts[p];
         struct redemption_page part;
         TRY(call->status);
-        TRY(redemptions_response_unpack(call->answer.response, scatter->arena, &part));
+        TRY(QUERY_UNPACK(REDEMPTIONS, call->answer.response, scatter->arena, &part));
         if (part.count > read->query.count) {
             return STATUS_CHECKSUM;
         }
@@ -64,7 +64,7 @@ static enum status read_fill(struct shard_request *part, void *user)
     query.buyer = asking->buyer;
     part->user = user;
     part->fresh = (struct call_freshness){0};
-    return redemptions_request_pack(&query, part->arena, &part->query);
+    return QUERY_PACK(REDEMPTIONS, part->arena, &part->query, &query);
 }
 
 void redemption_read_start(struct redemption_read *read,

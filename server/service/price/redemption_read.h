@@ -6,7 +6,7 @@
 #include "proto/souk/v1/price.pb-c.h"
 #include "server/service/call/scatter.h"
 #include "server/service/convert/reply.h"
-#include "shard/replica/redemption_message.h"
+#include "shard/query/sku_types.h"
 
 struct redemption_read {
     /* In. The caller initializes the scatter, which holds the page. */

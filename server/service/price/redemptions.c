@@ -63,18 +63,15 @@ static void listing_got_customers(struct scatter *scatter)
     struct listing *listing = listing_of(scatter);
     for (unsigned p = 0; p < scatter->part_count; p++) {
         const struct shard_request *call = scatter->parts[p];
-        struct slice *ids = arena_alloc(scatter->arena, call->item_count * sizeof *ids);
-        enum status status = call->status;
-        if (status == STATUS_OK) {
-            status = buyers_response_unpack(call->answer.response, scatter->arena,
-                                            call->item_count, ids);
-        }
-        if (status != STATUS_OK) {
-            edge_fail_status(&listing->edge, status);
+        const struct buyer_ids *ids = call->response;
+        if (edge_failed(&listing->edge,
+                        call->status == STATUS_OK && ids->count != call->item_count
+                            ? STATUS_CHECKSUM
+                            : call->status)) {
             return;
         }
         for (uint32_t i = 0; i < call->item_count; i++) {
-            listing->customer_ids[listing->traced[call->items[i]]] = ids[i];
+            listing->customer_ids[listing->traced[call->items[i]]] = ids->customer_ids[i];
         }
     }
     listing_reply(listing);
@@ -87,7 +84,8 @@ static enum status listing_fill_buyers(struct shard_request *part, void *user)
     for (uint32_t i = 0; i < part->item_count; i++) {
         buyers[i] = listing->buyers[part->items[i]];
     }
-    return buyers_request_pack(buyers, part->item_count, part->arena, &part->query);
+    SHARD_QUERY(part, BUYERS, &(struct buyer_list){buyers, part->item_count});
+    return part->status;
 }
 
 static enum status listing_ask_customers(struct listing *listing)

@@ -5,7 +5,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/ranker/ranker_state.h"
 #include "shard/base/memory.h"
-#include "shard/replica/message.h"
+#include "shard/query/message.h"
 
 struct ranker_call {
     struct edge edge;

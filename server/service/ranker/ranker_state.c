@@ -2,8 +2,8 @@
 #include "server/service/ranker/ranker_state.h"
 
 #include "shard/base/memory.h"
+#include "shard/query/message.h"
 #include "shard/replica/document_row.h"
-#include "shard/replica/message.h"
 
 static enum status state_unpack(struct slice spec, struct arena *arena,
                                 ranker_state **out_state)

@@ -77,8 +77,7 @@ static enum status survey_shard(struct service *service, uint64_t shard_id,
     const struct edge edge = call_edge(service, arena);
     struct shard_request request;
     shard_request_init(&request, &edge, to_shard(shard_id));
-    shard_request_message(&request, REPLICA_METHOD_TRAINING_SUMMARY, NULL,
-                          &souk__internal__v1__training_summary__descriptor);
+    SHARD_QUERY(&request, TRAINING_SUMMARY, NULL);
     TRY(request_wait(&request));
     const Souk__Internal__V1__TrainingSummary *summary = request.response;
     out->recorded += summary->recorded;
@@ -150,9 +149,7 @@ static enum status reading_ask(struct reading *self, uint64_t shard_id,
         shard_request_init(&self->request, &self->edge, to_shard(shard_id));
         self->request.delay_us = attempt > 0 ? READ_PAUSE_US : 0;
         if (page != NULL) {
-            shard_request_message(&self->request, REPLICA_METHOD_TRAINING_PAGE,
-                                  &page->base,
-                                  &souk__internal__v1__training_page__descriptor);
+            SHARD_QUERY(&self->request, TRAINING_PAGE, page);
         } else {
             self->request.query = *query;
         }

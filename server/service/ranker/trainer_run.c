@@ -14,7 +14,7 @@
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
-#include "shard/replica/message.h"
+#include "shard/query/message.h"
 
 enum {
     /* A run takes up to half of what is left of the memory budget, within these bounds. */

@@ -8,8 +8,8 @@
 #include "shard/customer/persona_context.h"
 #include "shard/merchandising/rules.h"
 #include "shard/merchandising/segment.h"
+#include "shard/query/customer_types.h"
 #include "shard/recommend/histories.h"
-#include "shard/replica/facts_message.h"
 
 enum {
     PAGE_CUSTOMERS = 256,
@@ -227,7 +227,7 @@ static enum status scan_add(struct buyers_call *call, const struct facts *facts)
 static enum status scan_take(struct buyers_call *call)
 {
     struct facts_page page;
-    TRY(facts_page_unpack(call->asked.answer.response, call->step_arena, &page));
+    TRY(QUERY_UNPACK(FACTS, call->asked.answer.response, call->step_arena, &page));
     for (uint32_t i = 0; i < page.count; i++) {
         if (page.facts[i].profile.marketing_granted) {
             call->response.consenting_customers += call->previous.score <= 0;
@@ -255,8 +255,8 @@ static void scan_ask(struct buyers_call *call)
     if (ask.page_token.size == sizeof call->query.customer) {
         memcpy(&call->query.customer, ask.page_token.data, sizeof call->query.customer);
     }
-    call->asked.status = facts_page_request_pack(&call->query, ask.page_size,
-                                                 call->step_arena, &call->asked.query);
+    call->asked.status = QUERY_PACK(FACTS, call->step_arena, &call->asked.query,
+                                    &(struct facts_request){call->query, ask.page_size});
     shard_request_send(&call->asked, scan_answered);
 }
 

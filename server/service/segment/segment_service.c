@@ -10,7 +10,7 @@
 #include "server/service/price/linked_facts.h"
 #include "shard/base/encode.h"
 #include "shard/merchandising/segment.h"
-#include "shard/replica/facts_message.h"
+#include "shard/query/customer_types.h"
 
 static enum status segments_check_labels(const struct service *service,
                                          uint64_t facts_used, struct problem *problem)
@@ -134,7 +134,8 @@ static void segments_get(struct rpc_call *rpc,
     const struct segments call = {.one = one, .query = query};
     one->user = arena_copy(one->edge.arena, &call, sizeof call);
     if (status != STATUS_OK || one->user == NULL ||
-        facts_request_pack(&query, one->edge.arena, &one->query) != STATUS_OK) {
+        QUERY_PACK(FACTS, one->edge.arena, &one->query,
+                   &(struct facts_request){.query = query}) != STATUS_OK) {
         edge_fail_memory(&one->edge);
     } else {
         edge_ask(one, SHARD_MAP_CUSTOMER, customer_hash(query.customer), segments_got);
@@ -160,15 +161,17 @@ static enum status members_ask(struct edge_list *list, const struct list_ask *as
         query.customer.high = load_be64(ask->page_token.data);
         query.customer.low = load_be64(ask->page_token.data + sizeof query.customer.high);
     }
-    return facts_page_request_pack(&query, ask->page_size, list->edge.arena, out_query);
+    return QUERY_PACK(FACTS, list->edge.arena, out_query,
+                      &(struct facts_request){query, ask->page_size});
 }
 
 static enum status members_take(struct edge_list *list, struct edge_page *page)
 {
     struct facts_page facts;
     uint8_t *next = arena_alloc(list->edge.arena, sizeof facts.last);
-    TRY(next != NULL ? facts_page_unpack(page->answer.response, list->edge.arena, &facts)
-                     : STATUS_TOO_LARGE);
+    TRY(next != NULL
+            ? QUERY_UNPACK(FACTS, page->answer.response, list->edge.arena, &facts)
+            : STATUS_TOO_LARGE);
     store_be64(next, facts.last.high);
     store_be64(next + sizeof facts.last.high, facts.last.low);
     page->count = facts.count;

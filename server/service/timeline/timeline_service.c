@@ -19,7 +19,7 @@
 #include "server/service/token.h"
 #include "shard/base/uuid.h"
 #include "shard/merchandising/experiments.h"
-#include "shard/replica/timeline_message.h"
+#include "shard/query/orders.h"
 
 enum {
     PAGE_BYTES = 2 << 20, /* a page ends after the entry that passes it */
@@ -276,54 +276,56 @@ static void listing_go_on(struct listing *listing)
 
 /* --- The shards of the actors -------------------------------------------------------------- */
 
-static enum status listing_take_share(struct listing *listing,
-                                      const struct shard_request *part)
+/* The read of such a member's triggers follows that of their share. */
+static bool member_has_triggers(const struct persona_member *member)
+{
+    return !member->visitor && member->profile_id.size == 0;
+}
+
+static void listing_take_share(struct listing *listing, const struct shard_request *part)
 {
     const struct persona_member *member = part->user;
-    struct timeline_share share;
-    TRY(timeline_share_unpack(part->answer.response, part->arena, &share));
-    for (uint32_t i = 0; i < share.order_count; i++) {
-        listing_add(listing, (struct entry){timeline_order_place(&share.orders[i]),
+    const struct timeline_share *share = part->response;
+    for (uint32_t i = 0; i < share->order_count; i++) {
+        listing_add(listing, (struct entry){timeline_order_place(&share->orders[i]),
                                             SOUK__V1__TIMELINE_ENTRY__ENTRY_ORDER, member,
                                             .order = NULL});
     }
-    for (uint32_t i = 0; i < share.answer_count; i++) {
+    for (uint32_t i = 0; i < share->answer_count; i++) {
         listing_add(listing, (struct entry){
-                                 timeline_answer_place(&share.answers[i], member->actor),
+                                 timeline_answer_place(&share->answers[i], member->actor),
                                  SOUK__V1__TIMELINE_ENTRY__ENTRY_RECOMMENDATION, member,
-                                 .answer = &share.answers[i]});
+                                 .answer = &share->answers[i]});
     }
-    for (uint32_t i = 0; i < share.period_count && i < listing->query.period_count; i++) {
+    for (uint32_t i = 0; i < share->period_count && i < listing->query.period_count;
+         i++) {
         struct trial *trial = &listing->trials[i];
         struct trial_arm *arm =
-            &trial->arms[assignment_arm(&trial->assignment, share.variant_key)];
-        int64_t first_ms = share.periods[i].first_ms;
+            &trial->arms[assignment_arm(&trial->assignment, share->variant_key)];
+        int64_t first_ms = share->periods[i].first_ms;
         if (first_ms != 0 && (arm->first_ms == 0 || first_ms < arm->first_ms)) {
             *arm = (struct trial_arm){arm->name, first_ms, member};
         }
     }
-    if (buyer_known(share.buyer)) {
+    if (buyer_known(share->buyer)) {
         listing->accounts[listing->account_count++] =
-            (struct account){member, share.buyer};
+            (struct account){member, share->buyer};
     }
-    return STATUS_OK;
 }
 
-static enum status listing_take_triggers(struct listing *listing,
-                                         const struct shard_request *part)
+static void listing_take_triggers(struct listing *listing,
+                                  const struct shard_request *part)
 {
-    struct trigger_feed_page page;
-    TRY(trigger_feed_unpack(part->answer.response, part->arena, &page));
-    for (uint32_t i = 0; i < page.count; i++) {
-        struct trigger *trigger = &page.triggers[i];
+    const struct trigger_feed_page *page = part->response;
+    for (uint32_t i = 0; i < page->count; i++) {
+        struct trigger *trigger = &page->triggers[i];
         listing_add(listing,
                     (struct entry){timeline_place(trigger->created_ms, trigger->id, 0),
                                    SOUK__V1__TIMELINE_ENTRY__ENTRY_TRIGGER, part->user,
                                    .trigger = {.triggers = trigger,
-                                               .customer_ids = &page.customer_ids[i],
+                                               .customer_ids = &page->customer_ids[i],
                                                .count = 1}});
     }
-    return STATUS_OK;
 }
 
 static void listing_add_variants(struct listing *listing, const struct trial *trial)
@@ -353,10 +355,9 @@ static void listing_got_shares(struct edge_many *many)
         arena_alloc(scatter->arena, scatter->part_count * sizeof *listing->accounts);
     for (unsigned p = 0; p < scatter->part_count; p++) {
         const struct shard_request *part = scatter->parts[p];
-        if (edge_failed(&many->edge, part->query.message.method == REPLICA_METHOD_TIMELINE
-                                         ? listing_take_share(listing, part)
-                                         : listing_take_triggers(listing, part))) {
-            return;
+        listing_take_share(listing, part);
+        if (member_has_triggers(part->user)) {
+            listing_take_triggers(listing, scatter->parts[++p]);
         }
     }
     for (uint32_t i = 0; i < listing->query.period_count; i++) {
@@ -371,12 +372,12 @@ static void listing_ask(struct listing *listing, struct persona_member *member)
     struct shard_request *part = scatter_add(scatter, to_customer(member->actor));
     listing->query.actor = member->actor;
     part->user = member;
-    part->status = timeline_request_pack(&listing->query, part->arena, &part->query);
-    if (!member->visitor && member->profile_id.size == 0) {
+    SHARD_QUERY(part, TIMELINE, &listing->query);
+    if (member_has_triggers(member)) {
         part = scatter_add(scatter, to_customer(member->actor));
         part->user = member;
-        part->status =
-            trigger_feed_pack_customer(member->actor, part->arena, &part->query);
+        SHARD_QUERY(part, TRIGGER_FEED,
+                    &(struct trigger_feed_query){.customer = member->actor});
     }
 }
 

@@ -5,7 +5,7 @@
 
 #include "server/service/call/scatter.h"
 #include "shard/merchandising/triggers.h"
-#include "shard/replica/trigger_message.h"
+#include "shard/query/customer_types.h"
 
 struct trigger_items {
     /* The caller's. */

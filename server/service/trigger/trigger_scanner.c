@@ -22,9 +22,8 @@
 #include "shard/base/memory.h"
 #include "shard/customer/persona.h"
 #include "shard/merchandising/segment.h"
+#include "shard/query/customer_types.h"
 #include "shard/replica/command.h"
-#include "shard/replica/facts_message.h"
-#include "shard/replica/trigger_message.h"
 
 enum {
     TICK_SCANNING_US = 20 * 1000,
@@ -214,7 +213,8 @@ static void scanner_read_digest(struct scanner *scanner, struct hash128 actor)
 {
     const struct facts_query query = {.customer = actor, .wants = FACTS_DIGEST};
     struct shard_request *part = scanner_add(scanner, to_customer(actor));
-    part->status = facts_request_pack(&query, part->arena, &part->query);
+    part->status = QUERY_PACK(FACTS, part->arena, &part->query,
+                              &(struct facts_request){.query = query});
     scatter_run(&scanner->scatter, scanner_got_digest);
 }
 
@@ -253,8 +253,8 @@ static void scanner_got_candidates(struct scatter *scatter)
     const struct shard_request *call = scatter->parts[0];
     enum status status = call->status;
     if (status == STATUS_OK) {
-        status = trigger_scan_unpack(call->answer.response, scanner->scatter.arena,
-                                     &scanner->page);
+        status = QUERY_UNPACK(TRIGGER_SCAN, call->answer.response, scanner->scatter.arena,
+                              &scanner->page);
     }
     if (status != STATUS_OK) {
         scanner->place->under_way = false; /* it goes on from here after the pause */
@@ -302,7 +302,7 @@ static bool scanner_start_page(struct scanner *scanner, struct moment now)
         const struct trigger_scan_request request = {
             place->after, service_now().wall_ms, *rules,
             triggers_facts_wanted(scanner->document)};
-        part->status = trigger_scan_pack(&request, part->arena, &part->query);
+        part->status = QUERY_PACK(TRIGGER_SCAN, part->arena, &part->query, &request);
         atomic_store(&scanner->busy, true);
         scatter_run(&scanner->scatter, scanner_got_candidates);
         return true;

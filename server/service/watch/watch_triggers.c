@@ -46,9 +46,11 @@ static void triggers_ask(struct watch_part *part)
     }
     request->to = to_shard(range->shard_id);
     request->deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
-    request->status =
-        trigger_feed_pack(part->phase == WATCH_TAIL ? WATCH_FROM_END : part->next.index,
-                          part->watch->include_holdout, request->arena, &request->query);
+    request->status = QUERY_PACK(
+        TRIGGER_FEED, request->arena, &request->query,
+        &(struct trigger_feed_query){.from = part->phase == WATCH_TAIL ? WATCH_FROM_END
+                                                                       : part->next.index,
+                                     .include_holdout = part->watch->include_holdout});
 }
 
 static enum status triggers_check_token(const struct watch_part *part, uint64_t end,
@@ -77,7 +79,8 @@ static bool triggers_read(struct watch_part *part, struct watch_step *out,
     struct moment now = service_now();
     enum status status = part->request.status;
     if (status == STATUS_OK) {
-        status = trigger_feed_unpack(part->request.answer.response, &part->arena, page);
+        status =
+            QUERY_UNPACK(TRIGGER_FEED, part->request.answer.response, &part->arena, page);
     }
     if (status != STATUS_OK) {
         part->failing_us = part->failing_us != 0 ? part->failing_us : now.monotonic_us;

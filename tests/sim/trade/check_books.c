@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* At the end, requests, the ledger, orders, levels and deliveries must all tell the same. */
-#include "shard/replica/delivery_message.h"
+#include "shard/query/sku_types.h"
 #include "tests/sim/trade/trade_private.h"
 
 struct books {
@@ -177,12 +177,13 @@ static int64_t books_expected(struct books *books, const struct inventory_level 
     struct replica_query query;
     struct delivery_page page;
     int64_t units = 0;
-    if (deliveries_request_pack(&asked, &books->arena, &query) != STATUS_OK ||
-        deliveries_response_unpack(people_read(books->trade->world, REPLICA_SKU,
-                                               key_hash(level->sku_id, SIM_HASH_SEED),
-                                               &query, &books->arena)
-                                       ->response,
-                                   &books->arena, &page) != STATUS_OK) {
+    if (QUERY_PACK(DELIVERIES, &books->arena, &query, &asked) != STATUS_OK ||
+        QUERY_UNPACK(DELIVERIES,
+                     people_read(books->trade->world, REPLICA_SKU,
+                                 key_hash(level->sku_id, SIM_HASH_SEED), &query,
+                                 &books->arena)
+                         ->response,
+                     &books->arena, &page) != STATUS_OK) {
         return -1;
     }
     for (uint32_t i = 0; i < page.count; i++) {

@@ -4,8 +4,8 @@
  * from its order, and a level's lots add up to it.
  */
 #include "proto/souk/internal/v1/lot.pb-c.h"
+#include "shard/query/message.h"
 #include "shard/replica/codec.h"
-#include "shard/replica/message.h"
 #include "tests/sim/trade/trade_private.h"
 
 enum {
@@ -146,8 +146,8 @@ static const PB(LotPage) * lots_read(struct trade *trade,
     asked.location_id = mapping_bytes(level->location_id);
     asked.page_size = LOTS_PAGE;
     asked.cursor = &cursor;
-    if (message_pack(&asked.base, arena, codec_query(REPLICA_METHOD_LOTS, &query)) !=
-        STATUS_OK) {
+    replica_query_message(&query)->method = REPLICA_METHOD_LOTS;
+    if (message_pack(&asked.base, arena, &query.message.request) != STATUS_OK) {
         return NULL;
     }
     const struct replica_answer *answer =

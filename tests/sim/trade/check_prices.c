@@ -4,7 +4,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
-#include "shard/replica/redemption_message.h"
+#include "shard/query/sku_types.h"
 #include "tests/sim/trade/trade_private.h"
 
 static int64_t cents_of(struct inventory_money money)
@@ -291,14 +291,26 @@ static bool uses_read(const struct grants *grants, const struct grant *user,
     const uint64_t key = promotion_key(promotion, SIM_HASH_SEED),
                    code = user->quote->code;
     const struct buyer_keys buyer = {.own = {user->quote->buyer, user->quote->buyer}};
-    const struct uses_query asked = {
-        .keys = &key, .key_count = 1, .buyer = &buyer, .codes = &code};
+    const struct uses_query asked = {.keys = &key,
+                                     .key_count = 1,
+                                     .buyer = buyer.own,
+                                     .merged = buyer.merged,
+                                     .merged_count = buyer.merged_count,
+                                     .codes = &code,
+                                     .code_count = 1};
     struct replica_query query;
-    return uses_request_pack(&asked, grants->arena, &query) == STATUS_OK &&
-           uses_response_unpack(
-               people_read(grants->trade->world, REPLICA_SKU, key, &query, grants->arena)
-                   ->response,
-               grants->arena, 1, out) == STATUS_OK;
+    struct uses_list list;
+    if (QUERY_PACK(PROMOTION_USES, grants->arena, &query, &asked) != STATUS_OK ||
+        QUERY_UNPACK(
+            PROMOTION_USES,
+            people_read(grants->trade->world, REPLICA_SKU, key, &query, grants->arena)
+                ->response,
+            grants->arena, &list) != STATUS_OK ||
+        list.count != 1) {
+        return false;
+    }
+    *out = list.uses[0];
+    return true;
 }
 
 /* An open order reports cancelled units at once only if units are limited. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/base/feature_level.h"
-#include "shard/replica/report_page.h"
+#include "shard/query/report.h"
 #include "shard/replica/work.h"
 #include "tests/lib/test.h"
 #include "tests/unit/customer/world.h"
@@ -18,15 +18,19 @@ static struct totals walk(struct world *world, int64_t start_ms)
         struct replica_query request;
         struct slice response;
         uint64_t clicks = 0;
-        EXPECT_OK(report_page_request(&query, &world->arena, &request));
-        struct read_result result = {.arena = &world->arena, .may_defer = true};
-        EXPECT_OK(report_page_serve(world->shard, request.message.request, &result));
-        response = result.response;
-        if (result.job != NULL) {
-            EXPECT_OK(result.job->run(result.job, &world->arena, &response));
-            read_job_free(result.job);
+        EXPECT_OK(QUERY_PACK(REPORT, &world->arena, &request, &query));
+        struct query_context context = {
+            .result = {.arena = &world->arena, .may_defer = true},
+            .customers = world->shard};
+        EXPECT_OK(query_serve(&context, &request.message));
+        response = context.result.response;
+        if (context.result.job != NULL) {
+            EXPECT_OK(
+                context.result.job->run(context.result.job, &world->arena, &response));
+            read_job_free(context.result.job);
         }
-        EXPECT_OK(report_page_read(&query, response, &world->arena, &page));
+        EXPECT_OK(QUERY_UNPACK(REPORT, response, &world->arena, &page));
+        EXPECT_OK(report_page_check(&query, &page));
         for (size_t i = 0; i < page.count; i++) {
             clicks += page.customers[i].total.clicks;
             totals.orders += page.customers[i].total.orders;

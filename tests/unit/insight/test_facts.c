@@ -2,7 +2,7 @@
 #include "shard/base/feature_level.h"
 #include "shard/base/rng.h"
 #include "shard/customer/persona.h"
-#include "shard/replica/facts_message.h"
+#include "shard/query/customer_types.h"
 #include "shard/replica/work.h"
 #include "tests/lib/test.h"
 #include "tests/unit/customer/world.h"
@@ -39,9 +39,10 @@ static void put_profile(struct world *world, uint64_t number, bool withdrawn)
 static struct slice serve(struct world *world, struct facts_cache *cache,
                           const struct replica_query *request)
 {
-    struct read_result result = {.arena = &world->arena};
-    EXPECT_OK(facts_serve(world->shard, cache, request->message.request, &result));
-    return result.response;
+    struct query_context context = {
+        .result = {.arena = &world->arena}, .customers = world->shard, .facts = cache};
+    EXPECT_OK(query_serve(&context, &request->message));
+    return context.result.response;
 }
 
 static struct facts read_facts(struct world *world, struct facts_cache *cache,
@@ -61,7 +62,8 @@ static struct facts ask(struct world *world, struct facts_cache *cache,
     struct replica_query request;
     struct slice response;
     struct facts facts;
-    EXPECT_OK(facts_request_pack(query, &world->arena, &request));
+    EXPECT_OK(QUERY_PACK(FACTS, &world->arena, &request,
+                         &(struct facts_request){.query = *query}));
     response = serve(world, cache, &request);
     EXPECT_OK(facts_response_unpack(response, &world->arena, &facts));
     return facts;
@@ -105,7 +107,8 @@ static struct slice served(struct world *world, struct facts_cache *cache,
 {
     struct replica_query request;
     struct slice response;
-    EXPECT_OK(facts_request_pack(query, &world->arena, &request));
+    EXPECT_OK(QUERY_PACK(FACTS, &world->arena, &request,
+                         &(struct facts_request){.query = *query}));
     response = serve(world, cache, &request);
     return response;
 }
@@ -188,9 +191,10 @@ TEST(facts, pages_list_each_consenting_profile_once)
             page.last, world.log_ms, FACTS_PROFILE, false, {0}};
         struct replica_query request;
         struct slice response;
-        EXPECT_OK(facts_page_request_pack(&query, 4, &world.arena, &request));
+        EXPECT_OK(
+            QUERY_PACK(FACTS, &world.arena, &request, &(struct facts_request){query, 4}));
         response = serve(&world, NULL, &request);
-        EXPECT_OK(facts_page_unpack(response, &world.arena, &page));
+        EXPECT_OK(QUERY_UNPACK(FACTS, response, &world.arena, &page));
         listed += page.count;
     }
     EXPECT(listed == 10 && pages == 6);
@@ -315,9 +319,11 @@ static void record_long_history(struct world *world, uint64_t number)
 static struct read_job *defer(struct world *world, struct facts_cache *cache,
                               const struct replica_query *request)
 {
-    struct read_result result = {.arena = &world->arena, .may_defer = true};
-    EXPECT_OK(facts_serve(world->shard, cache, request->message.request, &result));
-    return result.job;
+    struct query_context context = {.result = {.arena = &world->arena, .may_defer = true},
+                                    .customers = world->shard,
+                                    .facts = cache};
+    EXPECT_OK(query_serve(&context, &request->message));
+    return context.result.job;
 }
 
 static struct slice finish(struct world *world, struct read_job *job)
@@ -337,7 +343,8 @@ TEST(facts, a_long_history_is_left_to_a_job_and_then_cached)
     world_open(&world);
     record_long_history(&world, 1);
     const struct facts_query query = {actor(1), world.log_ms, EVERYTHING, false, {0}};
-    EXPECT_OK(facts_request_pack(&query, &world.arena, &request));
+    EXPECT_OK(QUERY_PACK(FACTS, &world.arena, &request,
+                         &(struct facts_request){.query = query}));
     const struct slice wanted = serve(&world, NULL, &request);
     EXPECT_SLICE(finish(&world, defer(&world, cache, &request)), wanted);
     EXPECT(defer(&world, cache, &request) == NULL);
@@ -354,7 +361,8 @@ TEST(facts, a_job_reads_the_history_as_it_was_and_caches_nothing_after_an_erasur
     world_open(&world);
     record_long_history(&world, 1);
     const struct facts_query query = {actor(1), world.log_ms, EVERYTHING, false, {0}};
-    EXPECT_OK(facts_request_pack(&query, &world.arena, &request));
+    EXPECT_OK(QUERY_PACK(FACTS, &world.arena, &request,
+                         &(struct facts_request){.query = query}));
     const struct slice wanted = serve(&world, NULL, &request);
     struct read_job *first = defer(&world, cache, &request);
     struct read_job *second = defer(&world, cache, &request);
@@ -382,10 +390,11 @@ TEST(facts, a_page_ends_with_a_long_history)
         const struct facts_query query = {
             page.last, world.log_ms, EVERYTHING, false, {0}};
         struct replica_query request;
-        EXPECT_OK(facts_page_request_pack(&query, 100, &world.arena, &request));
+        EXPECT_OK(QUERY_PACK(FACTS, &world.arena, &request,
+                             &(struct facts_request){query, 100}));
         const struct slice response = serve(&world, NULL, &request);
         struct read_job *job = defer(&world, NULL, &request);
-        EXPECT_OK(facts_page_unpack(response, &world.arena, &page));
+        EXPECT_OK(QUERY_UNPACK(FACTS, response, &world.arena, &page));
         if (job != NULL) {
             jobs++;
             EXPECT_SLICE(finish(&world, job), response);

@@ -3,8 +3,8 @@
 
 #include "proto/json/message_json.h"
 #include "proto/souk/v1/merchandising.pb-c.h"
+#include "shard/query/message.h"
 #include "shard/recommend/placement.h"
-#include "shard/replica/message.h"
 
 const struct merchandising *document_from_json(const char *json, struct problem *problem)
 {

@@ -15,3 +15,5 @@ souk_test(test_replica
   LINKS souk_test_shards)
 souk_test(test_split SOURCES test_split.c test_split_cluster.c test_split_directory.c test_split_sku.c
   LINKS souk_test_shards)
+
+souk_test(test_query SOURCES test_query.c LINKS souk_replica)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the scan makes of events that join a person's history late, or cease to stand. */
-#include "shard/replica/trigger_message.h"
+#include "shard/query/customer_types.h"
 #include "shard/replica/work.h"
 #include "shard/trigger/review.h"
 #include "tests/unit/customer/net.h"
@@ -30,13 +30,14 @@ static const char *candidates(struct hash128 customer, int64_t later_ms)
                                                .rules = {.cart_ms = HOUR_MS,
                                                          .replenishment_purchases = 2,
                                                          .lapsing_ms = 90 * DAY_MS}};
-    struct read_result result = {.arena = &world->arena};
+    struct query_context context = {.result = {.arena = &world->arena},
+                                    .customers = world->shard};
     struct trigger_scan_page page;
     struct replica_query query;
     uint32_t count = 0;
-    EXPECT_OK(trigger_scan_pack(&asked, &world->arena, &query));
-    EXPECT_OK(trigger_scan_serve(world->shard, query.message.request, &result));
-    EXPECT_OK(trigger_scan_unpack(result.response, &world->arena, &page));
+    EXPECT_OK(QUERY_PACK(TRIGGER_SCAN, &world->arena, &query, &asked));
+    EXPECT_OK(query_serve(&context, &query.message));
+    EXPECT_OK(QUERY_UNPACK(TRIGGER_SCAN, context.result.response, &world->arena, &page));
     for (; page.count > 0 && count < page.subjects->candidates.trigger_count; count++) {
         kinds[count] = (char)('0' + page.subjects->candidates.triggers[count].kind);
     }

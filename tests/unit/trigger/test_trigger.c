@@ -4,8 +4,8 @@
 #include "shard/base/rng.h"
 #include "shard/customer/history_walk.h"
 #include "shard/customer/outbox.h"
+#include "shard/query/customer_types.h"
 #include "shard/replica/command.h"
-#include "shard/replica/trigger_message.h"
 #include "shard/replica/work.h"
 #include "tests/lib/test.h"
 #include "tests/unit/customer/golden.h"
@@ -104,19 +104,21 @@ static size_t decide(struct shop *shop, struct slice out[CUSTOMERS])
     struct world *world = &shop->world;
     struct replica_query query;
     struct trigger_scan_page page;
-    struct read_result result = {.arena = &world->arena, .may_defer = true};
+    struct query_context context = {.result = {.arena = &world->arena, .may_defer = true},
+                                    .customers = world->shard};
     size_t count = 0;
-    EXPECT_OK(trigger_scan_pack(
-        &(struct trigger_scan_request){.now_ms = world->log_ms, .rules = shop->rules},
-        &world->arena, &query));
-    EXPECT_OK(trigger_scan_serve(world->shard, query.message.request, &result));
-    if (result.job != NULL) {
+    EXPECT_OK(QUERY_PACK(
+        TRIGGER_SCAN, &world->arena, &query,
+        &(struct trigger_scan_request){.now_ms = world->log_ms, .rules = shop->rules}));
+    EXPECT_OK(query_serve(&context, &query.message));
+    if (context.result.job != NULL) {
         shop->jobs++;
-        EXPECT_OK(result.job->run(result.job, &world->arena, &result.response));
-        read_job_free(result.job);
+        EXPECT_OK(context.result.job->run(context.result.job, &world->arena,
+                                          &context.result.response));
+        read_job_free(context.result.job);
     }
-    EXPECT_OK(trigger_scan_unpack(result.response, &world->arena, &page));
-    EXPECT(page.complete || result.job != NULL);
+    EXPECT_OK(QUERY_UNPACK(TRIGGER_SCAN, context.result.response, &world->arena, &page));
+    EXPECT(page.complete || context.result.job != NULL);
     for (struct trigger_subject *one = page.subjects; one < page.subjects + page.count;
          one++) {
         struct trigger_stock stock[TRIGGER_SCAN_SKUS_MAX], *next = stock;
@@ -164,11 +166,13 @@ static struct trigger_feed_page feed(struct shop *shop, uint64_t from)
     struct arena *arena = &shop->world.arena;
     struct replica_query query;
     struct trigger_feed_page page;
-    struct slice response;
-    EXPECT_OK(trigger_feed_pack(from, false, arena, &query));
+    struct query_context context = {.result.arena = arena,
+                                    .customers = shop->world.shard};
     EXPECT_OK(
-        trigger_feed_serve(shop->world.shard, query.message.request, arena, &response));
-    EXPECT_OK(trigger_feed_unpack(response, arena, &page));
+        QUERY_PACK(TRIGGER_FEED, arena, &query,
+                   &(struct trigger_feed_query){.from = from, .include_holdout = false}));
+    EXPECT_OK(query_serve(&context, &query.message));
+    EXPECT_OK(QUERY_UNPACK(TRIGGER_FEED, context.result.response, arena, &page));
     return page;
 }
 

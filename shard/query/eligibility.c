@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a recommendation asks a SKU shard: which SKUs are eligible, known or similar. */
+#include "shard/query/sku_types.h"
+
+#include "proto/souk/internal/v1/eligibility.pb-c.h"
+#include "shard/query/serve.h"
+#include "shard/recommend/matches.h"
+
+/* --- ELIGIBLE ------------------------------------------------------------------------ */
+
+/* The times go with the hashes, if they were requested. */
+static enum status times_encode(const struct eligibility_slice *in,
+                                PB(EligibleResponse) * out, struct arena *arena)
+{
+    (void)arena;
+    out->create_ms = mapping_borrow(in->create_ms);
+    out->n_create_ms = in->create_ms != NULL ? in->count : 0;
+    return STATUS_OK;
+}
+
+static enum status times_decode(const PB(EligibleResponse) * in,
+                                struct eligibility_slice *out, struct arena *arena)
+{
+    (void)arena;
+    out->create_ms = in->n_create_ms > 0 ? in->create_ms : NULL;
+    return in->n_create_ms == 0 || in->n_create_ms == in->n_sku_hashes ? STATUS_OK
+                                                                       : STATUS_CHECKSUM;
+}
+
+/* clang-format off */
+QUERY_CODEC(eligible_request, EligibleRequest, eligibility_query,
+    (SLICES, location_ids, location_ids, location_count, UINT32_MAX)
+    (NUMBERS, without_terms, without, without_count, UINT32_MAX)
+    (BYTES, channel, demand.channel)
+    (BYTES, price_scope) (BYTES, words) (NUMBER, best_matches)
+    (NUMBERS, favoured, favoured, favoured_count, MATCHES_FAVOURED_MAX)
+    (NUMBER, quantity, demand.quantity)
+    (NUMBER, allow_backorder, demand.allow_backorder)
+    (BYTES, filter) (NUMBER, in_stock) (NUMBER, from_hash, from) (NUMBER, limit)
+    (NUMBER, candidates_max) (NUMBER, with_create_ms)
+    (SLICES, conditions, conditions, condition_count, UINT32_MAX)
+    (NUMBERS, among_hashes, among, among_count, UINT32_MAX)
+    (NUMBERS, demands, demands, demand_count, UINT32_MAX)
+    (NUMBER, group_limit) (NUMBER, groups_max))
+
+CODEC(eligible_group, EligibleGroup, struct eligibility_group, (NUMBER, condition) (NUMBER, count))
+
+QUERY_CODEC(eligible_response, EligibleResponse, eligibility_slice,
+    (CHECK, in->n_sku_hashes <= ELIGIBILITY_SLICE_MAX, STATUS_CHECKSUM)
+    (NUMBERS, sku_hashes, hashes, count, ELIGIBILITY_SLICE_MAX) (CUSTOM, times)
+    (NUMBERS, relevances, relevances, relevance_count, ELIGIBILITY_SLICE_MAX) (NUMBER, favoured_count)
+    (NUMBER, candidates) (NUMBER, filtered) (NUMBER, not_sellable) (NUMBER, more)
+    (NUMBER, next_hash, next) (NUMBER, channel_unserved) (NUMBER, location_missing)
+    (LIST, groups, groups, group_count, ELIGIBILITY_CONDITIONS_MAX, eligible_group)
+    (NUMBER, conditions_read))
+/* clang-format on */
+
+_Static_assert(MATCHES_BEST_MAX + MATCHES_BEST_FAVOURED_MAX <= ELIGIBILITY_SLICE_MAX,
+               "one response");
+
+static enum status eligible_best_matches(const struct inventory *inventory,
+                                         const struct eligibility_query *query,
+                                         struct arena *arena,
+                                         struct eligibility_slice *out)
+{
+    struct match_picker *picker =
+        match_picker_new(query->favoured, query->favoured_count, arena);
+    struct match_list best;
+    if (picker == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    TRY(inventory_match(inventory, query, match_picker_offer, picker, out));
+    TRY(match_picker_finish(picker, arena, &best));
+    out->hashes = best.hashes;
+    out->relevances = best.relevances;
+    out->count = out->relevance_count = best.count;
+    out->favoured_count = best.favoured_count;
+    return STATUS_OK;
+}
+
+enum status serve_eligible(struct query_context *context,
+                           const struct eligibility_query *request,
+                           struct eligibility_slice *response)
+{
+    struct eligibility_query query = *request;
+    query.now_ms = context->now_ms;
+    return (query.best_matches ? eligible_best_matches : inventory_eligible)(
+        context->inventory, &query, context->result.arena, response);
+}
+
+/* --- IDENTIFY ------------------------------------------------------------------------ */
+
+/* clang-format off */
+QUERY_CODEC(identify_request, IdentifyRequest, sku_set,
+    (CHECK, in->n_hashes <= ELIGIBILITY_LOOKUP_MAX, STATUS_INVALID)
+    (NUMBERS, hashes, hashes, count, ELIGIBILITY_LOOKUP_MAX))
+
+QUERY_CODEC(identify_response, IdentifyResponse, identity_list,
+    (COLUMNS, identities, count, struct eligibility_identity, sku_hashes, sku_hash, product_terms, product))
+/* clang-format on */
+
+enum status serve_identify(struct query_context *context, const struct sku_set *request,
+                           struct identity_list *response)
+{
+    struct eligibility_identity *all =
+        mapping_array(context->scratch, request->count, sizeof *all);
+    for (uint32_t i = 0; i < request->count; i++) {
+        all[i] = inventory_identify(context->inventory, request->hashes[i]);
+    }
+    *response = (struct identity_list){all, request->count};
+    return STATUS_OK;
+}
+
+/* --- SIMILAR ------------------------------------------------------------------------- */
+
+/* clang-format off */
+/* (SOURCE, field, member, sources, source, codec): the part of one candidate source, in the encoding of
+ * shard/recommend. It travels if the source's bit is set in `sources`. */
+#define MAPPING_ENCODE_SOURCE(field, member, sources, source, codec) \
+    if ((in->sources >> (source) & 1) != 0) { \
+        struct buffer bytes = {0}; \
+        codec##_encode(&in->member, &bytes); \
+        out->field = query_keep(&bytes, arena); \
+    }
+#define MAPPING_DECODE_SOURCE(field, member, sources, source, codec) \
+    if (in->field.len > 0) { \
+        TRY(codec##_decode(mapping_slice(in->field), arena, &out->member)); \
+        out->sources |= 1U << (source); \
+    }
+/* clang-format on */
+
+static enum status words_from_encode(const struct similar_query *in,
+                                     PB(SimilarRequest) * out, struct arena *arena)
+{
+    (void)arena;
+    out->words_from_ms = out->words_query.len > 0 ? in->search.words.from_ms : 0;
+    return STATUS_OK;
+}
+
+/* clang-format off */
+QUERY_CODEC(similar_request, SimilarRequest, similar_query,
+    (CHECK, in->query.len > 0 || in->words_query.len > 0, STATUS_CHECKSUM)
+    (SOURCE, query, search.content, search.sources, RECOMMEND_SOURCE_CONTENT, content_query)
+    (SOURCE, words_query, search.words, search.sources, RECOMMEND_SOURCE_WORDS, content_query)
+    (ENCODED, CUSTOM, words_from) (DECODED, NUMBER, words_from_ms, search.words.from_ms)
+    (NUMBERS, sku_hashes, within.hashes, within.count, UINT32_MAX))
+
+QUERY_CODEC(similar_response, SimilarResponse, recommend_sku_found,
+    (SOURCE, partial, content, sources, RECOMMEND_SOURCE_CONTENT, recommend_partial)
+    (SOURCE, words_partial, words, sources, RECOMMEND_SOURCE_WORDS, recommend_partial))
+/* clang-format on */
+
+/* Nothing is searched while the weights of tokens are unknown. */
+enum status serve_similar(struct query_context *context,
+                          const struct similar_query *request,
+                          struct recommend_sku_found *response)
+{
+    struct recommend_sku_search search = request->search;
+    search.content.within = search.words.within = &request->within;
+    if (context->tokens == NULL) {
+        return STATUS_OK;
+    }
+    return recommend_search_tokens(context->content, context->tokens, &search,
+                                   context->slicing, context->result.arena, response);
+}
