@@ -20,14 +20,14 @@ enum {
     PAGE_TOKEN_TEXT_BYTES_MAX = 2816,
 };
 
-/* What a token was issued for; a landed number never changes. */
+/* What a token was issued for; a landed number never changes. A new list needs no entry: it uses
+ * the method number of its shard query (shard/query/table.h), as lots and deliveries do. */
 enum page_list {
     PAGE_LIST_SKUS = 1,
     PAGE_LIST_LOCATIONS = 2,
     PAGE_LIST_LEVELS = 3,
     PAGE_LIST_HOLDS = 4,
     PAGE_LIST_MOVEMENTS = 5,
-    PAGE_LIST_LOTS = 180,
     PAGE_LIST_PRODUCTS = 70,
     PAGE_LIST_EVENTS = 71,
     PAGE_LIST_IDENTIFIERS = 72,
@@ -40,11 +40,10 @@ enum page_list {
     PAGE_LIST_TIMELINE = 131,
     PAGE_LIST_ORDER_SEARCH = 132,
     PAGE_LIST_ORPHANS = 111,
-    PAGE_LIST_DELIVERIES = 165,
 };
 
 struct page_query {
-    enum page_list list;
+    uint32_t list;        /* enum page_list, or the method of the list's query */
     uint64_t fingerprint; /* of the question: filters, ids; 0 when it has none */
     uint64_t secret;      /* of the cluster: the hash seed */
 };

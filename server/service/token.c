@@ -157,17 +157,3 @@ enum status token_open_text(const struct service *service, enum token_kind kind,
     *token = memcpy(text, body.data, body.size);
     return STATUS_OK;
 }
-
-enum status token_walk_begin(const struct service *service, struct list_walk *walk,
-                             struct list_question question, struct arena *arena,
-                             struct problem *problem)
-{
-    question.query.secret = service->map->hash_seed;
-    TRY(token_open_text(service, TOKEN_PAGE, &question.page_token, arena, problem));
-    return list_walk_begin(walk, service->map, &question, arena, problem);
-}
-
-const char *token_walk_next(const struct service *service, const struct list_walk *walk)
-{
-    return token_sign_text(service, TOKEN_PAGE, list_walk_token(walk), walk->arena);
-}

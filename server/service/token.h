@@ -6,7 +6,6 @@
 #ifndef SOUK_SERVER_SERVICE_TOKEN_H
 #define SOUK_SERVER_SERVICE_TOKEN_H
 
-#include "server/coordinator/list_walk.h"
 #include "server/service/keyring.h"
 #include "server/service/service_state.h"
 
@@ -35,12 +34,5 @@ MUST_USE enum status token_open(const struct service *service, enum token_kind k
 MUST_USE enum status token_open_text(const struct service *service, enum token_kind kind,
                                      const char **token, struct arena *arena,
                                      struct problem *problem);
-
-/* list_walk_begin and list_walk_token, with signed tokens. */
-MUST_USE enum status token_walk_begin(const struct service *service,
-                                      struct list_walk *walk,
-                                      struct list_question question, struct arena *arena,
-                                      struct problem *problem);
-const char *token_walk_next(const struct service *service, const struct list_walk *walk);
 
 #endif

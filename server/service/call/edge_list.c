@@ -3,10 +3,13 @@
 
 #include <string.h>
 
+#include "proto/pack/pack.h"
 #include "server/service/service_state.h"
 #include "server/service/token.h"
+#include "shard/base/encode.h"
 
 enum {
+    PAGER_PACKED_BYTES = 2 << 20, /* a page ends after the large item that passes it */
     /* A page asks no further shard past this. With that shard's part, whose last item may have
      * 1 MiB, it stays below the 4 MiB that gRPC clients accept by default. */
     LIST_PAGE_BYTES = 5 << 18,
@@ -14,13 +17,77 @@ enum {
     LIST_EMPTY_SLICES_MAX = 64,
 };
 
-/* --- The response ---------------------------------------------------------------------- */
+/* --- The pager ------------------------------------------------------------------------- */
 
-char *edge_list_token(const struct edge_list *list, struct reply *reply)
+enum status pager_open(struct pager *pager, struct edge *edge, uint32_t list,
+                       uint64_t fingerprint, const char *token, struct problem *problem)
 {
-    const char *token = token_walk_next(list->edge.service, &list->walk);
-    reply->failed = reply->failed || token == NULL;
-    return reply_text(reply, slice_from_string(token != NULL ? token : ""));
+    *pager = (struct pager){.edge = edge,
+                            .query = {list, fingerprint, edge->service->map->hash_seed},
+                            .resumed = token[0] != '\0',
+                            .reply.arena = edge->arena};
+    if (!pager->resumed) {
+        return STATUS_OK;
+    }
+    TRY(token_open_text(edge->service, TOKEN_PAGE, &token, edge->arena, problem));
+    return page_token_read(&pager->query, token, edge->arena, &pager->cursor, problem);
+}
+
+void pager_add(struct pager *pager, void *item)
+{
+    if (item != NULL && pager->count == pager->capacity) {
+        const size_t capacity = 2 * (pager->count + 1);
+        void **items = (void **)reply_alloc(&pager->reply, capacity * sizeof *items);
+        if (items == NULL) {
+            return;
+        }
+        for (size_t i = 0; i < pager->count; i++) {
+            items[i] = pager->items[i];
+        }
+        pager->items = items;
+        pager->capacity = capacity;
+    }
+    if (item != NULL) {
+        pager->items[pager->count++] = item;
+    }
+}
+
+bool pager_add_large(struct pager *pager, void *message)
+{
+    pager_add(pager, message);
+    if (pager->reply.failed) {
+        return false;
+    }
+    pager->packed_bytes += pack_size(message);
+    return pager->packed_bytes < PAGER_PACKED_BYTES;
+}
+
+void pager_continue(struct pager *pager, struct slice cursor)
+{
+    struct arena *arena = pager->reply.arena;
+    pager->next_token =
+        token_sign_text(pager->edge->service, TOKEN_PAGE,
+                        page_token_make(&pager->query, cursor, arena), arena);
+    pager->reply.failed |= pager->next_token == NULL;
+}
+
+bool pager_read_numbers(const struct pager *pager, uint64_t *numbers, size_t count)
+{
+    const bool fits = pager->cursor.size == count * sizeof *numbers;
+    for (size_t i = 0; fits && i < count; i++) {
+        numbers[i] = load_be64(pager->cursor.data + i * sizeof *numbers);
+    }
+    return fits;
+}
+
+void pager_continue_numbers(struct pager *pager, const uint64_t *numbers, size_t count)
+{
+    struct buffer cursor = {0};
+    for (size_t i = 0; i < count; i++) {
+        encode_be64(&cursor, numbers[i]);
+    }
+    pager_continue(pager, buffer_slice(&cursor));
+    buffer_close(&cursor);
 }
 
 /* Sets a string, a message or a repeated field of them, if the response has that field. */
@@ -38,41 +105,71 @@ static void response_set(ProtobufCMessage *response, const char *name, void *val
     }
 }
 
+void *pager_response(struct pager *pager)
+{
+    const ProtobufCMessageDescriptor *type = rpc_call_method(pager->edge->rpc)->response;
+    ProtobufCMessage *response = reply_alloc(&pager->reply, type->sizeof_message);
+    if (pager->reply.failed) {
+        edge_fail_memory(pager->edge);
+        return NULL;
+    }
+    protobuf_c_message_init(type, response);
+    response_set(response, type->fields[0].name, (void *)pager->items, pager->count);
+    if (pager->next_token != NULL) {
+        response_set(response, "next_page_token", pager->next_token, 1);
+    }
+    return response;
+}
+
+void pager_reply(struct pager *pager)
+{
+    const ProtobufCMessage *response = pager_response(pager);
+    if (response != NULL) {
+        rpc_call_reply(pager->edge->rpc, response);
+    }
+}
+
+/* --- The response ---------------------------------------------------------------------- */
+
+char *edge_list_token(const struct edge_list *list, struct reply *reply)
+{
+    const char *token = token_sign_text(list->edge.service, TOKEN_PAGE,
+                                        list_walk_token(&list->walk), list->walk.arena);
+    reply->failed = reply->failed || token == NULL;
+    return reply_text(reply, slice_from_string(token != NULL ? token : ""));
+}
+
 void edge_list_reply(struct edge_list *list)
 {
-    const ProtobufCMessageDescriptor *type = rpc_call_method(list->edge.rpc)->response;
-    struct reply reply = {.arena = list->edge.arena};
-    ProtobufCMessage *response = reply_alloc(&reply, type->sizeof_message);
-    void **items = (void **)reply_alloc(&reply, (list->item_count + 1) * sizeof *items);
-    void **stamps = (void **)reply_alloc(&reply, (list->page_count + 1) * sizeof *stamps);
+    struct pager pager = {.edge = &list->edge, .reply.arena = list->edge.arena};
+    struct reply *reply = &pager.reply;
+    void **stamps = (void **)reply_alloc(reply, (list->page_count + 1) * sizeof *stamps);
     struct replica_stamp seen[SESSION_TOKEN_SHARDS_MAX];
-    unsigned item_count = 0, stamp_count = 0, seen_count = 0;
-    for (const struct edge_page *page = list->first; page != NULL && !reply.failed;
+    unsigned stamp_count = 0, seen_count = 0;
+    for (const struct edge_page *page = list->first; page != NULL && !reply->failed;
          page = page->next) {
-        for (uint32_t i = 0; i < page->count && !reply.failed; i++) {
-            items[item_count] = list->listing.item(list, &reply, page, i);
-            item_count += items[item_count] != NULL;
+        for (uint32_t i = 0; i < page->count && !reply->failed; i++) {
+            pager_add(&pager, list->listing.item(list, reply, page, i));
         }
         /* A shard may have been read in several slices. The last has its newest stamp. */
         if (page->next == NULL || page->next->stamp.shard_id != page->stamp.shard_id) {
-            stamps[stamp_count++] = reply_stamp(&reply, &page->stamp);
+            stamps[stamp_count++] = reply_stamp(reply, &page->stamp);
             if (seen_count < SESSION_TOKEN_SHARDS_MAX) {
                 seen[seen_count++] = page->stamp;
             }
         }
     }
-    if (!reply.failed) {
-        protobuf_c_message_init(type, response);
-        response_set(response, type->fields[0].name, (void *)items, item_count);
-        response_set(response, "stamps", (void *)stamps, stamp_count);
-        response_set(response, "stamp", stamp_count > 0 ? stamps[stamp_count - 1] : NULL,
-                     1);
-        response_set(response, "next_page_token", edge_list_token(list, &reply), 1);
+    pager.next_token = edge_list_token(list, reply);
+    ProtobufCMessage *response = pager_response(&pager);
+    if (response == NULL) {
+        return;
     }
-    if (!reply.failed && list->listing.amend != NULL) {
-        list->listing.amend(list, &reply, response);
+    response_set(response, "stamps", (void *)stamps, stamp_count);
+    response_set(response, "stamp", stamp_count > 0 ? stamps[stamp_count - 1] : NULL, 1);
+    if (list->listing.amend != NULL) {
+        list->listing.amend(list, reply, response);
     }
-    if (reply.failed) {
+    if (reply->failed) {
         edge_fail_memory(&list->edge);
         return;
     }
@@ -186,16 +283,20 @@ struct edge_list *edge_list_new(struct service *service, struct rpc_call *rpc)
 
 void edge_list_start(struct edge_list *list, const struct edge_listing *listing)
 {
-    struct list_question question = {
-        .query = {.list = listing->list, .fingerprint = listing->fingerprint},
-        .table = listing->table,
-        .only = listing->only,
-        .page_token = listing->page_token};
+    const struct service *service = list->edge.service;
+    struct list_question question = {.query = {.list = listing->list,
+                                               .fingerprint = listing->fingerprint,
+                                               .secret = service->map->hash_seed},
+                                     .table = listing->table,
+                                     .only = listing->only,
+                                     .page_token = listing->page_token};
     struct problem problem;
     if (edge_read_options(&list->edge, listing->read, &problem) != STATUS_OK ||
         check_page_size(listing->page_size, &question.page_size, &problem) != STATUS_OK ||
-        token_walk_begin(list->edge.service, &list->walk, question, list->edge.arena,
-                         &problem) != STATUS_OK) {
+        token_open_text(service, TOKEN_PAGE, &question.page_token, list->edge.arena,
+                        &problem) != STATUS_OK ||
+        list_walk_begin(&list->walk, service->map, &question, list->edge.arena,
+                        &problem) != STATUS_OK) {
         edge_fail(&list->edge, &problem);
         return;
     }

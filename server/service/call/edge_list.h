@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A paged list, read from one shard after the other (server/coordinator/list_walk.h). A handler
- * describes it, and the response is filled by field name: its first field holds the items, and it
- * has `next_page_token` and perhaps `stamps` and `stamp`.
+ * Paged lists. `struct pager` checks the request's token, collects a page and signs the next token. It
+ * fills the response by field name: the first field holds the items, and there is a `next_page_token`.
+ *
+ * Most lists are read from one shard after the other (server/coordinator/list_walk.h). Their handler
+ * only describes them in a `struct edge_listing`, which also fills `stamps` and `stamp`. A list that
+ * merges several sources, or has a cursor of its own, reads them itself and feeds a pager.
  */
 #ifndef SOUK_SERVER_SERVICE_CALL_EDGE_LIST_H
 #define SOUK_SERVER_SERVICE_CALL_EDGE_LIST_H
@@ -10,6 +13,38 @@
 #include "server/coordinator/list_walk.h"
 #include "server/service/call/shard_request.h"
 #include "server/service/convert/reply.h"
+
+struct pager {
+    struct edge *edge;
+    struct page_query query;
+    bool resumed;        /* the request has a token */
+    struct slice cursor; /* from that token, in the list's own format */
+    struct reply reply;  /* for building the items */
+    void **items;
+    size_t count;
+    size_t capacity;
+    size_t packed_bytes;
+    char *next_token; /* NULL on the last page */
+};
+
+/* Returns BAD_TOKEN unless the token is empty, or was issued for this list and fingerprint. */
+MUST_USE enum status pager_open(struct pager *pager, struct edge *edge, uint32_t list,
+                                uint64_t fingerprint, const char *token,
+                                struct problem *problem);
+/* Adds a message or string to the page. NULL adds nothing. */
+void pager_add(struct pager *pager, void *item);
+/* Adds a message that may be large, and returns whether the page has room for another. */
+bool pager_add_large(struct pager *pager, void *message);
+/* Makes the next page begin at this cursor. Without that, the page is the last. */
+void pager_continue(struct pager *pager, struct slice cursor);
+/* These are for a cursor of 64-bit numbers. Reading returns false, and leaves them unchanged, unless
+ * the cursor has exactly so many. */
+bool pager_read_numbers(const struct pager *pager, uint64_t *numbers, size_t count);
+void pager_continue_numbers(struct pager *pager, const uint64_t *numbers, size_t count);
+/* Returns the response for the handler to complete and send, or NULL after failing the call. */
+void *pager_response(struct pager *pager);
+/* Sends a response that has only the items and the token. */
+void pager_reply(struct pager *pager);
 
 /* What one shard returned. */
 struct edge_page {
@@ -24,7 +59,7 @@ struct edge_page {
 struct edge_list;
 
 struct edge_listing {
-    enum page_list list;
+    uint32_t list;              /* as in struct page_query */
     enum shard_map_table table; /* 0: SKUs */
     uint64_t fingerprint;       /* of the request's filters, which a token is bound to */
     int32_t page_size;

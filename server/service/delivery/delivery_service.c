@@ -325,7 +325,7 @@ static void delivery_list(struct rpc_call *rpc,
     edge_list_start(
         list,
         &(struct edge_listing){
-            .list = PAGE_LIST_DELIVERIES,
+            .list = REPLICA_METHOD_DELIVERIES,
             .fingerprint =
                 hash64(query->reference, hash64(query->location_id, listing->key)),
             .page_size = request->page_size,

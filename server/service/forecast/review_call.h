@@ -8,9 +8,10 @@
 #define SOUK_SERVER_SERVICE_FORECAST_REVIEW_CALL_H
 
 #include "proto/souk/internal/v1/review.pb-c.h"
-#include "server/coordinator/page_token.h"
+#include "server/service/call/edge_list.h"
 #include "server/service/forecast/forecast_plan.h"
 #include "server/service/forecast/forecast_read.h"
+#include "server/service/service_state.h"
 #include "shard/forecast/sold_out.h"
 
 struct review_interest {
@@ -51,7 +52,7 @@ struct review_call {
     int64_t now_ms;
     uint64_t budget_us; /* for the customers, and again for the SKUs */
     uint64_t stop_us;
-    struct page_query paging;
+    struct pager pager;
     struct review_cursor cursor;
     uint64_t next_customer;
 
@@ -78,10 +79,6 @@ struct review_call {
     struct sku_history history;
     struct sold_out timeline;
 
-    struct reply reply;
-    Souk__V1__StockReviewItem **items;
-    size_t item_count;
-    size_t item_capacity;
     size_t item_bytes;
 };
 

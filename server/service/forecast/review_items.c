@@ -27,13 +27,11 @@ static Souk__V1__StockReviewItem *review_item(struct review_call *call,
 {
     Souk__V1__StockReviewItem *item = arena_alloc(call->edge.arena, sizeof *item);
     souk__v1__stock_review_item__init(item);
-    item->sku_id = reply_text(&call->reply, call->sku_id);
-    item->name =
-        reply_text(&call->reply, slice_of(call->sku->name.data, call->sku->name.len));
-    item->location_id = reply_text(&call->reply, location_id);
-    call->items = review_reserve(call, (void *)call->items, &call->item_capacity,
-                                 call->item_count + 1, sizeof(void *));
-    call->items[call->item_count++] = item;
+    item->sku_id = reply_text(&call->pager.reply, call->sku_id);
+    item->name = reply_text(&call->pager.reply,
+                            slice_of(call->sku->name.data, call->sku->name.len));
+    item->location_id = reply_text(&call->pager.reply, location_id);
+    pager_add(&call->pager, item);
     return item;
 }
 
@@ -66,7 +64,7 @@ static void reorder_add_items(struct review_call *call)
         const struct arena mark = *call->edge.arena;
         Souk__V1__StockForecast *forecast =
             arena_alloc(call->edge.arena, sizeof *forecast);
-        forecast_fill(&call->plan, &call->history, &call->levels[i], &call->reply,
+        forecast_fill(&call->plan, &call->history, &call->levels[i], &call->pager.reply,
                       forecast);
         if (forecast->reorder_quantity > 0) {
             review_item(call, call->levels[i].location_id)->reorder = forecast;
@@ -118,7 +116,7 @@ static Souk__V1__Money *dead_value(struct review_call *call,
     }
     value.nanos = (int32_t)(nanos % NANOS_PER_UNIT);
     memcpy(value.currency, each->currency.data, each->currency.len);
-    return reply_money(&call->reply, &value);
+    return reply_money(&call->pager.reply, &value);
 }
 
 static void dead_add_items(struct review_call *call)

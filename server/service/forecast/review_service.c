@@ -4,8 +4,6 @@
 
 #include "proto/souk/v1/forecast.grpc-c.h"
 #include "server/service/forecast/review_call.h"
-#include "server/service/token.h"
-#include "shard/base/encode.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/working_memory.h"
 
@@ -14,7 +12,7 @@ enum {
     BUDGET_SHARE = 4, /* of the time until the deadline, at most one in so many */
     INTERESTS_MAX = 250000,
     RESPONSE_BYTES = 1 << 20, /* a page ends with the SKU that passes it */
-    TOKEN_BYTES = 24,
+    CURSOR_NUMBERS = 3,
 };
 
 /* --- The response ---------------------------------------------------------------------- */
@@ -28,30 +26,21 @@ static double review_progress(const struct review_cursor *at)
 
 static void review_reply(struct review_call *call, bool catalogue_done)
 {
-    Souk__V1__ReviewStockResponse response = SOUK__V1__REVIEW_STOCK_RESPONSE__INIT;
     struct review_cursor next = call->cursor;
-    response.items = call->items;
-    response.n_items = call->item_count;
-    response.progress = 1;
-    if (!catalogue_done || next.customer_last != UINT64_MAX) {
-        uint8_t key[TOKEN_BYTES];
-        if (catalogue_done) {
-            next = (struct review_cursor){0, next.customer_last + 1, UINT64_MAX};
-        }
-        store_be64(key, next.sku_hash);
-        store_be64(key + 8, next.customer_first);
-        store_be64(key + 16, next.customer_last);
-        response.progress = review_progress(&next);
-        response.next_page_token = token_sign_text(
-            call->edge.service, TOKEN_PAGE,
-            page_token_make(&call->paging, slice_of(key, sizeof key), call->edge.arena),
-            call->edge.arena);
+    const bool more = !catalogue_done || next.customer_last != UINT64_MAX;
+    if (catalogue_done) {
+        next = (struct review_cursor){0, next.customer_last + 1, UINT64_MAX};
     }
-    if (call->reply.failed || response.next_page_token == NULL) {
-        edge_fail_memory(&call->edge);
-        return;
+    if (more) {
+        const uint64_t cursor[] = {next.sku_hash, next.customer_first,
+                                   next.customer_last};
+        pager_continue_numbers(&call->pager, cursor, CURSOR_NUMBERS);
     }
-    souk__v1__forecast_service__review_stock__reply(call->edge.rpc, &response);
+    Souk__V1__ReviewStockResponse *response = pager_response(&call->pager);
+    if (response != NULL) {
+        response->progress = more ? review_progress(&next) : 1;
+        souk__v1__forecast_service__review_stock__reply(call->edge.rpc, response);
+    }
 }
 
 /* --- Asking ---------------------------------------------------------------------------- */
@@ -113,7 +102,7 @@ static bool review_is_late(const struct review_call *call)
 
 static bool review_is_full(const struct review_call *call)
 {
-    return call->item_count >= call->page_size || call->item_bytes >= RESPONSE_BYTES ||
+    return call->pager.count >= call->page_size || call->item_bytes >= RESPONSE_BYTES ||
            review_is_late(call);
 }
 
@@ -330,8 +319,7 @@ static enum status review_check(struct review_call *call,
                                 struct problem *problem)
 {
     const struct service *service = call->edge.service;
-    const char *token = request->page_token;
-    struct slice key;
+    uint64_t cursor[CURSOR_NUMBERS] = {0, 0, UINT64_MAX};
     call->kind = review_kind_of(request->kind);
     if (call->kind == NULL) {
         return problem_set(problem, STATUS_INVALID, "kind",
@@ -342,21 +330,15 @@ static enum status review_check(struct review_call *call,
     TRY(review_check_options(call, request, problem));
     TRY(check_page_size(request->page_size, &call->page_size, problem));
     TRY(service_require_level(service, FEATURE_LEVEL_3, "ReviewStock", problem));
-    call->paging =
-        (struct page_query){PAGE_LIST_STOCK_REVIEW,
-                            hash64(call->location_id, call->days << 8 | request->kind),
-                            service->map->hash_seed};
-    call->cursor.customer_last = UINT64_MAX;
-    if (token[0] != '\0') {
-        TRY(token_open_text(service, TOKEN_PAGE, &token, call->edge.arena, problem));
-        TRY(page_token_read(&call->paging, token, call->edge.arena, &key, problem));
-        if (key.size != TOKEN_BYTES) {
-            return problem_set(problem, STATUS_BAD_TOKEN, "page_token",
-                               "page_token: is not of this review");
-        }
-        call->cursor = (struct review_cursor){
-            load_be64(key.data), load_be64(key.data + 8), load_be64(key.data + 16)};
+    TRY(pager_open(&call->pager, &call->edge, PAGE_LIST_STOCK_REVIEW,
+                   hash64(call->location_id, call->days << 8 | request->kind),
+                   request->page_token, problem));
+    if (call->pager.resumed &&
+        !pager_read_numbers(&call->pager, cursor, CURSOR_NUMBERS)) {
+        return problem_set(problem, STATUS_BAD_TOKEN, "page_token",
+                           "page_token: is not of this review");
     }
+    call->cursor = (struct review_cursor){cursor[0], cursor[1], cursor[2]};
     return STATUS_OK;
 }
 
@@ -378,7 +360,6 @@ void review_stock(struct rpc_call *rpc, const Souk__V1__ReviewStockRequest *requ
                             : 0;
     call->budget_us = share_us < BUDGET_US_MAX ? share_us : BUDGET_US_MAX;
     call->now_ms = service_now().wall_ms;
-    call->reply.arena = call->edge.arena;
     call->page_arena = arena_child(call->edge.arena, 0);
     call->sku_arena = arena_child(call->edge.arena, 0);
     forecast_read_init(&call->read, &call->edge);

@@ -4,24 +4,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "proto/pack/pack.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/persona/persona_read.h"
 #include "server/service/price/price_run.h"
-#include "server/service/token.h"
 #include "shard/query/orders.h"
 
 enum {
-    ORDERS_PAGE_BYTES = 2 << 20, /* a page ends after the order that passes it */
-    PLACE_BYTES = 24,
+    CURSOR_NUMBERS = 3,
 };
 
 /* --- ListOrders: the person's actors, then their orders' ids, then the orders ---------------- */
 
 struct order_list {
     struct edge_many *many;
-    struct page_query paging;
+    struct pager pager;
     struct persona_read persona;
     struct order_place after;
     uint32_t page_size;
@@ -29,31 +26,12 @@ struct order_list {
     size_t count;
 };
 
-static char *orders_token(const struct order_list *list, const struct order_place *last,
-                          struct reply *reply)
-{
-    uint8_t key[PLACE_BYTES];
-    store_be64(key, (uint64_t)last->placed_ms);
-    store_be64(key + 8, last->hold_id.high);
-    store_be64(key + 16, last->hold_id.low);
-    char *token = token_sign_text(
-        list->many->edge.service, TOKEN_PAGE,
-        page_token_make(&list->paging, slice_of(key, sizeof key), reply->arena),
-        reply->arena);
-    reply->failed = reply->failed || token == NULL;
-    return token;
-}
-
 static void orders_reply(struct edge_many *many)
 {
-    const struct order_list *list = many->user;
-    Souk__V1__ListOrdersResponse response = SOUK__V1__LIST_ORDERS_RESPONSE__INIT;
-    struct reply reply = {.arena = many->edge.arena};
-    size_t bytes = 0, read = 0;
-    response.orders =
-        (Souk__V1__Hold **)reply_alloc(&reply, ORDERS_PAGE_MAX * sizeof(void *));
-    for (; read < many->scatter.part_count && bytes < ORDERS_PAGE_BYTES && !reply.failed;
-         read++) {
+    struct order_list *list = many->user;
+    struct pager *pager = &list->pager;
+    size_t read = 0;
+    for (bool room = true; room && read < many->scatter.part_count; read++) {
         const struct shard_request *part = many->scatter.parts[read];
         if (part->status == STATUS_NOT_FOUND) {
             continue;
@@ -61,19 +39,19 @@ static void orders_reply(struct edge_many *many)
         if (edge_failed(&many->edge, part->status)) {
             return;
         }
-        Souk__V1__Hold *order = reply_hold(&reply, &part->answer.inventory.holds[0]);
-        bytes += reply.failed ? 0 : pack_size(&order->base);
-        response.orders[response.n_orders++] = order;
+        room = pager_add_large(
+            pager, reply_hold(&pager->reply, &part->answer.inventory.holds[0]));
     }
-    if (!reply.failed && read > 0 && (read < list->count || read == list->page_size)) {
-        response.next_page_token = orders_token(list, &list->places[read - 1], &reply);
+    if (read > 0 && (read < list->count || read == list->page_size)) {
+        const struct order_place *last = &list->places[read - 1];
+        const uint64_t cursor[] = {(uint64_t)last->placed_ms, last->hold_id.high,
+                                   last->hold_id.low};
+        pager_continue_numbers(pager, cursor, CURSOR_NUMBERS);
     }
-    if (reply.failed) {
-        edge_fail_memory(&many->edge);
-        return;
+    if (!pager->reply.failed) {
+        edge_many_trailers(many);
     }
-    edge_many_trailers(many);
-    souk__v1__hold_service__list_orders__reply(many->edge.rpc, &response);
+    pager_reply(pager);
 }
 
 static int orders_compare(const void *a, const void *b)
@@ -135,29 +113,21 @@ static enum status orders_check(struct order_list *list,
                                 struct problem *problem)
 {
     const struct service *service = list->many->edge.service;
-    struct arena *arena = list->many->scatter.arena;
     struct hash128 *actor = &list->persona.query.actor;
     bool customer =
         request->actor_case == SOUK__V1__LIST_ORDERS_REQUEST__ACTOR_CUSTOMER_ID;
     bool visitor = request->actor_case == SOUK__V1__LIST_ORDERS_REQUEST__ACTOR_VISITOR_ID;
-    const char *token = request->page_token;
-    struct slice key = {0};
+    uint64_t cursor[CURSOR_NUMBERS];
     TRY(service_require_level(service, FEATURE_LEVEL_3, "ListOrders", problem));
     TRY(intake_person(service, customer ? request->customer_id : NULL,
                       visitor ? request->visitor_id : NULL, actor, problem));
     TRY(check_page_size(request->page_size, &list->page_size, problem));
     list->page_size =
         list->page_size < ORDERS_PAGE_MAX ? list->page_size : ORDERS_PAGE_MAX;
-    list->paging =
-        (struct page_query){PAGE_LIST_ORDERS, actor->low, service->map->hash_seed};
-    if (token[0] != '\0') {
-        TRY(token_open_text(service, TOKEN_PAGE, &token, arena, problem));
-        TRY(page_token_read(&list->paging, token, arena, &key, problem));
-    }
-    if (key.size == PLACE_BYTES) {
-        list->after.placed_ms = (int64_t)load_be64(key.data);
-        list->after.hold_id.high = load_be64(key.data + 8);
-        list->after.hold_id.low = load_be64(key.data + 16);
+    TRY(pager_open(&list->pager, &list->many->edge, PAGE_LIST_ORDERS, actor->low,
+                   request->page_token, problem));
+    if (pager_read_numbers(&list->pager, cursor, CURSOR_NUMBERS)) {
+        list->after = (struct order_place){(int64_t)cursor[0], {cursor[1], cursor[2]}};
     }
     return STATUS_OK;
 }

@@ -3,12 +3,10 @@
  * scan, judge, and then either the last read or the release. */
 #include "server/service/hold/orphan_service.h"
 
-#include "server/coordinator/page_token.h"
 #include "server/service/call/scatter.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
 #include "server/service/hold/hold_change.h"
-#include "server/service/token.h"
 #include "shard/base/encode.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/log.h"
@@ -27,7 +25,7 @@ struct orphan_run {
     struct scatter scatter;
     const Souk__V1__ReleaseOrphansRequest *release; /* NULL: a listing */
     struct inventory_hold_id *hold_ids;             /* of `release` */
-    struct page_query paging;
+    struct pager pager;
     uint64_t shard_hash;
     struct claim_page page;     /* each round narrows its claims */
     enum replica_method method; /* of the round */
@@ -60,9 +58,13 @@ static Souk__V1__OrphanKind orphan_kind(const struct inventory_claim *claim)
                                            : SOUK__V1__ORPHAN_KIND__ORPHAN_KIND_COMMITTED;
 }
 
-static void orphan_fill(struct reply *reply, const struct inventory_claim *claim,
-                        bool shipped, Souk__V1__Orphan *out)
+static Souk__V1__Orphan *orphan_item(struct reply *reply,
+                                     const struct inventory_claim *claim, bool shipped)
 {
+    Souk__V1__Orphan *out = reply_alloc(reply, sizeof *out);
+    if (out == NULL) {
+        return NULL;
+    }
     souk__v1__orphan__init(out);
     out->kind = orphan_kind(claim);
     out->hold_id = reply_hold_id(reply, claim->hold_id);
@@ -81,9 +83,10 @@ static void orphan_fill(struct reply *reply, const struct inventory_claim *claim
         out->lines[i]->shipped =
             shipped && claim->kind == CLAIM_UNITS ? line->quantity : line->shipped;
     }
+    return out;
 }
 
-static char *orphan_next_token(const struct orphan_run *run, struct reply *reply)
+static void orphan_continue(struct orphan_run *run)
 {
     const struct shard_map *map = run->edge.service->map;
     struct claim_cursor cursor = run->page.cursor;
@@ -92,7 +95,7 @@ static char *orphan_next_token(const struct orphan_run *run, struct reply *reply
     if (cursor.kind > (run->release != NULL ? CLAIM_PROMOTION : CLAIM_LAST)) {
         unsigned next = shard_map_find(map, SHARD_MAP_SKU, shard_hash) + 1;
         if (next == shard_map_count(map, SHARD_MAP_SKU)) {
-            return reply_text(reply, slice_of(NULL, 0));
+            return;
         }
         shard_hash = shard_map_range(map, SHARD_MAP_SKU, next)->start;
         cursor = (struct claim_cursor){.kind = CLAIM_UNITS};
@@ -100,41 +103,18 @@ static char *orphan_next_token(const struct orphan_run *run, struct reply *reply
     store_be64(key, shard_hash);
     key[8] = (uint8_t)cursor.kind;
     store_be64(key + 9, cursor.rank);
-    char *token = token_sign_text(
-        run->edge.service, TOKEN_PAGE,
-        page_token_make(&run->paging, slice_of(key, sizeof key), reply->arena),
-        reply->arena);
-    reply->failed = reply->failed || token == NULL;
-    return token;
+    pager_continue(&run->pager, slice_of(key, sizeof key));
 }
 
 static void orphan_reply(struct orphan_run *run)
 {
-    struct reply reply = {.arena = run->edge.arena};
-    size_t count = run->page.count;
-    Souk__V1__Orphan **orphans =
-        (Souk__V1__Orphan **)reply_array(&reply, count, sizeof **orphans);
-    for (size_t i = 0; i < count && !reply.failed; i++) {
-        orphan_fill(&reply, &run->page.claims[i],
-                    run->release != NULL && run->release->shipped, orphans[i]);
+    const bool shipped = run->release != NULL && run->release->shipped;
+    for (uint32_t i = 0; i < run->page.count; i++) {
+        pager_add(&run->pager,
+                  orphan_item(&run->pager.reply, &run->page.claims[i], shipped));
     }
-    char *token = orphan_next_token(run, &reply);
-    if (reply.failed) {
-        edge_fail_memory(&run->edge);
-    } else if (run->release != NULL) {
-        Souk__V1__ReleaseOrphansResponse response =
-            SOUK__V1__RELEASE_ORPHANS_RESPONSE__INIT;
-        response.orphans = orphans;
-        response.n_orphans = count;
-        response.next_page_token = token;
-        souk__v1__hold_service__release_orphans__reply(run->edge.rpc, &response);
-    } else {
-        Souk__V1__ListOrphansResponse response = SOUK__V1__LIST_ORPHANS_RESPONSE__INIT;
-        response.orphans = orphans;
-        response.n_orphans = count;
-        response.next_page_token = token;
-        souk__v1__hold_service__list_orphans__reply(run->edge.rpc, &response);
-    }
+    orphan_continue(run);
+    pager_reply(&run->pager);
 }
 
 /* --- The rounds ---------------------------------------------------------------------------- */
@@ -288,7 +268,8 @@ static void orphan_scanned(struct scatter *scatter)
 
 /* --- The request --------------------------------------------------------------------------- */
 
-static enum status orphan_take_release(struct orphan_run *run, struct problem *problem)
+static enum status orphan_take_release(struct orphan_run *run, uint64_t *fingerprint,
+                                       struct problem *problem)
 {
     const Souk__V1__ReleaseOrphansRequest *request = run->release;
     TRY(service_require_level(run->edge.service, FEATURE_LEVEL_3, "ReleaseOrphans",
@@ -302,8 +283,7 @@ static enum status orphan_take_release(struct orphan_run *run, struct problem *p
                                 (request->n_hold_ids + 1) * sizeof *run->hold_ids);
     for (size_t i = 0; i < request->n_hold_ids; i++) {
         TRY(hold_id_take("hold_ids", request->hold_ids[i], &run->hold_ids[i], problem));
-        run->paging.fingerprint =
-            hash64(slice_from_string(request->hold_ids[i]), run->paging.fingerprint);
+        *fingerprint = hash64(slice_from_string(request->hold_ids[i]), *fingerprint);
     }
     return STATUS_OK;
 }
@@ -311,17 +291,15 @@ static enum status orphan_take_release(struct orphan_run *run, struct problem *p
 static enum status orphan_take(struct orphan_run *run, const char *token,
                                struct problem *problem)
 {
-    struct slice key;
-    run->paging =
-        (struct page_query){PAGE_LIST_ORPHANS, 0, run->edge.service->map->hash_seed};
+    uint64_t fingerprint = 0;
     run->page.cursor.kind = CLAIM_UNITS;
     if (run->release != NULL) {
-        TRY(orphan_take_release(run, problem));
+        TRY(orphan_take_release(run, &fingerprint, problem));
     }
-    if (token[0] != '\0') {
-        TRY(token_open_text(run->edge.service, TOKEN_PAGE, &token, run->scatter.arena,
-                            problem));
-        TRY(page_token_read(&run->paging, token, run->scatter.arena, &key, problem));
+    TRY(pager_open(&run->pager, &run->edge, PAGE_LIST_ORPHANS, fingerprint, token,
+                   problem));
+    if (run->pager.resumed) {
+        const struct slice key = run->pager.cursor;
         if (key.size != ORPHAN_TOKEN_BYTES || key.data[8] < CLAIM_UNITS) {
             return problem_set(problem, STATUS_BAD_TOKEN, "page_token", "%s",
                                status_text(STATUS_BAD_TOKEN));

@@ -8,11 +8,8 @@
 
 #include "proto/souk/internal/v1/source.pb-c.h"
 #include "server/access/warehouse.h"
-#include "server/coordinator/page_token.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
-#include "server/service/token.h"
-#include "shard/base/encode.h"
 #include "shard/base/feature_level.h"
 #include "shard/replica/command.h"
 
@@ -23,7 +20,7 @@ enum {
 struct source_admin {
     struct edge edge;
     struct scatter scatter;
-    struct page_query paging;
+    struct pager pager;
     Souk__Internal__V1__SourcePage page;
     struct inventory_command command;
 };
@@ -126,55 +123,28 @@ static bool source_visible(const struct warehouse *warehouse,
 static void admin_listed(struct scatter *scatter)
 {
     struct source_admin *admin = CONTAINER_OF(scatter, struct source_admin, scatter);
-    Souk__V1__ListStreamSourcesResponse response =
-        SOUK__V1__LIST_STREAM_SOURCES_RESPONSE__INIT;
-    struct reply reply = {.arena = admin->edge.arena};
     struct source_rows all = {0};
     enum status status = source_rows_gather(scatter, &all);
     if (status != STATUS_OK) {
         admin_fail(admin, status);
         return;
     }
-    response.sources = reply_alloc(&reply, (all.count + 1) * sizeof(void *));
-    for (size_t i = 0; i < all.count && !reply.failed; i++) {
+    for (size_t i = 0; i < all.count; i++) {
         const Souk__Internal__V1__ListedSource *row = all.rows[i];
         bool repeated = i > 0 && all.rows[i - 1]->id_high == row->id_high &&
                         all.rows[i - 1]->id_low == row->id_low;
         if (repeated || (all.end_rank != 0 && map_rank(row->id_low) >= all.end_rank)) {
             continue;
         }
-        Souk__V1__StreamSource *source = source_reply(&reply, row);
+        Souk__V1__StreamSource *source = source_reply(&admin->pager.reply, row);
         if (source != NULL && source_visible(warehouse_of(admin->edge.rpc), source)) {
-            response.sources[response.n_sources++] = source;
+            pager_add(&admin->pager, source);
         }
     }
     if (all.end_rank != 0) {
-        uint8_t rank[sizeof all.end_rank];
-        store_be64(rank, all.end_rank);
-        response.next_page_token = token_sign_text(
-            admin->edge.service, TOKEN_PAGE,
-            page_token_make(&admin->paging, slice_of(rank, sizeof rank), reply.arena),
-            reply.arena);
+        pager_continue_numbers(&admin->pager, &all.end_rank, 1);
     }
-    if (reply.failed || response.next_page_token == NULL) {
-        edge_fail_memory(&admin->edge);
-        return;
-    }
-    souk__v1__stock_service__list_stream_sources__reply(admin->edge.rpc, &response);
-}
-
-static enum status admin_take_token(struct source_admin *admin, const char *token,
-                                    uint64_t *out_rank, struct problem *problem)
-{
-    const struct service *service = admin->edge.service;
-    struct slice rank = {0};
-    admin->paging = (struct page_query){PAGE_LIST_SOURCES, 0, service->map->hash_seed};
-    if (token[0] != '\0') {
-        TRY(token_open_text(service, TOKEN_PAGE, &token, admin->scatter.arena, problem));
-        TRY(page_token_read(&admin->paging, token, admin->scatter.arena, &rank, problem));
-    }
-    *out_rank = rank.size == sizeof *out_rank ? load_be64(rank.data) : 0;
-    return STATUS_OK;
+    pager_reply(&admin->pager);
 }
 
 static enum status admin_fill_list(struct shard_request *part, void *user)
@@ -193,11 +163,12 @@ void source_admin_list(struct rpc_call *rpc,
         return;
     }
     souk__internal__v1__source_page__init(&admin->page);
-    if (admin_take_token(admin, request->page_token, &admin->page.rank, &problem) !=
-        STATUS_OK) {
+    if (pager_open(&admin->pager, &admin->edge, PAGE_LIST_SOURCES, 0, request->page_token,
+                   &problem) != STATUS_OK) {
         edge_fail(&admin->edge, &problem);
         return;
     }
+    (void)pager_read_numbers(&admin->pager, &admin->page.rank, 1);
     (void)scatter_all(&admin->scatter, SHARD_MAP_SKU, admin_fill_list, admin);
     scatter_run(&admin->scatter, admin_listed);
 }

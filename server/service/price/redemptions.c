@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ListRedemptions: reads the customer's buyer key, then a page from each SKU shard, then the
  * ids behind the buyer keys of the merged page. */
-#include "server/coordinator/page_token.h"
+#include "server/service/call/edge_list.h"
 #include "server/service/convert/intake.h"
 #include "server/service/price/price_run.h"
 #include "server/service/price/price_service.h"
 #include "server/service/price/redemption_read.h"
-#include "server/service/token.h"
+#include "server/service/service_state.h"
 #include "shard/base/feature_level.h"
 
 struct listing {
     struct edge edge;
     struct redemption_read read;
     const Souk__V1__ListRedemptionsRequest *request;
-    struct page_query paging;
+    struct pager pager;
     bool nobody;                /* the customer has no profile, so no redemptions */
     struct slice *customer_ids; /* of each on the page */
     uint32_t *traced;           /* the positions of those that have a buyer */
@@ -29,31 +29,24 @@ static struct listing *listing_of(struct scatter *scatter)
 
 static void listing_reply(struct listing *listing)
 {
-    Souk__V1__ListRedemptionsResponse response =
-        SOUK__V1__LIST_REDEMPTIONS_RESPONSE__INIT;
     const struct redemption_page *page = &listing->read.page;
-    struct reply reply = {.arena = listing->edge.arena};
-    response.redemptions = reply_alloc(&reply, (page->count + 1) * sizeof(void *));
-    for (uint32_t i = 0; i < page->count && !reply.failed; i++) {
-        response.redemptions[response.n_redemptions++] =
-            redemption_reply(&reply, &page->found[i], listing->customer_ids[i]);
+    struct pager *pager = &listing->pager;
+    for (uint32_t i = 0; i < page->count && !pager->reply.failed; i++) {
+        pager_add(pager, redemption_reply(&pager->reply, &page->found[i],
+                                          listing->customer_ids[i]));
     }
     if (page->more) {
-        uint8_t last[REDEMPTION_ID_BYTES];
-        redemption_id_encode(&page->found[page->count - 1].id, last);
-        response.next_page_token = token_sign_text(
-            listing->edge.service, TOKEN_PAGE,
-            page_token_make(&listing->paging, slice_of(last, sizeof last), reply.arena),
-            reply.arena);
+        uint8_t cursor[REDEMPTION_ID_BYTES];
+        redemption_id_encode(&page->found[page->count - 1].id, cursor);
+        pager_continue(pager, slice_of(cursor, sizeof cursor));
     }
-    response.total_uses = page->total_uses;
-    response.total_units = page->total_units;
-    if (reply.failed || response.next_page_token == NULL) {
-        edge_fail_memory(&listing->edge);
-        return;
+    Souk__V1__ListRedemptionsResponse *response = pager_response(pager);
+    if (response != NULL) {
+        response->total_uses = page->total_uses;
+        response->total_units = page->total_units;
+        edge_trailers(&listing->edge, NULL, 0, false);
+        souk__v1__price_service__list_redemptions__reply(listing->edge.rpc, response);
     }
-    edge_trailers(&listing->edge, NULL, 0, false);
-    souk__v1__price_service__list_redemptions__reply(listing->edge.rpc, &response);
 }
 
 /* --- The customers ------------------------------------------------------------------------- */
@@ -150,27 +143,20 @@ static enum status listing_check_page(struct listing *listing, struct problem *p
     const Souk__V1__ListRedemptionsRequest *request = listing->request;
     const char *filters[] = {request->customer_id, request->hold_id, request->reference,
                              request->promotion};
-    uint64_t seed = listing->edge.service->map->hash_seed;
+    uint64_t fingerprint = listing->edge.service->map->hash_seed;
     size_t given = 0;
-    struct slice after = {0};
-    listing->paging = (struct page_query){PAGE_LIST_REDEMPTIONS, seed, seed};
     for (size_t i = 0; i < sizeof filters / sizeof filters[0]; i++) {
         given += strlen(filters[i]);
-        listing->paging.fingerprint =
-            hash64(slice_from_string(filters[i]), listing->paging.fingerprint);
+        fingerprint = hash64(slice_from_string(filters[i]), fingerprint);
     }
     if (given == 0) {
         return problem_set(problem, STATUS_INVALID, "",
                            "one of customer_id, hold_id, reference and promotion is "
                            "required");
     }
-    if (request->page_token[0] != '\0') {
-        struct arena *arena = listing->read.scatter.arena;
-        const char *token = request->page_token;
-        TRY(token_open_text(listing->edge.service, TOKEN_PAGE, &token, arena, problem));
-        TRY(page_token_read(&listing->paging, token, arena, &after, problem));
-    }
-    listing->read.query.after = redemption_id_decode(after);
+    TRY(pager_open(&listing->pager, &listing->edge, PAGE_LIST_REDEMPTIONS, fingerprint,
+                   request->page_token, problem));
+    listing->read.query.after = redemption_id_decode(listing->pager.cursor);
     return check_page_size(request->page_size, &listing->read.query.count, problem);
 }
 

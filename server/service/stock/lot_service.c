@@ -2,25 +2,26 @@
 /* LotService. Each page comes from one shard: the one that has the cursor's SKU hash. */
 #include "proto/souk/v1/lot.grpc-c.h"
 #include "server/access/warehouse.h"
-#include "server/coordinator/page_token.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/refusal.h"
 #include "server/service/convert/reply.h"
-#include "server/service/token.h"
 #include "shard/base/feature_level.h"
 #include "shard/query/sku_types.h"
 
 struct lot_listing {
     struct edge edge;
     struct scatter scatter;
-    struct page_query paging;
+    struct pager pager;
     struct lot_query query;
 };
 
-static void lot_reply(struct reply *reply, const struct inventory_lot *row,
-                      Souk__V1__Lot *out)
+static Souk__V1__Lot *lot_reply(struct reply *reply, const struct inventory_lot *row)
 {
+    Souk__V1__Lot *out = reply_alloc(reply, sizeof *out);
+    if (out == NULL) {
+        return NULL;
+    }
     souk__v1__lot__init(out);
     out->sku_id = reply_text(reply, row->sku_id);
     out->location_id = reply_text(reply, row->location_id);
@@ -31,25 +32,13 @@ static void lot_reply(struct reply *reply, const struct inventory_lot *row,
     out->damaged = row->buckets[STOCK_BUCKET_DAMAGED];
     out->quality_control = row->buckets[STOCK_BUCKET_QUALITY_CONTROL];
     out->incoming = row->buckets[STOCK_BUCKET_INCOMING];
-}
-
-/* NULL past the arena's limit. */
-static char *listing_token(struct lot_listing *listing, const struct lot_cursor *next)
-{
-    struct arena *arena = listing->edge.arena;
-    struct slice key;
-    if (lot_cursor_pack(next, arena, &key) != STATUS_OK) {
-        return NULL;
-    }
-    return token_sign_text(listing->edge.service, TOKEN_PAGE,
-                           page_token_make(&listing->paging, key, arena), arena);
+    return out;
 }
 
 static void listing_got(struct scatter *scatter)
 {
     struct lot_listing *listing = CONTAINER_OF(scatter, struct lot_listing, scatter);
-    Souk__V1__ListLotsResponse response = SOUK__V1__LIST_LOTS_RESPONSE__INIT;
-    struct reply reply = {.arena = listing->edge.arena};
+    struct pager *pager = &listing->pager;
     enum status status = scatter_status(scatter);
     if (status == STATUS_NOT_FOUND) {
         struct problem problem;
@@ -62,25 +51,26 @@ static void listing_got(struct scatter *scatter)
         return;
     }
     const struct lot_page *page = scatter->parts[0]->response;
-    response.lots =
-        (Souk__V1__Lot **)reply_array(&reply, page->count, sizeof **response.lots);
-    for (size_t i = 0; i < page->count && !reply.failed; i++) {
+    for (size_t i = 0; i < page->count; i++) {
         if (warehouse_has_location(warehouse_of(listing->edge.rpc),
                                    page->rows[i].location_id)) {
-            lot_reply(&reply, &page->rows[i], response.lots[response.n_lots++]);
+            pager_add(pager, lot_reply(&pager->reply, &page->rows[i]));
         }
     }
-    Souk__V1__ReadStamp *stamp = reply_stamp(&reply, &scatter->parts[0]->call.stamp);
-    response.stamps = &stamp;
-    response.n_stamps = 1;
     if (page->more) {
-        response.next_page_token = listing_token(listing, &page->next);
+        struct slice cursor = {0};
+        pager->reply.failed |=
+            lot_cursor_pack(&page->next, scatter->arena, &cursor) != STATUS_OK;
+        pager_continue(pager, cursor);
     }
-    if (reply.failed || response.next_page_token == NULL) {
-        edge_fail_memory(&listing->edge);
-        return;
+    Souk__V1__ReadStamp *stamp =
+        reply_stamp(&pager->reply, &scatter->parts[0]->call.stamp);
+    Souk__V1__ListLotsResponse *response = pager_response(pager);
+    if (response != NULL) {
+        response->stamps = &stamp;
+        response->n_stamps = 1;
+        souk__v1__lot_service__list_lots__reply(listing->edge.rpc, response);
     }
-    souk__v1__lot_service__list_lots__reply(listing->edge.rpc, &response);
 }
 
 static enum status listing_take(struct lot_listing *listing,
@@ -91,7 +81,6 @@ static enum status listing_take(struct lot_listing *listing,
     struct lot_query *query = &listing->query;
     struct arena *arena = listing->scatter.arena;
     struct replica_query filters;
-    struct slice bytes;
     TRY(service_require_level(service, FEATURE_LEVEL_3, "ListLots", problem));
     TRY(check_id_or_empty("sku_id", request->sku_id, &query->sku_id, problem));
     TRY(check_id_or_empty("location_id", request->location_id, &query->location_id,
@@ -104,19 +93,15 @@ static enum status listing_take(struct lot_listing *listing,
     if (QUERY_PACK(LOTS, arena, &filters, query) != STATUS_OK) {
         return problem_set(problem, STATUS_TOO_LARGE, "", "the request is too large");
     }
-    listing->paging = (struct page_query){
-        PAGE_LIST_LOTS, hash64(filters.message.request, 0), service->map->hash_seed};
     TRY(check_page_size(request->page_size, &query->page_size, problem));
     query->cursor.sku_hash =
         query->sku_id.size > 0 ? hash64(query->sku_id, service->map->hash_seed) : 0;
-    const char *token = request->page_token;
-    if (token[0] != '\0') {
-        TRY(token_open_text(service, TOKEN_PAGE, &token, arena, problem));
-        TRY(page_token_read(&listing->paging, token, arena, &bytes, problem));
-        if (lot_cursor_unpack(bytes, arena, &query->cursor) != STATUS_OK) {
-            return problem_set(problem, STATUS_BAD_TOKEN, "page_token",
-                               "page_token: is malformed");
-        }
+    TRY(pager_open(&listing->pager, &listing->edge, REPLICA_METHOD_LOTS,
+                   hash64(filters.message.request, 0), request->page_token, problem));
+    if (listing->pager.resumed &&
+        lot_cursor_unpack(listing->pager.cursor, arena, &query->cursor) != STATUS_OK) {
+        return problem_set(problem, STATUS_BAD_TOKEN, "page_token",
+                           "page_token: is malformed");
     }
     return STATUS_OK;
 }

@@ -8,7 +8,6 @@
  * Each actor is read on its own shard and not from the customer's copies, which have no orders and
  * depend on consent.
  */
-#include "proto/pack/pack.h"
 #include "proto/souk/v1/timeline.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
@@ -16,14 +15,10 @@
 #include "server/service/merchandising/holder.h"
 #include "server/service/persona/persona_read.h"
 #include "server/service/price/redemption_read.h"
-#include "server/service/token.h"
 #include "shard/base/uuid.h"
 #include "shard/merchandising/experiments.h"
 #include "shard/query/orders.h"
 
-enum {
-    PAGE_BYTES = 2 << 20, /* a page ends after the entry that passes it */
-};
 _Static_assert((int)EXPERIMENTS_MAX <= (int)TIMELINE_PERIODS_MAX,
                "a period for each experiment");
 
@@ -60,7 +55,7 @@ struct account {
 
 struct listing {
     struct edge_many *many;
-    struct page_query paging;
+    struct pager pager;
     struct timeline_query query;
     struct persona_member self;
     struct slice customer_id; /* empty for a visitor */
@@ -157,28 +152,12 @@ reply_entry(struct reply *reply, const struct listing *listing, const struct ent
     return out;
 }
 
-static char *reply_token(struct reply *reply, const struct listing *listing,
-                         const struct redemption_id *last)
-{
-    uint8_t key[REDEMPTION_ID_BYTES];
-    redemption_id_encode(last, key);
-    char *token = token_sign_text(
-        listing->many->edge.service, TOKEN_PAGE,
-        page_token_make(&listing->paging, slice_of(key, sizeof key), reply->arena),
-        reply->arena);
-    reply->failed = reply->failed || token == NULL;
-    return token;
-}
-
 static void listing_reply(struct edge_many *many)
 {
-    const struct listing *listing = many->user;
-    Souk__V1__ListTimelineResponse response = SOUK__V1__LIST_TIMELINE_RESPONSE__INIT;
-    Souk__V1__TimelineEntry *shown[TIMELINE_PAGE_MAX];
-    struct reply reply = {.arena = many->edge.arena};
-    size_t bytes = 0, read = 0;
-    response.entries = shown;
-    for (; read < listing->count && bytes < PAGE_BYTES && !reply.failed; read++) {
+    struct listing *listing = many->user;
+    struct pager *pager = &listing->pager;
+    size_t read = 0;
+    for (bool room = true; room && read < listing->count; read++) {
         const struct entry *entry = &listing->entries[read];
         enum status status = entry->kind == SOUK__V1__TIMELINE_ENTRY__ENTRY_ORDER
                                  ? entry->order->status
@@ -189,21 +168,18 @@ static void listing_reply(struct edge_many *many)
         if (edge_failed(&many->edge, status)) {
             return;
         }
-        Souk__V1__TimelineEntry *message = reply_entry(&reply, listing, entry);
-        bytes += reply.failed ? 0 : pack_size(&message->base);
-        shown[response.n_entries++] = message;
+        room = pager_add_large(pager, reply_entry(&pager->reply, listing, entry));
     }
     if (read > 0 && (read < listing->count || read == listing->query.count ||
                      listing->end.create_ms != 0)) {
-        response.next_page_token =
-            reply_token(&reply, listing, &listing->entries[read - 1].place);
+        uint8_t cursor[REDEMPTION_ID_BYTES];
+        redemption_id_encode(&listing->entries[read - 1].place, cursor);
+        pager_continue(pager, slice_of(cursor, sizeof cursor));
     }
-    if (reply.failed) {
-        edge_fail_memory(&many->edge);
-        return;
+    if (!pager->reply.failed) {
+        edge_many_trailers(many);
     }
-    edge_many_trailers(many);
-    souk__v1__timeline_service__list_timeline__reply(many->edge.rpc, &response);
+    pager_reply(pager);
 }
 
 /* --- Redemptions and orders ---------------------------------------------------------------- */
@@ -425,13 +401,10 @@ static enum status listing_check(struct listing *listing,
                                  struct problem *problem)
 {
     const struct service *service = listing->many->edge.service;
-    struct arena *arena = listing->many->scatter.arena;
     struct timeline_query *query = &listing->query;
     struct persona_member *self = &listing->self;
     bool customer =
         request->actor_case == SOUK__V1__LIST_TIMELINE_REQUEST__ACTOR_CUSTOMER_ID;
-    const char *token = request->page_token;
-    struct slice after = {0};
     self->visitor =
         request->actor_case == SOUK__V1__LIST_TIMELINE_REQUEST__ACTOR_VISITOR_ID;
     TRY(service_require_level(service, FEATURE_LEVEL_3, "ListTimeline", problem));
@@ -440,13 +413,9 @@ static enum status listing_check(struct listing *listing,
     TRY(check_page_size(request->page_size, &query->count, problem));
     query->count = query->count < TIMELINE_PAGE_MAX ? query->count : TIMELINE_PAGE_MAX;
     listing->customer_id = slice_from_string(customer ? request->customer_id : "");
-    listing->paging =
-        (struct page_query){PAGE_LIST_TIMELINE, self->actor.low, service->map->hash_seed};
-    if (token[0] != '\0') {
-        TRY(token_open_text(service, TOKEN_PAGE, &token, arena, problem));
-        TRY(page_token_read(&listing->paging, token, arena, &after, problem));
-    }
-    query->after = redemption_id_decode(after);
+    TRY(pager_open(&listing->pager, &listing->many->edge, PAGE_LIST_TIMELINE,
+                   self->actor.low, request->page_token, problem));
+    query->after = redemption_id_decode(listing->pager.cursor);
     return STATUS_OK;
 }
 
