@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "server/service/call/paced_scan.h"
 #include "server/service/call/scatter.h"
 #include "server/service/service_state.h"
 #include "shard/base/buffer.h"
@@ -21,34 +22,23 @@ enum {
 };
 
 struct location_repair {
-    struct service *service;
-    struct runtime_task start;
-    struct runtime_timer timer; /* of loop 0 */
-    bool was_busy;              /* at its last tick */
+    /* All shards list locations in the same order, so its cursor pages through all of them. */
+    struct paced_scan scan;
     _Atomic(bool) scheduled;
-    /* While set, all that follows belongs to the chain of calls; otherwise to the timer. */
-    _Atomic(bool) busy;
+    /* All that follows belongs to the scan's callbacks. */
     unsigned passes_due;
-    /* All shards list locations in the same order, so one token pages through all of them. */
-    struct buffer page_token;
     /* Reads one location fewer. A token names the next location, and so this one names the last
      * of the page, which all shards have; they may lack the one after it. */
     struct shard_request *cursor;
     unsigned page_rounds;
-    struct arena arena;
-    struct edge edge;
     struct scatter scatter;
 };
 
-static void page_read(struct location_repair *repair);
-
-static void pass_end(struct location_repair *repair, bool complete)
+static void pass_end(struct paced_scan *scan, enum status status)
 {
-    repair->passes_due = complete ? repair->passes_due - 1 : PASSES;
+    struct location_repair *repair = CONTAINER_OF(scan, struct location_repair, scan);
+    repair->passes_due = status == STATUS_OK ? repair->passes_due - 1 : PASSES;
     repair->page_rounds = 0;
-    buffer_clear(&repair->page_token);
-    arena_reset(&repair->arena);
-    atomic_store(&repair->busy, false);
 }
 
 static void page_written(struct scatter *scatter)
@@ -57,16 +47,16 @@ static void page_written(struct scatter *scatter)
         CONTAINER_OF(scatter, struct location_repair, scatter);
     struct slice next = repair->cursor->answer.inventory.next_page_token;
     if (scatter_status(scatter) != STATUS_OK) {
-        pass_end(repair, false);
+        paced_scan_end(&repair->scan, scatter_status(scatter));
     } else if (scatter->part_count > 0 && ++repair->page_rounds < PAGE_ROUNDS_MAX) {
-        page_read(repair); /* the pages differed, so the cursor may be too far */
+        /* The pages differed, so the cursor may be too far. */
+        paced_scan_next(&repair->scan);
     } else if (next.size > 0) {
         repair->page_rounds = 0;
-        buffer_clear(&repair->page_token);
-        buffer_append_slice(&repair->page_token, next);
-        page_read(repair);
+        paced_scan_seek(&repair->scan, next);
+        paced_scan_next(&repair->scan);
     } else {
-        pass_end(repair, true);
+        paced_scan_end(&repair->scan, STATUS_OK);
     }
 }
 
@@ -124,12 +114,12 @@ static void page_compare(struct scatter *scatter)
     unsigned count = scatter->part_count - 1; /* without the cursor */
     struct buffer originals = {0};
     if (scatter_status(scatter) != STATUS_OK) {
-        pass_end(repair, false);
+        paced_scan_end(&repair->scan, scatter_status(scatter));
         return;
     }
-    repair->edge.deadline_us = service_now().monotonic_us + ROUND_DEADLINE_US;
+    paced_scan_renew(&repair->scan);
     for (unsigned p = 0; p < count; p++) {
-        page_collect(reads[p], repair->service->map->hash_seed, &originals);
+        page_collect(reads[p], repair->scan.edge.service->map->hash_seed, &originals);
     }
     for (unsigned p = 0; p < count; p++) {
         page_send(scatter, reads[p], (const void *)originals.data,
@@ -146,18 +136,14 @@ static enum status page_fill(struct shard_request *part, void *user)
         .kind = REPLICA_QUERY_INVENTORY,
         .inventory = {.kind = INVENTORY_QUERY_LOCATION_LIST,
                       .page_size = PAGE_LOCATIONS,
-                      .page_token = buffer_slice(&repair->page_token)}};
+                      .page_token = buffer_slice(&repair->scan.cursor)}};
     return STATUS_OK;
 }
 
-static void page_read(struct location_repair *repair)
+static void page_read(struct paced_scan *scan)
 {
-    arena_reset(&repair->arena);
-    repair->edge =
-        (struct edge){.service = service_newest(repair->service),
-                      .arena = &repair->arena,
-                      .deadline_us = service_now().monotonic_us + ROUND_DEADLINE_US};
-    scatter_init(&repair->scatter, &repair->edge);
+    struct location_repair *repair = CONTAINER_OF(scan, struct location_repair, scan);
+    scatter_init(&repair->scatter, &repair->scan.edge);
     (void)scatter_all(&repair->scatter, SHARD_MAP_SKU, page_fill, repair);
     repair->cursor = scatter_add(&repair->scatter, to_key(SHARD_MAP_SKU, 0));
     (void)page_fill(repair->cursor, repair);
@@ -165,42 +151,34 @@ static void page_read(struct location_repair *repair)
     scatter_run(&repair->scatter, page_compare);
 }
 
-static void repair_fire(struct runtime_timer *timer, struct moment now)
+static bool pass_begin(struct paced_scan *scan, struct moment now)
 {
-    struct location_repair *repair = CONTAINER_OF(timer, struct location_repair, timer);
-    runtime_timer_set(repair->service->runtime, 0, timer, now.monotonic_us + TICK_US);
-    if (atomic_load(&repair->busy)) {
-        repair->was_busy = true;
-        return;
-    }
-    if (repair->was_busy) { /* so that a whole tick lies between two passes */
-        repair->was_busy = false;
-        return;
+    struct location_repair *repair = CONTAINER_OF(scan, struct location_repair, scan);
+    (void)now;
+    if (scan->was_busy) { /* so that a whole tick lies between two passes */
+        return false;
     }
     if (repair->passes_due > 0) {
-        atomic_store(&repair->busy, true);
-        page_read(repair);
-    } else if (atomic_exchange(&repair->scheduled, false)) {
-        repair->passes_due =
-            PASSES; /* from the next tick: the write sends copies itself */
+        return true;
     }
+    /* The passes begin at the next tick, because the write sends copies itself. */
+    repair->passes_due = atomic_exchange(&repair->scheduled, false) ? PASSES : 0;
+    return false;
 }
 
-static void repair_start(struct runtime_task *task, struct moment now)
-{
-    repair_fire(&CONTAINER_OF(task, struct location_repair, start)->timer, now);
-}
+static const struct paced_scan_kind repair_scan = {
+    .tick_us = TICK_US,
+    .deadline_us = ROUND_DEADLINE_US,
+    .begin = pass_begin,
+    .page = page_read,
+    .end = pass_end,
+};
 
 struct location_repair *location_repair_start(struct service *service)
 {
     struct location_repair *repair = memory_zalloc(sizeof *repair);
-    repair->service = service;
-    repair->start.run = repair_start;
-    repair->timer.fire = repair_fire;
-    repair->timer.lazy = true;
-    arena_init(&repair->arena, NULL, 0, 0);
     location_repair_schedule(repair);
-    runtime_post(service->runtime, 0, &repair->start);
+    paced_scan_start(&repair->scan, &repair_scan, service, 0);
     return repair;
 }
 
@@ -211,7 +189,6 @@ void location_repair_schedule(struct location_repair *repair)
 
 void location_repair_free(struct location_repair *repair)
 {
-    buffer_close(&repair->page_token);
-    arena_close(&repair->arena);
+    paced_scan_close(&repair->scan);
     free(repair);
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "proto/souk/internal/v1/review.pb-c.h"
+#include "server/service/call/paced_scan.h"
 #include "server/service/forecast/forecast_plan.h"
 #include "server/service/forecast/forecast_read.h"
 #include "server/service/service_state.h"
@@ -20,7 +21,6 @@
 enum {
     TICK_US = 250 * 1000,
     PAUSE_MIN_US = 1000 * 1000,
-    PAUSE_FACTOR = 50,
     STEP_DEADLINE_US = 10 * 1000 * 1000,
     STALENESS_US = 1000 * 1000,
     IDLE_DAYS_MIN =
@@ -29,15 +29,10 @@ enum {
 
 struct demand_loader {
     struct demand_source source;
-    struct edge edge;
-    struct runtime_task start;
-    struct runtime_timer timer; /* of loop 0 */
-    pthread_rwlock_t lock;      /* of `current` */
+    struct paced_scan scan;
+    pthread_rwlock_t lock; /* of `current` */
     struct demand_table *current;
-    /* While set, all that follows belongs to the chain of calls; otherwise to the timer. */
-    _Atomic(bool) busy;
-    uint64_t due_us;
-    uint64_t began_us;
+    /* All that follows belongs to the scan's callbacks. */
     struct demand_table *next; /* outlasts a failure, after which the pass resumes */
     uint64_t charged_bytes;    /* of both tables */
     uint64_t left_out;         /* SKUs for which `next` had no room */
@@ -45,8 +40,8 @@ struct demand_loader {
     uint64_t cursor; /* the hash of the next SKU */
     struct forecast_plan plan;
     struct supply supply;
-    struct arena arena;
-    struct arena page_arena;
+    bool has_supply;
+    struct arena arena; /* of the pass */
     struct arena sku_arena;
     struct shard_request request;
     struct forecast_read read;
@@ -67,7 +62,7 @@ static void loader_replace(struct demand_loader *loader, struct demand_table *ta
 
 static void loader_charge(struct demand_loader *loader)
 {
-    runtime_charge_copy(loader->edge.service->runtime, &loader->charged_bytes,
+    runtime_charge_copy(loader->scan.edge.service->runtime, &loader->charged_bytes,
                         demand_table_bytes(loader->current) +
                             demand_table_bytes(loader->next));
 }
@@ -83,13 +78,10 @@ static void loader_warn(struct demand_loader *loader)
     loader->warned = loader->left_out > 0;
 }
 
-static void loader_end(struct demand_loader *loader, bool complete)
+static void loader_end(struct paced_scan *scan, enum status status)
 {
-    uint64_t now_us = service_now().monotonic_us;
-    uint64_t pause_us = complete ? (now_us - loader->began_us) * PAUSE_FACTOR : 0;
-    pause_us = pause_us < PAUSE_MIN_US ? PAUSE_MIN_US : pause_us;
-    loader->due_us = now_us + (pause_us < PAUSE_MAX_US ? pause_us : PAUSE_MAX_US);
-    if (complete) {
+    struct demand_loader *loader = CONTAINER_OF(scan, struct demand_loader, scan);
+    if (status == STATUS_OK) {
         demand_table_finish(loader->next);
         loader_replace(loader, loader->next);
         loader->next = NULL;
@@ -97,9 +89,7 @@ static void loader_end(struct demand_loader *loader, bool complete)
     }
     loader_charge(loader);
     arena_reset(&loader->sku_arena);
-    arena_reset(&loader->page_arena);
     arena_reset(&loader->arena);
-    atomic_store(&loader->busy, false);
 }
 
 /* --- One SKU --------------------------------------------------------------------------- */
@@ -176,18 +166,17 @@ static void loader_take(void *user);
 static void loader_answered(struct shard_request *request)
 {
     struct demand_loader *loader = CONTAINER_OF(request, struct demand_loader, request);
-    edge_continue(&loader->edge, true, loader_take, loader);
+    edge_continue(&loader->scan.edge, true, loader_take, loader);
 }
 
 static void loader_prepare(struct demand_loader *loader, struct arena *arena)
 {
     arena_reset(arena);
-    uint64_t now_us = service_now().monotonic_us;
-    loader->edge.deadline_us = now_us + STEP_DEADLINE_US;
+    paced_scan_renew(&loader->scan);
     /* The nearest replica serves, so a SKU costs no round trip and the leaders nothing. */
-    loader->edge.fresh =
-        (struct call_freshness){.since_us = now_us, .staleness_us = STALENESS_US};
-    shard_request_init(&loader->request, &loader->edge,
+    loader->scan.edge.fresh = (struct call_freshness){
+        .since_us = service_now().monotonic_us, .staleness_us = STALENESS_US};
+    shard_request_init(&loader->request, &loader->scan.edge,
                        to_key(SHARD_MAP_SKU, loader->cursor));
     loader->request.arena = arena;
 }
@@ -198,7 +187,7 @@ static void loader_ask_page(struct demand_loader *loader)
         SOUK__INTERNAL__V1__REVIEW_PAGE_REQUEST__INIT;
     page.first = loader->cursor;
     page.start_ms = service_now().wall_ms;
-    loader_prepare(loader, &loader->page_arena);
+    loader_prepare(loader, &loader->scan.arena);
     SHARD_QUERY(&loader->request, REVIEW_SKUS, &page);
     shard_request_send(&loader->request, loader_answered);
 }
@@ -222,9 +211,9 @@ static void loader_next_sku(struct demand_loader *loader)
     }
     loader->cursor = loader->page->last + 1;
     if (loader->cursor == 0 || !atomic_load(&loader->source.wanted)) {
-        loader_end(loader, loader->cursor == 0);
+        paced_scan_end(&loader->scan, loader->cursor == 0 ? STATUS_OK : STATUS_DRAINING);
     } else {
-        loader_ask_page(loader);
+        paced_scan_next(&loader->scan);
     }
 }
 
@@ -238,14 +227,14 @@ static void loader_take_ledger(void *user)
     if (status == STATUS_OK || status == STATUS_NOT_FOUND) { /* it was just deleted */
         loader_next_sku(loader);
     } else {
-        loader_end(loader, false);
+        paced_scan_end(&loader->scan, status);
     }
 }
 
 static void loader_got_ledger(struct forecast_read *read)
 {
     struct demand_loader *loader = CONTAINER_OF(read, struct demand_loader, read);
-    edge_continue(&loader->edge, true, loader_take_ledger, loader);
+    edge_continue(&loader->scan.edge, true, loader_take_ledger, loader);
 }
 
 static void loader_take(void *user)
@@ -253,7 +242,7 @@ static void loader_take(void *user)
     struct demand_loader *loader = user;
     const struct inventory_answer *answer = &loader->request.answer.inventory;
     if (loader->request.status != STATUS_OK) {
-        loader_end(loader, false);
+        paced_scan_end(&loader->scan, loader->request.status);
     } else if (loader->request.query.kind != REPLICA_QUERY_INVENTORY) {
         loader->page = loader->request.response;
         loader->next_sku = 0;
@@ -277,51 +266,58 @@ static void loader_got_supply(struct forecast_read *read)
     if (read->request.status == STATUS_OK) {
         loader_ask_page(loader);
     } else {
-        loader_end(loader, false);
+        paced_scan_end(&loader->scan, read->request.status);
     }
 }
 
-static void loader_begin(struct demand_loader *loader, uint64_t now_us)
+/* The first page of a pass begins by reading which locations supply which. */
+static void loader_page(struct paced_scan *scan)
 {
-    atomic_store(&loader->busy, true);
-    if (loader->next == NULL) {
-        loader->next = demand_table_new(loader->edge.service->options.copy_bytes_max);
-        loader->cursor = loader->left_out = 0;
+    struct demand_loader *loader = CONTAINER_OF(scan, struct demand_loader, scan);
+    if (loader->has_supply) {
+        loader_ask_page(loader);
+        return;
     }
-    loader->began_us = now_us;
+    loader->has_supply = true;
     loader->supply = (struct supply){0};
-    loader->edge.deadline_us = now_us + STEP_DEADLINE_US;
-    loader->edge.fresh = (struct call_freshness){0};
-    forecast_read_init(&loader->read, &loader->edge);
+    scan->edge.arena = &loader->arena; /* The supply outlives the page. */
+    scan->edge.fresh = (struct call_freshness){0};
+    forecast_read_init(&loader->read, &scan->edge);
     forecast_read_supply(&loader->read, loader->cursor, &loader->supply,
                          loader_got_supply);
 }
 
-static void loader_fire(struct runtime_timer *timer, struct moment now)
+static bool loader_begin(struct paced_scan *scan, struct moment now)
 {
-    struct demand_loader *loader = CONTAINER_OF(timer, struct demand_loader, timer);
-    runtime_timer_set(loader->edge.service->runtime, 0, timer,
-                      now.monotonic_us + TICK_US);
-    if (atomic_load(&loader->busy)) {
-        return;
-    }
+    struct demand_loader *loader = CONTAINER_OF(scan, struct demand_loader, scan);
     metric_gauge_set(METRIC_DEMAND_PENDING,
                      atomic_load(&loader->source.wanted) && loader->current == NULL);
     if (!atomic_load(&loader->source.wanted)) {
         loader_replace(loader, NULL);
         demand_table_free(loader->next);
         loader->next = NULL;
-        loader->due_us = 0;
+        scan->due_us = 0;
         loader_charge(loader);
-    } else if (now.monotonic_us >= loader->due_us) {
-        loader_begin(loader, now.monotonic_us);
+    } else if (now.monotonic_us >= scan->due_us) {
+        if (loader->next == NULL) {
+            loader->next = demand_table_new(scan->edge.service->options.copy_bytes_max);
+            loader->cursor = loader->left_out = 0;
+        }
+        loader->has_supply = false;
+        return true;
     }
+    return false;
 }
 
-static void loader_start(struct runtime_task *task, struct moment now)
-{
-    loader_fire(&CONTAINER_OF(task, struct demand_loader, start)->timer, now);
-}
+static const struct paced_scan_kind demand_scan = {
+    .tick_us = TICK_US,
+    .deadline_us = STEP_DEADLINE_US,
+    .pause_min_us = PAUSE_MIN_US,
+    .pause_max_us = PAUSE_MAX_US,
+    .begin = loader_begin,
+    .page = loader_page,
+    .end = loader_end,
+};
 
 /* --- The source ------------------------------------------------------------------------ */
 
@@ -357,15 +353,10 @@ struct demand_source *demand_loader_start(struct service *service)
     loader->source.daily = loader_daily;
     loader->source.plenty = loader_plenty;
     loader->source.hash_seed = service->map->hash_seed;
-    loader->edge = (struct edge){.service = service, .arena = &loader->arena};
-    loader->start.run = loader_start;
-    loader->timer.fire = loader_fire;
-    loader->timer.lazy = true;
     pthread_rwlock_init(&loader->lock, NULL);
     arena_init(&loader->arena, NULL, 0, 0);
-    arena_init(&loader->page_arena, NULL, 0, 0);
     arena_init(&loader->sku_arena, NULL, 0, 0);
-    runtime_post(service->runtime, 0, &loader->start);
+    paced_scan_start(&loader->scan, &demand_scan, service, 0);
     return &loader->source;
 }
 
@@ -376,7 +367,7 @@ void demand_loader_free(struct demand_source *source)
     demand_table_free(loader->next);
     pthread_rwlock_destroy(&loader->lock);
     arena_close(&loader->sku_arena);
-    arena_close(&loader->page_arena);
+    paced_scan_close(&loader->scan);
     arena_close(&loader->arena);
     free(loader);
 }

@@ -4,9 +4,8 @@
 #include <pthread.h>
 #include <stdlib.h>
 
-#include "server/service/call/shard_request.h"
+#include "server/service/call/paced_scan.h"
 #include "server/service/service_state.h"
-#include "shard/base/buffer.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 
@@ -16,32 +15,22 @@ enum {
     TICK_US = 250 * 1000,
     PAUSE_MIN_US = 1000 * 1000,
     PAUSE_MAX_US = 10 * 60 * 1000 * 1000,
-    PAUSE_FACTOR = 50,
     CALL_DEADLINE_US = 2 * 1000 * 1000,
     PAGE_SKUS = 250,
 };
 
 struct label_loader {
     struct label_source source;
-    struct edge edge;
-    struct runtime_task start;
-    struct runtime_timer timer; /* of loop 0 */
+    struct paced_scan scan;
     _Atomic(bool) keep;
     _Atomic(uint64_t) wanted_until_us;
     pthread_rwlock_t lock; /* of `current` */
     struct labels *current;
-    /* While set, all that follows belongs to the chain of calls; otherwise to the timer. */
-    _Atomic(bool) busy;
-    uint64_t began_us;
-    uint64_t due_us;
-    const struct shard_map *map;
+    /* All that follows belongs to the scan's callbacks. */
     struct labels *next;
     uint64_t charged_bytes; /* of both */
     uint64_t left_out;      /* SKUs for which `next` had no room */
     bool warned;
-    unsigned shard;
-    struct buffer page_token;
-    struct arena arena;
     struct shard_request request;
 };
 
@@ -56,7 +45,7 @@ static void loader_replace(struct label_loader *loader, struct labels *labels)
 
 static void loader_charge(struct label_loader *loader)
 {
-    runtime_charge_copy(loader->edge.service->runtime, &loader->charged_bytes,
+    runtime_charge_copy(loader->scan.edge.service->runtime, &loader->charged_bytes,
                         labels_bytes(loader->current) + labels_bytes(loader->next));
 }
 
@@ -72,13 +61,10 @@ static void loader_warn(struct label_loader *loader)
 }
 
 /* A listing that fails leaves the older labels in place. */
-static void loader_end(struct label_loader *loader, bool complete)
+static void loader_end(struct paced_scan *scan, enum status status)
 {
-    uint64_t now_us = service_now().monotonic_us;
-    uint64_t pause_us = complete ? (now_us - loader->began_us) * PAUSE_FACTOR : 0;
-    pause_us = pause_us < PAUSE_MIN_US ? PAUSE_MIN_US : pause_us;
-    loader->due_us = now_us + (pause_us < PAUSE_MAX_US ? pause_us : PAUSE_MAX_US);
-    if (complete) {
+    struct label_loader *loader = CONTAINER_OF(scan, struct label_loader, scan);
+    if (status == STATUS_OK) {
         loader_replace(loader, loader->next);
         loader_warn(loader);
     } else {
@@ -86,76 +72,56 @@ static void loader_end(struct label_loader *loader, bool complete)
     }
     loader->next = NULL;
     loader_charge(loader);
-    atomic_store(&loader->busy, false);
 }
-
-static void loader_read(struct label_loader *loader);
 
 static void loader_answered(struct shard_request *call)
 {
     struct label_loader *loader = CONTAINER_OF(call, struct label_loader, request);
     const struct inventory_answer *page = &call->answer.inventory;
-    buffer_clear(&loader->page_token);
-    if (call->status == STATUS_OK) {
-        for (uint32_t i = 0; i < page->sku_count; i++) {
-            loader->left_out += !labels_add(loader->next, &page->skus[i]);
-        }
-        loader_charge(loader);
-        buffer_append_slice(&loader->page_token, page->next_page_token);
-        loader->shard += page->next_page_token.size == 0;
+    if (call->status != STATUS_OK) {
+        paced_scan_end(&loader->scan, call->status);
+        return;
     }
-    arena_reset(&loader->arena);
-    if (call->status == STATUS_OK &&
-        loader->shard < shard_map_count(loader->map, SHARD_MAP_SKU)) {
-        loader_read(loader);
-    } else {
-        loader_end(loader, call->status == STATUS_OK);
+    for (uint32_t i = 0; i < page->sku_count; i++) {
+        loader->left_out += !labels_add(loader->next, &page->skus[i]);
     }
+    loader_charge(loader);
+    paced_scan_sku_next(&loader->scan, page->next_page_token);
 }
 
-static void loader_read(struct label_loader *loader)
+static void loader_read(struct paced_scan *scan)
 {
-    loader->edge.deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
-    shard_request_init(
-        &loader->request, &loader->edge,
-        to_shard(shard_map_range(loader->map, SHARD_MAP_SKU, loader->shard)->shard_id));
-    loader->request.query = (struct replica_query){
-        .kind = REPLICA_QUERY_INVENTORY,
-        .inventory = {.kind = INVENTORY_QUERY_SKU_LIST,
-                      .page_size = PAGE_SKUS,
-                      .page_token = buffer_slice(&loader->page_token)}};
+    struct label_loader *loader = CONTAINER_OF(scan, struct label_loader, scan);
+    shard_request_init(&loader->request, &scan->edge, paced_scan_sku_shard(scan));
+    loader->request.query = paced_scan_sku_query(scan, PAGE_SKUS);
     shard_request_send(&loader->request, loader_answered);
 }
 
-static void loader_fire(struct runtime_timer *timer, struct moment now)
+static bool loader_begin(struct paced_scan *scan, struct moment now)
 {
-    struct label_loader *loader = CONTAINER_OF(timer, struct label_loader, timer);
-    runtime_timer_set(loader->edge.service->runtime, 0, timer,
-                      now.monotonic_us + TICK_US);
-    if (atomic_load(&loader->busy)) {
-        return;
-    }
+    struct label_loader *loader = CONTAINER_OF(scan, struct label_loader, scan);
     if (!atomic_load(&loader->keep) &&
         now.monotonic_us >= atomic_load(&loader->wanted_until_us)) {
         loader_replace(loader, NULL);
-        loader->due_us = 0;
+        scan->due_us = 0;
         loader_charge(loader);
-    } else if (now.monotonic_us >= loader->due_us) {
-        atomic_store(&loader->busy, true);
-        loader->began_us = now.monotonic_us;
-        loader->map = shard_map_newest(loader->edge.service->map);
-        loader->next = labels_new(loader->edge.service->options.copy_bytes_max);
+    } else if (now.monotonic_us >= scan->due_us) {
+        loader->next = labels_new(loader->scan.edge.service->options.copy_bytes_max);
         loader->left_out = 0;
-        loader->shard = 0;
-        buffer_clear(&loader->page_token);
-        loader_read(loader);
+        return true;
     }
+    return false;
 }
 
-static void loader_start(struct runtime_task *task, struct moment now)
-{
-    loader_fire(&CONTAINER_OF(task, struct label_loader, start)->timer, now);
-}
+static const struct paced_scan_kind label_scan = {
+    .tick_us = TICK_US,
+    .deadline_us = CALL_DEADLINE_US,
+    .pause_min_us = PAUSE_MIN_US,
+    .pause_max_us = PAUSE_MAX_US,
+    .begin = loader_begin,
+    .page = loader_read,
+    .end = loader_end,
+};
 
 static enum status loader_favourites(struct label_source *source,
                                      const struct facts *facts, struct arena *arena,
@@ -175,13 +141,8 @@ struct label_loader *label_loader_start(struct service *service)
 {
     struct label_loader *loader = memory_zalloc(sizeof *loader);
     loader->source.favourites = loader_favourites;
-    loader->edge = (struct edge){.service = service, .arena = &loader->arena};
-    loader->start.run = loader_start;
-    loader->timer.fire = loader_fire;
-    loader->timer.lazy = true;
     pthread_rwlock_init(&loader->lock, NULL);
-    arena_init(&loader->arena, NULL, 0, 0);
-    runtime_post(service->runtime, 0, &loader->start);
+    paced_scan_start(&loader->scan, &label_scan, service, 0);
     return loader;
 }
 
@@ -190,8 +151,7 @@ void label_loader_free(struct label_loader *loader)
     labels_free(loader->current);
     labels_free(loader->next);
     pthread_rwlock_destroy(&loader->lock);
-    buffer_close(&loader->page_token);
-    arena_close(&loader->arena);
+    paced_scan_close(&loader->scan);
     free(loader);
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "server/service/call/kit_read.h"
+#include "server/service/call/paced_scan.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/price/price_run.h"
 #include "server/service/service_state.h"
@@ -18,7 +19,6 @@ enum {
     RETRY_US = 1000 * 1000,
     PAUSE_MIN_US = 10 * 1000 * 1000,
     PAUSE_MAX_US = 10 * 60 * 1000 * 1000,
-    PAUSE_FACTOR = 50,
     CALL_DEADLINE_US = 5 * 1000 * 1000,
     PAGE_SKUS = 100,
     CURRENCIES_MAX = 200, /* of one page; ISO 4217 has fewer */
@@ -36,22 +36,14 @@ struct sampled_sku {
 };
 
 struct price_sampler {
-    struct service *service;
-    struct runtime_task start;
-    struct runtime_timer timer; /* of loop 0 */
-    /* While set, all that follows belongs to the chain of calls; otherwise to the timer. */
-    _Atomic(bool) busy;
+    struct paced_scan scan;
+    /* All that follows belongs to the scan's callbacks. */
     uint64_t
         version; /* of the document of the last complete pass; 0: none while leading */
-    uint64_t began_us;
-    uint64_t due_us;
     uint64_t retry_us;
     const struct merchandising *document;
-    unsigned shard;
-    struct buffer page_token;
     /* One page. */
-    struct arena arena;
-    struct edge edge;
+    struct slice next_token;
     struct scatter scatter;
     uint32_t count;
     struct slice ids[PAGE_SKUS];
@@ -97,24 +89,21 @@ static void page_close(struct price_sampler *sampler)
         buffer_close(&sampler->skus[i].entries);
     }
     sampler->count = 0;
-    arena_reset(&sampler->arena);
 }
 
-static void pass_end(struct price_sampler *sampler, bool complete)
+static void pass_end(struct paced_scan *scan, enum status status)
 {
-    uint64_t now_us = service_now().monotonic_us;
-    uint64_t pause_us = (now_us - sampler->began_us) * PAUSE_FACTOR;
-    pause_us = pause_us < PAUSE_MIN_US ? PAUSE_MIN_US : pause_us;
-    sampler->due_us = document_has_offers(sampler->document)
-                          ? now_us + (pause_us < PAUSE_MAX_US ? pause_us : PAUSE_MAX_US)
-                          : UINT64_MAX;
-    sampler->retry_us = complete ? 0 : now_us + RETRY_US;
+    struct price_sampler *sampler = CONTAINER_OF(scan, struct price_sampler, scan);
+    const bool complete = status == STATUS_OK;
+    if (!document_has_offers(sampler->document)) {
+        scan->due_us = UINT64_MAX;
+    }
+    sampler->retry_us = complete ? 0 : service_now().monotonic_us + RETRY_US;
     sampler->version = complete ? sampler->document->version : 0;
     metric_add(METRIC_PRICE_SAMPLE_PASSES, complete);
     page_close(sampler);
     merchandising_unpin(sampler->document);
     sampler->document = NULL;
-    atomic_store(&sampler->busy, false);
 }
 
 /* Ends the pass unless the round has succeeded. */
@@ -123,34 +112,24 @@ static bool round_failed(struct scatter *scatter)
     struct price_sampler *sampler = sampler_of(scatter);
     bool failed = scatter_status(scatter) != STATUS_OK;
     if (failed) {
-        pass_end(sampler, false);
+        paced_scan_end(&sampler->scan, scatter_status(scatter));
     } else {
-        sampler->edge.deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
+        paced_scan_renew(&sampler->scan);
     }
     return failed;
 }
 
 static struct shard_request *page_ask(struct price_sampler *sampler)
 {
-    return scatter_add(&sampler->scatter,
-                       to_shard(shard_map_range(sampler->edge.service->map, SHARD_MAP_SKU,
-                                                sampler->shard)
-                                    ->shard_id));
+    return scatter_add(&sampler->scatter, paced_scan_sku_shard(&sampler->scan));
 }
-
-static void page_read(struct price_sampler *sampler);
 
 /* --- Writing ------------------------------------------------------------------------------- */
 
 static void page_next(struct price_sampler *sampler)
 {
-    sampler->shard += sampler->page_token.size == 0;
-    if (sampler->shard == shard_map_count(sampler->edge.service->map, SHARD_MAP_SKU)) {
-        pass_end(sampler, true);
-    } else {
-        page_close(sampler);
-        page_read(sampler);
-    }
+    page_close(sampler);
+    paced_scan_sku_next(&sampler->scan, sampler->next_token);
 }
 
 /* A SKU that was deleted meanwhile is no failure. */
@@ -197,11 +176,10 @@ static void page_write(struct price_sampler *sampler)
         page_next(sampler);
         return;
     }
+    paced_scan_renew(&sampler->scan);
     struct shard_request *part = page_ask(sampler);
     memcpy(shard_request_commands(part, count), commands, count * sizeof *commands);
     part->status = status;
-    sampler->edge.deadline_us = part->deadline_us =
-        service_now().monotonic_us + CALL_DEADLINE_US;
     scatter_run(&sampler->scatter, page_written);
 }
 
@@ -224,7 +202,7 @@ static void series_priced(struct price_run *run)
 {
     struct price_sampler *sampler = CONTAINER_OF(run, struct price_sampler, run);
     if (run->status != STATUS_OK) {
-        pass_end(sampler, false);
+        paced_scan_end(&sampler->scan, run->status);
         return;
     }
     for (uint32_t i = 0; i < sampler->count; i++) {
@@ -263,7 +241,7 @@ static void series_price(struct price_sampler *sampler)
     const struct price_series *series = &sampler->series[sampler->series_index];
     struct price_run *run = &sampler->run;
     struct scatter scatter = run->scatter;
-    sampler->edge.deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
+    paced_scan_renew(&sampler->scan);
     *run = (struct price_run){.scatter = scatter,
                               .document = sampler->document,
                               .visit = &sampler->visit,
@@ -324,7 +302,7 @@ static void page_price(struct price_sampler *sampler)
             series_add_currency(sampler, first, entry.price.currency);
         }
     }
-    scatter_init(&sampler->run.scatter, &sampler->edge);
+    scatter_init(&sampler->run.scatter, &sampler->scan.edge);
     series_price(sampler);
 }
 
@@ -399,8 +377,7 @@ static void page_got_skus(struct scatter *scatter)
             (struct sampled_sku){.stored = page->skus[sampler->count]};
         sampler->ids[sampler->count] = page->skus[sampler->count].sku_id;
     }
-    buffer_clear(&sampler->page_token);
-    buffer_append_slice(&sampler->page_token, page->next_page_token);
+    sampler->next_token = page->next_page_token;
     if (sampler->count == 0 || !document_has_offers(sampler->document)) {
         page_write(sampler);
     } else if (document_uses(sampler->document, FACT_STOCK_AVAILABLE) ||
@@ -412,62 +389,49 @@ static void page_got_skus(struct scatter *scatter)
     }
 }
 
-static void page_read(struct price_sampler *sampler)
+static void page_read(struct paced_scan *scan)
 {
-    sampler->edge.deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
-    scatter_init(&sampler->scatter, &sampler->edge);
-    page_ask(sampler)->query = (struct replica_query){
-        .kind = REPLICA_QUERY_INVENTORY,
-        .inventory = {.kind = INVENTORY_QUERY_SKU_LIST,
-                      .page_size = PAGE_SKUS,
-                      .page_token = buffer_slice(&sampler->page_token)}};
+    struct price_sampler *sampler = CONTAINER_OF(scan, struct price_sampler, scan);
+    scatter_init(&sampler->scatter, &scan->edge);
+    page_ask(sampler)->query = paced_scan_sku_query(scan, PAGE_SKUS);
     scatter_run(&sampler->scatter, page_got_skus);
 }
 
 /* --- When ---------------------------------------------------------------------------------- */
 
-static void sampler_fire(struct runtime_timer *timer, struct moment now)
+static bool pass_begin(struct paced_scan *scan, struct moment now)
 {
-    struct price_sampler *sampler = CONTAINER_OF(timer, struct price_sampler, timer);
-    struct service *service = service_newest(sampler->service);
-    runtime_timer_set(service->runtime, 0, timer, now.monotonic_us + TICK_US);
-    if (atomic_load(&sampler->busy)) {
-        return;
-    }
+    struct price_sampler *sampler = CONTAINER_OF(scan, struct price_sampler, scan);
+    struct service *service = scan->edge.service;
     if (!runtime_leads(service->runtime, DIRECTORY_SHARD_ID) ||
         service_cluster_level(service) < FEATURE_LEVEL_3) {
         sampler->version = 0;
-        return;
+        return false;
     }
     const struct merchandising *document = merchandising_pin(service->merchandising);
     if (document == NULL || now.monotonic_us < sampler->retry_us ||
-        (document->version == sampler->version && now.monotonic_us < sampler->due_us)) {
+        (document->version == sampler->version && now.monotonic_us < scan->due_us)) {
         merchandising_unpin(document);
-        return;
+        return false;
     }
-    atomic_store(&sampler->busy, true);
     sampler->document = document;
-    sampler->began_us = now.monotonic_us;
-    sampler->edge = (struct edge){.service = service, .arena = &sampler->arena};
-    sampler->shard = 0;
-    buffer_clear(&sampler->page_token);
-    page_read(sampler);
+    return true;
 }
 
-static void sampler_start(struct runtime_task *task, struct moment now)
-{
-    sampler_fire(&CONTAINER_OF(task, struct price_sampler, start)->timer, now);
-}
+static const struct paced_scan_kind sampler_scan = {
+    .tick_us = TICK_US,
+    .deadline_us = CALL_DEADLINE_US,
+    .pause_min_us = PAUSE_MIN_US,
+    .pause_max_us = PAUSE_MAX_US,
+    .begin = pass_begin,
+    .page = page_read,
+    .end = pass_end,
+};
 
 struct price_sampler *price_sampler_start(struct service *service)
 {
     struct price_sampler *sampler = memory_zalloc(sizeof *sampler);
-    sampler->service = service;
-    sampler->start.run = sampler_start;
-    sampler->timer.fire = sampler_fire;
-    sampler->timer.lazy = true;
-    arena_init(&sampler->arena, NULL, 0, 0);
-    runtime_post(service->runtime, 0, &sampler->start);
+    paced_scan_start(&sampler->scan, &sampler_scan, service, 0);
     return sampler;
 }
 
@@ -475,7 +439,6 @@ void price_sampler_free(struct price_sampler *sampler)
 {
     page_close(sampler);
     merchandising_unpin(sampler->document);
-    buffer_close(&sampler->page_token);
-    arena_close(&sampler->arena);
+    paced_scan_close(&sampler->scan);
     free(sampler);
 }

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "server/service/call/paced_scan.h"
 #include "server/service/call/service_private.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/merchandising/label_loader.h"
@@ -42,19 +43,14 @@ struct scan_place {
 };
 
 struct scanner {
-    struct edge edge;
-    unsigned loop;
-    struct runtime_task start;
-    struct runtime_timer timer;
+    struct paced_scan scan;
     unsigned turn; /* among the customer shards */
     struct log_limit log;
-    /* While set, all that follows belongs to the chain of calls; otherwise to the timer. */
-    _Atomic(bool) busy;
+    /* All that follows belongs to the scan's callbacks. */
     struct scan_place places[SHARD_MAP_VIRTUAL_BUCKETS];
     struct scan_place *place;
     const struct shard_map *map;
     const struct merchandising *document; /* pinned */
-    struct arena arena;
     struct scatter scatter;
     struct trigger_scan_page page;
     struct {
@@ -85,24 +81,21 @@ static void scanner_note(struct scanner *scanner, enum status status)
     }
 }
 
-static void scanner_end(struct scanner *scanner, enum status status)
+static void scanner_end(struct paced_scan *scan, enum status status)
 {
-    scanner_note(scanner, status);
-    scatter_reset(&scanner->items.scatter);
-    scatter_reset(&scanner->scatter);
-    atomic_store(&scanner->busy, false);
+    scanner_note(CONTAINER_OF(scan, struct scanner, scan), status);
 }
 
 static struct shard_request *scanner_add(struct scanner *scanner, struct shard_address to)
 {
-    scanner->edge.deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
+    paced_scan_renew(&scanner->scan);
     return scatter_add(&scanner->scatter, to);
 }
 
 static void scanner_proposed(struct scatter *scatter)
 {
-    scanner_end(CONTAINER_OF(scatter, struct scanner, scatter),
-                scatter->parts[0]->call.status);
+    paced_scan_end(&CONTAINER_OF(scatter, struct scanner, scatter)->scan,
+                   scatter->parts[0]->call.status);
 }
 
 static struct slice scanner_command(struct scanner *scanner,
@@ -153,7 +146,7 @@ static void scanner_propose(void *user)
         items += trigger_subject_sku_count(subject);
     }
     if (count == 0) {
-        scanner_end(scanner, STATUS_OK);
+        paced_scan_end(&scanner->scan, STATUS_OK);
         return;
     }
     memcpy(shard_request_commands(
@@ -166,12 +159,12 @@ static void scanner_got_items(struct trigger_items *items)
 {
     struct scanner *scanner = CONTAINER_OF(items, struct scanner, items);
     scanner_note(scanner, items->status);
-    edge_continue(&scanner->edge, scanner->page.count > 0, scanner_propose, scanner);
+    edge_continue(&scanner->scan.edge, scanner->page.count > 0, scanner_propose, scanner);
 }
 
 static void scanner_read_items(struct scanner *scanner)
 {
-    scanner->edge.deadline_us = service_now().monotonic_us + CALL_DEADLINE_US;
+    paced_scan_renew(&scanner->scan);
     scanner->items.page = &scanner->page;
     scanner->items.hash_seed = scanner->map->hash_seed;
     scanner->items.rules_read_attributes = scanner->document->item_cost.attributes;
@@ -258,7 +251,7 @@ static void scanner_got_candidates(struct scatter *scatter)
     }
     if (status != STATUS_OK) {
         scanner->place->under_way = false; /* it goes on from here after the pause */
-        scanner_end(scanner, status);
+        paced_scan_end(&scanner->scan, status);
         return;
     }
     scanner->place->after =
@@ -274,15 +267,15 @@ static void scanner_got_candidates(struct scatter *scatter)
 static bool scanner_leads(const struct scanner *scanner, uint64_t shard_id)
 {
     const struct replica *replica = host_replica(
-        runtime_host(scanner->edge.service->runtime, scanner->loop), shard_id);
+        runtime_host(scanner->scan.edge.service->runtime, scanner->scan.loop), shard_id);
     return replica != NULL && replica_leader(replica) == replica_id(replica);
 }
 
-/* Starts a page of the next shard that is due; false if none is. */
-static bool scanner_start_page(struct scanner *scanner, struct moment now)
+/* Picks the next shard that is due; false if none is. */
+static bool scanner_pick_shard(struct scanner *scanner, struct moment now)
 {
     const struct trigger_rules *rules = &scanner->document->triggers->rules;
-    scanner->map = shard_map_newest(scanner->edge.service->map);
+    scanner->map = shard_map_newest(scanner->scan.edge.service->map);
     unsigned count = shard_map_count(scanner->map, SHARD_MAP_CUSTOMER);
     for (unsigned i = 0; i < count; i++) {
         const struct shard_range *range =
@@ -298,13 +291,6 @@ static bool scanner_start_page(struct scanner *scanner, struct moment now)
         }
         place->start_us = place->under_way ? place->start_us : now.monotonic_us;
         scanner->place = place;
-        struct shard_request *part = scanner_add(scanner, to_shard(range->shard_id));
-        const struct trigger_scan_request request = {
-            place->after, service_now().wall_ms, *rules,
-            triggers_facts_wanted(scanner->document)};
-        part->status = QUERY_PACK(TRIGGER_SCAN, part->arena, &part->query, &request);
-        atomic_store(&scanner->busy, true);
-        scatter_run(&scanner->scatter, scanner_got_candidates);
         return true;
     }
     return false;
@@ -321,33 +307,41 @@ static bool scanner_can_follow(struct service *service,
             label_loader_want(service->labels));
 }
 
-/* Returns the pause until the next tick. */
-static uint64_t scanner_tick(struct scanner *scanner, struct moment now)
+/* Each pass of the paced scan is one page of one shard. */
+static bool scanner_begin(struct paced_scan *scan, struct moment now)
 {
-    if (atomic_load(&scanner->busy)) {
-        return TICK_SCANNING_US;
-    }
+    struct scanner *scanner = CONTAINER_OF(scan, struct scanner, scan);
     merchandising_unpin(scanner->document);
-    scanner->document = merchandising_pin(scanner->edge.service->merchandising);
-    if (!scanner_can_follow(scanner->edge.service, scanner->document)) {
-        return TICK_OFF_US;
+    scanner->document = merchandising_pin(scan->edge.service->merchandising);
+    if (!scanner_can_follow(scan->edge.service, scanner->document)) {
+        scan->tick_us = TICK_OFF_US;
+        return false;
     }
-    return scanner_start_page(scanner, now) ? TICK_SCANNING_US : TICK_WAITING_US;
+    const bool due = scanner_pick_shard(scanner, now);
+    scan->tick_us = due ? TICK_SCANNING_US : TICK_WAITING_US;
+    return due;
 }
 
-static void scanner_fire(struct runtime_timer *timer, struct moment now)
+static void scanner_page(struct paced_scan *scan)
 {
-    struct scanner *scanner = CONTAINER_OF(timer, struct scanner, timer);
-    uint64_t pause_us = scanner_tick(scanner, now);
-    timer->lazy = pause_us > RUNTIME_LAZY_US;
-    runtime_timer_set(scanner->edge.service->runtime, scanner->loop, timer,
-                      now.monotonic_us + pause_us);
+    struct scanner *scanner = CONTAINER_OF(scan, struct scanner, scan);
+    const struct trigger_scan_request request = {
+        scanner->place->after, service_now().wall_ms, scanner->document->triggers->rules,
+        triggers_facts_wanted(scanner->document)};
+    scatter_init(&scanner->scatter, &scan->edge);
+    scatter_init(&scanner->items.scatter, &scan->edge);
+    struct shard_request *part = scanner_add(scanner, to_shard(scanner->place->shard_id));
+    part->status = QUERY_PACK(TRIGGER_SCAN, part->arena, &part->query, &request);
+    scatter_run(&scanner->scatter, scanner_got_candidates);
 }
 
-static void scanner_start(struct runtime_task *task, struct moment now)
-{
-    scanner_fire(&CONTAINER_OF(task, struct scanner, start)->timer, now);
-}
+static const struct paced_scan_kind trigger_scan = {
+    .tick_us = TICK_OFF_US,
+    .deadline_us = CALL_DEADLINE_US,
+    .begin = scanner_begin,
+    .page = scanner_page,
+    .end = scanner_end,
+};
 
 struct trigger_scanners *trigger_scanners_start(struct service *service)
 {
@@ -357,15 +351,8 @@ struct trigger_scanners *trigger_scanners_start(struct service *service)
     all->count = count;
     for (unsigned i = 0; i < count; i++) {
         struct scanner *scanner = &all->scanners[i];
-        scanner->edge = (struct edge){.service = service, .arena = &scanner->arena};
-        scanner->loop = i;
-        scanner->start.run = scanner_start;
-        scanner->timer.fire = scanner_fire;
         log_limit_init(&scanner->log);
-        arena_init(&scanner->arena, NULL, 0, 0);
-        scatter_init(&scanner->scatter, &scanner->edge);
-        scatter_init(&scanner->items.scatter, &scanner->edge);
-        runtime_post(service->runtime, i, &scanner->start);
+        paced_scan_start(&scanner->scan, &trigger_scan, service, i);
     }
     return all;
 }
@@ -375,7 +362,7 @@ void trigger_scanners_free(struct trigger_scanners *scanners)
     for (unsigned i = 0; i < scanners->count; i++) {
         merchandising_unpin(scanners->scanners[i].document);
         log_limit_close(&scanners->scanners[i].log);
-        arena_close(&scanners->scanners[i].arena);
+        paced_scan_close(&scanners->scanners[i].scan);
     }
     free(scanners);
 }
