@@ -168,13 +168,14 @@ def margin_leaves_out_revenue_without_a_cost():
     COPY.ApplyMerchandising(spec={"experiments": [
         {"name": "sale", "start_time": {"seconds": start}, "variants": [{"name": "full"}, {"name": "cheap"}]}]})
     answer = COPY.Recommend(placement="trending").answer_id
-    events = []
+    events, seen = [], [0, 0]
     for number in range(200):
         visitor = f"v{number}"
         cheap = COPY.GetAssignments(visitor_id=visitor).assignments[0].variant == "cheap"
+        seen[cheap] += 1  # The noise alternates within each variant, so it cannot favour one.
         events += [event("PURCHASE", visitor, "MUG", 7 if cheap else 10, quantity=3 if cheap else 2, answer_id=answer),
                    event("RETURN", visitor, "MUG", 0), event("PURCHASE", visitor, "GONE", 5),
-                   event("PURCHASE", visitor, "SCREW", number % 2)]
+                   event("PURCHASE", visitor, "SCREW", seen[cheap] % 2)]
     assert not COPY.RecordEvents(events=events).failures
     assert all(row.uncosted_revenue == row.revenue and not row.HasField("margin") for row in report(margin=True))
 
