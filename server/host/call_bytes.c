@@ -11,54 +11,9 @@ WIRE_KNOWS(raft_follower, 48); /* clock_offset_ms stays on its node */
 WIRE_KNOWS(raft_members, 1552);
 
 enum {
-    CURRENCY_BYTES = 3,
     KIND_READ_AT = 16, /* on the wire only: a read with its index */
     ROLE_LAST = 15,    /* of enum raft_role: judged by who shows it */
 };
-
-/* By name, so that a table that grows in the middle says the same. */
-void wire_status(struct wire *wire, enum status *status)
-{
-    struct slice name = {0};
-    char text[64];
-    if (wire_writes(wire)) {
-        name = slice_from_string(status_name(*status));
-    }
-    wire_slice(wire, &name);
-    if (wire_writes(wire)) {
-        return;
-    }
-    *status = STATUS_INTERNAL;
-    if (name.size == 0 || name.size >= sizeof text) {
-        wire_fail(wire);
-        return;
-    }
-    memcpy(text, name.data, name.size);
-    text[name.size] = '\0';
-    if (!status_from_name(text, status)) {
-        wire_fail(wire);
-    }
-}
-
-void wire_currency(struct wire *wire, char currency[4])
-{
-    struct slice text = {0};
-    if (wire_writes(wire)) {
-        text = slice_from_string(currency);
-    }
-    wire_slice(wire, &text);
-    if (wire_writes(wire)) {
-        return;
-    }
-    if (text.size > CURRENCY_BYTES) {
-        wire_fail(wire);
-        return;
-    }
-    memset(currency, 0, CURRENCY_BYTES + 1);
-    if (text.size > 0) {
-        memcpy(currency, text.data, text.size);
-    }
-}
 
 void wire_stamp(struct wire *wire, struct replica_stamp *stamp)
 {
@@ -71,31 +26,23 @@ void wire_stamp(struct wire *wire, struct replica_stamp *stamp)
 static void wire_members(struct wire *wire, struct raft_members *members)
 {
     wire_u64(wire, &members->version);
-    wire_u32(wire, &members->count);
-    if (members->count > RAFT_MEMBERS_MAX) {
-        wire_fail(wire);
-        members->count = 0;
-    }
+    WIRE_BOUNDED(wire, members->count, RAFT_MEMBERS_MAX);
     for (uint32_t i = 0; i < members->count; i++) {
         wire_u64(wire, &members->member[i].replica_id);
         wire_u64(wire, &members->member[i].node_id);
-        WIRE_ENUM(wire, members->member[i].role, raft_member_role, RAFT_VOTER);
+        WIRE_BOUNDED(wire, members->member[i].role, RAFT_VOTER);
     }
 }
 
 static void wire_followers(struct wire *wire, struct replica_status *status)
 {
-    wire_u32(wire, &status->follower_count);
-    if (status->follower_count > RAFT_MEMBERS_MAX) {
-        wire_fail(wire);
-        status->follower_count = 0;
-    }
+    WIRE_BOUNDED(wire, status->follower_count, RAFT_MEMBERS_MAX);
     for (uint32_t i = 0; i < status->follower_count; i++) {
         struct raft_follower *follower = &status->followers[i];
         wire_u64(wire, &follower->replica_id);
         wire_bool(wire, &follower->voter);
         wire_bool(wire, &follower->active);
-        WIRE_ENUM(wire, follower->state, raft_progress_state, RAFT_SNAPSHOT_NEEDED);
+        WIRE_BOUNDED(wire, follower->state, RAFT_SNAPSHOT_NEEDED);
         wire_u64(wire, &follower->match);
         wire_u64(wire, &follower->next);
         wire_u32(wire, &follower->in_flight);
@@ -105,7 +52,7 @@ static void wire_followers(struct wire *wire, struct replica_status *status)
 void wire_status_answer(struct wire *wire, struct replica_status *status)
 {
     wire_u64(wire, &status->shard_id);
-    WIRE_ENUM(wire, status->kind, replica_kind, REPLICA_DIRECTORY);
+    WIRE_BOUNDED(wire, status->kind, REPLICA_DIRECTORY);
     wire_u64(wire, &status->last_index);
     wire_u64(wire, &status->durable_index);
     wire_u64(wire, &status->commit_index);
@@ -115,7 +62,7 @@ void wire_status_answer(struct wire *wire, struct replica_status *status)
     wire_u64(wire, &status->dirty_bytes);
     wire_u64(wire, &status->commands_applied);
     wire_u64(wire, &status->commands_replayed);
-    WIRE_ENUM(wire, status->role, raft_role, ROLE_LAST);
+    WIRE_BOUNDED(wire, status->role, ROLE_LAST);
     wire_u64(wire, &status->term);
     wire_u64(wire, &status->replica_id);
     wire_u64(wire, &status->leader_replica_id);
@@ -144,7 +91,7 @@ void wire_status_answer(struct wire *wire, struct replica_status *status)
 
 void wire_query(struct wire *wire, struct replica_query *query)
 {
-    WIRE_ENUM(wire, query->kind, replica_query_kind, REPLICA_QUERY_MESSAGE);
+    WIRE_BOUNDED(wire, query->kind, REPLICA_QUERY_MESSAGE);
     wire_bool(wire, &query->at_leader);
     switch (query->kind) {
     case REPLICA_QUERY_STATUS:
@@ -232,7 +179,7 @@ void wire_answer_of(struct wire *wire, const struct replica_query *query,
         wire_found(wire, query, answer);
         break;
     case REPLICA_QUERY_TOGETHER:
-        answer->counts = wire_hashes(wire, answer->counts, &answer->count_count);
+        WIRE_LIST(wire, answer->counts, answer->count_count, wire_fixed);
         if (answer->count_count != query->together->pair_count) {
             wire_fail(wire); /* the asker would look behind them */
         }
@@ -265,7 +212,7 @@ static void wire_answer(struct wire *wire, const struct replica_query *query,
 static void wire_outcome(struct wire *wire, struct replica_outcome *outcome)
 {
     wire_status(wire, &outcome->status);
-    WIRE_ENUM(wire, outcome->kind, replica_kind, REPLICA_DIRECTORY);
+    WIRE_BOUNDED(wire, outcome->kind, REPLICA_DIRECTORY);
     switch (outcome->kind) {
     case REPLICA_SKU:
         wire_inventory_outcome(wire, &outcome->inventory);
@@ -307,7 +254,7 @@ void wire_read_index(struct wire *wire, struct read_index *at)
 void call_encode_request(const struct shard_call *call, uint64_t now_us,
                          struct buffer *out)
 {
-    struct wire wire = {.out = out};
+    struct wire wire = {.writes = true, .out = out};
     uint64_t left_us = 0;
     if (call->deadline_us != 0) {
         left_us = call->deadline_us > now_us ? call->deadline_us - now_us : 1;
@@ -346,8 +293,9 @@ void call_encode_request(const struct shard_call *call, uint64_t now_us,
 
 static enum status decode_commands(struct wire *wire, struct shard_call *call)
 {
-    uint64_t count = wire_count(wire, 0);
-    if (wire->in->failed || count == 0 || count > CALL_COMMANDS_MAX) {
+    uint32_t count = 0;
+    wire_count(wire, &count, CALL_COMMANDS_MAX);
+    if (count == 0) {
         return STATUS_CHECKSUM;
     }
     struct slice *commands = arena_alloc(wire->arena, count * sizeof *commands);
@@ -439,7 +387,7 @@ static bool answers_read(const struct shard_call *call)
 
 void call_encode_answer(const struct shard_call *call, struct buffer *out)
 {
-    struct wire wire = {.out = out};
+    struct wire wire = {.writes = true, .out = out};
     enum status status = call->status;
     struct replica_stamp stamp = call->stamp;
     bool answered = answers_read(call) || call->reply.size > 0;

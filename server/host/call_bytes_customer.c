@@ -53,14 +53,13 @@ void wire_customer_profile(struct wire *wire, struct customer_profile *profile)
         wire_items(wire, profile->attributes, &profile->attribute_count, sizeof *items);
     for (uint32_t i = 0; i < profile->attribute_count; i++) {
         wire_slice(wire, &items[i].name);
-        WIRE_ENUM(wire, items[i].kind, customer_attribute_kind, CUSTOMER_ATTRIBUTE_FLAG);
+        WIRE_BOUNDED(wire, items[i].kind, CUSTOMER_ATTRIBUTE_FLAG);
         wire_slice(wire, &items[i].text);
         wire_i64(wire, &items[i].number);
     }
-    profile->attributes = items;
+    WIRE_SET(wire, profile->attributes, items);
     wire_bool(wire, &profile->personalization_withdrawn);
-    profile->marketing_granted = wire_bool_extended(wire, &profile->evidence_withdrawn,
-                                                    profile->marketing_granted);
+    wire_two_bools(wire, &profile->evidence_withdrawn, &profile->marketing_granted);
     wire_fixed(wire, &profile->etag);
     wire_i64(wire, &profile->create_ms);
     wire_i64(wire, &profile->update_ms);
@@ -74,9 +73,9 @@ void wire_customer_context(struct wire *wire, struct customer_context *context)
     }
     wire_bool(wire, &context->personalization_withdrawn);
     wire_fixed(wire, &context->session_hash);
-    context->clicks = wire_hashes(wire, context->clicks, &context->click_count);
+    WIRE_LIST(wire, context->clicks, context->click_count, wire_fixed);
     wire_i64(wire, &context->end_ms);
-    context->dismissed = wire_hashes(wire, context->dismissed, &context->dismissed_count);
+    WIRE_LIST(wire, context->dismissed, context->dismissed_count, wire_fixed);
 }
 
 void wire_customer_actions(struct wire *wire, struct customer_actions *actions)
@@ -89,7 +88,7 @@ void wire_customer_actions(struct wire *wire, struct customer_actions *actions)
         wire_u32(wire, &items[i].quantity);
         wire_u8(wire, &items[i].kind);
     }
-    actions->actions = items;
+    WIRE_SET(wire, actions->actions, items);
     wire_bool(wire, &actions->more);
 }
 
@@ -102,11 +101,11 @@ static void wire_event(struct wire *wire, struct customer_event *event)
         event->kind | (uuid_is_nil(event->answer_id) ? 0 : CUSTOMER_KIND_ANSWERED) |
             (customer_event_has_hold(event) ? CUSTOMER_KIND_ORDERED : 0),
         CUSTOMER_KIND_LAST | CUSTOMER_KIND_ANSWERED | CUSTOMER_KIND_ORDERED);
-    event->kind = (enum customer_event_kind)(kind & CUSTOMER_KIND_LAST);
+    WIRE_SET(wire, event->kind, kind & CUSTOMER_KIND_LAST);
     wire_fixed(wire, &event->sku_hash);
     wire_slice(wire, &event->sku_id);
     wire_i64(wire, &event->quantity);
-    wire_currency(wire, event->price.currency);
+    wire_string(wire, event->price.currency, sizeof event->price.currency);
     wire_i64(wire, &event->price.units);
     wire_i32(wire, &event->price.nanos);
     wire_i64(wire, &event->occurred_ms);
@@ -125,42 +124,16 @@ static void wire_event(struct wire *wire, struct customer_event *event)
 
 void wire_customer_history(struct wire *wire, struct customer_history *history)
 {
-    uint32_t count = history->event_count;
     wire_u64(wire, &history->before);
-    struct customer_event *events =
-        wire_items(wire, history->events, &history->event_count, sizeof *events);
-    for (uint32_t i = 0; i < history->event_count; i++) {
-        wire_event(wire, &events[i]);
-    }
-    history->events = events;
-    int64_t *recorded = wire_items(wire, history->recorded_ms, &count, sizeof *recorded);
-    for (uint32_t i = 0; i < count; i++) {
-        wire_i64(wire, &recorded[i]);
-    }
-    if (count != history->event_count) {
-        wire_fail(wire);
-    }
-    history->recorded_ms = recorded;
+    WIRE_LIST(wire, history->events, history->event_count, wire_event);
+    WIRE_EXACTLY(wire, history->recorded_ms, history->event_count, wire_i64);
     wire_u64(wire, &history->next_before);
 }
 
 void wire_customer_events(struct wire *wire, struct customer_events *page)
 {
-    uint32_t count = page->event_count;
-    struct customer_event *events =
-        wire_items(wire, page->events, &page->event_count, sizeof *events);
-    for (uint32_t i = 0; i < page->event_count; i++) {
-        wire_event(wire, &events[i]);
-    }
-    page->events = events;
-    struct slice *ids = wire_items(wire, page->customer_ids, &count, sizeof *ids);
-    for (uint32_t i = 0; i < count; i++) {
-        wire_slice(wire, &ids[i]);
-    }
-    if (count != page->event_count) {
-        wire_fail(wire);
-    }
-    page->customer_ids = ids;
+    WIRE_LIST(wire, page->events, page->event_count, wire_event);
+    WIRE_EXACTLY(wire, page->customer_ids, page->event_count, wire_slice);
     wire_hash(wire, &page->next.customer);
     wire_u64(wire, &page->next.before);
     wire_bool(wire, &page->complete);
@@ -175,16 +148,15 @@ static void wire_event_outcomes(struct wire *wire, struct customer_outcome *outc
         wire_bool(wire, &items[i].duplicate);
         wire_u64(wire, &items[i].expected_line);
     }
-    outcome->events = items;
+    WIRE_SET(wire, outcome->events, items);
 }
 
 void wire_customer_outcome(struct wire *wire, struct customer_outcome *outcome)
 {
     wire_status(wire, &outcome->status);
-    outcome->granted = wire_bool_extended(wire, &outcome->replayed, outcome->granted);
-    outcome->of_erased =
-        wire_bool_extended(wire, &outcome->duplicate, outcome->of_erased);
-    outcome->unsettled = wire_bool_extended(wire, &outcome->created, outcome->unsettled);
+    wire_two_bools(wire, &outcome->replayed, &outcome->granted);
+    wire_two_bools(wire, &outcome->duplicate, &outcome->of_erased);
+    wire_two_bools(wire, &outcome->created, &outcome->unsettled);
     wire_u64(wire, &outcome->expected_line);
     wire_customer_profile(wire, &outcome->profile);
     wire_u64(wire, &outcome->erased.log_index);
@@ -192,11 +164,11 @@ void wire_customer_outcome(struct wire *wire, struct customer_outcome *outcome)
     wire_u64(wire, &outcome->erased.events);
     wire_u64(wire, &outcome->erased.sessions);
     const uint8_t evicted_bit = 0x80;
-    uint8_t flags = customer_erasure_flags(&outcome->erased) |
-                    (wire_writes(wire) && outcome->may_have_evicted ? evicted_bit : 0);
-    wire_u8(wire, &flags);
-    outcome->may_have_evicted = (flags & evicted_bit) != 0;
-    customer_erasure_set_flags(&outcome->erased, flags);
+    unsigned flags = WIRE_FLAGS(wire, BYTE, customer_erasure_flags(&outcome->erased),
+                                {evicted_bit, &outcome->may_have_evicted});
+    if (!wire_writes(wire)) {
+        customer_erasure_set_flags(&outcome->erased, (uint8_t)flags);
+    }
     wire_event_outcomes(wire, outcome);
     wire_u32(wire, &outcome->stored);
     wire_u32(wire, &outcome->duplicates);
@@ -218,18 +190,7 @@ void wire_customer_counters(struct wire *wire, struct customer_counters *counter
 /* These have bytes of their own (shard/recommend): `encode` appends them, `decode` reads
  * them. A question that its own decoder refuses is no question. */
 #define WIRE_OWN(wire, object, encode, decode)                                           \
-    do {                                                                                 \
-        if (wire_writes(wire)) {                                                         \
-            struct buffer own_;                                                          \
-            buffer_init(&own_);                                                          \
-            encode((object), &own_);                                                     \
-            encode_bytes((wire)->out, buffer_slice(&own_));                              \
-            buffer_close(&own_);                                                         \
-        } else if (decode(read_bytes((wire)->in), (wire)->arena, (object)) !=            \
-                   STATUS_OK) {                                                          \
-            wire_fail(wire);                                                             \
-        }                                                                                \
-    } while (0)
+    WIRE_NESTED(wire, encode, object, decode, (wire)->arena, object)
 
 static bool has_source(uint32_t sources, enum recommend_source source)
 {
@@ -279,39 +240,25 @@ void wire_together(struct wire *wire, struct replica_query *query)
     for (uint32_t i = 0; i < together->pair_count; i++) {
         wire_fixed(wire, &pairs[i].item);
         wire_fixed(wire, &pairs[i].related);
-        WIRE_ENUM(wire, pairs[i].kind, recommend_reason_kind, RECOMMEND_REASON_NEW);
+        WIRE_BOUNDED(wire, pairs[i].kind, RECOMMEND_REASON_NEW);
     }
-    together->pairs = pairs;
+    WIRE_SET(wire, together->pairs, pairs);
     wire_u32(wire, &together->window);
     wire_fixed(wire, &together->exclude_session);
     wire_bool(wire, &together->exclude_customer);
     wire_hash(wire, &together->customer);
-    query->together = together;
+    WIRE_SET(wire, query->together, together);
 }
 
 void wire_search(struct wire *wire, struct replica_query *query)
 {
-    uint32_t one = 1;
     if (query->kind == REPLICA_QUERY_SEARCH) {
-        struct recommend_customer_search *search =
-            wire_items(wire, query->customer_search, &one, sizeof *search);
-        if (search != NULL) {
-            wire_customer_search(wire, search);
-        }
-        query->customer_search = search;
+        WIRE_EXACTLY(wire, query->customer_search, 1, wire_customer_search);
     } else if (query->kind == REPLICA_QUERY_SKU_SEARCH) {
-        struct recommend_sku_search *search =
-            wire_items(wire, query->sku_search, &one, sizeof *search);
-        if (search != NULL) {
-            wire_sku_search(wire, search);
-        }
-        query->sku_search = search;
+        WIRE_EXACTLY(wire, query->sku_search, 1, wire_sku_search);
     } else {
-        query->tokens.sku_hashes =
-            wire_hashes(wire, query->tokens.sku_hashes, &query->tokens.sku_hash_count);
-    }
-    if (one != 1) {
-        wire_fail(wire);
+        WIRE_LIST(wire, query->tokens.sku_hashes, query->tokens.sku_hash_count,
+                  wire_fixed);
     }
 }
 
@@ -345,44 +292,19 @@ static void wire_sku_found(struct wire *wire, struct recommend_sku_found *found)
     }
 }
 
-/* One per SKU asked for. */
-static void wire_tokens(struct wire *wire, struct replica_answer *answer,
-                        uint32_t sku_count)
+static void wire_tokens(struct wire *wire, struct recommend_tokens *tokens)
 {
-    uint32_t count = sku_count;
-    struct recommend_tokens *items =
-        wire_items(wire, answer->tokens, &count, sizeof *items);
-    for (uint32_t i = 0; i < count; i++) {
-        items[i].tokens = wire_hashes(wire, items[i].tokens, &items[i].token_count);
-    }
-    if (count != sku_count) {
-        wire_fail(wire); /* the asker would look behind them */
-    }
-    answer->tokens = items;
+    WIRE_LIST(wire, tokens->tokens, tokens->token_count, wire_fixed);
 }
 
 void wire_found(struct wire *wire, const struct replica_query *query,
                 struct replica_answer *answer)
 {
-    uint32_t one = 1;
     if (query->kind == REPLICA_QUERY_SEARCH) {
-        struct recommend_customer_found *found =
-            wire_items(wire, answer->customer_found, &one, sizeof *found);
-        if (found != NULL) {
-            wire_customer_found(wire, found);
-        }
-        answer->customer_found = found;
+        WIRE_EXACTLY(wire, answer->customer_found, 1, wire_customer_found);
     } else if (query->kind == REPLICA_QUERY_SKU_SEARCH) {
-        struct recommend_sku_found *found =
-            wire_items(wire, answer->sku_found, &one, sizeof *found);
-        if (found != NULL) {
-            wire_sku_found(wire, found);
-        }
-        answer->sku_found = found;
+        WIRE_EXACTLY(wire, answer->sku_found, 1, wire_sku_found);
     } else {
-        wire_tokens(wire, answer, query->tokens.sku_hash_count);
-    }
-    if (one != 1) {
-        wire_fail(wire);
+        WIRE_EXACTLY(wire, answer->tokens, query->tokens.sku_hash_count, wire_tokens);
     }
 }

@@ -15,7 +15,7 @@ static void wire_part(struct wire *wire, struct multi_part *part)
 {
     wire_u64(wire, &part->shard_id);
     wire_read_index(wire, &part->at);
-    part->sku_hashes = wire_hashes(wire, part->sku_hashes, &part->sku_hash_count);
+    WIRE_LIST(wire, part->sku_hashes, part->sku_hash_count, wire_fixed);
     wire_slice(wire, &part->request);
 }
 
@@ -38,9 +38,9 @@ enum status multi_decode_request(struct wire *wire, struct shard_call *call)
         return STATUS_TOO_LARGE;
     }
     wire_query(wire, query);
-    uint64_t count = wire_count(wire, 0);
-    if (wire->in->failed || count == 0 || count > MULTI_PARTS_MAX ||
-        !multi_read_takes(query)) {
+    uint32_t count = 0;
+    wire_count(wire, &count, MULTI_PARTS_MAX);
+    if (count == 0 || !multi_read_takes(query)) {
         return STATUS_CHECKSUM;
     }
     struct multi_part *parts = arena_zalloc(wire->arena, count * sizeof *parts);
@@ -78,7 +78,7 @@ void wire_multi_answer(struct wire *wire, const struct replica_query *query,
     bool served = false;
     for (uint32_t i = 0; i < multi->part_count; i++) {
         struct multi_part *part = multi->parts[i];
-        WIRE_ENUM(wire, part->outcome, multi_outcome, MULTI_SHED);
+        WIRE_BOUNDED(wire, part->outcome, MULTI_SHED);
         if (part->outcome != MULTI_SERVED) {
             continue;
         }

@@ -4,7 +4,7 @@
 #define SOUK_SERVER_HOST_CALL_BYTES_PRIVATE_H
 
 #include "server/host/shard_call.h"
-#include "server/host/wire.h"
+#include "shard/base/wire.h"
 #include "shard/replica/work.h"
 
 /* A struct that has grown has a field that is not described yet: describe it, then count it
@@ -45,7 +45,19 @@ MUST_USE enum status multi_decode_request(struct wire *wire, struct shard_call *
 void wire_multi_answer(struct wire *wire, const struct replica_query *query,
                        struct multi_read *multi);
 
-void wire_status(struct wire *wire, enum status *status);
-void wire_currency(struct wire *wire, char currency[4]);
+/* Two bools in the byte that the first had to itself at feature level 1. */
+static inline void wire_two_bools(struct wire *wire, bool *first, bool *second)
+{
+    bool extended = wire_bool_extended(wire, first, *second);
+    WIRE_SET(wire, *second, extended);
+}
+
+/* A list whose length both sides know. The caller would read past the end of a shorter one. */
+#define WIRE_EXACTLY(wire, list, wanted, each)                                           \
+    do {                                                                                 \
+        uint32_t count_ = (wanted);                                                      \
+        WIRE_LIST(wire, list, count_, each);                                             \
+        wire_require(wire, count_ == (wanted));                                          \
+    } while (0)
 
 #endif

@@ -33,35 +33,17 @@ WIRE_KNOWS(inventory_count_totals, 80);
 WIRE_KNOWS(inventory_leg, 160);
 WIRE_KNOWS(inventory_movements_wanted, 64);
 
-/* An array of structs, each described by a function. */
-#define WIRE_LIST(wire, object, list, count, type, each)                                 \
-    do {                                                                                 \
-        struct type *items_ =                                                            \
-            wire_items((wire), (object)->list, &(object)->count, sizeof *items_);        \
-        for (uint32_t i_ = 0; i_ < (object)->count; i_++) {                              \
-            each((wire), &items_[i_]);                                                   \
-        }                                                                                \
-        (object)->list = items_;                                                         \
-    } while (0)
-
-static const struct inventory_attribute *
-wire_attributes(struct wire *wire, const struct inventory_attribute *from,
-                uint32_t *count)
+static void wire_attribute(struct wire *wire, struct inventory_attribute *attribute)
 {
-    struct inventory_attribute *items = wire_items(wire, from, count, sizeof *items);
-    for (uint32_t i = 0; i < *count; i++) {
-        wire_slice(wire, &items[i].name);
-        WIRE_ENUM(wire, items[i].kind, inventory_attribute_kind,
-                  INVENTORY_ATTRIBUTE_FLAG);
-        wire_slice(wire, &items[i].text);
-        wire_i64(wire, &items[i].number);
-    }
-    return items;
+    wire_slice(wire, &attribute->name);
+    WIRE_BOUNDED(wire, attribute->kind, INVENTORY_ATTRIBUTE_FLAG);
+    wire_slice(wire, &attribute->text);
+    wire_i64(wire, &attribute->number);
 }
 
 static void wire_money(struct wire *wire, struct inventory_money *money)
 {
-    wire_currency(wire, money->currency);
+    wire_string(wire, money->currency, sizeof money->currency);
     wire_i64(wire, &money->units);
     wire_i32(wire, &money->nanos);
 }
@@ -84,9 +66,9 @@ static void wire_sku_state(struct wire *wire, struct inventory_sku *sku)
                         (sku->kit.size > 0 ? KIT : 0) +
                         (sku->release_ms != 0 ? RELEASE : 0) + (prices ? PRICES : 0),
                     2 * PRICES - 1);
-    sku->state = (enum sku_state)(number % STATES);
-    sku->tracking = (enum sku_tracking)(number % LOTS / STATES);
-    sku->lots = (enum sku_lots)(number % KIT / LOTS);
+    WIRE_SET(wire, sku->state, number % STATES);
+    WIRE_SET(wire, sku->tracking, number % LOTS / STATES);
+    WIRE_SET(wire, sku->lots, number % KIT / LOTS);
     if (sku->tracking > SKU_TRACKING_UNTRACKED || sku->lots > SKU_LOTS_SERIALS) {
         wire_fail(wire);
     }
@@ -108,16 +90,16 @@ static void wire_sku(struct wire *wire, struct inventory_sku *sku)
     wire_slice(wire, &sku->product_id);
     wire_slice(wire, &sku->name);
     wire_sku_state(wire, sku);
-    sku->attributes = wire_attributes(wire, sku->attributes, &sku->attribute_count);
-    sku->categories = wire_slices(wire, sku->categories, &sku->category_count);
+    WIRE_LIST(wire, sku->attributes, sku->attribute_count, wire_attribute);
+    WIRE_LIST(wire, sku->categories, sku->category_count, wire_slice);
     wire_slice(wire, &sku->brand);
     wire_money(wire, &sku->price);
     wire_money(wire, &sku->cost);
     wire_slice(wire, &sku->unit);
     wire_u32(wire, &sku->unit_exponent);
-    sku->options = wire_attributes(wire, sku->options, &sku->option_count);
-    sku->gtins = wire_slices(wire, sku->gtins, &sku->gtin_count);
-    sku->aliases = wire_slices(wire, sku->aliases, &sku->alias_count);
+    WIRE_LIST(wire, sku->options, sku->option_count, wire_attribute);
+    WIRE_LIST(wire, sku->gtins, sku->gtin_count, wire_slice);
+    WIRE_LIST(wire, sku->aliases, sku->alias_count, wire_slice);
     wire_slice(wire, &sku->embedding);
     wire_fixed(wire, &sku->etag);
     wire_i64(wire, &sku->create_ms);
@@ -131,7 +113,7 @@ static void wire_location_type(struct wire *wire, struct inventory_location *loc
     struct inventory_routing *routing = &location->routing;
     uint32_t both = wire_number(
         wire, location->type + types * inventory_routing_given(routing), 2 * types - 1);
-    location->type = (enum location_type)(both % types);
+    WIRE_SET(wire, location->type, both % types);
     if (both >= types) {
         wire_i32(wire, &routing->priority);
         wire_bool(wire, &routing->disabled);
@@ -148,7 +130,7 @@ static void wire_location(struct wire *wire, struct inventory_location *location
     wire_i32(wire, &location->latitude_e7);
     wire_i32(wire, &location->longitude_e7);
     wire_slice(wire, &location->time_zone);
-    location->channels = wire_slices(wire, location->channels, &location->channel_count);
+    WIRE_LIST(wire, location->channels, location->channel_count, wire_slice);
     wire_u64(wire, &location->version);
     wire_fixed(wire, &location->etag);
     wire_i64(wire, &location->create_ms);
@@ -159,7 +141,7 @@ static void wire_alias(struct wire *wire, struct inventory_alias *alias)
 {
     wire_slice(wire, &alias->identifier);
     wire_slice(wire, &alias->sku_id);
-    WIRE_ENUM(wire, alias->state, inventory_alias_state, INVENTORY_ALIAS_BOUND);
+    WIRE_BOUNDED(wire, alias->state, INVENTORY_ALIAS_BOUND);
     wire_fixed(wire, &alias->by);
 }
 
@@ -190,8 +172,7 @@ static void wire_level(struct wire *wire, struct inventory_level *level)
     wire_i64(wire, &level->shortfall);
     wire_fixed(wire, &level->etag);
     wire_i64(wire, &level->update_ms);
-    WIRE_LIST(wire, level, allotments, allotment_count, inventory_allotment,
-              wire_allotment);
+    WIRE_LIST(wire, level->allotments, level->allotment_count, wire_allotment);
     wire_i64(wire, &level->common);
 }
 
@@ -215,15 +196,15 @@ static bool wire_line_flags(struct wire *wire, struct inventory_hold_line *line)
                         (inventory_line_extended(line) ? COUNTED : 0) |
                         (uint32_t)line->kit_role << ROLE_SHIFT,
                     ((uint32_t)UINT16_MAX << ROLE_SHIFT) + COUNTED + FULFILLED);
-    line->fulfilled = number & FULFILLED;
-    line->kit_role = (uint16_t)(number >> ROLE_SHIFT);
+    WIRE_SET(wire, line->fulfilled, number & FULFILLED);
+    WIRE_SET(wire, line->kit_role, number >> ROLE_SHIFT);
     return number & COUNTED;
 }
 
 static void wire_hold(struct wire *wire, struct inventory_hold *hold)
 {
     wire_hold_id(wire, &hold->hold_id);
-    WIRE_ENUM(wire, hold->state, hold_state, HOLD_STATE_ABORTED);
+    WIRE_BOUNDED(wire, hold->state, HOLD_STATE_ABORTED);
     wire_slice(wire, &hold->owner);
     wire_slice(wire, &hold->reference);
     wire_slice(wire, &hold->channel);
@@ -242,7 +223,7 @@ static void wire_hold(struct wire *wire, struct inventory_hold *hold)
             wire_i64(wire, &lines[i].missing);
         }
     }
-    hold->lines = lines;
+    WIRE_SET(wire, hold->lines, lines);
     wire_bool(wire, &hold->allow_backorder);
     wire_i64(wire, &hold->create_ms);
     wire_i64(wire, &hold->expire_ms);
@@ -261,20 +242,10 @@ static void wire_position(struct wire *wire, struct ledger_position *position)
 
 static void wire_hold_event(struct wire *wire, struct inventory_hold_event *event)
 {
-    WIRE_ENUM(wire, event->kind, inventory_hold_event_kind, HOLD_EVENT_LAST);
+    WIRE_BOUNDED(wire, event->kind, HOLD_EVENT_LAST);
     wire_hold(wire, &event->hold);
     wire_i64(wire, &event->log_ms);
     wire_position(wire, &event->position);
-}
-
-static const struct inventory_hold_id *
-wire_hold_ids(struct wire *wire, const struct inventory_hold_id *from, uint32_t *count)
-{
-    struct inventory_hold_id *ids = wire_items(wire, from, count, sizeof *ids);
-    for (uint32_t i = 0; i < *count; i++) {
-        wire_hold_id(wire, &ids[i]);
-    }
-    return ids;
 }
 
 /* The reason, and the fields of feature level 2 if a bit beside it announces them. */
@@ -290,7 +261,7 @@ static void wire_reason(struct wire *wire, struct inventory_movement *movement)
         wire_fail(wire);
         number = 0;
     }
-    movement->reason = (enum stock_reason)(number & ~(uint32_t)REASON_EXTENDED);
+    WIRE_SET(wire, movement->reason, number & ~(uint32_t)REASON_EXTENDED);
     if (number & REASON_EXTENDED) {
         wire_i64(wire, &movement->occurred_ms);
         wire_slice(wire, &movement->trace.lot);
@@ -323,17 +294,16 @@ static void wire_movement(struct wire *wire, struct inventory_movement *movement
 static void wire_axis(struct wire *wire, struct inventory_axis *axis)
 {
     wire_slice(wire, &axis->name);
-    axis->values = wire_slices(wire, axis->values, &axis->value_count);
+    WIRE_LIST(wire, axis->values, axis->value_count, wire_slice);
 }
 
 static void wire_product(struct wire *wire, struct inventory_product *product)
 {
     wire_slice(wire, &product->product_id);
     wire_slice(wire, &product->name);
-    product->categories =
-        wire_slices(wire, product->categories, &product->category_count);
+    WIRE_LIST(wire, product->categories, product->category_count, wire_slice);
     wire_slice(wire, &product->brand);
-    WIRE_LIST(wire, product, axes, axis_count, inventory_axis, wire_axis);
+    WIRE_LIST(wire, product->axes, product->axis_count, wire_axis);
     wire_fixed(wire, &product->etag);
     wire_i64(wire, &product->create_ms);
     wire_i64(wire, &product->update_ms);
@@ -376,7 +346,7 @@ static void wire_check_lines(struct wire *wire, struct inventory_query *query)
             wire_i64(wire, &lines[i].not_before_ms);
         }
     }
-    query->check_lines = lines;
+    WIRE_SET(wire, query->check_lines, lines);
 }
 
 static void wire_check(struct wire *wire, struct inventory_check *check)
@@ -427,10 +397,10 @@ static void wire_asked(struct wire *wire, struct inventory_query *query)
 
 void wire_inventory_query(struct wire *wire, struct inventory_query *query)
 {
-    WIRE_ENUM(wire, query->kind, inventory_query_kind, INVENTORY_QUERY_LAST);
-    query->sku_ids = wire_slices(wire, query->sku_ids, &query->sku_count);
-    query->sku_hashes = wire_hashes(wire, query->sku_hashes, &query->sku_hash_count);
-    query->location_ids = wire_slices(wire, query->location_ids, &query->location_count);
+    WIRE_BOUNDED(wire, query->kind, INVENTORY_QUERY_LAST);
+    WIRE_LIST(wire, query->sku_ids, query->sku_count, wire_slice);
+    WIRE_LIST(wire, query->sku_hashes, query->sku_hash_count, wire_fixed);
+    WIRE_LIST(wire, query->location_ids, query->location_count, wire_slice);
     wire_bool(wire, &query->locations_known);
     wire_slice(wire, &query->demand.channel);
     wire_i64(wire, &query->demand.quantity);
@@ -438,14 +408,13 @@ void wire_inventory_query(struct wire *wire, struct inventory_query *query)
                            query->demand.allow_split || query->demand.allow_preorder ||
                                query->wanted.lot.size > 0 ||
                                query->wanted.serial.size > 0)) {
-        query->demand.allow_preorder = wire_bool_extended(
-            wire, &query->demand.allow_split, query->demand.allow_preorder);
+        wire_two_bools(wire, &query->demand.allow_split, &query->demand.allow_preorder);
         wire_slice(wire, &query->wanted.lot);
         wire_slice(wire, &query->wanted.serial);
     }
     wire_bool(wire, &query->as_known);
     wire_hold_id(wire, &query->hold_id);
-    query->hold_ids = wire_hold_ids(wire, query->hold_ids, &query->hold_id_count);
+    WIRE_LIST(wire, query->hold_ids, query->hold_id_count, wire_hold_id);
     wire_slice(wire, &query->owner);
     wire_position(wire, &query->from);
     wire_bool(wire, query->kind == INVENTORY_QUERY_AVAILABILITY ? &query->with_held
@@ -490,7 +459,7 @@ static void wire_availability(struct wire *wire, struct inventory_availability *
         if (sku != NULL && one == 1) {
             wire_sku(wire, sku);
         }
-        item->sku = sku;
+        WIRE_SET(wire, item->sku, sku);
     }
     wire_i64(wire, &item->available);
     wire_i64(wire, &item->best_available);
@@ -526,10 +495,9 @@ static void wire_told(struct wire *wire, struct inventory_answer *answer)
         if (outcome != NULL && one == 1) {
             wire_inventory_outcome(wire, outcome);
         }
-        answer->outcome = outcome;
+        WIRE_SET(wire, answer->outcome, outcome);
     }
-    answer->pending_hashes =
-        wire_hashes(wire, answer->pending_hashes, &answer->pending_count);
+    WIRE_LIST(wire, answer->pending_hashes, answer->pending_count, wire_fixed);
 }
 
 static void wire_counted(struct wire *wire, struct inventory_counted *line)
@@ -548,23 +516,7 @@ static void wire_open_count(struct wire *wire, struct inventory_open_count *coun
     wire_u64(wire, &count->changed);
     wire_i64(wire, &count->found);
     wire_i64(wire, &count->lost);
-    WIRE_LIST(wire, count, differences, difference_count, inventory_counted,
-              wire_counted);
-}
-
-/* NULL: there is none. */
-static const struct inventory_open_count *
-wire_open_count_of(struct wire *wire, const struct inventory_open_count *from)
-{
-    uint32_t count = from != NULL;
-    struct inventory_open_count *open = wire_items(wire, from, &count, sizeof *open);
-    if (count > 1) {
-        wire_fail(wire);
-    }
-    if (open != NULL && count == 1) {
-        wire_open_count(wire, open);
-    }
-    return count == 1 ? open : NULL;
+    WIRE_LIST(wire, count->differences, count->difference_count, wire_counted);
 }
 
 static void wire_expiry(struct wire *wire, struct inventory_expiry *expiry)
@@ -584,29 +536,27 @@ static void wire_expiries(struct wire *wire, struct inventory_answer *answer)
     }
     any = wire_bool_extended(wire, &answer->has_alias, any);
     for (uint32_t i = 0; any && i < answer->level_count; i++) {
-        WIRE_LIST(wire, &levels[i], expiries, expiry_count, inventory_expiry,
-                  wire_expiry);
+        WIRE_LIST(wire, levels[i].expiries, levels[i].expiry_count, wire_expiry);
     }
 }
 
 void wire_inventory_answer(struct wire *wire, struct inventory_answer *answer)
 {
     wire_status(wire, &answer->status);
-    WIRE_LIST(wire, answer, skus, sku_count, inventory_sku, wire_sku);
+    WIRE_LIST(wire, answer->skus, answer->sku_count, wire_sku);
     wire_u32(wire, &answer->looked);
-    WIRE_LIST(wire, answer, locations, location_count, inventory_location, wire_location);
-    WIRE_LIST(wire, answer, levels, level_count, inventory_level, wire_level);
-    WIRE_LIST(wire, answer, holds, hold_count, inventory_hold, wire_hold);
-    WIRE_LIST(wire, answer, hold_events, hold_event_count, inventory_hold_event,
-              wire_hold_event);
-    WIRE_LIST(wire, answer, movements, movement_count, inventory_movement, wire_movement);
-    WIRE_LIST(wire, answer, availabilities, availability_count, inventory_availability,
+    WIRE_LIST(wire, answer->locations, answer->location_count, wire_location);
+    WIRE_LIST(wire, answer->levels, answer->level_count, wire_level);
+    WIRE_LIST(wire, answer->holds, answer->hold_count, wire_hold);
+    WIRE_LIST(wire, answer->hold_events, answer->hold_event_count, wire_hold_event);
+    WIRE_LIST(wire, answer->movements, answer->movement_count, wire_movement);
+    WIRE_LIST(wire, answer->availabilities, answer->availability_count,
               wire_availability);
-    WIRE_LIST(wire, answer, checks, check_count, inventory_check, wire_check);
-    answer->missing = wire_slices(wire, answer->missing, &answer->missing_count);
-    answer->taken = wire_slices(wire, answer->taken, &answer->taken_count);
-    WIRE_LIST(wire, answer, products, product_count, inventory_product, wire_product);
-    WIRE_LIST(wire, answer, aliases, alias_count, inventory_alias, wire_alias);
+    WIRE_LIST(wire, answer->checks, answer->check_count, wire_check);
+    WIRE_LIST(wire, answer->missing, answer->missing_count, wire_slice);
+    WIRE_LIST(wire, answer->taken, answer->taken_count, wire_slice);
+    WIRE_LIST(wire, answer->products, answer->product_count, wire_product);
+    WIRE_LIST(wire, answer->aliases, answer->alias_count, wire_alias);
     wire_position(wire, &answer->next);
     if (wire_bool_extended(wire, &answer->missing_location,
                            answer->order_copy.size > 0)) {
@@ -615,7 +565,9 @@ void wire_inventory_answer(struct wire *wire, struct inventory_answer *answer)
     wire_expiries(wire, answer);
     wire_alias(wire, &answer->alias);
     wire_inventory_counters(wire, &answer->counters);
-    answer->open_count = wire_open_count_of(wire, answer->open_count);
+    uint32_t open_counts = answer->open_count != NULL;
+    WIRE_LIST(wire, answer->open_count, open_counts, wire_open_count);
+    wire_require(wire, open_counts <= 1);
     wire_slice(wire, &answer->next_page_token);
     wire_told(wire, answer);
 }
@@ -625,7 +577,7 @@ static void wire_source_failure(struct wire *wire,
 {
     wire_u64(wire, &failure->sequence);
     wire_status(wire, &failure->status);
-    WIRE_ENUM(wire, failure->field, inventory_field, INVENTORY_FIELD_LAST);
+    WIRE_BOUNDED(wire, failure->field, INVENTORY_FIELD_LAST);
     wire_bool(wire, &failure->repeated);
     wire_i64(wire, &failure->requested);
     wire_i64(wire, &failure->available);
@@ -645,17 +597,12 @@ static void wire_source(struct wire *wire, struct inventory_source_outcome *sour
     if (wire_bool_extended(wire, &source->stopped, source->restored)) {
         wire_bool(wire, &source->restored);
     }
-    WIRE_LIST(wire, source, failures, failure_count, inventory_source_failure,
-              wire_source_failure);
+    WIRE_LIST(wire, source->failures, source->failure_count, wire_source_failure);
 }
 
 static void wire_shortages(struct wire *wire, struct inventory_outcome *outcome)
 {
-    wire_u32(wire, &outcome->shortage_count);
-    if (outcome->shortage_count > INVENTORY_SHORTAGES_MAX) {
-        wire_fail(wire);
-        outcome->shortage_count = 0;
-    }
+    WIRE_BOUNDED(wire, outcome->shortage_count, INVENTORY_SHORTAGES_MAX);
     for (uint32_t i = 0; i < outcome->shortage_count; i++) {
         wire_u32(wire, &outcome->shortages[i].line);
         wire_i64(wire, &outcome->shortages[i].requested);
@@ -677,8 +624,8 @@ static void wire_made(struct wire *wire, struct inventory_outcome *outcome)
     if (made > MADE_RETAKEN) {
         wire_fail(wire);
     }
-    outcome->created = made == MADE_CREATED;
-    outcome->retaken = made == MADE_RETAKEN;
+    WIRE_SET(wire, outcome->created, made == MADE_CREATED);
+    WIRE_SET(wire, outcome->retaken, made == MADE_RETAKEN);
 }
 
 void wire_inventory_outcome(struct wire *wire, struct inventory_outcome *outcome)
@@ -702,14 +649,14 @@ void wire_inventory_outcome(struct wire *wire, struct inventory_outcome *outcome
     wire_bool(wire, &outcome->has_location);
     wire_bool(wire, &outcome->has_product);
     if (wire_bool_extended(wire, &outcome->has_count, outcome->has_delivery)) {
-        outcome->has_delivery = true;
+        WIRE_SET(wire, outcome->has_delivery, true);
         wire_i64(wire, &outcome->delivery.quantity);
         wire_i64(wire, &outcome->delivery.received);
         wire_i64(wire, &outcome->delivery.expected_ms);
         wire_i64(wire, &outcome->delivery_units);
     }
     wire_bool(wire, &outcome->has_alias);
-    WIRE_ENUM(wire, outcome->field, inventory_field, INVENTORY_FIELD_LAST);
+    WIRE_BOUNDED(wire, outcome->field, INVENTORY_FIELD_LAST);
     wire_u32(wire, &outcome->line);
     wire_fixed(wire, &outcome->etag);
     wire_u64(wire, &outcome->expected_line);

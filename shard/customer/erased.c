@@ -7,6 +7,7 @@
 
 #include "shard/base/heap.h"
 #include "shard/base/uuid.h"
+#include "shard/base/wire.h"
 #include "shard/customer/customer_private.h"
 #include "shard/storage/key.h"
 #include "shard/storage/store.h"
@@ -112,26 +113,17 @@ void erased_free(struct erased *erased)
 
 /* --- The store ----------------------------------------------------------------------------- */
 
-static void marker_encode(struct buffer *out, const struct marker_value *value)
+WIRE_INLINE void marker_wire(struct wire *wire, struct marker_value *value)
 {
-    encode_u8(out, ROW_VERSION);
-    encode_zigzag(out, value->erased_ms);
-    encode_zigzag(out, value->orders_ms);
-    encode_bytes(out, value->ids);
+    wire_version(wire, ROW_VERSION, 0, ROW_VERSION);
+    wire_i64(wire, &value->erased_ms);
+    wire_i64(wire, &value->orders_ms);
+    wire_slice(wire, &value->ids);
+    wire_require(wire, value->ids.size % ID_BYTES == 0);
 }
-
-static enum status marker_decode(struct slice bytes, struct marker_value *out)
-{
-    struct reader reader;
-    reader_init(&reader, bytes);
-    if (read_u8(&reader) > ROW_VERSION) {
-        return STATUS_VERSION;
-    }
-    out->erased_ms = read_zigzag(&reader);
-    out->orders_ms = read_zigzag(&reader);
-    out->ids = read_bytes(&reader);
-    return out->ids.size % ID_BYTES == 0 ? reader_finish(&reader) : STATUS_CHECKSUM;
-}
+static void marker_encode(struct buffer *out, const struct marker_value *record);
+static enum status marker_decode(struct slice bytes, struct marker_value *out);
+WIRE_RECORD(struct marker_value, marker_wire, marker_encode, marker_decode)
 
 /* `value` NULL deletes the row. */
 static void marker_stage(struct erased *erased, uint64_t hash,

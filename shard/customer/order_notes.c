@@ -1,28 +1,35 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/customer/order_notes.h"
 
+#include "shard/base/wire.h"
+
+static void order_note_wire(struct wire *wire, struct order_note *note)
+{
+    WIRE_BYTE(wire, note->kind);
+    WIRE_BYTE(wire, note->reported);
+    wire_fixed(wire, &note->sku_hash);
+    WIRE_VARINT(wire, note->units);
+    WIRE_SET(wire, note->units, note->units & INT64_MAX);
+    wire_i64(wire, &note->at_ms);
+    wire_slice(wire, &note->sku_id);
+}
+
 void order_note_encode(struct buffer *out, const struct order_note *note)
 {
-    bool purchase = note->kind == CUSTOMER_EVENT_PURCHASE;
-    encode_u8(out, (uint8_t)note->kind);
-    encode_u8(out, note->reported);
-    encode_le64(out, note->sku_hash);
-    encode_varint(out, (uint64_t)note->units);
-    encode_zigzag(out, purchase ? note->at_ms : 0);
-    encode_bytes(out, purchase ? note->sku_id : slice_of(NULL, 0));
+    struct order_note kept = *note;
+    if (note->kind != CUSTOMER_EVENT_PURCHASE) {
+        kept.at_ms = 0;
+        kept.sku_id.size = 0;
+    }
+    order_note_wire(WIRE_WRITER(out), &kept);
 }
 
 bool order_note_next(struct reader *reader, struct order_note *out)
 {
-    if (reader->failed || reader_left(reader) == 0) {
+    if (reader_left(reader) == 0) {
         return false;
     }
-    out->kind = (enum customer_event_kind)read_u8(reader);
-    out->reported = read_u8(reader) != 0;
-    out->sku_hash = read_le64(reader);
-    out->units = (int64_t)(read_varint(reader) & INT64_MAX);
-    out->at_ms = read_zigzag(reader);
-    out->sku_id = read_bytes(reader);
+    order_note_wire(WIRE_RESUME(reader, NULL), out);
     return !reader->failed;
 }
 

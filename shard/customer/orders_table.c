@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "shard/base/memory.h"
+#include "shard/base/wire.h"
 #include "shard/customer/orders_private.h"
 #include "shard/customer/persona.h"
 #include "shard/customer/row.h"
@@ -173,39 +174,35 @@ static void order_key(struct buffer *key, const struct order_row *row)
     encode_be64(key, row->place.hold_id.low);
 }
 
+WIRE_INLINE void order_wire(struct wire *wire, struct order_row *row,
+                            struct slice *sealed_id)
+{
+    wire_version(wire, ROW_VERSION, 0, ROW_VERSION);
+    wire_i64(wire, &row->changed_ms);
+    wire_i64(wire, &row->place.placed_ms);
+    wire_u64(wire, &row->version);
+    unsigned flags =
+        WIRE_FLAGS(wire, BYTE, wire_bit(row->notes.size > 0, FLAG_NOTES),
+                   {FLAG_BY_EVENTS, &row->by_events}, {FLAG_DETACHED, &row->detached});
+    wire_slice(wire, sealed_id);
+    if (flags & FLAG_NOTES) {
+        wire_slice(wire, &row->notes);
+    }
+}
+
 static void order_encode(struct buffer *out, const struct order_row *row,
                          struct slice sealed_id)
 {
-    encode_u8(out, ROW_VERSION);
-    encode_zigzag(out, row->changed_ms);
-    encode_zigzag(out, row->place.placed_ms);
-    encode_varint(out, row->version);
-    encode_u8(out, (uint8_t)((row->by_events ? FLAG_BY_EVENTS : 0) |
-                             (row->detached ? FLAG_DETACHED : 0) |
-                             (row->notes.size > 0 ? FLAG_NOTES : 0)));
-    encode_bytes(out, sealed_id);
-    if (row->notes.size > 0) {
-        encode_bytes(out, row->notes);
-    }
+    order_wire(WIRE_WRITER(out), WIRE_MUTABLE(row), &sealed_id);
 }
 
 static enum status order_decode(struct slice value, struct order_row *out,
                                 struct slice *out_sealed_id)
 {
-    struct reader reader;
-    reader_init(&reader, value);
-    if (read_u8(&reader) > ROW_VERSION) {
-        return STATUS_VERSION;
-    }
-    out->changed_ms = read_zigzag(&reader);
-    out->place.placed_ms = read_zigzag(&reader);
-    out->version = read_varint(&reader);
-    uint8_t flags = read_u8(&reader);
-    out->by_events = (flags & FLAG_BY_EVENTS) != 0;
-    out->detached = (flags & FLAG_DETACHED) != 0;
-    *out_sealed_id = read_bytes(&reader);
-    out->notes = flags & FLAG_NOTES ? read_bytes(&reader) : slice_of(NULL, 0);
-    return reader_finish(&reader);
+    struct wire *wire = WIRE_READER(value, NULL);
+    out->notes = slice_of(NULL, 0);
+    order_wire(wire, out, out_sealed_id);
+    return wire_finish(wire);
 }
 
 static void order_age(struct orders *orders, struct order_row *row, int64_t changed_ms)

@@ -7,8 +7,8 @@
 
 #include <stdlib.h>
 
-#include "shard/base/encode.h"
 #include "shard/base/feature_level.h"
+#include "shard/base/wire.h"
 #include "shard/customer/customer_private.h"
 
 static bool older_purchase(const struct customer_left_out *item)
@@ -17,22 +17,36 @@ static bool older_purchase(const struct customer_left_out *item)
            (item->kinds >> CUSTOMER_EVENT_PURCHASE & 1) != 0;
 }
 
-static void attach_events(struct buffer *bytes, const struct customer_row *row)
+/* An attachment is the persona's row. For a merge there follow this head, the events, and the
+ * hashes of older purchases. Returns the number of events. */
+WIRE_INLINE uint32_t attached_head_wire(struct wire *wire, int64_t *now_ms,
+                                        struct session_rules *rules, uint32_t event_count)
 {
+    wire_i64(wire, now_ms);
+    wire_i64(wire, &rules->gap_ms);
+    return wire_number(wire, event_count, CUSTOMER_EVIDENCE_EVENTS_MAX);
+}
+
+WIRE_INLINE void attached_event_wire(struct wire *wire, struct session_event *event)
+{
+    wire_i64(wire, &event->occurred_ms);
+    wire_fixed(wire, &event->sku_hash);
+    wire_u64(wire, &event->explicit_hash);
+    WIRE_VARINT(wire, event->quantity);
+    wire_u8(wire, &event->kind);
+}
+
+static void attach_events(struct buffer *bytes, int64_t now_ms,
+                          struct session_rules *rules, const struct customer_row *row)
+{
+    struct wire *wire = WIRE_WRITER(bytes);
     const struct left_out *older = row != NULL ? row->left_out : NULL;
     uint32_t count = row != NULL ? row->event_kept : 0;
-    encode_varint(bytes, count);
-    for (uint32_t i = 0; i < count; i++) {
-        const struct session_event *event = &row->events[i];
-        encode_zigzag(bytes, event->occurred_ms);
-        encode_le64(bytes, event->sku_hash);
-        encode_varint(bytes, event->explicit_hash);
-        encode_varint(bytes, event->quantity);
-        encode_u8(bytes, event->kind);
-    }
+    attached_head_wire(wire, &now_ms, rules, count);
+    WIRE_EACH(wire, row->events, count, attached_event_wire);
     for (uint32_t i = 0; older != NULL && i < older->count; i++) {
         if (older_purchase(&older->items[i])) {
-            encode_le64(bytes, older->items[i].sku_hash);
+            wire_fixed(wire, &older->items[i].sku_hash);
         }
     }
 }
@@ -65,15 +79,14 @@ enum status persona_context_attach(const struct customer_shard *shard,
         return STATUS_OK;
     }
     persona_encode(&row, &persona);
-    encode_bytes(&bytes, buffer_slice(&row));
+    wire_bytes(WIRE_WRITER(&bytes), buffer_slice(&row));
     buffer_close(&row);
     if (merged || persona.link_count > 0) {
-        encode_zigzag(&bytes, query->now_ms);
         struct session_rules rules;
         customer_rules(shard, &rules);
-        encode_zigzag(&bytes, rules.gap_ms);
         const struct customer_row *own = customer_find_to_read(shard, query->customer);
-        attach_events(&bytes, own != NULL ? customer_history_row(own) : NULL);
+        attach_events(&bytes, query->now_ms, &rules,
+                      own != NULL ? customer_history_row(own) : NULL);
     }
     context->persona = arena_slice(arena, buffer_slice(&bytes));
     bool whole = context->persona.size == bytes.size;
@@ -84,13 +97,13 @@ enum status persona_context_attach(const struct customer_shard *shard,
 enum status persona_context_read(const struct customer_context *context,
                                  struct persona *out_persona)
 {
-    struct reader reader;
-    if (context->persona.size == 0) {
-        return persona_decode(context->persona, out_persona);
+    struct wire *wire = WIRE_READER(context->persona, NULL);
+    struct slice row = {0};
+    if (context->persona.size > 0) {
+        wire_slice(wire, &row);
     }
-    reader_init(&reader, context->persona);
-    struct slice row = read_bytes(&reader);
-    return reader.failed ? STATUS_CHECKSUM : persona_decode(row, out_persona);
+    TRY(wire_result(wire));
+    return persona_decode(row, out_persona);
 }
 
 /* --- Merging ----------------------------------------------------------------------------- */
@@ -116,30 +129,23 @@ static void merged_add_older(struct merged *merged, uint64_t sku_hash)
 
 static enum status merged_add(struct merged *merged, struct slice attachment)
 {
-    struct reader reader;
-    reader_init(&reader, attachment);
-    (void)read_bytes(&reader);
-    merged->now_ms = read_zigzag(&reader);
-    merged->rules.gap_ms = read_zigzag(&reader);
-    uint64_t count = read_varint(&reader);
-    if (count > CUSTOMER_EVIDENCE_EVENTS_MAX) {
-        return STATUS_CHECKSUM;
-    }
+    struct wire *wire = WIRE_READER(attachment, NULL);
+    struct slice row;
+    wire_slice(wire, &row);
+    uint32_t count = attached_head_wire(wire, &merged->now_ms, &merged->rules, 0);
     memory_reserve((void **)&merged->events, &merged->event_capacity,
                    merged->event_count + count + 1, sizeof *merged->events);
     for (; count > 0; count--) {
         struct session_event *event = &merged->events[merged->event_count];
         event->ordinal = merged->event_count++;
-        event->occurred_ms = read_zigzag(&reader);
-        event->sku_hash = read_le64(&reader);
-        event->explicit_hash = read_varint(&reader);
-        event->quantity = (uint32_t)read_varint(&reader);
-        event->kind = read_u8(&reader);
+        attached_event_wire(wire, event);
     }
-    while (!reader.failed && reader_left(&reader) > 0) {
-        merged_add_older(merged, read_le64(&reader));
+    while (wire_unread(wire).size > 0) {
+        uint64_t sku_hash;
+        wire_fixed(wire, &sku_hash);
+        merged_add_older(merged, sku_hash);
     }
-    return reader_finish(&reader);
+    return wire_finish(wire);
 }
 
 static int event_compare(const void *left, const void *right)

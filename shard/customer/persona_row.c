@@ -2,7 +2,7 @@
 /* The value of ROW_PERSONA. */
 #include <string.h>
 
-#include "shard/base/encode.h"
+#include "shard/base/wire.h"
 #include "shard/customer/persona.h"
 #include "shard/customer/row.h"
 
@@ -26,18 +26,6 @@ enum {
     PERSON_WITHDRAWING_SHIFT = 11,
     PERSON_ALL = 16383,
 };
-
-static void encode_actor(struct buffer *value, struct hash128 actor)
-{
-    encode_le64(value, actor.high);
-    encode_le64(value, actor.low);
-}
-
-static struct hash128 read_actor(struct reader *reader)
-{
-    uint64_t high = read_le64(reader);
-    return (struct hash128){high, read_le64(reader)};
-}
 
 static uint8_t link_flags(const struct persona_link *link)
 {
@@ -65,143 +53,112 @@ static bool needs_level_3(const struct persona *persona)
             persona->copy.end) != 0;
 }
 
-static void encode_person(struct buffer *value, const struct persona *persona)
+WIRE_INLINE void person_wire(struct wire *wire, struct persona *persona)
 {
-    uint32_t id_flags = PERSON_ID | (persona->is_visitor ? PERSON_VISITOR : 0);
-    encode_varint(value, person_flags(persona) | (persona->id.size > 0 ? id_flags : 0));
-    encode_varint(value, persona->refusals);
-    encode_varint(value, persona->older_links);
-    encode_varint(value, persona->variant_key);
-    encode_varint(value, persona->copy.end);
+    unsigned id_flags = PERSON_ID | wire_bit(persona->is_visitor, PERSON_VISITOR);
+    unsigned flags = wire_number(
+        wire, person_flags(persona) | wire_bit(persona->id.size > 0, id_flags),
+        PERSON_ALL);
+    WIRE_SET(wire, persona->refused, flags & PERSONA_NO_CONSENT);
+    WIRE_SET(wire, persona->kept, flags >> PERSON_KEPT_SHIFT & PERSONA_NO_CONSENT);
+    WIRE_SET(wire, persona->granted, flags >> PERSON_GRANTED_SHIFT & PERSONA_NO_CONSENT);
+    WIRE_SET(wire, persona->withdrawing, flags >> PERSON_WITHDRAWING_SHIFT);
+    WIRE_SET(wire, persona->copy.complete, flags & PERSON_COMPLETE);
+    WIRE_SET(wire, persona->copy.current, flags & PERSON_CURRENT);
+    WIRE_SET(wire, persona->copy.is_copy, flags & PERSON_COPY);
+    wire_u32(wire, &persona->refusals);
+    WIRE_BOUNDED(wire, persona->older_links, PERSONA_OLDER_LINKS_MAX);
+    wire_u64(wire, &persona->variant_key);
+    wire_u64(wire, &persona->copy.end);
     if (persona->copy.is_copy) {
-        encode_actor(value, persona->copy.of);
+        wire_hash(wire, &persona->copy.of);
     }
-    if (persona->id.size > 0) {
-        encode_bytes(value, persona->id);
+    if (flags & PERSON_ID) {
+        wire_slice(wire, &persona->id);
+        WIRE_SET(wire, persona->is_visitor, flags & PERSON_VISITOR);
     }
 }
 
-static void encode_link(struct buffer *value, const struct persona_link *link)
+WIRE_INLINE void link_wire(struct wire *wire, struct persona_link *link, bool person)
 {
-    encode_actor(value, link->visitor);
-    encode_bytes(value, link->visitor_id);
-    encode_u8(value, (uint8_t)(link->state | link_flags(link)));
-    encode_zigzag(value, link->link_ms);
-    encode_le64(value, link->first_version);
-    encode_varint(value, link->version - link->first_version);
+    wire_hash(wire, &link->visitor);
+    wire_slice(wire, &link->visitor_id);
+    unsigned flags =
+        wire_number(wire, link->state | link_flags(link), person ? LINK_ALL : LINK_STATE);
+    WIRE_SET(wire, link->state, flags & LINK_STATE);
+    WIRE_SET(wire, link->account, flags & LINK_ACCOUNT);
+    wire_require(wire, link->state >= PERSONA_LINK_ACTIVE &&
+                           link->state <= PERSONA_LINK_ERASING);
+    wire_i64(wire, &link->link_ms);
+    wire_fixed(wire, &link->first_version);
+    uint64_t changes = wire_varint(wire, link->version - link->first_version);
+    WIRE_SET(wire, link->version, link->first_version + changes);
     if (link->state == PERSONA_LINK_ERASING) {
-        encode_actor(value, link->erasure);
+        wire_hash(wire, &link->erasure);
     }
     if (link->account) {
-        encode_zigzag(value, link->account_ms);
+        wire_i64(wire, &link->account_ms);
     }
-    if (link_flags(link) & LINK_FORMER) {
-        encode_actor(value, link->former);
+    if (flags & LINK_FORMER) {
+        wire_hash(wire, &link->former);
+    }
+}
+
+/* A reader that has set `link_bytes` skips the links. Any other learns their size. */
+WIRE_INLINE void links_wire(struct wire *wire, struct persona *persona, bool person)
+{
+    size_t left = 0;
+    WIRE_BOUNDED(wire, persona->link_count, PERSONA_LINKS_MAX);
+    if (!wire_writes(wire)) {
+        left = wire_unread(wire).size;
+        (void)read_raw(wire->in, persona->link_bytes);
+        persona->link_count = persona->link_bytes == 0 ? persona->link_count : 0;
+        memset(persona->links, 0, persona->link_count * sizeof *persona->links);
+    }
+    for (uint32_t i = 0; i < persona->link_count; i++) {
+        link_wire(wire, &persona->links[i], person);
+    }
+    WIRE_SET(wire, persona->link_bytes, left - wire_unread(wire).size);
+}
+
+WIRE_INLINE void preference_wire(struct wire *wire, struct persona_preference *preference)
+{
+    wire_slice(wire, &preference->name);
+    WIRE_BOUNDED(wire, preference->effect, PERSONA_NEVER);
+    wire_require(wire, preference->effect >= PERSONA_PREFER);
+    wire_slice(wire, &preference->filter);
+}
+
+/* `person` selects the version to write. */
+WIRE_INLINE void persona_wire(struct wire *wire, struct persona *persona, bool person)
+{
+    person = wire_nonzero_version(wire, person ? ROW_VERSION_PERSON : ROW_VERSION,
+                                  ROW_VERSION_PERSON) == ROW_VERSION_PERSON;
+    unsigned flags =
+        WIRE_FLAGS(wire, VARINT, persona->withdrawn, {FLAG_OWNED, &persona->owned},
+                   {FLAG_LEAVING, &persona->leaving});
+    wire_require(wire, flags <= FLAGS_ALL);
+    WIRE_SET(wire, persona->withdrawn, flags & PERSONA_NO_CONSENT);
+    if (persona->owned) {
+        wire_hash(wire, &persona->owner);
+    }
+    wire_u64(wire, &persona->version);
+    links_wire(wire, persona, person);
+    WIRE_ARRAY(wire, persona->profiles, persona->profile_count, wire_slice);
+    WIRE_ARRAY(wire, persona->preferences, persona->preference_count, preference_wire);
+    if (person) {
+        person_wire(wire, persona);
     }
 }
 
 void persona_encode(struct buffer *value, const struct persona *persona)
 {
     bool person = needs_level_3(persona);
-    if (!persona->owned && !person &&
-        persona->link_count + persona->profile_count + persona->preference_count == 0) {
-        return;
+    if (persona->owned || person ||
+        persona->link_count + persona->profile_count + persona->preference_count > 0) {
+        persona_wire(WIRE_WRITER(value), WIRE_MUTABLE(persona),
+                     person || persona->id.size > 0);
     }
-    person |= persona->id.size > 0;
-    encode_u8(value, person ? ROW_VERSION_PERSON : ROW_VERSION);
-    encode_u8(value, (uint8_t)(persona->withdrawn | (persona->owned ? FLAG_OWNED : 0) |
-                               (persona->leaving ? FLAG_LEAVING : 0)));
-    if (persona->owned) {
-        encode_actor(value, persona->owner);
-    }
-    encode_varint(value, persona->version);
-    encode_varint(value, persona->link_count);
-    for (uint32_t i = 0; i < persona->link_count; i++) {
-        encode_link(value, &persona->links[i]);
-    }
-    encode_varint(value, persona->profile_count);
-    for (uint32_t i = 0; i < persona->profile_count; i++) {
-        encode_bytes(value, persona->profiles[i]);
-    }
-    encode_varint(value, persona->preference_count);
-    for (uint32_t i = 0; i < persona->preference_count; i++) {
-        encode_bytes(value, persona->preferences[i].name);
-        encode_u8(value, (uint8_t)persona->preferences[i].effect);
-        encode_bytes(value, persona->preferences[i].filter);
-    }
-    if (person) {
-        encode_person(value, persona);
-    }
-}
-
-/* Fails the reader, and returns `least`, if the number is out of range. */
-static uint32_t read_within(struct reader *reader, uint32_t least, uint32_t most)
-{
-    uint64_t number = read_varint(reader);
-    if (number < least || number > most) {
-        reader_fail(reader);
-        return least;
-    }
-    return (uint32_t)number;
-}
-
-static void read_link(struct reader *reader, bool person, struct persona_link *link)
-{
-    *link = (struct persona_link){.visitor = read_actor(reader)};
-    link->visitor_id = read_bytes(reader);
-    uint32_t flags =
-        read_within(reader, PERSONA_LINK_ACTIVE, person ? LINK_ALL : LINK_STATE);
-    link->state = (enum persona_link_state)(flags & LINK_STATE);
-    if (link->state < PERSONA_LINK_ACTIVE || link->state > PERSONA_LINK_ERASING) {
-        reader_fail(reader);
-    }
-    link->account = (flags & LINK_ACCOUNT) != 0;
-    link->link_ms = read_zigzag(reader);
-    link->first_version = read_le64(reader);
-    link->version = link->first_version + read_varint(reader);
-    if (link->state == PERSONA_LINK_ERASING) {
-        link->erasure = read_actor(reader);
-    }
-    link->account_ms = link->account ? read_zigzag(reader) : 0;
-    if (flags & LINK_FORMER) {
-        link->former = read_actor(reader);
-    }
-}
-
-static void read_person(struct reader *reader, struct persona *persona)
-{
-    uint32_t flags = read_within(reader, 0, PERSON_ALL);
-    persona->refused = (uint8_t)(flags & PERSONA_NO_CONSENT);
-    persona->kept = (uint8_t)(flags >> PERSON_KEPT_SHIFT & PERSONA_NO_CONSENT);
-    persona->granted = (uint8_t)(flags >> PERSON_GRANTED_SHIFT & PERSONA_NO_CONSENT);
-    persona->withdrawing = (uint8_t)(flags >> PERSON_WITHDRAWING_SHIFT);
-    persona->copy.complete = (flags & PERSON_COMPLETE) != 0;
-    persona->copy.current = (flags & PERSON_CURRENT) != 0;
-    persona->copy.is_copy = (flags & PERSON_COPY) != 0;
-    persona->refusals = read_within(reader, 0, UINT32_MAX);
-    persona->older_links = read_within(reader, 0, PERSONA_OLDER_LINKS_MAX);
-    persona->variant_key = read_varint(reader);
-    persona->copy.end = read_varint(reader);
-    if (persona->copy.is_copy) {
-        persona->copy.of = read_actor(reader);
-    }
-    if (flags & PERSON_ID) {
-        persona->id = read_bytes(reader);
-        persona->is_visitor = (flags & PERSON_VISITOR) != 0;
-    }
-}
-
-static void read_links(struct reader *reader, bool person, uint32_t skipped_bytes,
-                       struct persona *persona)
-{
-    uint32_t count = read_within(reader, 0, PERSONA_LINKS_MAX);
-    size_t left = reader_left(reader);
-    (void)read_raw(reader, skipped_bytes);
-    persona->link_count = skipped_bytes == 0 ? count : 0;
-    for (uint32_t i = 0; i < persona->link_count; i++) {
-        read_link(reader, person, &persona->links[i]);
-    }
-    persona->link_bytes = (uint32_t)(left - reader_left(reader));
 }
 
 enum status persona_decode(struct slice value, struct persona *out_persona)
@@ -212,43 +169,13 @@ enum status persona_decode(struct slice value, struct persona *out_persona)
 enum status persona_decode_unlinked(struct slice value, uint32_t link_bytes,
                                     struct persona *out_persona)
 {
-    struct persona *persona = out_persona;
-    struct reader reader;
-    memset(persona, 0, offsetof(struct persona, links));
-    if (value.size == 0) {
-        return STATUS_OK;
+    struct wire *wire = WIRE_READER(value, NULL);
+    memset(out_persona, 0, offsetof(struct persona, links));
+    if (value.size > 0) {
+        out_persona->link_bytes = link_bytes;
+        persona_wire(wire, out_persona, false);
     }
-    reader_init(&reader, value);
-    uint8_t version = read_u8(&reader);
-    bool person = version == ROW_VERSION_PERSON;
-    if (version != ROW_VERSION && !person) {
-        return version == 0 ? STATUS_CHECKSUM : STATUS_VERSION;
-    }
-    uint32_t flags = read_within(&reader, 0, FLAGS_ALL);
-    persona->withdrawn = (uint8_t)(flags & PERSONA_NO_CONSENT);
-    persona->owned = (flags & FLAG_OWNED) != 0;
-    persona->leaving = (flags & FLAG_LEAVING) != 0;
-    if (persona->owned) {
-        persona->owner = read_actor(&reader);
-    }
-    persona->version = read_varint(&reader);
-    read_links(&reader, person, link_bytes, persona);
-    persona->profile_count = read_within(&reader, 0, PERSONA_PROFILES_MAX);
-    for (uint32_t i = 0; i < persona->profile_count; i++) {
-        persona->profiles[i] = read_bytes(&reader);
-    }
-    persona->preference_count = read_within(&reader, 0, PERSONA_PREFERENCES_MAX);
-    for (uint32_t i = 0; i < persona->preference_count; i++) {
-        struct persona_preference *preference = &persona->preferences[i];
-        preference->name = read_bytes(&reader);
-        preference->effect =
-            (enum persona_effect)read_within(&reader, PERSONA_PREFER, PERSONA_NEVER);
-        preference->filter = read_bytes(&reader);
-    }
-    if (person) {
-        read_person(&reader, persona);
-    }
-    return reader_finish(&reader);
+    return wire_finish(wire);
 }
 
 uint32_t persona_link_find(const struct persona *persona, struct hash128 visitor)

@@ -5,7 +5,7 @@
  */
 #include "shard/customer/replay.h"
 
-#include "shard/base/encode.h"
+#include "shard/base/wire.h"
 #include "shard/customer/customer_private.h"
 
 enum {
@@ -24,23 +24,30 @@ struct replay_summary customer_replay_summary(const struct customer_shard *shard
     return summary;
 }
 
-static void actor_encode(struct hash128 id, const struct customer_row *history,
-                         struct buffer *out)
+/* An event's time and session are stored relative to those of the event before it. */
+WIRE_INLINE void replay_actor_wire(struct wire *wire, struct replay_actor *actor)
 {
     struct session_event last = {0};
-    encode_le64(out, id.high);
-    encode_le64(out, id.low);
-    encode_varint(out, history->event_kept);
-    for (uint32_t i = 0; i < history->event_kept; i++) {
-        const struct session_event *event = &history->events[i];
+    wire_hash(wire, &actor->id);
+    WIRE_BOUNDED(wire, actor->event_count, CUSTOMER_EVIDENCE_EVENTS_MAX);
+    wire_require(wire, actor->event_count > 0);
+    WIRE_ALLOCATE(wire, actor->events, actor->event_count);
+    for (uint32_t i = 0; i < actor->event_count && wire_ok(wire); i++) {
+        struct session_event *event = WIRE_MUTABLE(&actor->events[i]);
         bool new_session = event->explicit_hash != last.explicit_hash;
-        encode_u8(out, (uint8_t)(event->kind | (new_session ? NEW_SESSION : 0)));
+        unsigned kind = WIRE_FLAGS(wire, BYTE, event->kind, {NEW_SESSION, &new_session});
+        WIRE_SET(wire, event->kind, kind % NEW_SESSION);
+        WIRE_SET(wire, event->ordinal, i);
+        WIRE_SET(wire, event->explicit_hash, last.explicit_hash);
         if (new_session) {
-            encode_le64(out, event->explicit_hash);
+            wire_fixed(wire, &event->explicit_hash);
         }
-        encode_le64(out, event->sku_hash);
-        encode_zigzag(out, event->occurred_ms - last.occurred_ms);
-        encode_varint(out, event->quantity);
+        wire_fixed(wire, &event->sku_hash);
+        int64_t step_ms = wire_zigzag(
+            wire, wire_writes(wire) ? event->occurred_ms - last.occurred_ms : 0);
+        WIRE_SET(wire, event->occurred_ms,
+                 (uint64_t)last.occurred_ms + (uint64_t)step_ms);
+        WIRE_VARINT(wire, event->quantity);
         last = *event;
     }
 }
@@ -66,7 +73,9 @@ bool customer_replay_page(const struct customer_shard *shard, uint64_t hash_max,
         if (customer_hash(row->id) <= hash_max && customer_is_evidence(row) &&
             customer_history_row(row)->event_kept > 0 &&
             !has_private_event(customer_history_row(row))) {
-            actor_encode(row->id, customer_history_row(row), out);
+            const struct customer_row *history = customer_history_row(row);
+            struct replay_actor actor = {row->id, history->events, history->event_kept};
+            replay_actor_wire(WIRE_WRITER(out), &actor);
         }
     }
     return true;
@@ -75,35 +84,10 @@ bool customer_replay_page(const struct customer_shard *shard, uint64_t hash_max,
 enum status replay_actor_read(struct slice *page, struct arena *arena,
                               struct replay_actor *out_actor)
 {
-    struct session_event event = {0};
-    struct reader reader;
-    reader_init(&reader, *page);
-    out_actor->id.high = read_le64(&reader);
-    out_actor->id.low = read_le64(&reader);
-    uint64_t count = read_varint(&reader);
-    if (count == 0 || count > CUSTOMER_EVIDENCE_EVENTS_MAX) {
-        return STATUS_CHECKSUM;
-    }
-    struct session_event *events = arena_alloc(arena, count * sizeof *events);
-    if (events == NULL) {
-        return STATUS_TOO_LARGE;
-    }
-    for (; event.ordinal < count; event.ordinal++) {
-        uint8_t kind = read_u8(&reader);
-        event.kind = kind & (NEW_SESSION - 1);
-        event.explicit_hash =
-            kind & NEW_SESSION ? read_le64(&reader) : event.explicit_hash;
-        event.sku_hash = read_le64(&reader);
-        event.occurred_ms =
-            (int64_t)((uint64_t)event.occurred_ms + (uint64_t)read_zigzag(&reader));
-        event.quantity = (uint32_t)read_varint(&reader);
-        events[event.ordinal] = event;
-    }
-    out_actor->events = events;
-    out_actor->event_count = (uint32_t)count;
-    *page =
-        slice_of(page->data + page->size - reader_left(&reader), reader_left(&reader));
-    return reader.failed ? STATUS_CHECKSUM : STATUS_OK;
+    struct wire *wire = WIRE_READER(*page, arena);
+    replay_actor_wire(wire, out_actor);
+    *page = wire_unread(wire);
+    return wire_result(wire);
 }
 
 static bool parts_equal(const struct session_part *a, const struct session_part *b)

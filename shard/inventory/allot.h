@@ -51,8 +51,5 @@ void allot_view(const struct level_row *level, struct arena *arena,
                 struct inventory_level *out);
 /* Copies all; freed with free(). */
 struct level_allotments *allot_new(const struct level_allotment *items, uint32_t count);
-void allot_encode(struct buffer *out, const struct level_allotments *allotments);
-/* NULL: the reader has failed. */
-struct level_allotments *allot_decode(struct reader *reader);
 
 #endif

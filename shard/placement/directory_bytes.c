@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <string.h>
 
-#include "shard/base/encode.h"
 #include "shard/base/memory.h"
+#include "shard/base/wire.h"
 #include "shard/placement/directory.h"
 #include "shard/placement/record.h"
 
@@ -23,82 +23,124 @@ enum {
     DIRECTORY_RECORD_FORGET_COUNT = 7,
 };
 
-static void encode_node(const struct directory_node *node, struct buffer *out)
+/* A node's record begins with its id. */
+static void node_record_wire(struct wire *wire, uint64_t tag, struct directory *directory,
+                             size_t index)
 {
-    encode_varint(out, node->node_id);
-    encode_le64(out, node->nonce.high);
-    encode_le64(out, node->nonce.low);
-    encode_bytes(out, slice_from_string(node->peer_address));
-    encode_bytes(out, slice_from_string(node->client_address));
+    uint64_t node_id = wire_varint(wire, directory->nodes[index].node_id);
+    struct directory_node *node = &directory->nodes[index];
+    WIRE_SET(wire, node, WIRE_MUTABLE(directory_find_node(directory, node_id)));
+    if (node == NULL) {
+        wire_fail(wire);
+    } else if (tag == DIRECTORY_RECORD_CAPACITY) {
+        wire_u64(wire, &node->capacity.memory_bytes);
+        wire_u64(wire, &node->capacity.disk_bytes);
+        wire_require(wire, node_capacity_valid(node->capacity));
+    } else {
+        label_wire(wire, node->name);
+        label_wire(wire, node->zone);
+        unsigned flags =
+            WIRE_FLAGS(wire, VARINT, 0, {DIRECTORY_NODE_DROPPED, &node->dropped},
+                       {DIRECTORY_NODE_DEAD, &node->dead});
+        wire_require(wire, flags <= (DIRECTORY_NODE_DROPPED | DIRECTORY_NODE_DEAD));
+    }
+}
+
+static void preferred_record_wire(struct wire *wire, struct directory *directory,
+                                  size_t index)
+{
+    uint64_t replica_id =
+        wire_varint(wire, wire_writes(wire) ? directory->places[index].replica_id : 0);
+    const struct directory_place *place =
+        wire_writes(wire) ? NULL : directory_find_replica(directory, replica_id);
+    wire_require(wire, place != NULL && !place->leaving);
+    if (place != NULL) {
+        WIRE_SET(wire, WIRE_MUTABLE(place)->preferred, true);
+    }
+}
+
+static void size_record_wire(struct wire *wire, struct sizes *sizes, size_t index)
+{
+    struct shard_size *size =
+        wire_writes(wire) ? &sizes->shards[index] : &(struct shard_size){0};
+    wire_u64(wire, &size->shard_id);
+    wire_u64(wire, &size->memory_bytes);
+    wire_u64(wire, &size->fixed_bytes);
+    wire_u64(wire, &size->disk_bytes);
+    wire_u64(wire, &size->writes_per_s);
+    wire_require(wire, shard_size_valid(size) && sizes->count < LAYOUT_SHARDS_MAX);
+    if (!wire_writes(wire) && wire_ok(wire)) {
+        sizes_set(sizes, size);
+    }
+}
+
+static void record_wire(struct wire *wire, uint64_t tag, void *object, size_t index)
+{
+    struct directory *directory = object;
+    switch (tag) {
+    case DIRECTORY_RECORD_NODE:
+    case DIRECTORY_RECORD_CAPACITY:
+        node_record_wire(wire, tag, directory, index);
+        break;
+    case DIRECTORY_RECORD_SPEC:
+        wire_u64(wire, &directory->generation);
+        WIRE_NESTED(wire, spec_encode, &directory->spec, spec_decode, &directory->spec);
+        wire_require(wire, directory->generation > 0);
+        break;
+    case DIRECTORY_RECORD_PREFERRED:
+        preferred_record_wire(wire, directory, index);
+        break;
+    case DIRECTORY_RECORD_LAYOUT:
+        WIRE_NESTED(wire, layout_encode, &directory->layout, layout_decode,
+                    &directory->layout);
+        wire_require(wire, directory->layout.revision > 0);
+        break;
+    case DIRECTORY_RECORD_SIZE:
+        size_record_wire(wire, &directory->sizes, index);
+        break;
+    case DIRECTORY_RECORD_FORGET_COUNT:
+        wire_u64(wire, &directory->forget_count);
+        break;
+    default:
+        wire_require_known(wire, false);
+    }
 }
 
 static void encode_records(const struct directory *directory, struct buffer *out)
 {
-    struct buffer payload;
-    buffer_init(&payload);
     for (uint32_t i = 0; i < directory->node_count; i++) {
         const struct directory_node *node = &directory->nodes[i];
-        uint8_t flags = (uint8_t)((node->dropped ? DIRECTORY_NODE_DROPPED : 0) |
-                                  (node->dead ? DIRECTORY_NODE_DEAD : 0));
-        if (node->name[0] != '\0' || node->zone[0] != '\0' || flags != 0) {
-            encode_varint(&payload, node->node_id);
-            encode_bytes(&payload, slice_from_string(node->name));
-            encode_bytes(&payload, slice_from_string(node->zone));
-            encode_u8(&payload, flags);
-            record_flush(out, DIRECTORY_RECORD_NODE, &payload);
+        if (node->name[0] != '\0' || node->zone[0] != '\0' || node->dropped ||
+            node->dead) {
+            record_write(out, record_wire, DIRECTORY_RECORD_NODE, directory, i);
         }
     }
     if (directory->generation > 0) {
-        struct buffer spec;
-        buffer_init(&spec);
-        spec_encode(&directory->spec, &spec);
-        encode_varint(&payload, directory->generation);
-        encode_bytes(&payload, buffer_slice(&spec));
-        record_flush(out, DIRECTORY_RECORD_SPEC, &payload);
-        buffer_close(&spec);
+        record_write(out, record_wire, DIRECTORY_RECORD_SPEC, directory, 0);
     }
     for (size_t i = 0; i < directory->place_count; i++) {
         if (directory->places[i].preferred) {
-            encode_varint(&payload, directory->places[i].replica_id);
-            record_flush(out, DIRECTORY_RECORD_PREFERRED, &payload);
+            record_write(out, record_wire, DIRECTORY_RECORD_PREFERRED, directory, i);
         }
     }
     if (directory->layout.revision > 0) {
-        struct buffer layout = {0};
-        layout_encode(&directory->layout, &layout);
-        encode_bytes(&payload, buffer_slice(&layout));
-        record_flush(out, DIRECTORY_RECORD_LAYOUT, &payload);
-        buffer_close(&layout);
+        record_write(out, record_wire, DIRECTORY_RECORD_LAYOUT, directory, 0);
     }
-    buffer_close(&payload);
 }
 
 static void encode_level_3_records(const struct directory *directory, struct buffer *out)
 {
-    struct buffer payload = {0};
     for (uint32_t i = 0; i < directory->node_count; i++) {
-        const struct directory_node *node = &directory->nodes[i];
-        if (node->capacity.memory_bytes != 0) {
-            encode_varint(&payload, node->node_id);
-            encode_varint(&payload, node->capacity.memory_bytes);
-            encode_varint(&payload, node->capacity.disk_bytes);
-            record_flush(out, DIRECTORY_RECORD_CAPACITY, &payload);
+        if (directory->nodes[i].capacity.memory_bytes != 0) {
+            record_write(out, record_wire, DIRECTORY_RECORD_CAPACITY, directory, i);
         }
     }
     for (size_t i = 0; i < directory->sizes.count; i++) {
-        const struct shard_size *size = &directory->sizes.shards[i];
-        encode_varint(&payload, size->shard_id);
-        encode_varint(&payload, size->memory_bytes);
-        encode_varint(&payload, size->fixed_bytes);
-        encode_varint(&payload, size->disk_bytes);
-        encode_varint(&payload, size->writes_per_s);
-        record_flush(out, DIRECTORY_RECORD_SIZE, &payload);
+        record_write(out, record_wire, DIRECTORY_RECORD_SIZE, directory, i);
     }
     if (directory->forget_count > 0) {
-        encode_varint(&payload, directory->forget_count);
-        record_flush(out, DIRECTORY_RECORD_FORGET_COUNT, &payload);
+        record_write(out, record_wire, DIRECTORY_RECORD_FORGET_COUNT, directory, 0);
     }
-    buffer_close(&payload);
 }
 
 /* Appends the records, and returns the oldest format that says everything. */
@@ -119,69 +161,10 @@ static uint8_t encode_all_records(const struct directory *directory, struct buff
     return out->size > 0 ? 2 : 1;
 }
 
-void directory_encode(const struct directory *directory, struct buffer *out)
+static void address_wire(struct wire *wire, char *address)
 {
-    struct buffer records;
-    buffer_init(&records);
-    uint8_t format = encode_all_records(directory, &records);
-    encode_u8(out, format);
-    encode_varint(out, directory->version);
-    encode_varint(out, directory->next_node_id);
-    encode_varint(out, directory->next_replica_id);
-    encode_varint(out, directory->node_count);
-    for (uint32_t i = 0; i < directory->node_count; i++) {
-        encode_node(&directory->nodes[i], out);
-    }
-    encode_varint(out, directory->place_count);
-    for (size_t i = 0; i < directory->place_count; i++) {
-        const struct directory_place *place = &directory->places[i];
-        encode_varint(out, place->shard_id);
-        encode_varint(out, place->replica_id);
-        encode_varint(out, place->node_id);
-        encode_u8(out, (uint8_t)((place->leaving ? DIRECTORY_FLAG_LEAVING : 0) |
-                                 (place->let_go ? DIRECTORY_FLAG_LET_GO : 0) |
-                                 (place->reader ? DIRECTORY_FLAG_READER : 0) |
-                                 (place->expired ? DIRECTORY_FLAG_EXPIRED : 0)));
-    }
-    if (format > 1) {
-        encode_bytes(out, buffer_slice(&records));
-    }
-    buffer_close(&records);
-}
-
-static void read_address(struct reader *reader, char *out)
-{
-    struct slice text = read_bytes(reader);
-    if (text.size > DIRECTORY_ADDRESS_BYTES_MAX ||
-        (text.size > 0 && memchr(text.data, '\0', text.size) != NULL)) {
-        reader_fail(reader);
-        return;
-    }
-    if (text.size > 0) {
-        memcpy(out, text.data, text.size);
-    }
-    out[text.size] = '\0';
-}
-
-static void read_nodes(struct reader *reader, struct directory *out)
-{
-    uint64_t count = read_varint(reader);
-    if (count > DIRECTORY_NODES_MAX) {
-        reader_fail(reader);
-    }
-    for (uint64_t i = 0; i < count && !reader->failed; i++) {
-        struct directory_node *node = &out->nodes[i];
-        node->node_id = read_varint(reader);
-        node->nonce.high = read_le64(reader);
-        node->nonce.low = read_le64(reader);
-        read_address(reader, node->peer_address);
-        read_address(reader, node->client_address);
-        if (node->node_id == 0 || node->node_id >= out->next_node_id ||
-            (i > 0 && node->node_id <= out->nodes[i - 1].node_id)) {
-            reader_fail(reader);
-        }
-        out->node_count++;
-    }
+    size_t size = wire_string(wire, address, DIRECTORY_ADDRESS_BYTES_MAX + 1).size;
+    wire_require(wire, strlen(address) == size);
 }
 
 static bool place_less(const struct directory_place *a, const struct directory_place *b)
@@ -190,145 +173,76 @@ static bool place_less(const struct directory_place *a, const struct directory_p
            (a->shard_id == b->shard_id && a->replica_id < b->replica_id);
 }
 
-static void read_places(struct reader *reader, uint8_t format, struct directory *out)
+static void places_wire(struct wire *wire, struct directory *directory, unsigned format)
 {
-    uint8_t flags_end = format >= 3 ? DIRECTORY_FLAG_EXPIRED << 1 : DIRECTORY_FLAG_READER;
-    uint64_t count = read_varint(reader);
-    if (count > DIRECTORY_PLACES_MAX ||
-        count > reader_left(reader) / DIRECTORY_PLACE_BYTES_MIN) {
-        reader_fail(reader);
-        return;
+    unsigned flags_end =
+        format >= 3 ? DIRECTORY_FLAG_EXPIRED << 1 : DIRECTORY_FLAG_READER;
+    WIRE_BOUNDED(wire, directory->place_count, DIRECTORY_PLACES_MAX);
+    wire_require(wire, directory->place_count <=
+                           wire_unread(wire).size / DIRECTORY_PLACE_BYTES_MIN);
+    if (!wire_writes(wire) && wire_ok(wire)) {
+        directory->place_capacity = directory->place_count + 1;
+        directory->places =
+            memory_zalloc(directory->place_capacity * sizeof *directory->places);
     }
-    memory_reserve((void **)&out->places, &out->place_capacity, (size_t)count + 1,
-                   sizeof *out->places);
-    for (uint64_t i = 0; i < count && !reader->failed; i++) {
-        struct directory_place *place = &out->places[i];
-        *place = (struct directory_place){.shard_id = read_varint(reader)};
-        place->replica_id = read_varint(reader);
-        place->node_id = read_varint(reader);
-        uint8_t flags = read_u8(reader);
-        place->leaving = (flags & DIRECTORY_FLAG_LEAVING) != 0;
-        place->let_go = (flags & DIRECTORY_FLAG_LET_GO) != 0;
-        place->reader = (flags & DIRECTORY_FLAG_READER) != 0;
-        place->expired = (flags & DIRECTORY_FLAG_EXPIRED) != 0;
-        if (flags >= flags_end ||
-            ((place->let_go || place->expired) && !place->leaving) ||
-            place->shard_id == 0 || place->replica_id == 0 || place->node_id == 0 ||
-            (i > 0 && !place_less(place - 1, place))) {
-            reader_fail(reader);
-        }
-        out->place_count++;
+    for (size_t i = 0; i < directory->place_count && wire_ok(wire); i++) {
+        struct directory_place *place = &directory->places[i];
+        wire_u64(wire, &place->shard_id);
+        wire_u64(wire, &place->replica_id);
+        wire_u64(wire, &place->node_id);
+        unsigned flags =
+            WIRE_FLAGS(wire, BYTE, 0, {DIRECTORY_FLAG_LEAVING, &place->leaving},
+                       {DIRECTORY_FLAG_LET_GO, &place->let_go},
+                       {DIRECTORY_FLAG_READER, &place->reader},
+                       {DIRECTORY_FLAG_EXPIRED, &place->expired});
+        wire_require(wire, flags < flags_end);
+        wire_require(wire, place->leaving || !(place->let_go || place->expired));
+        wire_require(wire, place->shard_id != 0 && place->replica_id != 0 &&
+                               place->node_id != 0);
+        wire_require(wire, i == 0 || place_less(place - 1, place));
     }
 }
 
-static void read_node_record(struct reader *reader, struct directory *out)
+/* Writes in `format` and ends with `records`. Returns the records when reading. */
+static struct slice directory_wire(struct wire *wire, struct directory *directory,
+                                   unsigned format, struct slice records)
 {
-    const struct directory_node *found = directory_find_node(out, read_varint(reader));
-    if (found == NULL) {
-        reader_fail(reader);
-        return;
+    format = wire_nonzero_version(wire, format, DIRECTORY_VERSION);
+    wire_u64(wire, &directory->version);
+    wire_u64(wire, &directory->next_node_id);
+    wire_u64(wire, &directory->next_replica_id);
+    WIRE_BOUNDED(wire, directory->node_count, DIRECTORY_NODES_MAX);
+    for (uint32_t i = 0; i < directory->node_count; i++) {
+        struct directory_node *node = &directory->nodes[i];
+        wire_u64(wire, &node->node_id);
+        wire_require(wire, node->node_id > (i > 0 ? node[-1].node_id : 0) &&
+                               node->node_id < directory->next_node_id);
+        wire_hash(wire, &node->nonce);
+        address_wire(wire, node->peer_address);
+        address_wire(wire, node->client_address);
     }
-    struct directory_node *node = &out->nodes[found - out->nodes];
-    record_read_label(reader, node->name);
-    record_read_label(reader, node->zone);
-    uint64_t flags =
-        record_read_bounded(reader, DIRECTORY_NODE_DROPPED | DIRECTORY_NODE_DEAD);
-    node->dropped = (flags & DIRECTORY_NODE_DROPPED) != 0;
-    node->dead = (flags & DIRECTORY_NODE_DEAD) != 0;
+    places_wire(wire, directory, format);
+    return format > 1 ? wire_bytes(wire, records) : records;
 }
 
-static void read_capacity_record(struct reader *reader, struct directory *out)
+void directory_encode(const struct directory *directory, struct buffer *out)
 {
-    const struct directory_node *found = directory_find_node(out, read_varint(reader));
-    struct node_capacity capacity = {.memory_bytes = read_varint(reader)};
-    capacity.disk_bytes = read_varint(reader);
-    if (found == NULL || !node_capacity_valid(capacity)) {
-        reader_fail(reader);
-    } else {
-        out->nodes[found - out->nodes].capacity = capacity;
-    }
-}
-
-static void read_size_record(struct reader *reader, struct directory *out)
-{
-    struct shard_size size = {.shard_id = read_varint(reader)};
-    size.memory_bytes = read_varint(reader);
-    size.fixed_bytes = read_varint(reader);
-    size.disk_bytes = read_varint(reader);
-    size.writes_per_s = read_varint(reader);
-    if (!shard_size_valid(&size) || out->sizes.count == LAYOUT_SHARDS_MAX) {
-        reader_fail(reader);
-    } else {
-        sizes_set(&out->sizes, &size);
-    }
-}
-
-static bool read_record(uint64_t tag, struct reader *reader, void *context)
-{
-    struct directory *out = context;
-    const struct directory_place *place;
-    enum status status;
-    switch (tag) {
-    case DIRECTORY_RECORD_NODE:
-        read_node_record(reader, out);
-        return true;
-    case DIRECTORY_RECORD_SPEC:
-        out->generation = read_varint(reader);
-        status = spec_decode(read_bytes(reader), &out->spec);
-        if (status != STATUS_OK || out->generation == 0) {
-            reader_fail(reader);
-        }
-        return status != STATUS_VERSION;
-    case DIRECTORY_RECORD_PREFERRED:
-        place = directory_find_replica(out, read_varint(reader));
-        if (place == NULL || place->leaving) {
-            reader_fail(reader);
-        } else {
-            out->places[place - out->places].preferred = true;
-        }
-        return true;
-    case DIRECTORY_RECORD_LAYOUT:
-        status = layout_decode(read_bytes(reader), &out->layout);
-        if (status != STATUS_OK || out->layout.revision == 0) {
-            reader_fail(reader);
-        }
-        return status != STATUS_VERSION;
-    case DIRECTORY_RECORD_CAPACITY:
-        read_capacity_record(reader, out);
-        return true;
-    case DIRECTORY_RECORD_SIZE:
-        read_size_record(reader, out);
-        return true;
-    case DIRECTORY_RECORD_FORGET_COUNT:
-        out->forget_count = read_varint(reader);
-        return true;
-    default:
-        return false;
-    }
+    struct buffer records = {0};
+    uint8_t format = encode_all_records(directory, &records);
+    directory_wire(WIRE_WRITER(out), WIRE_MUTABLE(directory), format,
+                   buffer_slice(&records));
+    buffer_close(&records);
 }
 
 enum status directory_decode(struct slice bytes, struct directory *out_directory)
 {
     struct directory read;
-    struct reader reader;
-    reader_init(&reader, bytes);
-    uint8_t version = read_u8(&reader);
-    if (!reader.failed && version > DIRECTORY_VERSION) {
-        return STATUS_VERSION;
-    }
+    struct wire *wire = WIRE_READER(bytes, NULL);
     directory_init(&read);
-    read.version = read_varint(&reader);
-    read.next_node_id = read_varint(&reader);
-    read.next_replica_id = read_varint(&reader);
-    if (version == 0) {
-        reader_fail(&reader);
-    }
-    read_nodes(&reader, &read);
-    read_places(&reader, version, &read);
-    struct slice records = version >= 2 ? read_bytes(&reader) : (struct slice){0};
-    enum status status = reader_finish(&reader);
+    const struct slice records = directory_wire(wire, &read, 0, slice_of(NULL, 0));
+    enum status status = wire_finish(wire);
     if (status == STATUS_OK) {
-        status = record_read_all(records, read_record, &read);
+        status = record_read_all(records, record_wire, &read);
     }
     if (status != STATUS_OK) {
         directory_close(&read);

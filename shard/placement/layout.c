@@ -113,42 +113,36 @@ uint64_t layout_cut(const struct layout_shard *shard, uint32_t buckets)
     return half > 0 ? shard->start + half * width : 0;
 }
 
-void layout_encode(const struct layout *layout, struct buffer *out)
+static void layout_wire(struct wire *wire, struct layout *layout)
 {
-    encode_u8(out, LAYOUT_FORMAT);
-    encode_varint(out, layout->revision);
-    encode_varint(out, layout->operation);
-    encode_varint(out, layout->splitting_id);
-    encode_u8(out, layout->aborting);
-    encode_varint(out, layout->shard_count);
-    for (size_t i = 0; i < layout->shard_count; i++) {
-        const struct layout_shard *shard = &layout->shards[i];
-        encode_varint(out, shard->shard_id);
-        encode_u8(out, (uint8_t)shard->table);
-        encode_le64(out, shard->start);
-        encode_le64(out, shard->end);
-        encode_varint(out, shard->parent_id);
-        encode_varint(out, shard->retired_by);
-        encode_varint(out, shard->born_replicas);
+    wire_nonzero_version(wire, LAYOUT_FORMAT, LAYOUT_FORMAT);
+    wire_u64(wire, &layout->revision);
+    wire_u64(wire, &layout->operation);
+    wire_u64(wire, &layout->splitting_id);
+    WIRE_BOUNDED(wire, layout->aborting, 1);
+    uint64_t count = wire_bounded(wire, layout->shard_count, LAYOUT_SHARDS_MAX);
+    for (uint32_t i = 0; i < count && wire_ok(wire); i++) {
+        struct layout_shard *shard =
+            wire_writes(wire) ? &layout->shards[i] : &(struct layout_shard){0};
+        WIRE_BOUNDED(wire, shard->shard_id, DIRECTORY_SHARD_ID - 1);
+        WIRE_BOUNDED(wire, shard->table, LAYOUT_CUSTOMER);
+        wire_fixed(wire, &shard->start);
+        wire_fixed(wire, &shard->end);
+        wire_u64(wire, &shard->parent_id);
+        WIRE_BOUNDED(wire, shard->retired_by, layout->operation);
+        WIRE_BOUNDED(wire, shard->born_replicas, DIRECTORY_NODES_MAX);
+        wire_require(wire, shard->table != 0 && shard->parent_id < shard->shard_id);
+        wire_require(wire, shard->end == 0 || shard->end > shard->start);
+        wire_require(wire, layout_find(layout, shard->shard_id) == NULL);
+        if (!wire_writes(wire)) {
+            layout_add(layout, shard);
+        }
     }
 }
 
-static void layout_read_shard(struct reader *reader, struct layout *layout)
+void layout_encode(const struct layout *layout, struct buffer *out)
 {
-    struct layout_shard shard = {0};
-    shard.shard_id = record_read_bounded(reader, DIRECTORY_SHARD_ID - 1);
-    shard.table = (enum layout_table)record_read_bounded(reader, LAYOUT_CUSTOMER);
-    shard.start = read_le64(reader);
-    shard.end = read_le64(reader);
-    shard.parent_id = read_varint(reader);
-    shard.retired_by = record_read_bounded(reader, layout->operation);
-    shard.born_replicas = (uint32_t)record_read_bounded(reader, DIRECTORY_NODES_MAX);
-    if (shard.table == 0 || shard.parent_id >= shard.shard_id ||
-        (shard.end != 0 && shard.end <= shard.start) ||
-        layout_find(layout, shard.shard_id) != NULL) {
-        reader_fail(reader);
-    }
-    layout_add(layout, &shard);
+    layout_wire(WIRE_WRITER(out), WIRE_MUTABLE(layout));
 }
 
 /* Do two children divide each retired shard, and does the one being split still serve? */
@@ -172,24 +166,12 @@ static bool layout_consistent(const struct layout *layout)
 enum status layout_decode(struct slice bytes, struct layout *out_layout)
 {
     struct layout layout = {0};
-    struct reader reader;
-    reader_init(&reader, bytes);
-    uint8_t format = read_u8(&reader);
-    if (format != LAYOUT_FORMAT) {
-        return format == 0 ? STATUS_CHECKSUM : STATUS_VERSION;
-    }
-    layout.revision = read_varint(&reader);
-    layout.operation = read_varint(&reader);
-    layout.splitting_id = read_varint(&reader);
-    layout.aborting = record_read_bounded(&reader, 1) != 0;
-    uint64_t count = record_read_bounded(&reader, LAYOUT_SHARDS_MAX);
-    for (uint64_t i = 0; i < count && !reader.failed; i++) {
-        layout_read_shard(&reader, &layout);
-    }
-    if (reader_finish(&reader) != STATUS_OK || count == 0 ||
-        !layout_consistent(&layout)) {
+    struct wire *wire = WIRE_READER(bytes, NULL);
+    layout_wire(wire, &layout);
+    wire_require(wire, layout.shard_count > 0 && layout_consistent(&layout));
+    if (wire_finish(wire) != STATUS_OK) {
         layout_close(&layout);
-        return STATUS_CHECKSUM;
+        return wire_result(wire);
     }
     layout_close(out_layout);
     *out_layout = layout;

@@ -7,57 +7,44 @@
 #ifndef SOUK_SHARD_PLACEMENT_RECORD_H
 #define SOUK_SHARD_PLACEMENT_RECORD_H
 
-#include "shard/base/encode.h"
+#include "shard/base/wire.h"
 #include "shard/placement/spec.h"
 
-/* Appends the record to `out` and empties `payload`. */
-static inline void record_flush(struct buffer *out, uint64_t tag, struct buffer *payload)
+/* Describes the payload with this tag. When writing, `index` selects the node, replica or shard
+ * of `object` that the record is about. */
+typedef void record_payload_wire(struct wire *wire, uint64_t tag, void *object,
+                                 size_t index);
+
+static inline void record_write(struct buffer *out, record_payload_wire *describe,
+                                uint64_t tag, const void *object, size_t index)
 {
-    encode_varint(out, tag);
-    encode_bytes(out, buffer_slice(payload));
-    buffer_clear(payload);
+    struct buffer payload = {0};
+    describe(WIRE_WRITER(&payload), tag, (void *)(uintptr_t)object, index);
+    wire_varint(WIRE_WRITER(out), tag);
+    wire_bytes(WIRE_WRITER(out), buffer_slice(&payload));
+    buffer_close(&payload);
 }
 
-/* Reads one payload to its end. Returns false for an unknown tag. */
-typedef bool record_reader(uint64_t tag, struct reader *payload, void *context);
-
 /* CHECKSUM, VERSION. */
-static inline enum status record_read_all(struct slice bytes, record_reader *read,
-                                          void *context)
+static inline enum status record_read_all(struct slice bytes,
+                                          record_payload_wire *describe, void *object)
 {
-    struct reader records;
-    reader_init(&records, bytes);
-    while (reader_left(&records) > 0) {
-        struct reader payload;
-        uint64_t tag = read_varint(&records);
-        reader_init(&payload, read_bytes(&records));
-        if (records.failed) {
-            return STATUS_CHECKSUM;
-        }
-        if (!read(tag, &payload, context)) {
-            return STATUS_VERSION;
-        }
-        TRY(reader_finish(&payload));
+    struct wire *records = WIRE_READER(bytes, NULL);
+    while (wire_unread(records).size > 0) {
+        uint64_t tag = wire_varint(records, 0);
+        struct wire *payload = WIRE_READER(wire_bytes(records, slice_of(NULL, 0)), NULL);
+        TRY(wire_result(records));
+        describe(payload, tag, object, 0);
+        TRY(wire_finish(payload));
     }
     return STATUS_OK;
 }
 
-static inline uint64_t record_read_bounded(struct reader *reader, uint64_t max)
+static inline void label_wire(struct wire *wire,
+                              char label[static SPEC_LABEL_BYTES_MAX + 1])
 {
-    uint64_t value = read_varint(reader);
-    if (value > max) {
-        reader_fail(reader);
-        return 0;
-    }
-    return value;
-}
-
-static inline void record_read_label(struct reader *reader,
-                                     char out[static SPEC_LABEL_BYTES_MAX + 1])
-{
-    if (!spec_label_set(out, read_bytes(reader))) {
-        reader_fail(reader);
-    }
+    const struct slice text = wire_string(wire, label, SPEC_LABEL_BYTES_MAX + 1);
+    wire_require(wire, spec_label_valid(text));
 }
 
 #endif

@@ -82,88 +82,69 @@ const char *spec_needs_level_3(const struct spec *spec)
     return spec->shard_max_bytes != 0 ? "shards.maxBytes" : NULL;
 }
 
+static void spec_node_wire(struct wire *wire, struct spec *spec, size_t index)
+{
+    struct spec_node *node =
+        wire_writes(wire) ? &spec->nodes[index] : &(struct spec_node){0};
+    label_wire(wire, node->name);
+    label_wire(wire, node->zone);
+    WIRE_BOUNDED(wire, node->drain, 1);
+    wire_require(wire, spec->node_count < SPEC_NODES_MAX && node->name[0] != '\0' &&
+                           spec_find(spec, node->name) == NULL);
+    if (!wire_writes(wire) && wire_ok(wire)) {
+        spec->nodes[spec->node_count++] = *node;
+    }
+}
+
+static void spec_record_wire(struct wire *wire, uint64_t tag, void *object, size_t index)
+{
+    struct spec *spec = object;
+    switch (tag) {
+    case SPEC_RECORD_CLUSTER:
+        WIRE_BOUNDED(wire, spec->replication_factor, SPEC_FACTOR_MAX);
+        wire_u32(wire, &spec->sku_shards);
+        wire_u32(wire, &spec->customer_shards);
+        wire_u64(wire, &spec->dead_after_ms);
+        WIRE_BOUNDED(wire, spec->paused, 1);
+        if (wire_has_tail(wire, spec->sku_shards_before > 0)) {
+            WIRE_BOUNDED(wire, spec->sku_shards_before, spec->sku_shards);
+        }
+        break;
+    case SPEC_RECORD_NODE:
+        spec_node_wire(wire, spec, index);
+        break;
+    case SPEC_RECORD_READER: /* follows the record of its node */
+        wire_require(wire, spec->node_count > 0);
+        WIRE_SET(wire, index, wire_ok(wire) ? spec->node_count - 1 : 0);
+        WIRE_SET(wire, spec->nodes[index].reader, true);
+        label_wire(wire, spec->nodes[index].group);
+        break;
+    case SPEC_RECORD_MAX_BYTES:
+        wire_u64(wire, &spec->shard_max_bytes);
+        break;
+    default:
+        wire_require_known(wire, false);
+    }
+}
+
 void spec_encode(const struct spec *spec, struct buffer *out)
 {
-    struct buffer payload;
-    buffer_init(&payload);
-    encode_varint(&payload, spec->replication_factor);
-    encode_varint(&payload, spec->sku_shards);
-    encode_varint(&payload, spec->customer_shards);
-    encode_varint(&payload, spec->dead_after_ms);
-    encode_u8(&payload, spec->paused);
-    if (spec->sku_shards_before > 0) {
-        encode_varint(&payload, spec->sku_shards_before);
-    }
-    record_flush(out, SPEC_RECORD_CLUSTER, &payload);
+    record_write(out, spec_record_wire, SPEC_RECORD_CLUSTER, spec, 0);
     for (uint32_t i = 0; i < spec->node_count; i++) {
-        encode_bytes(&payload, slice_from_string(spec->nodes[i].name));
-        encode_bytes(&payload, slice_from_string(spec->nodes[i].zone));
-        encode_u8(&payload, spec->nodes[i].drain);
-        record_flush(out, SPEC_RECORD_NODE, &payload);
+        record_write(out, spec_record_wire, SPEC_RECORD_NODE, spec, i);
         if (spec->nodes[i].reader) {
-            encode_bytes(&payload, slice_from_string(spec->nodes[i].group));
-            record_flush(out, SPEC_RECORD_READER, &payload);
+            record_write(out, spec_record_wire, SPEC_RECORD_READER, spec, i);
         }
     }
     if (spec->shard_max_bytes != 0) {
-        encode_varint(&payload, spec->shard_max_bytes);
-        record_flush(out, SPEC_RECORD_MAX_BYTES, &payload);
-    }
-    buffer_close(&payload);
-}
-
-static void spec_read_node(struct reader *reader, struct spec *spec)
-{
-    struct spec_node node = {0};
-    record_read_label(reader, node.name);
-    record_read_label(reader, node.zone);
-    node.drain = record_read_bounded(reader, 1) != 0;
-    if (spec->node_count == SPEC_NODES_MAX || node.name[0] == '\0' ||
-        spec_find(spec, node.name) != NULL) {
-        reader_fail(reader);
-        return;
-    }
-    spec->nodes[spec->node_count++] = node;
-}
-
-static bool spec_read_record(uint64_t tag, struct reader *reader, void *context)
-{
-    struct spec *spec = context;
-    switch (tag) {
-    case SPEC_RECORD_CLUSTER:
-        spec->replication_factor = (uint32_t)record_read_bounded(reader, SPEC_FACTOR_MAX);
-        spec->sku_shards = (uint32_t)record_read_bounded(reader, UINT32_MAX);
-        spec->customer_shards = (uint32_t)record_read_bounded(reader, UINT32_MAX);
-        spec->dead_after_ms = read_varint(reader);
-        spec->paused = record_read_bounded(reader, 1) != 0;
-        if (reader_left(reader) > 0) {
-            spec->sku_shards_before =
-                (uint32_t)record_read_bounded(reader, spec->sku_shards);
-        }
-        return true;
-    case SPEC_RECORD_NODE:
-        spec_read_node(reader, spec);
-        return true;
-    case SPEC_RECORD_READER:
-        if (spec->node_count == 0) {
-            reader_fail(reader);
-            return true;
-        }
-        spec->nodes[spec->node_count - 1].reader = true;
-        record_read_label(reader, spec->nodes[spec->node_count - 1].group);
-        return true;
-    case SPEC_RECORD_MAX_BYTES:
-        spec->shard_max_bytes = read_varint(reader);
-        return true;
-    default:
-        return false;
+        record_write(out, spec_record_wire, SPEC_RECORD_MAX_BYTES, spec, 0);
     }
 }
 
 enum status spec_decode(struct slice bytes, struct spec *out_spec)
 {
     struct spec spec = {0};
-    TRY(record_read_all(bytes, spec_read_record, &spec));
+    TRY(record_read_all(bytes, spec_record_wire, &spec));
     if (spec.replication_factor == 0 || spec.node_count < spec.replication_factor) {
         return STATUS_CHECKSUM;
     }

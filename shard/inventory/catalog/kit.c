@@ -2,30 +2,22 @@
 #include "shard/inventory/kit.h"
 
 #include "shard/base/identifier.h"
+#include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
+
+WIRE_INLINE void kit_part_wire(struct wire *wire, struct kit_part *part)
+{
+    wire_slice(wire, &part->sku_id);
+    WIRE_BOUNDED(wire, part->quantity, KIT_QUANTITY_MAX);
+    wire_require(wire, part->quantity > 0);
+}
 
 void kit_append(struct buffer *kit, struct kit_part part)
 {
-    encode_bytes(kit, part.sku_id);
-    encode_varint(kit, (uint64_t)part.quantity);
+    kit_part_wire(WIRE_WRITER(kit), &part);
 }
 
-bool kit_next(struct slice *kit, struct kit_part *out)
-{
-    struct reader reader;
-    if (kit->size == 0) {
-        return false;
-    }
-    reader_init(&reader, *kit);
-    out->sku_id = read_bytes(&reader);
-    uint64_t quantity = read_varint(&reader);
-    if (reader.failed || quantity == 0 || quantity > KIT_QUANTITY_MAX) {
-        return false;
-    }
-    out->quantity = (int64_t)quantity;
-    *kit = slice_of(kit->data + kit->size - reader_left(&reader), reader_left(&reader));
-    return true;
-}
+WIRE_ITERATOR(struct kit_part, kit_part_wire, kit_next)
 
 bool kit_valid(struct slice kit, struct slice sku_id)
 {

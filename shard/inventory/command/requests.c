@@ -10,6 +10,7 @@
 
 #include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/state/row_parts.h"
 #include "shard/inventory/state/rows.h"
 
 /* Apart from the ids of requests, which have another seed. */
@@ -267,28 +268,22 @@ struct hash128 requests_tombstone_id(struct inventory_hold_id id, uint64_t sku_h
 
 /* --- Rows ------------------------------------------------------------------------------------ */
 
-void requests_encode_stored(struct buffer *out, const struct stored_request *record)
+WIRE_INLINE void request_wire(struct wire *wire, struct stored_request *record)
 {
-    encode_be64(out, record->id.high);
-    encode_be64(out, record->id.low);
-    encode_be64(out, record->anchor);
-    encode_be64(out, record->fingerprint);
-    encode_zigzag(out, record->request_ms);
-    encode_varint(out, record->attempt);
-    encode_bytes(out, record->result);
+    wire_hash_be(wire, &record->id);
+    wire_be64(wire, &record->anchor);
+    wire_be64(wire, &record->fingerprint);
+    wire_i64(wire, &record->request_ms);
+    wire_u32(wire, &record->attempt);
+    wire_slice(wire, &record->result);
 }
+WIRE_ENCODER(struct stored_request, request_wire, requests_encode_stored)
 
 enum status requests_decode(struct reader *reader, struct stored_request *out)
 {
-    out->id.high = read_be64(reader);
-    out->id.low = read_be64(reader);
-    out->anchor = read_be64(reader);
-    out->fingerprint = read_be64(reader);
-    out->request_ms = read_zigzag(reader);
-    uint64_t attempt = read_varint(reader);
-    out->attempt = (uint32_t)attempt;
-    out->result = read_bytes(reader);
-    return reader->failed || attempt > UINT32_MAX ? STATUS_CHECKSUM : STATUS_OK;
+    struct wire *wire = WIRE_RESUME(reader, NULL);
+    request_wire(wire, out);
+    return wire_result(wire);
 }
 
 void requests_encode(struct buffer *out, const struct request_record *record)
@@ -309,8 +304,7 @@ bool requests_part_take(struct request_chunk *chunk, struct buffer *out)
     if (record == NULL) {
         return false;
     }
-    encode_u8(out, ROW_VERSION);
-    encode_zigzag(out, chunk->start_ms);
+    row_head_wire(WIRE_WRITER(out), &chunk->start_ms);
     for (; record != NULL; record = record->next_in_chunk) {
         /* Replaced ones too: count and highest time of the chunk must survive. */
         requests_encode(out, record);
@@ -331,17 +325,13 @@ enum status requests_part_load(struct inventory *inventory, uint64_t sequence,
                                uint32_t part, struct slice value)
 {
     struct request_chunk *chunk = NULL;
-    struct reader reader;
+    struct wire *wire = WIRE_READER(value, NULL);
     int64_t start_ms;
     if (MUTANT(requests_unloaded)) {
         return STATUS_OK;
     }
-    if (value.size > 0 && value.data[0] != ROW_VERSION) {
-        return STATUS_VERSION;
-    }
-    reader_init(&reader, value);
-    (void)read_u8(&reader);
-    start_ms = read_zigzag(&reader);
+    row_head_wire(wire, &start_ms);
+    TRY(wire_result(wire));
     if (!list_empty(&inventory->chunks)) {
         chunk = LIST_ENTRY(inventory->chunks.previous, struct request_chunk, chunks);
     }
@@ -352,9 +342,9 @@ enum status requests_part_load(struct inventory *inventory, uint64_t sequence,
         return STATUS_CHECKSUM; /* a part is missing */
     }
     chunk->part_next++;
-    while (!reader.failed && reader_left(&reader) > 0) {
+    while (wire_unread(wire).size > 0) {
         struct stored_request stored;
-        TRY(requests_decode(&reader, &stored));
+        TRY(requests_decode(wire->in, &stored));
         const struct request_record values = {.id_high = stored.id.high,
                                               .anchor = stored.anchor,
                                               .fingerprint = stored.fingerprint,
@@ -368,5 +358,5 @@ enum status requests_part_load(struct inventory *inventory, uint64_t sequence,
                                         stored.result);
         }
     }
-    return reader_finish(&reader);
+    return STATUS_OK;
 }

@@ -45,16 +45,14 @@ enum {
     RESULT_ETAG = 32,
     RESULT_SHORTAGES = 64,
     RESULT_MORE = 128, /* a byte of further flags follows */
-    RESULT_FLAGS = 255,
-    /* further ones */
-    RESULT_LEVEL_TO = 1,
-    RESULT_COUNT = 2,
-    RESULT_PRODUCT = 4,
-    RESULT_RETAKEN = 8,
-    RESULT_HOLD_LINES = 16, /* a refusal counts lines as the hold does */
-    RESULT_SUPERSEDED = 32,
-    RESULT_DELIVERY = 64,
-    RESULT_REFUND = 128,
+    RESULT_LEVEL_TO = 1 << 8,
+    RESULT_COUNT = 2 << 8,
+    RESULT_PRODUCT = 4 << 8,
+    RESULT_RETAKEN = 8 << 8,
+    RESULT_HOLD_LINES = 16 << 8, /* a refusal counts lines as the hold does */
+    RESULT_SUPERSEDED = 32 << 8,
+    RESULT_DELIVERY = 64 << 8,
+    RESULT_REFUND = 128 << 8,
     RESULT_PENDING = 42, /* in the place of a code: OK, and not decided yet */
     /* of a hold's line */
     RESULT_LINE_FULL = 1,     /* granted what was asked */
@@ -92,124 +90,107 @@ bool result_status(uint8_t code, enum status *out_status)
 bool result_has_count(struct slice result)
 {
     return result.size > 2 && (result.data[1] & RESULT_MORE) != 0 &&
-           (result.data[2] & (RESULT_COUNT | RESULT_PRODUCT)) == RESULT_COUNT;
+           (result.data[2] << 8 & (RESULT_COUNT | RESULT_PRODUCT)) == RESULT_COUNT;
 }
 
-static void result_put_level(struct buffer *out, const struct inventory_level *level)
+WIRE_INLINE void result_level_wire(struct wire *wire, struct inventory_level *level)
 {
     for (unsigned i = 1; i < STOCK_BUCKET_COUNT; i++) {
-        encode_varint(out, (uint64_t)level->buckets[i]);
+        WIRE_VARINT(wire, level->buckets[i]);
     }
-    encode_zigzag(out, level->available);
-    encode_zigzag(out, level->shortfall);
-    encode_le64(out, level->etag);
-    encode_zigzag(out, level->update_ms);
+    wire_i64(wire, &level->available);
+    wire_i64(wire, &level->shortfall);
+    wire_fixed(wire, &level->etag);
+    wire_i64(wire, &level->update_ms);
 }
 
-static void result_get_level(struct reader *reader, struct inventory_level *level)
+/* An outcome may outlive the remembered bytes, so its texts are copied. */
+WIRE_INLINE void result_text_wire(struct wire *wire, struct slice *text)
 {
-    for (unsigned i = 1; i < STOCK_BUCKET_COUNT; i++) {
-        level->buckets[i] = (int64_t)read_varint(reader);
-    }
-    level->available = read_zigzag(reader);
-    level->shortfall = read_zigzag(reader);
-    level->etag = read_le64(reader);
-    level->update_ms = read_zigzag(reader);
-}
-
-static void result_put_count(struct buffer *out,
-                             const struct inventory_count_totals *count)
-{
-    encode_bytes(out, count->location_id);
-    encode_zigzag(out, count->start_ms);
-    encode_varint(out, count->lines);
-    encode_varint(out, count->changed);
-    encode_varint(out, count->missing);
-    encode_varint(out, count->cut);
-    encode_zigzag(out, count->found);
-    encode_zigzag(out, count->lost);
-    if (count->superseded > 0) {
-        encode_varint(out, count->superseded);
+    wire_slice(wire, text);
+    if (!wire_writes(wire)) {
+        *text = arena_slice(wire->arena, *text);
     }
 }
 
-static void result_get_count(struct reader *reader, struct arena *arena,
-                             struct inventory_count_totals *count)
+WIRE_INLINE void result_count_wire(struct wire *wire,
+                                   struct inventory_count_totals *count, bool superseded)
 {
-    count->location_id = arena_slice(arena, read_bytes(reader));
-    count->start_ms = read_zigzag(reader);
-    count->lines = read_varint(reader);
-    count->changed = read_varint(reader);
-    count->missing = read_varint(reader);
-    count->cut = read_varint(reader);
-    count->found = read_zigzag(reader);
-    count->lost = read_zigzag(reader);
+    result_text_wire(wire, &count->location_id);
+    wire_i64(wire, &count->start_ms);
+    wire_u64(wire, &count->lines);
+    wire_u64(wire, &count->changed);
+    wire_u64(wire, &count->missing);
+    wire_u64(wire, &count->cut);
+    wire_i64(wire, &count->found);
+    wire_i64(wire, &count->lost);
+    if (wire_writes(wire) ? count->superseded > 0 : superseded) {
+        wire_u64(wire, &count->superseded);
+    }
 }
 
-static void result_put_delivery(struct buffer *out,
-                                const struct inventory_outcome *outcome)
-{
-    encode_zigzag(out, outcome->delivery.quantity);
-    encode_zigzag(out, outcome->delivery.received);
-    encode_zigzag(out, outcome->delivery.expected_ms);
-    encode_zigzag(out, outcome->delivery_units);
-}
-
-static void result_get_delivery(struct reader *reader, struct inventory_outcome *out)
-{
-    out->has_delivery = true;
-    out->delivery.quantity = read_zigzag(reader);
-    out->delivery.received = read_zigzag(reader);
-    out->delivery.expected_ms = read_zigzag(reader);
-    out->delivery_units = read_zigzag(reader);
-}
-
-/* `asked` is NULL if the hold's lines are not those of the request. */
-static void result_put_line(struct buffer *out, const struct inventory_hold_line *line,
-                            const struct inventory_hold_line *asked)
+/* `asked` is NULL if the hold's lines are not those of the request. Returns the flags. */
+WIRE_INLINE unsigned result_line_wire(struct wire *wire, struct inventory_hold_line *line,
+                                      const struct inventory_hold_line *asked)
 {
     bool located = asked != NULL && slice_equal(line->location_id, asked->location_id);
-    encode_u8(out, (uint8_t)((line->granted == line->quantity ? RESULT_LINE_FULL : 0) |
-                             (located ? RESULT_LINE_LOCATION : 0) |
-                             (line->backordered > 0 ? RESULT_LINE_BACKORDERED : 0) |
-                             (asked == NULL ? RESULT_LINE_SPLIT : 0) |
-                             (line->kit_role != KIT_ROLE_NONE ? RESULT_LINE_KIT : 0)));
-    if (line->kit_role != KIT_ROLE_NONE) {
-        encode_varint(out, line->kit_role);
+    unsigned flags =
+        wire_byte(wire, wire_bit(line->granted == line->quantity, RESULT_LINE_FULL) |
+                            wire_bit(located, RESULT_LINE_LOCATION) |
+                            wire_bit(line->backordered > 0, RESULT_LINE_BACKORDERED) |
+                            wire_bit(asked == NULL, RESULT_LINE_SPLIT) |
+                            wire_bit(line->kit_role != KIT_ROLE_NONE, RESULT_LINE_KIT));
+    if (flags & RESULT_LINE_KIT) {
+        WIRE_VARINT(wire, line->kit_role);
     }
-    if (asked == NULL) {
-        encode_bytes(out, line->sku_id);
-        encode_varint(out, (uint64_t)line->quantity);
+    if (flags & RESULT_LINE_SPLIT) {
+        result_text_wire(wire, &line->sku_id);
+        WIRE_VARINT(wire, line->quantity);
+    } else if (!wire_writes(wire) && asked != NULL) {
+        line->sku_id = arena_slice(wire->arena, asked->sku_id);
+        line->location_id = arena_slice(wire->arena, asked->location_id);
+        line->quantity = asked->quantity;
     }
-    if (line->granted != line->quantity) {
-        encode_varint(out, (uint64_t)line->granted);
+    WIRE_SET(wire, line->granted, line->quantity);
+    if (!(flags & RESULT_LINE_FULL)) {
+        WIRE_VARINT(wire, line->granted);
     }
-    if (!located) {
-        encode_bytes(out, line->location_id);
+    if (!(flags & RESULT_LINE_LOCATION)) {
+        result_text_wire(wire, &line->location_id);
     }
-    if (line->backordered > 0) {
-        encode_varint(out, (uint64_t)line->backordered);
+    if (flags & RESULT_LINE_BACKORDERED) {
+        WIRE_VARINT(wire, line->backordered);
     }
+    return flags;
 }
 
-static void result_put_hold(struct buffer *out, const struct inventory_command *command,
-                            const struct inventory_hold *hold)
+/* Only a creation remembers lines: what was granted of those that the command asks for. */
+WIRE_INLINE void result_hold_wire(struct wire *wire, struct inventory_hold *hold,
+                                  const struct inventory_command *command)
 {
     bool create = command->kind == INVENTORY_HOLD_CREATE;
-    encode_be64(out, hold->hold_id.anchor);
-    encode_be64(out, hold->hold_id.unique);
-    encode_u8(out, (uint8_t)hold->state);
-    encode_zigzag(out, hold->create_ms);
-    encode_zigzag(out, hold->expire_ms);
-    encode_zigzag(out, hold->end_ms);
-    encode_varint(out, create ? hold->line_count : 0);
+    uint32_t count = create ? hold->line_count : 0;
+    WIRE_BYTE(wire, hold->state);
+    wire_require(wire, hold->state <= HOLD_STATE_ABORTED);
+    wire_i64(wire, &hold->create_ms);
+    wire_i64(wire, &hold->expire_ms);
+    wire_i64(wire, &hold->end_ms);
+    struct inventory_hold_line *lines =
+        wire_items(wire, hold->lines, &count, sizeof *lines);
+    if (count == 0) {
+        return;
+    }
     /* A retry has the lines of the request, without the parts of its kits. */
-    bool split = create && hold->line_count > 0 &&
-                 (hold->line_count != command->hold_create.line_count ||
-                  hold->lines[hold->line_count - 1].kit_role != KIT_ROLE_NONE);
-    for (uint32_t i = 0; create && i < hold->line_count; i++) {
-        result_put_line(out, &hold->lines[i],
-                        split ? NULL : &command->hold_create.lines[i]);
+    bool as_asked = create && count == command->hold_create.line_count &&
+                    lines[count - 1].kit_role == KIT_ROLE_NONE;
+    for (uint32_t i = 0; i < count; i++) {
+        unsigned flags = result_line_wire(
+            wire, &lines[i], as_asked ? &command->hold_create.lines[i] : NULL);
+        wire_require(wire, !create || as_asked || flags & RESULT_LINE_SPLIT);
+    }
+    if (create || hold->lines == NULL) {
+        WIRE_SET(wire, hold->lines, lines);
+        WIRE_SET(wire, hold->line_count, count);
     }
 }
 
@@ -222,117 +203,6 @@ static bool result_by_hold_lines(const struct inventory_command *command,
            (outcome->field == INVENTORY_FIELD_SKU_ID ||
             outcome->field == INVENTORY_FIELD_LOCATION_ID ||
             outcome->field == INVENTORY_FIELD_QUANTITY);
-}
-
-void result_encode(struct buffer *out, const struct inventory_command *command,
-                   const struct inventory_outcome *outcome)
-{
-    uint8_t more =
-        (uint8_t)((outcome->has_level_to ? RESULT_LEVEL_TO : 0) |
-                  (outcome->has_count ? RESULT_COUNT : 0) |
-                  (outcome->has_product ? RESULT_PRODUCT : 0) |
-                  (outcome->has_delivery ? RESULT_DELIVERY : 0) |
-                  (money_given(&outcome->refund) ? RESULT_REFUND : 0) |
-                  (outcome->retaken ? RESULT_RETAKEN : 0) |
-                  (outcome->superseded ? RESULT_SUPERSEDED : 0) |
-                  (result_by_hold_lines(command, outcome) ? RESULT_HOLD_LINES : 0));
-    uint8_t flags = (uint8_t)((outcome->created ? RESULT_CREATED : 0) |
-                              (more != 0 ? RESULT_MORE : 0) |
-                              (outcome->has_level ? RESULT_LEVEL : 0) |
-                              (outcome->has_hold ? RESULT_HOLD : 0) |
-                              (outcome->has_sku ? RESULT_SKU : 0) |
-                              (outcome->has_location ? RESULT_LOCATION : 0) |
-                              (outcome->etag != 0 ? RESULT_ETAG : 0) |
-                              (outcome->shortage_count != 0 ? RESULT_SHORTAGES : 0));
-    encode_u8(out, outcome->pending ? RESULT_PENDING : result_code(outcome->status));
-    encode_u8(out, flags);
-    if (more != 0) {
-        encode_u8(out, more);
-    }
-    encode_u8(out, (uint8_t)outcome->field);
-    encode_varint(out, outcome->line);
-    if (outcome->etag != 0) {
-        encode_le64(out, outcome->etag);
-    }
-    if (outcome->has_level) {
-        result_put_level(out, &outcome->level);
-    }
-    if (outcome->has_level_to) {
-        result_put_level(out, &outcome->level_to);
-    }
-    if (outcome->has_count) {
-        result_put_count(out, &outcome->count);
-    }
-    if (outcome->has_delivery) {
-        result_put_delivery(out, outcome);
-    }
-    if (outcome->has_hold) {
-        result_put_hold(out, command, &outcome->hold);
-    }
-    if (outcome->shortage_count != 0) {
-        encode_varint(out, outcome->shortage_count);
-        for (uint32_t i = 0; i < outcome->shortage_count; i++) {
-            encode_varint(out, outcome->shortages[i].line);
-            encode_zigzag(out, outcome->shortages[i].requested);
-            encode_zigzag(out, outcome->shortages[i].available);
-        }
-        encode_varint(out, outcome->shortages_omitted);
-    }
-    if (money_given(&outcome->refund)) {
-        rows_put_money(out, &outcome->refund);
-    }
-}
-
-/* --- And back ------------------------------------------------------------------------------ */
-
-/* The lines as the command asks for them, with what was granted then. */
-static void result_get_lines(struct reader *reader,
-                             const struct inventory_command *command, struct arena *arena,
-                             struct inventory_hold *hold)
-{
-    uint64_t count = read_varint(reader);
-    bool create = command->kind == INVENTORY_HOLD_CREATE;
-    struct inventory_hold_line *lines;
-    if (count == 0) {
-        return;
-    }
-    if (count > reader_left(reader)) {
-        reader_fail(reader);
-        return;
-    }
-    lines = arena_zalloc(arena, count * sizeof *lines);
-    for (uint64_t i = 0; lines != NULL && i < count; i++) {
-        uint8_t flags = read_u8(reader);
-        lines[i].kit_role =
-            flags & RESULT_LINE_KIT ? (uint16_t)read_varint(reader) : KIT_ROLE_NONE;
-        if (create && count != command->hold_create.line_count &&
-            !(flags & RESULT_LINE_SPLIT)) {
-            reader_fail(reader);
-        }
-        if (flags & RESULT_LINE_SPLIT) {
-            lines[i].sku_id = arena_slice(arena, read_bytes(reader));
-            lines[i].quantity = lines[i].granted = (int64_t)read_varint(reader);
-        } else if (create && i < command->hold_create.line_count) {
-            const struct inventory_hold_line *asked = &command->hold_create.lines[i];
-            lines[i].sku_id = arena_slice(arena, asked->sku_id);
-            lines[i].location_id = arena_slice(arena, asked->location_id);
-            lines[i].quantity = asked->quantity;
-            lines[i].granted = asked->quantity;
-        }
-        if (!(flags & RESULT_LINE_FULL)) {
-            lines[i].granted = (int64_t)read_varint(reader);
-        }
-        if (!(flags & RESULT_LINE_LOCATION)) {
-            lines[i].location_id = arena_slice(arena, read_bytes(reader));
-        }
-        if (flags & RESULT_LINE_BACKORDERED) {
-            lines[i].backordered = (int64_t)read_varint(reader);
-        }
-    }
-    if (create || hold->lines == NULL) {
-        hold->lines = lines;
-        hold->line_count = lines != NULL ? (uint32_t)count : 0;
-    }
 }
 
 /* What has left since is no part of the answer to an earlier step. */
@@ -348,15 +218,12 @@ static void result_before_fulfilment(struct arena *arena, struct inventory_hold 
     }
 }
 
-static void result_get_hold(const struct inventory *inventory, struct reader *reader,
-                            const struct inventory_command *command, struct arena *arena,
-                            struct inventory_hold *hold)
+/* Adds what is not remembered of the hold, from the command or from the hold's row. */
+static void result_fill_hold(const struct inventory *inventory,
+                             const struct inventory_command *command, struct arena *arena,
+                             struct inventory_hold *hold)
 {
-    struct inventory_hold_id id;
-    const struct hold_row *row;
-    id.anchor = read_be64(reader);
-    id.unique = read_be64(reader);
-    row = state_hold_find(inventory, id);
+    const struct hold_row *row = state_hold_find(inventory, hold->hold_id);
     if (command->kind == INVENTORY_HOLD_CREATE) {
         hold->owner = arena_slice(arena, command->hold_create.owner);
         hold->reference = arena_slice(arena, command->hold_create.reference);
@@ -370,31 +237,6 @@ static void result_get_hold(const struct inventory *inventory, struct reader *re
             result_before_fulfilment(arena, hold);
         }
     }
-    hold->hold_id = id;
-    hold->state = (enum hold_state)read_u8(reader);
-    if (hold->state > HOLD_STATE_ABORTED) {
-        reader_fail(reader);
-    }
-    hold->create_ms = read_zigzag(reader);
-    hold->expire_ms = read_zigzag(reader);
-    hold->end_ms = read_zigzag(reader);
-    result_get_lines(reader, command, arena, hold);
-}
-
-static void result_get_shortages(struct reader *reader, struct inventory_outcome *out)
-{
-    uint64_t count = read_varint(reader);
-    if (count > INVENTORY_SHORTAGES_MAX) {
-        reader_fail(reader);
-        return;
-    }
-    for (uint64_t i = 0; i < count; i++) {
-        out->shortages[i].line = (uint32_t)read_varint(reader);
-        out->shortages[i].requested = read_zigzag(reader);
-        out->shortages[i].available = read_zigzag(reader);
-    }
-    out->shortage_count = (uint32_t)count;
-    out->shortages_omitted = (uint32_t)read_varint(reader);
 }
 
 /* The level's names, and its allotments as they are now. */
@@ -463,85 +305,105 @@ bool result_pending(struct slice result)
     return result.size > 0 && result.data[0] == RESULT_PENDING;
 }
 
-bool result_hold_id(struct slice result, struct inventory_hold_id *out_id)
+/* Follows the code. Returns all flags. */
+WIRE_INLINE unsigned
+result_head_wire(struct wire *wire, struct inventory_outcome *outcome, bool by_hold_lines)
 {
-    struct reader reader;
-    reader_init(&reader, result);
-    (void)read_u8(&reader);
-    uint8_t flags = read_u8(&reader);
-    uint8_t more = flags & RESULT_MORE ? read_u8(&reader) : 0;
-    if (flags & (RESULT_ETAG | RESULT_LEVEL) ||
-        more & (RESULT_LEVEL_TO | RESULT_COUNT | RESULT_DELIVERY)) {
-        return false;
+    unsigned flags = wire_bit(outcome->etag != 0, RESULT_ETAG) |
+                     wire_bit(outcome->shortage_count != 0, RESULT_SHORTAGES) |
+                     wire_bit(money_given(&outcome->refund), RESULT_REFUND) |
+                     wire_bit(by_hold_lines, RESULT_HOLD_LINES);
+    flags = WIRE_FLAGS(
+        wire, CHAINED, flags, {RESULT_CREATED, &outcome->created},
+        {RESULT_LEVEL, &outcome->has_level}, {RESULT_HOLD, &outcome->has_hold},
+        {RESULT_SKU, &outcome->has_sku}, {RESULT_LOCATION, &outcome->has_location},
+        {RESULT_LEVEL_TO, &outcome->has_level_to}, {RESULT_COUNT, &outcome->has_count},
+        {RESULT_PRODUCT, &outcome->has_product}, {RESULT_RETAKEN, &outcome->retaken},
+        {RESULT_SUPERSEDED, &outcome->superseded},
+        {RESULT_DELIVERY, &outcome->has_delivery});
+    WIRE_BYTE(wire, outcome->field);
+    WIRE_VARINT(wire, outcome->line);
+    return flags;
+}
+
+/* Only reading needs the inventory. Returns the flags. */
+WIRE_INLINE unsigned result_wire(struct wire *wire, struct inventory_outcome *outcome,
+                                 const struct inventory_command *command,
+                                 const struct inventory *inventory)
+{
+    uint8_t code = outcome->pending ? RESULT_PENDING : result_code(outcome->status);
+    wire_u8(wire, &code);
+    WIRE_SET(wire, outcome->pending, code == RESULT_PENDING);
+    WIRE_SET(wire, outcome->status, STATUS_OK);
+    wire_require(wire, outcome->pending || result_status(code, &outcome->status));
+    unsigned flags =
+        result_head_wire(wire, outcome, result_by_hold_lines(command, outcome));
+    wire_require(wire, !(flags & RESULT_MORE) || flags > UINT8_MAX);
+    wire_require(wire, outcome->field <= INVENTORY_FIELD_LAST);
+    if (flags & RESULT_ETAG) {
+        wire_fixed(wire, &outcome->etag);
     }
-    (void)read_u8(&reader);
-    (void)read_varint(&reader);
-    out_id->anchor = read_be64(&reader);
-    out_id->unique = read_be64(&reader);
-    return flags & RESULT_HOLD && !reader.failed;
+    if (outcome->has_level) {
+        result_level_wire(wire, &outcome->level);
+    }
+    if (outcome->has_level_to) {
+        result_level_wire(wire, &outcome->level_to);
+    }
+    if (outcome->has_count) {
+        result_count_wire(wire, &outcome->count, outcome->superseded);
+    }
+    if (outcome->has_delivery) {
+        wire_i64(wire, &outcome->delivery.quantity);
+        wire_i64(wire, &outcome->delivery.received);
+        wire_i64(wire, &outcome->delivery.expected_ms);
+        wire_i64(wire, &outcome->delivery_units);
+    }
+    if (outcome->has_hold) {
+        hold_id_wire(wire, &outcome->hold.hold_id);
+        if (!wire_writes(wire)) {
+            result_fill_hold(inventory, command, wire->arena, &outcome->hold);
+        }
+        result_hold_wire(wire, &outcome->hold, command);
+    }
+    if (flags & RESULT_SHORTAGES) {
+        WIRE_ARRAY(wire, outcome->shortages, outcome->shortage_count, shortage_wire);
+        WIRE_VARINT(wire, outcome->shortages_omitted);
+    }
+    if (flags & RESULT_REFUND) {
+        money_wire(wire, &outcome->refund);
+    }
+    return flags;
+}
+
+void result_encode(struct buffer *out, const struct inventory_command *command,
+                   const struct inventory_outcome *outcome)
+{
+    result_wire(WIRE_WRITER(out), WIRE_MUTABLE(outcome), command, NULL);
 }
 
 enum status result_decode(const struct inventory *inventory, struct slice result,
                           const struct inventory_command *command, struct arena *arena,
                           struct inventory_outcome *out)
 {
-    struct reader reader;
-    uint8_t code, flags, more;
-    reader_init(&reader, result);
-    code = read_u8(&reader);
-    out->pending = code == RESULT_PENDING;
-    if (out->pending) {
-        out->status = STATUS_OK;
-    } else if (!result_status(code, &out->status)) {
-        return STATUS_CHECKSUM;
-    }
-    flags = read_u8(&reader);
-    more = flags & RESULT_MORE ? read_u8(&reader) : 0;
-    out->has_level_to = more & RESULT_LEVEL_TO;
-    out->has_count = more & RESULT_COUNT;
-    out->retaken = more & RESULT_RETAKEN;
-    out->superseded = more & RESULT_SUPERSEDED;
-    out->created = flags & RESULT_CREATED;
-    out->has_level = flags & RESULT_LEVEL;
-    out->has_hold = flags & RESULT_HOLD;
-    out->has_sku = flags & RESULT_SKU;
-    out->has_location = flags & RESULT_LOCATION;
-    out->has_product = more & RESULT_PRODUCT;
-    out->field = (enum inventory_field)read_u8(&reader);
-    out->line = (uint32_t)read_varint(&reader);
-    if (flags & RESULT_ETAG) {
-        out->etag = read_le64(&reader);
-    }
-    if (out->has_level) {
-        result_get_level(&reader, &out->level);
-    }
-    if (out->has_level_to) {
-        result_get_level(&reader, &out->level_to);
-    }
-    if (out->has_count) {
-        result_get_count(&reader, arena, &out->count);
-        out->count.superseded = out->superseded ? read_varint(&reader) : 0;
-    }
-    if (more & RESULT_DELIVERY) {
-        result_get_delivery(&reader, out);
-    }
-    if (out->has_hold) {
-        result_get_hold(inventory, &reader, command, arena, &out->hold);
-    }
-    if (flags & RESULT_SHORTAGES) {
-        result_get_shortages(&reader, out);
-    }
-    if (more & RESULT_REFUND) {
-        rows_get_money(&reader, &out->refund);
-    }
-    if (flags & ~RESULT_FLAGS || (more == 0) != !(flags & RESULT_MORE) ||
-        out->field > INVENTORY_FIELD_LAST) {
-        return STATUS_CHECKSUM;
-    }
-    TRY(reader_finish(&reader));
-    if (more & RESULT_HOLD_LINES && command->kind == INVENTORY_HOLD_COMMIT) {
+    struct wire *wire = WIRE_READER(result, arena);
+    unsigned flags = result_wire(wire, out, command, inventory);
+    TRY(wire_finish(wire));
+    if (flags & RESULT_HOLD_LINES && command->kind == INVENTORY_HOLD_COMMIT) {
         hold_retake_renumber(&command->hold_change, out);
     }
     result_fill_rows(inventory, command, arena, out);
     return STATUS_OK;
+}
+
+bool result_hold_id(struct slice result, struct inventory_hold_id *out_id)
+{
+    struct wire *wire = WIRE_READER(result, NULL);
+    wire_byte(wire, 0); /* the code */
+    unsigned flags = result_head_wire(wire, &(struct inventory_outcome){0}, false);
+    if (flags &
+        (RESULT_ETAG | RESULT_LEVEL | RESULT_LEVEL_TO | RESULT_COUNT | RESULT_DELIVERY)) {
+        return false;
+    }
+    hold_id_wire(wire, out_id);
+    return flags & RESULT_HOLD && wire_ok(wire);
 }

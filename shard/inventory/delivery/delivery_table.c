@@ -8,6 +8,7 @@
  */
 #include <stdlib.h>
 
+#include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
 
 enum {
@@ -222,19 +223,26 @@ static void delivery_key(struct buffer *key, const struct level_row *level,
     buffer_append_slice(key, reference);
 }
 
+WIRE_INLINE void delivery_wire(struct wire *wire, struct inventory_delivery *view,
+                               struct delivery_origin *origin)
+{
+    wire_version(wire, ROW_VERSION, 0, ROW_VERSION);
+    wire_quantity(wire, &view->quantity);
+    wire_quantity(wire, &view->received);
+    wire_quantity(wire, &view->expected_ms);
+    wire_require(wire, view->quantity > view->received && view->expected_ms > 0);
+    if (wire_has_tail(wire, origin->transfer)) {
+        WIRE_BYTE(wire, origin->transfer);
+    }
+    if (wire_has_tail(wire, origin->lot.size > 0)) {
+        wire_slice(wire, &origin->lot);
+    }
+}
+
 static void delivery_encode(struct buffer *out, const struct inventory_delivery *view,
                             struct delivery_origin origin)
 {
-    encode_u8(out, ROW_VERSION);
-    encode_varint(out, (uint64_t)view->quantity);
-    encode_varint(out, (uint64_t)view->received);
-    encode_varint(out, (uint64_t)view->expected_ms);
-    if (origin.transfer) {
-        encode_u8(out, 1);
-    }
-    if (origin.lot.size > 0) {
-        encode_bytes(out, origin.lot);
-    }
+    delivery_wire(WIRE_WRITER(out), WIRE_MUTABLE(view), &origin);
 }
 
 void delivery_store(struct inventory *inventory, struct level_row *level,
@@ -266,21 +274,12 @@ enum status delivery_load(struct inventory *inventory, const struct key_state *k
         state_sku_find(inventory, inventory_serial_next(&reference));
     struct level_row *level =
         sku != NULL ? state_level_find(sku, inventory_serial_next(&reference)) : NULL;
-    struct inventory_delivery view;
-    struct reader reader;
-    reader_init(&reader, value);
-    if (read_u8(&reader) > ROW_VERSION) {
-        return STATUS_VERSION;
-    }
-    view.quantity = (int64_t)read_varint(&reader);
-    view.received = (int64_t)read_varint(&reader);
-    view.expected_ms = (int64_t)read_varint(&reader);
-    struct delivery_origin origin = {.transfer = reader_left(&reader) > 0 &&
-                                                 read_u8(&reader) != 0};
-    origin.lot = reader_left(&reader) > 0 ? read_bytes(&reader) : slice_of(NULL, 0);
-    TRY(reader_finish(&reader));
+    struct inventory_delivery view = {0};
+    struct delivery_origin origin = {0};
+    struct wire *wire = WIRE_READER(value, NULL);
+    delivery_wire(wire, &view, &origin);
+    TRY(wire_finish(wire));
     if (level == NULL || key->hash != sku->node.hash || reference.size == 0 ||
-        view.received < 0 || view.quantity <= view.received || view.expected_ms <= 0 ||
         delivery_units(inventory, level, 0) + view.quantity - view.received >
             level->buckets[STOCK_BUCKET_INCOMING]) {
         return STATUS_CHECKSUM;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Stored forms of what holds over several shards add: the home's part of a hold's row
- * (behind it, ROW_VERSION_HOME), and the rows of parts. As rows.c: canonical and total.
+ * The rows of holds and of parts. A hold over several shards has ROW_VERSION_HOME, and ends with
+ * its coordinator's state. As in rows.c, encoders are canonical and decoders are total.
  */
 #include <stdlib.h>
 
@@ -9,6 +9,11 @@
 #include "shard/inventory/state/rows.h"
 
 enum {
+    HOLD_BACKORDER = 1,
+    HOLD_PARTLY = 2,
+    HOLD_ORDER = 4,  /* what feature level 2 adds follows the lines */
+    HOLD_PRICES = 8, /* and then its prices */
+    HOLD_FLAGS = 15,
     HOME_FULFILLING = 1,
     HOME_CANCELLING = 2,
     HOME_OWN_FULFILLED = 4,
@@ -26,354 +31,233 @@ enum {
     ROWS_WAITERS_MAX = 64,
 };
 
-void rows_waiter_encode(struct buffer *out, const struct hold_waiter *waiter)
+/* Like WIRE_LIST, but the items are read into memory that hold_home_free releases. */
+#define HOME_LIST(wire, list, count, most, each)                                         \
+    do {                                                                                 \
+        wire_count(wire, &(count), most);                                                \
+        WIRE_SET(wire, list,                                                             \
+                 (count) > 0 ? memory_zalloc((count) * sizeof *(list)) : NULL);          \
+        WIRE_EACH(wire, list, count, each);                                              \
+    } while (0)
+
+WIRE_INLINE void replaced_wire(struct wire *wire, struct hold_replaced **field,
+                               uint32_t line_count)
 {
-    encode_u8(out, (uint8_t)waiter->kind);
-    encode_be64(out, waiter->request_id.high);
-    encode_be64(out, waiter->request_id.low);
-    encode_be64(out, waiter->fingerprint);
-    encode_zigzag(out, waiter->request_ms);
-    encode_varint(out, waiter->attempt);
+    WIRE_SET(wire, *field, hold_replaced_new(line_count));
+    struct hold_replaced *replaced = *field;
+    wire_u64(wire, &replaced->sequence);
+    WIRE_ARRAY(wire, replaced->unique, replaced->count, wire_be64);
+    wire_require(wire, replaced->count > 0);
+    WIRE_EACH(wire, replaced->borrowed, replaced->line_count, wire_quantity);
 }
 
-void rows_waiter_decode(struct reader *reader, struct hold_waiter *out)
+WIRE_INLINE void home_wire(struct wire *wire, struct hold_home **field,
+                           uint32_t line_count)
 {
-    uint64_t attempt;
-    out->kind = (enum inventory_command_kind)read_u8(reader);
-    out->request_id.high = read_be64(reader);
-    out->request_id.low = read_be64(reader);
-    out->fingerprint = read_be64(reader);
-    out->request_ms = read_zigzag(reader);
-    attempt = read_varint(reader);
-    if (attempt > UINT32_MAX) {
-        reader_fail(reader);
+    struct hold_home head = {0}; /* read into until the size of the allocation is known */
+    struct hold_home *home = wire_writes(wire) ? *field : &head;
+    wire_u64(wire, &home->version);
+    unsigned flags = wire_bit(home->replaced != NULL, HOME_REPLACES) |
+                     wire_bit(home->lapsed != NULL, HOME_LAPSED) |
+                     wire_bit(geo_known(home->near), HOME_NEAR) |
+                     wire_bit(home->window_count > 0, HOME_WINDOWS);
+    flags = WIRE_FLAGS(wire, BYTE, flags, {HOME_FULFILLING, &home->fulfilling},
+                       {HOME_CANCELLING, &home->cancelling},
+                       {HOME_OWN_FULFILLED, &home->own_fulfilled},
+                       {HOME_BEST_EFFORT, &home->best_effort});
+    wire_i64(wire, &home->due_ms);
+    waiter_wire(wire, &home->ask);
+    HOME_LIST(wire, home->waiters, home->waiter_count, ROWS_WAITERS_MAX, waiter_wire);
+    HOME_LIST(wire, home->shortages, home->shortage_count, INVENTORY_SHORTAGES_MAX,
+              shortage_wire);
+    wire_count(wire, &home->share_count, UINT32_MAX);
+    wire_require(wire, home->share_count > 0);
+    if (!wire_writes(wire)) {
+        home = *field = hold_home_new(head.share_count);
+        *home = head;
     }
-    out->attempt = (uint32_t)attempt;
-}
-
-uint16_t rows_kit_role_decode(struct reader *reader, uint32_t line)
-{
-    uint64_t role = read_varint(reader);
-    if (role >= (uint64_t)KIT_ROLE_PART + line || role > UINT16_MAX) {
-        reader_fail(reader);
-        return KIT_ROLE_NONE;
+    for (uint32_t i = 0; i < home->share_count; i++) {
+        struct hold_share *share = &home->shares[i];
+        wire_be64(wire, &share->sku_hash);
+        WIRE_BYTE(wire, share->voted);
+        WIRE_BOUNDED(wire, share->acked, home->version);
+        wire_u8(wire, &share->report);
+        wire_u32(wire, &share->first_line);
+        wire_require(wire, share->first_line < line_count &&
+                               share->report <= HOLD_REPORT_BYPASSED);
     }
-    return (uint16_t)role;
-}
-
-static void put_shortages(struct buffer *out, const struct hold_home *home)
-{
-    encode_varint(out, home->shortage_count);
-    for (uint32_t i = 0; i < home->shortage_count; i++) {
-        encode_varint(out, home->shortages[i].line);
-        encode_zigzag(out, home->shortages[i].requested);
-        encode_zigzag(out, home->shortages[i].available);
+    if (flags & HOME_REPLACES) {
+        replaced_wire(wire, &home->replaced, line_count);
     }
-}
-
-static void put_replaced(struct buffer *out, const struct hold_replaced *replaced)
-{
-    encode_varint(out, replaced->sequence);
-    encode_varint(out, replaced->count);
-    for (uint32_t i = 0; i < replaced->count; i++) {
-        encode_be64(out, replaced->unique[i]);
+    if (flags & HOME_LAPSED) {
+        WIRE_SET(wire, home->lapsed, hold_lapsed_new(line_count));
+        WIRE_EACH(wire, home->lapsed->granted, home->lapsed->line_count, wire_quantity);
     }
-    for (uint32_t i = 0; i < replaced->line_count; i++) {
-        encode_varint(out, (uint64_t)replaced->borrowed[i]);
+    if (flags & HOME_NEAR) {
+        wire_i32(wire, &home->near.latitude_e7);
+        wire_i32(wire, &home->near.longitude_e7);
+        wire_require(wire, geo_on_globe(home->near) && geo_known(home->near));
+    }
+    if (flags & HOME_WINDOWS) {
+        HOME_LIST(wire, home->windows, home->window_count, line_count, window_wire);
+        wire_require(wire, home->window_count > 0);
     }
 }
 
-static void put_window(struct buffer *out, struct kit_window window)
+/* Only an undecided hold borrows units or is taken again, and never both. No line borrows more
+ * than it was granted, or takes more again than it had. */
+static bool home_fits_lines(const struct stored_hold *stored)
 {
-    encode_zigzag(out, window.ready_ms);
-    encode_zigzag(out, window.lapse_ms);
+    const struct hold_replaced *replaced = stored->home->replaced;
+    const struct hold_lapsed *lapsed = stored->home->lapsed;
+    if (replaced == NULL && lapsed == NULL) {
+        return true;
+    }
+    for (uint32_t i = 0; i < stored->hold.line_count; i++) {
+        const struct inventory_hold_line *line = &stored->hold.lines[i];
+        if (replaced != NULL
+                ? replaced->borrowed[i] > (stored->remote[i] ? 0 : line->granted)
+                : lapsed->granted[i] < line->granted ||
+                      lapsed->granted[i] > line->quantity) {
+            return false;
+        }
+    }
+    return stored->hold.state == HOLD_STATE_TENTATIVE &&
+           (replaced == NULL || lapsed == NULL);
 }
 
-static struct kit_window get_window(struct reader *reader)
+WIRE_INLINE void hold_row_wire(struct wire *wire, struct stored_hold *stored)
 {
-    int64_t ready_ms = read_zigzag(reader);
-    return (struct kit_window){ready_ms, read_zigzag(reader)};
+    struct inventory_hold *hold = &stored->hold;
+    unsigned first =
+        wire_byte(wire, (stored->home != NULL ? ROW_VERSION_HOME : ROW_VERSION) |
+                            wire_bit(hold->channel.size > 0, ROW_HAS_CHANNEL));
+    bool has_home = first % ROW_HAS_CHANNEL == ROW_VERSION_HOME;
+    wire_require_known(wire, has_home || first % ROW_HAS_CHANNEL == ROW_VERSION);
+    WIRE_BYTE(wire, hold->state);
+    wire_require(wire, hold->state >= HOLD_STATE_HELD &&
+                           hold->state <=
+                               (has_home ? HOLD_STATE_ABORTED : HOLD_STATE_CANCELLED));
+    unsigned flags = wire_bit(stored->order.size > 0, HOLD_ORDER) |
+                     wire_bit(hold->prices.size > 0, HOLD_PRICES);
+    flags = WIRE_FLAGS(wire, BYTE, flags, {HOLD_BACKORDER, &hold->allow_backorder},
+                       {HOLD_PARTLY, &stored->partly});
+    wire_require(wire, flags <= HOLD_FLAGS);
+    wire_u64(wire, &stored->sequence);
+    wire_u64(wire, &stored->end_sequence);
+    wire_i64(wire, &hold->create_ms);
+    wire_i64(wire, &hold->expire_ms);
+    wire_i64(wire, &hold->end_ms);
+    wire_require(wire, hold->create_ms >= 0 && hold->expire_ms >= 0 && hold->end_ms >= 0);
+    wire_slice(wire, &hold->owner);
+    wire_slice(wire, &hold->reference);
+    if (first & ROW_HAS_CHANNEL) {
+        wire_nonempty(wire, &hold->channel);
+    }
+    WIRE_LIST(wire, hold->lines, hold->line_count, hold_line_wire);
+    if (flags & HOLD_ORDER) {
+        wire_nonempty(wire, &stored->order);
+    }
+    if (flags & HOLD_PRICES) {
+        wire_slice(wire, &hold->prices);
+        wire_require(wire, prices_valid(hold->prices));
+    }
+    if (has_home) {
+        home_wire(wire, &stored->home, hold->line_count);
+        WIRE_SET(wire, stored->remote, arena_zalloc(wire->arena, hold->line_count));
+        wire_require(wire, stored->remote != NULL);
+        for (uint32_t i = 0; i < hold->line_count && wire_ok(wire); i++) {
+            WIRE_BYTE(wire, WIRE_MUTABLE(stored->remote)[i]);
+        }
+        wire_require(wire, home_fits_lines(stored));
+    }
+    if (wire_finish(wire) != STATUS_OK) {
+        hold_home_free(stored->home);
+    }
 }
+WIRE_ARENA_RECORD(struct stored_hold, hold_row_wire, rows_hold_encode, rows_hold_decode)
+
+/* --- Parts ----------------------------------------------------------------------------------- */
 
 static bool window_given(struct kit_window window)
 {
     return window.ready_ms != 0 || window.lapse_ms != 0;
 }
 
-void rows_home_encode(struct buffer *out, const struct hold_home *home)
+/* Lines are written from `part`, but read into `stored`, because they have no levels yet. */
+WIRE_INLINE void part_lines_wire(struct wire *wire, const struct part_row *part,
+                                 struct stored_part *stored)
 {
-    encode_varint(out, home->version);
-    encode_u8(out, (uint8_t)((home->fulfilling ? HOME_FULFILLING : 0) |
-                             (home->cancelling ? HOME_CANCELLING : 0) |
-                             (home->own_fulfilled ? HOME_OWN_FULFILLED : 0) |
-                             (home->replaced != NULL ? HOME_REPLACES : 0) |
-                             (home->lapsed != NULL ? HOME_LAPSED : 0) |
-                             (geo_known(home->near) ? HOME_NEAR : 0) |
-                             (home->window_count > 0 ? HOME_WINDOWS : 0) |
-                             (home->best_effort ? HOME_BEST_EFFORT : 0)));
-    encode_zigzag(out, home->due_ms);
-    rows_waiter_encode(out, &home->ask);
-    encode_varint(out, home->waiter_count);
-    for (uint32_t i = 0; i < home->waiter_count; i++) {
-        rows_waiter_encode(out, &home->waiters[i]);
-    }
-    put_shortages(out, home);
-    encode_varint(out, home->share_count);
-    for (uint32_t i = 0; i < home->share_count; i++) {
-        const struct hold_share *share = &home->shares[i];
-        encode_be64(out, share->sku_hash);
-        encode_u8(out, share->voted);
-        encode_varint(out, share->acked);
-        encode_u8(out, share->report);
-        encode_varint(out, share->first_line);
-    }
-    if (home->replaced != NULL) {
-        put_replaced(out, home->replaced);
-    }
-    for (uint32_t i = 0; home->lapsed != NULL && i < home->lapsed->line_count; i++) {
-        encode_varint(out, (uint64_t)home->lapsed->granted[i]);
-    }
-    if (geo_known(home->near)) {
-        encode_zigzag(out, home->near.latitude_e7);
-        encode_zigzag(out, home->near.longitude_e7);
-    }
-    if (home->window_count > 0) {
-        encode_varint(out, home->window_count);
-    }
-    for (uint32_t i = 0; i < home->window_count; i++) {
-        put_window(out, home->windows[i]);
+    wire_count(wire, &stored->line_count, INVENTORY_HOLD_LINES_MAX);
+    wire_require(wire, stored->line_count > 0);
+    WIRE_ALLOCATE(wire, stored->lines, stored->line_count);
+    for (uint32_t i = 0; i < stored->line_count && wire_ok(wire); i++) {
+        struct inventory_message_line *line =
+            wire_writes(wire)
+                ? &(struct inventory_message_line){.place = part->lines[i].place,
+                                                   .location_id =
+                                                       part->lines[i]
+                                                           .level->location->node.id,
+                                                   .quantity = part->lines[i].quantity}
+                : WIRE_MUTABLE(&stored->lines[i]);
+        WIRE_VARINT(wire, line->place);
+        wire_slice(wire, &line->location_id);
+        wire_quantity(wire, &line->quantity);
     }
 }
 
-static uint32_t get_count(struct reader *reader, uint64_t most)
+WIRE_INLINE void part_row_wire(struct wire *wire, struct part_row *part,
+                               struct stored_part *stored)
 {
-    uint64_t count = read_varint(reader);
-    if (count > most || count > reader_left(reader)) {
-        reader_fail(reader);
-        return 0;
+    unsigned first =
+        wire_byte(wire, ROW_VERSION | wire_bit(part->channel.size > 0, ROW_HAS_CHANNEL));
+    wire_require_known(wire, first % ROW_HAS_CHANNEL == ROW_VERSION);
+    WIRE_BYTE(wire, part->state);
+    wire_require(wire, part->state == HOLD_STATE_HELD ||
+                           part->state == HOLD_STATE_COMMITTED ||
+                           part->state == HOLD_STATE_TENTATIVE);
+    unsigned flags = wire_bit(part->replaced != NULL, PART_REPLACES) |
+                     wire_bit(stored->order.size > 0, PART_ORDER) |
+                     wire_bit(window_given(part->window), PART_WINDOW);
+    flags = WIRE_FLAGS(wire, BYTE, flags, {PART_FULFILLED, &part->fulfilled},
+                       {PART_AGAIN, &part->again});
+    wire_u8(wire, &part->report);
+    wire_require(wire, flags <= PART_FLAGS && part->report <= HOLD_REPORT_SHORT);
+    wire_u64(wire, &part->version);
+    wire_i64(wire, &part->create_ms);
+    wire_i64(wire, &part->expire_ms);
+    wire_hash_be(wire, &part->request_id);
+    wire_i64(wire, &part->request_ms);
+    wire_u32(wire, &part->attempt);
+    wire_slice(wire, &part->reference);
+    if (first & ROW_HAS_CHANNEL) {
+        wire_nonempty(wire, &part->channel);
     }
-    return (uint32_t)count;
-}
-
-static struct hold_replaced *get_replaced(struct reader *reader, uint32_t line_count)
-{
-    struct hold_replaced *replaced = hold_replaced_new(line_count);
-    replaced->sequence = read_varint(reader);
-    replaced->count = get_count(reader, INVENTORY_REPLACES_MAX);
-    for (uint32_t i = 0; i < replaced->count; i++) {
-        replaced->unique[i] = read_be64(reader);
-    }
-    for (uint32_t i = 0; i < line_count; i++) {
-        uint64_t borrowed = read_varint(reader);
-        if (borrowed > INT64_MAX) {
-            reader_fail(reader);
-            borrowed = 0;
+    part_lines_wire(wire, part, stored);
+    if (flags & PART_REPLACES) {
+        replaced_wire(wire, &part->replaced, stored->line_count);
+        wire_require(wire, part->state == HOLD_STATE_TENTATIVE);
+        for (uint32_t i = 0; i < stored->line_count; i++) {
+            wire_require(wire, part->replaced->borrowed[i] <= stored->lines[i].quantity);
         }
-        replaced->borrowed[i] = (int64_t)borrowed;
     }
-    if (replaced->count == 0) {
-        reader_fail(reader);
+    if (flags & PART_ORDER) {
+        wire_nonempty(wire, &stored->order);
     }
-    return replaced;
-}
-
-static struct hold_lapsed *get_lapsed(struct reader *reader, uint32_t line_count)
-{
-    struct hold_lapsed *lapsed = hold_lapsed_new(line_count);
-    for (uint32_t i = 0; i < line_count; i++) {
-        uint64_t granted = read_varint(reader);
-        if (granted > INT64_MAX) {
-            reader_fail(reader);
-            granted = 0;
-        }
-        lapsed->granted[i] = (int64_t)granted;
-    }
-    return lapsed;
-}
-
-static void get_waiters(struct reader *reader, struct hold_home *home, uint32_t count)
-{
-    if (count > 0) {
-        home->waiters = memory_zalloc(count * sizeof *home->waiters);
-        home->waiter_count = count;
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        rows_waiter_decode(reader, &home->waiters[i]);
+    if (flags & PART_WINDOW) {
+        window_wire(wire, &part->window);
+        wire_require(wire, window_given(part->window));
     }
 }
-
-static void get_shortages(struct reader *reader, struct hold_home *home)
-{
-    uint32_t count = get_count(reader, INVENTORY_SHORTAGES_MAX);
-    if (count > 0) {
-        home->shortages = memory_zalloc(count * sizeof *home->shortages);
-        home->shortage_count = count;
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        home->shortages[i].line = (uint32_t)read_varint(reader);
-        home->shortages[i].requested = read_zigzag(reader);
-        home->shortages[i].available = read_zigzag(reader);
-    }
-}
-
-static void get_shares(struct reader *reader, struct hold_home *home, uint32_t line_count)
-{
-    for (uint32_t i = 0; i < home->share_count; i++) {
-        struct hold_share *share = &home->shares[i];
-        uint64_t first_line;
-        share->sku_hash = read_be64(reader);
-        share->voted = read_u8(reader) != 0;
-        share->acked = read_varint(reader);
-        share->report = read_u8(reader);
-        first_line = read_varint(reader);
-        if (first_line >= line_count || share->report > HOLD_REPORT_BYPASSED ||
-            share->acked > home->version) {
-            reader_fail(reader);
-            return;
-        }
-        share->first_line = (uint32_t)first_line;
-    }
-}
-
-static struct geo_point get_near(struct reader *reader)
-{
-    int64_t latitude_e7 = read_zigzag(reader), longitude_e7 = read_zigzag(reader);
-    struct geo_point near = {(int32_t)latitude_e7, (int32_t)longitude_e7};
-    if (near.latitude_e7 != latitude_e7 || near.longitude_e7 != longitude_e7 ||
-        !geo_on_globe(near) || !geo_known(near)) {
-        reader_fail(reader);
-    }
-    return near;
-}
-
-static void get_windows(struct reader *reader, struct hold_home *home,
-                        uint32_t line_count)
-{
-    home->window_count = get_count(reader, line_count);
-    if (home->window_count == 0) {
-        reader_fail(reader);
-        return;
-    }
-    home->windows = memory_alloc(home->window_count * sizeof *home->windows);
-    for (uint32_t i = 0; i < home->window_count; i++) {
-        home->windows[i] = get_window(reader);
-    }
-}
-
-struct hold_home *rows_home_decode(struct reader *reader, uint32_t line_count)
-{
-    struct hold_home head = {.version = read_varint(reader)};
-    uint8_t flags = read_u8(reader);
-    struct hold_home *home;
-    head.due_ms = read_zigzag(reader);
-    rows_waiter_decode(reader, &head.ask);
-    get_waiters(reader, &head, get_count(reader, ROWS_WAITERS_MAX));
-    get_shortages(reader, &head);
-    head.share_count = get_count(reader, reader_left(reader));
-    home = hold_home_new(head.share_count);
-    *home = head;
-    home->fulfilling = flags & HOME_FULFILLING;
-    home->cancelling = flags & HOME_CANCELLING;
-    home->own_fulfilled = flags & HOME_OWN_FULFILLED;
-    home->best_effort = flags & HOME_BEST_EFFORT;
-    get_shares(reader, home, line_count);
-    if (flags & HOME_REPLACES) {
-        home->replaced = get_replaced(reader, line_count);
-    }
-    if (flags & HOME_LAPSED) {
-        home->lapsed = get_lapsed(reader, line_count);
-    }
-    if (flags & HOME_NEAR) {
-        home->near = get_near(reader);
-    }
-    if (flags & HOME_WINDOWS) {
-        get_windows(reader, home, line_count);
-    }
-    if (reader->failed || home->share_count == 0) {
-        reader_fail(reader);
-        hold_home_free(home);
-        return NULL;
-    }
-    return home;
-}
-
-/* --- Parts ----------------------------------------------------------------------------------- */
 
 void rows_part_encode(struct buffer *out, const struct part_row *part)
 {
-    struct buffer order;
-    buffer_init(&order);
+    struct buffer order = {0};
     order_part_encode(&order, part);
-    encode_u8(out, part->channel.size > 0 ? ROW_VERSION | ROW_HAS_CHANNEL : ROW_VERSION);
-    encode_u8(out, (uint8_t)part->state);
-    encode_u8(out, (uint8_t)((part->fulfilled ? PART_FULFILLED : 0) |
-                             (part->replaced != NULL ? PART_REPLACES : 0) |
-                             (part->again ? PART_AGAIN : 0) |
-                             (window_given(part->window) ? PART_WINDOW : 0) |
-                             (order.size > 0 ? PART_ORDER : 0)));
-    encode_u8(out, part->report);
-    encode_varint(out, part->version);
-    encode_zigzag(out, part->create_ms);
-    encode_zigzag(out, part->expire_ms);
-    encode_be64(out, part->request_id.high);
-    encode_be64(out, part->request_id.low);
-    encode_zigzag(out, part->request_ms);
-    encode_varint(out, part->attempt);
-    encode_bytes(out, part->reference);
-    if (part->channel.size > 0) {
-        encode_bytes(out, part->channel);
-    }
-    encode_varint(out, part->line_count);
-    for (uint32_t i = 0; i < part->line_count; i++) {
-        encode_varint(out, part->lines[i].place);
-        encode_bytes(out, part->lines[i].level->location->node.id);
-        encode_varint(out, (uint64_t)part->lines[i].quantity);
-    }
-    if (part->replaced != NULL) {
-        put_replaced(out, part->replaced);
-    }
-    if (order.size > 0) {
-        encode_bytes(out, buffer_slice(&order));
-    }
-    if (window_given(part->window)) {
-        put_window(out, part->window);
-    }
+    struct stored_part stored = {.line_count = part->line_count,
+                                 .order = buffer_slice(&order)};
+    part_row_wire(WIRE_WRITER(out), WIRE_MUTABLE(part), &stored);
     buffer_close(&order);
-}
-
-static enum status part_decode_lines(struct reader *reader, struct arena *arena,
-                                     struct stored_part *out)
-{
-    struct inventory_message_line *lines;
-    out->line_count = get_count(reader, INVENTORY_HOLD_LINES_MAX);
-    lines = arena_zalloc(arena, (out->line_count + 1) * sizeof *lines);
-    if (lines == NULL) {
-        return STATUS_TOO_LARGE;
-    }
-    for (uint32_t i = 0; i < out->line_count; i++) {
-        uint64_t quantity;
-        lines[i].place = (uint32_t)read_varint(reader);
-        lines[i].location_id = read_bytes(reader);
-        quantity = read_varint(reader);
-        if (quantity > INT64_MAX) {
-            reader_fail(reader);
-        }
-        lines[i].quantity = (int64_t)quantity;
-    }
-    out->lines = lines;
-    return out->line_count > 0 ? STATUS_OK : STATUS_CHECKSUM;
-}
-
-/* No line borrows more than it is. */
-static bool part_borrows_soundly(const struct stored_part *stored,
-                                 const struct hold_replaced *replaced)
-{
-    for (uint32_t i = 0; replaced != NULL && i < stored->line_count; i++) {
-        if (replaced->borrowed[i] > stored->lines[i].quantity) {
-            return false;
-        }
-    }
-    return true;
 }
 
 static struct part_row *part_make(const struct part_row *head, uint32_t line_count)
@@ -394,52 +278,20 @@ enum status rows_part_decode(struct slice value, struct arena *arena,
 {
     struct stored_part stored = {.line_count = 0};
     struct part_row head = {.line_count = 0};
-    struct reader reader;
-    uint64_t attempt;
-    uint8_t version, flags;
-    reader_init(&reader, value);
-    version = read_u8(&reader);
-    if (value.size > 0 && (version & ~ROW_HAS_CHANNEL) != ROW_VERSION) {
-        return STATUS_VERSION;
-    }
-    head.state = (enum hold_state)read_u8(&reader);
-    flags = read_u8(&reader);
-    head.fulfilled = flags & PART_FULFILLED;
-    head.again = flags & PART_AGAIN;
-    head.report = read_u8(&reader);
-    head.version = read_varint(&reader);
-    head.create_ms = read_zigzag(&reader);
-    head.expire_ms = read_zigzag(&reader);
-    head.request_id.high = read_be64(&reader);
-    head.request_id.low = read_be64(&reader);
-    head.request_ms = read_zigzag(&reader);
-    attempt = read_varint(&reader);
-    head.attempt = (uint32_t)attempt;
-    head.reference = read_bytes(&reader);
-    if (version & ROW_HAS_CHANNEL) {
-        head.channel = read_bytes(&reader);
-        if (head.channel.size == 0) {
-            reader_fail(&reader);
-        }
-    }
-    TRY(part_decode_lines(&reader, arena, &stored));
-    if (flags & PART_REPLACES) {
-        head.replaced = get_replaced(&reader, stored.line_count);
-    }
-    stored.order = flags & PART_ORDER ? read_bytes(&reader) : slice_of(NULL, 0);
-    head.window = flags & PART_WINDOW ? get_window(&reader) : head.window;
-    if (reader_finish(&reader) != STATUS_OK ||
-        (flags & PART_ORDER && stored.order.size == 0) ||
-        (flags & PART_WINDOW && !window_given(head.window)) ||
-        !part_borrows_soundly(&stored, head.replaced) ||
-        (head.replaced != NULL && head.state != HOLD_STATE_TENTATIVE) ||
-        (head.state != HOLD_STATE_HELD && head.state != HOLD_STATE_COMMITTED &&
-         head.state != HOLD_STATE_TENTATIVE) ||
-        flags > PART_FLAGS || head.report > HOLD_REPORT_SHORT || attempt > UINT32_MAX) {
+    struct wire *wire = WIRE_READER(value, arena);
+    part_row_wire(wire, &head, &stored);
+    if (wire_finish(wire) != STATUS_OK) {
         free(head.replaced);
-        return STATUS_CHECKSUM;
+        return wire_result(wire);
     }
     stored.part = part_make(&head, stored.line_count);
     *out_part = stored;
     return STATUS_OK;
+}
+
+uint16_t rows_kit_role_decode(struct reader *reader, uint32_t line)
+{
+    uint16_t role;
+    kit_role_wire(WIRE_RESUME(reader, NULL), &role, line);
+    return role;
 }

@@ -7,6 +7,7 @@
  *     ROW_SERIAL  serial number:    version, condition, bytes id of the place, bytes name of the lot
  */
 #include "shard/inventory/lot/lot_private.h"
+#include "shard/inventory/state/row_parts.h"
 
 static struct slice row_key(struct inventory *inventory, const struct lot_book *book,
                             enum row_kind kind, struct slice id)
@@ -20,25 +21,38 @@ static struct slice row_key(struct inventory *inventory, const struct lot_book *
     return buffer_slice(key);
 }
 
+/* Reading adds the lots to the place, and only that needs the inventory. */
+WIRE_INLINE void lot_place_wire(struct wire *wire, struct lot_place *place,
+                                struct inventory *inventory)
+{
+    row_head_wire(wire, &place->ship_ms);
+    for (size_t i = 0; wire_has_tail(wire, i < place->count); i++) {
+        struct lot *lot = wire_writes(wire) ? place->lots[i] : &(struct lot){0};
+        wire_slice(wire, &lot->name);
+        wire_quantity(wire, &lot->expire_ms);
+        WIRE_SET(wire, lot, lot_add(inventory, place, lot->name, lot->expire_ms));
+        WIRE_EACH(wire, lot->units + 1, LOT_CONDITIONS_END - 1, wire_quantity);
+    }
+}
+
 static void place_encode(struct buffer *out, const struct lot_place *place)
 {
-    encode_u8(out, ROW_VERSION);
-    encode_zigzag(out, place->ship_ms);
-    for (size_t i = 0; i < place->count; i++) {
-        encode_bytes(out, place->lots[i]->name);
-        encode_varint(out, (uint64_t)place->lots[i]->expire_ms);
-        for (unsigned c = 1; c < LOT_CONDITIONS_END; c++) {
-            encode_varint(out, (uint64_t)place->lots[i]->units[c]);
-        }
-    }
+    lot_place_wire(WIRE_WRITER(out), WIRE_MUTABLE(place), NULL);
+}
+
+WIRE_INLINE void serial_wire(struct wire *wire, enum stock_bucket *condition,
+                             struct slice *place_id, struct slice *lot_name)
+{
+    row_version_wire(wire);
+    WIRE_BYTE(wire, *condition);
+    wire_slice(wire, place_id);
+    wire_slice(wire, lot_name);
 }
 
 static void serial_encode(struct buffer *out, const struct lot_serial *serial)
 {
-    encode_u8(out, ROW_VERSION);
-    encode_u8(out, (uint8_t)serial->condition);
-    encode_bytes(out, serial->lot->place->node.id);
-    encode_bytes(out, serial->lot->name);
+    serial_wire(WIRE_WRITER(out), WIRE_MUTABLE(&serial->condition),
+                &serial->lot->place->node.id, &serial->lot->name);
 }
 
 void lot_serial_store(struct inventory *inventory, const struct lot_serial *serial)
@@ -70,32 +84,14 @@ void lots_collect(struct inventory *inventory, struct store_batch *batch)
     }
 }
 
-static int64_t read_amount(struct reader *reader)
-{
-    uint64_t value = read_varint(reader);
-    if (value > INT64_MAX) {
-        reader_fail(reader);
-        return 0;
-    }
-    return (int64_t)value;
-}
-
 static enum status place_load(struct inventory *inventory, struct lot_book *book,
-                              struct slice id, struct reader *reader)
+                              struct slice id, struct slice value)
 {
+    struct wire *wire = WIRE_READER(value, NULL);
     struct lot_place *place = lot_place_get(inventory, book, id);
-    wide sums[LOT_CONDITIONS_END] = {0};
     int64_t expected[LOT_CONDITIONS_END];
-    place->ship_ms = read_zigzag(reader);
-    while (!reader->failed && reader_left(reader) > 0) {
-        struct slice name = read_bytes(reader);
-        struct lot *lot = lot_add(inventory, place, name, read_amount(reader));
-        for (unsigned c = 1; c < LOT_CONDITIONS_END; c++) {
-            lot->units[c] = read_amount(reader);
-            sums[c] += lot->units[c];
-        }
-    }
-    TRY(reader_finish(reader));
+    lot_place_wire(wire, place, inventory);
+    TRY(wire_finish(wire));
     lot_place_schedule(inventory, place);
     if (place->level == NULL) {
         bool of_order = id.size >= LOT_ORDER_PREFIX_BYTES && id.data[0] == 0;
@@ -104,7 +100,11 @@ static enum status place_load(struct inventory *inventory, struct lot_book *book
     }
     lot_conditions(place->level->buckets, expected);
     for (unsigned c = 1; c < LOT_CONDITIONS_END; c++) {
-        if (sums[c] != expected[c]) {
+        wide sum = 0;
+        for (size_t i = 0; i < place->count; i++) {
+            sum += place->lots[i]->units[c];
+        }
+        if (sum != expected[c]) {
             return STATUS_CHECKSUM;
         }
     }
@@ -112,12 +112,14 @@ static enum status place_load(struct inventory *inventory, struct lot_book *book
 }
 
 static enum status serial_load(struct inventory *inventory, const struct lot_book *book,
-                               struct slice name, struct reader *reader)
+                               struct slice name, struct slice value)
 {
-    enum stock_bucket condition = (enum stock_bucket)read_u8(reader);
-    const struct lot_place *place = lot_place_find(inventory, book, read_bytes(reader));
-    struct lot *lot = lot_find(place, read_bytes(reader));
-    TRY(reader_finish(reader));
+    struct wire *wire = WIRE_READER(value, NULL);
+    enum stock_bucket condition;
+    struct slice place_id, lot_name;
+    serial_wire(wire, &condition, &place_id, &lot_name);
+    TRY(wire_finish(wire));
+    struct lot *lot = lot_find(lot_place_find(inventory, book, place_id), lot_name);
     if (condition > STOCK_BUCKET_INCOMING || lot_anonymous(lot, condition) == 0) {
         return STATUS_CHECKSUM;
     }
@@ -128,18 +130,13 @@ static enum status serial_load(struct inventory *inventory, const struct lot_boo
 enum status lots_load(struct inventory *inventory, struct sku_row *sku,
                       const struct key_state *key, struct slice value)
 {
-    struct reader reader;
     if (sku == NULL || sku->node.hash != key->hash || sku->lots == SKU_LOTS_NONE ||
         key->id.size == 0 || value.size == 0) {
         return STATUS_CHECKSUM;
     }
-    reader_init(&reader, value);
-    if (read_u8(&reader) != ROW_VERSION) {
-        return STATUS_VERSION;
-    }
     struct lot_book *book = lot_book(inventory, sku);
-    return key->kind == ROW_LOTS ? place_load(inventory, book, key->id, &reader)
-                                 : serial_load(inventory, book, key->id, &reader);
+    return key->kind == ROW_LOTS ? place_load(inventory, book, key->id, value)
+                                 : serial_load(inventory, book, key->id, value);
 }
 
 static uint64_t digest_take(struct buffer *row, uint64_t seed, struct slice id)

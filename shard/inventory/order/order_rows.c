@@ -12,176 +12,96 @@ enum {
     ORDER_SPLIT = 1,
     ORDER_KITS = 2, /* each line begins with `varint kit_role` */
     ORDER_PREORDER = 4,
+    ORDER_FLAGS = 7,
     STEP_BACKORDER = 1,
     STEP_PREORDER = 2,
     STEP_WINDOWS = 4, /* each item is followed by `zigzag ready_ms, zigzag lapse_ms` */
     STEP_PRICES = 8,  /* `bytes prices` follow the flags */
+    STEP_FLAGS = 15,
 };
-
-static int64_t get_number(struct reader *reader, int64_t most)
-{
-    uint64_t value = read_varint(reader);
-    if (most < 0 || value > (uint64_t)most) {
-        reader_fail(reader);
-        return 0;
-    }
-    return (int64_t)value;
-}
-
-static uint32_t get_u32(struct reader *reader, size_t most)
-{
-    return (uint32_t)get_number(reader, most < UINT32_MAX ? (int64_t)most : UINT32_MAX);
-}
 
 /* --- Steps --------------------------------------------------------------------------------- */
 
-static void put_item(struct buffer *out, const struct inventory_order_item *item)
+WIRE_INLINE void order_item_wire(struct wire *wire, struct inventory_order_item *item)
 {
-    encode_u8(out,
-              (uint8_t)(item->action | (item->kit_role != KIT_ROLE_NONE ? ITEM_KIT : 0) |
-                        (item->occurred_ms > 0 ? ITEM_DATED : 0) |
-                        (item->on_hand_stays ? ITEM_ON_HAND_STAYS : 0)));
-    if (item->kit_role != KIT_ROLE_NONE) {
-        encode_varint(out, item->kit_role);
+    unsigned flags = item->action | wire_bit(item->kit_role != KIT_ROLE_NONE, ITEM_KIT) |
+                     wire_bit(item->occurred_ms > 0, ITEM_DATED);
+    flags = WIRE_FLAGS(wire, BYTE, flags, {ITEM_ON_HAND_STAYS, &item->on_hand_stays});
+    WIRE_SET(wire, item->action, flags % ITEM_KIT);
+    wire_require(wire, item->action != 0 && item->action <= ORDER_ACTION_LAST);
+    if (flags & ITEM_KIT) {
+        WIRE_BOUNDED(wire, item->kit_role, UINT16_MAX);
+        wire_require(wire, item->kit_role != KIT_ROLE_NONE);
     }
-    if (item->occurred_ms > 0) {
-        encode_varint(out, (uint64_t)item->occurred_ms);
+    if (flags & ITEM_DATED) {
+        wire_quantity(wire, &item->occurred_ms);
+        wire_require(wire, item->occurred_ms != 0);
     }
-    encode_bytes(out, item->sku_id);
-    encode_bytes(out, item->location_id);
-    encode_bytes(out, item->to_location_id);
-    encode_varint(out, (uint64_t)item->quantity);
-    encode_bytes(out, item->trace.lot);
-    encode_bytes(out, item->trace.serials);
-    encode_varint(out, item->line);
-    encode_varint(out, item->origin);
-    encode_varint(out, item->asked);
+    wire_nonempty(wire, &item->sku_id);
+    wire_slice(wire, &item->location_id);
+    wire_slice(wire, &item->to_location_id);
+    wire_quantity(wire, &item->quantity);
+    wire_slice(wire, &item->trace.lot);
+    wire_slice(wire, &item->trace.serials);
+    wire_u32(wire, &item->line);
+    wire_u32(wire, &item->origin);
+    wire_u32(wire, &item->asked);
 }
 
-static void get_item(struct reader *reader, struct inventory_order_item *item)
+WIRE_INLINE void order_step_wire(struct wire *wire, struct order_step *step)
 {
-    uint8_t action = read_u8(reader);
-    item->action =
-        (enum order_action)(action & ~(ITEM_KIT | ITEM_DATED | ITEM_ON_HAND_STAYS));
-    item->on_hand_stays = action & ITEM_ON_HAND_STAYS;
-    item->kit_role =
-        action & ITEM_KIT ? (uint16_t)get_u32(reader, UINT16_MAX) : KIT_ROLE_NONE;
-    item->occurred_ms = action & ITEM_DATED ? get_number(reader, INT64_MAX) : 0;
-    item->sku_id = read_bytes(reader);
-    item->location_id = read_bytes(reader);
-    item->to_location_id = read_bytes(reader);
-    item->quantity = get_number(reader, INT64_MAX);
-    item->trace.lot = read_bytes(reader);
-    item->trace.serials = read_bytes(reader);
-    item->line = get_u32(reader, UINT32_MAX);
-    item->origin = get_u32(reader, UINT32_MAX);
-    item->asked = get_u32(reader, UINT32_MAX);
-    if (item->action == 0 || item->action > ORDER_ACTION_LAST ||
-        (action & ITEM_KIT && item->kit_role == KIT_ROLE_NONE) ||
-        (action & ITEM_DATED && item->occurred_ms == 0) || item->sku_id.size == 0) {
-        reader_fail(reader);
+    row_version_wire(wire);
+    hold_id_wire(wire, &step->hold_id);
+    wire_be64(wire, &step->id);
+    wire_be64(wire, &step->key);
+    hold_id_wire(wire, &step->donor);
+    wire_slice(wire, &step->reference);
+    wire_slice(wire, &step->channel);
+    unsigned flags = wire_bit(step->windows != NULL, STEP_WINDOWS) |
+                     wire_bit(step->prices.size > 0, STEP_PRICES);
+    flags = WIRE_FLAGS(wire, VARINT, flags, {STEP_BACKORDER, &step->allow_backorder},
+                       {STEP_PREORDER, &step->allow_preorder});
+    wire_require(wire, flags <= STEP_FLAGS);
+    if (flags & STEP_PRICES) {
+        wire_slice(wire, &step->prices);
+        wire_require(wire, prices_valid(step->prices));
     }
-}
-
-void order_step_encode(struct buffer *out, const struct order_step *step)
-{
-    const uint64_t fixed[] = {
-        step->hold_id.anchor, step->hold_id.unique, step->id, step->key,
-        step->donor.anchor,   step->donor.unique};
-    encode_u8(out, ROW_VERSION);
-    for (size_t i = 0; i < sizeof fixed / sizeof fixed[0]; i++) {
-        encode_be64(out, fixed[i]);
+    WIRE_LE32(wire, step->near.latitude_e7);
+    WIRE_LE32(wire, step->near.longitude_e7);
+    wire_count(wire, &step->item_count, UINT32_MAX);
+    WIRE_ALLOCATE(wire, step->items, step->item_count + 1);
+    if (flags & STEP_WINDOWS) {
+        WIRE_ALLOCATE(wire, step->windows, step->item_count + 1);
     }
-    encode_bytes(out, step->reference);
-    encode_bytes(out, step->channel);
-    encode_u8(out, (step->allow_backorder ? STEP_BACKORDER : 0) |
-                       (step->allow_preorder ? STEP_PREORDER : 0) |
-                       (step->windows != NULL ? STEP_WINDOWS : 0) |
-                       (step->prices.size > 0 ? STEP_PRICES : 0));
-    if (step->prices.size > 0) {
-        encode_bytes(out, step->prices);
-    }
-    encode_le32(out, (uint32_t)step->near.latitude_e7);
-    encode_le32(out, (uint32_t)step->near.longitude_e7);
-    encode_varint(out, step->item_count);
-    for (uint32_t i = 0; i < step->item_count; i++) {
-        put_item(out, &step->items[i]);
+    for (uint32_t i = 0; i < step->item_count && wire_ok(wire); i++) {
+        order_item_wire(wire, &step->items[i]);
         if (step->windows != NULL) {
-            encode_zigzag(out, step->windows[i].ready_ms);
-            encode_zigzag(out, step->windows[i].lapse_ms);
+            window_wire(wire, &step->windows[i]);
         }
     }
-    encode_u8(out, (uint8_t)step->phase); /* 0 at a participant */
+    WIRE_BOUNDED(wire, step->phase, ORDER_PHASE_RELEASE);
     if (step->phase == 0) {
-        return;
+        return; /* at a participant */
     }
-    encode_zigzag(out, step->due_ms);
-    encode_varint(out, step->lines_max);
-    rows_waiter_encode(out, &step->ask);
-    encode_varint(out, step->peer_count);
-    for (uint32_t i = 0; i < step->peer_count; i++) {
-        encode_be64(out, step->peers[i].key);
-        encode_u8(out, step->peers[i].replied);
-    }
-}
-
-static void get_coordinator(struct reader *reader, struct order_step *step)
-{
-    step->due_ms = read_zigzag(reader);
-    step->lines_max = get_u32(reader, INVENTORY_HOLD_LINES_MAX);
-    rows_waiter_decode(reader, &step->ask);
-    step->peer_count = get_u32(reader, reader_left(reader));
-    step->peers =
-        arena_zalloc(&step->arena, (step->peer_count + 1) * sizeof *step->peers);
-    for (uint32_t i = 0; i < step->peer_count; i++) {
-        step->peers[i].key = read_be64(reader);
-        step->peers[i].replied = get_u32(reader, 1) != 0;
+    wire_i64(wire, &step->due_ms);
+    WIRE_BOUNDED(wire, step->lines_max, INVENTORY_HOLD_LINES_MAX);
+    waiter_wire(wire, &step->ask);
+    wire_count(wire, &step->peer_count, UINT32_MAX);
+    WIRE_ALLOCATE(wire, step->peers, step->peer_count + 1);
+    for (uint32_t i = 0; i < step->peer_count && wire_ok(wire); i++) {
+        wire_be64(wire, &step->peers[i].key);
+        WIRE_BOUNDED(wire, step->peers[i].replied, 1);
     }
 }
+WIRE_ENCODER(struct order_step, order_step_wire, order_step_encode)
 
 struct order_step *order_step_decode(struct slice bytes)
 {
     struct order_step *step = memory_zalloc(sizeof *step);
-    uint64_t *fixed[] = {
-        &step->hold_id.anchor, &step->hold_id.unique, &step->id, &step->key,
-        &step->donor.anchor,   &step->donor.unique};
-    struct reader reader;
     arena_init(&step->arena, NULL, 0, 0);
-    reader_init(&reader, arena_slice(&step->arena, bytes));
-    bool known = read_u8(&reader) == ROW_VERSION;
-    for (size_t i = 0; i < sizeof fixed / sizeof fixed[0]; i++) {
-        *fixed[i] = read_be64(&reader);
-    }
-    step->reference = read_bytes(&reader);
-    step->channel = read_bytes(&reader);
-    uint32_t flags =
-        get_u32(&reader, STEP_BACKORDER | STEP_PREORDER | STEP_WINDOWS | STEP_PRICES);
-    if (flags & STEP_PRICES && !prices_valid(step->prices = read_bytes(&reader))) {
-        reader_fail(&reader);
-    }
-    step->allow_backorder = flags & STEP_BACKORDER;
-    step->allow_preorder = flags & STEP_PREORDER;
-    step->near.latitude_e7 = (int32_t)read_le32(&reader);
-    step->near.longitude_e7 = (int32_t)read_le32(&reader);
-    step->item_count = get_u32(&reader, reader_left(&reader));
-    step->items =
-        arena_zalloc(&step->arena, (step->item_count + 1) * sizeof *step->items);
-    if (flags & STEP_WINDOWS) {
-        step->windows =
-            arena_zalloc(&step->arena, (step->item_count + 1) * sizeof *step->windows);
-    }
-    for (uint32_t i = 0; i < step->item_count; i++) {
-        get_item(&reader, &step->items[i]);
-        if (step->windows != NULL) {
-            step->windows[i].ready_ms = read_zigzag(&reader);
-            step->windows[i].lapse_ms = read_zigzag(&reader);
-        }
-    }
-    step->phase = (enum order_phase)get_u32(&reader, ORDER_PHASE_RELEASE);
-    if (step->phase != 0) {
-        get_coordinator(&reader, step);
-    }
-    if (!known || reader_finish(&reader) != STATUS_OK) {
+    struct wire *wire = WIRE_READER(arena_slice(&step->arena, bytes), &step->arena);
+    order_step_wire(wire, step);
+    if (wire_finish(wire) != STATUS_OK) {
         order_step_free(step);
         return NULL;
     }
@@ -220,57 +140,44 @@ static bool stock_plain(const struct line_stock *stock)
     return stock->waiting == NULL && stock->missing == 0;
 }
 
-static void put_stock(struct buffer *out, const struct line_stock *stock)
+WIRE_INLINE void places_wire(struct wire *wire, struct backorder_places *places,
+                             bool several)
 {
+    wire_u64(wire, &places->at[0].sequence);
+    uint32_t further =
+        several ? wire_number(wire, places->count - 1, BACKORDER_PLACES_MAX - 1) : 0;
+    wire_require(wire, !several || further > 0);
+    WIRE_SET(wire, places->count, 1 + further);
+    for (uint32_t i = 1; i < places->count; i++) {
+        struct backorder_place *place = &places->at[i];
+        wire_u64(wire, &place->sequence);
+        wire_quantity(wire, &place->units);
+        wire_require(wire, place->units > 0 && place->sequence > place[-1].sequence);
+    }
+}
+
+/* `line` is a move of the line's open units. Reading puts those that wait into their queue. */
+WIRE_INLINE void line_stock_wire(struct wire *wire, struct hold_moved line,
+                                 bool committed)
+{
+    struct line_stock *stock = line.stock;
+    struct backorder_places places = backorder_places_of(stock->waiting);
     bool served = stock->waiting != NULL && stock->waiting->units == 0;
-    encode_varint(out, (uint64_t)stock->missing | (served ? STOCK_SERVED : 0));
-    const struct backorder_places places = backorder_places_of(stock->waiting);
-    encode_varint(out, (uint64_t)backorder_units(stock) |
-                           (places.count > 1 ? STOCK_PLACES : 0));
-    if (places.count > 0) {
-        encode_varint(out, places.at[0].sequence);
-    }
-    if (places.count > 1) {
-        encode_varint(out, places.count - 1);
-    }
-    for (uint32_t i = 1; i < places.count; i++) {
-        encode_varint(out, places.at[i].sequence);
-        encode_varint(out, (uint64_t)places.at[i].units);
-    }
-}
-
-static void get_places(struct reader *reader, bool several, struct backorder_places *out)
-{
-    out->at[0] = (struct backorder_place){.sequence = read_varint(reader)};
-    out->count = 1 + (several ? get_u32(reader, BACKORDER_PLACES_MAX - 1) : 0);
-    for (uint32_t i = 1; i < out->count; i++) {
-        out->at[i].sequence = read_varint(reader);
-        out->at[i].units = get_number(reader, INT64_MAX);
-        if (out->at[i].units == 0 || out->at[i].sequence <= out->at[i - 1].sequence) {
-            reader_fail(reader);
-        }
-    }
-    if (several && out->count == 1) {
-        reader_fail(reader);
-    }
-}
-
-/* `line` is a move of the line's open units. */
-static void get_stock(struct reader *reader, const struct hold_moved *line,
-                      bool committed)
-{
-    uint64_t missing = read_varint(reader);
-    bool served = missing & STOCK_SERVED;
-    line->stock->missing = (int64_t)(missing & ~STOCK_SERVED);
-    uint64_t waiting = read_varint(reader);
+    uint64_t missing =
+        wire_varint(wire, (uint64_t)stock->missing | (served ? STOCK_SERVED : 0));
+    uint64_t waiting = wire_varint(wire, (uint64_t)backorder_units(stock) |
+                                             (places.count > 1 ? STOCK_PLACES : 0));
     int64_t units = (int64_t)(waiting & ~STOCK_PLACES);
-    if (units > (line->level != NULL ? line->quantity : 0) ||
-        (served ? units > 0 || line->level == NULL : waiting == STOCK_PLACES)) {
-        reader_fail(reader);
-    } else if (units > 0 || served) {
-        struct backorder_places places;
-        get_places(reader, waiting & STOCK_PLACES, &places);
-        backorder_restore(line, units, &places, committed);
+    served = missing & STOCK_SERVED;
+    WIRE_SET(wire, stock->missing, missing & ~STOCK_SERVED);
+    wire_require(wire, units <= (line.level != NULL ? line.quantity : 0));
+    wire_require(wire,
+                 served ? units == 0 && line.level != NULL : waiting != STOCK_PLACES);
+    if (units > 0 || served) {
+        places_wire(wire, &places, waiting & STOCK_PLACES);
+        if (!wire_writes(wire) && wire_ok(wire)) {
+            backorder_restore(&line, units, &places, committed);
+        }
     }
 }
 
@@ -292,32 +199,39 @@ static bool hold_plain(const struct hold_row *hold)
     return plain;
 }
 
-void order_hold_encode(struct buffer *out, const struct hold_row *hold)
+/* The hold's step, if it has one, takes the rest of the bytes. So a new field needs a flag. */
+WIRE_INLINE void order_hold_wire(struct wire *wire, struct hold_row *hold)
 {
-    if (hold_plain(hold)) {
-        return;
-    }
-    bool kits = false;
+    unsigned flags = 0;
     for (uint32_t i = 0; i < hold->line_count; i++) {
-        kits = kits || hold->lines[i].kit_role != KIT_ROLE_NONE;
+        flags |= wire_bit(hold->lines[i].kit_role != KIT_ROLE_NONE, ORDER_KITS);
     }
-    encode_u8(out, (hold->allow_split ? ORDER_SPLIT : 0) | (kits ? ORDER_KITS : 0) |
-                       (hold->allow_preorder ? ORDER_PREORDER : 0));
-    encode_varint(out, (uint64_t)hold->kept_ms);
+    flags = WIRE_FLAGS(wire, VARINT, flags, {ORDER_SPLIT, &hold->allow_split},
+                       {ORDER_PREORDER, &hold->allow_preorder});
+    wire_require(wire, flags <= ORDER_FLAGS);
+    wire_quantity(wire, &hold->kept_ms);
     for (uint32_t i = 0; i < hold->line_count; i++) {
-        const struct hold_line_row *line = &hold->lines[i];
-        if (kits) {
-            encode_varint(out, line->kit_role);
+        struct hold_line_row *line = &hold->lines[i];
+        if (flags & ORDER_KITS) {
+            kit_role_wire(wire, &line->kit_role, i);
         }
-        encode_varint(out, line->origin);
-        encode_varint(out, (uint64_t)line->shipped);
-        encode_varint(out, (uint64_t)line->cancelled);
-        encode_varint(out, (uint64_t)line->returned);
-        encode_varint(out, (uint64_t)line->backordered);
-        put_stock(out, &line->stock);
+        WIRE_BOUNDED(wire, line->origin, i);
+        WIRE_BOUNDED(wire, line->shipped, line->granted);
+        WIRE_BOUNDED(wire, line->cancelled, line->granted - line->shipped);
+        WIRE_BOUNDED(wire, line->returned, line->granted);
+        wire_quantity(wire, &line->backordered);
+        line_stock_wire(wire, hold_line_moved(hold, i, hold_line_open(line)),
+                        hold->state == HOLD_STATE_COMMITTED);
     }
     for (uint32_t i = 0; hold->home != NULL && i < hold->home->share_count; i++) {
-        encode_varint(out, hold->home->shares[i].heard);
+        wire_u64(wire, &hold->home->shares[i].heard);
+    }
+}
+
+void order_hold_encode(struct buffer *out, const struct hold_row *hold)
+{
+    if (!hold_plain(hold)) {
+        order_hold_wire(WIRE_WRITER(out), WIRE_MUTABLE(hold));
     }
     if (hold->step != NULL) {
         order_step_encode(out, hold->step);
@@ -363,37 +277,22 @@ static enum status hold_load_step(struct inventory *inventory, struct hold_row *
 enum status order_hold_load(struct inventory *inventory, struct hold_row *hold,
                             struct slice bytes)
 {
-    struct reader reader;
-    if (bytes.size == 0) {
-        return STATUS_OK;
+    struct wire *wire = WIRE_READER(bytes, NULL);
+    if (bytes.size > 0) {
+        order_hold_wire(wire, hold);
     }
-    reader_init(&reader, bytes);
-    uint32_t flags = get_u32(&reader, ORDER_SPLIT | ORDER_KITS | ORDER_PREORDER);
-    hold->allow_preorder = flags & ORDER_PREORDER;
-    hold->allow_split = flags & ORDER_SPLIT;
-    hold->kept_ms = get_number(&reader, INT64_MAX);
-    for (uint32_t i = 0; i < hold->line_count; i++) {
-        struct hold_line_row *line = &hold->lines[i];
-        line->kit_role =
-            flags & ORDER_KITS ? rows_kit_role_decode(&reader, i) : KIT_ROLE_NONE;
-        line->origin = get_u32(&reader, i);
-        line->shipped = get_number(&reader, line->granted);
-        line->cancelled = get_number(&reader, line->granted - line->shipped);
-        line->returned = get_number(&reader, line->granted);
-        line->backordered = get_number(&reader, INT64_MAX);
-        const struct hold_moved moved = hold_line_moved(hold, i, hold_line_open(line));
-        get_stock(&reader, &moved, hold->state == HOLD_STATE_COMMITTED);
+    return wire_unread(wire).size > 0 ? hold_load_step(inventory, hold, wire_unread(wire))
+                                      : wire_result(wire);
+}
+
+WIRE_INLINE void order_part_wire(struct wire *wire, struct part_row *part)
+{
+    WIRE_BOUNDED(wire, part->allow_backorder, 1);
+    wire_u64(wire, &part->unreported);
+    for (uint32_t i = 0; i < part->line_count; i++) {
+        line_stock_wire(wire, part_line_moved(part, i, part->lines[i].quantity),
+                        part->state == HOLD_STATE_COMMITTED);
     }
-    for (uint32_t i = 0; hold->home != NULL && i < hold->home->share_count; i++) {
-        hold->home->shares[i].heard = read_varint(&reader);
-    }
-    if (reader.failed) {
-        return STATUS_CHECKSUM;
-    }
-    size_t left = reader_left(&reader);
-    return left > 0 ? hold_load_step(inventory, hold,
-                                     slice_of(bytes.data + bytes.size - left, left))
-                    : STATUS_OK;
 }
 
 void order_part_encode(struct buffer *out, const struct part_row *part)
@@ -402,28 +301,16 @@ void order_part_encode(struct buffer *out, const struct part_row *part)
     for (uint32_t i = 0; plain && i < part->line_count; i++) {
         plain = stock_plain(&part->lines[i].stock);
     }
-    if (plain) {
-        return;
-    }
-    encode_u8(out, part->allow_backorder);
-    encode_varint(out, part->unreported);
-    for (uint32_t i = 0; i < part->line_count; i++) {
-        put_stock(out, &part->lines[i].stock);
+    if (!plain) {
+        order_part_wire(WIRE_WRITER(out), WIRE_MUTABLE(part));
     }
 }
 
 enum status order_part_load(struct part_row *part, struct slice bytes)
 {
-    struct reader reader;
-    if (bytes.size == 0) {
-        return STATUS_OK;
+    struct wire *wire = WIRE_READER(bytes, NULL);
+    if (bytes.size > 0) {
+        order_part_wire(wire, part);
     }
-    reader_init(&reader, bytes);
-    part->allow_backorder = get_u32(&reader, 1) != 0;
-    part->unreported = read_varint(&reader);
-    for (uint32_t i = 0; i < part->line_count; i++) {
-        const struct hold_moved moved = part_line_moved(part, i, part->lines[i].quantity);
-        get_stock(&reader, &moved, part->state == HOLD_STATE_COMMITTED);
-    }
-    return reader_finish(&reader);
+    return wire_finish(wire);
 }

@@ -15,58 +15,32 @@ enum {
     SERIES_BYTES_MAX = 512,
 };
 
-void price_entry_append(struct buffer *out, const struct price_entry *entry)
+WIRE_INLINE void price_entry_wire(struct wire *wire, struct price_entry *entry)
 {
-    encode_u8(out, (uint8_t)(entry->kind | (entry->quantity != 1 ? ENTRY_QUANTITY : 0) |
-                             (money_given(&entry->cost) ? ENTRY_COST : 0) |
-                             (entry->promotion.size > 0 ? ENTRY_PROMOTION : 0) |
-                             (entry->removes ? ENTRY_REMOVES : 0)));
-    encode_bytes(out, entry->name);
-    rows_put_money(out, &entry->price);
-    encode_varint(out, (uint64_t)entry->start_ms);
-    encode_varint(out, (uint64_t)entry->end_ms);
-    encode_varint(out, (uint64_t)entry->since_ms);
-    if (entry->quantity != 1) {
-        encode_varint(out, (uint64_t)entry->quantity);
+    unsigned flags = entry->kind | wire_bit(entry->quantity != 1, ENTRY_QUANTITY) |
+                     wire_bit(money_given(&entry->cost), ENTRY_COST) |
+                     wire_bit(entry->promotion.size > 0, ENTRY_PROMOTION);
+    flags = WIRE_FLAGS(wire, BYTE, flags, {ENTRY_REMOVES, &entry->removes});
+    WIRE_SET(wire, entry->kind, flags & ENTRY_KIND);
+    wire_require(wire, entry->kind <= PRICE_KIND_COVER);
+    wire_slice(wire, &entry->name);
+    money_wire(wire, &entry->price);
+    wire_quantity(wire, &entry->start_ms);
+    wire_quantity(wire, &entry->end_ms);
+    wire_quantity(wire, &entry->since_ms);
+    WIRE_SET(wire, entry->quantity, 1);
+    if (flags & ENTRY_QUANTITY) {
+        wire_quantity(wire, &entry->quantity);
     }
-    if (money_given(&entry->cost)) {
-        rows_put_money(out, &entry->cost);
-    }
-    if (entry->promotion.size > 0) {
-        encode_bytes(out, entry->promotion);
-    }
-}
-
-bool price_entry_next(struct slice *entries, struct price_entry *out)
-{
-    struct reader in;
-    if (entries->size == 0) {
-        return false;
-    }
-    reader_init(&in, *entries);
-    uint8_t flags = read_u8(&in);
-    *out = (struct price_entry){.kind = (enum price_kind)(flags & ENTRY_KIND),
-                                .removes = (flags & ENTRY_REMOVES) != 0,
-                                .name = read_bytes(&in)};
-    rows_get_money(&in, &out->price);
-    out->start_ms = (int64_t)read_varint(&in);
-    out->end_ms = (int64_t)read_varint(&in);
-    out->since_ms = (int64_t)read_varint(&in);
-    out->quantity = flags & ENTRY_QUANTITY ? (int64_t)read_varint(&in) : 1;
     if (flags & ENTRY_COST) {
-        rows_get_money(&in, &out->cost);
+        money_wire(wire, &entry->cost);
     }
     if (flags & ENTRY_PROMOTION) {
-        out->promotion = read_bytes(&in);
+        wire_slice(wire, &entry->promotion);
     }
-    if (in.failed || out->kind > PRICE_KIND_COVER ||
-        (out->start_ms | out->end_ms | out->since_ms | out->quantity) < 0) {
-        return false;
-    }
-    size_t left = reader_left(&in);
-    *entries = slice_of(entries->data + entries->size - left, left);
-    return true;
 }
+WIRE_ENCODER(struct price_entry, price_entry_wire, price_entry_append)
+WIRE_ITERATOR(struct price_entry, price_entry_wire, price_entry_next)
 
 static int ascending(int64_t a, int64_t b)
 {

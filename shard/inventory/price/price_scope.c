@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which of a SKU's prices a request gets. */
-#include "shard/base/encode.h"
+#include "shard/base/wire.h"
 #include "shard/inventory/price_book.h"
 
 enum {
@@ -155,54 +155,36 @@ wide_money price_of_competitors(const struct inventory_sku *sku, int64_t now_ms)
 
 /* --- Between nodes ------------------------------------------------------------------------- */
 
+static void price_scope_wire(struct wire *wire, struct price_scope *scope)
+{
+    wire_chars(wire, scope->currency, 3);
+    wire_i64(wire, &scope->now_ms);
+    WIRE_BOUNDED(wire, scope->list_count, PRICE_LISTS_MAX);
+    WIRE_ALLOCATE(wire, scope->lists, scope->list_count + 1);
+    for (uint32_t i = 0; i < scope->list_count && wire_ok(wire); i++) {
+        struct scope_list *list = WIRE_MUTABLE(&scope->lists[i]);
+        wire_slice(wire, &list->name);
+        wire_chars(wire, list->currency, 3);
+        WIRE_BYTE(wire, list->personal);
+        wire_i64(wire, &list->start_ms);
+        wire_i64(wire, &list->end_ms);
+    }
+}
+
 struct slice price_scope_pack(const struct price_scope *scope, struct arena *arena)
 {
     struct buffer out = {0};
-    buffer_append(&out, scope->currency, 3);
-    encode_zigzag(&out, scope->now_ms);
-    encode_varint(&out, scope->list_count);
-    for (uint32_t i = 0; i < scope->list_count; i++) {
-        const struct scope_list *list = &scope->lists[i];
-        encode_bytes(&out, list->name);
-        buffer_append(&out, list->currency, 3);
-        encode_u8(&out, list->personal);
-        encode_zigzag(&out, list->start_ms);
-        encode_zigzag(&out, list->end_ms);
-    }
+    price_scope_wire(WIRE_WRITER(&out), WIRE_MUTABLE(scope));
     struct slice packed = arena_slice(arena, buffer_slice(&out));
     buffer_close(&out);
     return packed;
 }
 
-static void read_currency(struct reader *in, char *out)
-{
-    for (int i = 0; i < 3; i++) {
-        out[i] = (char)read_u8(in);
-    }
-}
-
 enum status price_scope_unpack(struct slice bytes, struct arena *arena,
                                struct price_scope *out)
 {
-    struct reader in;
-    reader_init(&in, bytes);
+    struct wire *wire = WIRE_READER(bytes, arena);
     *out = (struct price_scope){0};
-    read_currency(&in, out->currency);
-    out->now_ms = read_zigzag(&in);
-    uint64_t count = read_varint(&in);
-    if (count > PRICE_LISTS_MAX) {
-        return STATUS_CHECKSUM;
-    }
-    struct scope_list *lists = arena_zalloc(arena, (count + 1) * sizeof *lists);
-    if (lists == NULL) {
-        return STATUS_TOO_LARGE;
-    }
-    for (out->lists = lists; out->list_count < count; out->list_count++, lists++) {
-        lists->name = read_bytes(&in);
-        read_currency(&in, lists->currency);
-        lists->personal = read_u8(&in) != 0;
-        lists->start_ms = read_zigzag(&in);
-        lists->end_ms = read_zigzag(&in);
-    }
-    return reader_finish(&in);
+    price_scope_wire(wire, out);
+    return wire_finish(wire);
 }

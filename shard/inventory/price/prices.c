@@ -26,21 +26,22 @@ uint64_t promotion_key(struct slice promotion, uint64_t hash_seed)
 
 /* --- Writing ------------------------------------------------------------------------------- */
 
-static void put_header(struct buffer *out, uint8_t version, struct hash128 buyer)
+WIRE_INLINE unsigned prices_head_wire(struct wire *wire, unsigned version,
+                                      struct hash128 *buyer)
 {
-    encode_u8(out, version);
-    encode_be64(out, buyer.high);
-    encode_be64(out, buyer.low);
+    version = wire_version(wire, version, PRICES_VERSION_1, PRICES_VERSION_2);
+    wire_hash_be(wire, buyer);
+    return version;
 }
 
 void prices_begin(struct buffer *out, struct hash128 buyer)
 {
-    put_header(out, PRICES_VERSION_1, buyer);
+    prices_head_wire(WIRE_WRITER(out), PRICES_VERSION_1, &buyer);
 }
 
 void prices_begin_version_2(struct buffer *out, struct hash128 buyer)
 {
-    put_header(out, PRICES_VERSION_2, buyer);
+    prices_head_wire(WIRE_WRITER(out), PRICES_VERSION_2, &buyer);
 }
 
 bool prices_need_level_3(struct slice prices)
@@ -48,86 +49,96 @@ bool prices_need_level_3(struct slice prices)
     return prices.size > 0 && prices.data[0] != PRICES_VERSION_1;
 }
 
-static void put_unit_price(struct buffer *out, const struct price_item *item)
+WIRE_INLINE void unit_price_wire(struct wire *wire, struct price_item *item)
 {
-    encode_bytes(out, item->sku_id);
-    encode_varint(out, (uint64_t)item->quantity);
-    rows_put_money(out, &item->list);
-    rows_put_money(out, &item->offered);
-    encode_bytes(out, item->promotion);
+    wire_slice(wire, &item->sku_id);
+    wire_clipped(wire, &item->quantity);
+    money_wire(wire, &item->list);
+    money_wire(wire, &item->offered);
+    wire_slice(wire, &item->promotion);
 }
 
-static void put_units(struct buffer *out, struct price_units units)
+WIRE_INLINE void price_version_1_wire(struct wire *wire, struct price_item *item)
 {
-    encode_varint(out, (uint64_t)units.sold);
-    encode_varint(out, (uint64_t)units.ordered);
-    encode_varint(out, (uint64_t)units.kept);
+    unit_price_wire(wire, item);
+    if (item->promotion.size > 0) {
+        WIRE_SET(wire, item->kind, PRICE_LINE | PRICE_USE);
+        WIRE_SET(wire, item->counted, item->quantity);
+        WIRE_BYTE(wire, item->personalized);
+        wire_u64(wire, &item->limit_total);
+        wire_u64(wire, &item->limit_per_customer);
+    }
 }
 
-static void put_line(struct buffer *out, const struct price_item *item)
+WIRE_INLINE void price_units_wire(struct wire *wire, struct price_units *units)
 {
-    const struct price_terms *terms = &item->terms;
-    bool above = item->below.sold > 0;
+    wire_clipped(wire, &units->sold);
+    wire_clipped(wire, &units->ordered);
+    wire_clipped(wire, &units->kept);
+}
+
+WIRE_INLINE void price_line_wire(struct wire *wire, struct price_item *item)
+{
+    struct price_terms *terms = &item->terms;
     bool bound = (terms->tier_units | terms->cart_units | terms->expire_by_ms) != 0;
-    encode_u8(out, PRICE_LINE | (item->personalized ? RECORD_PERSONALIZED : 0) |
-                       (above ? RECORD_BELOW : 0) | (item->covered ? RECORD_MOST : 0) |
-                       (bound ? RECORD_TERMS : 0));
-    put_unit_price(out, item);
-    encode_bytes(out, item->price_list);
-    encode_varint(out, (uint64_t)item->minor_unit);
+    bool above = item->below.sold > 0;
+    WIRE_FLAGS(wire, BYTE, PRICE_LINE, {RECORD_PERSONALIZED, &item->personalized},
+               {RECORD_BELOW, &above}, {RECORD_MOST, &item->covered},
+               {RECORD_TERMS, &bound});
+    unit_price_wire(wire, item);
+    wire_slice(wire, &item->price_list);
+    wire_clipped(wire, &item->minor_unit);
     if (above) {
-        put_units(out, item->below);
+        price_units_wire(wire, &item->below);
     }
     if (item->covered) {
-        put_units(out, item->most);
+        price_units_wire(wire, &item->most);
     }
     if (bound) {
-        encode_varint(out, (uint64_t)terms->tier_units);
-        encode_varint(out, (uint64_t)terms->cart_units);
-        encode_varint(out, (uint64_t)terms->expire_by_ms);
+        wire_clipped(wire, &terms->tier_units);
+        wire_clipped(wire, &terms->cart_units);
+        wire_clipped(wire, &terms->expire_by_ms);
     }
 }
 
-static void put_use(struct buffer *out, const struct price_item *item)
+WIRE_INLINE void price_piece_wire(struct wire *wire, struct price_item *item)
 {
-    const uint64_t numbers[] = {item->code_id,
-                                (uint64_t)item->counted,
-                                (uint64_t)item->amount,
-                                item->limit_total,
-                                item->limit_per_customer,
-                                item->limit_units,
-                                item->limit_units_per_customer};
-    encode_u8(out, PRICE_USE | (item->personalized ? RECORD_PERSONALIZED : 0) |
-                       (item->per_order ? RECORD_PER_ORDER : 0) |
-                       (item->whole_cart ? RECORD_WHOLE_CART : 0));
-    encode_bytes(out, item->promotion);
-    encode_bytes(out, item->code);
-    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
-        encode_varint(out, numbers[i]);
-    }
+    wire_byte(wire, PRICE_PIECE);
+    wire_clipped(wire, &item->quantity);
+    wire_clipped(wire, &item->subtotal);
+}
+
+WIRE_INLINE void price_use_wire(struct wire *wire, struct price_item *item)
+{
+    WIRE_FLAGS(wire, BYTE, PRICE_USE, {RECORD_PERSONALIZED, &item->personalized},
+               {RECORD_PER_ORDER, &item->per_order},
+               {RECORD_WHOLE_CART, &item->whole_cart});
+    wire_slice(wire, &item->promotion);
+    wire_slice(wire, &item->code);
+    wire_u64(wire, &item->code_id);
+    wire_clipped(wire, &item->counted);
+    wire_clipped(wire, &item->amount);
+    wire_u64(wire, &item->limit_total);
+    wire_u64(wire, &item->limit_per_customer);
+    wire_u64(wire, &item->limit_units);
+    wire_u64(wire, &item->limit_units_per_customer);
 }
 
 void prices_append(struct buffer *out, const struct price_item *item)
 {
+    struct wire *wire = WIRE_WRITER(out);
     if (!prices_need_level_3(buffer_slice(out))) {
-        put_unit_price(out, item);
-        if (item->promotion.size > 0) {
-            encode_u8(out, item->personalized);
-            encode_varint(out, item->limit_total);
-            encode_varint(out, item->limit_per_customer);
-        }
+        price_version_1_wire(wire, WIRE_MUTABLE(item));
         return;
     }
     if (item->kind & PRICE_LINE) {
-        put_line(out, item);
+        price_line_wire(wire, WIRE_MUTABLE(item));
     }
     if (item->kind & PRICE_PIECE) {
-        encode_u8(out, PRICE_PIECE);
-        encode_varint(out, (uint64_t)item->quantity);
-        encode_varint(out, (uint64_t)item->subtotal);
+        price_piece_wire(wire, WIRE_MUTABLE(item));
     }
     if (item->kind & PRICE_USE) {
-        put_use(out, item);
+        price_use_wire(wire, WIRE_MUTABLE(item));
     }
 }
 
@@ -135,119 +146,43 @@ void prices_append(struct buffer *out, const struct price_item *item)
 
 void prices_open(struct price_reader *reader, struct slice prices)
 {
-    reader_init(&reader->reader, prices);
-    uint8_t version = read_u8(&reader->reader);
-    if (version != PRICES_VERSION_1 && version != PRICES_VERSION_2) {
-        reader_fail(&reader->reader);
-    }
-    reader->version_2 = version == PRICES_VERSION_2;
+    struct wire *wire = WIRE_RESUME(wire_open(&reader->reader, prices), NULL);
+    reader->version_2 = prices_head_wire(wire, 0, &reader->buyer) == PRICES_VERSION_2;
     reader->piece.kind = 0;
-    reader->buyer.high = read_be64(&reader->reader);
-    reader->buyer.low = read_be64(&reader->reader);
-}
-
-static int64_t get_count(struct reader *in)
-{
-    return level_clip(read_varint(in));
-}
-
-static void get_unit_price(struct reader *in, struct price_item *item)
-{
-    *item = (struct price_item){.kind = PRICE_LINE, .sku_id = read_bytes(in)};
-    item->quantity = get_count(in);
-    rows_get_money(in, &item->list);
-    rows_get_money(in, &item->offered);
-    item->promotion = read_bytes(in);
-}
-
-static struct price_units get_units(struct reader *in)
-{
-    struct price_units units = {.sold = get_count(in)};
-    units.ordered = get_count(in);
-    units.kept = get_count(in);
-    return units;
-}
-
-static void get_line(struct reader *in, uint8_t flags, struct price_item *item)
-{
-    get_unit_price(in, item);
-    item->personalized = flags & RECORD_PERSONALIZED;
-    item->price_list = read_bytes(in);
-    item->minor_unit = get_count(in);
-    item->below = flags & RECORD_BELOW ? get_units(in) : (struct price_units){0};
-    item->covered = flags & RECORD_MOST;
-    item->most = item->covered ? get_units(in) : (struct price_units){0};
-    if (flags & RECORD_TERMS) {
-        item->terms.tier_units = get_count(in);
-        item->terms.cart_units = get_count(in);
-        item->terms.expire_by_ms = get_count(in);
-    }
-}
-
-static void get_piece(struct reader *in, struct price_item *item)
-{
-    if (item->kind == PRICE_PIECE) {
-        item->first_unit = level_clip((wide)item->first_unit + item->quantity);
-    }
-    item->kind = PRICE_PIECE;
-    item->quantity = get_count(in);
-    item->subtotal = get_count(in);
-}
-
-static void get_use(struct reader *in, uint8_t flags, struct price_item *item)
-{
-    item->kind = PRICE_USE;
-    item->personalized = flags & RECORD_PERSONALIZED;
-    item->per_order = flags & RECORD_PER_ORDER;
-    item->whole_cart = flags & RECORD_WHOLE_CART;
-    item->promotion = read_bytes(in);
-    item->code = read_bytes(in);
-    item->code_id = read_varint(in);
-    item->counted = get_count(in);
-    item->amount = get_count(in);
-    item->limit_total = read_varint(in);
-    item->limit_per_customer = read_varint(in);
-    item->limit_units = read_varint(in);
-    item->limit_units_per_customer = read_varint(in);
-}
-
-static void get_version_1(struct reader *in, struct price_item *item)
-{
-    get_unit_price(in, item);
-    if (item->promotion.size > 0) {
-        item->kind |= PRICE_USE;
-        item->counted = item->quantity;
-        item->personalized = read_u8(in) != 0;
-        item->limit_total = read_varint(in);
-        item->limit_per_customer = read_varint(in);
-    }
 }
 
 bool prices_next(struct price_reader *reader, struct price_item *out_item)
 {
-    struct reader *in = &reader->reader;
-    if (in->failed || reader_left(in) == 0) {
+    struct wire *wire = WIRE_RESUME(&reader->reader, NULL);
+    struct price_item *piece = &reader->piece;
+    if (wire_unread(wire).size == 0) {
         return false;
     }
     if (!reader->version_2) {
-        get_version_1(in, out_item);
-        return !in->failed;
+        *out_item = (struct price_item){.kind = PRICE_LINE};
+        price_version_1_wire(wire, out_item);
+        return wire_ok(wire);
     }
-    uint8_t flags = read_u8(in);
-    unsigned kind = flags & RECORD_KIND;
+    unsigned kind = wire_unread(wire).data[0] & RECORD_KIND;
     if (kind == PRICE_LINE) {
-        get_line(in, flags, &reader->piece);
-    } else if (kind == PRICE_PIECE && reader->piece.kind != 0) {
-        get_piece(in, &reader->piece);
-    } else if (kind != PRICE_USE || reader->piece.kind == 0) {
-        reader_fail(in);
+        *piece = (struct price_item){.kind = PRICE_LINE};
+        price_line_wire(wire, piece);
+    } else if (kind == PRICE_PIECE && piece->kind != 0) {
+        if (piece->kind == PRICE_PIECE) {
+            piece->first_unit = level_clip((wide)piece->first_unit + piece->quantity);
+        }
+        piece->kind = PRICE_PIECE;
+        price_piece_wire(wire, piece);
+    } else if (kind != PRICE_USE || piece->kind == 0) {
+        wire_fail(wire);
         return false;
     }
-    *out_item = reader->piece;
+    *out_item = *piece;
     if (kind == PRICE_USE) {
-        get_use(in, flags, out_item);
+        out_item->kind = PRICE_USE;
+        price_use_wire(wire, out_item);
     }
-    return !in->failed;
+    return wire_ok(wire);
 }
 
 bool prices_next_of(struct price_reader *reader, unsigned kind,

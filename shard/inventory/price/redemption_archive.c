@@ -11,6 +11,7 @@
  */
 #include <stdlib.h>
 
+#include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
 
 /* Stored: do not renumber. */
@@ -73,6 +74,20 @@ static struct redemption_row *archiving_find(const struct inventory *inventory,
 
 /* --- Writing ------------------------------------------------------------------------------- */
 
+/* Only the row under the promotion is `whole`; the others point to it by their keys. */
+static void archived_wire(struct wire *wire, struct redemption *view, bool whole)
+{
+    wire_byte(wire, ROW_VERSION); /* walk_find checks it */
+    WIRE_BYTE(wire, view->given_back);
+    if (whole) {
+        WIRE_BYTE(wire, view->state);
+        wire_slice(wire, &view->reference);
+        wire_slice(wire, &view->prices);
+        wire_require(wire,
+                     view->state <= HOLD_STATE_CANCELLED && prices_valid(view->prices));
+    }
+}
+
 static void archive_put(struct inventory *inventory, const struct redemption *view,
                         const struct redemption_query *finds)
 {
@@ -83,13 +98,8 @@ static void archive_put(struct inventory *inventory, const struct redemption *vi
         store_batch_delete(&inventory->staged, buffer_slice(&scratch->key));
         return;
     }
-    encode_u8(&scratch->value, ROW_VERSION);
-    encode_u8(&scratch->value, view->given_back);
-    if (term.index == ARCHIVE_OF_PROMOTION) {
-        encode_u8(&scratch->value, (uint8_t)view->state);
-        encode_bytes(&scratch->value, view->reference);
-        encode_bytes(&scratch->value, view->prices);
-    }
+    archived_wire(WIRE_WRITER(&scratch->value), WIRE_MUTABLE(view),
+                  term.index == ARCHIVE_OF_PROMOTION);
     store_batch_put(&inventory->staged, buffer_slice(&scratch->key),
                     buffer_slice(&scratch->value));
     buffer_clear(&scratch->value);
@@ -180,7 +190,7 @@ static enum status walk_find(struct archive_walk *walk)
         id->hold_id.unique = ~read_be64(&reader);
         id->key = ~read_be64(&reader);
         TRY(reader_finish(&reader));
-        walk->found.given_back = value.data[1] != 0;
+        archived_wire(WIRE_READER(value, NULL), &walk->found, false);
         if (walk->query->key == 0 || promotion_has_stripe(walk->query->key, id->key)) {
             return STATUS_OK;
         }
@@ -192,23 +202,15 @@ static enum status walk_find(struct archive_walk *walk)
 static enum status walk_read(struct archive_walk *walk)
 {
     struct redemption *found = &walk->found;
-    struct reader reader;
     archive_key(walk->inventory,
                 term_of(&(struct redemption_query){.key = found->id.key}), &found->id,
                 &walk->key);
     enum status status = store_get(walk->inventory->options.store, NULL,
                                    buffer_slice(&walk->key), &walk->value);
     TRY(status == STATUS_NOT_FOUND ? STATUS_CHECKSUM : status);
-    reader_init(&reader, buffer_slice(&walk->value));
-    (void)read_u8(&reader);
-    (void)read_u8(&reader);
-    found->state = (enum hold_state)read_u8(&reader);
-    found->reference = read_bytes(&reader);
-    found->prices = read_bytes(&reader);
-    TRY(reader_finish(&reader));
-    return found->state <= HOLD_STATE_CANCELLED && prices_valid(found->prices)
-               ? STATUS_OK
-               : STATUS_CHECKSUM;
+    struct wire *wire = WIRE_READER(buffer_slice(&walk->value), NULL);
+    archived_wire(wire, found, true);
+    return wire_finish(wire);
 }
 
 static enum status walk_close(struct archive_walk *walk, enum status status)

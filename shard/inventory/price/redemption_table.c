@@ -14,6 +14,7 @@
 #include <stdlib.h>
 
 #include "shard/base/mutant.h"
+#include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
 
 enum {
@@ -356,16 +357,37 @@ static void row_key(struct buffer *key, const struct redemption_id *id)
     encode_be64(key, id->hold_id.unique);
 }
 
+WIRE_INLINE void redemption_wire(struct wire *wire, struct redemption_row *row)
+{
+    wire_version(wire, ROW_VERSION, 0, ROW_VERSION);
+    WIRE_BYTE(wire, row->view.state);
+    WIRE_BYTE(wire, row->view.given_back);
+    wire_u64(wire, &row->version);
+    wire_slice(wire, &row->view.reference);
+    wire_slice(wire, &row->view.prices);
+    if (wire_has_tail(wire, row->end_ms != 0)) {
+        wire_clipped(wire, &row->end_ms);
+    }
+    wire_require(wire, row->view.state >= HOLD_STATE_HELD &&
+                           row->view.state <= HOLD_STATE_ABORTED &&
+                           prices_valid(row->view.prices));
+}
+
 static void row_encode(struct buffer *out, const struct redemption_row *row)
 {
-    encode_u8(out, ROW_VERSION);
-    encode_u8(out, (uint8_t)row->view.state);
-    encode_u8(out, row->view.given_back);
-    encode_varint(out, row->version);
-    encode_bytes(out, row->view.reference);
-    encode_bytes(out, row->view.prices);
-    if (row->end_ms != 0) {
-        encode_varint(out, (uint64_t)row->end_ms);
+    redemption_wire(WIRE_WRITER(out), WIRE_MUTABLE(row));
+}
+
+WIRE_INLINE void redemption_count_wire(struct wire *wire, struct redemption_group *group)
+{
+    wire_version(wire, ROW_VERSION, 0, ROW_VERSION);
+    wire_u64(wire, &group->archived);
+    WIRE_BYTE(wire, group->striped);
+    if (wire_has_tail(wire, group->archive != 0 || group->archived_units != 0)) {
+        wire_be64(wire, &group->archive);
+    }
+    if (wire_has_tail(wire, group->archived_units != 0)) {
+        wire_u64(wire, &group->archived_units);
     }
 }
 
@@ -380,15 +402,7 @@ static void count_encode(const struct redemption_group *group,
     encode_u8(key, (uint8_t)index);
     encode_be64(key, group->value.high);
     encode_be64(key, group->value.low);
-    encode_u8(value, ROW_VERSION);
-    encode_varint(value, group->archived);
-    encode_u8(value, group->striped);
-    if (group->archive != 0 || group->archived_units != 0) {
-        encode_be64(value, group->archive);
-    }
-    if (group->archived_units != 0) {
-        encode_varint(value, group->archived_units);
-    }
+    redemption_count_wire(WIRE_WRITER(value), WIRE_MUTABLE(group));
 }
 
 static void count_put(struct inventory *inventory, const struct redemption_group *group,
@@ -535,26 +549,21 @@ static enum status count_load(struct inventory *inventory, const struct key_stat
     struct hash128 buyer = {.high = read_be64(&reader)};
     buyer.low = read_be64(&reader);
     TRY(reader_finish(&reader));
-    reader_init(&reader, value);
-    if (read_u8(&reader) > ROW_VERSION) {
-        return STATUS_VERSION;
-    }
+    struct wire *wire = WIRE_READER(value, NULL);
     if (index >= REDEMPTION_INDEXES || index == REDEMPTIONS_OF_REFERENCE) {
-        return STATUS_CHECKSUM;
+        return value.size > 0 && value.data[0] > ROW_VERSION ? STATUS_VERSION
+                                                             : STATUS_CHECKSUM;
     }
     struct redemption_group *group = group_get(inventory, index, key->hash, buyer);
-    group->archived = read_varint(&reader);
-    group->striped = read_u8(&reader) != 0;
-    group->archive = reader_left(&reader) > 0 ? read_be64(&reader) : 0;
-    group->archived_units = reader_left(&reader) > 0 ? read_varint(&reader) : 0;
+    redemption_count_wire(wire, group);
     group_add(group, group->archived, group->archived_units, false);
-    return reader_finish(&reader);
+    return wire_finish(wire);
 }
 
 enum status redemption_load(struct inventory *inventory, const struct key_state *key,
                             struct slice value)
 {
-    struct redemption view = {.id.key = key->hash};
+    struct redemption_row row = {.view.id.key = key->hash};
     struct price_reader prices;
     struct price_item item;
     struct reader reader;
@@ -562,28 +571,19 @@ enum status redemption_load(struct inventory *inventory, const struct key_state 
         return count_load(inventory, key, value);
     }
     reader_init(&reader, key->id);
-    view.id.create_ms = level_clip(read_be64(&reader));
-    view.id.hold_id.anchor = read_be64(&reader);
-    view.id.hold_id.unique = read_be64(&reader);
+    row.view.id.create_ms = level_clip(read_be64(&reader));
+    row.view.id.hold_id.anchor = read_be64(&reader);
+    row.view.id.hold_id.unique = read_be64(&reader);
     TRY(reader_finish(&reader));
-    reader_init(&reader, value);
-    if (read_u8(&reader) > ROW_VERSION) {
-        return STATUS_VERSION;
-    }
-    view.state = (enum hold_state)read_u8(&reader);
-    view.given_back = read_u8(&reader) != 0;
-    uint64_t version = read_varint(&reader);
-    view.reference = read_bytes(&reader);
-    view.prices = read_bytes(&reader);
-    int64_t end_ms = reader_left(&reader) > 0 ? level_clip(read_varint(&reader)) : 0;
-    TRY(reader_finish(&reader));
-    prices_open(&prices, view.prices);
-    if (view.state < HOLD_STATE_HELD || view.state > HOLD_STATE_ABORTED ||
-        !prices_valid(view.prices) || !prices_next(&prices, &item) ||
-        redemption_find(inventory, view.id.key, view.id.hold_id) != NULL) {
+    struct wire *wire = WIRE_READER(value, NULL);
+    redemption_wire(wire, &row);
+    TRY(wire_finish(wire));
+    prices_open(&prices, row.view.prices);
+    if (!prices_next(&prices, &item) ||
+        redemption_find(inventory, key->hash, row.view.id.hold_id) != NULL) {
         return STATUS_CHECKSUM;
     }
-    (void)row_set(inventory, &view, version, end_ms);
+    (void)row_set(inventory, &row.view, row.version, row.end_ms);
     return STATUS_OK;
 }
 

@@ -4,6 +4,7 @@
  * check is seeded with the cluster's hash seed, so that other clusters' tokens and typing
  * errors are told apart; it is no secret.
  */
+#include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
 
 enum {
@@ -17,18 +18,23 @@ static uint32_t token_check(const struct inventory *inventory, struct slice byte
     return (uint32_t)hash64(bytes, inventory->options.hash_seed);
 }
 
+static void token_wire(struct wire *wire, struct page_token *token)
+{
+    wire_version(wire, TOKEN_VERSION, TOKEN_VERSION, TOKEN_VERSION);
+    WIRE_BYTE(wire, token->kind);
+    wire_be64(wire, &token->first);
+    wire_be64(wire, &token->second);
+    wire_slice(wire, &token->id);
+    wire_slice(wire, &token->sub_id);
+}
+
 struct slice token_encode(const struct inventory *inventory, struct arena *arena,
                           const struct page_token *token)
 {
     struct buffer bytes;
     struct slice copy;
     buffer_init(&bytes);
-    encode_u8(&bytes, TOKEN_VERSION);
-    encode_u8(&bytes, (uint8_t)token->kind);
-    encode_be64(&bytes, token->first);
-    encode_be64(&bytes, token->second);
-    encode_bytes(&bytes, token->id);
-    encode_bytes(&bytes, token->sub_id);
+    token_wire(WIRE_WRITER(&bytes), WIRE_MUTABLE(token));
     encode_le32(&bytes, token_check(inventory, buffer_slice(&bytes)));
     copy = arena_slice(arena, buffer_slice(&bytes));
     buffer_close(&bytes);
@@ -39,22 +45,15 @@ enum status token_decode(const struct inventory *inventory, struct slice bytes,
                          enum inventory_query_kind kind, struct page_token *out_token)
 {
     struct page_token token = {.kind = kind};
-    struct reader reader;
     struct slice body;
     if (bytes.size < TOKEN_CHECK_BYTES || bytes.size > TOKEN_BYTES_MAX) {
         return STATUS_BAD_TOKEN;
     }
     body = slice_of(bytes.data, bytes.size - TOKEN_CHECK_BYTES);
-    reader_init(&reader, body);
+    struct wire *wire = WIRE_READER(body, NULL);
+    token_wire(wire, &token);
     if (load_le32(body.data + body.size) != token_check(inventory, body) ||
-        read_u8(&reader) != TOKEN_VERSION || read_u8(&reader) != (uint8_t)kind) {
-        return STATUS_BAD_TOKEN;
-    }
-    token.first = read_be64(&reader);
-    token.second = read_be64(&reader);
-    token.id = read_bytes(&reader);
-    token.sub_id = read_bytes(&reader);
-    if (reader_finish(&reader) != STATUS_OK) {
+        wire_finish(wire) != STATUS_OK || token.kind != kind) {
         return STATUS_BAD_TOKEN;
     }
     *out_token = token;

@@ -4,6 +4,7 @@
  * half usually keeps the rows as they are: loading skips the records of other ranges.
  */
 #include "shard/inventory/split/split_private.h"
+#include "shard/inventory/state/row_parts.h"
 #include "shard/inventory/state/rows.h"
 
 /*
@@ -70,20 +71,18 @@ enum status split_requests(struct division *division, const struct key_state *ke
                            struct slice value)
 {
     struct buffer rows[SPLIT_SIDES] = {0};
-    struct reader reader;
+    struct wire *wire = WIRE_READER(value, NULL);
+    int64_t start_ms;
     bool counts = false;
     if (key->hash != division->split->range.start) {
         return STATUS_OK; /* staged by an earlier attempt */
     }
-    reader_init(&reader, value);
-    if (read_u8(&reader) > ROW_VERSION) {
-        return STATUS_VERSION;
-    }
-    (void)read_zigzag(&reader); /* the chunk's start time */
+    row_head_wire(wire, &start_ms);
+    TRY(wire_result(wire));
     for (unsigned side = 0; side < SPLIT_SIDES; side++) {
-        buffer_append(&rows[side], value.data, value.size - reader_left(&reader));
+        row_head_wire(WIRE_WRITER(&rows[side]), &start_ms);
     }
-    enum status status = split_records(division, &reader, rows, &counts);
+    enum status status = split_records(division, wire->in, rows, &counts);
     if (status == STATUS_OK) {
         status = counts ? split_was_staged(division, *key) : STATUS_NOT_FOUND;
     }

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
 
 enum {
@@ -11,30 +12,15 @@ enum {
     HERITAGE_SCOPED = 2,
 };
 
-void heritage_encode(struct buffer *out, const struct heritage *heritage)
+static void heritage_wire(struct wire *wire, struct heritage *heritage)
 {
-    encode_u8(out, ROW_VERSION);
-    encode_u8(out, (uint8_t)((heritage->restored ? HERITAGE_RESTORED : 0) |
-                             (heritage->scoped ? HERITAGE_SCOPED : 0)));
-    encode_zigzag(out, heritage->unscoped_until_ms);
+    wire_version(wire, ROW_VERSION, 0, ROW_VERSION);
+    unsigned flags = WIRE_FLAGS(wire, BYTE, 0, {HERITAGE_RESTORED, &heritage->restored},
+                                {HERITAGE_SCOPED, &heritage->scoped});
+    wire_require_known(wire, flags <= (HERITAGE_RESTORED | HERITAGE_SCOPED));
+    wire_i64(wire, &heritage->unscoped_until_ms);
 }
-
-enum status heritage_decode(struct slice value, struct heritage *out)
-{
-    struct reader reader;
-    reader_init(&reader, value);
-    uint8_t version = read_u8(&reader);
-    uint8_t flags = read_u8(&reader);
-    if (version > ROW_VERSION || flags > (HERITAGE_RESTORED | HERITAGE_SCOPED)) {
-        return STATUS_VERSION;
-    }
-    const struct heritage heritage = {.restored = (flags & HERITAGE_RESTORED) != 0,
-                                      .scoped = (flags & HERITAGE_SCOPED) != 0,
-                                      .unscoped_until_ms = read_zigzag(&reader)};
-    TRY(reader_finish(&reader));
-    *out = heritage;
-    return STATUS_OK;
-}
+WIRE_RECORD(struct heritage, heritage_wire, heritage_encode, heritage_decode)
 
 /* --- The fence ----------------------------------------------------------------------------- */
 

@@ -2,6 +2,7 @@
 #include "shard/inventory/retention.h"
 
 #include "shard/base/mutant.h"
+#include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/state/rows.h"
 
@@ -202,6 +203,12 @@ void retention_apply(struct inventory *inventory, const struct inventory_tick *t
     }
 }
 
+static void ledger_floor_wire(struct wire *wire, uint64_t *index)
+{
+    wire_version(wire, ROW_VERSION, 0, ROW_VERSION);
+    wire_u64(wire, index);
+}
+
 void retention_collect(struct inventory *inventory, struct store_batch *batch)
 {
     struct retention *retention = &inventory->retention;
@@ -220,8 +227,7 @@ void retention_collect(struct inventory *inventory, struct store_batch *batch)
     key_append_state(&first, &(struct key_state){.table = KEY_TABLE_SKU,
                                                  .kind = ROW_LEDGER_FLOOR,
                                                  .hash = inventory->options.range.start});
-    encode_u8(&second, ROW_VERSION);
-    encode_varint(&second, retention->ledger_floor);
+    ledger_floor_wire(WIRE_WRITER(&second), &retention->ledger_floor);
     store_batch_put(batch, buffer_slice(&first), buffer_slice(&second));
     retention->floor_collected = retention->ledger_floor;
     buffer_close(&first);
@@ -230,13 +236,9 @@ void retention_collect(struct inventory *inventory, struct store_batch *batch)
 
 enum status retention_decode(struct slice value, uint64_t *out_floor)
 {
-    struct reader reader;
-    reader_init(&reader, value);
-    if (read_u8(&reader) > ROW_VERSION) {
-        return STATUS_VERSION;
-    }
-    *out_floor = read_varint(&reader);
-    return reader_finish(&reader);
+    struct wire *wire = WIRE_READER(value, NULL);
+    ledger_floor_wire(wire, out_floor);
+    return wire_finish(wire);
 }
 
 enum status retention_load(struct inventory *inventory, struct slice value)

@@ -6,6 +6,7 @@
 #define SOUK_SHARD_INVENTORY_ROWS_H
 
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/state/row_parts.h"
 
 /* --- rows.c: stored forms --------------------------------------------------------------- */
 void rows_sku_encode(struct buffer *out, const struct inventory_sku *sku);
@@ -50,15 +51,7 @@ struct stored_hold {
 void rows_hold_encode(struct buffer *out, const struct stored_hold *hold);
 MUST_USE enum status rows_hold_decode(struct slice value, struct arena *arena,
                                       struct stored_hold *out_hold);
-void rows_put_money(struct buffer *out, const struct inventory_money *money);
-void rows_get_money(struct reader *reader, struct inventory_money *out);
-void rows_waiter_encode(struct buffer *out, const struct hold_waiter *waiter);
-/* Of a hold's line with this index. */
 uint16_t rows_kit_role_decode(struct reader *reader, uint32_t line);
-void rows_waiter_decode(struct reader *reader, struct hold_waiter *out);
-void rows_home_encode(struct buffer *out, const struct hold_home *home);
-/* NULL when the reader fails. */
-struct hold_home *rows_home_decode(struct reader *reader, uint32_t line_count);
 /* A part and where its lines are. */
 struct stored_part {
     struct part_row *part; /* the caller's to free; its lines have no levels yet */

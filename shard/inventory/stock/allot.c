@@ -217,51 +217,6 @@ struct level_allotments *allot_new(const struct level_allotment *items, uint32_t
     return out;
 }
 
-void allot_encode(struct buffer *out, const struct level_allotments *allotments)
-{
-    encode_varint(out, allotments->count);
-    for (uint32_t i = 0; i < allotments->count; i++) {
-        const struct level_allotment *item = &allotments->items[i];
-        encode_bytes(out, item->channel);
-        encode_varint(out, (uint64_t)item->units);
-        encode_varint(out, item->share);
-        encode_varint(out, (uint64_t)item->taken);
-        encode_varint(out, (uint64_t)item->sold);
-    }
-}
-
-static int64_t allot_get(struct reader *reader, int64_t most)
-{
-    uint64_t value = read_varint(reader);
-    if (value > (uint64_t)most) {
-        reader_fail(reader);
-        return 0;
-    }
-    return (int64_t)value;
-}
-
-struct level_allotments *allot_decode(struct reader *reader)
-{
-    struct level_allotment items[INVENTORY_ALLOTMENTS_MAX];
-    uint32_t count = (uint32_t)allot_get(reader, INVENTORY_ALLOTMENTS_MAX);
-    for (uint32_t i = 0; i < count && !reader->failed; i++) {
-        struct level_allotment *item = &items[i];
-        item->channel = read_bytes(reader);
-        item->units = allot_get(reader, INT64_MAX);
-        item->share = (uint32_t)allot_get(reader, INVENTORY_SHARE_WHOLE);
-        item->taken = allot_get(reader, INT64_MAX);
-        item->sold = allot_get(reader, INT64_MAX);
-        if (item->channel.size == 0 ||
-            (i > 0 && slice_compare(items[i - 1].channel, item->channel) >= 0)) {
-            reader_fail(reader);
-        }
-    }
-    if (count == 0) {
-        reader_fail(reader); /* a level without any has the older form */
-    }
-    return reader->failed ? NULL : allot_new(items, count);
-}
-
 /* --- The command -------------------------------------------------------------------------- */
 
 struct allot_plan {

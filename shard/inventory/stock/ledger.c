@@ -18,6 +18,7 @@
 #include <stdlib.h>
 
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/state/row_parts.h"
 
 enum {
     LEDGER_HAS_HOLD = 1,
@@ -30,47 +31,87 @@ enum {
     LEDGER_FLAGS = 127,
 };
 
-static void ledger_put_links(struct buffer *out,
-                             const struct inventory_movement *movement, uint8_t flags)
+/* Two masks say which buckets were not empty and which have changed. Only those are stored. */
+WIRE_INLINE void ledger_buckets_wire(struct wire *wire,
+                                     int64_t before[STOCK_BUCKET_COUNT],
+                                     int64_t after[STOCK_BUCKET_COUNT])
 {
-    if (flags & LEDGER_HAS_HOLD) {
-        encode_be64(out, movement->hold_id.anchor);
-        encode_be64(out, movement->hold_id.unique);
+    unsigned standing = 0, changed = 0;
+    for (unsigned i = 1; i < STOCK_BUCKET_COUNT; i++) {
+        standing |= (unsigned)(before[i] != 0) << (i - 1);
+        changed |= (unsigned)(before[i] != after[i]) << (i - 1);
     }
-    if (flags & LEDGER_HAS_REQUEST) {
-        encode_be64(out, movement->request_high);
-        encode_be64(out, movement->request_low);
+    standing = wire_byte(wire, standing);
+    for (unsigned i = 1; i < STOCK_BUCKET_COUNT; i++) {
+        if (standing & 1u << (i - 1)) {
+            wire_quantity(wire, &before[i]);
+        }
     }
-    if (flags & LEDGER_PREVIOUS_HERE) {
-        encode_varint(out, movement->position.index - movement->previous.index);
-        encode_varint(out, movement->previous.sub);
-    } else if (flags & LEDGER_PREVIOUS_ELSEWHERE) {
-        encode_varint(out, movement->previous.shard_id);
-        encode_varint(out, movement->previous.index);
-        encode_varint(out, movement->previous.sub);
+    changed = wire_byte(wire, changed);
+    for (unsigned i = 1; i < STOCK_BUCKET_COUNT; i++) {
+        WIRE_SET(wire, after[i], before[i]);
+        if (changed & 1u << (i - 1)) {
+            wide sum = (wide)before[i] + wire_zigzag(wire, after[i] - before[i]);
+            wire_require(wire, sum >= 0 && sum <= INT64_MAX);
+            WIRE_SET(wire, after[i], sum);
+        }
     }
 }
 
-static void ledger_put_buckets(struct buffer *out,
-                               const int64_t before[STOCK_BUCKET_COUNT],
-                               const int64_t after[STOCK_BUCKET_COUNT])
+WIRE_INLINE unsigned movement_flags(const struct inventory_movement *movement)
 {
-    uint8_t standing = 0, changed = 0;
-    for (unsigned i = 1; i < STOCK_BUCKET_COUNT; i++) {
-        standing |= (uint8_t)((before[i] != 0) << (i - 1));
-        changed |= (uint8_t)((before[i] != after[i]) << (i - 1));
+    bool here = movement->previous.shard_id == movement->position.shard_id;
+    return wire_bit((movement->hold_id.anchor | movement->hold_id.unique) != 0,
+                    LEDGER_HAS_HOLD) |
+           wire_bit((movement->request_high | movement->request_low) != 0,
+                    LEDGER_HAS_REQUEST) |
+           wire_bit(movement->sequence > 1,
+                    here ? LEDGER_PREVIOUS_HERE : LEDGER_PREVIOUS_ELSEWHERE) |
+           wire_bit(movement->to.location_id.size != 0, LEDGER_HAS_TO) |
+           wire_bit(movement->occurred_ms > 0, LEDGER_HAS_OCCURRED) |
+           wire_bit(inventory_trace_given(&movement->trace), LEDGER_HAS_TRACE);
+}
+
+/* The movement's position is not stored, and must be set before reading. */
+WIRE_INLINE void movement_wire(struct wire *wire, struct inventory_movement *movement)
+{
+    const struct ledger_position *own = &movement->position;
+    struct ledger_position *previous = &movement->previous;
+    wire_slice(wire, &movement->sku_id);
+    wire_slice(wire, &movement->location_id);
+    WIRE_BYTE(wire, movement->reason);
+    wire_slice(wire, &movement->reference);
+    unsigned flags = wire_byte(wire, movement_flags(movement));
+    wire_require(wire, flags <= LEDGER_FLAGS && movement->reason <= STOCK_REASON_LAST);
+    if (flags & LEDGER_HAS_HOLD) {
+        hold_id_wire(wire, &movement->hold_id);
     }
-    encode_u8(out, standing);
-    for (unsigned i = 1; i < STOCK_BUCKET_COUNT; i++) {
-        if (standing & 1u << (i - 1)) {
-            encode_varint(out, (uint64_t)before[i]);
-        }
+    if (flags & LEDGER_HAS_REQUEST) {
+        wire_be64(wire, &movement->request_high);
+        wire_be64(wire, &movement->request_low);
     }
-    encode_u8(out, changed);
-    for (unsigned i = 1; i < STOCK_BUCKET_COUNT; i++) {
-        if (changed & 1u << (i - 1)) {
-            encode_zigzag(out, after[i] - before[i]);
-        }
+    if (flags & LEDGER_PREVIOUS_HERE) {
+        uint64_t back = wire_bounded(wire, own->index - previous->index, own->index);
+        WIRE_SET(wire, previous->shard_id, own->shard_id);
+        WIRE_SET(wire, previous->index, own->index - back);
+        wire_u32(wire, &previous->sub);
+    } else if (flags & LEDGER_PREVIOUS_ELSEWHERE) {
+        wire_u64(wire, &previous->shard_id);
+        wire_u64(wire, &previous->index);
+        WIRE_VARINT(wire, previous->sub);
+    }
+    wire_u64(wire, &movement->sequence);
+    ledger_buckets_wire(wire, movement->before, movement->after);
+    if (flags & LEDGER_HAS_TO) {
+        wire_nonempty(wire, &movement->to.location_id);
+        ledger_buckets_wire(wire, movement->to.before, movement->to.after);
+    }
+    if (flags & LEDGER_HAS_OCCURRED) {
+        wire_clipped(wire, &movement->occurred_ms);
+    }
+    if (flags & LEDGER_HAS_TRACE) {
+        wire_slice(wire, &movement->trace.lot);
+        wire_slice(wire, &movement->trace.serials);
     }
 }
 
@@ -116,46 +157,11 @@ static void ledger_index_movement(struct inventory *inventory,
 void ledger_append(struct inventory *inventory, const struct inventory_movement *movement)
 {
     struct ledger_block *block = ledger_block_open(inventory);
-    uint8_t flags = 0;
+    struct wire *wire = WIRE_WRITER(&block->bytes);
     if (block->bytes.size == 0) {
-        encode_u8(&block->bytes, ROW_VERSION);
-        encode_zigzag(&block->bytes, movement->log_ms);
+        row_head_wire(wire, WIRE_MUTABLE(&movement->log_ms));
     }
-    if (movement->hold_id.anchor != 0 || movement->hold_id.unique != 0) {
-        flags |= LEDGER_HAS_HOLD;
-    }
-    if (movement->request_high != 0 || movement->request_low != 0) {
-        flags |= LEDGER_HAS_REQUEST;
-    }
-    if (movement->sequence > 1) {
-        flags |= movement->previous.shard_id == movement->position.shard_id
-                     ? LEDGER_PREVIOUS_HERE
-                     : LEDGER_PREVIOUS_ELSEWHERE;
-    }
-    if (movement->to.location_id.size != 0) {
-        flags |= LEDGER_HAS_TO;
-    }
-    flags |= movement->occurred_ms > 0 ? LEDGER_HAS_OCCURRED : 0;
-    flags |= inventory_trace_given(&movement->trace) ? LEDGER_HAS_TRACE : 0;
-    encode_bytes(&block->bytes, movement->sku_id);
-    encode_bytes(&block->bytes, movement->location_id);
-    encode_u8(&block->bytes, (uint8_t)movement->reason);
-    encode_bytes(&block->bytes, movement->reference);
-    encode_u8(&block->bytes, flags);
-    ledger_put_links(&block->bytes, movement, flags);
-    encode_varint(&block->bytes, movement->sequence);
-    ledger_put_buckets(&block->bytes, movement->before, movement->after);
-    if (flags & LEDGER_HAS_TO) {
-        encode_bytes(&block->bytes, movement->to.location_id);
-        ledger_put_buckets(&block->bytes, movement->to.before, movement->to.after);
-    }
-    if (flags & LEDGER_HAS_OCCURRED) {
-        encode_varint(&block->bytes, (uint64_t)movement->occurred_ms);
-    }
-    if (flags & LEDGER_HAS_TRACE) {
-        encode_bytes(&block->bytes, movement->trace.lot);
-        encode_bytes(&block->bytes, movement->trace.serials);
-    }
+    movement_wire(wire, WIRE_MUTABLE(movement));
     if (state_level_2(inventory)) {
         ledger_index_movement(inventory, movement);
     }
@@ -178,106 +184,24 @@ enum status ledger_reader_init(struct ledger_reader *reader, const struct key_or
                                struct slice block)
 {
     *reader = (struct ledger_reader){.shard_id = key->shard_id, .index = key->index};
-    reader_init(&reader->reader, block);
-    if (block.size > 0 && read_u8(&reader->reader) != ROW_VERSION) {
-        return STATUS_VERSION;
-    }
-    reader->log_ms = read_zigzag(&reader->reader);
-    return block.size == 0 || reader->reader.failed ? STATUS_CHECKSUM : STATUS_OK;
-}
-
-static void ledger_get_links(struct ledger_reader *from, uint8_t flags,
-                             struct inventory_movement *out)
-{
-    struct reader *reader = &from->reader;
-    if (flags & LEDGER_HAS_HOLD) {
-        out->hold_id.anchor = read_be64(reader);
-        out->hold_id.unique = read_be64(reader);
-    }
-    if (flags & LEDGER_HAS_REQUEST) {
-        out->request_high = read_be64(reader);
-        out->request_low = read_be64(reader);
-    }
-    if (flags & LEDGER_PREVIOUS_HERE) {
-        uint64_t back = read_varint(reader);
-        uint64_t sub = read_varint(reader);
-        if (back > from->index || sub > UINT32_MAX) {
-            reader_fail(reader);
-        } else {
-            out->previous = (struct ledger_position){from->shard_id, from->index - back,
-                                                     (uint32_t)sub};
-        }
-    } else if (flags & LEDGER_PREVIOUS_ELSEWHERE) {
-        uint64_t shard_id = read_varint(reader);
-        uint64_t index = read_varint(reader);
-        out->previous =
-            (struct ledger_position){shard_id, index, (uint32_t)read_varint(reader)};
-    }
-}
-
-static void ledger_get_buckets(struct reader *reader, int64_t before[STOCK_BUCKET_COUNT],
-                               int64_t after[STOCK_BUCKET_COUNT])
-{
-    uint8_t standing = read_u8(reader), changed;
-    for (unsigned i = 1; i < STOCK_BUCKET_COUNT; i++) {
-        uint64_t value = standing & 1u << (i - 1) ? read_varint(reader) : 0;
-        if (value > INT64_MAX) {
-            reader_fail(reader);
-            value = 0;
-        }
-        before[i] = (int64_t)value;
-    }
-    changed = read_u8(reader);
-    for (unsigned i = 1; i < STOCK_BUCKET_COUNT; i++) {
-        wide value = before[i];
-        value += changed & 1u << (i - 1) ? read_zigzag(reader) : 0;
-        if (value < 0 || value > INT64_MAX) {
-            reader_fail(reader);
-            value = 0;
-        }
-        after[i] = (int64_t)value;
-    }
+    struct wire *wire = WIRE_RESUME(wire_open(&reader->reader, block), NULL);
+    row_head_wire(wire, &reader->log_ms);
+    return wire_result(wire);
 }
 
 enum status ledger_reader_next(struct ledger_reader *reader,
                                struct inventory_movement *out_movement)
 {
     struct inventory_movement movement = {0};
-    uint8_t flags;
+    struct wire *wire = WIRE_RESUME(&reader->reader, NULL);
     if (reader_left(&reader->reader) == 0) {
         return STATUS_NOT_FOUND;
     }
     movement.position =
         (struct ledger_position){reader->shard_id, reader->index, reader->next_sub};
     movement.log_ms = reader->log_ms;
-    movement.sku_id = read_bytes(&reader->reader);
-    movement.location_id = read_bytes(&reader->reader);
-    movement.reason = (enum stock_reason)read_u8(&reader->reader);
-    movement.reference = read_bytes(&reader->reader);
-    flags = read_u8(&reader->reader);
-    if (flags & ~LEDGER_FLAGS || movement.reason > STOCK_REASON_LAST) {
-        return STATUS_CHECKSUM;
-    }
-    ledger_get_links(reader, flags, &movement);
-    movement.sequence = read_varint(&reader->reader);
-    ledger_get_buckets(&reader->reader, movement.before, movement.after);
-    if (flags & LEDGER_HAS_TO) {
-        movement.to.location_id = read_bytes(&reader->reader);
-        ledger_get_buckets(&reader->reader, movement.to.before, movement.to.after);
-        if (movement.to.location_id.size == 0) {
-            reader_fail(&reader->reader);
-        }
-    }
-    if (flags & LEDGER_HAS_OCCURRED) {
-        movement.occurred_ms = level_clip(read_varint(&reader->reader));
-    }
-    if (flags & LEDGER_HAS_TRACE) {
-        movement.trace.lot = read_bytes(&reader->reader);
-        movement.trace.serials = read_bytes(&reader->reader);
-    }
-    if (reader->reader.failed) {
-        return STATUS_CHECKSUM;
-    }
+    movement_wire(wire, &movement);
+    TRY(wire_result(wire));
     reader->next_sub++;
     *out_movement = movement;
     return STATUS_OK;

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "shard/base/mutant.h"
+#include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
 
 enum record_kind {
@@ -66,31 +67,41 @@ static void record_reader_init(struct record_reader *from,
                                                : slice_of(NULL, 0));
 }
 
+/* The first time is stored relative to `before_ms`, that of the previous record. */
+WIRE_INLINE void history_record_wire(struct wire *wire, struct record *record,
+                                     int64_t before_ms)
+{
+    unsigned tag = wire_byte(wire, record->kind << 4 | record->bucket);
+    WIRE_SET(wire, record->kind, tag >> 4);
+    WIRE_SET(wire, record->bucket, tag & 15);
+    wide first_ms = (wide)before_ms + wire_zigzag(wire, record->first_ms - before_ms);
+    wide last_ms = first_ms;
+    if (record->kind >= RECORD_CHANGE) {
+        wire_i64(wire, &record->sum);
+        WIRE_SET(wire, record->decreases,
+                 record->sum < 0 ? level_clip(-(wide)record->sum) : 0);
+    }
+    if (record->kind == RECORD_SPAN) {
+        last_ms += wire_varint(wire, (uint64_t)(record->last_ms - record->first_ms));
+        wire_clipped(wire, &record->decreases);
+    }
+    wire_require(wire, record->kind >= RECORD_VALUE && record->kind <= RECORD_DEFICIT);
+    wire_require(wire, record->kind != RECORD_DEFICIT || record->sum > 0);
+    wire_require(wire, record->bucket != 0 && (int)record->bucket < HISTORY_BUCKETS);
+    wire_require(wire, first_ms >= 0 && last_ms <= HISTORY_TIME_MAX);
+    WIRE_SET(wire, record->first_ms, first_ms);
+    WIRE_SET(wire, record->last_ms, last_ms);
+}
+
 static bool record_next(struct record_reader *from, struct record *out)
 {
-    struct reader *reader = &from->reader;
-    if (reader->failed || reader_left(reader) == 0) {
+    if (reader_left(&from->reader) == 0) {
         return false;
     }
-    uint8_t tag = read_u8(reader);
-    wide first_ms = (wide)from->before_ms + read_zigzag(reader), last_ms = first_ms;
-    *out = (struct record){.kind = (enum record_kind)(tag >> 4),
-                           .bucket = (enum stock_bucket)(tag & 15)};
-    out->sum = out->kind >= RECORD_CHANGE ? read_zigzag(reader) : 0;
-    out->decreases = out->sum < 0 ? level_clip(-(wide)out->sum) : 0;
-    if (out->kind == RECORD_SPAN) {
-        last_ms += read_varint(reader);
-        out->decreases = level_clip(read_varint(reader));
-    }
-    if (out->kind < RECORD_VALUE || out->kind > RECORD_DEFICIT || out->bucket == 0 ||
-        (out->kind == RECORD_DEFICIT && out->sum <= 0) ||
-        (int)out->bucket >= HISTORY_BUCKETS || first_ms < 0 ||
-        last_ms > HISTORY_TIME_MAX) {
-        reader_fail(reader);
-    }
-    out->first_ms = from->before_ms = level_clip(first_ms);
-    out->last_ms = level_clip(last_ms);
-    return !reader->failed;
+    *out = (struct record){0};
+    history_record_wire(WIRE_RESUME(&from->reader, NULL), out, from->before_ms);
+    from->before_ms = out->first_ms;
+    return !from->reader.failed;
 }
 
 size_t level_history_memory(const struct level_history *history)
@@ -108,15 +119,7 @@ static struct level_history *history_alloc(size_t capacity)
 static void record_encode(struct buffer *bytes, const struct record *record,
                           int64_t before_ms)
 {
-    encode_u8(bytes, (uint8_t)(record->kind << 4 | record->bucket));
-    encode_zigzag(bytes, record->first_ms - before_ms);
-    if (record->kind >= RECORD_CHANGE) {
-        encode_zigzag(bytes, record->sum);
-    }
-    if (record->kind == RECORD_SPAN) {
-        encode_varint(bytes, (uint64_t)(record->last_ms - record->first_ms));
-        encode_varint(bytes, (uint64_t)record->decreases);
-    }
+    history_record_wire(WIRE_WRITER(bytes), WIRE_MUTABLE(record), before_ms);
 }
 
 bool level_history_rewind(struct slice bytes, int64_t now_ms, struct buffer *out)

@@ -10,6 +10,7 @@
 
 #include <stdlib.h>
 
+#include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
 
 enum {
@@ -223,36 +224,64 @@ const struct source_failure *source_lane_failure(const struct source_lane *lane,
 
 /* --- Stored form ---------------------------------------------------------------------- */
 
-void source_lane_encode(struct buffer *value, const struct source_lane *lane)
+/* Each sequence is stored as its distance from the one before. */
+static void lane_failures_wire(struct wire *wire, struct source_lane *lane)
 {
+    uint32_t count = wire_number(wire, lane->failure_count, SOURCE_FAILURES_MAX);
     uint64_t before = 0;
+    for (uint32_t i = 0; i < count && wire_ok(wire); i++) {
+        if (!wire_writes(wire)) {
+            lane_push(lane, &(struct source_failure){0});
+        }
+        struct source_failure *failure = &lane->failures[i];
+        uint64_t step =
+            wire_bounded(wire, failure->sequence - before, lane->last - before);
+        uint8_t code = result_code(failure->status);
+        wire_u8(wire, &code);
+        wire_u8(wire, &failure->field);
+        wire_require(wire, step > 0 && result_status(code, &failure->status) &&
+                               failure->field <= INVENTORY_FIELD_LAST);
+        before += step;
+        WIRE_SET(wire, failure->sequence, before);
+    }
+}
+
+/* Only reading needs `lanes`, which counts its lanes by their names. */
+static void source_lane_wire(struct wire *wire, struct source_lane *lane,
+                             struct source_lanes *lanes)
+{
     bool named = lane->confirmed != 0 || lane->open_ms != 0 || lane->delete_ms != 0 ||
                  lane->name.size > 0 || lane->warehouse.size > 0;
-    encode_u8(value, named ? LANE_VERSION_NAMED : LANE_VERSION);
-    encode_varint(value, lane->epoch);
-    encode_varint(value, lane->incarnation);
-    encode_varint(value, lane->last);
-    encode_u8(value, lane->home);
-    encode_varint(value, lane->through);
-    encode_varint(value, lane->failure_count);
-    for (uint32_t i = 0; i < lane->failure_count; i++) {
-        const struct source_failure *failure = &lane->failures[i];
-        encode_varint(value, failure->sequence - before);
-        encode_u8(value, result_code(failure->status));
-        encode_u8(value, failure->field);
-        before = failure->sequence;
-    }
-    if (lane->mark != 0 || named) {
-        encode_le64(value, lane->mark);
-        encode_varint(value, lane->mark != 0 ? lane->marked : 0);
+    named = wire_version(wire, named ? LANE_VERSION_NAMED : LANE_VERSION, LANE_VERSION,
+                         LANE_VERSION_NAMED) == LANE_VERSION_NAMED;
+    wire_u64(wire, &lane->epoch);
+    wire_u64(wire, &lane->incarnation);
+    wire_u64(wire, &lane->last);
+    wire_bool(wire, &lane->home);
+    wire_u64(wire, &lane->through);
+    wire_require(wire, lane->home || lane->through == 0);
+    lane_failures_wire(wire, lane);
+    if (wire_has_tail(wire, lane->mark != 0 || named)) {
+        wire_fixed(wire, &lane->mark);
+        uint64_t marked = wire_varint(wire, lane->mark != 0 ? lane->marked : 0);
+        WIRE_SET(wire, lane->marked, marked);
+        wire_require(wire, lane->mark != 0 || named);
     }
     if (named) {
-        encode_varint(value, lane->confirmed);
-        encode_zigzag(value, lane->open_ms);
-        encode_zigzag(value, lane->delete_ms);
-        encode_bytes(value, lane->name);
-        encode_bytes(value, lane->warehouse);
+        wire_u64(wire, &lane->confirmed);
+        wire_i64(wire, &lane->open_ms);
+        int64_t delete_ms = wire_zigzag(wire, lane->delete_ms);
+        const struct slice name = wire_bytes(wire, lane->name);
+        const struct slice warehouse = wire_bytes(wire, lane->warehouse);
+        if (!wire_writes(wire)) {
+            source_lane_describe(lanes, lane, name, warehouse, delete_ms);
+        }
     }
+}
+
+void source_lane_encode(struct buffer *value, const struct source_lane *lane)
+{
+    source_lane_wire(WIRE_WRITER(value), WIRE_MUTABLE(lane), NULL);
 }
 
 const struct source_lane *source_lanes_collect(struct source_lanes *lanes)
@@ -261,73 +290,13 @@ const struct source_lane *source_lanes_collect(struct source_lanes *lanes)
     return node != NULL ? LIST_ENTRY(node, const struct source_lane, dirty) : NULL;
 }
 
-static void lane_read_failures(struct reader *reader, struct source_lane *lane)
-{
-    uint64_t count = read_varint(reader);
-    uint64_t before = 0;
-    if (count > SOURCE_FAILURES_MAX) {
-        reader_fail(reader);
-    }
-    for (uint64_t i = 0; i < count && !reader->failed; i++) {
-        uint64_t step = read_varint(reader);
-        struct source_failure failure = {.status = STATUS_INTERNAL};
-        if (step == 0 || before > lane->last || step > lane->last - before ||
-            !result_status(read_u8(reader), &failure.status)) {
-            reader_fail(reader);
-        }
-        failure.field = read_u8(reader);
-        if (failure.field > INVENTORY_FIELD_LAST) {
-            reader_fail(reader);
-        }
-        failure.sequence = before += step;
-        lane_push(lane, &failure);
-    }
-}
-
-static void lane_read_names(struct reader *reader, struct source_lanes *lanes,
-                            struct source_lane *lane)
-{
-    lane->confirmed = read_varint(reader);
-    lane->open_ms = read_zigzag(reader);
-    int64_t delete_ms = read_zigzag(reader);
-    struct slice name = read_bytes(reader);
-    source_lane_describe(lanes, lane, name, read_bytes(reader), delete_ms);
-}
-
 enum status source_lanes_load(struct source_lanes *lanes, struct hash128 id,
                               struct slice value)
 {
-    struct source_lane *lane;
-    struct reader reader;
-    uint8_t home;
-    reader_init(&reader, value);
-    if (value.size == 0 || source_lanes_find(lanes, id) != NULL) {
+    struct wire *wire = WIRE_READER(value, NULL);
+    if (source_lanes_find(lanes, id) != NULL) {
         return STATUS_CHECKSUM;
     }
-    uint8_t version = read_u8(&reader);
-    if (version != LANE_VERSION && version != LANE_VERSION_NAMED) {
-        return STATUS_VERSION;
-    }
-    lane = source_lanes_add(lanes, id);
-    lane->epoch = read_varint(&reader);
-    lane->incarnation = read_varint(&reader);
-    lane->last = read_varint(&reader);
-    home = read_u8(&reader);
-    lane->home = home != 0;
-    lane->through = read_varint(&reader);
-    lane_read_failures(&reader, lane);
-    if (reader_left(&reader) > 0) {
-        lane->mark = read_le64(&reader);
-        lane->marked = read_varint(&reader);
-        if (lane->mark == 0 && version == LANE_VERSION) {
-            reader_fail(&reader); /* a lane without one ends before it */
-        }
-    }
-    if (version == LANE_VERSION_NAMED) {
-        lane_read_names(&reader, lanes, lane);
-    }
-    if (home > 1 || (!lane->home && lane->through != 0)) {
-        return STATUS_CHECKSUM;
-    }
-    return reader_finish(&reader);
+    source_lane_wire(wire, source_lanes_add(lanes, id), lanes);
+    return wire_finish(wire);
 }
