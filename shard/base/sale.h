@@ -57,8 +57,6 @@ struct sale_line {
     struct sale_price price; /* of one unit: paid or, with totals, refunded */
 };
 
-void sale_price_encode(struct buffer *out, const struct sale_price *price);
-struct sale_price sale_price_decode(struct reader *reader);
 void sale_line_encode(struct buffer *out, const struct sale_line *line);
 /* False at the end, and after malformed bytes, which fail the reader. */
 bool sale_line_next(struct reader *reader, struct sale_line *out);

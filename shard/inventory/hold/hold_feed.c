@@ -44,75 +44,136 @@ static bool event_some_left(const struct hold_row *hold)
            hold->home->own_fulfilled;
 }
 
-static void event_put_lines(struct buffer *out, const struct hold_row *hold)
+/* The state that an event without HOLD_EVENT_COUNTED implies. */
+static const enum hold_state EVENT_STATES[] = {
+    [HOLD_EVENT_CREATED] = HOLD_STATE_HELD,
+    [HOLD_EVENT_EXTENDED] = HOLD_STATE_HELD,
+    [HOLD_EVENT_COMMITTED] = HOLD_STATE_COMMITTED,
+    [HOLD_EVENT_FULFILLED] = HOLD_STATE_FULFILLED,
+    [HOLD_EVENT_RELEASED] = HOLD_STATE_RELEASED,
+    [HOLD_EVENT_EXPIRED] = HOLD_STATE_EXPIRED,
+    [HOLD_EVENT_CANCELLED] = HOLD_STATE_CANCELLED,
+};
+
+/* Describes an event up to its lines. `flags` selects the form to write. Returns all flags. */
+WIRE_INLINE unsigned event_head_wire(struct wire *wire,
+                                     enum inventory_hold_event_kind *kind,
+                                     struct inventory_hold *hold, unsigned flags)
 {
-    encode_varint(out, hold->line_count);
+    WIRE_BYTE(wire, *kind);
+    flags |= wire_bit(hold->channel.size > 0, HOLD_EVENT_CHANNEL) |
+             wire_bit(hold->prices.size > 0, HOLD_EVENT_PRICES);
+    flags = WIRE_FLAGS(wire, BYTE, flags, {HOLD_EVENT_BUYER, &hold->has_buyer},
+                       {HOLD_EVENT_BACKORDER, &hold->allow_backorder},
+                       {HOLD_EVENT_PREORDER, &hold->allow_preorder});
+    if (flags & HOLD_EVENT_COUNTED) {
+        WIRE_BYTE(wire, hold->state);
+    } else if (*kind <= HOLD_EVENT_CANCELLED) {
+        WIRE_SET(wire, hold->state, EVENT_STATES[*kind]);
+    }
+    wire_require(wire, *kind != 0 && *kind <= HOLD_EVENT_LAST);
+    wire_require(wire,
+                 hold->state >= HOLD_STATE_HELD && hold->state <= HOLD_STATE_CANCELLED);
+    hold_id_wire(wire, &hold->hold_id);
+    wire_slice(wire, &hold->owner);
+    wire_slice(wire, &hold->reference);
+    if (flags & HOLD_EVENT_CHANNEL) {
+        wire_slice(wire, &hold->channel);
+    }
+    if (flags & HOLD_EVENT_PRICES) {
+        wire_slice(wire, &hold->prices);
+    }
+    if (hold->has_buyer) {
+        wire_u8(wire, &hold->buyer_bucket);
+        WIRE_SET(wire, hold->buyer_bucket, hold->buyer_bucket % SALE_BUCKETS);
+    }
+    wire_i64(wire, &hold->create_ms);
+    wire_i64(wire, &hold->expire_ms);
+    wire_i64(wire, &hold->end_ms);
+    wire_count(wire, &hold->line_count, INVENTORY_HOLD_LINES_MAX);
+    return flags;
+}
+
+WIRE_INLINE void event_line_wire(struct wire *wire, struct inventory_hold_line *line,
+                                 uint32_t index, unsigned flags)
+{
+    hold_line_wire(wire, line);
+    if (flags & HOLD_EVENT_SOME_LEFT) {
+        WIRE_BYTE(wire, line->fulfilled);
+    }
+    if (flags & HOLD_EVENT_COUNTED) {
+        wire_clipped(wire, &line->shipped);
+        wire_clipped(wire, &line->cancelled);
+        wire_clipped(wire, &line->returned);
+        wire_clipped(wire, &line->backordered);
+        wire_clipped(wire, &line->missing);
+        wire_require(wire, line->shipped <= line->granted - line->cancelled &&
+                               line->returned <= line->granted);
+    }
+    if (flags & HOLD_EVENT_KITS) {
+        kit_role_wire(wire, &line->kit_role, index);
+    }
+}
+
+WIRE_INLINE void hold_event_wire(struct wire *wire, enum inventory_hold_event_kind *kind,
+                                 struct inventory_hold *hold)
+{
+    unsigned flags = HOLD_EVENT_COUNTED | HOLD_EVENT_SOME_LEFT | HOLD_EVENT_CHANNEL;
     for (uint32_t i = 0; i < hold->line_count; i++) {
-        const struct hold_line_row *line = &hold->lines[i];
-        int64_t granted = line->granted - line->back;
-        struct slice location_id = line->location;
-        if (!line->remote && line->level != NULL && granted > 0) {
-            location_id = line->level->location->node.id;
-        }
-        encode_bytes(out, line->sku->node.id);
-        encode_bytes(out, location_id);
-        encode_varint(out, (uint64_t)line->quantity);
-        encode_varint(out, (uint64_t)granted);
-        if (event_some_left(hold)) {
-            encode_u8(out, hold_line_fulfilled(hold, line));
+        flags |= wire_bit(hold->lines[i].kit_role != KIT_ROLE_NONE, HOLD_EVENT_KITS);
+    }
+    flags = event_head_wire(wire, kind, hold, flags);
+    WIRE_ALLOCATE(wire, hold->lines, hold->line_count + 1);
+    for (uint32_t i = 0; i < hold->line_count && wire_ok(wire); i++) {
+        struct inventory_hold_line *line = WIRE_MUTABLE(&hold->lines[i]);
+        event_line_wire(wire, line, i, flags);
+        if (!(flags & HOLD_EVENT_SOME_LEFT)) {
+            WIRE_SET(wire, line->fulfilled,
+                     hold->state == HOLD_STATE_FULFILLED && line->granted > 0);
         }
     }
 }
 
 void hold_events_begin(struct buffer *out, int64_t log_ms)
 {
-    encode_u8(out, ROW_VERSION);
-    encode_zigzag(out, log_ms);
+    row_head_wire(WIRE_WRITER(out), &log_ms);
 }
 
 void hold_event_encode(struct buffer *out, const struct inventory_hold *hold,
                        enum inventory_hold_event_kind kind)
 {
-    bool kits = false;
+    hold_event_wire(WIRE_WRITER(out), &kind, WIRE_MUTABLE(hold));
+}
+
+/* Most events have this short form, which is written without building a whole view. */
+static void event_put_plain(struct buffer *out, const struct hold_row *hold,
+                            enum inventory_hold_event_kind kind)
+{
+    struct wire *wire = WIRE_WRITER(out);
+    unsigned flags = wire_bit(event_some_left(hold), HOLD_EVENT_SOME_LEFT);
+    struct inventory_hold head = {.hold_id = hold->id,
+                                  .owner = hold->owner->id,
+                                  .reference = hold->reference,
+                                  .channel = hold->channel,
+                                  .line_count = hold->line_count,
+                                  .allow_backorder = hold->allow_backorder,
+                                  .allow_preorder = hold->allow_preorder,
+                                  .create_ms = hold->create_ms,
+                                  .expire_ms = hold->expire_ms,
+                                  .end_ms = hold->end_ms};
+    event_head_wire(wire, &kind, &head, flags);
     for (uint32_t i = 0; i < hold->line_count; i++) {
-        kits = kits || hold->lines[i].kit_role != KIT_ROLE_NONE;
-    }
-    encode_u8(out, (uint8_t)kind);
-    encode_u8(out, HOLD_EVENT_COUNTED | (kits ? HOLD_EVENT_KITS : 0) |
-                       HOLD_EVENT_SOME_LEFT | HOLD_EVENT_CHANNEL |
-                       (hold->prices.size > 0 ? HOLD_EVENT_PRICES : 0) |
-                       (hold->has_buyer ? HOLD_EVENT_BUYER : 0) |
-                       (hold->allow_preorder ? HOLD_EVENT_PREORDER : 0) |
-                       (hold->allow_backorder ? HOLD_EVENT_BACKORDER : 0));
-    encode_u8(out, (uint8_t)hold->state);
-    encode_be64(out, hold->hold_id.anchor);
-    encode_be64(out, hold->hold_id.unique);
-    encode_bytes(out, hold->owner);
-    encode_bytes(out, hold->reference);
-    encode_bytes(out, hold->channel);
-    if (hold->prices.size > 0) {
-        encode_bytes(out, hold->prices);
-    }
-    if (hold->has_buyer) {
-        encode_u8(out, hold->buyer_bucket);
-    }
-    encode_zigzag(out, hold->create_ms);
-    encode_zigzag(out, hold->expire_ms);
-    encode_zigzag(out, hold->end_ms);
-    encode_varint(out, hold->line_count);
-    for (uint32_t i = 0; i < hold->line_count; i++) {
-        const struct inventory_hold_line *line = &hold->lines[i];
-        const int64_t numbers[] = {line->quantity,    line->granted,   line->fulfilled,
-                                   line->shipped,     line->cancelled, line->returned,
-                                   line->backordered, line->missing};
-        encode_bytes(out, line->sku_id);
-        encode_bytes(out, line->location_id);
-        for (size_t k = 0; k < sizeof numbers / sizeof numbers[0]; k++) {
-            encode_varint(out, (uint64_t)numbers[k]);
+        const struct hold_line_row *row = &hold->lines[i];
+        struct inventory_hold_line line = {.sku_id = row->sku->node.id,
+                                           .location_id = row->location,
+                                           .quantity = row->quantity,
+                                           .granted = row->granted - row->back,
+                                           .fulfilled = flags != 0 &&
+                                                        hold_line_fulfilled(hold, row)};
+        if (!row->remote && row->level != NULL && line.granted > 0) {
+            line.location_id = row->level->location->node.id;
         }
-        if (kits) {
-            encode_varint(out, line->kit_role);
-        }
+        event_line_wire(wire, &line, i, flags);
     }
 }
 
@@ -168,24 +229,9 @@ void hold_tell(struct inventory *inventory, const struct hold_row *hold,
     }
     if (counted) {
         event_put_counted(out, hold, kind);
-        return;
+    } else {
+        event_put_plain(out, hold, kind);
     }
-    encode_u8(out, (uint8_t)kind);
-    encode_u8(out, (uint8_t)((hold->allow_backorder ? HOLD_EVENT_BACKORDER : 0) |
-                             (hold->allow_preorder ? HOLD_EVENT_PREORDER : 0) |
-                             (hold->channel.size > 0 ? HOLD_EVENT_CHANNEL : 0) |
-                             (event_some_left(hold) ? HOLD_EVENT_SOME_LEFT : 0)));
-    encode_be64(out, hold->id.anchor);
-    encode_be64(out, hold->id.unique);
-    encode_bytes(out, hold->owner->id);
-    encode_bytes(out, hold->reference);
-    if (hold->channel.size > 0) {
-        encode_bytes(out, hold->channel);
-    }
-    encode_zigzag(out, hold->create_ms);
-    encode_zigzag(out, hold->expire_ms);
-    encode_zigzag(out, hold->end_ms);
-    event_put_lines(out, hold);
 }
 
 /* --- Reading a row ------------------------------------------------------------------------ */
@@ -194,120 +240,22 @@ enum status hold_events_init(struct hold_events *events, const struct key_order 
                              struct slice row)
 {
     *events = (struct hold_events){.next = {key->shard_id, key->index, 0}};
-    reader_init(&events->reader, row);
-    if (row.size > 0 && read_u8(&events->reader) != ROW_VERSION) {
-        return STATUS_VERSION;
-    }
-    events->log_ms = read_zigzag(&events->reader);
-    return row.size == 0 || events->reader.failed ? STATUS_CHECKSUM : STATUS_OK;
-}
-
-static enum hold_state event_state(enum inventory_hold_event_kind kind)
-{
-    static const enum hold_state states[] = {
-        [HOLD_EVENT_CREATED] = HOLD_STATE_HELD,
-        [HOLD_EVENT_EXTENDED] = HOLD_STATE_HELD,
-        [HOLD_EVENT_COMMITTED] = HOLD_STATE_COMMITTED,
-        [HOLD_EVENT_FULFILLED] = HOLD_STATE_FULFILLED,
-        [HOLD_EVENT_RELEASED] = HOLD_STATE_RELEASED,
-        [HOLD_EVENT_EXPIRED] = HOLD_STATE_EXPIRED,
-        [HOLD_EVENT_CANCELLED] = HOLD_STATE_CANCELLED,
-    };
-    return states[kind];
-}
-
-static void event_get_counts(struct reader *reader, struct inventory_hold_line *line)
-{
-    int64_t *counts[] = {&line->shipped, &line->cancelled, &line->returned,
-                         &line->backordered, &line->missing};
-    for (size_t i = 0; i < sizeof counts / sizeof counts[0]; i++) {
-        *counts[i] = level_clip(read_varint(reader));
-    }
-    if (line->shipped > line->granted - line->cancelled ||
-        line->returned > line->granted) {
-        reader_fail(reader);
-    }
-}
-
-static enum status event_get_lines(struct reader *reader, uint8_t flags,
-                                   struct arena *arena, struct inventory_hold *hold)
-{
-    struct inventory_hold_line *lines;
-    uint64_t count = read_varint(reader);
-    if (count > INVENTORY_HOLD_LINES_MAX || count > reader_left(reader)) {
-        return STATUS_CHECKSUM;
-    }
-    lines = arena_zalloc(arena, (size_t)(count + 1) * sizeof *lines);
-    if (lines == NULL) {
-        return STATUS_TOO_LARGE;
-    }
-    for (uint64_t i = 0; i < count; i++) {
-        uint64_t quantity, granted;
-        lines[i].sku_id = read_bytes(reader);
-        lines[i].location_id = read_bytes(reader);
-        quantity = read_varint(reader);
-        granted = read_varint(reader);
-        if (quantity > INT64_MAX || granted > quantity) {
-            return STATUS_CHECKSUM;
-        }
-        lines[i].quantity = (int64_t)quantity;
-        lines[i].granted = (int64_t)granted;
-        lines[i].fulfilled = flags & HOLD_EVENT_SOME_LEFT
-                                 ? read_u8(reader) != 0
-                                 : hold->state == HOLD_STATE_FULFILLED && granted > 0;
-        if (flags & HOLD_EVENT_COUNTED) {
-            event_get_counts(reader, &lines[i]);
-        }
-        if (flags & HOLD_EVENT_KITS) {
-            lines[i].kit_role = rows_kit_role_decode(reader, (uint32_t)i);
-        }
-    }
-    hold->lines = lines;
-    hold->line_count = (uint32_t)count;
-    return reader->failed ? STATUS_CHECKSUM : STATUS_OK;
+    struct wire *wire = WIRE_RESUME(wire_open(&events->reader, row), NULL);
+    row_head_wire(wire, &events->log_ms);
+    return wire_result(wire);
 }
 
 enum status hold_events_next(struct hold_events *events, struct arena *arena,
                              struct inventory_hold_event *out_event)
 {
-    struct reader *reader = &events->reader;
+    struct wire *wire = WIRE_RESUME(&events->reader, arena);
     struct inventory_hold_event event = {.log_ms = events->log_ms,
                                          .position = events->next};
-    struct inventory_hold *hold = &event.hold;
-    uint8_t kind, flags;
-    if (reader_left(reader) == 0) {
+    if (wire_unread(wire).size == 0) {
         return STATUS_NOT_FOUND;
     }
-    kind = read_u8(reader);
-    flags = read_u8(reader);
-    if (kind == 0 ||
-        kind > (flags & HOLD_EVENT_COUNTED ? HOLD_EVENT_LAST : HOLD_EVENT_CANCELLED)) {
-        return STATUS_CHECKSUM;
-    }
-    event.kind = (enum inventory_hold_event_kind)kind;
-    hold->state = flags & HOLD_EVENT_COUNTED ? (enum hold_state)read_u8(reader)
-                                             : event_state(event.kind);
-    if (hold->state < HOLD_STATE_HELD || hold->state > HOLD_STATE_CANCELLED) {
-        return STATUS_CHECKSUM;
-    }
-    hold->allow_backorder = flags & HOLD_EVENT_BACKORDER;
-    hold->allow_preorder = flags & HOLD_EVENT_PREORDER;
-    hold->hold_id.anchor = read_be64(reader);
-    hold->hold_id.unique = read_be64(reader);
-    hold->owner = read_bytes(reader);
-    hold->reference = read_bytes(reader);
-    if (flags & HOLD_EVENT_CHANNEL) {
-        hold->channel = read_bytes(reader);
-    }
-    if (flags & HOLD_EVENT_PRICES) {
-        hold->prices = read_bytes(reader);
-    }
-    hold->has_buyer = flags & HOLD_EVENT_BUYER;
-    hold->buyer_bucket = hold->has_buyer ? read_u8(reader) % SALE_BUCKETS : 0;
-    hold->create_ms = read_zigzag(reader);
-    hold->expire_ms = read_zigzag(reader);
-    hold->end_ms = read_zigzag(reader);
-    TRY(event_get_lines(reader, flags, arena, hold));
+    hold_event_wire(wire, &event.kind, &event.hold);
+    TRY(wire_result(wire));
     events->next.sub++;
     *out_event = event;
     return STATUS_OK;

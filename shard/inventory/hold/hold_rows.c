@@ -288,10 +288,3 @@ enum status rows_part_decode(struct slice value, struct arena *arena,
     *out_part = stored;
     return STATUS_OK;
 }
-
-uint16_t rows_kit_role_decode(struct reader *reader, uint32_t line)
-{
-    uint16_t role;
-    kit_role_wire(WIRE_RESUME(reader, NULL), &role, line);
-    return role;
-}

@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 
+#include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
 
 enum {
@@ -132,11 +133,16 @@ static struct slice row_key(struct buffer *key, const struct refusal_row *row)
     return buffer_slice(key);
 }
 
+WIRE_INLINE void refusal_wire(struct wire *wire, struct refusal_sum *sum)
+{
+    wire_version(wire, ROW_VERSION, 0, ROW_VERSION);
+    wire_clipped(wire, &sum->holds);
+    wire_clipped(wire, &sum->units);
+}
+
 static struct slice row_encode(struct buffer *out, const struct refusal_row *row)
 {
-    encode_u8(out, ROW_VERSION);
-    encode_varint(out, (uint64_t)row->sum.holds);
-    encode_varint(out, (uint64_t)row->sum.units);
+    refusal_wire(WIRE_WRITER(out), WIRE_MUTABLE(&row->sum));
     return buffer_slice(out);
 }
 
@@ -149,20 +155,15 @@ static void row_delete(struct inventory *inventory, struct refusal_row *row)
 enum status refusal_load(struct inventory *inventory, const struct key_state *key,
                          struct slice value)
 {
-    struct reader reader;
-    reader_init(&reader, value);
-    if (read_u8(&reader) > ROW_VERSION) {
-        return STATUS_VERSION;
-    }
-    uint64_t holds = read_varint(&reader);
-    uint64_t units = read_varint(&reader);
-    TRY(reader_finish(&reader));
+    struct wire *wire = WIRE_READER(value, NULL);
+    struct refusal_sum sum = {0};
+    refusal_wire(wire, &sum);
+    TRY(wire_finish(wire));
     if (key->id.size <= ID_SUFFIX_BYTES || key->id.size > ID_BYTES_MAX ||
         load_be64(key->id.data + key->id.size - 8) > INT64_MAX / DAY_MS) {
         return STATUS_CHECKSUM;
     }
-    row_add(inventory, key->hash, key->id)->sum =
-        (struct refusal_sum){level_clip(holds), level_clip(units)};
+    row_add(inventory, key->hash, key->id)->sum = sum;
     return STATUS_OK;
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "shard/base/mutant.h"
+#include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/state/rows.h"
 
@@ -42,6 +43,12 @@ void staging_end(struct hold_home *home)
     }
 }
 
+WIRE_INLINE void staged_line_wire(struct wire *wire, struct inventory_message_line *line)
+{
+    wire_u32(wire, &line->place);
+    wire_slice(wire, &line->location_id);
+}
+
 bool staging_receive(struct hold_row *hold, struct hold_share *share,
                      const struct inventory_hold_message *vote)
 {
@@ -54,8 +61,7 @@ bool staging_receive(struct hold_row *hold, struct hold_share *share,
     }
     share->received = (uint32_t)hold->home->version;
     for (uint32_t i = 0; i < vote->line_count; i++) {
-        encode_varint(&staging->locations, vote->lines[i].place);
-        encode_bytes(&staging->locations, vote->lines[i].location_id);
+        staged_line_wire(WIRE_WRITER(&staging->locations), WIRE_MUTABLE(&vote->lines[i]));
     }
     if (++staging->yes_count == hold->home->share_count ||
         MUTANT(staged_one_vote_enough)) {
@@ -153,10 +159,10 @@ void staging_view(const struct hold_row *hold, struct arena *arena,
     out->line_count = lines != NULL ? out->line_count : 0;
     reader_init(&reader, buffer_slice(&hold->home->staging->locations));
     while (reader_left(&reader) > 0) {
-        uint64_t place = read_varint(&reader);
-        const struct slice location = read_bytes(&reader);
-        if (place < out->line_count) {
-            lines[place].location_id = arena_slice(arena, location);
+        struct inventory_message_line line;
+        staged_line_wire(WIRE_RESUME(&reader, NULL), &line);
+        if (line.place < out->line_count) {
+            lines[line.place].location_id = arena_slice(arena, line.location_id);
         }
     }
 }

@@ -9,6 +9,7 @@
  * Every change of an ended hold gives it a new end_sequence, and holds leave memory in that
  * order. So the copy is current unless something that ended after the read has left already.
  */
+#include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
 
 enum {
@@ -94,7 +95,7 @@ enum status order_read(const struct inventory *inventory, struct inventory_hold_
     }
     struct buffer copy;
     buffer_init(&copy);
-    encode_varint(&copy, inventory->end_sequence);
+    wire_varint(WIRE_WRITER(&copy), inventory->end_sequence);
     hold_events_begin(&copy, inventory->log_ms);
     hold_event_encode(&copy, out_hold, HOLD_EVENT_RETURNED);
     *out_copy = arena_slice(arena, buffer_slice(&copy));
@@ -162,14 +163,9 @@ struct hold_row *order_revive(struct inventory *inventory,
     const struct key_order nowhere = {0};
     struct inventory_hold_event event;
     struct hold_events events;
-    struct reader reader;
-    reader_init(&reader, command->copy);
-    uint64_t read_at = read_varint(&reader);
-    size_t left = reader_left(&reader);
-    if (reader.failed ||
-        hold_events_init(&events, &nowhere,
-                         slice_of(command->copy.data + command->copy.size - left,
-                                  left)) != STATUS_OK ||
+    struct wire *wire = WIRE_READER(command->copy, NULL);
+    uint64_t read_at = wire_varint(wire, 0);
+    if (hold_events_init(&events, &nowhere, wire_unread(wire)) != STATUS_OK ||
         hold_events_next(&events, arena, &event) != STATUS_OK ||
         !order_id_equal(event.hold.hold_id, command->hold_id) ||
         !archive_returnable(event.hold.state) || event.hold.create_ms < 0 ||

@@ -7,6 +7,7 @@
  */
 #include <stdlib.h>
 
+#include "shard/base/sale_wire.h"
 #include "shard/inventory/inventory_private.h"
 
 enum {
@@ -127,54 +128,49 @@ static void sale_key(struct buffer *key, struct inventory_hold_id id)
     encode_be64(key, id.unique);
 }
 
-static void sale_encode(struct buffer *out, const struct sale_row *sale)
+WIRE_INLINE void sale_buffer_wire(struct wire *wire, struct buffer *buffer)
 {
-    bool refunds = false;
-    for (uint32_t i = 0; i < sale->sku_count; i++) {
-        refunds = refunds || sale->skus[i].refund != 0;
+    const struct slice bytes = wire_bytes(wire, buffer_slice(buffer));
+    if (!wire_writes(wire)) {
+        buffer_append_slice(buffer, bytes);
     }
-    encode_u8(out, refunds ? SALE_VERSION_REFUNDS : ROW_VERSION);
-    encode_u8(out, sale->bucket);
-    encode_zigzag(out, sale->named_ms);
-    encode_bytes(out, buffer_slice(&sale->buyer));
-    encode_bytes(out, buffer_slice(&sale->lines));
+}
+
+WIRE_INLINE void sale_wire(struct wire *wire, struct sale_row *sale)
+{
+    unsigned version = ROW_VERSION;
     for (uint32_t i = 0; i < sale->sku_count; i++) {
-        encode_le64(out, sale->skus[i].sku_hash);
-        for (unsigned action = 0; action < SALE_ACTIONS; action++) {
-            encode_varint(out, (uint64_t)sale->skus[i].units[action]);
-        }
-        sale_price_encode(out, &sale->skus[i].list);
-        if (refunds) {
-            encode_varint(out, (uint64_t)sale->skus[i].refund);
+        version = sale->skus[i].refund != 0 ? SALE_VERSION_REFUNDS : version;
+    }
+    version = wire_version(wire, version, 0, SALE_VERSION_REFUNDS);
+    wire_u8(wire, &sale->bucket);
+    wire_i64(wire, &sale->named_ms);
+    sale_buffer_wire(wire, &sale->buyer);
+    sale_buffer_wire(wire, &sale->lines);
+    wire_require(wire, sale->bucket < SALE_BUCKETS &&
+                           sale_lines_valid(buffer_slice(&sale->lines)));
+    for (uint32_t i = 0; wire_has_tail(wire, i < sale->sku_count); i++) {
+        struct sale_sku *sku = wire_writes(wire) ? &sale->skus[i] : &(struct sale_sku){0};
+        wire_fixed(wire, &sku->sku_hash);
+        WIRE_SET(wire, sku, sale_sku_get(sale, sku->sku_hash));
+        WIRE_EACH(wire, sku->units, SALE_ACTIONS, wire_clipped);
+        sale_price_wire(wire, &sku->list);
+        if (version == SALE_VERSION_REFUNDS) {
+            wire_clipped(wire, &sku->refund);
         }
     }
 }
 
+static void sale_encode(struct buffer *out, const struct sale_row *sale)
+{
+    sale_wire(WIRE_WRITER(out), WIRE_MUTABLE(sale));
+}
+
 static enum status sale_decode(struct slice value, struct sale_row *sale)
 {
-    struct reader reader;
-    reader_init(&reader, value);
-    uint8_t version = read_u8(&reader);
-    if (version > SALE_VERSION_REFUNDS) {
-        return STATUS_VERSION;
-    }
-    sale->bucket = read_u8(&reader);
-    sale->named_ms = read_zigzag(&reader);
-    buffer_append_slice(&sale->buyer, read_bytes(&reader));
-    buffer_append_slice(&sale->lines, read_bytes(&reader));
-    while (!reader.failed && reader_left(&reader) > 0) {
-        struct sale_sku *sku = sale_sku_get(sale, read_le64(&reader));
-        for (unsigned action = 0; action < SALE_ACTIONS; action++) {
-            sku->units[action] = level_clip(read_varint(&reader));
-        }
-        sku->list = sale_price_decode(&reader);
-        sku->refund =
-            version == SALE_VERSION_REFUNDS ? level_clip(read_varint(&reader)) : 0;
-    }
-    return reader.failed || sale->bucket >= SALE_BUCKETS ||
-                   !sale_lines_valid(buffer_slice(&sale->lines))
-               ? STATUS_CHECKSUM
-               : STATUS_OK;
+    struct wire *wire = WIRE_READER(value, NULL);
+    sale_wire(wire, sale);
+    return wire_finish(wire);
 }
 
 void sale_put(struct inventory *inventory, struct sale_row *sale)

@@ -58,9 +58,9 @@ struct price_units price_item_units(const struct price_item *item, struct price_
 
 static bool next_is(const struct price_reader *reader, unsigned kind)
 {
-    struct reader ahead = reader->reader;
-    return reader->version_2 && reader_left(&ahead) > 0 &&
-           (read_u8(&ahead) & (PRICE_LINE | PRICE_PIECE | PRICE_USE)) == kind;
+    const struct reader *ahead = &reader->reader;
+    return reader->version_2 && reader_left(ahead) > 0 &&
+           (*ahead->next & (PRICE_LINE | PRICE_PIECE | PRICE_USE)) == kind;
 }
 
 bool prices_next_piece(struct price_reader *reader, struct price_piece *out)

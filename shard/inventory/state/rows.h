@@ -51,7 +51,6 @@ struct stored_hold {
 void rows_hold_encode(struct buffer *out, const struct stored_hold *hold);
 MUST_USE enum status rows_hold_decode(struct slice value, struct arena *arena,
                                       struct stored_hold *out_hold);
-uint16_t rows_kit_role_decode(struct reader *reader, uint32_t line);
 /* A part and where its lines are. */
 struct stored_part {
     struct part_row *part; /* the caller's to free; its lines have no levels yet */
