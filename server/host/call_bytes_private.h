@@ -7,12 +7,6 @@
 #include "shard/base/wire.h"
 #include "shard/replica/work.h"
 
-/* A struct that has grown has a field that is not described yet: describe it, then count it
- * here. */
-#define WIRE_KNOWS(type, bytes)                                                          \
-    _Static_assert(sizeof(struct type) == (bytes), #type " has changed: describe it "    \
-                                                         "here")
-
 void wire_inventory_query(struct wire *wire, struct inventory_query *query);
 void wire_inventory_answer(struct wire *wire, struct inventory_answer *answer);
 void wire_inventory_outcome(struct wire *wire, struct inventory_outcome *outcome);

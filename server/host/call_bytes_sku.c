@@ -2,12 +2,9 @@
 /* What SKU shards are asked and answer, field by field. */
 #include "server/host/call_bytes_private.h"
 #include "shard/base/assert.h"
+#include "shard/inventory/catalog_forms.h"
 #include "shard/replica/command.h"
 
-WIRE_KNOWS(inventory_attribute, 48);
-WIRE_KNOWS(inventory_money, 24);
-WIRE_KNOWS(inventory_sku, 352); /* what price_scope_apply sets does not travel */
-WIRE_KNOWS(inventory_location, 152);
 WIRE_KNOWS(inventory_level, 176);
 WIRE_KNOWS(inventory_expiry, 24);
 WIRE_KNOWS(inventory_allotment, 64);
@@ -22,120 +19,16 @@ WIRE_KNOWS(inventory_answer, 456);
 WIRE_KNOWS(inventory_hold_event, 176);
 WIRE_KNOWS(inventory_open_count, 80);
 WIRE_KNOWS(inventory_counted, 32);
-WIRE_KNOWS(inventory_outcome, 1904);
+WIRE_KNOWS(inventory_outcome, 1296 + sizeof(struct inventory_sku) +
+                                  sizeof(struct inventory_product) +
+                                  sizeof(struct inventory_location));
 WIRE_KNOWS(inventory_source_outcome, 80);
 WIRE_KNOWS(inventory_source_failure, 40);
-WIRE_KNOWS(inventory_product, 104);
-WIRE_KNOWS(inventory_axis, 32);
 WIRE_KNOWS(inventory_check, 72);
 WIRE_KNOWS(inventory_check_line, 32);
 WIRE_KNOWS(inventory_count_totals, 80);
 WIRE_KNOWS(inventory_leg, 160);
 WIRE_KNOWS(inventory_movements_wanted, 64);
-
-static void wire_attribute(struct wire *wire, struct inventory_attribute *attribute)
-{
-    wire_slice(wire, &attribute->name);
-    WIRE_BOUNDED(wire, attribute->kind, INVENTORY_ATTRIBUTE_FLAG);
-    wire_slice(wire, &attribute->text);
-    wire_i64(wire, &attribute->number);
-}
-
-static void wire_money(struct wire *wire, struct inventory_money *money)
-{
-    wire_string(wire, money->currency, sizeof money->currency);
-    wire_i64(wire, &money->units);
-    wire_i32(wire, &money->nanos);
-}
-
-/* One number for the state, the tracking, the lots and whether a kit, a release time and prices follow:
- * the state alone for most SKUs. */
-static void wire_sku_state(struct wire *wire, struct inventory_sku *sku)
-{
-    enum {
-        STATES = SKU_STATE_RETIRED + 1,
-        LOTS = 16,
-        KIT = 64,
-        RELEASE = 128,
-        PRICES = 256,
-    };
-    bool prices = sku->list_prices.size + sku->price_history.size > 0;
-    uint32_t number =
-        wire_number(wire,
-                    sku->state + STATES * sku->tracking + LOTS * sku->lots +
-                        (sku->kit.size > 0 ? KIT : 0) +
-                        (sku->release_ms != 0 ? RELEASE : 0) + (prices ? PRICES : 0),
-                    2 * PRICES - 1);
-    WIRE_SET(wire, sku->state, number % STATES);
-    WIRE_SET(wire, sku->tracking, number % LOTS / STATES);
-    WIRE_SET(wire, sku->lots, number % KIT / LOTS);
-    if (sku->tracking > SKU_TRACKING_UNTRACKED || sku->lots > SKU_LOTS_SERIALS) {
-        wire_fail(wire);
-    }
-    if ((number & KIT) != 0) {
-        wire_slice(wire, &sku->kit);
-    }
-    if ((number & RELEASE) != 0) {
-        wire_i64(wire, &sku->release_ms);
-    }
-    if ((number & PRICES) != 0) {
-        wire_slice(wire, &sku->list_prices);
-        wire_slice(wire, &sku->price_history);
-    }
-}
-
-static void wire_sku(struct wire *wire, struct inventory_sku *sku)
-{
-    wire_slice(wire, &sku->sku_id);
-    wire_slice(wire, &sku->product_id);
-    wire_slice(wire, &sku->name);
-    wire_sku_state(wire, sku);
-    WIRE_LIST(wire, sku->attributes, sku->attribute_count, wire_attribute);
-    WIRE_LIST(wire, sku->categories, sku->category_count, wire_slice);
-    wire_slice(wire, &sku->brand);
-    wire_money(wire, &sku->price);
-    wire_money(wire, &sku->cost);
-    wire_slice(wire, &sku->unit);
-    wire_u32(wire, &sku->unit_exponent);
-    WIRE_LIST(wire, sku->options, sku->option_count, wire_attribute);
-    WIRE_LIST(wire, sku->gtins, sku->gtin_count, wire_slice);
-    WIRE_LIST(wire, sku->aliases, sku->alias_count, wire_slice);
-    wire_slice(wire, &sku->embedding);
-    wire_fixed(wire, &sku->etag);
-    wire_i64(wire, &sku->create_ms);
-    wire_i64(wire, &sku->update_ms);
-}
-
-/* The type, and the routing of feature level 3 if a higher number announces it. */
-static void wire_location_type(struct wire *wire, struct inventory_location *location)
-{
-    const uint32_t types = LOCATION_TYPE_TRANSIT + 1;
-    struct inventory_routing *routing = &location->routing;
-    uint32_t both = wire_number(
-        wire, location->type + types * inventory_routing_given(routing), 2 * types - 1);
-    WIRE_SET(wire, location->type, both % types);
-    if (both >= types) {
-        wire_i32(wire, &routing->priority);
-        wire_bool(wire, &routing->disabled);
-        wire_slice(wire, &routing->supplied_by);
-    }
-}
-
-static void wire_location(struct wire *wire, struct inventory_location *location)
-{
-    wire_slice(wire, &location->location_id);
-    wire_slice(wire, &location->name);
-    wire_location_type(wire, location);
-    wire_slice(wire, &location->address);
-    wire_i32(wire, &location->latitude_e7);
-    wire_i32(wire, &location->longitude_e7);
-    wire_slice(wire, &location->time_zone);
-    WIRE_LIST(wire, location->channels, location->channel_count, wire_slice);
-    wire_u64(wire, &location->version);
-    wire_fixed(wire, &location->etag);
-    wire_i64(wire, &location->create_ms);
-    wire_i64(wire, &location->update_ms);
-}
 
 static void wire_alias(struct wire *wire, struct inventory_alias *alias)
 {
@@ -291,24 +184,6 @@ static void wire_movement(struct wire *wire, struct inventory_movement *movement
     }
 }
 
-static void wire_axis(struct wire *wire, struct inventory_axis *axis)
-{
-    wire_slice(wire, &axis->name);
-    WIRE_LIST(wire, axis->values, axis->value_count, wire_slice);
-}
-
-static void wire_product(struct wire *wire, struct inventory_product *product)
-{
-    wire_slice(wire, &product->product_id);
-    wire_slice(wire, &product->name);
-    WIRE_LIST(wire, product->categories, product->category_count, wire_slice);
-    wire_slice(wire, &product->brand);
-    WIRE_LIST(wire, product->axes, product->axis_count, wire_axis);
-    wire_fixed(wire, &product->etag);
-    wire_i64(wire, &product->create_ms);
-    wire_i64(wire, &product->update_ms);
-}
-
 static void wire_count_totals(struct wire *wire, struct inventory_count_totals *count)
 {
     wire_slice(wire, &count->location_id);
@@ -457,7 +332,7 @@ static void wire_availability(struct wire *wire, struct inventory_availability *
         uint32_t one = 1;
         struct inventory_sku *sku = wire_items(wire, item->sku, &one, sizeof *sku);
         if (sku != NULL && one == 1) {
-            wire_sku(wire, sku);
+            sku_frame_wire(wire, sku);
         }
         WIRE_SET(wire, item->sku, sku);
     }
@@ -543,9 +418,9 @@ static void wire_expiries(struct wire *wire, struct inventory_answer *answer)
 void wire_inventory_answer(struct wire *wire, struct inventory_answer *answer)
 {
     wire_status(wire, &answer->status);
-    WIRE_LIST(wire, answer->skus, answer->sku_count, wire_sku);
+    WIRE_LIST(wire, answer->skus, answer->sku_count, sku_frame_wire);
     wire_u32(wire, &answer->looked);
-    WIRE_LIST(wire, answer->locations, answer->location_count, wire_location);
+    WIRE_LIST(wire, answer->locations, answer->location_count, location_frame_wire);
     WIRE_LIST(wire, answer->levels, answer->level_count, wire_level);
     WIRE_LIST(wire, answer->holds, answer->hold_count, wire_hold);
     WIRE_LIST(wire, answer->hold_events, answer->hold_event_count, wire_hold_event);
@@ -555,7 +430,7 @@ void wire_inventory_answer(struct wire *wire, struct inventory_answer *answer)
     WIRE_LIST(wire, answer->checks, answer->check_count, wire_check);
     WIRE_LIST(wire, answer->missing, answer->missing_count, wire_slice);
     WIRE_LIST(wire, answer->taken, answer->taken_count, wire_slice);
-    WIRE_LIST(wire, answer->products, answer->product_count, wire_product);
+    WIRE_LIST(wire, answer->products, answer->product_count, product_frame_wire);
     WIRE_LIST(wire, answer->aliases, answer->alias_count, wire_alias);
     wire_position(wire, &answer->next);
     if (wire_bool_extended(wire, &answer->missing_location,
@@ -638,7 +513,7 @@ void wire_inventory_outcome(struct wire *wire, struct inventory_outcome *outcome
     }
     if (wire_bool_extended(wire, &outcome->replayed,
                            outcome->refund.currency[0] != '\0')) {
-        wire_money(wire, &outcome->refund);
+        money_frame_wire(wire, &outcome->refund);
     }
     wire_bool(wire, &outcome->duplicate);
     wire_made(wire, outcome);
@@ -667,16 +542,16 @@ void wire_inventory_outcome(struct wire *wire, struct inventory_outcome *outcome
         wire_hold(wire, &outcome->hold);
     }
     if (outcome->has_sku) {
-        wire_sku(wire, &outcome->sku);
+        sku_frame_wire(wire, &outcome->sku);
     }
     if (outcome->has_location) {
-        wire_location(wire, &outcome->location);
+        location_frame_wire(wire, &outcome->location);
     }
     if (outcome->has_level_to) {
         wire_level(wire, &outcome->level_to);
     }
     if (outcome->has_product) {
-        wire_product(wire, &outcome->product);
+        product_frame_wire(wire, &outcome->product);
     }
     if (outcome->has_count) {
         wire_count_totals(wire, &outcome->count);

@@ -408,6 +408,12 @@ WIRE_INLINE void *wire_items(struct wire *wire, const void *items, uint32_t *cou
 
 /* --- Whole records ------------------------------------------------------------------- */
 
+/* A struct that has grown has a field that is not described yet: describe it, then count it
+ * here. */
+#define WIRE_KNOWS(type, bytes)                                                          \
+    _Static_assert(sizeof(struct type) == (bytes), #type " has changed: describe it "    \
+                                                         "here")
+
 #define WIRE_ENCODER(type, describe, encode)                                             \
     void encode(struct buffer *out, const type *record)                                  \
     {                                                                                    \

@@ -62,4 +62,16 @@ void product_generate(struct inventory *inventory,
                       const struct inventory_product_generate *command,
                       struct arena *arena, struct inventory_outcome *out);
 
+/* Takes from `from` the fields of a list that `mask` names, and stores them in `into`. */
+#define FIELD_MERGE(kind, bit, level, member, ...)                                       \
+    into->member = mask & (bit) ? from->member : into->member;
+#define FIELD_MERGE_MANY(kind, bit, level, member, field, detail, count, most)           \
+    FIELD_MERGE(kind, bit, level, member, field)                                         \
+    FIELD_MERGE(kind, bit, level, count, field)
+
+/* Copies a location with all its texts. They take at most location_clone_bytes of the arena. */
+void location_clone(const struct inventory_location *from, struct arena *arena,
+                    struct inventory_location *out);
+size_t location_clone_bytes(const struct inventory_location *from);
+
 #endif

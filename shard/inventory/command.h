@@ -53,35 +53,6 @@ struct inventory_identity {
     uint32_t imports_refused_max;
 };
 
-/* Fields of inventory_sku for update_mask. */
-enum {
-    SKU_FIELD_PRODUCT_ID = 1u << 0,
-    SKU_FIELD_NAME = 1u << 1,
-    SKU_FIELD_STATE = 1u << 2,
-    SKU_FIELD_ATTRIBUTES = 1u << 3,
-    SKU_FIELD_CATEGORIES = 1u << 4,
-    SKU_FIELD_BRAND = 1u << 5,
-    SKU_FIELD_PRICE = 1u << 6,
-    SKU_FIELD_COST = 1u << 7,
-    SKU_FIELD_UNIT = 1u << 8,
-    SKU_FIELD_UNIT_EXPONENT = 1u << 9,
-    SKU_FIELD_OPTIONS = 1u << 10,
-    SKU_FIELD_GTINS = 1u << 11,
-    SKU_FIELDS_NONE =
-        1u << 12, /* alone: the caller gave a mask that names none of them */
-    SKU_FIELD_ALIASES = 1u << 13,
-    SKU_FIELD_EMBEDDING = 1u << 14,
-    /* Not among ALL: a tracking that is given is written, whatever the mask. */
-    SKU_FIELD_TRACKING = 1u << 15,
-    SKU_FIELD_KIT =
-        1u << 20, /* level 3; not among ALL either, so older clients keep it */
-    SKU_FIELD_LOTS = 1u << 21,          /* likewise */
-    SKU_FIELD_RELEASE = 1u << 25,       /* likewise */
-    SKU_FIELD_PRICES = 1u << 26,        /* likewise */
-    SKU_FIELD_PRICE_ENTRIES = 1u << 27, /* likewise; the other list prices stay */
-    SKU_FIELDS_ALL = ((1u << 12) - 1) | SKU_FIELD_ALIASES | SKU_FIELD_EMBEDDING,
-};
-
 struct inventory_sku_upsert {
     struct inventory_sku sku; /* its etag and times are ignored */
     uint32_t update_mask; /* SKU_FIELD_*, or SKU_FIELDS_NONE; 0: no mask, so all fields */
@@ -133,34 +104,6 @@ struct inventory_alias_settle {
 struct inventory_sku_delete {
     struct slice sku_id;
     uint64_t etag;
-};
-
-/* Fields of inventory_location for update_mask. */
-enum {
-    LOCATION_FIELD_NAME = 1u << 0,
-    LOCATION_FIELD_TYPE = 1u << 1,
-    LOCATION_FIELD_ADDRESS = 1u << 2,
-    LOCATION_FIELD_COORDINATES = 1u << 3,
-    LOCATION_FIELD_TIME_ZONE = 1u << 4,
-    LOCATION_FIELD_CHANNELS = 1u << 5,
-    LOCATION_FIELDS_ALL = (1u << 6) - 1,
-    LOCATION_FIELDS_NONE = 1u << 6, /* alone: as SKU_FIELDS_NONE; a new one is a WAREHOUSE
-                                     * unless its type is named */
-    /* Level 3. Not among ALL, so that older clients, which write whole locations, keep them. */
-    LOCATION_FIELD_PRIORITY = 1u << 7,
-    LOCATION_FIELD_DISABLED = 1u << 8,
-    LOCATION_FIELD_SUPPLIED_BY = 1u << 9,
-    LOCATION_FIELDS_ROUTING = 7u << 7,
-};
-
-/* Fields of inventory_product for update_mask. */
-enum {
-    PRODUCT_FIELD_NAME = 1u << 0,
-    PRODUCT_FIELD_CATEGORIES = 1u << 1,
-    PRODUCT_FIELD_BRAND = 1u << 2,
-    PRODUCT_FIELD_AXES = 1u << 3,
-    PRODUCT_FIELDS_ALL = (1u << 4) - 1,
-    PRODUCT_FIELDS_NONE = 1u << 4, /* alone: as SKU_FIELDS_NONE */
 };
 
 struct inventory_product_upsert {

@@ -22,14 +22,14 @@
 /* clang-format off */
 #define INVENTORY_COMMANDS(X) \
     X(INVENTORY_SKU_UPSERT, 1, sku_upsert, sku_upsert, CLIENT, ID(sku.sku_id), \
-      check_sku, command_put_sku, catalog_sku_upsert) \
+      check_sku, sku_fingerprint, catalog_sku_upsert) \
     X(INVENTORY_SKU_DELETE, 2, sku_delete, sku_delete, CLIENT, ID(sku_id), \
       check_sku_delete, command_put_sku_delete, apply_sku_delete) \
     X(INVENTORY_LOCATION_UPSERT, 3, location_upsert, location_upsert, CLIENT, \
-      ID(location.location_id), check_location, command_put_location, location_upsert) \
+      ID(location.location_id), check_location, location_fingerprint, location_upsert) \
     /* At every shard but the location's own; only a higher version is accepted. */ \
     X(INVENTORY_LOCATION_COPY, 4, location_upsert, location_copy, NONE, \
-      ID(location.location_id), check_location, command_put_location, location_copy) \
+      ID(location.location_id), check_location, location_fingerprint, location_copy) \
     X(INVENTORY_STOCK_ADJUST, 5, stock_adjust, stock_adjust, CLIENT, ID(sku_id), \
       check_adjust, command_put_adjust, stock_adjust) \
     X(INVENTORY_STOCK_SET, 6, stock_set, stock_set, CLIENT, ID(sku_id), \
@@ -111,7 +111,7 @@
     X(INVENTORY_ALIAS_SETTLE, 71, alias_settle, alias_settle, NONE, ID(identifier), \
       check_alias_settle, command_put_nothing, apply_alias_settle) \
     X(INVENTORY_PRODUCT_UPSERT, 72, product_upsert, product_upsert, CLIENT, \
-      ID(product.product_id), check_product, command_put_product, product_upsert) \
+      ID(product.product_id), check_product, product_fingerprint, product_upsert) \
     X(INVENTORY_PRODUCT_DELETE, 73, product_delete, product_delete, CLIENT, ID(product_id), \
       check_product_delete, command_put_product_delete, apply_product_delete) \
     /* Records that variants are generated; each SKU is a command of its own. */ \

@@ -16,6 +16,7 @@
 
 #include "shard/base/slice.h"
 #include "shard/base/status.h"
+#include "shard/inventory/catalog_fields.h"
 
 /* What a decoder and apply take at most; the edge's settings may be narrower. */
 enum {
@@ -47,110 +48,6 @@ enum {
     INVENTORY_ETAG_TEXT_BYTES = 16,
 };
 
-enum sku_state {
-    SKU_STATE_UNSPECIFIED = 0, /* in a command: ACTIVE when new, else unchanged */
-    SKU_STATE_DRAFT = 1,
-    SKU_STATE_ACTIVE = 2,
-    SKU_STATE_RETIRED = 3,
-};
-
-enum sku_tracking {
-    SKU_TRACKING_UNSPECIFIED = 0, /* in a command: unchanged; in an answer: tracked */
-    SKU_TRACKING_TRACKED = 1,
-    SKU_TRACKING_UNTRACKED = 2, /* no stock levels; every hold is granted */
-};
-
-/* Level 3. What stock is kept by; one less than souk.v1.LotTracking. */
-enum sku_lots {
-    SKU_LOTS_NONE = 0,
-    SKU_LOTS_LOTS = 1,
-    SKU_LOTS_SERIALS = 2, /* and lots */
-};
-
-enum inventory_attribute_kind {
-    INVENTORY_ATTRIBUTE_TEXT = 1,
-    INVENTORY_ATTRIBUTE_NUMBER = 2,
-    INVENTORY_ATTRIBUTE_FLAG = 3, /* number is 0 or 1 */
-};
-
-struct inventory_attribute {
-    struct slice name;
-    enum inventory_attribute_kind kind;
-    struct slice text;
-    int64_t number;
-};
-
-/* ISO 4217 and units + nanos / 1e9, both of one sign; an empty currency: no price. */
-struct inventory_money {
-    char currency[4]; /* NUL-terminated */
-    int64_t units;
-    int32_t nanos;
-};
-
-struct inventory_sku {
-    struct slice sku_id;
-    struct slice product_id;
-    struct slice name;
-    enum sku_state state;
-    const struct inventory_attribute *attributes;
-    uint32_t attribute_count;
-    const struct slice *categories; /* from the root */
-    uint32_t category_count;
-    struct slice brand;
-    struct inventory_money price;
-    struct inventory_money cost;
-    struct slice unit;
-    uint32_t unit_exponent; /* quantities count 10^-unit_exponent units */
-    enum sku_tracking tracking;
-    const struct inventory_attribute *options;
-    uint32_t option_count;
-    enum sku_lots lots;
-    const struct slice *gtins; /* as written; see inventory_identifier_canonical */
-    uint32_t gtin_count;
-    const struct slice *aliases;
-    uint32_t alias_count;
-    struct slice
-        embedding;    /* numbers of 4 bytes (IEEE 754, little-endian): never read here */
-    struct slice kit; /* level 3; its parts, as in kit.h; empty: it is no kit */
-    int64_t release_ms;       /* level 3; 0: none */
-    struct slice list_prices; /* level 3, as is the next; price_book.h */
-    struct slice price_history;
-    /* Not stored. Whether price_scope_apply has chosen `price`, and from where. */
-    bool repriced;
-    struct slice price_list;
-    bool price_personal;
-    uint64_t etag;
-    int64_t create_ms;
-    int64_t update_ms;
-};
-
-/* Since when the SKU counts as new. */
-static inline int64_t inventory_sku_arrival_ms(const struct inventory_sku *sku)
-{
-    return sku->release_ms != 0 ? sku->release_ms : sku->create_ms;
-}
-
-/* One way in which the SKUs of a product differ: "size", with the values there are. */
-struct inventory_axis {
-    struct slice name;
-    const struct slice *values;
-    uint32_t value_count;
-};
-
-/* What SKUs are variants of; they name it by its id, and it does not know them. */
-struct inventory_product {
-    struct slice product_id;
-    struct slice name;
-    const struct slice *categories; /* from the root */
-    uint32_t category_count;
-    struct slice brand;
-    const struct inventory_axis *axes;
-    uint32_t axis_count;
-    uint64_t etag;
-    int64_t create_ms;
-    int64_t update_ms;
-};
-
 /*
  * Whose an alias or a GTIN is. The row lies at the hash of the identifier, so one shard
  * decides for each, and also knows whether a SKU has it for an id. It says who may list
@@ -168,43 +65,6 @@ struct inventory_alias {
     struct slice sku_id;
     enum inventory_alias_state state;
     uint64_t by; /* while RESERVED: the one request that did; 0: several, or none known */
-};
-
-enum location_type {
-    LOCATION_TYPE_UNSPECIFIED = 0,
-    LOCATION_TYPE_WAREHOUSE = 1,
-    LOCATION_TYPE_STORE = 2,
-    LOCATION_TYPE_SUPPLIER = 3,
-    LOCATION_TYPE_TRANSIT = 4,
-};
-
-/* Level 3. */
-struct inventory_routing {
-    int32_t priority;         /* holds prefer the highest */
-    bool disabled;            /* no new hold takes its units */
-    struct slice supplied_by; /* the location that restocks it; empty: none */
-};
-
-static inline bool inventory_routing_given(const struct inventory_routing *routing)
-{
-    return routing->priority != 0 || routing->disabled || routing->supplied_by.size > 0;
-}
-
-struct inventory_location {
-    struct slice location_id;
-    struct slice name;
-    enum location_type type;
-    struct slice address;
-    int32_t latitude_e7;
-    int32_t longitude_e7;
-    struct slice time_zone;
-    const struct slice *channels; /* all channels when none is named */
-    uint32_t channel_count;
-    struct inventory_routing routing;
-    uint64_t version; /* counts the writes at its home; copies take only a higher one */
-    uint64_t etag;
-    int64_t create_ms;
-    int64_t update_ms;
 };
 
 /* The buckets of a level. The first four are souk.v1.StockBucket. */

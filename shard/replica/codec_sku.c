@@ -9,31 +9,30 @@
 CODEC(command_money, CommandMoney, struct inventory_money, MONEY_ROWS)
 CODEC(command_attribute, CommandAttribute, struct inventory_attribute, ATTRIBUTE_ROWS)
 
+/* The rows for a list of catalog_fields.h. RESOURCE is the command's member that holds its struct. */
+#define LOG_TEXT(member, detail) (BYTES, member, RESOURCE.member)
+#define LOG_ID LOG_TEXT
+#define LOG_NUMBER(member, detail) (ENUM, member, RESOURCE.member)
+#define LOG_MONEY(member, detail) (MESSAGE, member, RESOURCE.member, command_money)
+#define LOG_BYTES(member, field) (BYTES, field, RESOURCE.member)
+#define LOG_VALUE(member, field) (ENUM, field, RESOURCE.member)
+#define LOG_TEXTS(member, detail, count, most) (SLICES, member, RESOURCE.member, RESOURCE.count, most)
+#define LOG_ATTRIBUTES(member, detail, count, most) \
+    (LIST, member, RESOURCE.member, RESOURCE.count, most, command_attribute)
+#define LOG_AXES(member, detail, count, most) \
+    (LIST, member, RESOURCE.member, RESOURCE.count, most, command_axis)
+#define LOG_FIELD(kind, bit, level, member, field, ...) LOG_##kind(member, __VA_ARGS__)
+#define LOG_FIELDS(fields) fields(FIELD_SKIP, LOG_FIELD) fields(LOG_FIELD, FIELD_SKIP)
+
+#define RESOURCE sku
 CODEC(sku_upsert, SkuUpsert, struct inventory_sku_upsert,
     (BYTES, sku_id, sku.sku_id)
-    (BYTES, product_id, sku.product_id)
-    (BYTES, name, sku.name)
-    (ENUM, state, sku.state)
-    (LIST, attributes, sku.attributes, sku.attribute_count, INVENTORY_ATTRIBUTES_MAX, command_attribute)
-    (LIST, options, sku.options, sku.option_count, INVENTORY_OPTIONS_MAX, command_attribute)
-    (SLICES, categories, sku.categories, sku.category_count, INVENTORY_CATEGORY_DEPTH_MAX)
-    (SLICES, gtins, sku.gtins, sku.gtin_count, INVENTORY_GTINS_MAX)
-    (SLICES, aliases, sku.aliases, sku.alias_count, INVENTORY_ALIASES_MAX)
-    (BYTES, brand, sku.brand)
-    (MESSAGE, price, sku.price, command_money)
-    (MESSAGE, cost, sku.cost, command_money)
-    (BYTES, unit, sku.unit)
-    (NUMBER, unit_exponent, sku.unit_exponent)
-    (ENUM, tracking, sku.tracking)
-    (BYTES, kit, sku.kit)
-    (ENUM, lots, sku.lots)
-    (NUMBER, release_ms, sku.release_ms)
-    (BYTES, list_prices, sku.list_prices)
-    (BYTES, embedding, sku.embedding)
+    LOG_FIELDS(SKU_FIELDS)
     (SLICES, merged_names, merged_names, merged_count, INVENTORY_ATTRIBUTES_MAX)
     (SLICES, reserved, reserved, reserved_count, INVENTORY_GTINS_MAX + INVENTORY_ALIASES_MAX)
     (NUMBER, update_mask) (NUMBER, etag) (NUMBER, attributes_max) (BYTES, taken) (NUMBER, claim)
     (NUMBER, if_absent) (NUMBER, keeps_promises) (NUMBER, claims_id) (NUMBER, must_exist))
+#undef RESOURCE
 
 CODEC(sku_delete, SkuDelete, struct inventory_sku_delete, (BYTES, sku_id) (NUMBER, etag))
 
@@ -46,13 +45,12 @@ CODEC(alias_settle, AliasSettle, struct inventory_alias_settle,
 CODEC(command_axis, CommandAxis, struct inventory_axis,
     (BYTES, name) (SLICES, values, values, value_count, INVENTORY_AXIS_VALUES_MAX))
 
+#define RESOURCE product
 CODEC(product_upsert, ProductUpsert, struct inventory_product_upsert,
     (BYTES, product_id, product.product_id)
-    (BYTES, name, product.name)
-    (SLICES, categories, product.categories, product.category_count, INVENTORY_CATEGORY_DEPTH_MAX)
-    (BYTES, brand, product.brand)
-    (LIST, axes, product.axes, product.axis_count, INVENTORY_AXES_MAX, command_axis)
+    LOG_FIELDS(PRODUCT_FIELDS)
     (NUMBER, update_mask) (NUMBER, etag))
+#undef RESOURCE
 
 CODEC(product_delete, ProductDelete, struct inventory_product_delete,
     (BYTES, product_id) (NUMBER, etag))
@@ -60,23 +58,16 @@ CODEC(product_delete, ProductDelete, struct inventory_product_delete,
 CODEC(product_generate, ProductGenerate, struct inventory_product_generate,
     (BYTES, product_id) (NUMBER, payload))
 
+#define RESOURCE location
 CODEC(location_upsert, LocationUpsert, struct inventory_location_upsert,
     (BYTES, location_id, location.location_id)
-    (BYTES, name, location.name)
-    (ENUM, type, location.type)
-    (BYTES, address, location.address)
-    (NUMBER, latitude_e7, location.latitude_e7)
-    (NUMBER, longitude_e7, location.longitude_e7)
-    (BYTES, time_zone, location.time_zone)
-    (NUMBER, priority, location.routing.priority)
-    (NUMBER, disabled, location.routing.disabled)
-    (BYTES, supplied_by, location.routing.supplied_by)
-    (SLICES, channels, location.channels, location.channel_count, INVENTORY_CHANNELS_MAX)
+    LOG_FIELDS(LOCATION_FIELDS)
     (NUMBER, version, location.version)
     (NUMBER, location_etag, location.etag)
     (NUMBER, create_ms, location.create_ms)
     (NUMBER, update_ms, location.update_ms)
     (NUMBER, etag) (NUMBER, update_mask))
+#undef RESOURCE
 
 /* --- Stock ------------------------------------------------------------------------------- */
 

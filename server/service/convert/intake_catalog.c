@@ -119,30 +119,14 @@ static enum status intake_mask(const Google__Protobuf__FieldMask *mask,
     return STATUS_OK;
 }
 
+#define INTAKE_PATH(kind, bit, level, member, field, ...) {#field, bit},
+
 static const struct intake_path intake_sku_paths[] = {
-    {"product_id", SKU_FIELD_PRODUCT_ID},
-    {"name", SKU_FIELD_NAME},
-    {"state", SKU_FIELD_STATE},
-    {"attributes", SKU_FIELD_ATTRIBUTES},
-    {"category_path", SKU_FIELD_CATEGORIES},
-    {"brand", SKU_FIELD_BRAND},
-    {"price", SKU_FIELD_PRICE},
-    {"cost", SKU_FIELD_COST},
-    {"unit", SKU_FIELD_UNIT},
-    {"unit_exponent", SKU_FIELD_UNIT_EXPONENT},
-    {"options", SKU_FIELD_OPTIONS},
-    {"gtins", SKU_FIELD_GTINS},
-    {"aliases", SKU_FIELD_ALIASES},
-    {"embedding", SKU_FIELD_EMBEDDING},
-    {"tracking", SKU_FIELD_TRACKING},
-    {"kit", SKU_FIELD_KIT},
     {"kit.parts", SKU_FIELD_KIT},
-    {"lot_tracking", SKU_FIELD_LOTS},
-    {"release_time", SKU_FIELD_RELEASE},
-    {"list_prices", SKU_FIELD_PRICES},
     {"list_prices.entries", SKU_FIELD_PRICE_ENTRIES},
     {"sku_id", 0}, /* names the row; written by no update */
     {"*", SKU_FIELDS_ALL},
+    SKU_FIELDS(INTAKE_PATH, INTAKE_PATH) /* each field by its name */
     {NULL, 0},
 };
 
@@ -181,14 +165,10 @@ struct intake_rules {
     size_t bytes_max; /* of one text */
 };
 
-struct intake_attributes {
-    const struct inventory_attribute *items;
-    uint32_t count;
-};
-
 static enum status intake_attributes(Souk__V1__Attribute **attributes, size_t count,
                                      const struct intake_rules *rules,
-                                     struct arena *arena, struct intake_attributes *out,
+                                     struct arena *arena,
+                                     const struct inventory_attribute **out,
                                      struct problem *problem)
 {
     struct inventory_attribute *items;
@@ -208,18 +188,13 @@ static enum status intake_attributes(Souk__V1__Attribute **attributes, size_t co
             }
         }
     }
-    *out = (struct intake_attributes){.items = items, .count = (uint32_t)count};
+    *out = items;
     return STATUS_OK;
 }
 
-struct intake_texts {
-    const struct slice *items;
-    uint32_t count;
-};
-
 static enum status intake_texts(char **texts, size_t count,
                                 const struct intake_rules *rules, struct arena *arena,
-                                struct intake_texts *out, struct problem *problem)
+                                const struct slice **out, struct problem *problem)
 {
     struct slice *items;
     char field[INTAKE_FIELD_BYTES];
@@ -235,44 +210,51 @@ static enum status intake_texts(char **texts, size_t count,
             return problem_set(problem, STATUS_INVALID, field, "%s: empty", field);
         }
     }
-    *out = (struct intake_texts){.items = items, .count = (uint32_t)count};
+    *out = items;
     return STATUS_OK;
 }
 
-static enum status intake_sku_lists(const Souk__V1__Sku *sku, size_t attributes_max,
-                                    struct arena *arena, struct inventory_sku *out,
-                                    struct problem *problem)
+/* The conversions that the lists of catalog_fields.h yield. They expect RESOURCE to be defined as
+ * the name of the message, and fill `plain`. */
+#define TAKE_QUOTE(...)                 #__VA_ARGS__
+#define TAKE_PATH(...)                  TAKE_QUOTE(__VA_ARGS__)
+#define TAKE_TEXT(to, from, path, most) TRY(check_text(path, from, most, &(to), problem));
+#define TAKE_ID(to, from, path, detail)                                                  \
+    TRY(check_id_or_empty(path, from, &(to), problem));
+#define TAKE_NUMBER(to, from, ...) to = (__typeof__(to))(from);
+#define TAKE_MONEY                 FIELD_SKIP
+#define TAKE_BYTES                 FIELD_SKIP
+#define TAKE_VALUE                 FIELD_SKIP
+#define TAKE_TEXTS                 intake_texts
+#define TAKE_ATTRIBUTES            intake_attributes
+#define TAKE_AXES                  intake_axes
+#define TAKE_ONE(kind, bit, level, member, field, detail)                                \
+    TAKE_##kind(plain->member, RESOURCE->field, TAKE_PATH(RESOURCE.field), detail)
+#define TAKE_MANY(kind, bit, level, member, field, detail, count, most)                  \
+    TRY(TAKE_##kind(RESOURCE->field, RESOURCE->n_##field,                                \
+                    &(struct intake_rules){TAKE_PATH(RESOURCE.field), most, detail},     \
+                    arena, &plain->member, problem));                                    \
+    plain->count = (uint32_t)RESOURCE->n_##field;
+
+/* A write of all fields includes one of feature level 4 or later only if it is given. One that is
+ * not written is dropped, because older nodes may read the log entry. `whole` is *_FIELDS_ALL or 0. */
+#define TAKE_LATER(kind, bit, level, member, ...)                                        \
+    if ((level) >= 4) {                                                                  \
+        out->update_mask |= whole && FIELD_GIVEN(plain->member) ? whole | (bit) : 0;     \
+        if (!(out->update_mask & (bit))) {                                               \
+            memset(&plain->member, 0, sizeof plain->member);                             \
+        }                                                                                \
+    }
+#define TAKE_LATER_MANY(kind, bit, level, member, field, detail, count, most)            \
+    TAKE_LATER(kind, bit, level, count, field)
+
+static enum status intake_resource_etag(const char *field, const char *text,
+                                        uint64_t *out, struct problem *problem)
 {
-    const struct intake_rules attribute_rules = {"sku.attributes", attributes_max, 0};
-    const struct intake_rules option_rules = {"sku.options", INVENTORY_OPTIONS_MAX, 0};
-    const struct intake_rules category_rules = {
-        "sku.category_path", INVENTORY_CATEGORY_DEPTH_MAX, INVENTORY_TEXT_BYTES_MAX};
-    const struct intake_rules gtin_rules = {"sku.gtins", INVENTORY_GTINS_MAX,
-                                            INVENTORY_ID_BYTES_MAX};
-    const struct intake_rules alias_rules = {"sku.aliases", INVENTORY_ALIASES_MAX,
-                                             INVENTORY_ID_BYTES_MAX};
-    struct intake_attributes attributes, options;
-    struct intake_texts categories, gtins, aliases;
-    TRY(intake_attributes(sku->attributes, sku->n_attributes, &attribute_rules, arena,
-                          &attributes, problem));
-    TRY(intake_attributes(sku->options, sku->n_options, &option_rules, arena, &options,
-                          problem));
-    TRY(intake_texts(sku->category_path, sku->n_category_path, &category_rules, arena,
-                     &categories, problem));
-    TRY(intake_texts(sku->gtins, sku->n_gtins, &gtin_rules, arena, &gtins, problem));
-    TRY(intake_texts(sku->aliases, sku->n_aliases, &alias_rules, arena, &aliases,
-                     problem));
-    out->attributes = attributes.items;
-    out->attribute_count = attributes.count;
-    out->options = options.items;
-    out->option_count = options.count;
-    out->categories = categories.items;
-    out->category_count = categories.count;
-    out->gtins = gtins.items;
-    out->gtin_count = gtins.count;
-    out->aliases = aliases.items;
-    out->alias_count = aliases.count;
-    return STATUS_OK;
+    return inventory_etag_parse(slice_from_string(text), out) == STATUS_OK
+               ? STATUS_OK
+               : problem_set(problem, STATUS_ETAG_MISMATCH, field, "%s",
+                             status_text(STATUS_ETAG_MISMATCH));
 }
 
 /* Digits whose last one is another than the check digit get told which it would be. */
@@ -406,6 +388,7 @@ static enum status intake_kit(const Souk__V1__Kit *kit, struct arena *arena,
     return whole ? STATUS_OK : intake_memory(problem);
 }
 
+#define RESOURCE sku
 enum status intake_sku(const Souk__V1__Sku *sku, const Google__Protobuf__FieldMask *mask,
                        const struct settings *settings, struct arena *arena,
                        struct inventory_sku_upsert *out, struct problem *problem)
@@ -422,50 +405,40 @@ enum status intake_sku(const Souk__V1__Sku *sku, const Google__Protobuf__FieldMa
                         problem));
     }
     TRY(check_id("sku.sku_id", sku->sku_id, &plain->sku_id, problem));
-    TRY(check_id_or_empty("sku.product_id", sku->product_id, &plain->product_id,
-                          problem));
-    TRY(check_text("sku.name", sku->name, INVENTORY_TEXT_BYTES_MAX, &plain->name,
-                   problem));
-    TRY(check_text("sku.brand", sku->brand, INVENTORY_TEXT_BYTES_MAX, &plain->brand,
-                   problem));
-    TRY(check_text("sku.unit", sku->unit, INVENTORY_ID_BYTES_MAX, &plain->unit, problem));
-    plain->state = (enum sku_state)sku->state;
-    plain->unit_exponent = sku->unit_exponent;
+    SKU_FIELDS(TAKE_ONE, FIELD_SKIP)
     if (out->update_mask == SKU_FIELDS_ALL ||
         (out->update_mask & SKU_FIELD_TRACKING) != 0) {
         plain->tracking = (enum sku_tracking)sku->tracking;
     }
-    bool whole = out->update_mask == SKU_FIELDS_ALL;
+    uint32_t whole = out->update_mask == SKU_FIELDS_ALL ? SKU_FIELDS_ALL : 0;
     TRY(intake_kit(sku->kit, arena, out, problem));
     intake_lots(sku->lot_tracking, whole, out);
     TRY(intake_release(sku->release_time, whole, out, problem));
     TRY(intake_list_prices(sku, whole, arena, out, problem));
     TRY(intake_money("sku.price", sku->price, &plain->price, problem));
     TRY(intake_money("sku.cost", sku->cost, &plain->cost, problem));
-    TRY(intake_sku_lists(sku, out->attributes_max, arena, plain, problem));
+    TRY(check_count("sku.attributes", sku->n_attributes, 0, out->attributes_max,
+                    problem));
+    SKU_FIELDS(FIELD_SKIP, TAKE_MANY)
+    SKU_FIELDS(TAKE_LATER, TAKE_LATER_MANY)
     if (mask != NULL) {
         TRY(intake_sku_merged(mask, arena, out, problem));
     }
     TRY(intake_embedding(sku, arena, &plain->embedding, problem));
     TRY(intake_identifiers(plain, arena, problem));
     out->must_exist = strcmp(sku->etag, "*") == 0;
-    if (!out->must_exist &&
-        inventory_etag_parse(slice_from_string(sku->etag), &out->etag) != STATUS_OK) {
-        return problem_set(problem, STATUS_ETAG_MISMATCH, "sku.etag", "%s",
-                           status_text(STATUS_ETAG_MISMATCH));
-    }
-    return STATUS_OK;
+    return out->must_exist
+               ? STATUS_OK
+               : intake_resource_etag("sku.etag", sku->etag, &out->etag, problem);
 }
+#undef RESOURCE
 
 /* --- Products ---------------------------------------------------------------------- */
 
 static const struct intake_path intake_product_paths[] = {
-    {"name", PRODUCT_FIELD_NAME},
-    {"category_path", PRODUCT_FIELD_CATEGORIES},
-    {"brand", PRODUCT_FIELD_BRAND},
-    {"axes", PRODUCT_FIELD_AXES},
     {"product_id", 0},
     {"*", PRODUCT_FIELDS_ALL},
+    PRODUCT_FIELDS(INTAKE_PATH, INTAKE_PATH) /* each field by its name */
     {NULL, 0},
 };
 
@@ -475,40 +448,38 @@ static enum status intake_axis(const Souk__V1__OptionAxis *message, const char *
 {
     const struct intake_rules rules = {field, INVENTORY_AXIS_VALUES_MAX,
                                        INVENTORY_ID_BYTES_MAX};
-    struct intake_texts values;
     TRY(check_text(field, message->name, INTAKE_NAME_BYTES_MAX, &out->name, problem));
     if (out->name.size == 0 || message->n_values == 0) {
         return problem_set(problem, STATUS_INVALID, field,
                            "%s: needs a name and at least one value", field);
     }
-    TRY(intake_texts(message->values, message->n_values, &rules, arena, &values,
+    TRY(intake_texts(message->values, message->n_values, &rules, arena, &out->values,
                      problem));
-    for (uint32_t i = 0; i < values.count; i++) {
+    for (uint32_t i = 0; i < message->n_values; i++) {
         for (uint32_t j = 0; j < i; j++) {
-            if (slice_equal(values.items[i], values.items[j])) {
+            if (slice_equal(out->values[i], out->values[j])) {
                 return problem_set(problem, STATUS_INVALID, field,
                                    "%s: value %u duplicates value %u", field, i, j);
             }
         }
     }
-    out->values = values.items;
-    out->value_count = values.count;
+    out->value_count = (uint32_t)message->n_values;
     return STATUS_OK;
 }
 
-static enum status intake_axes(const Souk__V1__Product *product, struct arena *arena,
-                               struct inventory_product *out, struct problem *problem)
+static enum status intake_axes(Souk__V1__OptionAxis **messages, size_t count,
+                               const struct intake_rules *rules, struct arena *arena,
+                               const struct inventory_axis **out, struct problem *problem)
 {
-    struct inventory_axis *axes =
-        arena_zalloc(arena, (product->n_axes + 1) * sizeof *axes);
+    struct inventory_axis *axes = arena_zalloc(arena, (count + 1) * sizeof *axes);
     char field[INTAKE_FIELD_BYTES];
-    TRY(check_count("product.axes", product->n_axes, 0, INVENTORY_AXES_MAX, problem));
+    TRY(check_count(rules->field, count, 0, rules->count_max, problem));
     if (axes == NULL) {
         return intake_memory(problem);
     }
-    for (size_t i = 0; i < product->n_axes; i++) {
-        snprintf(field, sizeof field, "product.axes[%zu]", i);
-        TRY(intake_axis(product->axes[i], field, arena, &axes[i], problem));
+    for (size_t i = 0; i < count; i++) {
+        snprintf(field, sizeof field, "%s[%zu]", rules->field, i);
+        TRY(intake_axis(messages[i], field, arena, &axes[i], problem));
         for (size_t j = 0; j < i; j++) {
             if (slice_equal(axes[j].name, axes[i].name)) {
                 return problem_set(problem, STATUS_INVALID, field,
@@ -516,19 +487,16 @@ static enum status intake_axes(const Souk__V1__Product *product, struct arena *a
             }
         }
     }
-    out->axes = axes;
-    out->axis_count = (uint32_t)product->n_axes;
+    *out = axes;
     return STATUS_OK;
 }
 
+#define RESOURCE product
 enum status intake_product(const Souk__V1__Product *product,
                            const Google__Protobuf__FieldMask *mask, struct arena *arena,
                            struct inventory_product_upsert *out, struct problem *problem)
 {
-    const struct intake_rules category_rules = {
-        "product.category_path", INVENTORY_CATEGORY_DEPTH_MAX, INVENTORY_TEXT_BYTES_MAX};
     struct inventory_product *plain = &out->product;
-    struct intake_texts categories;
     *out = (struct inventory_product_upsert){.update_mask = PRODUCT_FIELDS_ALL};
     if (product == NULL) {
         return problem_set(problem, STATUS_INVALID, "product", "product: missing");
@@ -538,47 +506,28 @@ enum status intake_product(const Souk__V1__Product *product,
                         &out->update_mask, problem));
     }
     TRY(check_id("product.product_id", product->product_id, &plain->product_id, problem));
-    TRY(check_text("product.name", product->name, INVENTORY_TEXT_BYTES_MAX, &plain->name,
-                   problem));
-    TRY(check_text("product.brand", product->brand, INVENTORY_TEXT_BYTES_MAX,
-                   &plain->brand, problem));
-    TRY(intake_texts(product->category_path, product->n_category_path, &category_rules,
-                     arena, &categories, problem));
-    plain->categories = categories.items;
-    plain->category_count = categories.count;
-    TRY(intake_axes(product, arena, plain, problem));
-    if (inventory_etag_parse(slice_from_string(product->etag), &out->etag) != STATUS_OK) {
-        return problem_set(problem, STATUS_ETAG_MISMATCH, "product.etag", "%s",
-                           status_text(STATUS_ETAG_MISMATCH));
-    }
-    return STATUS_OK;
+    uint32_t whole = out->update_mask == PRODUCT_FIELDS_ALL ? PRODUCT_FIELDS_ALL : 0;
+    PRODUCT_FIELDS(TAKE_ONE, TAKE_MANY)
+    PRODUCT_FIELDS(TAKE_LATER, TAKE_LATER_MANY)
+    return intake_resource_etag("product.etag", product->etag, &out->etag, problem);
 }
+#undef RESOURCE
 
 /* --- Locations --------------------------------------------------------------------- */
 
 static const struct intake_path intake_location_paths[] = {
-    {"name", LOCATION_FIELD_NAME},
-    {"type", LOCATION_FIELD_TYPE},
-    {"address", LOCATION_FIELD_ADDRESS},
-    {"latitude_e7", LOCATION_FIELD_COORDINATES},
-    {"longitude_e7", LOCATION_FIELD_COORDINATES},
-    {"time_zone", LOCATION_FIELD_TIME_ZONE},
-    {"channels", LOCATION_FIELD_CHANNELS},
     {"routing", LOCATION_FIELDS_ROUTING},
-    {"routing.priority", LOCATION_FIELD_PRIORITY},
-    {"routing.disabled", LOCATION_FIELD_DISABLED},
-    {"routing.supplied_by", LOCATION_FIELD_SUPPLIED_BY},
     {"location_id", 0},
     {"*", LOCATION_FIELDS_ALL},
+    LOCATION_FIELDS(INTAKE_PATH, INTAKE_PATH) /* each field by its name */
     {NULL, 0},
 };
 
 /* One that is not written may be what another machine took, read back: its form is enough. */
-static enum status intake_time_zone(const char *text, bool written, struct slice *out,
+static enum status intake_time_zone(const char *text, bool written,
                                     struct problem *problem)
 {
-    TRY(check_text("location.time_zone", text, INVENTORY_ID_BYTES_MAX, out, problem));
-    if (out->size > 0 &&
+    if (text[0] != '\0' &&
         !(written ? time_zone_known(text) : time_zone_well_formed(text))) {
         return problem_set(problem, STATUS_INVALID, "location.time_zone",
                            "location.time_zone: must be a name in the server's tz "
@@ -588,27 +537,19 @@ static enum status intake_time_zone(const char *text, bool written, struct slice
 }
 
 static enum status intake_channels(const Souk__V1__Location *location,
-                                   struct arena *arena, struct inventory_location *out,
                                    struct problem *problem)
 {
-    const struct intake_rules rules = {"location.channels", INVENTORY_CHANNELS_MAX,
-                                       INVENTORY_ID_BYTES_MAX};
-    struct intake_texts channels;
     char field[INTAKE_FIELD_BYTES];
-    TRY(intake_texts(location->channels, location->n_channels, &rules, arena, &channels,
-                     problem));
-    for (uint32_t i = 0; i < channels.count; i++) {
-        snprintf(field, sizeof field, "%s[%u]", rules.field, i);
+    for (uint32_t i = 0; i < location->n_channels; i++) {
+        snprintf(field, sizeof field, "location.channels[%u]", i);
         TRY(check_plain_id(field, location->channels[i], NULL, problem));
         for (uint32_t j = 0; j < i; j++) {
-            if (slice_equal(channels.items[i], channels.items[j])) {
+            if (strcmp(location->channels[i], location->channels[j]) == 0) {
                 return problem_set(problem, STATUS_INVALID, field,
                                    "%s: duplicates the channel at index %u", field, j);
             }
         }
     }
-    out->channels = channels.items;
-    out->channel_count = channels.count;
     return STATUS_OK;
 }
 
@@ -632,6 +573,7 @@ static enum status intake_routing(const Souk__V1__LocationRouting *routing,
                              &out->location.routing.supplied_by, problem);
 }
 
+#define RESOURCE location
 enum status intake_location(const Souk__V1__Location *location,
                             const Google__Protobuf__FieldMask *mask, struct arena *arena,
                             struct inventory_location_upsert *out,
@@ -648,23 +590,15 @@ enum status intake_location(const Souk__V1__Location *location,
     }
     TRY(check_id("location.location_id", location->location_id, &plain->location_id,
                  problem));
-    TRY(check_text("location.name", location->name, INVENTORY_TEXT_BYTES_MAX,
-                   &plain->name, problem));
-    TRY(check_text("location.address", location->address, INVENTORY_TEXT_BYTES_MAX,
-                   &plain->address, problem));
+    uint32_t whole =
+        mask == NULL || out->update_mask == LOCATION_FIELDS_ALL ? LOCATION_FIELDS_ALL : 0;
+    LOCATION_FIELDS(TAKE_ONE, FIELD_SKIP)
     TRY(intake_time_zone(location->time_zone,
-                         mask == NULL ||
-                             (out->update_mask & LOCATION_FIELD_TIME_ZONE) != 0,
-                         &plain->time_zone, problem));
-    TRY(intake_channels(location, arena, plain, problem));
+                         whole || out->update_mask & LOCATION_FIELD_TIME_ZONE, problem));
+    LOCATION_FIELDS(FIELD_SKIP, TAKE_MANY)
+    TRY(intake_channels(location, problem));
     TRY(intake_routing(location->routing, out, problem));
-    plain->type = (enum location_type)location->type;
-    plain->latitude_e7 = location->latitude_e7;
-    plain->longitude_e7 = location->longitude_e7;
-    if (inventory_etag_parse(slice_from_string(location->etag), &out->etag) !=
-        STATUS_OK) {
-        return problem_set(problem, STATUS_ETAG_MISMATCH, "location.etag", "%s",
-                           status_text(STATUS_ETAG_MISMATCH));
-    }
-    return STATUS_OK;
+    LOCATION_FIELDS(TAKE_LATER, TAKE_LATER_MANY)
+    return intake_resource_etag("location.etag", location->etag, &out->etag, problem);
 }
+#undef RESOURCE

@@ -206,44 +206,64 @@ static Souk__V1__Kit *reply_kit(struct reply *reply, struct slice kit)
     return message;
 }
 
+static Souk__V1__OptionAxis **reply_axes(struct reply *reply,
+                                         const struct inventory_axis *axes,
+                                         uint32_t count, size_t *out_count)
+{
+    Souk__V1__OptionAxis **messages =
+        (Souk__V1__OptionAxis **)reply_array(reply, count, sizeof **messages);
+    *out_count = messages ? count : 0;
+    for (uint32_t i = 0; i < *out_count; i++) {
+        souk__v1__option_axis__init(messages[i]);
+        messages[i]->name = reply_text(reply, axes[i].name);
+        messages[i]->values = reply_texts(reply, axes[i].values, axes[i].value_count,
+                                          &messages[i]->n_values);
+    }
+    return messages;
+}
+
+/* Fills `message` from a resource and its list in catalog_fields.h. */
+#define SHOW_TEXT(to, from)   to = reply_text(reply, from);
+#define SHOW_ID               SHOW_TEXT
+#define SHOW_NUMBER(to, from) to = (__typeof__(to))(from);
+#define SHOW_MONEY(to, from)  to = reply_money(reply, &(from));
+#define SHOW_BYTES            FIELD_SKIP
+#define SHOW_VALUE            FIELD_SKIP
+#define SHOW_TEXTS            reply_texts
+#define SHOW_ATTRIBUTES       reply_attributes
+#define SHOW_AXES             reply_axes
+#define SHOW_ONE(kind, bit, level, member, field, detail)                                \
+    SHOW_##kind(message->field, shown->member)
+#define SHOW_MANY(kind, bit, level, member, field, detail, count, most)                  \
+    message->field = SHOW_##kind(reply, shown->member, shown->count, &message->n_##field);
+#define SHOW_RESOURCE(resource, fields)                                                  \
+    do {                                                                                 \
+        const struct inventory_##resource *shown = resource;                             \
+        souk__v1__##resource##__init(message);                                           \
+        message->resource##_id = reply_text(reply, shown->resource##_id);                \
+        message->etag = reply_etag(reply, shown->etag);                                  \
+        message->create_time = reply_time(reply, shown->create_ms);                      \
+        message->update_time = reply_time(reply, shown->update_ms);                      \
+        fields(SHOW_ONE, SHOW_MANY)                                                      \
+    } while (0)
+
 Souk__V1__Sku *reply_sku(struct reply *reply, const struct inventory_sku *sku)
 {
     Souk__V1__Sku *message = reply_take(reply, sizeof *message);
     if (message == NULL) {
         return NULL;
     }
-    souk__v1__sku__init(message);
-    message->sku_id = reply_text(reply, sku->sku_id);
-    message->product_id = reply_text(reply, sku->product_id);
-    message->name = reply_text(reply, sku->name);
-    message->state = (Souk__V1__SkuState)sku->state;
-    message->attributes = reply_attributes(reply, sku->attributes, sku->attribute_count,
-                                           &message->n_attributes);
-    message->category_path = reply_texts(reply, sku->categories, sku->category_count,
-                                         &message->n_category_path);
-    message->brand = reply_text(reply, sku->brand);
-    message->price = reply_money(reply, &sku->price);
-    message->cost = reply_money(reply, &sku->cost);
-    message->unit = reply_text(reply, sku->unit);
-    message->unit_exponent = sku->unit_exponent;
+    SHOW_RESOURCE(sku, SKU_FIELDS);
     message->tracking = (Souk__V1__SkuTracking)sku->tracking;
     message->lot_tracking =
         (Souk__V1__LotTracking)(sku->lots != SKU_LOTS_NONE ? sku->lots + 1 : 0);
     message->kit = sku->kit.size > 0 ? reply_kit(reply, sku->kit) : NULL;
-    message->options =
-        reply_attributes(reply, sku->options, sku->option_count, &message->n_options);
-    message->gtins = reply_texts(reply, sku->gtins, sku->gtin_count, &message->n_gtins);
-    message->aliases =
-        reply_texts(reply, sku->aliases, sku->alias_count, &message->n_aliases);
     if (sku->embedding.size > 0) {
         message->embedding = reply_floats(reply, sku->embedding, &message->n_embedding);
     }
-    message->etag = reply_etag(reply, sku->etag);
     message->release_time = reply_time(reply, sku->release_ms);
     message->list_prices =
         reply_list_prices(reply, sku->list_prices, &message->n_list_prices);
-    message->create_time = reply_time(reply, sku->create_ms);
-    message->update_time = reply_time(reply, sku->update_ms);
     return message;
 }
 
@@ -251,28 +271,9 @@ Souk__V1__Product *reply_product(struct reply *reply,
                                  const struct inventory_product *product)
 {
     Souk__V1__Product *message = reply_alloc(reply, sizeof *message);
-    Souk__V1__OptionAxis *axes =
-        reply_alloc(reply, (product->axis_count + 1) * sizeof *axes);
-    if (message == NULL || axes == NULL) {
-        return NULL;
+    if (message != NULL) {
+        SHOW_RESOURCE(product, PRODUCT_FIELDS);
     }
-    souk__v1__product__init(message);
-    message->product_id = reply_text(reply, product->product_id);
-    message->name = reply_text(reply, product->name);
-    message->category_path = reply_texts(
-        reply, product->categories, product->category_count, &message->n_category_path);
-    message->brand = reply_text(reply, product->brand);
-    message->axes = reply_alloc(reply, (product->axis_count + 1) * sizeof(void *));
-    for (uint32_t i = 0; message->axes != NULL && i < product->axis_count; i++) {
-        souk__v1__option_axis__init(&axes[i]);
-        axes[i].name = reply_text(reply, product->axes[i].name);
-        axes[i].values = reply_texts(reply, product->axes[i].values,
-                                     product->axes[i].value_count, &axes[i].n_values);
-        message->axes[message->n_axes++] = &axes[i];
-    }
-    message->etag = reply_etag(reply, product->etag);
-    message->create_time = reply_time(reply, product->create_ms);
-    message->update_time = reply_time(reply, product->update_ms);
     return message;
 }
 
@@ -283,16 +284,7 @@ Souk__V1__Location *reply_location(struct reply *reply,
     if (message == NULL) {
         return NULL;
     }
-    souk__v1__location__init(message);
-    message->location_id = reply_text(reply, location->location_id);
-    message->name = reply_text(reply, location->name);
-    message->type = (Souk__V1__LocationType)location->type;
-    message->address = reply_text(reply, location->address);
-    message->latitude_e7 = location->latitude_e7;
-    message->longitude_e7 = location->longitude_e7;
-    message->time_zone = reply_text(reply, location->time_zone);
-    message->channels = reply_texts(reply, location->channels, location->channel_count,
-                                    &message->n_channels);
+    SHOW_RESOURCE(location, LOCATION_FIELDS);
     if (inventory_routing_given(&location->routing)) {
         message->routing = reply_alloc(reply, sizeof *message->routing);
     }
@@ -302,9 +294,6 @@ Souk__V1__Location *reply_location(struct reply *reply,
         message->routing->disabled = location->routing.disabled;
         message->routing->supplied_by = reply_text(reply, location->routing.supplied_by);
     }
-    message->etag = reply_etag(reply, location->etag);
-    message->create_time = reply_time(reply, location->create_ms);
-    message->update_time = reply_time(reply, location->update_ms);
     return message;
 }
 

@@ -11,65 +11,13 @@
 static void catalog_merge(struct inventory_sku *into, const struct inventory_sku *from,
                           uint32_t mask)
 {
-    if (mask & SKU_FIELD_PRODUCT_ID) {
-        into->product_id = from->product_id;
+    /* List prices are merged by catalog_merge_lists. A tracking is written whenever it is given. */
+    mask &= ~(uint32_t)(SKU_FIELD_PRICES | SKU_FIELD_TRACKING);
+    mask |= from->tracking != SKU_TRACKING_UNSPECIFIED ? SKU_FIELD_TRACKING : 0;
+    if (from->state == SKU_STATE_UNSPECIFIED) {
+        mask &= ~(uint32_t)SKU_FIELD_STATE;
     }
-    if (mask & SKU_FIELD_NAME) {
-        into->name = from->name;
-    }
-    if (mask & SKU_FIELD_STATE && from->state != SKU_STATE_UNSPECIFIED) {
-        into->state = from->state;
-    }
-    if (mask & SKU_FIELD_ATTRIBUTES) {
-        into->attributes = from->attributes;
-        into->attribute_count = from->attribute_count;
-    }
-    if (mask & SKU_FIELD_CATEGORIES) {
-        into->categories = from->categories;
-        into->category_count = from->category_count;
-    }
-    if (mask & SKU_FIELD_BRAND) {
-        into->brand = from->brand;
-    }
-    if (mask & SKU_FIELD_PRICE) {
-        into->price = from->price;
-    }
-    if (mask & SKU_FIELD_COST) {
-        into->cost = from->cost;
-    }
-    if (mask & SKU_FIELD_UNIT) {
-        into->unit = from->unit;
-    }
-    if (mask & SKU_FIELD_UNIT_EXPONENT) {
-        into->unit_exponent = from->unit_exponent;
-    }
-    if (mask & SKU_FIELD_KIT) {
-        into->kit = from->kit;
-    }
-    if (mask & SKU_FIELD_LOTS) {
-        into->lots = from->lots;
-    }
-    if (mask & SKU_FIELD_RELEASE) {
-        into->release_ms = from->release_ms;
-    }
-    if (from->tracking != SKU_TRACKING_UNSPECIFIED) {
-        into->tracking = from->tracking;
-    }
-    if (mask & SKU_FIELD_OPTIONS) {
-        into->options = from->options;
-        into->option_count = from->option_count;
-    }
-    if (mask & SKU_FIELD_GTINS) {
-        into->gtins = from->gtins;
-        into->gtin_count = from->gtin_count;
-    }
-    if (mask & SKU_FIELD_ALIASES) {
-        into->aliases = from->aliases;
-        into->alias_count = from->alias_count;
-    }
-    if (mask & SKU_FIELD_EMBEDDING) {
-        into->embedding = from->embedding;
-    }
+    SKU_FIELDS(FIELD_MERGE, FIELD_MERGE_MANY)
 }
 
 static bool catalog_merges(const struct inventory_sku_upsert *command, struct slice name)

@@ -4,41 +4,53 @@
 
 enum {
     LOCATION_BYTES_ABOUT = 256, /* of a row, for dirty_bytes */
+    CLONE_PADDING_BYTES = 16,   /* the most that an arena adds to an allocation */
 };
 
 /* Takes from `from` the fields that the mask names. */
 static void location_merge(struct inventory_location *into,
-                           const struct inventory_location *from, uint32_t mask)
+                           const struct inventory_location *from,
+                           uint32_t mask){LOCATION_FIELDS(FIELD_MERGE, FIELD_MERGE_MANY)}
+
+/* The member if it is a slice, and `other` if it is not. */
+#define SLICE_OR(member, other) _Generic(member, struct slice : member, default : other)
+
+size_t location_clone_bytes(const struct inventory_location *from)
 {
-    if (mask & LOCATION_FIELD_NAME) {
-        into->name = from->name;
+    const struct slice none = {0};
+#define SIZE_ONE(kind, bit, level, member, ...)                                          \
+    size += SLICE_OR(from->member, none).size + CLONE_PADDING_BYTES;
+#define SIZE_MANY(kind, bit, level, member, field, detail, count, most)                  \
+    size += CLONE_PADDING_BYTES;                                                         \
+    for (uint32_t i = 0; i < from->count; i++) {                                         \
+        size += sizeof none + from->member[i].size + CLONE_PADDING_BYTES;                \
     }
-    if (mask & LOCATION_FIELD_TYPE) {
-        into->type = from->type;
+    size_t size = CLONE_PADDING_BYTES + from->location_id.size + CLONE_PADDING_BYTES;
+    LOCATION_FIELDS(SIZE_ONE, SIZE_MANY)
+    return size;
+}
+
+static void clone_texts(const struct slice **texts, uint32_t *count, struct arena *arena)
+{
+    struct slice *copies = arena_alloc(arena, *count * sizeof *copies);
+    *count = copies != NULL ? *count : 0;
+    for (uint32_t i = 0; i < *count; i++) {
+        copies[i] = arena_slice(arena, (*texts)[i]);
     }
-    if (mask & LOCATION_FIELD_ADDRESS) {
-        into->address = from->address;
-    }
-    if (mask & LOCATION_FIELD_COORDINATES) {
-        into->latitude_e7 = from->latitude_e7;
-        into->longitude_e7 = from->longitude_e7;
-    }
-    if (mask & LOCATION_FIELD_TIME_ZONE) {
-        into->time_zone = from->time_zone;
-    }
-    if (mask & LOCATION_FIELD_CHANNELS) {
-        into->channels = from->channels;
-        into->channel_count = from->channel_count;
-    }
-    if (mask & LOCATION_FIELD_PRIORITY) {
-        into->routing.priority = from->routing.priority;
-    }
-    if (mask & LOCATION_FIELD_DISABLED) {
-        into->routing.disabled = from->routing.disabled;
-    }
-    if (mask & LOCATION_FIELD_SUPPLIED_BY) {
-        into->routing.supplied_by = from->routing.supplied_by;
-    }
+    *texts = copies;
+}
+
+void location_clone(const struct inventory_location *from, struct arena *arena,
+                    struct inventory_location *out)
+{
+    struct slice none = {0};
+#define CLONE_ONE(kind, bit, level, member, ...)                                         \
+    SLICE_OR(out->member, none) = arena_slice(arena, SLICE_OR(from->member, none));
+#define CLONE_MANY(kind, bit, level, member, field, detail, count, most)                 \
+    clone_texts(&out->member, &out->count, arena);
+    *out = *from;
+    out->location_id = arena_slice(arena, from->location_id);
+    LOCATION_FIELDS(CLONE_ONE, CLONE_MANY)
 }
 
 bool location_sells(const struct location_row *location, struct slice channel, bool named)

@@ -62,20 +62,7 @@ void product_free(struct inventory *inventory, struct product_row *row)
 static void product_merge(struct inventory_product *into,
                           const struct inventory_product *from, uint32_t mask)
 {
-    if (mask & PRODUCT_FIELD_NAME) {
-        into->name = from->name;
-    }
-    if (mask & PRODUCT_FIELD_CATEGORIES) {
-        into->categories = from->categories;
-        into->category_count = from->category_count;
-    }
-    if (mask & PRODUCT_FIELD_BRAND) {
-        into->brand = from->brand;
-    }
-    if (mask & PRODUCT_FIELD_AXES) {
-        into->axes = from->axes;
-        into->axis_count = from->axis_count;
-    }
+    PRODUCT_FIELDS(FIELD_MERGE, FIELD_MERGE_MANY)
 }
 
 /* The row of the id; refuses a foreign range and another etag. */

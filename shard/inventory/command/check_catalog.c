@@ -88,6 +88,48 @@ static bool check_money(const struct inventory_money *money)
            money->nanos <= CHECK_NANOS_MAX;
 }
 
+/* The checks that the lists of catalog_fields.h yield. They expect the resource in a variable whose
+ * name begins the path of each field, and RESOURCE to be defined as that name. */
+#define CHECK_QUOTE(...) #__VA_ARGS__
+#define CHECK_PATH(...)  CHECK_QUOTE(__VA_ARGS__)
+#define CHECK_THAT(valid, field, message)                                                \
+    if (!(valid)) {                                                                      \
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, CHECK_PATH(RESOURCE.field),    \
+                            message);                                                    \
+    }
+#define CHECK_TEXT(value, field, most)                                                   \
+    CHECK_THAT(check_utf8(value, most), field, "not UTF-8, or too long")
+#define CHECK_ID(value, field, detail)                                                   \
+    CHECK_THAT((value).size == 0 || identifier_valid_at(value, fault->feature_level),    \
+               field, "not an id")
+#define CHECK_TEXTS(values, field, detail, count, most)                                  \
+    CHECK_THAT(check_texts(values, RESOURCE->count, most), field,                        \
+               "too many, empty, or not UTF-8")
+#define CHECK_ATTRIBUTES(values, field, detail, count, most)                             \
+    CHECK_THAT(check_attributes(values, RESOURCE->count, most), field,                   \
+               "too many, named twice, or malformed")
+#define CHECK_AXES(values, field, ...)                                                   \
+    CHECK_THAT(check_axes(RESOURCE), field, "too many, named twice, or malformed")
+#define CHECK_NUMBER FIELD_SKIP
+#define CHECK_MONEY  FIELD_SKIP
+#define CHECK_BYTES  FIELD_SKIP
+#define CHECK_VALUE  FIELD_SKIP
+#define CHECK_FIELD(kind, bit, level, member, ...)                                       \
+    CHECK_##kind(RESOURCE->member, __VA_ARGS__)
+#define CHECK_LEVEL(kind, bit, level, member, field, ...)                                \
+    CHECK_THAT((level) == 1 || !(mask & (bit)) || fault->feature_level >= (level),       \
+               field, "needs feature level " #level)
+
+static bool check_mask(uint32_t mask, uint32_t none, uint32_t known,
+                       struct check_fault *fault)
+{
+    return mask == none || (mask & ~known) == 0 ||
+           check_refuse(fault, INVENTORY_FIELD_OTHER, "update_mask",
+                        "names an unknown field");
+}
+
+#define RESOURCE sku
+
 /* The mask, and what it enables. */
 static bool check_sku_update(const struct inventory_sku_upsert *command,
                              struct check_fault *fault)
@@ -96,31 +138,23 @@ static bool check_sku_update(const struct inventory_sku_upsert *command,
     if (command->must_exist && !known) {
         return check_refuse(fault, INVENTORY_FIELD_ETAG, "sku.etag", "not an etag");
     }
-    if ((command->merged_count > 0 && !known) ||
-        (command->update_mask != SKU_FIELDS_NONE &&
-         (command->update_mask &
-          ~(uint32_t)(SKU_FIELDS_ALL | SKU_FIELD_TRACKING | SKU_FIELD_KIT |
-                      SKU_FIELD_LOTS | SKU_FIELD_RELEASE | SKU_FIELD_PRICES |
-                      SKU_FIELD_PRICE_ENTRIES)) != 0)) {
+    if (command->merged_count > 0 && !known) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "update_mask",
                             "names an unknown field");
     }
-    if ((unsigned)command->sku.lots > SKU_LOTS_SERIALS) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.lot_tracking",
-                            "unknown value");
-    }
-    if (command->update_mask & SKU_FIELD_RELEASE &&
-        !check_level_3("sku.release_time", fault)) {
+    uint32_t mask = command->update_mask;
+    if (!check_mask(mask, SKU_FIELDS_NONE,
+                    FIELDS_KNOWN(SKU_FIELDS) | SKU_FIELD_PRICE_ENTRIES, fault)) {
         return false;
     }
-    if (command->update_mask & (SKU_FIELD_PRICES | SKU_FIELD_PRICE_ENTRIES) &&
-        !(check_level_3("sku.list_prices", fault) &&
-          (price_entries_valid(command->sku.list_prices, false) ||
-           check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.list_prices", "malformed")))) {
-        return false;
-    }
-    return !(command->update_mask & SKU_FIELD_LOTS) ||
-           check_level_3("sku.lot_tracking", fault);
+    CHECK_THAT((unsigned)command->sku.lots <= SKU_LOTS_SERIALS, lot_tracking,
+               "unknown value")
+    mask |= mask & SKU_FIELD_PRICE_ENTRIES ? SKU_FIELD_PRICES : 0;
+    SKU_FIELDS(CHECK_LEVEL, CHECK_LEVEL)
+    CHECK_THAT(!(mask & SKU_FIELD_PRICES) ||
+                   price_entries_valid(command->sku.list_prices, false),
+               list_prices, "malformed")
+    return true;
 }
 
 bool check_price_sample(const struct inventory_price_sample *command,
@@ -162,49 +196,17 @@ static bool check_sku_stocking(const struct inventory_sku_upsert *command,
 bool check_sku(const struct inventory_sku_upsert *command, struct check_fault *fault)
 {
     const struct inventory_sku *sku = &command->sku;
-    uint32_t attributes_max = command->attributes_max < INVENTORY_ATTRIBUTES_MAX
-                                  ? command->attributes_max
-                                  : INVENTORY_ATTRIBUTES_MAX;
     if (!identifier_valid_at(sku->sku_id, fault->feature_level)) {
         return check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku.sku_id", "not an id");
     }
-    if (sku->product_id.size != 0 &&
-        !identifier_valid_at(sku->product_id, fault->feature_level)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.product_id", "not an id");
-    }
-    if (!check_utf8(sku->name, INVENTORY_TEXT_BYTES_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.name",
-                            "not UTF-8, or too long");
-    }
-    if (!check_utf8(sku->brand, INVENTORY_TEXT_BYTES_MAX) ||
-        !check_utf8(sku->unit, INVENTORY_ID_BYTES_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.brand",
-                            "brand or unit is not UTF-8, or too long");
-    }
-    if ((unsigned)sku->state > SKU_STATE_RETIRED) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.state", "no such state");
-    }
-    if (!check_attributes(sku->attributes, sku->attribute_count, attributes_max)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.attributes",
-                            "too many, named twice, or malformed");
-    }
-    if (!check_attributes(sku->options, sku->option_count, INVENTORY_OPTIONS_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.options",
-                            "too many, named twice, or malformed");
-    }
-    if (!check_texts(sku->categories, sku->category_count,
-                     INVENTORY_CATEGORY_DEPTH_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.category_path",
-                            "too deep, empty, or not UTF-8");
-    }
+    SKU_FIELDS(CHECK_FIELD, CHECK_FIELD)
+    CHECK_THAT((unsigned)sku->state <= SKU_STATE_RETIRED, state, "no such state")
+    CHECK_THAT(sku->attribute_count <= command->attributes_max, attributes,
+               "too many, named twice, or malformed")
     if (sku->embedding.size % 4 != 0 ||
         sku->embedding.size > INVENTORY_EMBEDDING_BYTES_MAX) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.embedding",
                             "no numbers of 4 bytes, or too many");
-    }
-    if (!check_texts(sku->gtins, sku->gtin_count, INVENTORY_GTINS_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.gtins",
-                            "too many, empty, or not UTF-8");
     }
     if (!check_ids(sku->aliases, sku->alias_count, INVENTORY_ALIASES_MAX, fault)) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.aliases",
@@ -218,6 +220,9 @@ bool check_sku(const struct inventory_sku_upsert *command, struct check_fault *f
     return check_sku_stocking(command, fault) && check_sku_update(command, fault);
 }
 
+#undef RESOURCE
+#define RESOURCE location
+
 bool check_location(const struct inventory_location_upsert *command,
                     struct check_fault *fault)
 {
@@ -226,31 +231,16 @@ bool check_location(const struct inventory_location_upsert *command,
         return check_refuse(fault, INVENTORY_FIELD_LOCATION_ID, "location.location_id",
                             "not an id");
     }
-    if (!check_utf8(location->name, INVENTORY_TEXT_BYTES_MAX) ||
-        !check_utf8(location->address, INVENTORY_TEXT_BYTES_MAX) ||
-        !check_utf8(location->time_zone, INVENTORY_ID_BYTES_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "location.name",
-                            "name, address or time zone is not UTF-8, or too long");
-    }
-    if ((unsigned)location->type > LOCATION_TYPE_TRANSIT) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "location.type",
-                            "no such type");
-    }
-    if (!check_texts(location->channels, location->channel_count,
-                     INVENTORY_CHANNELS_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "location.channels",
-                            "too many, empty, or not UTF-8");
-    }
+    LOCATION_FIELDS(CHECK_FIELD, CHECK_FIELD)
+    CHECK_THAT((unsigned)location->type <= LOCATION_TYPE_TRANSIT, type, "no such type")
     if (!geo_on_globe(
             (struct geo_point){location->latitude_e7, location->longitude_e7})) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "location.latitude_e7",
                             "coordinates are off the globe");
     }
-    if (command->update_mask != LOCATION_FIELDS_NONE &&
-        (command->update_mask &
-         ~(uint32_t)(LOCATION_FIELDS_ALL | LOCATION_FIELDS_ROUTING)) != 0) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "update_mask",
-                            "names an unknown field");
+    uint32_t mask = command->update_mask;
+    if (!check_mask(mask, LOCATION_FIELDS_NONE, FIELDS_KNOWN(LOCATION_FIELDS), fault)) {
+        return false;
     }
     const struct slice supplier = location->routing.supplied_by;
     if (supplier.size > 0 &&
@@ -258,9 +248,15 @@ bool check_location(const struct inventory_location_upsert *command,
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "location.routing.supplied_by",
                             "must be the id of another location");
     }
-    return !(command->update_mask & LOCATION_FIELDS_ROUTING) ||
-           check_level_3("location.routing", fault);
+    if (mask & LOCATION_FIELDS_ROUTING && !check_level_3("location.routing", fault)) {
+        return false;
+    }
+    LOCATION_FIELDS(CHECK_LEVEL, CHECK_LEVEL)
+    return true;
 }
+
+#undef RESOURCE
+#define RESOURCE product
 
 static bool check_axes(const struct inventory_product *product)
 {
@@ -291,27 +287,13 @@ bool check_product(const struct inventory_product_upsert *command,
         return check_refuse(fault, INVENTORY_FIELD_PRODUCT_ID, "product.product_id",
                             "not an id");
     }
-    if (!check_utf8(product->name, INVENTORY_TEXT_BYTES_MAX) ||
-        !check_utf8(product->brand, INVENTORY_TEXT_BYTES_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "product.name",
-                            "name or brand is not UTF-8, or too long");
-    }
-    if (!check_texts(product->categories, product->category_count,
-                     INVENTORY_CATEGORY_DEPTH_MAX)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "product.category_path",
-                            "too deep, empty, or not UTF-8");
-    }
-    if (!check_axes(product)) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "product.axes",
-                            "too many, named twice, or malformed");
-    }
-    if (command->update_mask != PRODUCT_FIELDS_NONE &&
-        (command->update_mask & ~(uint32_t)PRODUCT_FIELDS_ALL) != 0) {
-        return check_refuse(fault, INVENTORY_FIELD_OTHER, "update_mask",
-                            "names an unknown field");
-    }
-    return true;
+    uint32_t mask = command->update_mask;
+    PRODUCT_FIELDS(CHECK_FIELD, CHECK_FIELD)
+    PRODUCT_FIELDS(CHECK_LEVEL, CHECK_LEVEL)
+    return check_mask(mask, PRODUCT_FIELDS_NONE, FIELDS_KNOWN(PRODUCT_FIELDS), fault);
 }
+
+#undef RESOURCE
 
 bool check_product_id(struct slice product_id, struct check_fault *fault)
 {

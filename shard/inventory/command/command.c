@@ -3,6 +3,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
+#include "shard/inventory/catalog_forms.h"
 #include "shard/storage/key.h"
 
 /* Separates fingerprints from all other hashes. Stored records depend on it. */
@@ -51,127 +52,6 @@ uint64_t inventory_command_anchor(const struct inventory_command *command, uint6
     }
 #undef COMMAND_KEY
     return 0;
-}
-
-static void command_put_slices(struct buffer *out, const struct slice *slices,
-                               uint32_t count)
-{
-    encode_varint(out, count);
-    for (uint32_t i = 0; i < count; i++) {
-        encode_bytes(out, slices[i]);
-    }
-}
-
-static void command_put_attributes(struct buffer *out,
-                                   const struct inventory_attribute *attributes,
-                                   uint32_t count)
-{
-    encode_varint(out, count);
-    for (uint32_t i = 0; i < count; i++) {
-        encode_bytes(out, attributes[i].name);
-        encode_u8(out, (uint8_t)attributes[i].kind);
-        encode_bytes(out, attributes[i].text);
-        encode_zigzag(out, attributes[i].number);
-    }
-}
-
-static void command_put_money(struct buffer *out, const struct inventory_money *money)
-{
-    encode_bytes(out, slice_of(money->currency, sizeof money->currency));
-    encode_zigzag(out, money->units);
-    encode_zigzag(out, money->nanos);
-}
-
-static void command_put_sku(struct buffer *out,
-                            const struct inventory_sku_upsert *command)
-{
-    const struct inventory_sku *sku = &command->sku;
-    uint32_t mask = command->update_mask;
-    if (mask == SKU_FIELDS_ALL && sku->embedding.size == 0) {
-        mask &= ~(uint32_t)SKU_FIELD_EMBEDDING; /* as from before there were any */
-    }
-    encode_bytes(out, sku->sku_id);
-    encode_bytes(out, sku->product_id);
-    encode_bytes(out, sku->name);
-    encode_u8(out, (uint8_t)sku->state);
-    command_put_attributes(out, sku->attributes, sku->attribute_count);
-    command_put_slices(out, sku->categories, sku->category_count);
-    encode_bytes(out, sku->brand);
-    command_put_money(out, &sku->price);
-    command_put_money(out, &sku->cost);
-    encode_bytes(out, sku->unit);
-    encode_varint(out, sku->unit_exponent);
-    command_put_attributes(out, sku->options, sku->option_count);
-    command_put_slices(out, sku->gtins, sku->gtin_count);
-    encode_varint(out, mask);
-    encode_le64(out, command->etag);
-    /* Others are as ever. */
-    if (sku->alias_count > 0 || command->if_absent || sku->embedding.size > 0) {
-        command_put_slices(out, sku->aliases, sku->alias_count);
-        encode_u8(out, command->if_absent);
-    }
-    if (sku->embedding.size > 0) {
-        encode_bytes(out, sku->embedding);
-    }
-    if (command->merged_count > 0 || command->must_exist) {
-        command_put_slices(out, command->merged_names, command->merged_count);
-        encode_u8(out, 2 + command->must_exist);
-    }
-    if (sku->tracking != SKU_TRACKING_UNSPECIFIED) {
-        encode_u8(out, (uint8_t)sku->tracking);
-    }
-    if (mask & SKU_FIELD_KIT) {
-        encode_bytes(out, sku->kit);
-    }
-    if (mask & SKU_FIELD_LOTS) {
-        encode_u8(out, (uint8_t)sku->lots);
-    }
-    if (mask & SKU_FIELD_RELEASE) {
-        encode_zigzag(out, sku->release_ms);
-    }
-    if (mask & (SKU_FIELD_PRICES | SKU_FIELD_PRICE_ENTRIES)) {
-        encode_bytes(out, sku->list_prices);
-    }
-}
-
-static void command_put_product(struct buffer *out,
-                                const struct inventory_product_upsert *command)
-{
-    const struct inventory_product *product = &command->product;
-    encode_bytes(out, product->product_id);
-    encode_bytes(out, product->name);
-    command_put_slices(out, product->categories, product->category_count);
-    encode_bytes(out, product->brand);
-    encode_varint(out, product->axis_count);
-    for (uint32_t i = 0; i < product->axis_count; i++) {
-        encode_bytes(out, product->axes[i].name);
-        command_put_slices(out, product->axes[i].values, product->axes[i].value_count);
-    }
-    encode_varint(out, command->update_mask);
-    encode_le64(out, command->etag);
-}
-
-static void command_put_location(struct buffer *out,
-                                 const struct inventory_location_upsert *command)
-{
-    const struct inventory_location *location = &command->location;
-    encode_bytes(out, location->location_id);
-    encode_bytes(out, location->name);
-    encode_u8(out, (uint8_t)location->type);
-    encode_bytes(out, location->address);
-    encode_zigzag(out, location->latitude_e7);
-    encode_zigzag(out, location->longitude_e7);
-    encode_bytes(out, location->time_zone);
-    command_put_slices(out, location->channels, location->channel_count);
-    encode_le64(out, command->etag);
-    if (command->update_mask != 0) { /* fingerprints from before it had none */
-        encode_varint(out, command->update_mask);
-    }
-    if (command->update_mask & LOCATION_FIELDS_ROUTING) {
-        encode_zigzag(out, location->routing.priority);
-        encode_u8(out, location->routing.disabled);
-        encode_bytes(out, location->routing.supplied_by);
-    }
 }
 
 static void command_put_set(struct buffer *out, const struct inventory_stock_set *command)

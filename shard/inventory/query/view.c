@@ -26,20 +26,7 @@ enum status view_product(const struct product_row *row, struct arena *arena,
 void view_location(const struct location_row *row, struct arena *arena,
                    struct inventory_location *out)
 {
-    const struct inventory_location *view = row->view;
-    struct slice *channels =
-        arena_zalloc(arena, (view->channel_count + 1) * sizeof *channels);
-    *out = *view;
-    out->location_id = arena_slice(arena, view->location_id);
-    out->name = arena_slice(arena, view->name);
-    out->address = arena_slice(arena, view->address);
-    out->time_zone = arena_slice(arena, view->time_zone);
-    out->routing.supplied_by = arena_slice(arena, view->routing.supplied_by);
-    for (uint32_t i = 0; channels != NULL && i < view->channel_count; i++) {
-        channels[i] = arena_slice(arena, view->channels[i]);
-    }
-    out->channels = channels;
-    out->channel_count = channels != NULL ? view->channel_count : 0;
+    location_clone(row->view, arena, out);
 }
 
 struct inventory_alias view_alias(const struct alias_row *row)

@@ -8,7 +8,7 @@
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/state/row_parts.h"
 
-/* --- rows.c: stored forms --------------------------------------------------------------- */
+/* --- rows.c, hold/hold_rows.c and the forms in catalog/ ---------------------------------- */
 void rows_sku_encode(struct buffer *out, const struct inventory_sku *sku);
 /* Arrays live in the arena, slices borrow from `value`. sku_id comes from the key. */
 MUST_USE enum status rows_sku_decode(struct slice value, struct arena *arena,

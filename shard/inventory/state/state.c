@@ -390,28 +390,13 @@ static struct slice state_pack(uint8_t **end, struct slice bytes)
 /* One block: the view, its channels, all bytes. */
 void state_location_set(struct location_row *row, const struct inventory_location *value)
 {
-    size_t size = sizeof *value + value->channel_count * sizeof(struct slice) +
-                  value->name.size + value->address.size + value->time_zone.size +
-                  value->routing.supplied_by.size;
-    struct inventory_location *view;
-    struct slice *channels;
-    uint8_t *end;
-    for (uint32_t i = 0; i < value->channel_count; i++) {
-        size += value->channels[i].size;
-    }
-    view = memory_zalloc(size);
-    *view = *value;
-    channels = (struct slice *)(void *)(view + 1);
-    end = (uint8_t *)(channels + value->channel_count);
+    size_t size = location_clone_bytes(value);
+    struct inventory_location *view = memory_alloc(sizeof *view + size);
+    struct arena block;
+    arena_init(&block, view + 1, size, 0);
+    location_clone(value, &block, view);
+    ASSERT(block.blocks == NULL);
     view->location_id = row->node.id;
-    view->name = state_pack(&end, value->name);
-    view->address = state_pack(&end, value->address);
-    view->time_zone = state_pack(&end, value->time_zone);
-    view->routing.supplied_by = state_pack(&end, value->routing.supplied_by);
-    for (uint32_t i = 0; i < value->channel_count; i++) {
-        channels[i] = state_pack(&end, value->channels[i]);
-    }
-    view->channels = channels;
     free(row->view);
     row->view = view;
 }

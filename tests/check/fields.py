@@ -1,0 +1,71 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Refuses a public field of a SKU, product or location that a place does not know.
+
+The compiler checks the struct and the log entry. tests/unit/records checks the row, the peer frame
+and the fingerprint.
+"""
+import re
+from collections.abc import Iterator
+
+import common
+
+LISTS = "shard/inventory/catalog_fields.h"
+INTAKE = "server/service/convert/intake_catalog.c"
+REPLY = "server/service/convert/reply.c"
+OPTIONS = "client/cli/commands/rows/rows_catalog.c"
+VIEWS = "client/cli/views/views_catalog.c"
+IMPORT = "client/cli/import/import_record.c"
+EXPORT = "client/cli/export/export_kinds.c"
+PROTOS = {"sku": "proto/souk/v1/catalog.proto", "product": "proto/souk/v1/catalog.proto",
+          "location": "proto/souk/v1/location.proto"}
+# Fields that a place handles under another name, or in another file or command.
+OTHER_COLUMNS = {"sku.category_path", "sku.tracking", "sku.kit", "sku.list_prices"}
+ELSEWHERE = {
+    INTAKE: {"sku.list_prices"},
+    OPTIONS: {"sku.state", "sku.attributes", "sku.options", "sku.embedding", "sku.tracking",
+              "sku.list_prices", "product.axes", "location.longitude_e7"},
+    IMPORT: OTHER_COLUMNS,
+    EXPORT: OTHER_COLUMNS,
+}
+
+
+def between(text: str, start: str, end: str) -> str:
+    return text.partition(start)[2].partition(end)[0]
+
+
+def resource_violations(tree: common.Tree, name: str) -> Iterator[str]:
+    message = between(tree.read(PROTOS[name]), f"message {name.title()} {{", "\n}")
+    fields = re.findall(r"^ +[\w. ]+ (\w+) = \d+", message, re.MULTILINE)
+    rows = between(tree.read(LISTS), f"#define {name.upper()}_FIELDS(", "\n\n")
+    kinds = {field: kind for kind, field in re.findall(r"\((\w+), \w+, \d+, [\w.]+, (\w+)", rows)}
+    if not fields:
+        yield f"{PROTOS[name]}: has no message {name.title()}"
+    for field in sorted(set(fields) - {f"{name}_id", "etag", "create_time", "update_time"}):
+        by_hand = kinds.get(field) in ("BYTES", "VALUE")
+        known = {
+            LISTS: field in kinds,
+            INTAKE: not (by_hand or kinds.get(field) == "MONEY") or f"{name}->{field}" in tree.read(INTAKE),
+            REPLY: not by_hand or f"message->{field} =" in tree.read(REPLY),
+            OPTIONS: bool(re.search(rf'BIND\("{name}\.{field}\b', tree.read(OPTIONS))),
+            VIEWS: f'{{"{field}",' in between(tree.read(VIEWS), f" {name}_view = {{", "\n};"),
+            IMPORT: name != "sku" or f'"{field}"' in between(tree.read(IMPORT), '.kind = "catalog"', "}}"),
+            EXPORT: name != "sku" or f'"{field}"' in between(tree.read(EXPORT), '{"catalog",', "}"),
+        }
+        for path, found in known.items():
+            if not found and f"{name}.{field}" not in ELSEWHERE.get(path, ()):
+                yield f"{path}: lacks {name}.{field}"
+
+
+def violations(tree: common.Tree) -> list[str]:
+    return [line for name in PROTOS for line in resource_violations(tree, name)]
+
+
+CLEAN = {path: (common.TOP / path).read_text()
+         for path in (LISTS, INTAKE, REPLY, OPTIONS, VIEWS, IMPORT, EXPORT, *PROTOS.values())}
+PLANTED = {path: (CLEAN | {path: CLEAN[path].replace("release_time", "other")},
+                  f"{path}: lacks sku.release_time")
+           for path in (LISTS, INTAKE, REPLY, OPTIONS, VIEWS, IMPORT, EXPORT)}
+
+if __name__ == "__main__":
+    common.main(violations, PLANTED, CLEAN)
