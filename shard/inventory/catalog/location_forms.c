@@ -31,7 +31,8 @@ WIRE_ARENA_RECORD(struct inventory_location, location_row_wire, rows_location_en
                   rows_location_decode)
 
 /* The type, and the routing of feature level 3 if a higher number announces it. */
-static void location_type_frame_wire(struct wire *wire, struct inventory_location *location)
+static void location_type_frame_wire(struct wire *wire,
+                                     struct inventory_location *location)
 {
     const uint32_t types = LOCATION_TYPE_TRANSIT + 1;
     struct inventory_routing *routing = &location->routing;
@@ -62,7 +63,7 @@ void location_frame_wire(struct wire *wire, struct inventory_location *location)
 }
 
 void location_fingerprint(struct buffer *out,
-                                 const struct inventory_location_upsert *command)
+                          const struct inventory_location_upsert *command)
 {
     const struct inventory_location *location = &command->location;
     encode_bytes(out, location->location_id);
@@ -83,4 +84,3 @@ void location_fingerprint(struct buffer *out,
         encode_bytes(out, location->routing.supplied_by);
     }
 }
-

@@ -39,7 +39,7 @@ void product_frame_wire(struct wire *wire, struct inventory_product *product)
 }
 
 void product_fingerprint(struct buffer *out,
-                                const struct inventory_product_upsert *command)
+                         const struct inventory_product_upsert *command)
 {
     const struct inventory_product *product = &command->product;
     encode_bytes(out, product->product_id);
@@ -50,4 +50,3 @@ void product_fingerprint(struct buffer *out,
     encode_varint(out, command->update_mask);
     encode_le64(out, command->etag);
 }
-

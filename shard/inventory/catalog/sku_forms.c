@@ -160,8 +160,7 @@ static void money_fingerprint(struct buffer *out, const struct inventory_money *
     encode_zigzag(out, money->nanos);
 }
 
-void sku_fingerprint(struct buffer *out,
-                            const struct inventory_sku_upsert *command)
+void sku_fingerprint(struct buffer *out, const struct inventory_sku_upsert *command)
 {
     const struct inventory_sku *sku = &command->sku;
     uint32_t mask = command->update_mask;
@@ -211,4 +210,3 @@ void sku_fingerprint(struct buffer *out,
         encode_bytes(out, sku->list_prices);
     }
 }
-
