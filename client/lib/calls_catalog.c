@@ -2,14 +2,13 @@
 /* The calls of souk.v1.CatalogService and souk.v1.LocationService. */
 #include "client/lib/call_rows.h"
 #include "client/lib/fields_catalog.h"
+#include "client/lib/named_field.h"
 #include "proto/souk/v1/catalog.grpc-c.h"
 #include "proto/souk/v1/location.grpc-c.h"
 
 /* The SKUs of a list are followed by one of these each, for which their struct has no room. */
 struct sku_extra {
-    bool untracked;
-    enum souk_lot_tracking lot_tracking;
-    int64_t release_time_ms;
+    const Souk__V1__Sku *message;
 };
 
 static const struct souk_sku *skus_back(Souk__V1__Sku *const *skus, size_t count,
@@ -19,37 +18,43 @@ static const struct souk_sku *skus_back(Souk__V1__Sku *const *skus, size_t count
         arena_zalloc(arena, count * (sizeof *out + sizeof(struct sku_extra)));
     for (size_t i = 0; i < count; i++) {
         (void)sku_decode(skus[i], &out[i], arena);
-        ((struct sku_extra *)(out + count))[i] = (struct sku_extra){
-            skus[i]->tracking == SOUK__V1__SKU_TRACKING__SKU_TRACKING_UNTRACKED,
-            (enum souk_lot_tracking)skus[i]->lot_tracking,
-            convert_time_back(skus[i]->release_time)};
+        ((struct sku_extra *)(out + count))[i].message = skus[i];
     }
     return out;
 }
 
-static struct sku_extra sku_extra_of(const struct souk_sku_list_reply *reply,
-                                     size_t index)
+static const Souk__V1__Sku *sku_listed(const struct souk_sku_list_reply *reply,
+                                       size_t index)
 {
+    static const Souk__V1__Sku none = SOUK__V1__SKU__INIT;
     return index < reply->sku_count
                ? ((const struct sku_extra *)(reply->skus + reply->sku_count))[index]
-               : (struct sku_extra){.untracked = false};
+                     .message
+               : &none;
+}
+
+char *souk_sku_list_field_json(const struct souk_sku_list_reply *reply, size_t index,
+                               const char *field)
+{
+    return named_field_json(&sku_listed(reply, index)->base, field);
 }
 
 bool souk_sku_list_untracked(const struct souk_sku_list_reply *reply, size_t index)
 {
-    return sku_extra_of(reply, index).untracked;
+    return sku_listed(reply, index)->tracking ==
+           SOUK__V1__SKU_TRACKING__SKU_TRACKING_UNTRACKED;
 }
 
 enum souk_lot_tracking souk_sku_list_lot_tracking(const struct souk_sku_list_reply *reply,
                                                   size_t index)
 {
-    return sku_extra_of(reply, index).lot_tracking;
+    return (enum souk_lot_tracking)sku_listed(reply, index)->lot_tracking;
 }
 
 int64_t souk_sku_list_release_time_ms(const struct souk_sku_list_reply *reply,
                                       size_t index)
 {
-    return sku_extra_of(reply, index).release_time_ms;
+    return convert_time_back(sku_listed(reply, index)->release_time);
 }
 
 /* Likewise, the locations are followed by their routing. */

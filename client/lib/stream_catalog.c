@@ -6,6 +6,7 @@
 
 #include "client/lib/error.h"
 #include "client/lib/fields_catalog.h"
+#include "client/lib/named_field.h"
 #include "client/lib/source_stream.h"
 #include "proto/souk/v1/catalog.grpc-c.h"
 #include "shard/base/memory.h"
@@ -106,8 +107,8 @@ static void catalog_update(struct arena *arena, const struct souk_catalog_update
     out->change_case = SOUK__V1__CATALOG_UPDATE__CHANGE_SKU;
     out->sku = sku_tracked_message(arena, &update->sku, kind, update->update_mask,
                                    update->update_mask_count);
-    out->update_mask =
-        convert_mask(arena, update->update_mask, update->update_mask_count);
+    out->update_mask = named_fields_set(arena, &out->sku->base, update->update_mask,
+                                        update->update_mask_count);
 }
 
 /* Encodes one of the caller's updates, and returns its mark. */

@@ -8,6 +8,7 @@
 #include "client/lib/error.h"
 #include "client/lib/fields_customer.h"
 #include "client/lib/fields_stock.h"
+#include "client/lib/named_field.h"
 #include "client/lib/window.h"
 #include "proto/souk/v1/import.grpc-c.h"
 #include "shard/base/memory.h"
@@ -281,7 +282,8 @@ static void import_row(struct arena *arena, const struct souk_import_row *row,
         out->record_case = SOUK__V1__IMPORT_ROW__RECORD_SKU;
         out->sku = sku_tracked_message(arena, &row->record.sku, row->kind,
                                        row->update_mask, row->update_mask_count);
-        out->update_mask = convert_mask(arena, row->update_mask, row->update_mask_count);
+        out->update_mask = named_fields_set(arena, &out->sku->base, row->update_mask,
+                                            row->update_mask_count);
         break;
     case SOUK_IMPORT_ROUTED_LOCATION:
         import_routed_location(arena, row, out);

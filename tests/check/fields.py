@@ -17,6 +17,7 @@ OPTIONS = "client/cli/commands/rows/rows_catalog.c"
 VIEWS = "client/cli/views/views_catalog.c"
 IMPORT = "client/cli/import/import_record.c"
 EXPORT = "client/cli/export/export_kinds.c"
+COLUMNS = "client/cli/import/sku_columns.h"
 PROTOS = {"sku": "proto/souk/v1/catalog.proto", "product": "proto/souk/v1/catalog.proto",
           "location": "proto/souk/v1/location.proto"}
 # Fields that a place handles under another name, or in another file or command.
@@ -25,13 +26,19 @@ ELSEWHERE = {
     INTAKE: {"sku.list_prices"},
     OPTIONS: {"sku.state", "sku.attributes", "sku.options", "sku.embedding", "sku.tracking",
               "sku.list_prices", "product.axes", "location.longitude_e7"},
-    IMPORT: OTHER_COLUMNS,
-    EXPORT: OTHER_COLUMNS,
+    COLUMNS: OTHER_COLUMNS,
 }
 
 
 def between(text: str, start: str, end: str) -> str:
     return text.partition(start)[2].partition(end)[0]
+
+
+def has_column(tree: common.Tree, field: str) -> bool:
+    """Whether both import and export know a field of a SKU."""
+    by_hand = (between(tree.read(IMPORT), '.kind = "catalog"', "}}"),
+               between(tree.read(EXPORT), '{"catalog",', "}"))
+    return f'X("{field}",' in tree.read(COLUMNS) or all(f'"{field}"' in text for text in by_hand)
 
 
 def resource_violations(tree: common.Tree, name: str) -> Iterator[str]:
@@ -49,8 +56,7 @@ def resource_violations(tree: common.Tree, name: str) -> Iterator[str]:
             REPLY: not by_hand or f"message->{field} =" in tree.read(REPLY),
             OPTIONS: bool(re.search(rf'BIND\("{name}\.{field}\b', tree.read(OPTIONS))),
             VIEWS: f'{{"{field}",' in between(tree.read(VIEWS), f" {name}_view = {{", "\n};"),
-            IMPORT: name != "sku" or f'"{field}"' in between(tree.read(IMPORT), '.kind = "catalog"', "}}"),
-            EXPORT: name != "sku" or f'"{field}"' in between(tree.read(EXPORT), '{"catalog",', "}"),
+            COLUMNS: name != "sku" or has_column(tree, field),
         }
         for path, found in known.items():
             if not found and f"{name}.{field}" not in ELSEWHERE.get(path, ()):
@@ -62,10 +68,12 @@ def violations(tree: common.Tree) -> list[str]:
 
 
 CLEAN = {path: (common.TOP / path).read_text()
-         for path in (LISTS, INTAKE, REPLY, OPTIONS, VIEWS, IMPORT, EXPORT, *PROTOS.values())}
+         for path in (LISTS, INTAKE, REPLY, OPTIONS, VIEWS, IMPORT, EXPORT, COLUMNS, *PROTOS.values())}
 PLANTED = {path: (CLEAN | {path: CLEAN[path].replace("release_time", "other")},
                   f"{path}: lacks sku.release_time")
-           for path in (LISTS, INTAKE, REPLY, OPTIONS, VIEWS, IMPORT, EXPORT)}
+           for path in (LISTS, INTAKE, REPLY, OPTIONS, VIEWS, COLUMNS)}
+PLANTED |= {path: (CLEAN | {path: CLEAN[path].replace('"gtins"', '"other"')}, f"{COLUMNS}: lacks sku.gtins")
+            for path in (IMPORT, EXPORT)}
 
 if __name__ == "__main__":
     common.main(violations, PLANTED, CLEAN)

@@ -8,7 +8,10 @@
 #include "client/cli/core/field.h"
 #include "client/cli/core/text.h"
 #include "client/cli/export/export_orders.h"
+#include "client/cli/import/sku_columns.h"
 #include "shard/base/memory.h"
+
+#define SKU_COLUMN_NAME(name, ...) name,
 
 /* --- Pages ------------------------------------------------------------------------------ */
 
@@ -119,9 +122,7 @@ static bool export_catalog(struct export_job *job)
             output_text(row, "lot_tracking",
                         lots == SOUK_LOT_TRACKING_LOTS ? "lots" : "serials");
         }
-        if (souk_sku_list_release_time_ms(reply, i) != 0) {
-            output_time(row, "release_time", souk_sku_list_release_time_ms(reply, i));
-        }
+        sku_columns_export(reply, i, row);
         export_put(job, row);
     }
     return export_paged(job, reply->stamps, reply->stamp_count, reply->next_page_token,
@@ -484,10 +485,11 @@ static const struct export_kind export_kinds[] = {
      NULL,
      false},
     {"catalog",
-     {"sku_id",   "name",          "state",          "product_id",   "brand",
-      "category", "price",         "currency",       "cost",         "cost_currency",
-      "unit",     "unit_exponent", "gtins",          "aliases",      "attributes",
-      "options",  "embedding",     "stock_tracking", "lot_tracking", "release_time"},
+     {"sku_id",    "name",           "state",        "product_id",
+      "brand",     "category",       "price",        "currency",
+      "cost",      "cost_currency",  "unit",         "unit_exponent",
+      "gtins",     "aliases",        "attributes",   "options",
+      "embedding", "stock_tracking", "lot_tracking", SKU_COLUMNS(SKU_COLUMN_NAME)},
      export_catalog,
      export_total_skus,
      true},

@@ -11,6 +11,7 @@
 #include "client/cli/import/import_catalog.h"
 #include "client/cli/import/import_prices.h"
 #include "client/cli/import/import_value.h"
+#include "client/cli/import/sku_columns.h"
 #include "client/cli/reader/mapping.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/hash.h"
@@ -25,6 +26,7 @@ enum {
 #define MUST(name, synonyms) {name, SCHEMA_REQUIRED, synonyms}
 #define ALSO(name, synonyms) {name, SCHEMA_OPTIONAL, synonyms}
 #define MAY(name) {name, SCHEMA_OPTIONAL, NULL}
+#define SKU_COLUMN_FIELD(name, ...) MAY(name),
 #define UNIT ALSO("unit", SCHEMA_UNIT)
 
 /* Where other columns are attributes, only the id and the name have synonyms: any further one
@@ -41,7 +43,7 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         MUST("sku_id", SCHEMA_SKU "|id"), ALSO("name", "title|product_name|item_name"), MAY("state"), MAY("brand"),
         MAY("category"), MAY("price"), MAY("currency"), MAY("product_id"), MAY("cost"), MAY("cost_currency"),
         MAY("unit"), MAY("unit_exponent"), MAY("gtins"), MAY("aliases"), MAY("attributes"), MAY("options"),
-        MAY("embedding"), MAY("stock_tracking"), MAY("lot_tracking"), MAY("release_time")}},
+        MAY("embedding"), MAY("stock_tracking"), MAY("lot_tracking"), SKU_COLUMNS(SKU_COLUMN_FIELD)}},
     {.kind = "kits", .fields = {MUST("sku_id", SCHEMA_SKU "|kit"), MUST("parts", "components")}},
     {.kind = "identifiers", .fields = {MUST("identifier", "alias|gtin|barcode"), MUST("sku_id", SCHEMA_SKU)}},
     {.kind = "stock", .fields = {
@@ -114,9 +116,12 @@ static bool import_writes(const struct import_rules *rules, struct row *row,
         "currency",         "cost_currency",     "personalization_consent",
         "evidence_consent", "marketing_consent", "deleted",
         "souk_persona"};
+    if (rules->kind == IMPORT_CATALOG && sku_column_exists(field)) {
+        return false; /* sku_columns_import decides */
+    }
     /* An export has these columns at every level. */
     if (rules->feature_level < FEATURE_LEVEL_3 &&
-        text_is_one_of(field, "priority, disabled, supplied_by or release_time")) {
+        text_is_one_of(field, "priority, disabled or supplied_by")) {
         return row_value(row, field) != NULL;
     }
     for (size_t i = 0; i < sizeof never / sizeof never[0]; i++) {
@@ -242,15 +247,6 @@ static bool import_identifier_row(struct import_rules *rules, struct row *row,
            row_id(row, "sku_id", true, &out->record.identifier.sku_id);
 }
 
-/* Shops write the epoch for "long ago", but 0 would mean none, and so make the SKU new. */
-static bool import_release(struct row *row, struct souk_sku *sku)
-{
-    bool read = row_time(row, "release_time", &sku->create_time_ms);
-    sku->create_time_ms +=
-        sku->create_time_ms == 0 && row_value(row, "release_time") != NULL;
-    return read;
-}
-
 static bool import_catalog_more(struct import_rules *rules, struct row *row,
                                 struct souk_sku *sku)
 {
@@ -270,7 +266,7 @@ static bool import_catalog_more(struct import_rules *rules, struct row *row,
     }
     return row_id(row, "product_id", false, &sku->product_id) &&
            import_price(rules, row, "cost", "cost_currency", &sku->cost) &&
-           row_text(row, "unit", &sku->unit) && import_release(row, sku) &&
+           row_text(row, "unit", &sku->unit) &&
            import_ids(row, "gtins", &sku->gtins, &sku->gtin_count) &&
            import_ids(row, "aliases", &sku->aliases, &sku->alias_count) &&
            import_options(row, sku) && import_embedding(row, sku);
@@ -345,6 +341,9 @@ static bool import_catalog_row(struct import_rules *rules, struct row *row,
     }
     sku->state = values[state];
     import_mask(rules, row, out);
+    if (!sku_columns_import(row, rules->feature_level, out)) {
+        return false;
+    }
     /* A row without a name updates a SKU, as in a price list. One that creates a nameless SKU
      * says its state, as an export does. */
     if (rules->changes || row_value(row, "name") != NULL ||

@@ -16,6 +16,8 @@ enum souk_sku_state {
     SOUK_SKU_RETIRED = 3,
 };
 
+/* An import row or a stream update can write the other fields of souk.v1.Sku too. Add the name and the
+ * JSON value to its update mask, as in `release_time="2027-03-01T00:00:00Z"`. */
 struct souk_sku {
     const char *sku_id;
     const char *product_id;
@@ -287,6 +289,10 @@ souk_sku_list_lot_tracking(const struct souk_sku_list_reply *reply, size_t index
 /* The release time of reply->skus[index]; 0 if it has none. */
 SOUK_API int64_t souk_sku_list_release_time_ms(const struct souk_sku_list_reply *reply,
                                                size_t index);
+/* Any field of souk.v1.Sku, by name, as a JSON value that the caller frees with free(). NULL if
+ * reply->skus[index] does not have it. */
+SOUK_API char *souk_sku_list_field_json(const struct souk_sku_list_reply *reply,
+                                        size_t index, const char *field);
 SOUK_CALL(sku_delete, souk_sku_delete_request, souk_sku_delete_reply);
 SOUK_CALL(identifier_resolve, souk_identifier_resolve_request,
           souk_identifier_resolve_reply);
