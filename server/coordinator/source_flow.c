@@ -6,23 +6,15 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/base/sorted.h"
 
 uint64_t source_batch_count_through(const struct source_batch *batch, uint64_t sequence)
 {
-    uint32_t low = 0, high = batch->sequence_count;
     if (batch->sequences == NULL) {
         uint64_t last = sequence < batch->last ? sequence : batch->last;
         return last >= batch->first ? last - batch->first + 1 : 0;
     }
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (batch->sequences[middle] <= sequence) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(i, batch->sequence_count, batch->sequences[i] <= sequence);
 }
 
 void source_flow_init(struct source_flow *flow, const struct source_flow_options *options)

@@ -13,6 +13,7 @@
 #include "shard/base/encode.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
+#include "shard/base/sorted.h"
 
 uint64_t peers_settings_digest(const struct settings *settings)
 {
@@ -86,15 +87,8 @@ struct peer_link *peers_link_of_node(const struct peers *peers, uint64_t node_id
 static struct peer_link *peers_link_of_replica(const struct peers *peers,
                                                uint64_t replica_id)
 {
-    size_t low = 0, high = peers->route_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (peers->routes[middle].replica_id < replica_id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    size_t low =
+        LOWER_BOUND(i, peers->route_count, peers->routes[i].replica_id < replica_id);
     return low < peers->route_count && peers->routes[low].replica_id == replica_id
                ? peers->routes[low].link
                : NULL;

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "shard/base/sorted.h"
 #include "shard/recommend/rank.h"
 
 enum {
@@ -15,17 +16,11 @@ struct hash_index_slot {
     bool used;
 };
 
-static int hash_compare(const void *left, const void *right)
-{
-    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
-    return a < b ? -1 : a > b;
-}
-
 struct hash_list hash_list_sort(uint64_t *hashes, uint32_t count)
 {
     uint32_t kept = 0;
     if (count > 1) {
-        qsort(hashes, count, sizeof *hashes, hash_compare);
+        qsort(hashes, count, sizeof *hashes, compare_u64);
     }
     for (uint32_t i = 0; i < count; i++) {
         if (kept == 0 || hashes[i] != hashes[kept - 1]) {

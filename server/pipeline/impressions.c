@@ -3,20 +3,14 @@
 
 #include <stdlib.h>
 
+#include "shard/base/sorted.h"
 #include "shard/customer/impressions.h"
 
 static uint32_t list_count_since(struct impression_list all, uint64_t key,
                                  int64_t after_ms)
 {
-    uint32_t low = 0, high = all.count, count = 0;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (all.items[middle].sku_hash < key) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    uint32_t count = 0;
+    uint32_t low = LOWER_BOUND(i, all.count, all.items[i].sku_hash < key);
     for (; low < all.count && all.items[low].sku_hash == key; low++) {
         count += all.items[low].at_ms > after_ms;
     }

@@ -7,6 +7,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
 #include "shard/base/memory.h"
+#include "shard/base/sorted.h"
 
 enum {
     LANE_VERSION = 1,
@@ -113,31 +114,14 @@ static struct import_lane *lane_add(struct import_lanes *lanes, struct hash128 i
 static bool lane_refused_find(const struct import_lane *lane, uint64_t line,
                               struct import_place *out)
 {
-    size_t low = 0, high = lane->block_count;
     const struct import_block *block;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (lane->blocks[middle]->base <= line) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    size_t low = LOWER_BOUND(i, lane->block_count, lane->blocks[i]->base <= line);
     if (low == 0) {
         return false;
     }
     out->block = low - 1;
     block = lane->blocks[out->block];
-    low = 0;
-    high = block->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (block->lines[middle] < line) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    low = LOWER_BOUND(i, block->count, block->lines[i] < line);
     out->index = (uint32_t)low;
     return low < block->count && block->lines[low] == line;
 }

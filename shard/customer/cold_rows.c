@@ -6,6 +6,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/base/sorted.h"
 
 enum {
     COLD_PAGE_BITS = 10,
@@ -28,16 +29,7 @@ static size_t cold_page_number(uint64_t position)
 
 static uint32_t cold_page_seek(const struct cold_page *page, uint64_t position)
 {
-    uint32_t low = 0, high = page->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (cold_position(page->rows[middle]) < position) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(i, page->count, cold_position(page->rows[i]) < position);
 }
 
 /* The page's count if the row is absent. */

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "shard/base/memory.h"
+#include "shard/base/sorted.h"
 #include "shard/customer/customer_private.h"
 
 void left_out_clear(struct customer_shard *shard, struct customer_row *row)
@@ -22,16 +23,7 @@ void left_out_clear(struct customer_shard *shard, struct customer_row *row)
 
 static uint32_t left_out_place(const struct left_out *left, uint64_t sku_hash)
 {
-    uint32_t low = 0, high = left->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (left->items[middle].sku_hash < sku_hash) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(i, left->count, left->items[i].sku_hash < sku_hash);
 }
 
 uint32_t left_out_kinds(const struct left_out *left, uint64_t sku_hash)

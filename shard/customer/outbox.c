@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "shard/base/feature_level.h"
+#include "shard/base/sorted.h"
 #include "shard/customer/customer_private.h"
 #include "shard/customer/orders_private.h"
 #include "shard/customer/peek.h"
@@ -137,16 +138,9 @@ static void outbox_append(struct outbox *outbox, struct outbox_row *row,
 
 static size_t outbox_seek(const struct outbox *outbox, uint64_t position)
 {
-    size_t low = outbox->first, high = outbox->end;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (outbox->feed[middle].position < position) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    size_t first = outbox->first;
+    return first + LOWER_BOUND(i, outbox->end - first,
+                               outbox->feed[first + i].position < position);
 }
 
 struct slice outbox_row(const struct customer_shard *shard, struct hash128 customer)

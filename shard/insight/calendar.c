@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "shard/base/encode.h"
+#include "shard/base/sorted.h"
 
 enum {
     RECORD_BYTES = 8, /* the first minute and the offset */
@@ -32,15 +33,8 @@ struct period {
 
 static struct period calendar_period(struct slice calendar, int64_t time_ms)
 {
-    size_t low = 0, high = calendar.size / RECORD_BYTES;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (record_from_ms(calendar, middle) <= time_ms) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    size_t low = LOWER_BOUND(i, calendar.size / RECORD_BYTES,
+                             record_from_ms(calendar, i) <= time_ms);
     int64_t minutes =
         low > 0
             ? (int32_t)load_le32(calendar.data + low * RECORD_BYTES - sizeof(uint32_t))

@@ -4,9 +4,10 @@
 #include <stdlib.h>
 
 #include "shard/base/memory.h"
+#include "shard/base/sorted.h"
 
 struct demand_sku {
-    uint64_t hash;
+    uint64_t hash;  /* first, for compare_u64 */
     uint32_t first; /* of the table's levels */
     uint32_t count;
 };
@@ -101,17 +102,10 @@ bool demand_table_add(struct demand_table *table, uint64_t sku_hash, int64_t ava
     return true;
 }
 
-/* Both kinds of element begin with their hash. */
-static int hash_compare(const void *left, const void *right)
-{
-    const uint64_t *a = left, *b = right;
-    return (*a > *b) - (*a < *b);
-}
-
 static bool places_have(struct demand_places at, const struct demand_level *level)
 {
     return at.count == 0 || bsearch(&level->place, at.places, at.count, sizeof *at.places,
-                                    hash_compare) != NULL;
+                                    compare_u64) != NULL;
 }
 
 int64_t demand_table_daily(const struct demand_table *table, uint64_t sku_hash,
@@ -119,7 +113,7 @@ int64_t demand_table_daily(const struct demand_table *table, uint64_t sku_hash,
 {
     const struct demand_sku *sku =
         table->sku_count > 0
-            ? bsearch(&sku_hash, table->skus, table->sku_count, sizeof *sku, hash_compare)
+            ? bsearch(&sku_hash, table->skus, table->sku_count, sizeof *sku, compare_u64)
             : NULL;
     int64_t sum = 0;
     bool known = false;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "proto/souk/v1/merchandising.pb-c.h"
+#include "shard/base/sorted.h"
 #include "shard/merchandising/compiler.h"
 #include "shard/merchandising/promotions.h"
 #include "shard/merchandising/triggers.h"
@@ -19,12 +20,6 @@ static int code_order(const void *left, const void *right)
 {
     return strcmp(((const struct promotion_code *)left)->text,
                   ((const struct promotion_code *)right)->text);
-}
-
-static int serial_order(const void *left, const void *right)
-{
-    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
-    return (a > b) - (a < b);
 }
 
 /* --- Compiling ----------------------------------------------------------------------------- */
@@ -137,7 +132,7 @@ enum status promotion_codes_compile(struct compiler *compiler)
     }
     qsort(codes->shared, codes->shared_count, sizeof *codes->shared, code_order);
     qsort(codes->prefixes, codes->prefix_count, sizeof *codes->prefixes, code_order);
-    qsort(codes->revoked, codes->revoked_count, sizeof *codes->revoked, serial_order);
+    qsort(codes->revoked, codes->revoked_count, sizeof *codes->revoked, compare_u64);
     for (size_t i = 0; spec->triggers != NULL && i < spec->triggers->n_codes; i++) {
         compiler_at(compiler, "triggers.codes", i);
         TRY(compile_trigger_code(compiler, spec->triggers->codes[i], codes));
@@ -191,5 +186,5 @@ promotion_codes_prefix_of(const struct promotion_codes *codes, uint32_t promotio
 bool promotion_codes_revoked(const struct promotion_codes *codes, uint64_t serial)
 {
     return bsearch(&serial, codes->revoked, codes->revoked_count, sizeof serial,
-                   serial_order) != NULL;
+                   compare_u64) != NULL;
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "shard/base/sorted.h"
 #include "shard/placement/directory.h"
 
 const struct directory_node *directory_find_node(const struct directory *directory,
@@ -85,15 +86,9 @@ bool directory_node_removed(const struct directory *directory, uint64_t node_id)
 size_t directory_shard_places(const struct directory *directory, uint64_t shard_id,
                               size_t *out_first)
 {
-    size_t low = 0, high = directory->place_count, end;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (directory->places[middle].shard_id < shard_id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    size_t end;
+    size_t low =
+        LOWER_BOUND(i, directory->place_count, directory->places[i].shard_id < shard_id);
     *out_first = low;
     for (end = low; end < directory->place_count; end++) {
         if (directory->places[end].shard_id != shard_id) {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "shard/base/memory.h"
+#include "shard/base/sorted.h"
 
 /* A change is recorded if it exceeds both this part of the figure and the least amount. */
 enum {
@@ -35,16 +36,7 @@ void sizes_copy(struct sizes *to, const struct sizes *from)
 
 static size_t sizes_position(const struct sizes *sizes, uint64_t shard_id)
 {
-    size_t low = 0, high = sizes->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (sizes->shards[middle].shard_id < shard_id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(i, sizes->count, sizes->shards[i].shard_id < shard_id);
 }
 
 const struct shard_size *sizes_find(const struct sizes *sizes, uint64_t shard_id)

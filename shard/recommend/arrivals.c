@@ -8,6 +8,7 @@
 #include "shard/base/flat_map.h"
 #include "shard/base/hash.h"
 #include "shard/base/memory.h"
+#include "shard/base/sorted.h"
 #include "shard/recommend/shared.h"
 
 enum {
@@ -110,16 +111,8 @@ uint64_t arrivals_digest(const struct arrivals *arrivals)
 
 static uint32_t newest_place(const struct arrivals *arrivals, const struct arrival *item)
 {
-    uint32_t low = 0, high = arrivals->newest_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (arrival_compare(&arrivals->newest[middle], item) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(i, arrivals->newest_count,
+                       arrival_compare(&arrivals->newest[i], item) < 0);
 }
 
 static void newest_add(struct arrivals *arrivals, const struct arrival *item)

@@ -5,6 +5,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/hash.h"
 #include "shard/base/memory.h"
+#include "shard/base/sorted.h"
 #include "shard/recommend/content_private.h"
 
 enum {
@@ -44,12 +45,6 @@ static struct content_token *token_find_or_add(struct content_index *index, uint
         map_insert(&index->token_index, &token->node, hash);
     }
     return token;
-}
-
-static int hash_compare(const void *left, const void *right)
-{
-    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
-    return a < b ? -1 : a > b;
 }
 
 static void degree_note(struct content_index *index, uint64_t token, int64_t change)
@@ -101,7 +96,7 @@ static void token_take(struct content_index *index, uint64_t hash, uint32_t plac
     struct content_token *token = token_find_or_add(index, hash);
     struct content_sku *moved = index->skus[token_numbers(token)[--token->count]];
     const uint64_t *slot =
-        bsearch(&hash, moved->tokens, moved->token_count, sizeof hash, hash_compare);
+        bsearch(&hash, moved->tokens, moved->token_count, sizeof hash, compare_u64);
     ASSERT(slot != NULL);
     token_numbers(token)[place] = moved->number;
     sku_places(moved)[slot - moved->tokens] = place;
@@ -154,7 +149,7 @@ void content_put(struct content_index *index, uint64_t sku_hash, const uint64_t 
     uint32_t kept = 0;
     if (token_count > 0) {
         memcpy(sorted, tokens, token_count * sizeof *sorted);
-        qsort(sorted, token_count, sizeof *sorted, hash_compare);
+        qsort(sorted, token_count, sizeof *sorted, compare_u64);
     }
     for (uint32_t i = 0; i < token_count && kept < CONTENT_TOKENS_MAX; i++) {
         if (sorted[i] != CONTENT_TOKEN_SKUS &&

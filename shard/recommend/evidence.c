@@ -6,6 +6,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/base/sorted.h"
 #include "shard/recommend/evidence_private.h"
 
 enum {
@@ -344,12 +345,6 @@ static bool session_take(struct evidence *evidence, uint32_t session)
 
 /* --- Put and remove ------------------------------------------------------------------- */
 
-static int item_number_compare(const void *left, const void *right)
-{
-    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
-    return a < b ? -1 : a > b;
-}
-
 /* The session's item numbers, ascending and distinct, into the scratch. */
 static uint32_t put_items(struct evidence *evidence,
                           const struct evidence_session *session)
@@ -365,8 +360,7 @@ static uint32_t put_items(struct evidence *evidence,
         evidence->scratch[i] =
             number << MARK_BITS | age | (repeat ? SESSION_MARK_REPEAT : 0);
     }
-    qsort(evidence->scratch, session->item_count, sizeof *evidence->scratch,
-          item_number_compare);
+    qsort(evidence->scratch, session->item_count, sizeof *evidence->scratch, compare_u64);
     for (uint32_t i = 0; i < session->item_count; i++) {
         if (count == 0 || evidence->scratch[count - 1] >> MARK_BITS !=
                               evidence->scratch[i] >> MARK_BITS) {

@@ -4,6 +4,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/base/sorted.h"
 #include "shard/recommend/evidence.h"
 #include "shard/recommend/histories_private.h"
 #include "shard/recommend/walk_kept.h"
@@ -145,19 +146,11 @@ static int posting_compare(const struct history_posting *a,
 static uint32_t list_place(const struct history_list *list,
                            const struct history_posting *posting)
 {
-    uint32_t low = 0, high = list->count;
-    if (high > 0 && posting_compare(&list->entries[high - 1], posting) < 0) {
-        return high;
+    if (list->count > 0 &&
+        posting_compare(&list->entries[list->count - 1], posting) < 0) {
+        return list->count;
     }
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (posting_compare(&list->entries[middle], posting) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(i, list->count, posting_compare(&list->entries[i], posting) < 0);
 }
 
 static struct history_list *list_find_or_add(struct histories *histories,
@@ -374,19 +367,12 @@ static struct put_scan put_look(const struct histories *histories,
 static void customer_append(struct histories *histories, struct history_customer *row,
                             const struct histories_action *action, bool with)
 {
-    uint32_t low = 0, high = row->held_count, steps = row->step_count;
+    uint32_t steps = row->step_count;
     struct history_held held = {.at_ms = action->at_ms};
     held.item = item_find_or_add(histories, action->sku_hash);
     row->step_count = step_put(row->steps, steps, held.item, with);
     histories->steps += row->step_count - steps;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (row->items[middle] < held.item) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    uint32_t low = LOWER_BOUND(i, row->held_count, row->items[i] < held.item);
     if (low == row->held_count || row->items[low] != held.item) {
         uint32_t behind = row->held_count++ - low;
         memmove(&row->items[low + 1], &row->items[low], behind * sizeof *row->items);

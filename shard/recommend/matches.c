@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "shard/base/hash.h"
+#include "shard/base/sorted.h"
 #include "shard/recommend/shared.h"
 
 enum {
@@ -180,12 +181,6 @@ enum status match_picker_finish(struct match_picker *picker, struct arena *arena
 
 /* --- The pool -------------------------------------------------------------------------- */
 
-static int hash_compare(const void *left, const void *right)
-{
-    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
-    return (a > b) - (a < b);
-}
-
 static int keyed_compare(const void *left, const void *right)
 {
     const struct keyed *a = left, *b = right;
@@ -247,7 +242,7 @@ enum status match_picker_pool(struct match_picker *picker,
         hashes[i] = all.items[i].sku_hash;
     }
     qsort(all.items, all.count, sizeof *all.items, keyed_compare);
-    qsort(hashes, all.count, sizeof *hashes, hash_compare);
+    qsort(hashes, all.count, sizeof *hashes, compare_u64);
     out_pool->skus = (struct sku_set){hashes, all.count};
     return list_join(&(struct best_buffer){0}, &all, arena, &out_pool->list);
 }

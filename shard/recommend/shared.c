@@ -4,6 +4,8 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "shard/base/sorted.h"
+
 enum {
     SHARED_REASONS_FEW = 16,
 };
@@ -35,12 +37,6 @@ uint64_t shared_root(shared_wide value)
     return (uint64_t)root;
 }
 
-static int excluded_compare(const void *left, const void *right)
-{
-    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
-    return a < b ? -1 : a > b;
-}
-
 bool sku_set_has(const struct sku_set *set, uint64_t sku_hash)
 {
     if (set == NULL || set->count == 0) {
@@ -60,7 +56,7 @@ bool shared_excluded(const struct recommend_rank_options *options, uint64_t sku_
     }
     if (options->excluded_sorted && options->excluded_count > 0) {
         return bsearch(&sku_hash, options->excluded, options->excluded_count,
-                       sizeof *options->excluded, excluded_compare) != NULL;
+                       sizeof *options->excluded, compare_u64) != NULL;
     }
     for (size_t i = 0; i < options->excluded_count; i++) {
         if (options->excluded[i] == sku_hash) {

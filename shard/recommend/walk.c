@@ -7,6 +7,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/base/sorted.h"
 #include "shard/recommend/evidence.h"
 #include "shard/recommend/histories_private.h"
 #include "shard/recommend/shared.h"
@@ -330,15 +331,7 @@ static void walk_prefetch(const struct walk *walk, uint32_t place)
 
 static bool customer_holds(const struct history_customer *customer, uint32_t item)
 {
-    uint32_t low = 0, high = customer->held_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (customer->items[middle] < item) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    uint32_t low = LOWER_BOUND(i, customer->held_count, customer->items[i] < item);
     return low < customer->held_count && customer->items[low] == item;
 }
 

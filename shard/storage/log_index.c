@@ -7,6 +7,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/hash.h"
 #include "shard/base/memory.h"
+#include "shard/base/sorted.h"
 #include "shard/storage/log_batch_private.h"
 
 enum {
@@ -51,13 +52,6 @@ struct log_replica *log_index_find(const struct log_index *index, uint64_t repli
     return node ? CONTAINER_OF(node, struct log_replica, node) : NULL;
 }
 
-static int log_id_compare(const void *a, const void *b)
-{
-    const uint64_t *left = a;
-    const uint64_t *right = b;
-    return (*left > *right) - (*left < *right);
-}
-
 uint64_t *log_index_ids(const struct log_index *index, size_t *out_count)
 {
     size_t count = 0;
@@ -70,7 +64,7 @@ uint64_t *log_index_ids(const struct log_index *index, size_t *out_count)
         ids[count++] = CONTAINER_OF(node, struct log_replica, node)->id;
     }
     if (count > 0) {
-        qsort(ids, count, sizeof *ids, log_id_compare);
+        qsort(ids, count, sizeof *ids, compare_u64);
     }
     *out_count = count;
     return ids;
@@ -87,16 +81,7 @@ static struct log_run *log_replica_runs(const struct log_replica *replica)
 static size_t log_replica_search(const struct log_replica *replica, uint64_t index)
 {
     const struct log_run *runs = log_replica_runs(replica);
-    size_t low = 0, high = replica->run_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (runs[middle].first + runs[middle].count - 1 < index) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(i, replica->run_count, runs[i].first + runs[i].count - 1 < index);
 }
 
 const struct log_run *log_replica_run(const struct log_replica *replica, uint64_t index)

@@ -8,6 +8,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/base/sorted.h"
 
 enum {
     SEGMENT_HEX_DIGITS = 16,
@@ -102,13 +103,6 @@ static bool segment_list_name(void *context, const char *name)
     return true;
 }
 
-static int segment_number_compare(const void *a, const void *b)
-{
-    const uint64_t *left = a;
-    const uint64_t *right = b;
-    return (*left > *right) - (*left < *right);
-}
-
 static enum status segment_open_live(struct segment_files *files, uint64_t sequence)
 {
     char path[FILE_PATH_BYTES_MAX];
@@ -164,7 +158,7 @@ static enum status segment_files_take(struct segment_files *files,
     if (listing->count == 0) {
         return STATUS_OK;
     }
-    qsort(listing->sequences, listing->count, sizeof(uint64_t), segment_number_compare);
+    qsort(listing->sequences, listing->count, sizeof(uint64_t), compare_u64);
     first = listing->count - 1;
     while (first > 0 && listing->sequences[first - 1] + 1 == listing->sequences[first]) {
         first--;

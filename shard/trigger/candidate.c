@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "shard/base/sorted.h"
 #include "shard/insight/favourite.h"
 #include "shard/insight/interest.h"
 
@@ -57,12 +58,6 @@ static bool search_done(const struct search *search, const struct trigger *candi
     return note != NULL && note->cause_ms >= candidate->cause_ms;
 }
 
-static int hash_ascending(const void *left, const void *right)
-{
-    const uint64_t *a = left, *b = right;
-    return (*a > *b) - (*a < *b);
-}
-
 /* Returns the number of events, which are in the arena. */
 static size_t search_interest(const struct search *search, enum interest interest,
                               const struct activity_event ***out_events)
@@ -82,7 +77,7 @@ static void search_dismissed(struct search *search)
     for (size_t i = 0; i < count; i++) {
         search->dismissed[i] = events[i]->sku_hash;
     }
-    qsort(search->dismissed, count, sizeof *search->dismissed, hash_ascending);
+    qsort(search->dismissed, count, sizeof *search->dismissed, compare_u64);
     search->dismissed_count = count;
 }
 
@@ -91,7 +86,7 @@ static bool search_may_name(const struct search *search,
 {
     return event->sku_id.size > 0 &&
            bsearch(&event->sku_hash, search->dismissed, search->dismissed_count,
-                   sizeof *search->dismissed, hash_ascending) == NULL;
+                   sizeof *search->dismissed, compare_u64) == NULL;
 }
 
 /* What was due before its kind was switched on never fires. */
