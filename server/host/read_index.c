@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/host/read_index.h"
 
-#include "shard/base/encode.h"
 #include "shard/base/mutant.h"
+#include "shard/base/wire.h"
 
 /* --- The index ------------------------------------------------------------------------- */
 
@@ -71,60 +71,42 @@ bool read_index_of(const struct replica_position *const *heard, uint32_t count,
 
 /* --- Messages -------------------------------------------------------------------------- */
 
-void read_message_encode(const struct read_message *message, struct buffer *out)
+WIRE_INLINE void read_message_wire(struct wire *wire, struct read_message *message)
 {
-    const struct replica_position *position = &message->position;
-    encode_u8(out, (uint8_t)message->kind);
-    encode_varint(out, message->asking_node_id);
-    encode_varint(out, message->asked_node_id);
-    encode_varint(out, message->round);
+    struct replica_position *position = &message->position;
+    WIRE_BYTE(wire, message->kind);
+    wire_u64(wire, &message->asking_node_id);
+    wire_u64(wire, &message->asked_node_id);
+    wire_u64(wire, &message->round);
+    wire_require(wire, message->asking_node_id != 0);
     if (message->kind != READ_RESPONSE) {
+        wire_require(wire, message->kind == READ_REQUEST);
         return;
     }
-    encode_varint(out, position->replica_id);
-    encode_varint(out, position->last_index);
-    encode_varint(out, position->last_term);
-    encode_varint(out, position->commit_index);
-    encode_varint(out, position->commit_term);
-    encode_varint(out, position->applied_index);
-    encode_zigzag(out, position->clock_ms);
-    encode_u8(out, position->leads);
-    encode_u8(out, (uint8_t)position->voter_count);
-    for (uint32_t i = 0; i < position->voter_count; i++) {
-        encode_varint(out, position->voters[i]);
-    }
+    wire_u64(wire, &position->replica_id);
+    wire_u64(wire, &position->last_index);
+    wire_u64(wire, &position->last_term);
+    wire_u64(wire, &position->commit_index);
+    wire_u64(wire, &position->commit_term);
+    wire_u64(wire, &position->applied_index);
+    wire_i64(wire, &position->clock_ms);
+    WIRE_BYTE(wire, position->leads);
+    WIRE_BYTE(wire, position->voter_count);
+    wire_require(wire, position->voter_count <= RAFT_VOTERS_MAX);
+    WIRE_EACH(wire, position->voters, position->voter_count, wire_u64);
+}
+
+void read_message_encode(const struct read_message *message, struct buffer *out)
+{
+    read_message_wire(WIRE_WRITER(out), WIRE_MUTABLE(message));
 }
 
 enum status read_message_decode(struct slice bytes, struct read_message *out_message)
 {
     struct read_message message = {0};
-    struct replica_position *position = &message.position;
-    struct reader reader;
-    reader_init(&reader, bytes);
-    uint8_t kind = read_u8(&reader);
-    message.asking_node_id = read_varint(&reader);
-    message.asked_node_id = read_varint(&reader);
-    message.round = read_varint(&reader);
-    if (kind == READ_RESPONSE) {
-        position->replica_id = read_varint(&reader);
-        position->last_index = read_varint(&reader);
-        position->last_term = read_varint(&reader);
-        position->commit_index = read_varint(&reader);
-        position->commit_term = read_varint(&reader);
-        position->applied_index = read_varint(&reader);
-        position->clock_ms = read_zigzag(&reader);
-        position->leads = read_u8(&reader) != 0;
-        position->voter_count = read_u8(&reader);
-    }
-    if ((kind != READ_REQUEST && kind != READ_RESPONSE) || message.asking_node_id == 0 ||
-        position->voter_count > RAFT_VOTERS_MAX) {
-        return STATUS_CHECKSUM;
-    }
-    for (uint32_t i = 0; i < position->voter_count; i++) {
-        position->voters[i] = read_varint(&reader);
-    }
-    TRY(reader_finish(&reader));
-    message.kind = (enum read_message_kind)kind;
+    struct wire *wire = WIRE_READER(bytes, NULL);
+    read_message_wire(wire, &message);
+    TRY(wire_finish(wire));
     *out_message = message;
     return STATUS_OK;
 }

@@ -9,10 +9,10 @@
 #include <zstd.h>
 
 #include "shard/base/assert.h"
-#include "shard/base/encode.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/hash.h"
 #include "shard/base/memory.h"
+#include "shard/base/wire.h"
 
 enum frame_kind {
     FRAME_HEADER = 1,
@@ -28,64 +28,46 @@ enum {
 
 static const uint8_t backup_magic[7] = {'S', 'O', 'U', 'K', 'B', 'A', 'K'};
 
+WIRE_INLINE void header_wire(struct wire *wire, struct backup_header *header)
+{
+    WIRE_EACH(wire, header->pseudonym_id, BACKUP_ID_BYTES, wire_u8);
+    wire_fixed(wire, &header->hash_seed);
+    wire_i64(wire, &header->created_ms);
+    WIRE_BOUNDED(wire, header->shard_count, BACKUP_SHARDS_MAX);
+    wire_require(wire, header->shard_count > 0);
+    if (!wire_ok(wire)) {
+        return;
+    }
+    WIRE_SET(wire, header->shards,
+             memory_zalloc(header->shard_count * sizeof *header->shards));
+    for (size_t i = 0; i < header->shard_count; i++) {
+        struct backup_shard *shard = &header->shards[i];
+        wire_u64(wire, &shard->shard_id);
+        WIRE_BYTE(wire, shard->table);
+        wire_fixed(wire, &shard->range_start);
+        wire_fixed(wire, &shard->range_end);
+        wire_u64(wire, &shard->index);
+        wire_u64(wire, &shard->term);
+        wire_i64(wire, &shard->log_time_ms);
+    }
+    if (wire_has_tail(wire, header->feature_level >= FEATURE_LEVEL_3)) {
+        uint64_t level = wire_varint(wire, header->feature_level);
+        wire_require_known(wire, level <= FEATURE_LEVEL_NEWEST);
+        WIRE_SET(wire, header->feature_level, level);
+        WIRE_EACH(wire, header->pseudonym_secret.bytes, SECRET_BYTES, wire_u8);
+    }
+}
+
 void backup_header_encode(const struct backup_header *header, struct buffer *out)
 {
-    buffer_append(out, header->pseudonym_id, BACKUP_ID_BYTES);
-    encode_le64(out, header->hash_seed);
-    encode_zigzag(out, header->created_ms);
-    encode_varint(out, header->shard_count);
-    for (size_t i = 0; i < header->shard_count; i++) {
-        const struct backup_shard *shard = &header->shards[i];
-        encode_varint(out, shard->shard_id);
-        encode_u8(out, shard->table);
-        encode_le64(out, shard->range_start);
-        encode_le64(out, shard->range_end);
-        encode_varint(out, shard->index);
-        encode_varint(out, shard->term);
-        encode_zigzag(out, shard->log_time_ms);
-    }
-    if (header->feature_level >= FEATURE_LEVEL_3) {
-        encode_varint(out, header->feature_level);
-        buffer_append(out, header->pseudonym_secret.bytes, SECRET_BYTES);
-    }
+    header_wire(WIRE_WRITER(out), WIRE_MUTABLE(header));
 }
 
 enum status backup_header_decode(struct slice bytes, struct backup_header *header)
 {
-    struct reader reader;
-    reader_init(&reader, bytes);
-    for (size_t i = 0; i < BACKUP_ID_BYTES; i++) {
-        header->pseudonym_id[i] = read_u8(&reader);
-    }
-    header->hash_seed = read_le64(&reader);
-    header->created_ms = read_zigzag(&reader);
-    uint64_t count = read_varint(&reader);
-    if (count == 0 || count > BACKUP_SHARDS_MAX) {
-        return STATUS_CHECKSUM;
-    }
-    header->shard_count = (size_t)count;
-    header->shards = memory_zalloc(header->shard_count * sizeof *header->shards);
-    for (size_t i = 0; i < header->shard_count; i++) {
-        struct backup_shard *shard = &header->shards[i];
-        shard->shard_id = read_varint(&reader);
-        shard->table = read_u8(&reader);
-        shard->range_start = read_le64(&reader);
-        shard->range_end = read_le64(&reader);
-        shard->index = read_varint(&reader);
-        shard->term = read_varint(&reader);
-        shard->log_time_ms = read_zigzag(&reader);
-    }
-    if (reader_left(&reader) > 0) {
-        uint64_t level = read_varint(&reader);
-        if (level > FEATURE_LEVEL_NEWEST) {
-            return STATUS_VERSION;
-        }
-        header->feature_level = (uint32_t)level;
-        for (size_t i = 0; i < SECRET_BYTES; i++) {
-            header->pseudonym_secret.bytes[i] = read_u8(&reader);
-        }
-    }
-    return reader_finish(&reader);
+    struct wire *wire = WIRE_READER(bytes, NULL);
+    header_wire(wire, header);
+    return wire_finish(wire);
 }
 
 uint32_t backup_header_store(const struct backup_header *header)

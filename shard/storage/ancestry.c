@@ -1,36 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/storage/ancestry.h"
 
+#include "shard/base/wire.h"
+
 enum {
     ANCESTRY_VERSION = 1,
     ANCESTRY_SUB = 1,
 };
 
-void ancestry_encode(struct buffer *out, const struct ancestry *ancestry)
-{
-    encode_varint(out, ancestry->count);
-    for (uint32_t i = 0; i < ancestry->count; i++) {
-        encode_varint(out, ancestry->ancestors[i].shard_id);
-        encode_varint(out, ancestry->ancestors[i].end_index);
-    }
-}
-
-void ancestry_decode(struct reader *reader, uint64_t shard_id, struct ancestry *out)
+void ancestry_wire(struct wire *wire, uint64_t shard_id, struct ancestry *ancestry)
 {
     struct ancestor before = {0};
-    uint64_t count = read_varint(reader);
-    *out = (struct ancestry){0};
-    if (count == 0 || count > ANCESTRY_MAX) {
-        reader_fail(reader);
-    }
-    while (!reader->failed && out->count < count) {
-        struct ancestor *next = &out->ancestors[out->count++];
-        next->shard_id = read_varint(reader);
-        next->end_index = read_varint(reader);
-        if (next->shard_id <= before.shard_id || next->shard_id >= shard_id ||
-            next->end_index <= before.end_index) {
-            reader_fail(reader);
-        }
+    WIRE_BOUNDED(wire, ancestry->count, ANCESTRY_MAX);
+    wire_require(wire, ancestry->count > 0);
+    for (uint32_t i = 0; i < ancestry->count; i++) {
+        struct ancestor *next = &ancestry->ancestors[i];
+        wire_u64(wire, &next->shard_id);
+        wire_u64(wire, &next->end_index);
+        wire_require(wire, next->shard_id > before.shard_id &&
+                               next->shard_id < shard_id &&
+                               next->end_index > before.end_index);
         before = *next;
     }
 }
@@ -40,17 +29,12 @@ static void ancestry_key(uint64_t shard_id, struct buffer *key)
     key_append_order(key, &(struct key_order){.shard_id = shard_id, .sub = ANCESTRY_SUB});
 }
 
-static enum status ancestry_decode_row(struct slice value, uint64_t shard_id,
-                                       struct ancestry *out)
+static enum status ancestry_row_wire(struct wire *wire, uint64_t shard_id,
+                                     struct ancestry *ancestry)
 {
-    struct reader reader;
-    reader_init(&reader, value);
-    uint8_t version = read_u8(&reader);
-    if (version != ANCESTRY_VERSION) {
-        return version == 0 ? STATUS_CHECKSUM : STATUS_VERSION;
-    }
-    ancestry_decode(&reader, shard_id, out);
-    return reader_finish(&reader);
+    wire_nonzero_version(wire, ANCESTRY_VERSION, ANCESTRY_VERSION);
+    ancestry_wire(wire, shard_id, ancestry);
+    return wire_finish(wire);
 }
 
 enum status ancestry_read(struct store *store, const struct store_snapshot *snapshot,
@@ -61,7 +45,8 @@ enum status ancestry_read(struct store *store, const struct store_snapshot *snap
     ancestry_key(shard_id, &key);
     enum status status = store_get(store, snapshot, buffer_slice(&key), &value);
     if (status == STATUS_OK) {
-        status = ancestry_decode_row(buffer_slice(&value), shard_id, out);
+        status =
+            ancestry_row_wire(WIRE_READER(buffer_slice(&value), NULL), shard_id, out);
     }
     buffer_close(&key);
     buffer_close(&value);
@@ -73,8 +58,7 @@ void ancestry_put(struct store_batch *batch, uint64_t shard_id,
 {
     struct buffer key = {0}, value = {0};
     ancestry_key(shard_id, &key);
-    encode_u8(&value, ANCESTRY_VERSION);
-    ancestry_encode(&value, ancestry);
+    (void)ancestry_row_wire(WIRE_WRITER(&value), shard_id, WIRE_MUTABLE(ancestry));
     store_batch_put(batch, buffer_slice(&key), buffer_slice(&value));
     buffer_close(&key);
     buffer_close(&value);

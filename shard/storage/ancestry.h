@@ -27,9 +27,9 @@ struct ancestry {
     } ancestors[ANCESTRY_MAX];
 };
 
-void ancestry_encode(struct buffer *out, const struct ancestry *ancestry);
-/* Fails the reader unless the bytes are an ancestry that this shard can have. */
-void ancestry_decode(struct reader *reader, uint64_t shard_id, struct ancestry *out);
+struct wire;
+/* Reading fails unless the bytes are an ancestry that this shard can have. */
+void ancestry_wire(struct wire *wire, uint64_t shard_id, struct ancestry *ancestry);
 
 /* `snapshot` may be NULL. CHECKSUM, VERSION, IO. */
 MUST_USE enum status ancestry_read(struct store *store,

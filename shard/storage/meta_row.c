@@ -1,77 +1,33 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/storage/meta_row.h"
 
-#include "shard/base/encode.h"
+#include "shard/base/wire.h"
 
 enum {
     META_VERSION = 1,
 };
 
-void meta_descriptor_encode(struct buffer *value, const struct meta_descriptor *row)
+WIRE_INLINE void descriptor_wire(struct wire *wire, struct meta_descriptor *row)
 {
-    encode_u8(value, META_VERSION);
-    encode_varint(value, row->shard_id);
-    encode_varint(value, row->replica_id);
-    encode_u8(value, (uint8_t)row->table);
-    encode_varint(value, row->feature_level);
-    encode_le64(value, row->range.start);
-    encode_le64(value, row->range.end);
-    encode_varint(value, row->range_version);
-    encode_varint(value, row->member_version);
+    wire_nonzero_version(wire, META_VERSION, META_VERSION);
+    wire_u64(wire, &row->shard_id);
+    wire_u64(wire, &row->replica_id);
+    WIRE_BYTE(wire, row->table);
+    wire_u32(wire, &row->feature_level);
+    wire_fixed(wire, &row->range.start);
+    wire_fixed(wire, &row->range.end);
+    wire_u64(wire, &row->range_version);
+    wire_u64(wire, &row->member_version);
+    wire_require(wire, key_range_valid(row->range) && key_table_is_state(row->table));
 }
+WIRE_RECORD(struct meta_descriptor, descriptor_wire, meta_descriptor_encode,
+            meta_descriptor_decode)
 
-void meta_applied_encode(struct buffer *value, const struct meta_applied *row)
+WIRE_INLINE void applied_wire(struct wire *wire, struct meta_applied *row)
 {
-    encode_u8(value, META_VERSION);
-    encode_varint(value, row->index);
-    encode_varint(value, row->term);
-    encode_zigzag(value, row->log_time_ms);
+    wire_nonzero_version(wire, META_VERSION, META_VERSION);
+    wire_u64(wire, &row->index);
+    wire_u64(wire, &row->term);
+    wire_i64(wire, &row->log_time_ms);
 }
-
-static enum status meta_begin(struct reader *reader, struct slice value)
-{
-    uint8_t version;
-    reader_init(reader, value);
-    version = read_u8(reader);
-    if (reader->failed || version == 0) {
-        return STATUS_CHECKSUM;
-    }
-    return version > META_VERSION ? STATUS_VERSION : STATUS_OK;
-}
-
-enum status meta_descriptor_decode(struct slice value, struct meta_descriptor *out_row)
-{
-    struct meta_descriptor row;
-    struct reader reader;
-    uint64_t level;
-    TRY(meta_begin(&reader, value));
-    row.shard_id = read_varint(&reader);
-    row.replica_id = read_varint(&reader);
-    row.table = (enum key_table)read_u8(&reader);
-    level = read_varint(&reader);
-    row.feature_level = (uint32_t)level;
-    row.range.start = read_le64(&reader);
-    row.range.end = read_le64(&reader);
-    row.range_version = read_varint(&reader);
-    row.member_version = read_varint(&reader);
-    TRY(reader_finish(&reader));
-    if (level > UINT32_MAX || !key_range_valid(row.range) ||
-        !key_table_is_state(row.table)) {
-        return STATUS_CHECKSUM;
-    }
-    *out_row = row;
-    return STATUS_OK;
-}
-
-enum status meta_applied_decode(struct slice value, struct meta_applied *out_row)
-{
-    struct meta_applied row;
-    struct reader reader;
-    TRY(meta_begin(&reader, value));
-    row.index = read_varint(&reader);
-    row.term = read_varint(&reader);
-    row.log_time_ms = read_zigzag(&reader);
-    TRY(reader_finish(&reader));
-    *out_row = row;
-    return STATUS_OK;
-}
+WIRE_RECORD(struct meta_applied, applied_wire, meta_applied_encode, meta_applied_decode)

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 #include "shard/base/assert.h"
-#include "shard/base/encode.h"
 #include "shard/base/memory.h"
+#include "shard/base/wire.h"
 #include "shard/storage/store.h"
 
 enum {
@@ -15,153 +15,75 @@ enum {
     SNAPSHOT_CHUNK_ENCODED_BYTES_MIN = 1 + 16 + 2, /* size, checksum, a key of one byte */
 };
 
-static void encode_checksum(struct buffer *out, struct hash128 checksum)
-{
-    encode_le64(out, checksum.high);
-    encode_le64(out, checksum.low);
-}
-
-static struct hash128 read_checksum(struct reader *reader)
-{
-    struct hash128 checksum;
-    checksum.high = read_le64(reader);
-    checksum.low = read_le64(reader);
-    return checksum;
-}
-
-static enum status snapshot_begin(struct reader *reader, struct slice bytes)
-{
-    reader_init(reader, bytes);
-    uint8_t version = read_u8(reader);
-    if (reader->failed || version == 0) {
-        return STATUS_CHECKSUM;
-    }
-    return version > SNAPSHOT_VERSION ? STATUS_VERSION : STATUS_OK;
-}
-
 /* --- Head ------------------------------------------------------------------------------- */
 
-void snapshot_head_encode(struct buffer *out, const struct snapshot_head *head)
+WIRE_INLINE void head_wire(struct wire *wire, struct snapshot_head *head)
 {
-    encode_u8(out, SNAPSHOT_VERSION);
-    encode_varint(out, head->index);
-    encode_varint(out, head->term);
-    encode_varint(out, head->manifest_bytes);
-    encode_checksum(out, head->manifest_checksum);
+    wire_nonzero_version(wire, SNAPSHOT_VERSION, SNAPSHOT_VERSION);
+    wire_u64(wire, &head->index);
+    wire_u64(wire, &head->term);
+    WIRE_BOUNDED(wire, head->manifest_bytes, SNAPSHOT_MANIFEST_BYTES_MAX);
+    wire_hash(wire, &head->manifest_checksum);
+    wire_require(wire, head->index > 0 && head->manifest_bytes > 0);
 }
-
-enum status snapshot_head_decode(struct slice bytes, struct snapshot_head *out_head)
-{
-    struct snapshot_head head;
-    struct reader reader;
-    TRY(snapshot_begin(&reader, bytes));
-    head.index = read_varint(&reader);
-    head.term = read_varint(&reader);
-    head.manifest_bytes = read_varint(&reader);
-    head.manifest_checksum = read_checksum(&reader);
-    TRY(reader_finish(&reader));
-    if (head.index == 0 || head.manifest_bytes == 0 ||
-        head.manifest_bytes > SNAPSHOT_MANIFEST_BYTES_MAX) {
-        return STATUS_CHECKSUM;
-    }
-    *out_head = head;
-    return STATUS_OK;
-}
+WIRE_RECORD(struct snapshot_head, head_wire, snapshot_head_encode, snapshot_head_decode)
 
 /* --- Manifest --------------------------------------------------------------------------- */
 
-void snapshot_manifest_encode(struct buffer *out,
-                              const struct snapshot_manifest *manifest)
+WIRE_INLINE void chunk_wire(struct wire *wire, struct snapshot_chunk *chunk)
 {
-    encode_u8(out, SNAPSHOT_VERSION);
-    encode_varint(out, manifest->shard_id);
-    encode_u8(out, (uint8_t)manifest->table);
-    encode_le64(out, manifest->range.start);
-    encode_le64(out, manifest->range.end);
-    encode_varint(out, manifest->range_version);
-    encode_varint(out, manifest->member_version);
-    encode_varint(out, manifest->feature_level);
-    encode_varint(out, manifest->index);
-    encode_varint(out, manifest->term);
-    encode_zigzag(out, manifest->log_time_ms);
-    encode_bytes(out, manifest->members);
-    encode_varint(out, manifest->chunk_count);
-    for (uint32_t i = 0; i < manifest->chunk_count; i++) {
-        encode_varint(out, manifest->chunks[i].bytes);
-        encode_checksum(out, manifest->chunks[i].checksum);
-        encode_bytes(out, manifest->chunks[i].start);
-    }
-    if (manifest->ancestry.count > 0) {
-        ancestry_encode(out, &manifest->ancestry);
-    }
+    WIRE_BOUNDED(wire, chunk->bytes, SNAPSHOT_CHUNK_BYTES_MAX);
+    wire_hash(wire, &chunk->checksum);
+    wire_slice(wire, &chunk->start);
+    wire_require(wire, chunk->bytes > 0 && chunk->start.size <= STORE_KEY_BYTES_MAX);
 }
 
-static enum status snapshot_manifest_read(struct reader *reader,
-                                          struct snapshot_manifest *manifest)
+WIRE_INLINE void manifest_wire(struct wire *wire, struct snapshot_manifest *manifest)
 {
-    manifest->shard_id = read_varint(reader);
-    manifest->table = (enum key_table)read_u8(reader);
-    manifest->range.start = read_le64(reader);
-    manifest->range.end = read_le64(reader);
-    manifest->range_version = read_varint(reader);
-    manifest->member_version = read_varint(reader);
-    uint64_t level = read_varint(reader);
-    manifest->feature_level = (uint32_t)level;
-    manifest->index = read_varint(reader);
-    manifest->term = read_varint(reader);
-    manifest->log_time_ms = read_zigzag(reader);
-    manifest->members = read_bytes(reader);
-    uint64_t count = read_varint(reader);
-    manifest->chunk_count = (uint32_t)count;
-    bool table = key_table_is_state(manifest->table);
-    if (reader->failed || !table || !key_range_valid(manifest->range) ||
-        level > UINT32_MAX || manifest->index == 0 ||
-        manifest->members.size > SNAPSHOT_MEMBERS_BYTES_MAX ||
-        count > SNAPSHOT_CHUNKS_MAX ||
-        count > reader_left(reader) / SNAPSHOT_CHUNK_ENCODED_BYTES_MIN) {
-        return STATUS_CHECKSUM;
+    wire_nonzero_version(wire, SNAPSHOT_VERSION, SNAPSHOT_VERSION);
+    wire_u64(wire, &manifest->shard_id);
+    WIRE_BYTE(wire, manifest->table);
+    wire_fixed(wire, &manifest->range.start);
+    wire_fixed(wire, &manifest->range.end);
+    wire_u64(wire, &manifest->range_version);
+    wire_u64(wire, &manifest->member_version);
+    wire_u32(wire, &manifest->feature_level);
+    wire_u64(wire, &manifest->index);
+    wire_u64(wire, &manifest->term);
+    wire_i64(wire, &manifest->log_time_ms);
+    wire_slice(wire, &manifest->members);
+    wire_require(wire, key_table_is_state(manifest->table) &&
+                           key_range_valid(manifest->range) && manifest->index > 0 &&
+                           manifest->members.size <= SNAPSHOT_MEMBERS_BYTES_MAX);
+    WIRE_BOUNDED(wire, manifest->chunk_count, SNAPSHOT_CHUNKS_MAX);
+    size_t count = manifest->chunk_count;
+    wire_require(wire,
+                 count <= wire_unread(wire).size / SNAPSHOT_CHUNK_ENCODED_BYTES_MIN);
+    if (!wire_ok(wire)) {
+        return;
     }
-    return STATUS_OK;
+    WIRE_SET(wire, manifest->chunks,
+             memory_zalloc((count + 1) * sizeof *manifest->chunks));
+    WIRE_EACH(wire, manifest->chunks, count, chunk_wire);
+    if (wire_has_tail(wire, manifest->ancestry.count > 0)) {
+        ancestry_wire(wire, manifest->shard_id, &manifest->ancestry);
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct slice start = manifest->chunks[i].start;
+        wire_require(wire,
+                     i == 0 || slice_compare(manifest->chunks[i - 1].start, start) < 0);
+        wire_require(wire, snapshot_key_inside(manifest, start));
+    }
 }
-
-static enum status snapshot_manifest_read_chunks(struct reader *reader,
-                                                 struct snapshot_manifest *manifest)
-{
-    struct slice before = {0};
-    for (uint32_t i = 0; i < manifest->chunk_count; i++) {
-        struct snapshot_chunk *chunk = &manifest->chunks[i];
-        uint64_t bytes = read_varint(reader);
-        chunk->bytes = (uint32_t)bytes;
-        chunk->checksum = read_checksum(reader);
-        chunk->start = read_bytes(reader);
-        if (reader->failed || bytes == 0 || bytes > SNAPSHOT_CHUNK_BYTES_MAX ||
-            chunk->start.size > STORE_KEY_BYTES_MAX ||
-            (i > 0 && slice_compare(before, chunk->start) >= 0)) {
-            return STATUS_CHECKSUM;
-        }
-        before = chunk->start;
-    }
-    if (reader_left(reader) > 0) {
-        ancestry_decode(reader, manifest->shard_id, &manifest->ancestry);
-    }
-    for (uint32_t i = 0; i < manifest->chunk_count; i++) {
-        if (!snapshot_key_inside(manifest, manifest->chunks[i].start)) {
-            return STATUS_CHECKSUM;
-        }
-    }
-    return reader_finish(reader);
-}
+WIRE_ENCODER(struct snapshot_manifest, manifest_wire, snapshot_manifest_encode)
 
 enum status snapshot_manifest_decode(struct slice bytes,
                                      struct snapshot_manifest *out_manifest)
 {
     struct snapshot_manifest manifest = {0};
-    struct reader reader;
-    TRY(snapshot_begin(&reader, bytes));
-    TRY(snapshot_manifest_read(&reader, &manifest));
-    manifest.chunks =
-        memory_zalloc(((size_t)manifest.chunk_count + 1) * sizeof *manifest.chunks);
-    enum status status = snapshot_manifest_read_chunks(&reader, &manifest);
+    struct wire *wire = WIRE_READER(bytes, NULL);
+    manifest_wire(wire, &manifest);
+    enum status status = wire_finish(wire);
     if (status != STATUS_OK) {
         snapshot_manifest_close(&manifest);
         return status;

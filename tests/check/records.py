@@ -6,7 +6,9 @@ from collections.abc import Iterator
 
 import common
 
-GUARDED = ("shard/inventory/", "shard/customer/", "shard/placement/", "shard/base/sale")
+GUARDED = ("shard/inventory/", "shard/customer/", "shard/placement/", "shard/base/sale",
+           "shard/backup/", "shard/storage/ancestry", "shard/storage/meta_row",
+           "shard/storage/snapshot_format", "server/host/read_index")
 PRIMITIVE = re.compile(r"\b(?:encode|read)_(?:u8|le32|le64|be64|varint|zigzag|bytes|raw)\(")
 FUNCTION = re.compile(r"^(?:\w[^\n;(]*[ *])?(\w+)\([^;{]*\)\n\{\n.*?^\}", re.MULTILINE | re.DOTALL)
 # A key's id is appended to a buffer named `key`, or parsed by one of KEY_PARSERS.
@@ -32,6 +34,8 @@ ALLOWED = {
     "shard/customer/erased.c": "erased_mark",
     "shard/customer/orders.c": "orders_erase",
     "shard/inventory/query/token.c": "token_encode",
+    # These put a shard's id before a compressed frame.
+    "shard/backup/backup_format.c": "backup_page_encode|backup_unpack_page",
     # These join names with separators.
     "shard/inventory/delivery/delivery_list.c": "list_token",
     "shard/inventory/delivery/packing_list.c": "put_name|packing_append",
