@@ -3,6 +3,7 @@
 
 #include "shard/base/feature_level.h"
 #include "shard/base/utf8.h"
+#include "shard/base/uuid.h"
 
 static bool identifier_character(uint8_t c)
 {
@@ -112,13 +113,5 @@ void uuid7_make(struct rng *rng, int64_t wall_ms, char out_text[UUID_TEXT_BYTES 
 {
     uint64_t high = (uint64_t)wall_ms << 16 | 0x7000 | (rng_next(rng) & 0xfff);
     uint64_t low = (rng_next(rng) & 0x3fffffffffffffffu) | 0x8000000000000000u;
-    for (size_t i = 0; i < UUID_TEXT_BYTES; i++) {
-        if (uuid_has_dash(i)) {
-            out_text[i++] = '-';
-        }
-        out_text[i] = "0123456789abcdef"[high >> 60];
-        high = high << 4 | low >> 60;
-        low <<= 4;
-    }
-    out_text[UUID_TEXT_BYTES] = '\0';
+    uuid_format((struct hash128){.high = high, .low = low}, out_text);
 }

@@ -69,11 +69,6 @@ struct map_node *map_find(const struct map *map, uint64_t hash, map_equal *equal
     return node;
 }
 
-void map_prefetch(const struct map *map, uint64_t hash)
-{
-    memory_prefetch(map_candidates(map, hash));
-}
-
 void map_prefetch_bucket(const struct map *map, uint64_t hash)
 {
     if (map->bucket_count > 0) {

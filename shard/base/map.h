@@ -39,9 +39,7 @@ void map_close(struct map *map);
 /* NULL when absent. */
 struct map_node *map_find(const struct map *map, uint64_t hash, map_equal *equal,
                           const void *key);
-/* Asks the memory for what map_find will read. */
-void map_prefetch(const struct map *map, uint64_t hash);
-/* The same for the bucket alone, without waiting for it: enough for a key that is absent. */
+/* Prefetches the bucket that map_find will read, which is enough for a key that is absent. */
 void map_prefetch_bucket(const struct map *map, uint64_t hash);
 /* The key must be absent. `node->hash` is set here. */
 void map_insert(struct map *map, struct map_node *node, uint64_t hash);

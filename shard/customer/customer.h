@@ -355,11 +355,7 @@ struct customer_counters {
 };
 struct customer_counters customer_counters(const struct customer_shard *shard);
 
-uint64_t customer_index(const struct customer_shard *shard); /* last entry begun */
 int64_t customer_log_ms(const struct customer_shard *shard);
-/* UUIDv7 event ids at or below this time are refused: they may have been forgotten. */
-int64_t customer_event_floor_ms(const struct customer_shard *shard);
-int64_t customer_request_floor_ms(const struct customer_shard *shard);
 /* A hash over the whole state; equal on replicas that applied the same entries, whatever
  * they flushed. Walks everything: for tests, snapshots and audits. */
 uint64_t customer_digest(const struct customer_shard *shard);

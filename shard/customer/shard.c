@@ -456,24 +456,9 @@ struct customer_counters customer_counters(const struct customer_shard *shard)
     };
 }
 
-uint64_t customer_index(const struct customer_shard *shard)
-{
-    return shard->index;
-}
-
 int64_t customer_log_ms(const struct customer_shard *shard)
 {
     return shard->log_ms;
-}
-
-int64_t customer_event_floor_ms(const struct customer_shard *shard)
-{
-    return shard->event_floor_ms;
-}
-
-int64_t customer_request_floor_ms(const struct customer_shard *shard)
-{
-    return shard->request_floor_ms;
 }
 
 static uint64_t digest_event(uint64_t digest, const struct session_event *event)
