@@ -172,9 +172,7 @@ enum status host_add(struct shard_host *host, struct replica **replica)
     list_init(&shard->telling);
     list_init(&shard->counting);
     list_init(&shard->retired);
-    memory_reserve((void **)&host->shards, &host->shard_capacity, host->shard_count + 1,
-                   sizeof(struct host_shard *));
-    host->shards[host->shard_count++] = shard;
+    MEMORY_APPEND(host->shards, host->shard_count, host->shard_capacity, shard);
     map_insert(&host->by_id, &shard->node, hash_mix(shard_id));
     heap_push(&host->ticks, &shard->tick); /* due at once: time 0 */
     /* What a replay applied is not in the store yet. */
@@ -302,10 +300,8 @@ static void host_tick(struct shard_host *host, struct moment now)
 static void host_batch_add(struct host_batch *batch, struct host_shard *shard,
                            uint64_t ticket)
 {
-    memory_reserve((void **)&batch->parts, &batch->part_capacity, batch->part_count + 1,
-                   sizeof(struct host_part));
-    batch->parts[batch->part_count++] =
-        (struct host_part){.shard = shard, .ticket = ticket};
+    MEMORY_APPEND(batch->parts, batch->part_count, batch->part_capacity,
+                  (struct host_part){.shard = shard, .ticket = ticket});
     shard->batches++;
 }
 

@@ -40,9 +40,8 @@ static void subscription_note_erased(void *context, const struct hash128 *actor)
         subscription->erased_unknown = true;
         return;
     }
-    memory_reserve((void **)&subscription->erased, &subscription->erased_capacity,
-                   subscription->erased_count + 1, sizeof *actor);
-    subscription->erased[subscription->erased_count++] = *actor;
+    MEMORY_APPEND(subscription->erased, subscription->erased_count,
+                  subscription->erased_capacity, *actor);
 }
 
 enum replica_erased subscription_take_erased(struct subscription *subscription,

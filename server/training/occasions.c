@@ -49,9 +49,7 @@ static int occasion_compare(const void *left, const void *right)
 
 static void occasions_add(struct occasions *list, struct occasion occasion)
 {
-    memory_reserve((void **)&list->items, &list->capacity, list->count + 1,
-                   sizeof occasion);
-    list->items[list->count++] = occasion;
+    MEMORY_APPEND(list->items, list->count, list->capacity, occasion);
 }
 
 static void occasions_sort(struct occasions *list)

@@ -65,9 +65,7 @@ enum status sample_add_page(struct sample *sample, struct slice page)
         }
         /* Searches sample per bucket, so the actors of a few buckets must fill all of them. */
         actor.id.high = hash_mix(actor.id.high);
-        memory_reserve((void **)&sample->actors, &sample->actor_capacity,
-                       sample->actor_count + 1, sizeof actor);
-        sample->actors[sample->actor_count++] = actor;
+        MEMORY_APPEND(sample->actors, sample->actor_count, sample->actor_capacity, actor);
         sample->event_count += actor.event_count;
     }
     return STATUS_OK;

@@ -132,9 +132,7 @@ static struct import_block *lane_block_add(struct import_lane *lane, uint64_t ba
     block->import_id = lane->import_id;
     block->base = base;
     list_init(&block->dirty);
-    memory_reserve((void **)&lane->blocks, &lane->block_capacity, lane->block_count + 1,
-                   sizeof(struct import_block *));
-    lane->blocks[lane->block_count++] = block;
+    MEMORY_APPEND(lane->blocks, lane->block_count, lane->block_capacity, block);
     return block;
 }
 
@@ -153,9 +151,7 @@ static void lane_refused_add(struct import_lanes *lanes, struct import_lane *lan
         block = lane_block_add(lane, line);
     }
     ASSERT(block->count == 0 || block->lines[block->count - 1] < line);
-    memory_reserve((void **)&block->lines, &block->capacity, block->count + 1,
-                   sizeof *block->lines);
-    block->lines[block->count++] = line;
+    MEMORY_APPEND(block->lines, block->count, block->capacity, line);
     lanes->refused_count++;
     block_mark(lanes, block);
 }

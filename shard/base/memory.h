@@ -21,6 +21,13 @@ char *memory_string(const char *string) __attribute__((malloc, returns_nonnull))
 /* Grows `*array` of `item_size` items so that `needed` fit; doubles, never shrinks. */
 void memory_reserve(void **array, size_t *capacity, size_t needed, size_t item_size);
 
+/* Appends the last argument to an array that memory_reserve grows. The array and its count are
+ * evaluated more than once. */
+#define MEMORY_APPEND(array, count, capacity, ...)                                       \
+    (memory_reserve((void **)&(array), &(capacity), (size_t)(count) + 1,                 \
+                    sizeof(__typeof__(*(array)))),                                       \
+     (void)((array)[(count)++] = (__VA_ARGS__)))
+
 #define CONTAINER_OF(pointer, type, member)                                              \
     ((type *)((uintptr_t)(pointer)-offsetof(type, member)))
 

@@ -140,9 +140,7 @@ static struct victims victims_of(const struct customer_shard *shard)
 
 static void victims_add(struct victims *victims, struct customer_row *row)
 {
-    memory_reserve((void **)&victims->rows, &victims->capacity, victims->count + 1,
-                   sizeof(void *));
-    victims->rows[victims->count++] = row;
+    MEMORY_APPEND(victims->rows, victims->count, victims->capacity, row);
     victims->work += row->event_kept + 1;
     if (row->last_ms >= victims->before_ms) {
         victims->before_ms = row->last_ms + 1;

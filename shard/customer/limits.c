@@ -118,10 +118,8 @@ static void limits_restate(struct customer_shard *shard, uint64_t from, uint64_t
                     persona_refresh_row(shard,
                                         CONTAINER_OF(node, struct customer_row, node));
                 } else if (!CONTAINER_OF(node, struct persona_node, node)->owned) {
-                    memory_reserve((void **)&owners, &capacity, count + 1,
-                                   sizeof *owners);
-                    owners[count++] =
-                        CONTAINER_OF(node, struct persona_node, node)->actor;
+                    MEMORY_APPEND(owners, count, capacity,
+                                  CONTAINER_OF(node, struct persona_node, node)->actor);
                 }
             }
         } while (rank != 0 && rank <= to - 1);

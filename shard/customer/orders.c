@@ -230,9 +230,7 @@ static void orders_acknowledge(struct customer_shard *shard, struct order_ack ac
 {
     struct orders *orders = shard->orders;
     if (shard->personas.leads && orders->ack_count < ACKS_MAX) {
-        memory_reserve((void **)&orders->acks, &orders->ack_capacity,
-                       orders->ack_count + 1, sizeof *orders->acks);
-        orders->acks[orders->ack_count++] = ack;
+        MEMORY_APPEND(orders->acks, orders->ack_count, orders->ack_capacity, ack);
     }
 }
 

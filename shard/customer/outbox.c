@@ -130,10 +130,8 @@ static void outbox_append(struct outbox *outbox, struct outbox_row *row,
                 outbox->end * sizeof *outbox->feed);
         outbox->first = 0;
     }
-    memory_reserve((void **)&outbox->feed, &outbox->capacity, outbox->end + 1,
-                   sizeof *outbox->feed);
-    outbox->feed[outbox->end++] =
-        (struct outbox_entry){trigger->position, trigger->created_ms, row};
+    MEMORY_APPEND(outbox->feed, outbox->end, outbox->capacity,
+                  (struct outbox_entry){trigger->position, trigger->created_ms, row});
 }
 
 static size_t outbox_seek(const struct outbox *outbox, uint64_t position)

@@ -121,10 +121,8 @@ struct merged {
 static void merged_add_older(struct merged *merged, uint64_t sku_hash)
 {
     struct left_out *older = &merged->older;
-    memory_reserve((void **)&older->items, &older->capacity, (size_t)older->count + 1,
-                   sizeof *older->items);
-    older->items[older->count++] =
-        (struct customer_left_out){sku_hash, 1u << CUSTOMER_EVENT_PURCHASE};
+    MEMORY_APPEND(older->items, older->count, older->capacity,
+                  (struct customer_left_out){sku_hash, 1u << CUSTOMER_EVENT_PURCHASE});
 }
 
 static enum status merged_add(struct merged *merged, struct slice attachment)

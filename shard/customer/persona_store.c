@@ -348,9 +348,8 @@ void persona_set_leads(struct customer_shard *shard, bool leads)
 void persona_reply(struct personas *personas, const struct persona_command *reply)
 {
     if (personas->leads && personas->reply_count < REPLIES_MAX) {
-        memory_reserve((void **)&personas->replies, &personas->reply_capacity,
-                       personas->reply_count + 1, sizeof *reply);
-        personas->replies[personas->reply_count++] = *reply;
+        MEMORY_APPEND(personas->replies, personas->reply_count, personas->reply_capacity,
+                      *reply);
     }
 }
 

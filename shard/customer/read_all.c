@@ -152,8 +152,7 @@ static void actor_span_add(struct actor_span *span, struct hash128 id)
 {
     if (actor_compare(&id, &span->after) > 0 && actor_compare(&id, &span->through) <= 0 &&
         (span->count == 0 || actor_compare(&id, &span->ids[span->count - 1]) != 0)) {
-        memory_reserve((void **)&span->ids, &span->capacity, span->count + 1, sizeof id);
-        span->ids[span->count++] = id;
+        MEMORY_APPEND(span->ids, span->count, span->capacity, id);
     }
 }
 

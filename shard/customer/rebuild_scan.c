@@ -123,9 +123,7 @@ static size_t scan_read_block(struct rebuild_scan *scan, uint64_t most)
     enum status status = row_events_open(&reader, scan->cursor->value);
     while (count < most && status == STATUS_OK &&
            (status = row_events_next(&reader, &event)) == STATUS_OK) {
-        memory_reserve((void **)&scan->events, &scan->event_capacity, count + 1,
-                       sizeof event);
-        scan->events[count++] = event_strip(event);
+        MEMORY_APPEND(scan->events, count, scan->event_capacity, event_strip(event));
     }
     scan->status = status == STATUS_NOT_FOUND ? STATUS_OK : status;
     scan->cost += count / EVENTS_PER_COST;
@@ -162,9 +160,7 @@ static void scan_add_piece(struct rebuild_scan *scan, struct customer_piece piec
     }
     piece.block.size = scan->block.size;
     buffer_append_slice(&scan->bytes, buffer_slice(&scan->block));
-    memory_reserve((void **)&scan->pieces, &scan->piece_capacity, scan->piece_count + 1,
-                   sizeof piece);
-    scan->pieces[scan->piece_count++] = piece;
+    MEMORY_APPEND(scan->pieces, scan->piece_count, scan->piece_capacity, piece);
 }
 
 /* Adds pieces for the actor's newest events below its run. */

@@ -185,10 +185,10 @@ static enum status load_event(struct load *load, struct customer_row *row,
         return STATUS_CHECKSUM;
     } else if (event->event.origin != CUSTOMER_ORIGIN_COPY && event->event.line == 0 &&
                event->log_ms >= customer_ids_from_ms(shard)) {
-        memory_reserve((void **)&load->ids, &load->id_capacity, load->id_count + 1,
-                       sizeof *load->ids);
-        load->ids[load->id_count++] = (struct load_id){
-            customer_event_identity(row->id, event->event.event_id), event->log_ms, row};
+        MEMORY_APPEND(
+            load->ids, load->id_count, load->id_capacity,
+            (struct load_id){customer_event_identity(row->id, event->event.event_id),
+                             event->log_ms, row});
     }
     customer_run_load(shard, row, event, ordinal);
     return STATUS_OK;
@@ -238,9 +238,7 @@ static enum status load_request(struct load *load, uint64_t anchor, struct slice
     request.id.high = load_be64(id.data);
     request.id.low = load_be64(id.data + 8);
     TRY(row_request_decode(value, &request.row));
-    memory_reserve((void **)&load->requests, &load->request_capacity,
-                   load->request_count + 1, sizeof *load->requests);
-    load->requests[load->request_count++] = request;
+    MEMORY_APPEND(load->requests, load->request_count, load->request_capacity, request);
     return STATUS_OK;
 }
 

@@ -38,9 +38,8 @@ void dataset_add(struct dataset *dataset, const struct feature_rows *rows,
         example.hits += chosen[row];
     }
     dataset->rows.count += rows->count;
-    memory_reserve((void **)&dataset->examples, &dataset->example_capacity,
-                   (size_t)dataset->example_count + 1, sizeof example);
-    dataset->examples[dataset->example_count++] = example;
+    MEMORY_APPEND(dataset->examples, dataset->example_count, dataset->example_capacity,
+                  example);
 }
 
 struct feature_rows dataset_rows(const struct dataset *dataset,

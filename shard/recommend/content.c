@@ -118,9 +118,8 @@ void content_remove(struct content_index *index, uint64_t sku_hash)
         token_take(index, sku->tokens[i], sku_places(sku)[i]);
     }
     index->skus[sku->number] = NULL;
-    memory_reserve((void **)&index->free_numbers, &index->free_capacity,
-                   index->free_count + 1, sizeof *index->free_numbers);
-    index->free_numbers[index->free_count++] = sku->number;
+    MEMORY_APPEND(index->free_numbers, index->free_count, index->free_capacity,
+                  sku->number);
     map_remove(&index->sku_index, &sku->node);
     degree_note(index, CONTENT_TOKEN_SKUS, -1);
     free(sku);

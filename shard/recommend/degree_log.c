@@ -98,9 +98,7 @@ void degree_log_note_at(struct degree_log *log, uint64_t place, uint64_t sku_has
 
 void degree_log_append(struct degree_log *log, const struct degree_change *change)
 {
-    memory_reserve((void **)&log->changes, &log->capacity, log->count + 1,
-                   sizeof *log->changes);
-    log->changes[log->count++] = *change;
+    MEMORY_APPEND(log->changes, log->count, log->capacity, *change);
 }
 
 void degree_log_combine(struct degree_log *log)

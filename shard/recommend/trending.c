@@ -151,9 +151,7 @@ static void scan_row(void *context, const struct degree_row *row)
         (query->table_count == 1 && part.score == 0)) {
         return;
     }
-    memory_reserve((void **)&trending->parts, &trending->part_capacity,
-                   trending->part_count + 1, sizeof part);
-    trending->parts[trending->part_count++] = part;
+    MEMORY_APPEND(trending->parts, trending->part_count, trending->part_capacity, part);
     /* One table has no second part of an item: the best so far are known. */
     if (query->table_count == 1 && trending->part_count == 2 * DEGREE_POPULAR_MAX) {
         trending->part_count = trending_cut(trending->parts, trending->part_count);

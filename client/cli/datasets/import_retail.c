@@ -87,9 +87,7 @@ static struct retail_sku *retail_sku_get(struct retail *retail, const char *sku_
     sku = arena_zalloc(&retail->arena, sizeof *sku);
     snprintf(sku->sku_id, sizeof sku->sku_id, "%s", sku_id);
     map_insert(&retail->sku_map, &sku->node, hash);
-    memory_reserve((void **)&retail->skus, &retail->sku_capacity, retail->sku_count + 1,
-                   sizeof(struct retail_sku *));
-    retail->skus[retail->sku_count++] = sku;
+    MEMORY_APPEND(retail->skus, retail->sku_count, retail->sku_capacity, sku);
     return sku;
 }
 
@@ -108,9 +106,8 @@ static bool retail_customer_note(struct retail *retail, const struct retail_line
     memcpy(customer->customer_id, line->customer_id, sizeof customer->customer_id);
     customer->country = arena_string(&retail->arena, line->country);
     map_insert(&retail->customer_map, &customer->node, hash);
-    memory_reserve((void **)&retail->customers, &retail->customer_capacity,
-                   retail->customer_count + 1, sizeof(struct retail_customer *));
-    retail->customers[retail->customer_count++] = customer;
+    MEMORY_APPEND(retail->customers, retail->customer_count, retail->customer_capacity,
+                  customer);
     return true;
 }
 

@@ -45,9 +45,8 @@ static bool set_item_add(struct set_reader *reader, const char *text, uint32_t b
     if (reader->item_count == SET_ITEMS_MAX) {
         return false;
     }
-    memory_reserve((void **)&reader->items, &reader->item_capacity,
-                   reader->item_count + 1, sizeof *reader->items);
-    reader->items[reader->item_count++] = (struct set_item){text, basket};
+    MEMORY_APPEND(reader->items, reader->item_count, reader->item_capacity,
+                  (struct set_item){text, basket});
     return true;
 }
 

@@ -61,9 +61,7 @@ enum set_note set_skus_note(struct set_skus *skus, const struct set_sku *sku)
                       ? entry->sku_id
                       : arena_string(&skus->arena, sku->name);
     map_insert(&skus->map, &entry->node, hash64(slice_from_string(sku->sku_id), 0));
-    memory_reserve((void **)&skus->entries, &skus->capacity, skus->count + 1,
-                   sizeof(struct set_sku_entry *));
-    skus->entries[skus->count++] = entry;
+    MEMORY_APPEND(skus->entries, skus->count, skus->capacity, entry);
     return SET_NOTED;
 }
 

@@ -155,11 +155,10 @@ void rejects_add(struct rejects *rejects, uint64_t line, const char *reason,
     if (rejects->kept_count == REJECTS_SORTED_MAX) {
         rejects_write(rejects);
     }
-    memory_reserve((void **)&rejects->kept, &rejects->kept_capacity,
-                   rejects->kept_count + 1, sizeof *rejects->kept);
-    rejects->kept[rejects->kept_count++] =
-        (struct reject){line, rejects->count++, memory_string(reason),
-                        memory_string(message), row != NULL ? memory_string(row) : NULL};
+    MEMORY_APPEND(rejects->kept, rejects->kept_count, rejects->kept_capacity,
+                  (struct reject){line, rejects->count++, memory_string(reason),
+                                  memory_string(message),
+                                  row != NULL ? memory_string(row) : NULL});
     pthread_mutex_unlock(&rejects->mutex);
 }
 
