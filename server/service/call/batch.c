@@ -87,7 +87,7 @@ enum status batch_item_problem(const struct batch_item *item,
     } else if (item->outcome != NULL && item->outcome->kind == REPLICA_SKU) {
         refusal_of_outcome(&item->outcome->inventory, names, out);
     } else {
-        problem_set(out, item->status, "", "%s", status_text(item->status));
+        check_failed(out, item->status);
     }
     return out->status;
 }

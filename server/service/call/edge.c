@@ -58,7 +58,15 @@ void edge_fail(struct edge *edge, const struct problem *problem)
 void edge_fail_status(struct edge *edge, enum status status)
 {
     struct problem problem;
-    problem_set(&problem, status, "", "%s", status_text(status));
+    check_failed(&problem, status);
+    edge_fail(edge, &problem);
+}
+
+void edge_fail_not_found(struct edge *edge, const char *field, const char *thing,
+                         struct slice id, const char *create)
+{
+    struct problem problem;
+    (void)refusal_missing(&problem, field, thing, id, create);
     edge_fail(edge, &problem);
 }
 
@@ -73,8 +81,7 @@ bool edge_failed(struct edge *edge, enum status status)
 void edge_fail_memory(struct edge *edge)
 {
     struct problem problem;
-    problem_set(&problem, STATUS_TOO_LARGE, "",
-                "the request needs too much memory; split it into smaller ones");
+    (void)edge_no_memory(&problem);
     edge_fail(edge, &problem);
 }
 
@@ -194,7 +201,7 @@ void edge_fail_again(struct edge *edge, const struct problem *problem, bool repl
 void edge_fail_decided(struct edge *edge, enum status status, bool replayed)
 {
     struct problem problem;
-    problem_set(&problem, status, "", "%s", status_text(status));
+    check_failed(&problem, status);
     edge_fail_again(edge, &problem, replayed);
 }
 
@@ -219,6 +226,52 @@ void edge_trailers(struct edge *edge, const struct replica_stamp *stamps, unsign
     }
     if (replayed) {
         rpc_call_add_trailer(edge->rpc, EDGE_REPLAYED_KEY, slice_from_string("1"));
+    }
+}
+
+void edge_reply(struct edge *edge, const struct reply *reply,
+                const ProtobufCMessage *response)
+{
+    if (reply != NULL && reply->failed) {
+        edge_fail_memory(edge);
+    } else {
+        rpc_call_reply(edge->rpc, response);
+    }
+}
+
+void edge_reply_stamped(struct edge *edge, const struct reply *reply,
+                        const ProtobufCMessage *response,
+                        const struct replica_stamp *stamps, unsigned count, bool replayed)
+{
+    if (reply == NULL || !reply->failed) {
+        edge_trailers(edge, stamps, count, replayed);
+    }
+    edge_reply(edge, reply, response);
+}
+
+ProtobufCMessage *edge_response(const struct edge *edge, struct reply *reply)
+{
+    const ProtobufCMessageDescriptor *type = rpc_call_method(edge->rpc)->response;
+    ProtobufCMessage *response = reply_take(reply, type->sizeof_message);
+    if (response != NULL) {
+        protobuf_c_message_init(type, response);
+    }
+    return response;
+}
+
+void edge_response_set(ProtobufCMessage *response, const char *name, void *value,
+                       size_t count)
+{
+    const ProtobufCFieldDescriptor *field =
+        response != NULL
+            ? protobuf_c_message_descriptor_get_field_by_name(response->descriptor, name)
+            : NULL;
+    if (field == NULL) {
+        return;
+    }
+    memcpy((char *)response + field->offset, (const void *)&value, sizeof value);
+    if (field->label == PROTOBUF_C_LABEL_REPEATED) {
+        memcpy((char *)response + field->quantifier_offset, &count, sizeof count);
     }
 }
 
@@ -253,9 +306,7 @@ static enum status edge_take_token(struct edge *edge, struct slice bytes,
     TRY(session_token_decode(bytes, service->incarnation, UINT64_MAX, &token, problem));
     if (edge->seen == NULL) {
         edge->seen = arena_copy(edge->arena, &token, sizeof token);
-        return edge->seen ? STATUS_OK
-                          : problem_set(problem, STATUS_TOO_LARGE, "", "%s",
-                                        status_text(STATUS_TOO_LARGE));
+        return edge->seen ? STATUS_OK : check_failed(problem, STATUS_TOO_LARGE);
     }
     for (unsigned i = 0; i < token.count; i++) {
         session_token_add(edge->seen, token.marks[i].shard_id, token.marks[i].index);
@@ -263,21 +314,10 @@ static enum status edge_take_token(struct edge *edge, struct slice bytes,
     return STATUS_OK;
 }
 
-bool edge_begin(struct edge *edge, struct service *service, struct rpc_call *rpc)
+enum status edge_take_session(struct edge *edge, struct problem *problem)
 {
-    struct slice token;
-    struct problem problem;
-    *edge = (struct edge){.service = service,
-                          .rpc = rpc,
-                          .arena = rpc_call_arena(rpc),
-                          .request_id = "",
-                          .deadline_us = (uint64_t)rpc_call_deadline_us(rpc)};
-    token = rpc_call_metadata(rpc, EDGE_SESSION_KEY);
-    if (token.size > 0 && edge_take_token(edge, token, &problem) != STATUS_OK) {
-        edge_fail(edge, &problem);
-        return false;
-    }
-    return true;
+    const struct slice token = rpc_call_metadata(edge->rpc, EDGE_SESSION_KEY);
+    return token.size > 0 ? edge_take_token(edge, token, problem) : STATUS_OK;
 }
 
 void edge_allow_steps(struct edge *edge)
@@ -286,21 +326,6 @@ void edge_allow_steps(struct edge *edge)
     if (edge->deadline_us != 0 && edge->deadline_us < least_us) {
         edge->deadline_us = least_us;
     }
-}
-
-void *edge_new(struct service *service, struct rpc_call *rpc, size_t size)
-{
-    struct edge edge;
-    if (!edge_begin(&edge, service, rpc)) {
-        return NULL;
-    }
-    struct edge *state = arena_zalloc(edge.arena, size);
-    if (state == NULL) {
-        edge_fail_memory(&edge);
-        return NULL;
-    }
-    *state = edge;
-    return state;
 }
 
 /* Rounds down. A bound of more than a century is as good as none. */
@@ -368,28 +393,6 @@ enum status edge_identity(struct edge *edge, const char *request_id,
 
 /* --- One shard --------------------------------------------------------------------- */
 
-struct edge_one *edge_one_new(struct service *service, struct rpc_call *rpc,
-                              const void *request)
-{
-    struct edge edge;
-    struct edge_one *one;
-    if (!edge_begin(&edge, service, rpc)) {
-        return NULL;
-    }
-    one = arena_alloc(edge.arena, sizeof *one);
-    if (one == NULL) {
-        edge_fail_memory(&edge);
-        return NULL;
-    }
-    one->edge = edge;
-    one->request = request;
-    one->refused = NULL;
-    one->user = NULL;
-    one->asked = NULL;
-    one->named = slice_of(NULL, 0);
-    return one;
-}
-
 enum status edge_address_sku(const struct edge *edge, struct inventory_command *command,
                              unsigned *out_shard, struct problem *problem)
 {
@@ -431,7 +434,7 @@ void edge_fail_call(struct edge *edge, const struct shard_call *call, enum statu
         problem_set(&problem, status, "", "shard %" PRIu64 ": %s", call->shard_id,
                     status_text(status));
     } else {
-        problem_set(&problem, status, "", "%s", status_text(status));
+        check_failed(&problem, status);
     }
     edge_fail(edge, &problem);
 }
@@ -559,7 +562,7 @@ static void edge_fail_missing(struct edge_one *one)
     } else if (query->sku_count > 0) {
         refusal_missing(&problem, "sku_id", "SKU", query->sku_ids[0], "UpsertSku");
     } else {
-        problem_set(&problem, STATUS_NOT_FOUND, "", "%s", status_text(STATUS_NOT_FOUND));
+        check_failed(&problem, STATUS_NOT_FOUND);
     }
     edge_fail(&one->edge, &problem);
 }
@@ -582,8 +585,7 @@ static void edge_ask_done(struct shard_call *call)
         edge_fail_call(&one->edge, call, call->status);
         return;
     }
-    if (one->answer.status != STATUS_OK) {
-        edge_fail_status(&one->edge, one->answer.status);
+    if (edge_failed(&one->edge, one->answer.status)) {
         return;
     }
     if (edge_check_seen(&one->edge, &call->stamp, &problem) != STATUS_OK) {
@@ -606,4 +608,22 @@ void edge_ask(struct edge_one *one, enum shard_map_table table, uint64_t hash,
     one->call.fresh = one->edge.fresh;
     one->bytes_before = one->edge.arena->used_bytes;
     edge_submit(&one->edge, &one->call, edge_ask_done);
+}
+
+void edge_ask_inventory(struct edge_one *one, struct slice id,
+                        const struct inventory_query *query, edge_finish *finish)
+{
+    one->query =
+        (struct replica_query){.kind = REPLICA_QUERY_INVENTORY, .inventory = *query};
+    edge_ask(one, SHARD_MAP_SKU, hash64(id, one->edge.service->map->hash_seed), finish);
+}
+
+void edge_one_reply(struct edge_one *one, const struct reply *reply,
+                    const ProtobufCMessage *response)
+{
+    const struct replica_outcome *outcome = one->outcome;
+    bool replayed = outcome != NULL &&
+                    (outcome->kind == REPLICA_CUSTOMER ? outcome->customer.replayed
+                                                       : outcome->inventory.replayed);
+    edge_reply_stamped(&one->edge, reply, response, &one->call.stamp, 1, replayed);
 }

@@ -26,6 +26,7 @@
 #include "server/runtime/runtime.h"
 #include "server/service/convert/check.h"
 #include "server/service/convert/refusal.h"
+#include "server/service/convert/reply.h"
 #include "shard/inventory/command.h"
 
 #define EDGE_SESSION_KEY "souk-session-bin"
@@ -63,25 +64,24 @@ void edge_fail_call(struct edge *edge, const struct shard_call *call, enum statu
  * on for at least EDGE_STEPS_US_MIN, even if its caller has stopped waiting. */
 void edge_allow_steps(struct edge *edge);
 
-/* Reads the request header souk-session-bin too. When it is refused, the call has been
- * answered and the edge is gone. */
-MUST_USE bool edge_begin(struct edge *edge, struct service *service,
-                         struct rpc_call *rpc);
-/* edge_begin for a handler's state, a zeroed struct of `size` bytes that begins with its edge. NULL
- * when the call has been answered. */
-void *edge_new(struct service *service, struct rpc_call *rpc, size_t size);
-/* The same for the type of `pointer`. It does not compile unless the edge comes first. */
-#define EDGE_NEW(pointer, service, rpc)                                                  \
-    edge_new(                                                                            \
-        service, rpc,                                                                    \
-        sizeof(char[offsetof(__typeof__(*(pointer)), edge) == 0 ? (int)sizeof *(pointer) \
-                                                                : -1]))
+/* Reads the request header souk-session-bin. */
+MUST_USE enum status edge_take_session(struct edge *edge, struct problem *problem);
 /* Takes the read options; BAD_TOKEN and INVALID. `read` may be NULL: strong. */
 MUST_USE enum status edge_read_options(struct edge *edge,
                                        const Souk__V1__ReadOptions *read,
                                        struct problem *problem);
 /* Answers the call with a refusal, and logs it. */
 void edge_fail(struct edge *edge, const struct problem *problem);
+/* The same with the arguments of problem_set. */
+#define EDGE_FAIL(edge, ...)                                                             \
+    do {                                                                                 \
+        struct problem edge_problem_;                                                    \
+        (void)problem_set(&edge_problem_, __VA_ARGS__);                                  \
+        edge_fail(edge, &edge_problem_);                                                 \
+    } while (0)
+/* The same with the arguments of refusal_missing. */
+void edge_fail_not_found(struct edge *edge, const char *field, const char *thing,
+                         struct slice id, const char *create);
 /* The same for a status alone. */
 void edge_fail_status(struct edge *edge, enum status status);
 /* Answers the call unless `status` is OK, and returns whether it did. */
@@ -92,6 +92,31 @@ void edge_fail_again(struct edge *edge, const struct problem *problem, bool repl
 void edge_fail_decided(struct edge *edge, enum status status, bool replayed);
 /* The request is too large for what is left of the call's memory. */
 void edge_fail_memory(struct edge *edge);
+/* The same error, for an intake to return. */
+static inline enum status edge_no_memory(struct problem *problem)
+{
+    (void)problem_set(problem, STATUS_TOO_LARGE, "",
+                      "the request needs too much memory; split it into smaller ones");
+    return STATUS_TOO_LARGE;
+}
+static inline enum status edge_allocated(const void *block, struct problem *problem)
+{
+    return block != NULL ? STATUS_OK : edge_no_memory(problem);
+}
+
+/* Sends the response, or fails the call if `reply` ran out of memory. `reply` may be NULL. */
+void edge_reply(struct edge *edge, const struct reply *reply,
+                const ProtobufCMessage *response);
+/* The same with edge_trailers. */
+void edge_reply_stamped(struct edge *edge, const struct reply *reply,
+                        const ProtobufCMessage *response,
+                        const struct replica_stamp *stamps, unsigned count,
+                        bool replayed);
+/* For code that serves several RPCs: an empty response of the call's type, or NULL. */
+ProtobufCMessage *edge_response(const struct edge *edge, struct reply *reply);
+/* Sets a string, a message or a repeated field of them, if the response has that field. */
+void edge_response_set(ProtobufCMessage *response, const char *name, void *value,
+                       size_t count);
 /* The trailers of an answer: what the caller has seen by now, and whether it is a replay.
  */
 void edge_trailers(struct edge *edge, const struct replica_stamp *stamps, unsigned count,
@@ -121,14 +146,13 @@ struct edge_one {
     size_t bytes_before; /* of the call's arena, before the shard was asked */
 };
 
-/* NULL when the call has been answered already. */
-struct edge_one *edge_one_new(struct service *service, struct rpc_call *rpc,
-                              const void *request);
 /* Fills the identity from a request's id and time. */
 MUST_USE enum status edge_identity(struct edge *edge, const char *request_id,
                                    const Google__Protobuf__Timestamp *request_time,
                                    struct inventory_identity *out,
                                    struct problem *problem);
+#define EDGE_IDENTITY(edge, request, out, problem)                                       \
+    edge_identity(edge, (request)->request_id, (request)->request_time, out, problem)
 /* Checks a SKU command and completes its identity. OK: `out_shard` owns it. */
 MUST_USE enum status edge_address_sku(const struct edge *edge,
                                       struct inventory_command *command,
@@ -149,5 +173,11 @@ void edge_refuse(struct edge_one *one);
 /* Asks one->query of the owner of a key. */
 void edge_ask(struct edge_one *one, enum shard_map_table table, uint64_t hash,
               edge_finish *finish);
+/* The same for an inventory query, of the shard that owns `id`. */
+void edge_ask_inventory(struct edge_one *one, struct slice id,
+                        const struct inventory_query *query, edge_finish *finish);
+/* Sends the response with the trailers of the shard's stamp and outcome. */
+void edge_one_reply(struct edge_one *one, const struct reply *reply,
+                    const ProtobufCMessage *response);
 
 #endif

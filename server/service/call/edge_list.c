@@ -90,33 +90,17 @@ void pager_continue_numbers(struct pager *pager, const uint64_t *numbers, size_t
     buffer_close(&cursor);
 }
 
-/* Sets a string, a message or a repeated field of them, if the response has that field. */
-static void response_set(ProtobufCMessage *response, const char *name, void *value,
-                         size_t count)
-{
-    const ProtobufCFieldDescriptor *field =
-        protobuf_c_message_descriptor_get_field_by_name(response->descriptor, name);
-    if (field == NULL) {
-        return;
-    }
-    memcpy((char *)response + field->offset, (const void *)&value, sizeof value);
-    if (field->label == PROTOBUF_C_LABEL_REPEATED) {
-        memcpy((char *)response + field->quantifier_offset, &count, sizeof count);
-    }
-}
-
 void *pager_response(struct pager *pager)
 {
-    const ProtobufCMessageDescriptor *type = rpc_call_method(pager->edge->rpc)->response;
-    ProtobufCMessage *response = reply_alloc(&pager->reply, type->sizeof_message);
+    ProtobufCMessage *response = edge_response(pager->edge, &pager->reply);
     if (pager->reply.failed) {
         edge_fail_memory(pager->edge);
         return NULL;
     }
-    protobuf_c_message_init(type, response);
-    response_set(response, type->fields[0].name, (void *)pager->items, pager->count);
+    edge_response_set(response, response->descriptor->fields[0].name,
+                      (void *)pager->items, pager->count);
     if (pager->next_token != NULL) {
-        response_set(response, "next_page_token", pager->next_token, 1);
+        edge_response_set(response, "next_page_token", pager->next_token, 1);
     }
     return response;
 }
@@ -125,7 +109,7 @@ void pager_reply(struct pager *pager)
 {
     const ProtobufCMessage *response = pager_response(pager);
     if (response != NULL) {
-        rpc_call_reply(pager->edge->rpc, response);
+        edge_reply(pager->edge, NULL, response);
     }
 }
 
@@ -164,17 +148,13 @@ void edge_list_reply(struct edge_list *list)
     if (response == NULL) {
         return;
     }
-    response_set(response, "stamps", (void *)stamps, stamp_count);
-    response_set(response, "stamp", stamp_count > 0 ? stamps[stamp_count - 1] : NULL, 1);
+    edge_response_set(response, "stamps", (void *)stamps, stamp_count);
+    edge_response_set(response, "stamp", stamp_count > 0 ? stamps[stamp_count - 1] : NULL,
+                      1);
     if (list->listing.amend != NULL) {
         list->listing.amend(list, reply, response);
     }
-    if (reply->failed) {
-        edge_fail_memory(&list->edge);
-        return;
-    }
-    edge_trailers(&list->edge, seen, seen_count, false);
-    rpc_call_reply(list->edge.rpc, response);
+    edge_reply_stamped(&list->edge, reply, response, seen, seen_count, false);
 }
 
 static void list_finish(void *user)
@@ -242,12 +222,10 @@ static void list_answered(struct shard_request *request)
     enum status status = list_take(list);
     if (status == STATUS_NOT_FOUND && query->locations_known &&
         request->answer.inventory.missing_count > 0) {
-        refusal_missing(&problem, "location_id", "location",
-                        request->answer.inventory.missing[0], "UpsertLocation");
-        edge_fail(&list->edge, &problem);
+        edge_fail_not_found(&list->edge, "location_id", "location",
+                            request->answer.inventory.missing[0], "UpsertLocation");
     } else if (status == STATUS_NOT_FOUND && query->sku_count == 1) {
-        refusal_missing(&problem, "sku_id", "SKU", query->sku_ids[0], "UpsertSku");
-        edge_fail(&list->edge, &problem);
+        edge_fail_not_found(&list->edge, "sku_id", "SKU", query->sku_ids[0], "UpsertSku");
     } else if (status != STATUS_OK) {
         edge_fail_status(&list->edge, status);
     } else if (edge_check_seen(&list->edge, &request->call.stamp, &problem) !=
@@ -276,12 +254,8 @@ static void list_ask(struct edge_list *list)
     shard_request_send(request, list_answered);
 }
 
-struct edge_list *edge_list_new(struct service *service, struct rpc_call *rpc)
-{
-    return edge_new(service, rpc, sizeof(struct edge_list));
-}
-
-void edge_list_start(struct edge_list *list, const struct edge_listing *listing)
+enum status edge_list_start(struct edge_list *list, const struct edge_listing *listing,
+                            struct problem *problem)
 {
     const struct service *service = list->edge.service;
     struct list_question question = {.query = {.list = listing->list,
@@ -290,16 +264,11 @@ void edge_list_start(struct edge_list *list, const struct edge_listing *listing)
                                      .table = listing->table,
                                      .only = listing->only,
                                      .page_token = listing->page_token};
-    struct problem problem;
-    if (edge_read_options(&list->edge, listing->read, &problem) != STATUS_OK ||
-        check_page_size(listing->page_size, &question.page_size, &problem) != STATUS_OK ||
-        token_open_text(service, TOKEN_PAGE, &question.page_token, list->edge.arena,
-                        &problem) != STATUS_OK ||
-        list_walk_begin(&list->walk, service->map, &question, list->edge.arena,
-                        &problem) != STATUS_OK) {
-        edge_fail(&list->edge, &problem);
-        return;
-    }
+    TRY(edge_read_options(&list->edge, listing->read, problem));
+    TRY(check_page_size(listing->page_size, &question.page_size, problem));
+    TRY(token_open_text(service, TOKEN_PAGE, &question.page_token, list->edge.arena,
+                        problem));
+    TRY(list_walk_begin(&list->walk, service->map, &question, list->edge.arena, problem));
     list->listing = *listing;
     if (listing->ask == NULL) {
         list->listing.ask = inventory_ask;
@@ -307,13 +276,5 @@ void edge_list_start(struct edge_list *list, const struct edge_listing *listing)
     }
     list->bytes_before = list->edge.arena->used_bytes;
     list_ask(list);
-}
-
-void edge_list_serve(struct service *service, struct rpc_call *rpc,
-                     const struct edge_listing *listing)
-{
-    struct edge_list *list = edge_list_new(service, rpc);
-    if (list != NULL) {
-        edge_list_start(list, listing);
-    }
+    return STATUS_OK;
 }

@@ -87,6 +87,10 @@ struct edge_listing {
     void (*finish)(struct edge_list *list);
 };
 
+/* The members of a listing that come straight from its request. */
+#define EDGE_LIST_REQUEST(request)                                                       \
+    .page_size = (request)->page_size, .page_token = (request)->page_token,              \
+    .read = (request)->read
 #define EDGE_LIST_COUNT(member) offsetof(struct inventory_answer, member)
 
 struct edge_list {
@@ -102,12 +106,9 @@ struct edge_list {
     size_t bytes_before;   /* of the call's arena, before the first shard was asked */
 };
 
-/* NULL when the call has been answered. */
-struct edge_list *edge_list_new(struct service *service, struct rpc_call *rpc);
-void edge_list_start(struct edge_list *list, const struct edge_listing *listing);
-/* Both of the above, for a request that needs no other check. */
-void edge_list_serve(struct service *service, struct rpc_call *rpc,
-                     const struct edge_listing *listing);
+MUST_USE enum status edge_list_start(struct edge_list *list,
+                                     const struct edge_listing *listing,
+                                     struct problem *problem);
 /* For a `finish` that has `item` too: sends the response. */
 void edge_list_reply(struct edge_list *list);
 char *edge_list_token(const struct edge_list *list, struct reply *reply);

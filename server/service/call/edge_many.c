@@ -18,13 +18,6 @@ struct edge_many *edge_many_from(struct edge *edge, const void *request)
     return many;
 }
 
-struct edge_many *edge_many_new(struct service *service, struct rpc_call *rpc,
-                                const void *request)
-{
-    struct edge edge;
-    return edge_begin(&edge, service, rpc) ? edge_many_from(&edge, request) : NULL;
-}
-
 static void edge_many_go_on(void *user)
 {
     struct edge_many *many = user;
@@ -114,17 +107,14 @@ enum status edge_many_by_sku(struct edge_many *many, const char *field,
 static void edge_many_fail_large(struct edge_many *many, size_t bytes)
 {
     size_t most = (size_t)many->edge.service->settings->message_max_bytes, items = 0;
-    struct problem problem;
     for (unsigned p = 0; p < many->scatter.part_count; p++) {
         items += many->scatter.parts[p]->item_count;
     }
     size_t fewer = bytes > 0 ? items * (most / 8 * 7) / bytes : items / 4;
-    problem_set(
-        &problem, STATUS_TOO_LARGE, "",
-        "the response is too large (message_max_bytes is %zu); ask for at most %zu "
-        "SKUs per request, or for fewer locations",
-        most, fewer > 0 ? fewer : 1);
-    edge_fail(&many->edge, &problem);
+    EDGE_FAIL(&many->edge, STATUS_TOO_LARGE, "",
+              "the response is too large (message_max_bytes is %zu); ask for at most %zu "
+              "SKUs per request, or for fewer locations",
+              most, fewer > 0 ? fewer : 1);
 }
 
 bool edge_many_fits(struct edge_many *many, const struct reply *reply,
@@ -152,9 +142,8 @@ bool edge_many_read_ok(struct edge_many *many)
         if (status == STATUS_NOT_FOUND && part->query.kind == REPLICA_QUERY_INVENTORY &&
             part->query.inventory.locations_known &&
             part->answer.inventory.missing_count > 0) {
-            refusal_missing(&problem, "location_ids", "location",
-                            part->answer.inventory.missing[0], "UpsertLocation");
-            edge_fail(&many->edge, &problem);
+            edge_fail_not_found(&many->edge, "location_ids", "location",
+                                part->answer.inventory.missing[0], "UpsertLocation");
             return false;
         }
         if (status == STATUS_TOO_LARGE && part->query.kind == REPLICA_QUERY_INVENTORY &&
@@ -177,17 +166,15 @@ bool edge_many_read_ok(struct edge_many *many)
 bool edge_many_fenced_halfway(struct edge_many *many)
 {
     bool applied = false, fenced = false;
-    struct problem problem;
     for (unsigned p = 0; p < many->scatter.part_count; p++) {
         applied |= many->scatter.parts[p]->status == STATUS_OK;
         fenced |= many->scatter.parts[p]->status == STATUS_CANCELLED;
     }
     if (applied && fenced) {
-        problem_set(
-            &problem, STATUS_CANCELLED, "",
+        EDGE_FAIL(
+            &many->edge, STATUS_CANCELLED, "",
             "this request was only partly applied, and GetOutcome has fenced the rest; "
             "complete it with a new request_id");
-        edge_fail(&many->edge, &problem);
     }
     return applied && fenced;
 }

@@ -18,10 +18,7 @@ struct edge_many {
     bool allow_partial; /* a read of a shard without a quorum counts as an empty answer */
 };
 
-/* Both return NULL when the call has been answered. */
-struct edge_many *edge_many_new(struct service *service, struct rpc_call *rpc,
-                                const void *request);
-/* Continues a call that was begun. */
+/* Continues a call that was begun. NULL when the call has been answered. */
 struct edge_many *edge_many_from(struct edge *edge, const void *request);
 
 /* The routing keys of a request's SKU ids. INVALID: not 1 to batch_max_items valid ids. */

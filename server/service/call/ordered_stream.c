@@ -59,7 +59,7 @@ static void ordered_stream_flush(struct ordered_stream *ordered)
         ordered_stream_finish(ordered, NULL);
     } else if (ordered->draining) {
         struct problem problem;
-        problem_set(&problem, STATUS_DRAINING, "", "%s", status_text(STATUS_DRAINING));
+        check_failed(&problem, STATUS_DRAINING);
         ordered_stream_finish(ordered, &problem);
     }
 }

@@ -64,5 +64,12 @@ void ordered_stream_on_malformed(struct rpc_stream *stream, const struct problem
                                  void *user);
 void ordered_stream_on_done(struct rpc_stream *stream, const struct rpc_status *status,
                             void *user);
+/* The events of such a stream, for its RPC_STREAM. */
+#define ORDERED_STREAM_EVENTS                                                            \
+    {                                                                                    \
+        .half_close = ordered_stream_on_half_close,                                      \
+        .writable = ordered_stream_on_writable, .draining = ordered_stream_on_draining,  \
+        .malformed = ordered_stream_on_malformed, .done = ordered_stream_on_done         \
+    }
 
 #endif

@@ -17,7 +17,6 @@
 #include "server/coordinator/sku_codes.h"
 #include "server/service/call/batch.h"
 #include "server/service/call/service_private.h"
-#include "server/service/catalog/product.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
 #include "shard/base/buffer.h"
@@ -130,12 +129,8 @@ static void generate_reply(struct generate *generate, const struct batch_item *i
     for (unsigned i = 0; i < generate->stamp_count && !reply.failed; i++) {
         response.stamps[response.n_stamps++] = reply_stamp(&reply, &generate->stamps[i]);
     }
-    if (reply.failed) {
-        edge_fail_memory(edge);
-        return;
-    }
-    edge_trailers(edge, generate->stamps, generate->stamp_count, replayed);
-    souk__v1__catalog_service__generate_skus__reply(edge->rpc, &response);
+    edge_reply_stamped(edge, &reply, &response.base, generate->stamps,
+                       generate->stamp_count, replayed);
 }
 
 /* --- Upserts ------------------------------------------------------------------------ */
@@ -255,7 +250,6 @@ static void generate_looked(struct edge_many *many)
 {
     struct generate *generate = many->user;
     struct slice first = slice_of(NULL, 0);
-    struct problem problem;
     uint32_t collisions = 0;
     bool read = edge_many_read_ok(many);
     for (unsigned p = 0; read && p < many->scatter.part_count; p++) {
@@ -263,11 +257,10 @@ static void generate_looked(struct edge_many *many)
     }
     generate->stamp_count = scatter_stamps(&many->scatter, generate->stamps);
     if (read && collisions > 0) {
-        problem_set(&problem, STATUS_ALREADY_EXISTS, "code_template",
-                    "code_template: '%.*s' and %u more are ids or aliases of other SKUs; "
-                    "nothing was written",
-                    (int)first.size, (const char *)first.data, collisions - 1);
-        edge_fail(&generate->one->edge, &problem);
+        EDGE_FAIL(&generate->one->edge, STATUS_ALREADY_EXISTS, "code_template",
+                  "code_template: '%.*s' and %u more are ids or aliases of other SKUs; "
+                  "nothing was written",
+                  (int)first.size, (const char *)first.data, collisions - 1);
     }
     if (!read || collisions > 0) {
         return;
@@ -347,38 +340,20 @@ static enum status generate_base(const Souk__V1__GenerateSkusRequest *request,
                       generate->one->edge.arena, &generate->base, problem);
 }
 
-void generate_call(struct rpc_call *rpc, const Souk__V1__GenerateSkusRequest *request,
-                   void *context)
+RPC_INTAKE(GenerateSkus, edge_one, one)
 {
-    struct edge_one *one = edge_one_new(context, rpc, request);
-    struct generate *generate;
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    generate = arena_zalloc(one->edge.arena, sizeof *generate);
-    if (generate == NULL) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
+    struct generate *generate = arena_zalloc(edge->arena, sizeof *generate);
+    TRY(edge_allocated(generate, problem));
     generate->one = one;
     generate->validate_only = request->validate_only;
     one->user = generate;
-    if (edge_identity(&one->edge, request->request_id, request->request_time,
-                      &generate->identity, &problem) != STATUS_OK ||
-        check_id("product_id", request->product_id, &generate->product_id, &problem) !=
-            STATUS_OK ||
-        check_text("code_template", request->code_template, INVENTORY_TEXT_BYTES_MAX,
-                   &generate->template_text, &problem) != STATUS_OK ||
-        generate_base(request, generate, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
-    one->query =
-        (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                               .inventory = {.kind = INVENTORY_QUERY_PRODUCT,
-                                             .product_id = generate->product_id}};
-    edge_ask(one, SHARD_MAP_SKU,
-             hash64(generate->product_id, one->edge.service->map->hash_seed),
-             generate_got_product);
+    TRY(EDGE_IDENTITY(edge, request, &generate->identity, problem));
+    TRY(check_id("product_id", request->product_id, &generate->product_id, problem));
+    TRY(check_text("code_template", request->code_template, INVENTORY_TEXT_BYTES_MAX,
+                   &generate->template_text, problem));
+    TRY(generate_base(request, generate, problem));
+    const struct inventory_query query = {.kind = INVENTORY_QUERY_PRODUCT,
+                                          .product_id = generate->product_id};
+    edge_ask_inventory(one, generate->product_id, &query, generate_got_product);
+    return STATUS_OK;
 }

@@ -13,20 +13,11 @@
 
 /* --- Writing ----------------------------------------------------------------------- */
 
-static void location_reply(struct edge_one *one)
+RPC_REPLY(location_reply, UpsertLocation, upsert_location)
 {
     const struct inventory_outcome *outcome = &one->outcome->inventory;
-    struct reply reply = {.arena = one->edge.arena};
-    Souk__V1__UpsertLocationResponse response = SOUK__V1__UPSERT_LOCATION_RESPONSE__INIT;
-    response.location = reply_location(&reply, &outcome->location);
-    response.created = outcome->created;
-    response.stamp = reply_stamp(&reply, &one->call.stamp);
-    if (reply.failed) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    edge_trailers(&one->edge, &one->call.stamp, 1, outcome->replayed);
-    souk__v1__location_service__upsert_location__reply(one->edge.rpc, &response);
+    response->location = reply_location(reply, &outcome->location);
+    response->created = outcome->created;
 }
 
 static void location_copied(struct edge_many *many)
@@ -75,121 +66,76 @@ static void location_would_be(struct edge_one *one,
     struct reply reply = {.arena = one->edge.arena};
     Souk__V1__UpsertLocationResponse response = SOUK__V1__UPSERT_LOCATION_RESPONSE__INIT;
     response.location = reply_location(&reply, location);
-    if (reply.failed) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    souk__v1__location_service__upsert_location__reply(one->edge.rpc, &response);
+    edge_reply(&one->edge, &reply, &response.base);
 }
 
 static void location_compared(struct edge_one *one)
 {
     const struct inventory_location_upsert *upsert = one->user;
-    struct problem problem;
     if (one->answer.inventory.locations[0].etag != upsert->etag) {
-        problem_set(&problem, STATUS_ETAG_MISMATCH, "location.etag", "%s",
-                    status_text(STATUS_ETAG_MISMATCH));
-        edge_fail(&one->edge, &problem);
+        EDGE_FAIL(&one->edge, STATUS_ETAG_MISMATCH, "location.etag", "%s",
+                  status_text(STATUS_ETAG_MISMATCH));
         return;
     }
     location_would_be(one, &upsert->location);
 }
 
 /* validate_only: with an etag the location has to be there, and as it was. */
-static void location_validate(struct edge_one *one,
-                              const struct inventory_command *command)
+static enum status location_validate(struct edge_one *one,
+                                     const struct inventory_command *command,
+                                     struct problem *problem)
 {
     const struct inventory_location_upsert *upsert = &command->location_upsert;
     struct inventory_location_upsert *kept =
         arena_copy(one->edge.arena, upsert, sizeof *upsert);
-    struct problem problem;
-    if (kept == NULL) {
-        edge_fail_memory(&one->edge);
-    } else if (service_check_command(one->edge.service, command, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-    } else if (upsert->etag == 0) {
+    TRY(edge_allocated(kept, problem));
+    TRY(service_check_command(one->edge.service, command, problem));
+    if (upsert->etag == 0) {
         location_would_be(one, &upsert->location);
     } else {
         struct slice *id = &kept->location.location_id;
         one->user = kept;
-        one->query =
-            (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                                   .inventory = {.kind = INVENTORY_QUERY_LOCATION,
-                                                 .location_ids = id,
-                                                 .location_count = 1}};
-        edge_ask(one, SHARD_MAP_SKU, hash64(*id, one->edge.service->map->hash_seed),
-                 location_compared);
+        const struct inventory_query query = {
+            .kind = INVENTORY_QUERY_LOCATION, .location_ids = id, .location_count = 1};
+        edge_ask_inventory(one, *id, &query, location_compared);
     }
+    return STATUS_OK;
 }
 
-static void location_upsert(struct rpc_call *rpc,
-                            const Souk__V1__UpsertLocationRequest *request, void *context)
+RPC_INTAKE(UpsertLocation, edge_one, one)
 {
-    struct edge_one *one = edge_one_new(context, rpc, request);
     struct inventory_command command = {.kind = INVENTORY_LOCATION_UPSERT};
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    if (edge_identity(&one->edge, request->request_id, request->request_time,
-                      &command.identity, &problem) != STATUS_OK ||
-        intake_location(request->location, request->update_mask, one->edge.arena,
-                        &command.location_upsert, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
+    TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
+    TRY(intake_location(request->location, request->update_mask, edge->arena,
+                        &command.location_upsert, problem));
     if (request->validate_only) {
-        location_validate(one, &command);
-        return;
+        return location_validate(one, &command, problem);
     }
-    location_repair_schedule(one->edge.service->location_repair);
-    edge_allow_steps(&one->edge);
+    location_repair_schedule(service->location_repair);
+    edge_allow_steps(edge);
     edge_propose_sku(one, &command, location_upserted);
+    return STATUS_OK;
 }
 
 /* --- Reading ----------------------------------------------------------------------- */
 
-static void location_got(struct edge_one *one)
+RPC_REPLY(location_got, GetLocation, get_location)
 {
-    struct reply reply = {.arena = one->edge.arena};
-    Souk__V1__GetLocationResponse response = SOUK__V1__GET_LOCATION_RESPONSE__INIT;
     if (one->answer.inventory.location_count > 0) {
-        response.location = reply_location(&reply, &one->answer.inventory.locations[0]);
+        response->location = reply_location(reply, &one->answer.inventory.locations[0]);
     }
-    response.stamp = reply_stamp(&reply, &one->call.stamp);
-    if (reply.failed) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    edge_trailers(&one->edge, &one->call.stamp, 1, false);
-    souk__v1__location_service__get_location__reply(one->edge.rpc, &response);
 }
 
-static void location_get(struct rpc_call *rpc,
-                         const Souk__V1__GetLocationRequest *request, void *context)
+RPC_INTAKE(GetLocation, edge_one, one)
 {
-    struct service *service = context;
-    struct edge_one *one = edge_one_new(service, rpc, request);
-    struct slice *id;
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    id = arena_alloc(one->edge.arena, sizeof *id);
-    if (id == NULL) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    if (check_id("location_id", request->location_id, id, &problem) != STATUS_OK ||
-        edge_read_options(&one->edge, request->read, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
-    one->query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                                        .inventory = {.kind = INVENTORY_QUERY_LOCATION,
-                                                      .location_ids = id,
-                                                      .location_count = 1}};
-    edge_ask(one, SHARD_MAP_SKU, hash64(*id, service->map->hash_seed), location_got);
+    struct slice *id = arena_alloc(edge->arena, sizeof *id);
+    TRY(edge_allocated(id, problem));
+    TRY(check_id("location_id", request->location_id, id, problem));
+    TRY(edge_read_options(edge, request->read, problem));
+    const struct inventory_query query = {
+        .kind = INVENTORY_QUERY_LOCATION, .location_ids = id, .location_count = 1};
+    edge_ask_inventory(one, *id, &query, location_got);
+    return STATUS_OK;
 }
 
 static void *location_item(const struct edge_list *list, struct reply *reply,
@@ -199,28 +145,14 @@ static void *location_item(const struct edge_list *list, struct reply *reply,
     return reply_location(reply, &page->answer.inventory.locations[index]);
 }
 
-static void location_list(struct rpc_call *rpc,
-                          const Souk__V1__ListLocationsRequest *request, void *context)
+RPC_INTAKE(ListLocations, edge_list, list)
 {
     /* Homes alone: each location once, from the shard that decides about it. */
-    edge_list_serve(
-        context, rpc,
-        &(struct edge_listing){
-            .list = PAGE_LIST_LOCATIONS,
-            .page_size = request->page_size,
-            .page_token = request->page_token,
-            .read = request->read,
-            .query = {.kind = INVENTORY_QUERY_LOCATION_LIST, .homes_only = true},
-            .count_offset = EDGE_LIST_COUNT(location_count),
-            .item = location_item});
-}
-
-void location_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__location_service__handlers handlers = {
-        .upsert_location = location_upsert,
-        .get_location = location_get,
-        .list_locations = location_list,
-    };
-    souk__v1__location_service__register(server, &handlers, service);
+    const struct edge_listing listing = {
+        .list = PAGE_LIST_LOCATIONS,
+        EDGE_LIST_REQUEST(request),
+        .query = {.kind = INVENTORY_QUERY_LOCATION_LIST, .homes_only = true},
+        .count_offset = EDGE_LIST_COUNT(location_count),
+        .item = location_item};
+    return edge_list_start(list, &listing, problem);
 }

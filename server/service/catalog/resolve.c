@@ -5,8 +5,6 @@
  * row names. The row says whose the identifier is, the SKU whether it lists it: a SKU that
  * was never written with it is not found under it.
  */
-#include "server/service/catalog/resolve.h"
-
 #include "proto/souk/v1/catalog.grpc-c.h"
 #include "server/service/call/edge.h"
 #include "server/service/call/service_private.h"
@@ -40,22 +38,16 @@ static void resolve_reply(struct resolve *resolve, const struct inventory_sku *s
     for (unsigned i = 0; i < resolve->reads && !reply.failed; i++) {
         response.stamps[response.n_stamps++] = reply_stamp(&reply, &resolve->stamps[i]);
     }
-    if (reply.failed) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    edge_trailers(&one->edge, resolve->stamps, resolve->reads, false);
-    souk__v1__catalog_service__resolve_identifier__reply(one->edge.rpc, &response);
+    edge_reply_stamped(&one->edge, &reply, &response.base, resolve->stamps,
+                       resolve->reads, false);
 }
 
 static void resolve_fail(struct resolve *resolve, const char *why, struct slice sku_id)
 {
-    struct problem problem;
-    problem_set(&problem, STATUS_NOT_FOUND, "identifier",
-                "no SKU is found under '%.*s'%s%.*s", (int)resolve->asked.size,
-                (const char *)resolve->asked.data, why, (int)sku_id.size,
-                (const char *)sku_id.data);
-    edge_fail(&resolve->one->edge, &problem);
+    EDGE_FAIL(&resolve->one->edge, STATUS_NOT_FOUND, "identifier",
+              "no SKU is found under '%.*s'%s%.*s", (int)resolve->asked.size,
+              (const char *)resolve->asked.data, why, (int)sku_id.size,
+              (const char *)sku_id.data);
 }
 
 /* Whether the SKU lists the identifier, and as what. */
@@ -115,24 +107,19 @@ static void resolve_got_sku(struct edge_one *one)
 static void resolve_ask_sku(struct resolve *resolve)
 {
     struct edge_one *one = resolve->one;
-    one->query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                                        .inventory = {.kind = INVENTORY_QUERY_SKU_BATCH,
-                                                      .sku_ids = &resolve->alias.sku_id,
-                                                      .sku_count = 1}};
-    edge_ask(one, SHARD_MAP_SKU,
-             hash64(resolve->alias.sku_id, one->edge.service->map->hash_seed),
-             resolve_got_sku);
+    const struct inventory_query query = {.kind = INVENTORY_QUERY_SKU_BATCH,
+                                          .sku_ids = &resolve->alias.sku_id,
+                                          .sku_count = 1};
+    edge_ask_inventory(one, resolve->alias.sku_id, &query, resolve_got_sku);
 }
 
 static void resolve_ask(struct resolve *resolve, struct slice identifier,
                         edge_finish *finish)
 {
     struct edge_one *one = resolve->one;
-    one->query = (struct replica_query){
-        .kind = REPLICA_QUERY_INVENTORY,
-        .inventory = {.kind = INVENTORY_QUERY_IDENTIFIER, .identifier = identifier}};
-    edge_ask(one, SHARD_MAP_SKU, hash64(identifier, one->edge.service->map->hash_seed),
-             finish);
+    const struct inventory_query query = {.kind = INVENTORY_QUERY_IDENTIFIER,
+                                          .identifier = identifier};
+    edge_ask_inventory(one, identifier, &query, finish);
 }
 
 static void resolve_found(struct edge_one *one)
@@ -154,30 +141,17 @@ static void resolve_found(struct edge_one *one)
     }
 }
 
-void resolve_identifier(struct rpc_call *rpc,
-                        const Souk__V1__ResolveIdentifierRequest *request, void *context)
+RPC_INTAKE(ResolveIdentifier, edge_one, one)
 {
-    struct edge_one *one = edge_one_new(context, rpc, request);
-    struct resolve *resolve;
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    resolve = arena_zalloc(one->edge.arena, sizeof *resolve);
-    if (resolve == NULL) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    if (check_id("identifier", request->identifier, &resolve->asked, &problem) !=
-            STATUS_OK ||
-        edge_read_options(&one->edge, request->read, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
+    struct resolve *resolve = arena_zalloc(edge->arena, sizeof *resolve);
+    TRY(edge_allocated(resolve, problem));
+    TRY(check_id("identifier", request->identifier, &resolve->asked, problem));
+    TRY(edge_read_options(edge, request->read, problem));
     resolve->one = one;
-    resolve->canonical = inventory_identifier_canonical(resolve->asked, one->edge.arena);
+    resolve->canonical = inventory_identifier_canonical(resolve->asked, edge->arena);
     one->user = resolve;
     resolve_ask(resolve, resolve->asked, resolve_found);
+    return STATUS_OK;
 }
 
 /* --- All of them --------------------------------------------------------------------- */
@@ -196,15 +170,12 @@ static void *resolve_item(const struct edge_list *list, struct reply *reply,
     return out;
 }
 
-void resolve_list(struct rpc_call *rpc, const Souk__V1__ListIdentifiersRequest *request,
-                  void *context)
+RPC_INTAKE(ListIdentifiers, edge_list, list)
 {
-    edge_list_serve(context, rpc,
-                    &(struct edge_listing){.list = PAGE_LIST_IDENTIFIERS,
-                                           .page_size = request->page_size,
-                                           .page_token = request->page_token,
-                                           .read = request->read,
-                                           .query = {.kind = INVENTORY_QUERY_ALIAS_LIST},
-                                           .count_offset = EDGE_LIST_COUNT(alias_count),
-                                           .item = resolve_item});
+    const struct edge_listing listing = {.list = PAGE_LIST_IDENTIFIERS,
+                                         EDGE_LIST_REQUEST(request),
+                                         .query = {.kind = INVENTORY_QUERY_ALIAS_LIST},
+                                         .count_offset = EDGE_LIST_COUNT(alias_count),
+                                         .item = resolve_item};
+    return edge_list_start(list, &listing, problem);
 }

@@ -231,8 +231,7 @@ static void sku_write_reserved(struct edge_many *many)
     struct sku_write *write = batch->user;
     struct edge_one *one = write->one;
     enum status status = sku_write_collect(write, batch);
-    if (status != STATUS_OK) {
-        edge_fail_status(&one->edge, status);
+    if (edge_failed(&one->edge, status)) {
         return;
     }
     if (write->holder.size > 0) {
@@ -241,33 +240,28 @@ static void sku_write_reserved(struct edge_many *many)
     edge_propose_sku(one, &write->command, sku_write_decided);
 }
 
-void sku_write(struct edge_one *one, const struct inventory_command *command,
-               edge_finish *finish)
+enum status sku_write(struct edge_one *one, const struct inventory_command *command,
+                      edge_finish *finish, struct problem *problem)
 {
     struct inventory_command reserve = {.kind = INVENTORY_ALIAS_RESERVE};
-    struct problem problem;
     struct sku_write *write = sku_write_new(one, command);
-    if (write == NULL) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
+    TRY(edge_allocated(write, problem));
     write->finish = finish;
     one->user = write;
     one->refused = sku_write_decided;
     if (write->count == 0) {
         write->settled = true;
         edge_propose_sku(one, &write->command, sku_write_decided);
-        return;
+        return STATUS_OK;
     }
-    if (service_check_command(one->edge.service, command, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem); /* refused before it leaves a trace */
-        return;
-    }
+    /* It is refused before it leaves a trace. */
+    TRY(service_check_command(one->edge.service, command, problem));
     edge_allow_steps(&one->edge);
     reserve.alias_reserve = (struct inventory_alias_reserve){
         .sku_id = command->sku_upsert.sku.sku_id, .by = write->by};
     sku_write_spread(write, &reserve, &reserve.alias_reserve.identifier,
                      sku_write_reserved);
+    return STATUS_OK;
 }
 
 /* --- Without writing -------------------------------------------------------------------- */
@@ -291,11 +285,9 @@ static void sku_trial_ask(struct sku_trial *trial)
         identifier = inventory_identifier_canonical(
             sku_write_named(&trial->write, trial->asked - 1, path), one->edge.arena);
     }
-    one->query = (struct replica_query){
-        .kind = REPLICA_QUERY_INVENTORY,
-        .inventory = {.kind = INVENTORY_QUERY_IDENTIFIER, .identifier = identifier}};
-    edge_ask(one, SHARD_MAP_SKU, hash64(identifier, one->edge.service->map->hash_seed),
-             sku_trial_answered);
+    const struct inventory_query query = {.kind = INVENTORY_QUERY_IDENTIFIER,
+                                          .identifier = identifier};
+    edge_ask_inventory(one, identifier, &query, sku_trial_answered);
 }
 
 /* What the SKU's own shard would say of it. */
@@ -349,22 +341,16 @@ static void sku_trial_answered(struct edge_one *one)
     }
 }
 
-void sku_write_try(struct edge_one *one, const struct inventory_command *command,
-                   edge_finish *finish)
+enum status sku_write_try(struct edge_one *one, const struct inventory_command *command,
+                          edge_finish *finish, struct problem *problem)
 {
     struct sku_trial *trial = arena_zalloc(one->edge.arena, sizeof *trial);
-    struct problem problem;
-    if (trial == NULL) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    if (service_check_command(one->edge.service, command, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
+    TRY(edge_allocated(trial, problem));
+    TRY(service_check_command(one->edge.service, command, problem));
     trial->write = (struct sku_write){.one = one, .finish = finish, .command = *command};
     trial->all = sku_write_count(&command->sku_upsert);
     one->user = trial;
     one->asked = &trial->write.command;
     sku_trial_ask(trial);
+    return STATUS_OK;
 }

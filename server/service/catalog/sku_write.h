@@ -14,11 +14,13 @@
 #include "server/service/call/edge.h"
 
 /* The command has its identity; it is copied. `finish` as in edge_propose_sku. */
-void sku_write(struct edge_one *one, const struct inventory_command *command,
-               edge_finish *finish);
+MUST_USE enum status sku_write(struct edge_one *one,
+                               const struct inventory_command *command,
+                               edge_finish *finish, struct problem *problem);
 /* Whether it could be written now: asks the same owners, and changes nothing. `finish` finds
  * the command in one->asked. */
-void sku_write_try(struct edge_one *one, const struct inventory_command *command,
-                   edge_finish *finish);
+MUST_USE enum status sku_write_try(struct edge_one *one,
+                                   const struct inventory_command *command,
+                                   edge_finish *finish, struct problem *problem);
 
 #endif

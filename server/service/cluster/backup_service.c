@@ -107,7 +107,7 @@ static void backup_reply(struct backup_run *run, struct moment now)
     response.pause_ms =
         (uint32_t)((now.monotonic_us - run->started.monotonic_us + 999) / 1000);
     log_event(LOG_INFO, "backup started", LOG_U64("pause_ms", response.pause_ms));
-    souk__v1__backup_service__begin_backup__reply(run->edge.rpc, &response);
+    edge_reply(&run->edge, NULL, &response.base);
 }
 
 static void backup_refuse(struct backup_run *run)
@@ -194,20 +194,13 @@ static void backup_add_part(struct backup_run *run, struct backup_shard shard)
     run->parts[run->part_count++].shard = shard;
 }
 
-static void backup_begin(struct rpc_call *rpc,
-                         const Souk__V1__BeginBackupRequest *request, void *context)
+RPC_INTAKE(BeginBackup, backup_run, run)
 {
-    struct backup_run *run = EDGE_NEW(run, context, rpc);
-    (void)request;
-    if (run == NULL) {
-        return;
-    }
-    const struct shard_map *map = run->edge.service->map;
+    const struct shard_map *map = service->map;
     size_t count = 1 + (size_t)shard_map_count(map, SHARD_MAP_SKU) +
                    shard_map_count(map, SHARD_MAP_CUSTOMER);
-    run->parts =
-        arena_zalloc(arena_child(run->edge.arena, 0), count * sizeof *run->parts);
-    scatter_init(&run->scatter, &run->edge);
+    run->parts = arena_zalloc(arena_child(edge->arena, 0), count * sizeof *run->parts);
+    scatter_init(&run->scatter, edge);
     run->started = service_now();
     souk__internal__v1__shard_backup_request__init(&run->request);
     run->request.step = STEP(PAUSE);
@@ -227,6 +220,7 @@ static void backup_begin(struct rpc_call *rpc,
     backup_add_part(run, (struct backup_shard){.shard_id = DIRECTORY_SHARD_ID,
                                                .table = KEY_TABLE_DIRECTORY});
     backup_round(run, run->started.monotonic_us + BACKUP_PAUSE_ROUND_US, 0);
+    return STATUS_OK;
 }
 
 struct backup_reading {
@@ -246,18 +240,15 @@ static void backup_page_read(struct shard_request *request)
     bool failed = false;
     if (status == STATUS_SHARD_MOVING || status == STATUS_NOT_LEADER ||
         status == STATUS_EPOCH_CHANGED) {
-        struct problem problem;
-        problem_set(
-            &problem, STATUS_NOT_FOUND, "page_token",
+        EDGE_FAIL(
+            &reading->edge, STATUS_NOT_FOUND, "page_token",
             "node %s no longer has shard %llu pinned: it restarted, the replica moved, "
             "or the backup was read too slowly; start a new backup",
             service_node_label(reading->edge.service, call->at_node).text,
             (unsigned long long)call->shard_id);
-        edge_fail(&reading->edge, &problem);
         return;
     }
-    if (status != STATUS_OK) {
-        edge_fail_status(&reading->edge, status);
+    if (edge_failed(&reading->edge, status)) {
         return;
     }
     response.page = shard->page;
@@ -272,25 +263,16 @@ static void backup_page_read(struct shard_request *request)
         edge_fail_memory(&reading->edge);
         return;
     }
-    souk__v1__backup_service__read_backup__reply(reading->edge.rpc, &response);
+    edge_reply(&reading->edge, NULL, &response.base);
 }
 
-static void backup_read_page(struct rpc_call *rpc,
-                             const Souk__V1__ReadBackupRequest *request, void *context)
+RPC_INTAKE(ReadBackup, backup_reading, reading)
 {
-    struct backup_reading *reading = EDGE_NEW(reading, context, rpc);
     struct slice token = slice_of(request->page_token.data, request->page_token.len);
     Souk__Internal__V1__ShardBackupRequest asked =
         SOUK__INTERNAL__V1__SHARD_BACKUP_REQUEST__INIT;
-    struct problem problem;
     struct reader reader;
-    if (reading == NULL) {
-        return;
-    }
-    if (token_open(context, TOKEN_BACKUP, &token, NULL, &problem) != STATUS_OK) {
-        edge_fail(&reading->edge, &problem);
-        return;
-    }
+    TRY(token_open(service, TOKEN_BACKUP, &token, NULL, problem));
     reader_init(&reader, token);
     asked.step = STEP(READ);
     asked.backup_id = reading->backup_id = read_le64(&reader);
@@ -298,22 +280,13 @@ static void backup_read_page(struct rpc_call *rpc,
     uint64_t node_id = read_varint(&reader);
     struct slice key = read_bytes(&reader);
     if (reader_finish(&reader) != STATUS_OK || node_id == 0 || asked.backup_id == 0) {
-        edge_fail_status(&reading->edge, STATUS_BAD_TOKEN);
-        return;
+        return check_failed(problem, STATUS_BAD_TOKEN);
     }
     asked.from_key = (ProtobufCBinaryData){key.size, (uint8_t *)(uintptr_t)key.data};
-    shard_request_init(&reading->request, &reading->edge, to_replica(shard_id, node_id));
+    shard_request_init(&reading->request, edge, to_replica(shard_id, node_id));
     SHARD_QUERY(&reading->request, BACKUP, &asked);
     /* Any index: the pinned state is asked for, of a replica that need not lead any more. */
     reading->request.query.at_index = 1;
     shard_request_send(&reading->request, backup_page_read);
-}
-
-void backup_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__backup_service__handlers handlers = {
-        .begin_backup = backup_begin,
-        .read_backup = backup_read_page,
-        .record_backup = last_backup_record};
-    souk__v1__backup_service__register(server, &handlers, service);
+    return STATUS_OK;
 }

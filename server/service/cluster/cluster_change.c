@@ -58,7 +58,7 @@ static void change_refuse(struct cluster_change *change, enum status status)
     unsigned long long node = command->node_id, shard = command->shard_id;
     const struct node_label label = service_node_label(change->edge.service, node);
     struct problem problem;
-    problem_set(&problem, status, "", "%s", status_text(status));
+    check_failed(&problem, status);
     switch ((int)status) {
     case STATUS_ALREADY_EXISTS:
         problem_set(&problem, status, "",
@@ -107,17 +107,12 @@ static void change_reply_init(struct cluster_change *change)
     response.cluster_id = reply_text(&reply, slice_from_string(service->cluster_id));
     response.node_id = service->options.node_id;
     response.peer_address = reply_text(&reply, slice_from_string(change->peer_address));
-    if (reply.failed) {
-        edge_fail_memory(&change->edge);
-        return;
-    }
-    souk__v1__cluster_service__init_cluster__reply(change->edge.rpc, &response);
+    edge_reply(&change->edge, &reply, &response.base);
 }
 
 static void change_done(struct shard_request *request)
 {
     struct cluster_change *change = CONTAINER_OF(request, struct cluster_change, request);
-    struct rpc_call *rpc = change->edge.rpc;
     if (edge_failed(&change->edge, request->call.status)) {
         return;
     }
@@ -134,15 +129,15 @@ static void change_done(struct shard_request *request)
         change_reply_init(change);
         break;
     case CLUSTER_CHANGE_REMOVE_NODE:
-        souk__v1__cluster_service__remove_node__reply(rpc, &node);
+        edge_reply(&change->edge, NULL, &node.base);
         break;
     case CLUSTER_CHANGE_ADD_REPLICA:
         added.replica_id = replica_id;
-        souk__v1__cluster_service__add_replica__reply(rpc, &added);
+        edge_reply(&change->edge, NULL, &added.base);
         break;
     case CLUSTER_CHANGE_REMOVE_REPLICA:
         removed.replica_id = replica_id;
-        souk__v1__cluster_service__remove_replica__reply(rpc, &removed);
+        edge_reply(&change->edge, NULL, &removed.base);
         break;
     }
 }
@@ -225,7 +220,7 @@ static void add_kept(struct shard_request *request)
         add_begin(change);
     } else if (!edge_failed(&change->edge, request->status)) {
         response.replica_id = change->leaving_id;
-        souk__v1__cluster_service__add_replica__reply(change->edge.rpc, &response);
+        edge_reply(&change->edge, NULL, &response.base);
     }
 }
 
@@ -301,22 +296,10 @@ static enum status change_add_places(struct cluster_change *change)
     return STATUS_OK;
 }
 
-void cluster_init(struct rpc_call *rpc, const Souk__V1__InitClusterRequest *request,
-                  void *context)
+RPC_INTAKE(InitCluster, cluster_change, change)
 {
-    struct service *service = context;
-    struct cluster_change *change = EDGE_NEW(change, service, rpc);
-    struct problem problem;
-    (void)request;
-    if (change == NULL) {
-        return;
-    }
-    if (service->options.begin_cluster(service->options.user, change->peer_address,
-                                       sizeof change->peer_address,
-                                       &problem) != STATUS_OK) {
-        edge_fail(&change->edge, &problem);
-        return;
-    }
+    TRY(service->options.begin_cluster(service->options.user, change->peer_address,
+                                       sizeof change->peer_address, problem));
     change->kind = CLUSTER_CHANGE_INIT;
     change->command = (struct directory_command){
         .kind = DIRECTORY_INIT,
@@ -324,26 +307,20 @@ void cluster_init(struct rpc_call *rpc, const Souk__V1__InitClusterRequest *requ
         .peer_address = slice_from_string(change->peer_address),
         .client_address = slice_from_string(service->address)};
     if (change_add_places(change) != STATUS_OK) {
-        edge_fail_memory(&change->edge);
-        return;
+        return edge_no_memory(problem);
     }
     change_submit(change);
+    return STATUS_OK;
 }
 
 /* A change of one kind, from the numbers that it takes. */
-static void change_one(struct rpc_call *rpc, void *context, enum cluster_change_kind kind,
-                       const struct directory_command *command)
+static enum status change_one(struct cluster_change *change,
+                              enum cluster_change_kind kind,
+                              const struct directory_command *command,
+                              struct problem *problem)
 {
-    struct cluster_change *change = EDGE_NEW(change, context, rpc);
-    struct problem problem;
-    if (change == NULL) {
-        return;
-    }
-    if (kind != CLUSTER_CHANGE_REMOVE_NODE &&
-        cluster_shard_known(change->edge.service, command->shard_id, &problem) !=
-            STATUS_OK) {
-        edge_fail(&change->edge, &problem);
-        return;
+    if (kind != CLUSTER_CHANGE_REMOVE_NODE) {
+        TRY(cluster_shard_known(change->edge.service, command->shard_id, problem));
     }
     change->kind = kind;
     change->command = *command;
@@ -354,32 +331,33 @@ static void change_one(struct rpc_call *rpc, void *context, enum cluster_change_
     } else {
         change_guard(change, change_submit);
     }
+    return STATUS_OK;
 }
 
-void cluster_remove_node(struct rpc_call *rpc, const Souk__V1__RemoveNodeRequest *request,
-                         void *context)
+RPC_INTAKE(RemoveNode, cluster_change, change)
 {
-    change_one(rpc, context, CLUSTER_CHANGE_REMOVE_NODE,
-               &(struct directory_command){.kind = DIRECTORY_REMOVE_NODE,
-                                           .node_id = request->node_id});
+    return change_one(change, CLUSTER_CHANGE_REMOVE_NODE,
+                      &(struct directory_command){.kind = DIRECTORY_REMOVE_NODE,
+                                                  .node_id = request->node_id},
+                      problem);
 }
 
-void cluster_add_replica(struct rpc_call *rpc, const Souk__V1__AddReplicaRequest *request,
-                         void *context)
+RPC_INTAKE(AddReplica, cluster_change, change)
 {
-    change_one(rpc, context, CLUSTER_CHANGE_ADD_REPLICA,
-               &(struct directory_command){.kind = DIRECTORY_ADD_REPLICA,
-                                           .shard_id = request->shard_id,
-                                           .node_id = request->node_id});
+    return change_one(change, CLUSTER_CHANGE_ADD_REPLICA,
+                      &(struct directory_command){.kind = DIRECTORY_ADD_REPLICA,
+                                                  .shard_id = request->shard_id,
+                                                  .node_id = request->node_id},
+                      problem);
 }
 
-void cluster_remove_replica(struct rpc_call *rpc,
-                            const Souk__V1__RemoveReplicaRequest *request, void *context)
+RPC_INTAKE(RemoveReplica, cluster_change, change)
 {
-    change_one(rpc, context, CLUSTER_CHANGE_REMOVE_REPLICA,
-               &(struct directory_command){.kind = DIRECTORY_REMOVE_REPLICA,
-                                           .shard_id = request->shard_id,
-                                           .node_id = request->node_id});
+    return change_one(change, CLUSTER_CHANGE_REMOVE_REPLICA,
+                      &(struct directory_command){.kind = DIRECTORY_REMOVE_REPLICA,
+                                                  .shard_id = request->shard_id,
+                                                  .node_id = request->node_id},
+                      problem);
 }
 
 /* --- Leadership ---------------------------------------------------------------------- */
@@ -392,7 +370,7 @@ static void transfer_done(struct shard_request *request)
         change_refuse(change, request->status);
         return;
     }
-    souk__v1__cluster_service__transfer_leader__reply(change->edge.rpc, &response);
+    edge_reply(&change->edge, NULL, &response.base);
 }
 
 static bool transfer_is_silent(const struct replica_status *leader, uint64_t replica_id)
@@ -426,12 +404,10 @@ static void transfer_asked(struct shard_request *request)
     }
     /* Trying is not harmless: the shard takes no write until the leader gives up. */
     if (transfer_is_silent(request->answer.replica, replica_id)) {
-        struct problem problem;
-        problem_set(&problem, STATUS_NOT_FOUND, "node_id",
-                    "the shard's leader hears nothing of node %s; souk cluster status "
-                    "shows who is silent",
-                    service_node_label(change->edge.service, change->node_id).text);
-        edge_fail(&change->edge, &problem);
+        EDGE_FAIL(&change->edge, STATUS_NOT_FOUND, "node_id",
+                  "the shard's leader hears nothing of node %s; souk cluster status "
+                  "shows who is silent",
+                  service_node_label(change->edge.service, change->node_id).text);
         return;
     }
     shard_request_transfer(request, replica_id);
@@ -446,23 +422,14 @@ static void transfer_begin(struct cluster_change *change)
     shard_request_send(&change->request, transfer_asked);
 }
 
-void cluster_transfer(struct rpc_call *rpc,
-                      const Souk__V1__TransferLeaderRequest *request, void *context)
+RPC_INTAKE(TransferLeader, cluster_change, change)
 {
-    struct cluster_change *change = EDGE_NEW(change, context, rpc);
-    struct problem problem;
-    if (change == NULL) {
-        return;
-    }
-    if (cluster_shard_known(change->edge.service, request->shard_id, &problem) !=
-        STATUS_OK) {
-        edge_fail(&change->edge, &problem);
-        return;
-    }
+    TRY(cluster_shard_known(service, request->shard_id, problem));
     change->kind = CLUSTER_CHANGE_REMOVE_REPLICA;
     change->shard_id = request->shard_id;
     change->node_id = request->node_id;
     change->command = (struct directory_command){.shard_id = request->shard_id,
                                                  .node_id = request->node_id};
     change_guard(change, transfer_begin);
+    return STATUS_OK;
 }

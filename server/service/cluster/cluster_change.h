@@ -12,19 +12,5 @@ struct service;
 /* OK, or NOT_FOUND when the cluster has no such shard. */
 enum status cluster_shard_known(const struct service *service, uint64_t shard_id,
                                 struct problem *problem);
-void cluster_init(struct rpc_call *rpc, const Souk__V1__InitClusterRequest *request,
-                  void *context);
-void cluster_remove_node(struct rpc_call *rpc, const Souk__V1__RemoveNodeRequest *request,
-                         void *context);
-void cluster_add_replica(struct rpc_call *rpc, const Souk__V1__AddReplicaRequest *request,
-                         void *context);
-void cluster_remove_replica(struct rpc_call *rpc,
-                            const Souk__V1__RemoveReplicaRequest *request, void *context);
-void cluster_transfer(struct rpc_call *rpc,
-                      const Souk__V1__TransferLeaderRequest *request, void *context);
-
-/* cluster_verify.c */
-void cluster_verify(struct rpc_call *rpc, const Souk__V1__VerifyShardRequest *request,
-                    void *context);
 
 #endif

@@ -364,7 +364,7 @@ static void survey_reply(struct edge_many *many)
         edge_fail_memory(&many->edge);
     } else {
         survey_compare_memory(&list.response);
-        souk__v1__cluster_service__get_cluster__reply(many->edge.rpc, &list.response);
+        edge_reply(&many->edge, NULL, &list.response.base);
     }
 }
 
@@ -402,11 +402,8 @@ enum status cluster_ask_nodes(struct edge_many *many, struct slice question,
     return status;
 }
 
-void cluster_get_conditions(struct service *service, struct rpc_call *rpc)
+void cluster_get_conditions(struct edge_many *many)
 {
-    struct edge_many *many = edge_many_new(service, rpc, NULL);
-    if (many != NULL) {
-        scatter_add(&many->scatter, to_metadata())->query.kind = REPLICA_QUERY_DIRECTORY;
-        edge_many_submit(many, survey_nodes_known);
-    }
+    scatter_add(&many->scatter, to_metadata())->query.kind = REPLICA_QUERY_DIRECTORY;
+    edge_many_submit(many, survey_nodes_known);
 }

@@ -5,7 +5,7 @@
 
 #include "server/service/call/edge_many.h"
 
-void cluster_get_conditions(struct service *service, struct rpc_call *rpc);
+void cluster_get_conditions(struct edge_many *many);
 
 /* After a round whose last part read the metadata: adds the question for every node. Silent nodes
  * are awaited for half of the call's time at most. */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "server/service/cluster/cluster_history.h"
-
+/* GetClusterHistory: asks all nodes for their history (server/node/history.h), and adds it up. */
 #include <string.h>
 
 #include "proto/souk/internal/v1/history.pb-c.h"
+#include "proto/souk/v1/console.grpc-c.h"
 #include "server/runtime/system_clock.h"
 #include "server/service/call/service_private.h"
 #include "server/service/cluster/cluster_conditions.h"
@@ -215,11 +215,7 @@ static void survey_reply(struct edge_many *many)
     response.step = reply_duration_us(&reply, (uint64_t)request->step_ms * 1000);
     response.points = survey_points(survey, &reply, reports, count, &response.n_points);
     survey_methods(&reply, reports, count, &response);
-    if (reply.failed) {
-        edge_fail_memory(&many->edge);
-    } else {
-        souk__v1__console_service__get_cluster_history__reply(many->edge.rpc, &response);
-    }
+    edge_reply(&many->edge, &reply, &response.base);
 }
 
 static void survey_nodes_known(struct edge_many *many)
@@ -257,28 +253,18 @@ static void survey_plan(struct survey *survey, uint32_t minutes, int64_t now_ms)
         (now_ms / request->step_ms + 1 - request->points) * request->step_ms;
 }
 
-void cluster_get_history(struct rpc_call *rpc,
-                         const Souk__V1__GetClusterHistoryRequest *request, void *context)
+RPC_INTAKE(GetClusterHistory, edge_many, many)
 {
-    struct edge_many *many = edge_many_new(context, rpc, request);
-    struct problem problem;
-    if (many == NULL) {
-        return;
-    }
     if (request->minutes > HISTORY_MINUTES_MAX) {
-        problem_set(&problem, STATUS_INVALID, "minutes", "minutes must be 1 to %d",
-                    HISTORY_MINUTES_MAX);
-        edge_fail(&many->edge, &problem);
-        return;
+        return problem_set(problem, STATUS_INVALID, "minutes", "minutes must be 1 to %d",
+                           HISTORY_MINUTES_MAX);
     }
-    many->user = arena_alloc(many->edge.arena, sizeof(struct survey));
-    if (many->user == NULL) {
-        edge_fail_memory(&many->edge);
-        return;
-    }
+    many->user = arena_alloc(edge->arena, sizeof(struct survey));
+    TRY(edge_allocated(many->user, problem));
     survey_plan(many->user,
                 request->minutes != 0 ? request->minutes : HISTORY_MINUTES_MAX,
                 service_now().wall_ms);
     scatter_add(&many->scatter, to_metadata())->query.kind = REPLICA_QUERY_DIRECTORY;
     edge_many_submit(many, survey_nodes_known);
+    return STATUS_OK;
 }

@@ -304,11 +304,7 @@ static void report_send(struct edge_many *many, const struct directory *director
     if (!reply->failed && directory->generation > 0) {
         report_progress(&report);
     }
-    if (reply->failed) {
-        edge_fail_memory(&many->edge);
-    } else {
-        souk__v1__cluster_service__get_placement__reply(many->edge.rpc, response);
-    }
+    edge_reply(&many->edge, reply, &response->base);
 }
 
 static void report_gathered(struct edge_many *many)
@@ -322,19 +318,14 @@ static void report_gathered(struct edge_many *many)
     directory_close(&directory);
 }
 
-void cluster_get_placement(struct rpc_call *rpc,
-                           const Souk__V1__GetPlacementRequest *request, void *context)
+RPC_INTAKE(GetPlacement, edge_many, many)
 {
-    struct service *service = context;
-    struct edge_many *many = edge_many_new(service, rpc, request);
-    if (many == NULL) {
-        return;
-    }
     uint64_t wait_us = service_now().monotonic_us + PLACEMENT_LEADER_WAIT_US;
-    if (wait_us < many->edge.deadline_us) {
-        many->edge.deadline_us = wait_us;
+    if (wait_us < edge->deadline_us) {
+        edge->deadline_us = wait_us;
     }
     cluster_ask_groups(&many->scatter, true);
     scatter_add(&many->scatter, to_metadata())->query.kind = REPLICA_QUERY_DIRECTORY;
     edge_many_submit(many, report_gathered);
+    return STATUS_OK;
 }

@@ -319,7 +319,7 @@ static void cluster_reply(struct edge_many *many, const struct directory *direct
         bool is_self = node->node_id == service->options.node_id;
         node->ready = node->ready && cluster_hears(&response, node->node_id, is_self);
     }
-    souk__v1__cluster_service__get_cluster__reply(many->edge.rpc, &response);
+    edge_reply(&many->edge, NULL, &response.base);
 }
 
 static void cluster_got(struct edge_many *many)
@@ -345,26 +345,21 @@ void cluster_ask_groups(struct scatter *scatter, bool at_leader)
     }
 }
 
-static void cluster_get(struct rpc_call *rpc, const Souk__V1__GetClusterRequest *request,
-                        void *context)
+RPC_INTAKE(GetCluster, edge_many, many)
 {
-    struct service *service = context;
     if (request->conditions_only) {
-        cluster_get_conditions(service, rpc);
-        return;
-    }
-    struct edge_many *many = edge_many_new(service, rpc, request);
-    if (many == NULL) {
-        return;
+        cluster_get_conditions(many);
+        return STATUS_OK;
     }
     uint64_t wait_us = service_now().monotonic_us + CLUSTER_LEADER_WAIT_US;
-    if (wait_us < many->edge.deadline_us) {
-        many->edge.deadline_us = wait_us;
+    if (wait_us < edge->deadline_us) {
+        edge->deadline_us = wait_us;
     }
     cluster_ask_groups(&many->scatter, true);
     cluster_ask_groups(&many->scatter, false);
     scatter_add(&many->scatter, to_metadata())->query.kind = REPLICA_QUERY_DIRECTORY;
     edge_many_submit(many, cluster_got);
+    return STATUS_OK;
 }
 
 /* --- One node's activity ------------------------------------------------------------- */
@@ -419,20 +414,12 @@ static void activity_methods(const struct rpc_server *server, struct reply *repl
     }
 }
 
-static void cluster_activity(struct rpc_call *rpc,
-                             const Souk__V1__GetNodeActivityRequest *request,
-                             void *context)
+RPC_INTAKE(GetNodeActivity, edge_local, local)
 {
-    const struct service *service = context;
-    struct edge edge;
     Souk__V1__GetNodeActivityResponse response =
         SOUK__V1__GET_NODE_ACTIVITY_RESPONSE__INIT;
     uint64_t edges_us[METRIC_BUCKETS];
-    (void)request;
-    if (!edge_begin(&edge, context, rpc)) {
-        return;
-    }
-    struct reply reply = {.arena = edge.arena};
+    struct reply reply = {.arena = edge->arena};
     for (unsigned i = 0; i < METRIC_BUCKETS; i++) {
         edges_us[i] = metric_bucket_max_us(i);
     }
@@ -444,26 +431,6 @@ static void cluster_activity(struct rpc_call *rpc,
     response.n_latency_edges_us = METRIC_BUCKETS;
     activity_metrics(&reply, &response);
     activity_methods(service->server, &reply, &response);
-    if (reply.failed) {
-        edge_fail_memory(&edge);
-        return;
-    }
-    souk__v1__cluster_service__get_node_activity__reply(rpc, &response);
-}
-
-void cluster_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__cluster_service__handlers handlers = {
-        .get_cluster = cluster_get,
-        .get_node_activity = cluster_activity,
-        .init_cluster = cluster_init,
-        .remove_node = cluster_remove_node,
-        .add_replica = cluster_add_replica,
-        .remove_replica = cluster_remove_replica,
-        .transfer_leader = cluster_transfer,
-        .verify_shard = cluster_verify,
-        .apply_cluster_spec = cluster_apply_spec,
-        .get_placement = cluster_get_placement,
-    };
-    souk__v1__cluster_service__register(server, &handlers, service);
+    edge_reply(edge, &reply, &response.base);
+    return STATUS_OK;
 }

@@ -254,8 +254,7 @@ static void apply_stored(struct shard_request *proposal)
 {
     struct spec_apply *apply = CONTAINER_OF(proposal, struct spec_apply, proposal);
     if (!edge_failed(&apply->edge, proposal->status)) {
-        souk__v1__cluster_service__apply_cluster_spec__reply(apply->edge.rpc,
-                                                             &apply->response);
+        edge_reply(&apply->edge, NULL, &apply->response.base);
     }
 }
 
@@ -358,27 +357,16 @@ static void apply_read(struct shard_request *proposal)
     }
 }
 
-void cluster_apply_spec(struct rpc_call *rpc,
-                        const Souk__V1__ApplyClusterSpecRequest *request, void *context)
+RPC_INTAKE(ApplyClusterSpec, spec_apply, apply)
 {
-    struct service *service = context;
-    struct problem problem;
-    struct spec_apply *apply = EDGE_NEW(apply, context, rpc);
-    if (apply == NULL) {
-        return;
-    }
     apply->request = request;
-    apply->reply.arena = apply->edge.arena;
+    apply->reply.arena = edge->arena;
     souk__v1__apply_cluster_spec_response__init(&apply->response);
-    if (service_require_level(service, FEATURE_LEVEL_2, "a cluster manifest", &problem) !=
-            STATUS_OK ||
-        cluster_take_spec(service->map, request->spec, &apply->spec, &problem) !=
-            STATUS_OK ||
-        (spec_needs_level_3(&apply->spec) != NULL &&
-         service_require_level(service, FEATURE_LEVEL_3, spec_needs_level_3(&apply->spec),
-                               &problem) != STATUS_OK)) {
-        edge_fail(&apply->edge, &problem);
-        return;
+    TRY(cluster_take_spec(service->map, request->spec, &apply->spec, problem));
+    if (spec_needs_level_3(&apply->spec) != NULL) {
+        TRY(service_require_level(service, FEATURE_LEVEL_3,
+                                  spec_needs_level_3(&apply->spec), problem));
     }
     apply_propose(apply, &(struct directory_command){.kind = DIRECTORY_TICK}, apply_read);
+    return STATUS_OK;
 }

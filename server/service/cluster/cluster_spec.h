@@ -7,9 +7,6 @@
 #include "server/service/convert/reply.h"
 #include "shard/placement/directory.h"
 
-/* cluster_spec.c */
-void cluster_apply_spec(struct rpc_call *rpc,
-                        const Souk__V1__ApplyClusterSpecRequest *request, void *context);
 struct shard_map;
 /* Validates a spec and fills in its defaults, for a cluster with these shards. */
 MUST_USE enum status cluster_take_spec(const struct shard_map *map,
@@ -24,10 +21,6 @@ char *cluster_reply_name(struct reply *reply, const struct directory *directory,
 /* How many steps a handler previews. It runs on a shard's loop, and a step costs more the more
  * shards there are. */
 size_t cluster_preview_limit(const struct spec *spec);
-
-/* cluster_placement.c */
-void cluster_get_placement(struct rpc_call *rpc,
-                           const Souk__V1__GetPlacementRequest *request, void *context);
 
 struct plan_room;
 /* Why a node does not get the replica that `room` names. */

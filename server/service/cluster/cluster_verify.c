@@ -52,11 +52,7 @@ static void verify_reply(struct verify *verify)
         response.agree = response.agree && parts[i]->status == STATUS_OK &&
                          digest->digest == parts[0]->answer.digest;
     }
-    if (reply.failed) {
-        edge_fail_memory(&verify->edge);
-        return;
-    }
-    souk__v1__cluster_service__verify_shard__reply(verify->edge.rpc, &response);
+    edge_reply(&verify->edge, &reply, &response.base);
 }
 
 static void verify_ended(struct scatter *scatter)
@@ -130,19 +126,11 @@ static void verify_begin(struct verify *verify)
     scatter_run(&verify->scatter, verify_known);
 }
 
-void cluster_verify(struct rpc_call *rpc, const Souk__V1__VerifyShardRequest *request,
-                    void *context)
+RPC_INTAKE(VerifyShard, verify, verify)
 {
-    struct problem problem;
-    struct verify *verify = EDGE_NEW(verify, context, rpc);
-    if (verify == NULL) {
-        return;
-    }
     verify->shard_id = request->shard_id;
-    if (cluster_shard_known(context, request->shard_id, &problem) != STATUS_OK) {
-        edge_fail(&verify->edge, &problem);
-        return;
-    }
-    scatter_init(&verify->scatter, &verify->edge);
+    TRY(cluster_shard_known(service, request->shard_id, problem));
+    scatter_init(&verify->scatter, edge);
     verify_begin(verify);
+    return STATUS_OK;
 }

@@ -3,19 +3,17 @@
 #include <string.h>
 
 #include "proto/rpc/rpc_server.h"
+#include "proto/souk/v1/console.grpc-c.h"
 #include "server/access/access.h"
 #include "server/access/role_table.h"
 #include "server/service/call/service_private.h"
-#include "server/service/cluster/cluster_history.h"
 
 /* Its row in the table of roles makes the decision. */
-static void console_open(struct rpc_call *rpc,
-                         const Souk__V1__OpenConsoleRequest *request, void *context)
+RPC_INTAKE(OpenConsole, edge_sessionless, local)
 {
     Souk__V1__OpenConsoleResponse response = SOUK__V1__OPEN_CONSOLE_RESPONSE__INIT;
-    (void)request;
-    (void)context;
-    souk__v1__console_service__open_console__reply(rpc, &response);
+    edge_reply(edge, NULL, &response.base);
+    return STATUS_OK;
 }
 
 static void caller_methods(const struct rpc_server *server,
@@ -38,19 +36,12 @@ static void caller_methods(const struct rpc_server *server,
     }
 }
 
-static void console_get_caller(struct rpc_call *rpc,
-                               const Souk__V1__GetCallerRequest *request, void *context)
+RPC_INTAKE(GetCaller, edge_local, local)
 {
-    const struct service *service = context;
-    const struct credential *credential = access_credential(rpc);
+    const struct credential *credential = access_credential(edge->rpc);
     const struct buffer *locations = &credential->locations;
     Souk__V1__GetCallerResponse response = SOUK__V1__GET_CALLER_RESPONSE__INIT;
-    struct edge edge;
-    (void)request;
-    if (!edge_begin(&edge, context, rpc)) {
-        return;
-    }
-    struct reply reply = {.arena = edge.arena};
+    struct reply reply = {.arena = edge->arena};
     if (credential->role != ROLE_NONE) {
         response.role =
             reply_text(&reply, slice_from_string(role_name(credential->role)));
@@ -63,19 +54,6 @@ static void console_get_caller(struct rpc_call *rpc,
         at += id.size + 1;
     }
     caller_methods(service->server, credential, &reply, &response);
-    if (reply.failed) {
-        edge_fail_memory(&edge);
-    } else {
-        souk__v1__console_service__get_caller__reply(rpc, &response);
-    }
-}
-
-void console_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__console_service__handlers handlers = {
-        .open_console = console_open,
-        .get_caller = console_get_caller,
-        .get_cluster_history = cluster_get_history,
-    };
-    souk__v1__console_service__register(server, &handlers, service);
+    edge_reply(edge, &reply, &response.base);
+    return STATUS_OK;
 }

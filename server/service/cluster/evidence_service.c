@@ -7,23 +7,6 @@
 #include "shard/base/log.h"
 #include "shard/replica/command.h"
 
-static void evidence_scatter(struct service *service, struct rpc_call *rpc,
-                             const char *method, scatter_fill *fill,
-                             edge_many_finish *finish)
-{
-    struct edge_many *many = edge_many_new(service, rpc, NULL);
-    struct problem problem;
-    if (many == NULL) {
-        return;
-    }
-    if (service_require_level(service, FEATURE_LEVEL_3, method, &problem) != STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-        return;
-    }
-    (void)scatter_all(&many->scatter, SHARD_MAP_CUSTOMER, fill, NULL);
-    edge_many_submit(many, finish);
-}
-
 static enum status rebuild_fill(struct shard_request *part, void *user)
 {
     (void)user;
@@ -39,16 +22,15 @@ static void rebuild_reply(struct edge_many *many)
     if (!edge_failed(&many->edge, scatter_status(&many->scatter))) {
         log_event(LOG_INFO, "a rebuild of the evidence was requested",
                   LOG_U64("shards", many->scatter.part_count));
-        souk__v1__evidence_service__rebuild_evidence__reply(many->edge.rpc, &response);
+        edge_reply(&many->edge, NULL, &response.base);
     }
 }
 
-static void evidence_rebuild(struct rpc_call *rpc,
-                             const Souk__V1__RebuildEvidenceRequest *request,
-                             void *context)
+RPC_INTAKE(RebuildEvidence, edge_many, many)
 {
-    (void)request;
-    evidence_scatter(context, rpc, "RebuildEvidence", rebuild_fill, rebuild_reply);
+    (void)scatter_all(&many->scatter, SHARD_MAP_CUSTOMER, rebuild_fill, NULL);
+    edge_many_submit(many, rebuild_reply);
+    return STATUS_OK;
 }
 
 static enum status status_fill(struct shard_request *part, void *user)
@@ -82,20 +64,12 @@ static void status_reply(struct edge_many *many)
         shard->pass_percent = status->percent;
         response.rebuilding |= status->running;
     }
-    souk__v1__evidence_service__get_evidence_status__reply(many->edge.rpc, &response);
+    edge_reply(&many->edge, NULL, &response.base);
 }
 
-static void evidence_status(struct rpc_call *rpc,
-                            const Souk__V1__GetEvidenceStatusRequest *request,
-                            void *context)
+RPC_INTAKE(GetEvidenceStatus, edge_many, many)
 {
-    (void)request;
-    evidence_scatter(context, rpc, "GetEvidenceStatus", status_fill, status_reply);
-}
-
-void evidence_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__evidence_service__handlers handlers = {
-        .rebuild_evidence = evidence_rebuild, .get_evidence_status = evidence_status};
-    souk__v1__evidence_service__register(server, &handlers, service);
+    (void)scatter_all(&many->scatter, SHARD_MAP_CUSTOMER, status_fill, NULL);
+    edge_many_submit(many, status_reply);
+    return STATUS_OK;
 }

@@ -108,28 +108,6 @@ static int64_t record_time_ms(const Google__Protobuf__Timestamp *time)
     return time->seconds * 1000 + time->nanos / NANOS_PER_MS;
 }
 
-static enum status record_check(const Souk__V1__RecordBackupRequest *request,
-                                struct problem *problem)
-{
-    const Google__Protobuf__Timestamp *time = request->create_time;
-    bool printable = strlen(request->name) <= RECORD_NAME_BYTES_MAX;
-    for (const char *c = request->name; printable && *c != '\0'; c++) {
-        printable = *c >= ' ' && *c <= '~';
-    }
-    if (!printable) {
-        return problem_set(problem, STATUS_INVALID, "name",
-                           "name must be at most %d bytes of printable ASCII",
-                           RECORD_NAME_BYTES_MAX);
-    }
-    if (time == NULL || time->seconds <= 0 || time->nanos < 0 ||
-        time->nanos / NANOS_PER_MS >= 1000 || record_in_future(time)) {
-        return problem_set(problem, STATUS_INVALID, "create_time",
-                           "create_time is required and must not be in the future; souk "
-                           "backup verify prints it");
-    }
-    return STATUS_OK;
-}
-
 /* A record from a clock that was ahead gives way, or it would hide all later backups. */
 static enum status record_edit(struct document_change *change, struct slice spec,
                                const ProtobufCMessage **out_next)
@@ -150,7 +128,7 @@ static void record_confirmed(struct confirm *confirm)
     struct record_call *call = CONTAINER_OF(confirm, struct record_call, confirm);
     Souk__V1__RecordBackupResponse response = SOUK__V1__RECORD_BACKUP_RESPONSE__INIT;
     response.last_backup = call->newest;
-    souk__v1__backup_service__record_backup__reply(call->edge.rpc, &response);
+    edge_reply(&call->edge, NULL, &response.base);
 }
 
 /* Responds once the nodes have the record, so that GetCluster shows it on any of them. */
@@ -166,31 +144,33 @@ static void record_changed(struct document_change *change)
     }
 }
 
-void last_backup_record(struct rpc_call *rpc,
-                        const Souk__V1__RecordBackupRequest *request, void *context)
+RPC_INTAKE(RecordBackup, record_call, call)
 {
-    struct record_call *call = EDGE_NEW(call, context, rpc);
-    struct problem problem;
-    if (call == NULL) {
-        return;
+    const Google__Protobuf__Timestamp *time = request->create_time;
+    bool printable = strlen(request->name) <= RECORD_NAME_BYTES_MAX;
+    for (const char *c = request->name; printable && *c != '\0'; c++) {
+        printable = *c >= ' ' && *c <= '~';
     }
-    if (service_require_level(context, FEATURE_LEVEL_3, "RecordBackup", &problem) !=
-            STATUS_OK ||
-        record_check(request, &problem) != STATUS_OK) {
-        edge_fail(&call->edge, &problem);
-        return;
+    if (!printable) {
+        return problem_set(problem, STATUS_INVALID, "name",
+                           "name must be at most %d bytes of printable ASCII",
+                           RECORD_NAME_BYTES_MAX);
+    }
+    if (time == NULL || time->seconds <= 0 || time->nanos < 0 ||
+        time->nanos / NANOS_PER_MS >= 1000 || record_in_future(time)) {
+        return problem_set(problem, STATUS_INVALID, "create_time",
+                           "create_time is required and must not be in the future; souk "
+                           "backup verify prints it");
     }
     souk__v1__verified_backup__init(&call->given);
     call->given.name = request->name;
-    call->given.create_time = reply_time(&(struct reply){.arena = call->edge.arena},
+    call->given.create_time = reply_time(&(struct reply){.arena = edge->arena},
                                          record_time_ms(request->create_time));
-    if (call->given.create_time == NULL) {
-        edge_fail_memory(&call->edge);
-        return;
-    }
-    call->change.edge = &call->edge;
+    TRY(edge_allocated(call->given.create_time, problem));
+    call->change.edge = edge;
     call->change.document = DOCUMENT_LAST_BACKUP;
     call->change.edit = record_edit;
     call->change.done = record_changed;
     document_change_start(&call->change);
+    return STATUS_OK;
 }

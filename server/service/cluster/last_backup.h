@@ -17,8 +17,4 @@ void last_backup_free(struct last_backup *last);
 /* A copy in the arena, with its create_time. NULL if there is none. Any thread. */
 Souk__V1__VerifiedBackup *last_backup_get(struct last_backup *last, struct arena *arena);
 
-/* The handler of RecordBackup. */
-void last_backup_record(struct rpc_call *rpc,
-                        const Souk__V1__RecordBackupRequest *request, void *context);
-
 #endif

@@ -34,11 +34,7 @@ static void limit_reply_list(struct edge *edge, const struct cluster_limits *lim
     }
     response.limits = pointers;
     response.n_limits = CLUSTER_LIMIT_COUNT;
-    if (reply.failed) {
-        edge_fail_memory(edge);
-    } else {
-        souk__v1__limit_service__list_limits__reply(edge->rpc, &response);
-    }
+    edge_reply(edge, &reply, &response.base);
 }
 
 static void limit_listed(struct shard_request *request)
@@ -52,23 +48,12 @@ static void limit_listed(struct shard_request *request)
     }
 }
 
-static void limit_list(struct rpc_call *rpc, const Souk__V1__ListLimitsRequest *request,
-                       void *context)
+RPC_INTAKE(ListLimits, limit_call, limit)
 {
-    struct limit_call *limit = EDGE_NEW(limit, context, rpc);
-    struct problem problem;
-    (void)request;
-    if (limit == NULL) {
-        return;
-    }
-    if (service_require_level(context, FEATURE_LEVEL_2, "ListLimits", &problem) !=
-        STATUS_OK) {
-        edge_fail(&limit->edge, &problem);
-        return;
-    }
-    shard_request_init(&limit->request, &limit->edge, to_metadata());
+    shard_request_init(&limit->request, edge, to_metadata());
     SHARD_QUERY(&limit->request, LIMITS, NULL);
     shard_request_send(&limit->request, limit_listed);
+    return STATUS_OK;
 }
 
 static void limit_was_set(struct shard_request *request)
@@ -86,36 +71,19 @@ static void limit_was_set(struct shard_request *request)
     log_event(LOG_INFO, "limit changed", LOG_STRING("name", row.name),
               LOG_U64("value", (uint64_t)row.value));
     response.limit = &row;
-    souk__v1__limit_service__set_limit__reply(limit->edge.rpc, &response);
+    edge_reply(&limit->edge, NULL, &response.base);
 }
 
-static void limit_set(struct rpc_call *rpc, const Souk__V1__SetLimitRequest *request,
-                      void *context)
+RPC_INTAKE(SetLimit, limit_call, limit)
 {
-    struct limit_call *limit = EDGE_NEW(limit, context, rpc);
-    struct problem problem;
-    if (limit == NULL) {
-        return;
-    }
-    shard_request_init(&limit->request, &limit->edge, to_metadata());
-    if (service_require_level(context, FEATURE_LEVEL_2, "SetLimit", &problem) !=
-            STATUS_OK ||
-        cluster_limits_command(slice_from_string(request->name), request->value,
-                               limit->edge.arena, &problem, &limit->limit,
-                               shard_request_commands(&limit->request, 1)) != STATUS_OK ||
-        (limit->limit == CLUSTER_LIMIT_CONSENT_OPT_IN &&
-         service_require_level(context, FEATURE_LEVEL_3, request->name, &problem) !=
-             STATUS_OK)) {
-        edge_fail(&limit->edge, &problem);
-        return;
+    shard_request_init(&limit->request, edge, to_metadata());
+    TRY(cluster_limits_command(slice_from_string(request->name), request->value,
+                               edge->arena, problem, &limit->limit,
+                               shard_request_commands(&limit->request, 1)));
+    if (limit->limit == CLUSTER_LIMIT_CONSENT_OPT_IN) {
+        TRY(service_require_level(service, FEATURE_LEVEL_3, request->name, problem));
     }
     limit->value = request->value;
     shard_request_send(&limit->request, limit_was_set);
-}
-
-void limit_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__limit_service__handlers handlers = {
-        .list_limits = limit_list, .set_limit = limit_set};
-    souk__v1__limit_service__register(server, &handlers, service);
+    return STATUS_OK;
 }

@@ -87,7 +87,7 @@ static void purge_reply(struct edge_many *many)
         purge_fill_node(&reply, many->scatter.parts[i], response->nodes[i]);
         response->done = response->done && response->nodes[i]->done;
     }
-    souk__v1__purge_service__purge_erased__reply(many->edge.rpc, response);
+    edge_reply(&many->edge, NULL, &response->base);
 }
 
 /* A position from the request is never above the log, which a node would wait for in vain. */
@@ -144,20 +144,10 @@ static enum status purge_ask_position(struct shard_request *part, void *user)
     return STATUS_OK;
 }
 
-static void purge_erased(struct rpc_call *rpc,
-                         const Souk__V1__PurgeErasedRequest *request, void *context)
+RPC_INTAKE(PurgeErased, edge_many, many)
 {
-    struct edge_many *many = edge_many_new(context, rpc, request);
-    if (many != NULL) {
-        (void)scatter_all(&many->scatter, SHARD_MAP_CUSTOMER, purge_ask_position, NULL);
-        scatter_add(&many->scatter, to_metadata())->query.kind = REPLICA_QUERY_DIRECTORY;
-        edge_many_submit(many, purge_positions_known);
-    }
-}
-
-void purge_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__purge_service__handlers handlers = {.purge_erased =
-                                                                          purge_erased};
-    souk__v1__purge_service__register(server, &handlers, service);
+    (void)scatter_all(&many->scatter, SHARD_MAP_CUSTOMER, purge_ask_position, NULL);
+    scatter_add(&many->scatter, to_metadata())->query.kind = REPLICA_QUERY_DIRECTORY;
+    edge_many_submit(many, purge_positions_known);
+    return STATUS_OK;
 }

@@ -4,17 +4,14 @@
 #include "server/service/call/edge.h"
 #include "server/service/call/service_private.h"
 
-static void route_get(struct rpc_call *rpc, const Souk__V1__GetRoutesRequest *request,
-                      void *context)
+RPC_INTAKE(GetRoutes, edge_sessionless, local)
 {
-    const struct service *service = context;
     const struct shard_map *map = service->map;
     Souk__V1__GetRoutesResponse response = SOUK__V1__GET_ROUTES_RESPONSE__INIT;
     unsigned count = shard_map_count(map, SHARD_MAP_SKU);
-    Souk__V1__KeyRange *ranges = arena_alloc(rpc_call_arena(rpc), count * sizeof *ranges);
-    (void)request;
+    Souk__V1__KeyRange *ranges = arena_alloc(edge->arena, count * sizeof *ranges);
     response.hash_seed = map->hash_seed;
-    response.ranges = arena_alloc(rpc_call_arena(rpc), count * sizeof(void *));
+    response.ranges = arena_alloc(edge->arena, count * sizeof(void *));
     for (unsigned i = 0; i < count && ranges != NULL && response.ranges != NULL; i++) {
         const struct shard_range *shard = shard_map_range(map, SHARD_MAP_SKU, i);
         if (runtime_leads(service->runtime, shard->shard_id)) {
@@ -24,12 +21,6 @@ static void route_get(struct rpc_call *rpc, const Souk__V1__GetRoutesRequest *re
             response.ranges[response.n_ranges++] = &ranges[i];
         }
     }
-    souk__v1__route_service__get_routes__reply(rpc, &response);
-}
-
-void route_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__route_service__handlers handlers = {.get_routes =
-                                                                          route_get};
-    souk__v1__route_service__register(server, &handlers, service);
+    edge_reply(edge, NULL, &response.base);
+    return STATUS_OK;
 }

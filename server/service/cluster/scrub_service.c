@@ -83,11 +83,9 @@ static void scrub_reply(struct edge_many *many)
     struct reply reply = {.arena = many->edge.arena};
     for (size_t i = 0; i < request->n_node_ids; i++) {
         if (!scrub_asked(&many->scatter, request->node_ids[i])) {
-            struct problem problem;
-            problem_set(&problem, STATUS_NOT_FOUND, "node_ids",
-                        "there is no node %llu; souk status lists the nodes",
-                        (unsigned long long)request->node_ids[i]);
-            edge_fail(&many->edge, &problem);
+            EDGE_FAIL(&many->edge, STATUS_NOT_FOUND, "node_ids",
+                      "there is no node %llu; souk status lists the nodes",
+                      (unsigned long long)request->node_ids[i]);
             return;
         }
     }
@@ -110,11 +108,7 @@ static void scrub_reply(struct edge_many *many)
         }
         node->node_id = part->to.node_id;
     }
-    if (reply.failed) {
-        edge_fail_memory(&many->edge);
-        return;
-    }
-    souk__v1__scrub_service__scrub__reply(many->edge.rpc, &response);
+    edge_reply(&many->edge, &reply, &response.base);
 }
 
 static void scrub_nodes_known(struct edge_many *many)
@@ -136,27 +130,15 @@ static void scrub_nodes_known(struct edge_many *many)
     }
 }
 
-static void scrub(struct rpc_call *rpc, const Souk__V1__ScrubRequest *request,
-                  void *context)
+RPC_INTAKE(Scrub, edge_many, many)
 {
-    struct edge_many *many = edge_many_new(context, rpc, request);
-    struct problem problem;
-    if (many == NULL) {
-        return;
-    }
     if (request->n_node_ids > DIRECTORY_NODES_MAX) {
-        problem_set(&problem, STATUS_INVALID, "node_ids",
-                    "node_ids has more than %d entries; leave it empty for every node",
-                    DIRECTORY_NODES_MAX);
-        edge_fail(&many->edge, &problem);
-        return;
+        return problem_set(
+            problem, STATUS_INVALID, "node_ids",
+            "node_ids has more than %d entries; leave it empty for every node",
+            DIRECTORY_NODES_MAX);
     }
     scatter_add(&many->scatter, to_metadata())->query.kind = REPLICA_QUERY_DIRECTORY;
     edge_many_submit(many, scrub_nodes_known);
-}
-
-void scrub_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__scrub_service__handlers handlers = {.scrub = scrub};
-    souk__v1__scrub_service__register(server, &handlers, service);
+    return STATUS_OK;
 }

@@ -5,7 +5,6 @@
 
 #include "server/service/service.h"
 
-void scrub_service_register(struct service *service, struct rpc_server *server);
 /* As shard_call_desk.serve; false if the question is not about a scrub. */
 bool scrub_desk_serve(struct service *service, struct shard_call *call);
 

@@ -70,31 +70,13 @@ static void secret_rotated(struct secret_rotation *rotation)
     response.secret_id = rotation->secret_id;
     response.confirmed_node_ids = rotation->confirm.node_ids;
     response.n_confirmed_node_ids = rotation->confirm.node_count;
-    souk__v1__secret_service__rotate_secret__reply(rotation->edge->rpc, &response);
+    edge_reply(rotation->edge, NULL, &response.base);
 }
 
-static void secret_rotate(struct rpc_call *rpc,
-                          const Souk__V1__RotateSecretRequest *request, void *context)
+RPC_INTAKE(RotateSecret, secret_call, call)
 {
-    struct secret_call *call = EDGE_NEW(call, context, rpc);
-    struct problem problem;
-    (void)request;
-    if (call == NULL) {
-        return;
-    }
-    if (service_require_level(context, FEATURE_LEVEL_3, "RotateSecret", &problem) !=
-        STATUS_OK) {
-        edge_fail(&call->edge, &problem);
-        return;
-    }
-    call->rotation.edge = &call->edge;
+    call->rotation.edge = edge;
     call->rotation.done = secret_rotated;
     secret_rotation_start(&call->rotation);
-}
-
-void secret_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__secret_service__handlers handlers = {.rotate_secret =
-                                                                           secret_rotate};
-    souk__v1__secret_service__register(server, &handlers, service);
+    return STATUS_OK;
 }

@@ -117,7 +117,7 @@ static void split_go_on(struct split_call *split, const struct directory *direct
         response.shard_id = split->shard_id;
         response.lower_shard_id = children[0].shard_id;
         response.upper_shard_id = children[1].shard_id;
-        souk__v1__shard_service__split_shard__reply(split->edge.rpc, &response);
+        edge_reply(&split->edge, NULL, &response.base);
     } else if (children != NULL || layout->splitting_id != 0 ||
                layout->operation < split->operation) {
         split_send(split, NULL);
@@ -139,27 +139,10 @@ static void split_answered(struct shard_request *request)
     directory_close(&directory);
 }
 
-static void split_shard(struct rpc_call *rpc, const Souk__V1__SplitShardRequest *request,
-                        void *context)
+RPC_INTAKE(SplitShard, split_call, split)
 {
-    struct problem problem;
-    struct split_call *split = EDGE_NEW(split, context, rpc);
-    if (split == NULL) {
-        return;
-    }
-    if (service_require_level(context, FEATURE_LEVEL_2, "splitting a shard", &problem) !=
-        STATUS_OK) {
-        edge_fail(&split->edge, &problem);
-        return;
-    }
     split->shard_id = request->shard_id;
-    split->arena = arena_child(split->edge.arena, 0);
+    split->arena = arena_child(edge->arena, 0);
     split_send(split, &(struct directory_command){.kind = DIRECTORY_TICK});
-}
-
-void shard_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__shard_service__handlers handlers = {.split_shard =
-                                                                          split_shard};
-    souk__v1__shard_service__register(server, &handlers, service);
+    return STATUS_OK;
 }

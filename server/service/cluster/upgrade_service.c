@@ -65,17 +65,16 @@ static void upgrade_reply(struct upgrade *upgrade)
         log_event(LOG_INFO, "upgrade finalized",
                   LOG_U64("feature_level", response.feature_level));
     }
-    souk__v1__upgrade_service__finalize_upgrade__reply(upgrade->edge.rpc, &response);
+    edge_reply(&upgrade->edge, NULL, &response.base);
 }
 
 static void upgrade_refuse(struct upgrade *upgrade, uint64_t node_id, bool silent)
 {
-    struct problem problem;
-    problem_set(&problem, STATUS_UPGRADE_PENDING, "", "node %s %s, then finalize again",
-                service_node_label(upgrade->edge.service, node_id).text,
-                silent ? "does not respond; start it or remove it"
-                       : "runs an earlier release; upgrade it");
-    edge_fail(&upgrade->edge, &problem);
+    EDGE_FAIL(&upgrade->edge, STATUS_UPGRADE_PENDING, "",
+              "node %s %s, then finalize again",
+              service_node_label(upgrade->edge.service, node_id).text,
+              silent ? "does not respond; start it or remove it"
+                     : "runs an earlier release; upgrade it");
 }
 
 static void upgrade_has_secret(struct secret_rotation *rotation)
@@ -183,24 +182,12 @@ static void upgrade_ask(struct upgrade *upgrade, uint64_t delay_us)
     shard_request_send(request, upgrade_answered);
 }
 
-static void upgrade_finalize(struct rpc_call *rpc,
-                             const Souk__V1__FinalizeUpgradeRequest *request,
-                             void *context)
+RPC_INTAKE(FinalizeUpgrade, upgrade, upgrade)
 {
-    struct upgrade *upgrade = EDGE_NEW(upgrade, context, rpc);
-    if (upgrade == NULL) {
-        return;
-    }
     struct moment now = service_now();
     upgrade->validate_only = request->validate_only;
-    upgrade->previous_level = service_cluster_level(context);
+    upgrade->previous_level = service_cluster_level(service);
     upgrade->step_started_us = now.monotonic_us;
     upgrade_ask(upgrade, 0);
-}
-
-void upgrade_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__upgrade_service__handlers handlers = {
-        .finalize_upgrade = upgrade_finalize};
-    souk__v1__upgrade_service__register(server, &handlers, service);
+    return STATUS_OK;
 }

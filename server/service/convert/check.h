@@ -24,6 +24,13 @@ enum {
     CHECK_REQUEST_AHEAD_MS = 48 * 60 * 60 * 1000,
 };
 
+/* Fills the problem with a status and its standard text, and returns the status. */
+static inline enum status check_failed(struct problem *problem, enum status status)
+{
+    (void)problem_set(problem, status, "", "%s", status_text(status));
+    return status;
+}
+
 /* An id: 1-128 of [A-Za-z0-9._~:-]. `out` may be NULL. */
 MUST_USE enum status check_id(const char *field, const char *text, struct slice *out,
                               struct problem *problem);

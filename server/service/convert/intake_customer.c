@@ -55,8 +55,7 @@ static enum status intake_customer_attributes(const Souk__V1__Customer *customer
     TRY(check_count("customer.attributes", count, 0, count_max, problem));
     items = arena_alloc(arena, (count + 1) * sizeof *items);
     if (items == NULL) {
-        return problem_set(problem, STATUS_TOO_LARGE, "", "%s",
-                           status_text(STATUS_TOO_LARGE));
+        return check_failed(problem, STATUS_TOO_LARGE);
     }
     for (size_t i = 0; i < count; i++) {
         snprintf(field, sizeof field, "customer.attributes[%zu]", i);

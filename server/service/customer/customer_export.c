@@ -12,8 +12,6 @@
  * that there is room again; the lock stands between the two, and is not held while a shard
  * is asked.
  */
-#include "server/service/customer/customer_export.h"
-
 #include <pthread.h>
 #include <stdlib.h>
 
@@ -464,8 +462,9 @@ static void export_persona_read(struct persona_read *read)
     export_leave(export);
 }
 
-void customer_export_open(struct rpc_stream *stream,
-                          const Souk__V1__ExportCustomerRequest *request, void *context)
+static void customer_export_open(struct rpc_stream *stream,
+                                 const Souk__V1__ExportCustomerRequest *request,
+                                 void *context)
 {
     struct rpc_call *rpc = rpc_stream_call(stream);
     struct customer_export *export = memory_zalloc(sizeof *export);
@@ -498,7 +497,7 @@ void customer_export_open(struct rpc_stream *stream,
     persona_read_start(&export->persona);
 }
 
-void customer_export_writable(struct rpc_stream *stream, void *user)
+static void customer_export_writable(struct rpc_stream *stream, void *user)
 {
     struct customer_export *export = user;
     (void)stream;
@@ -510,7 +509,7 @@ void customer_export_writable(struct rpc_stream *stream, void *user)
     }
 }
 
-void customer_export_draining(struct rpc_stream *stream, void *user)
+static void customer_export_draining(struct rpc_stream *stream, void *user)
 {
     struct customer_export *export = user;
     (void)stream;
@@ -519,8 +518,8 @@ void customer_export_draining(struct rpc_stream *stream, void *user)
     pthread_mutex_unlock(&export->lock);
 }
 
-void customer_export_done(struct rpc_stream *stream, const struct rpc_status *status,
-                          void *user)
+static void customer_export_done(struct rpc_stream *stream,
+                                 const struct rpc_status *status, void *user)
 {
     struct customer_export *export = user;
     (void)stream;
@@ -529,3 +528,8 @@ void customer_export_done(struct rpc_stream *stream, const struct rpc_status *st
     export->finished = true;
     export_leave(export);
 }
+
+RPC_STREAM(customer, export_customer) = {.open = customer_export_open,
+                                         .events = {.writable = customer_export_writable,
+                                                    .draining = customer_export_draining,
+                                                    .done = customer_export_done}};

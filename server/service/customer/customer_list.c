@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "server/service/customer/customer_list.h"
-
+/* CustomerService.ListCustomers: a page of profiles from one customer shard. */
 #include "proto/souk/internal/v1/profiles.pb-c.h"
+#include "proto/souk/v1/customer.pb-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
 #include "shard/customer/row.h"
@@ -62,32 +62,19 @@ static void customer_list_amend(const struct edge_list *list, struct reply *repl
     }
 }
 
-void customer_list_call(struct rpc_call *rpc,
-                        const Souk__V1__ListCustomersRequest *request, void *context)
+RPC_INTAKE(ListCustomers, edge_list, list)
 {
-    struct edge_list *list = edge_list_new(context, rpc);
-    struct problem problem;
-    if (list == NULL) {
-        return;
+    if (request->with_personas) {
+        TRY(service_require_level(service, FEATURE_LEVEL_3, "with_personas", problem));
     }
-    if (service_require_level(context, FEATURE_LEVEL_2, "ListCustomers", &problem) !=
-            STATUS_OK ||
-        (request->with_personas &&
-         service_require_level(context, FEATURE_LEVEL_3, "with_personas", &problem) !=
-             STATUS_OK)) {
-        edge_fail(&list->edge, &problem);
-        return;
-    }
-    edge_list_start(list,
-                    &(struct edge_listing){.list = PAGE_LIST_CUSTOMERS,
-                                           .table = SHARD_MAP_CUSTOMER,
-                                           .page_size = request->page_size,
-                                           .page_token = request->page_token,
-                                           .read = request->read,
-                                           .one_shard = true,
-                                           .fingerprint = request->with_personas != 0,
-                                           .amend = customer_list_amend,
-                                           .ask = customer_list_ask,
-                                           .take = customer_list_take,
-                                           .item = customer_list_item});
+    const struct edge_listing listing = {.list = PAGE_LIST_CUSTOMERS,
+                                         .table = SHARD_MAP_CUSTOMER,
+                                         EDGE_LIST_REQUEST(request),
+                                         .one_shard = true,
+                                         .fingerprint = request->with_personas != 0,
+                                         .amend = customer_list_amend,
+                                         .ask = customer_list_ask,
+                                         .take = customer_list_take,
+                                         .item = customer_list_item};
+    return edge_list_start(list, &listing, problem);
 }

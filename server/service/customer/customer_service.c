@@ -7,30 +7,19 @@
 #include "server/service/convert/intake.h"
 #include "server/service/convert/refusal.h"
 #include "server/service/convert/reply.h"
-#include "server/service/customer/customer_export.h"
-#include "server/service/customer/customer_list.h"
 #include "server/service/explain/answer_memory.h"
 #include "server/service/persona/persona_settle.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/replica/command.h"
 
-static void customer_upserted(struct edge_one *one)
+RPC_REPLY(customer_upserted, UpsertCustomer, upsert_customer)
 {
     const struct customer_outcome *outcome = &one->outcome->customer;
-    struct reply reply = {.arena = one->edge.arena};
-    Souk__V1__UpsertCustomerResponse response = SOUK__V1__UPSERT_CUSTOMER_RESPONSE__INIT;
     if (outcome->profile.customer_id.size > 0) { /* else erased since: a replay */
-        response.customer = reply_customer(&reply, &outcome->profile);
+        response->customer = reply_customer(reply, &outcome->profile);
     }
-    response.created = outcome->created;
-    response.stamp = reply_stamp(&reply, &one->call.stamp);
-    if (reply.failed) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    edge_trailers(&one->edge, &one->call.stamp, 1, outcome->replayed);
-    souk__v1__customer_service__upsert_customer__reply(one->edge.rpc, &response);
+    response->created = outcome->created;
 }
 
 /* A command that is decided once under its request id, for the log of its customer. */
@@ -50,24 +39,6 @@ static enum status customer_log(struct edge_one *one, struct customer_command *c
     return STATUS_OK;
 }
 
-static enum status customer_encode(struct edge_one *one,
-                                   const Souk__V1__UpsertCustomerRequest *request,
-                                   struct hash128 *out_actor, struct problem *problem)
-{
-    struct customer_command command = {.kind = CUSTOMER_UPSERT};
-    struct inventory_identity identity;
-    TRY(edge_identity(&one->edge, request->request_id, request->request_time, &identity,
-                      problem));
-    TRY(intake_customer(one->edge.service, request->customer, one->edge.arena,
-                        &command.upsert, problem));
-    TRY(intake_customer_mask(one->edge.service, request->update_mask, one->edge.arena,
-                             &command.upsert, problem));
-    TRY(customer_upsert_check(&command.upsert, problem));
-    *out_actor = command.upsert.customer;
-    return customer_log(one, &command, &identity, customer_hash(*out_actor),
-                        customer_upsert_fingerprint(&command.upsert), problem);
-}
-
 static void customer_merge_refused(struct edge_one *one)
 {
     struct problem problem;
@@ -79,59 +50,42 @@ static void customer_merge_refused(struct edge_one *one)
     edge_fail_again(&one->edge, &problem, one->outcome->customer.replayed);
 }
 
-static void customer_upsert(struct rpc_call *rpc,
-                            const Souk__V1__UpsertCustomerRequest *request, void *context)
+RPC_INTAKE(UpsertCustomer, edge_one, one)
 {
-    struct service *service = context;
-    struct edge_one *one = edge_one_new(service, rpc, request);
-    struct problem problem;
     struct hash128 actor;
-    if (one == NULL) {
-        return;
-    }
-    if (customer_encode(one, request, &actor, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
+    struct customer_command command = {.kind = CUSTOMER_UPSERT};
+    struct inventory_identity identity;
+    TRY(EDGE_IDENTITY(edge, request, &identity, problem));
+    TRY(intake_customer(service, request->customer, edge->arena, &command.upsert,
+                        problem));
+    TRY(intake_customer_mask(service, request->update_mask, edge->arena, &command.upsert,
+                             problem));
+    TRY(customer_upsert_check(&command.upsert, problem));
+    actor = command.upsert.customer;
+    TRY(customer_log(one, &command, &identity, customer_hash(actor),
+                     customer_upsert_fingerprint(&command.upsert), problem));
     one->refused = request->update_mask != NULL ? customer_merge_refused : NULL;
     persona_submit_upsert(one, actor, customer_upserted);
+    return STATUS_OK;
 }
 
-static void customer_got(struct edge_one *one)
+RPC_REPLY(customer_got, GetCustomer, get_customer)
 {
-    struct reply reply = {.arena = one->edge.arena};
-    Souk__V1__GetCustomerResponse response = SOUK__V1__GET_CUSTOMER_RESPONSE__INIT;
-    response.customer = reply_customer(&reply, &one->answer.profile);
-    response.stamp = reply_stamp(&reply, &one->call.stamp);
-    if (reply.failed) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    edge_trailers(&one->edge, &one->call.stamp, 1, false);
-    souk__v1__customer_service__get_customer__reply(one->edge.rpc, &response);
+    response->customer = reply_customer(reply, &one->answer.profile);
 }
 
-static void customer_get_one(struct rpc_call *rpc,
-                             const Souk__V1__GetCustomerRequest *request, void *context)
+RPC_INTAKE(GetCustomer, edge_one, one)
 {
-    struct service *service = context;
-    struct edge_one *one = edge_one_new(service, rpc, request);
     struct hash128 pseudonym;
     struct slice id;
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    if (check_id("customer_id", request->customer_id, &id, &problem) != STATUS_OK ||
-        edge_read_options(&one->edge, request->read, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
+    TRY(check_id("customer_id", request->customer_id, &id, problem));
+    TRY(edge_read_options(edge, request->read, problem));
     pseudonym = service_pseudonym(service, SERVICE_ACTOR_CUSTOMER, id);
     one->named = id;
     one->query = (struct replica_query){.kind = REPLICA_QUERY_PROFILE,
                                         .customer = {.customer = pseudonym}};
     edge_ask(one, SHARD_MAP_CUSTOMER, customer_hash(pseudonym), customer_got);
+    return STATUS_OK;
 }
 
 /* --- Erasure ------------------------------------------------------------------------- */
@@ -207,8 +161,8 @@ static void customer_answers_forgotten(void *user, struct moment now)
     log_event(LOG_INFO, "customer erased", LOG_STRING("request_id", one->edge.request_id),
               LOG_U64("shard", response.proof->stamp->shard_id),
               LOG_U64("index", response.proof->stamp->log_index));
-    edge_trailers(&one->edge, &one->call.stamp, 1, one->outcome->customer.replayed);
-    souk__v1__customer_service__erase_customer__reply(one->edge.rpc, &response);
+    edge_reply_stamped(&one->edge, NULL, &response.base, &one->call.stamp, 1,
+                       one->outcome->customer.replayed);
 }
 
 /* On the loop that was last to take the counts without the customer. */
@@ -251,47 +205,14 @@ static void customer_erased(struct edge_one *one)
     confirm_start(&erasing->confirm);
 }
 
-static enum status customer_erase_encode(struct edge_one *one,
-                                         const Souk__V1__EraseCustomerRequest *request,
-                                         struct customer_command *command,
-                                         struct problem *problem)
+RPC_INTAKE(EraseCustomer, edge_one, one)
 {
-    struct inventory_identity identity;
-    TRY(edge_identity(&one->edge, request->request_id, request->request_time, &identity,
-                      problem));
-    TRY(customer_erased_actor(one, request, &command->erase.customer, problem));
-    return customer_log(one, command, &identity, customer_hash(command->erase.customer),
-                        customer_erase_fingerprint(&command->erase), problem);
-}
-
-static void customer_erase(struct rpc_call *rpc,
-                           const Souk__V1__EraseCustomerRequest *request, void *context)
-{
-    struct service *service = context;
-    struct edge_one *one = edge_one_new(service, rpc, request);
-    struct problem problem;
     struct customer_command command = {.kind = CUSTOMER_ERASE};
-    if (one == NULL) {
-        return;
-    }
-    if (customer_erase_encode(one, request, &command, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
+    struct inventory_identity identity;
+    TRY(EDGE_IDENTITY(edge, request, &identity, problem));
+    TRY(customer_erased_actor(one, request, &command.erase.customer, problem));
+    TRY(customer_log(one, &command, &identity, customer_hash(command.erase.customer),
+                     customer_erase_fingerprint(&command.erase), problem));
     persona_submit_erase(one, &command, customer_erased);
-}
-
-void customer_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__customer_service__handlers handlers = {
-        .upsert_customer = customer_upsert,
-        .get_customer = customer_get_one,
-        .list_customers = customer_list_call,
-        .erase_customer = customer_erase,
-        .export_customer = {.open = customer_export_open,
-                            .events = {.writable = customer_export_writable,
-                                       .draining = customer_export_draining,
-                                       .done = customer_export_done}},
-    };
-    souk__v1__customer_service__register(server, &handlers, service);
+    return STATUS_OK;
 }

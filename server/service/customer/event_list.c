@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "server/service/customer/event_list.h"
-
+/* EventService.ListEvents: a page over all customer shards, one after the other. */
 #include <string.h>
 
+#include "proto/souk/v1/event.pb-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
 #include "shard/base/encode.h"
@@ -79,26 +79,17 @@ static void *event_list_item(const struct edge_list *list, struct reply *reply,
     return out;
 }
 
-void event_list_call(struct rpc_call *rpc, const Souk__V1__ListEventsRequest *request,
-                     void *context)
+RPC_INTAKE(ListEvents, edge_list, list)
 {
-    struct edge_list *list = edge_list_new(context, rpc);
-    struct problem problem;
-    if (list == NULL) {
-        return;
+    if (request->identify) {
+        TRY(service_require_level(service, FEATURE_LEVEL_3, "identify", problem));
     }
-    if (request->identify && service_require_level(context, FEATURE_LEVEL_3, "identify",
-                                                   &problem) != STATUS_OK) {
-        edge_fail(&list->edge, &problem);
-        return;
-    }
-    edge_list_start(list, &(struct edge_listing){.list = PAGE_LIST_EVENTS,
-                                                 .table = SHARD_MAP_CUSTOMER,
-                                                 .fingerprint = request->identify != 0,
-                                                 .page_size = request->page_size,
-                                                 .page_token = request->page_token,
-                                                 .read = request->read,
-                                                 .ask = event_list_ask,
-                                                 .take = event_list_take,
-                                                 .item = event_list_item});
+    const struct edge_listing listing = {.list = PAGE_LIST_EVENTS,
+                                         .table = SHARD_MAP_CUSTOMER,
+                                         .fingerprint = request->identify != 0,
+                                         EDGE_LIST_REQUEST(request),
+                                         .ask = event_list_ask,
+                                         .take = event_list_take,
+                                         .item = event_list_item};
+    return edge_list_start(list, &listing, problem);
 }

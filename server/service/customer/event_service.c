@@ -6,7 +6,6 @@
 #include "server/service/call/ordered_stream.h"
 #include "server/service/call/service_private.h"
 #include "server/service/customer/event_batch.h"
-#include "server/service/customer/event_list.h"
 #include "shard/base/memory.h"
 
 /* --- One message, one answer ------------------------------------------------------- */
@@ -34,28 +33,15 @@ static void event_recorded(struct event_batch *batch)
                 reply_stamp(&reply, &scatter->parts[p]->call.stamp);
         }
     }
-    if (reply.failed) {
-        edge_fail_memory(&batch->edge);
-        return;
-    }
-    edge_trailers(&batch->edge, stamps, scatter_stamps(scatter, stamps), false);
-    souk__v1__event_service__record_events__reply(batch->edge.rpc, &response);
+    edge_reply_stamped(&batch->edge, &reply, &response.base, stamps,
+                       scatter_stamps(scatter, stamps), false);
 }
 
-static void event_record(struct rpc_call *rpc,
-                         const Souk__V1__RecordEventsRequest *request, void *context)
+RPC_INTAKE(RecordEvents, event_batch, batch)
 {
-    struct event_batch *batch = EDGE_NEW(batch, context, rpc);
-    struct problem problem;
-    if (batch == NULL) {
-        return;
-    }
-    if (event_batch_make(batch, request->events, request->n_events, &problem) !=
-        STATUS_OK) {
-        edge_fail(&batch->edge, &problem);
-        return;
-    }
+    TRY(event_batch_make(batch, request->events, request->n_events, problem));
     event_batch_run(batch, event_recorded);
+    return STATUS_OK;
 }
 
 /* --- The stream -------------------------------------------------------------------- */
@@ -81,12 +67,11 @@ static enum status event_stream_answer(struct ordered_stream *ordered, void *use
     Souk__V1__StreamEventsResponse response = SOUK__V1__STREAM_EVENTS_RESPONSE__INIT;
     enum status status = event_batch_status(&message->batch);
     if (status != STATUS_OK) {
-        return problem_set(problem, status, "", "%s", status_text(status));
+        return check_failed(problem, status);
     }
     event_batch_totals(&message->batch, &reply, &totals);
     if (reply.failed) {
-        return problem_set(problem, STATUS_TOO_LARGE, "", "%s",
-                           status_text(STATUS_TOO_LARGE));
+        return check_failed(problem, STATUS_TOO_LARGE);
     }
     response.sequence = message->sequence;
     response.stored = totals.stored;
@@ -152,18 +137,6 @@ static void event_stream_message(struct rpc_stream *rpc,
     event_batch_run(&message->batch, event_stream_recorded);
 }
 
-void event_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__event_service__handlers handlers = {
-        .record_events = event_record,
-        .list_events = event_list_call,
-        .stream_events = {.open = event_stream_open,
-                          .message = event_stream_message,
-                          .events = {.half_close = ordered_stream_on_half_close,
-                                     .writable = ordered_stream_on_writable,
-                                     .draining = ordered_stream_on_draining,
-                                     .malformed = ordered_stream_on_malformed,
-                                     .done = ordered_stream_on_done}},
-    };
-    souk__v1__event_service__register(server, &handlers, service);
-}
+RPC_STREAM(event, stream_events) = {.open = event_stream_open,
+                                    .message = event_stream_message,
+                                    .events = ORDERED_STREAM_EVENTS};

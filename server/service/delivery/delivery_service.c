@@ -55,10 +55,7 @@ static enum status delivery_take(struct edge *edge,
     struct inventory_delivery_change *change = &out->delivery_change;
     const Souk__V1__ReceiveDeliveryRequest *receipt = request->receipt;
     const Souk__V1__UpsertDeliveryRequest *put = request->put;
-    TRY(service_require_level(edge->service, FEATURE_LEVEL_3, "DeliveryService",
-                              problem));
-    TRY(edge_identity(edge, request->request_id, request->request_time, &out->identity,
-                      problem));
+    TRY(EDGE_IDENTITY(edge, request, &out->identity, problem));
     TRY(check_id_or_empty("sku_id", request->sku_id, &change->sku_id, problem));
     TRY(check_id_or_empty("location_id", request->location_id, &change->location_id,
                           problem));
@@ -95,7 +92,7 @@ static void delivery_send(struct edge *edge, enum inventory_command_kind kind,
 {
     Souk__V1__CancelDeliveryResponse cancelled = SOUK__V1__CANCEL_DELIVERY_RESPONSE__INIT;
     if (kind == INVENTORY_DELIVERY_RECEIVE || kind == INVENTORY_DELIVERY_RECEIVE_ALL) {
-        souk__v1__delivery_service__receive_delivery__reply(edge->rpc, received);
+        edge_reply(edge, NULL, &received->base);
         return;
     }
     cancelled.deliveries = received->deliveries;
@@ -104,7 +101,7 @@ static void delivery_send(struct edge *edge, enum inventory_command_kind kind,
     cancelled.level = received->level;
     cancelled.stamps = received->stamps;
     cancelled.n_stamps = received->n_stamps;
-    souk__v1__delivery_service__cancel_delivery__reply(edge->rpc, &cancelled);
+    edge_reply(edge, NULL, &cancelled.base);
 }
 
 static void delivery_one_done(struct edge_one *one)
@@ -133,26 +130,10 @@ static void delivery_one_done(struct edge_one *one)
     }
     edge_trailers(&one->edge, &one->call.stamp, 1, outcome->replayed);
     if (command->kind == INVENTORY_DELIVERY_PUT) {
-        souk__v1__delivery_service__upsert_delivery__reply(one->edge.rpc, &put);
+        edge_reply(&one->edge, NULL, &put.base);
     } else {
         delivery_send(&one->edge, command->kind, &ended);
     }
-}
-
-static void delivery_one(struct rpc_call *rpc, struct service *service,
-                         const struct delivery_request *request,
-                         struct inventory_command command)
-{
-    struct edge_one *one = edge_one_new(service, rpc, NULL);
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    if (delivery_take(&one->edge, request, &command, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
-    edge_propose_sku(one, &command, delivery_one_done);
 }
 
 /* --- A whole reference --------------------------------------------------------------------- */
@@ -200,56 +181,54 @@ static void delivery_all_done(struct edge_many *many)
     }
 }
 
-static void delivery_all(struct rpc_call *rpc, struct service *service,
-                         const struct delivery_request *request,
-                         struct inventory_command command)
+/* Proposes the command to its SKU's shard or, for a whole reference, to every shard. */
+static enum status delivery_write(struct edge_one *one,
+                                  const struct delivery_request *request,
+                                  struct inventory_command *command,
+                                  struct problem *problem)
 {
-    struct edge_many *many = edge_many_new(service, rpc, NULL);
-    struct problem problem;
-    if (many == NULL) {
-        return;
+    TRY(delivery_take(&one->edge, request, command, problem));
+    if (request->put != NULL || request->sku_id[0] != '\0') {
+        edge_propose_sku(one, command, delivery_one_done);
+        return STATUS_OK;
     }
-    if (delivery_take(&many->edge, request, &command, &problem) != STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-        return;
+    struct edge_many *many = edge_many_from(&one->edge, NULL);
+    if (many != NULL) {
+        many->user = arena_copy(many->scatter.arena, command, sizeof *command);
+        edge_allow_steps(&many->edge);
+        (void)scatter_all(&many->scatter, SHARD_MAP_SKU, delivery_all_fill, many->user);
+        edge_many_submit(many, delivery_all_done);
     }
-    many->user = arena_copy(many->scatter.arena, &command, sizeof command);
-    edge_allow_steps(&many->edge);
-    (void)scatter_all(&many->scatter, SHARD_MAP_SKU, delivery_all_fill, many->user);
-    edge_many_submit(many, delivery_all_done);
+    return STATUS_OK;
 }
 
-static void delivery_upsert(struct rpc_call *rpc,
-                            const Souk__V1__UpsertDeliveryRequest *request, void *context)
+RPC_INTAKE(UpsertDelivery, edge_one, one)
 {
-    delivery_one(rpc, context, DELIVERY_REQUEST(request, NULL, request),
-                 (struct inventory_command){
-                     .kind = INVENTORY_DELIVERY_PUT,
-                     .delivery_change = {.quantity = request->quantity,
-                                         .already_incoming = request->already_incoming}});
+    struct inventory_command command = {
+        .kind = INVENTORY_DELIVERY_PUT,
+        .delivery_change = {.quantity = request->quantity,
+                            .already_incoming = request->already_incoming}};
+    return delivery_write(one, DELIVERY_REQUEST(request, NULL, request), &command,
+                          problem);
 }
 
-static void delivery_receive(struct rpc_call *rpc,
-                             const Souk__V1__ReceiveDeliveryRequest *request,
-                             void *context)
+RPC_INTAKE(ReceiveDelivery, edge_one, one)
 {
     bool all = request->sku_id[0] == '\0';
-    (all ? delivery_all : delivery_one)(
-        rpc, context, DELIVERY_REQUEST(request, request, NULL),
-        (struct inventory_command){.kind = all ? INVENTORY_DELIVERY_RECEIVE_ALL
-                                               : INVENTORY_DELIVERY_RECEIVE,
-                                   .delivery_change.quantity = request->quantity});
+    struct inventory_command command = {.kind = all ? INVENTORY_DELIVERY_RECEIVE_ALL
+                                                    : INVENTORY_DELIVERY_RECEIVE,
+                                        .delivery_change.quantity = request->quantity};
+    return delivery_write(one, DELIVERY_REQUEST(request, request, NULL), &command,
+                          problem);
 }
 
-static void delivery_cancel(struct rpc_call *rpc,
-                            const Souk__V1__CancelDeliveryRequest *request, void *context)
+RPC_INTAKE(CancelDelivery, edge_one, one)
 {
     bool all = request->sku_id[0] == '\0';
-    (all ? delivery_all : delivery_one)(
-        rpc, context, DELIVERY_REQUEST(request, NULL, NULL),
-        (struct inventory_command){.kind = all ? INVENTORY_DELIVERY_CANCEL_ALL
-                                               : INVENTORY_DELIVERY_CANCEL,
-                                   .delivery_change.quantity = 0});
+    struct inventory_command command = {.kind = all ? INVENTORY_DELIVERY_CANCEL_ALL
+                                                    : INVENTORY_DELIVERY_CANCEL,
+                                        .delivery_change.quantity = 0};
+    return delivery_write(one, DELIVERY_REQUEST(request, NULL, NULL), &command, problem);
 }
 
 /* --- Listing ------------------------------------------------------------------------------- */
@@ -289,63 +268,29 @@ static void *delivery_list_item(const struct edge_list *list, struct reply *repl
                : NULL;
 }
 
-static enum status delivery_list_check(const struct service *service,
-                                       const Souk__V1__ListDeliveriesRequest *request,
-                                       struct delivery_query *out,
-                                       struct problem *problem)
+RPC_INTAKE(ListDeliveries, edge_list, list)
 {
-    TRY(service_require_level(service, FEATURE_LEVEL_3, "DeliveryService", problem));
-    TRY(check_id_or_empty("sku_id", request->sku_id, &out->sku_id, problem));
-    TRY(check_id_or_empty("location_id", request->location_id, &out->location_id,
-                          problem));
-    return check_text("reference", request->reference, INVENTORY_REFERENCE_BYTES_MAX,
-                      &out->reference, problem);
-}
-
-static void delivery_list(struct rpc_call *rpc,
-                          const Souk__V1__ListDeliveriesRequest *request, void *context)
-{
-    struct service *service = context;
-    struct edge_list *list = edge_list_new(service, rpc);
-    struct problem problem;
-    if (list == NULL) {
-        return;
-    }
-    struct delivery_listing *listing = arena_zalloc(list->edge.arena, sizeof *listing);
-    if (listing == NULL) {
-        edge_fail_memory(&list->edge);
-        return;
-    }
+    struct delivery_listing *listing = arena_zalloc(edge->arena, sizeof *listing);
+    TRY(edge_allocated(listing, problem));
     const struct delivery_query *query = &listing->query;
-    if (delivery_list_check(service, request, &listing->query, &problem) != STATUS_OK) {
-        edge_fail(&list->edge, &problem);
-        return;
-    }
+    TRY(check_id_or_empty("sku_id", request->sku_id, &listing->query.sku_id, problem));
+    TRY(check_id_or_empty("location_id", request->location_id,
+                          &listing->query.location_id, problem));
+    TRY(check_text("reference", request->reference, INVENTORY_REFERENCE_BYTES_MAX,
+                   &listing->query.reference, problem));
     listing->key = hash64(query->sku_id, service->map->hash_seed);
-    edge_list_start(
+    return edge_list_start(
         list,
         &(struct edge_listing){
             .list = REPLICA_METHOD_DELIVERIES,
             .fingerprint =
                 hash64(query->reference, hash64(query->location_id, listing->key)),
-            .page_size = request->page_size,
-            .page_token = request->page_token,
+            EDGE_LIST_REQUEST(request),
             .only = query->sku_id.size > 0 ? &listing->key : NULL,
-            .read = request->read,
             .user = listing,
             .query = {.sku_ids = &query->sku_id, .sku_count = query->sku_id.size > 0},
             .ask = delivery_list_ask,
             .take = delivery_list_take,
-            .item = delivery_list_item});
-}
-
-void delivery_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__delivery_service__handlers handlers = {
-        .upsert_delivery = delivery_upsert,
-        .receive_delivery = delivery_receive,
-        .cancel_delivery = delivery_cancel,
-        .list_deliveries = delivery_list,
-    };
-    souk__v1__delivery_service__register(server, &handlers, service);
+            .item = delivery_list_item},
+        problem);
 }

@@ -26,8 +26,7 @@ struct promises {
 
 static void promises_send(struct edge_one *one, const Souk__V1__GetHoldResponse *response)
 {
-    edge_trailers(&one->edge, &one->call.stamp, 1, false);
-    souk__v1__hold_service__get_hold__reply(one->edge.rpc, response);
+    edge_reply_stamped(&one->edge, NULL, &response->base, &one->call.stamp, 1, false);
 }
 
 /* The date of the kit that the line is a part of, or NULL. */

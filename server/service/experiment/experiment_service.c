@@ -33,41 +33,20 @@ static void assignments_reply(struct edge_one *one)
         }
     }
     merchandising_unpin(document);
-    if (reply.failed) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    souk__v1__experiment_service__get_assignments__reply(one->edge.rpc, &response);
+    edge_reply(&one->edge, &reply, &response.base);
 }
 
-static void assignments_get(struct rpc_call *rpc,
-                            const Souk__V1__GetAssignmentsRequest *request, void *context)
+RPC_INTAKE(GetAssignments, edge_one, one)
 {
     bool customer =
         request->actor_case == SOUK__V1__GET_ASSIGNMENTS_REQUEST__ACTOR_CUSTOMER_ID;
     bool visitor =
         request->actor_case == SOUK__V1__GET_ASSIGNMENTS_REQUEST__ACTOR_VISITOR_ID;
-    struct edge_one *one = edge_one_new(context, rpc, request);
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
     one->query = (struct replica_query){.kind = REPLICA_QUERY_CONTEXT};
-    if (service_require_level(context, FEATURE_LEVEL_2, "GetAssignments", &problem) !=
-            STATUS_OK ||
-        intake_person(context, customer ? request->customer_id : NULL,
+    TRY(intake_person(service, customer ? request->customer_id : NULL,
                       visitor ? request->visitor_id : NULL, &one->query.customer.customer,
-                      &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
+                      problem));
     edge_ask(one, SHARD_MAP_CUSTOMER, customer_hash(one->query.customer.customer),
              assignments_reply);
-}
-
-void experiment_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__experiment_service__handlers handlers = {
-        .get_assignments = assignments_get, .get_report = report_get};
-    souk__v1__experiment_service__register(server, &handlers, service);
+    return STATUS_OK;
 }

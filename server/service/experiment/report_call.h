@@ -46,8 +46,6 @@ struct report_call {
     double coverage;
 };
 
-void report_get(struct rpc_call *rpc, const Souk__V1__GetReportRequest *request,
-                void *context);
 /* Sets `experiment`, `query` and the placements from the request and the document. */
 MUST_USE enum status report_intake(struct report_call *call, struct problem *problem);
 void report_reply(struct report_call *call);

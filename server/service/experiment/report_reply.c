@@ -268,5 +268,5 @@ void report_reply(struct report_call *call)
     response.revenue_cap = report_cap(&call->report);
     response.capped_customers = report_capped_customers(&call->report);
     response.holdout_unexposed = report_holdout_unexposed(call);
-    souk__v1__experiment_service__get_report__reply(call->edge.rpc, &response);
+    edge_reply(&call->edge, NULL, &response.base);
 }

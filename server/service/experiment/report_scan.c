@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "server/service/call/handler.h"
 #include "server/service/experiment/report_call.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/service_state.h"
@@ -253,34 +254,27 @@ static void report_answered(struct shard_request *asked)
     edge_continue(&call->edge, true, report_take_answer, call);
 }
 
-void report_get(struct rpc_call *rpc, const Souk__V1__GetReportRequest *request,
-                void *context)
+RPC_INTAKE(GetReport, edge_local, local)
 {
-    struct service *service = context;
-    struct problem problem;
-    struct edge edge;
-    if (!edge_begin(&edge, service, rpc)) {
-        return;
-    }
     uint64_t now_us = service_now().monotonic_us;
-    uint64_t left_us = edge.deadline_us > now_us ? edge.deadline_us - now_us : 0;
+    uint64_t left_us = edge->deadline_us > now_us ? edge->deadline_us - now_us : 0;
     struct report_call *call = memory_zalloc(sizeof *call);
-    call->edge = edge;
+    call->edge = *edge;
     call->request = request;
     call->document = merchandising_pin(service->merchandising);
     call->stop_us = now_us + left_us / 100 * SCAN_PERCENT;
     arena_init(&call->arena, NULL, 0, 0);
     sku_cache_init(&call->skus, service->map->hash_seed);
     exposure_init(&call->exposure, service->map->hash_seed);
-    arena_charge(&call->arena, rpc);
-    arena_charge(&call->skus.arena, rpc);
-    arena_charge(&call->exposure.arena, rpc);
+    arena_charge(&call->arena, edge->rpc);
+    arena_charge(&call->skus.arena, edge->rpc);
+    arena_charge(&call->exposure.arena, edge->rpc);
     if (atomic_fetch_add(&reports_running, 1) >= REPORTS_MAX) {
-        problem_set(&problem, STATUS_OVERLOADED, "",
+        problem_set(problem, STATUS_OVERLOADED, "",
                     "this node is running %d reports; retry later", REPORTS_MAX);
-        report_fail(call, &problem);
-    } else if (report_intake(call, &problem) != STATUS_OK) {
-        report_fail(call, &problem);
+        report_fail(call, problem);
+    } else if (report_intake(call, problem) != STATUS_OK) {
+        report_fail(call, problem);
     } else {
         report_init(
             &call->report,
@@ -296,4 +290,5 @@ void report_get(struct rpc_call *rpc, const Souk__V1__GetReportRequest *request,
         }
         report_ask(call);
     }
+    return STATUS_OK;
 }

@@ -29,27 +29,6 @@ struct forecast_call {
     struct sku_history history;
 };
 
-static enum status forecast_check(struct forecast_call *run,
-                                  const Souk__V1__ForecastStockRequest *request,
-                                  struct problem *problem)
-{
-    TRY(check_id("sku_id", request->sku_id, &run->ids[0], problem));
-    TRY(check_id_or_empty("location_id", request->location_id, &run->ids[1], problem));
-    TRY(forecast_plan_init(
-        &run->plan,
-        (struct forecast_options){request->lead_time_days, request->review_days,
-                                  request->history_days, request->service_level},
-        problem));
-    if (run->ids[1].size > 0 && request->page_token[0] != '\0') {
-        return problem_set(problem, STATUS_INVALID, "page_token",
-                           "page_token: must be empty with a location_id");
-    }
-    run->resumed = request->page_token[0] != '\0';
-    run->due = forecast_plan_due(&run->plan, service_now().wall_ms);
-    run->sku_hash = hash64(run->ids[0], run->edge->service->map->hash_seed);
-    return STATUS_OK;
-}
-
 static const struct inventory_level *forecast_level(const struct forecast_call *run,
                                                     size_t index)
 {
@@ -75,12 +54,7 @@ static void forecast_reply(struct forecast_call *run, const struct replica_stamp
     response.n_forecasts = count;
     response.next_page_token = run->next_page_token;
     response.stamp = reply_stamp(&reply, stamp);
-    if (reply.failed) {
-        edge_fail_memory(run->edge);
-        return;
-    }
-    edge_trailers(run->edge, stamp, 1, false);
-    souk__v1__forecast_service__forecast_stock__reply(run->edge->rpc, &response);
+    edge_reply_stamped(run->edge, &reply, &response.base, stamp, 1, false);
 }
 
 /* --- The ledger -------------------------------------------------------------------- */
@@ -201,68 +175,63 @@ static void forecast_got_levels(struct edge_list *list)
     forecast_read_history(run, &list->request.call.stamp);
 }
 
-static void forecast_list_levels(struct forecast_call *run,
-                                 const Souk__V1__ForecastStockRequest *request)
+static enum status forecast_list_levels(struct forecast_call *run,
+                                        const Souk__V1__ForecastStockRequest *request,
+                                        struct problem *problem)
 {
     struct edge_list *list = arena_zalloc(run->edge->arena, sizeof *list);
-    if (list == NULL) {
-        edge_fail_memory(run->edge);
-        return;
-    }
+    TRY(edge_allocated(list, problem));
     list->edge = *run->edge;
     run->edge = &list->edge;
-    edge_list_start(list,
-                    &(struct edge_listing){.list = PAGE_LIST_LEVELS,
-                                           .fingerprint = run->sku_hash,
-                                           .page_size = LEVELS_MAX,
-                                           .page_token = request->page_token,
-                                           .only = &run->sku_hash,
-                                           .read = request->read,
-                                           .user = run,
-                                           .query = {.kind = INVENTORY_QUERY_LEVEL_LIST,
-                                                     .sku_ids = run->ids,
-                                                     .sku_count = 1,
-                                                     .wanted = run->due},
-                                           .count_offset = EDGE_LIST_COUNT(level_count),
-                                           .finish = forecast_got_levels});
+    return edge_list_start(
+        list,
+        &(struct edge_listing){.list = PAGE_LIST_LEVELS,
+                               .fingerprint = run->sku_hash,
+                               .page_size = LEVELS_MAX,
+                               .page_token = request->page_token,
+                               .only = &run->sku_hash,
+                               .read = request->read,
+                               .user = run,
+                               .query = {.kind = INVENTORY_QUERY_LEVEL_LIST,
+                                         .sku_ids = run->ids,
+                                         .sku_count = 1,
+                                         .wanted = run->due},
+                               .count_offset = EDGE_LIST_COUNT(level_count),
+                               .finish = forecast_got_levels},
+        problem);
 }
 
-static void forecast_stock(struct rpc_call *rpc,
-                           const Souk__V1__ForecastStockRequest *request, void *context)
+RPC_INTAKE(ForecastStock, edge_one, one)
 {
-    struct edge_one *one = edge_one_new(context, rpc, request);
-    struct problem problem;
-    if (one == NULL) {
-        return;
+    struct forecast_call *run = arena_zalloc(edge->arena, sizeof *run);
+    TRY(edge_allocated(run, problem));
+    run->edge = edge;
+    TRY(check_id("sku_id", request->sku_id, &run->ids[0], problem));
+    TRY(check_id_or_empty("location_id", request->location_id, &run->ids[1], problem));
+    TRY(forecast_plan_init(
+        &run->plan,
+        (struct forecast_options){request->lead_time_days, request->review_days,
+                                  request->history_days, request->service_level},
+        problem));
+    if (run->ids[1].size > 0 && request->page_token[0] != '\0') {
+        return problem_set(problem, STATUS_INVALID, "page_token",
+                           "page_token: must be empty with a location_id");
     }
-    struct forecast_call *run = arena_zalloc(one->edge.arena, sizeof *run);
-    if (run == NULL) {
-        edge_fail_memory(&one->edge);
-        return;
+    run->resumed = request->page_token[0] != '\0';
+    run->due = forecast_plan_due(&run->plan, service_now().wall_ms);
+    run->sku_hash = hash64(run->ids[0], run->edge->service->map->hash_seed);
+    if (run->ids[1].size == 0) {
+        return forecast_list_levels(run, request, problem);
     }
-    run->edge = &one->edge;
-    if (forecast_check(run, request, &problem) != STATUS_OK) {
-        edge_fail(run->edge, &problem);
-    } else if (run->ids[1].size == 0) {
-        forecast_list_levels(run, request);
-    } else if (edge_read_options(run->edge, request->read, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-    } else {
-        one->user = run;
-        one->query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                                            .inventory = {.kind = INVENTORY_QUERY_LEVEL,
-                                                          .sku_ids = &run->ids[0],
-                                                          .sku_count = 1,
-                                                          .location_ids = &run->ids[1],
-                                                          .location_count = 1,
-                                                          .wanted = run->due}};
-        edge_ask(one, SHARD_MAP_SKU, run->sku_hash, forecast_got_level);
-    }
-}
-
-void forecast_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__forecast_service__handlers handlers = {
-        .forecast_stock = forecast_stock, .review_stock = review_stock};
-    souk__v1__forecast_service__register(server, &handlers, service);
+    TRY(edge_read_options(edge, request->read, problem));
+    one->user = run;
+    one->query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
+                                        .inventory = {.kind = INVENTORY_QUERY_LEVEL,
+                                                      .sku_ids = &run->ids[0],
+                                                      .sku_count = 1,
+                                                      .location_ids = &run->ids[1],
+                                                      .location_count = 1,
+                                                      .wanted = run->due}};
+    edge_ask(one, SHARD_MAP_SKU, run->sku_hash, forecast_got_level);
+    return STATUS_OK;
 }

@@ -104,7 +104,4 @@ void *review_reserve(struct review_call *call, void *array, size_t *capacity,
 /* Repeats each interest in a kit for its parts, and sorts all. Calls `done` or fails the call. */
 void review_expand_kits(struct review_call *call, void (*done)(struct review_call *call));
 
-void review_stock(struct rpc_call *rpc, const Souk__V1__ReviewStockRequest *request,
-                  void *context);
-
 #endif

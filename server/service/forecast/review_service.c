@@ -3,6 +3,7 @@
 #include <math.h>
 
 #include "proto/souk/v1/forecast.grpc-c.h"
+#include "server/service/call/handler.h"
 #include "server/service/forecast/review_call.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/working_memory.h"
@@ -39,7 +40,7 @@ static void review_reply(struct review_call *call, bool catalogue_done)
     Souk__V1__ReviewStockResponse *response = pager_response(&call->pager);
     if (response != NULL) {
         response->progress = more ? review_progress(&next) : 1;
-        souk__v1__forecast_service__review_stock__reply(call->edge.rpc, response);
+        edge_reply(&call->edge, NULL, &response->base);
     }
 }
 
@@ -263,14 +264,12 @@ static void review_take(void *user)
 static void review_got_supply(struct forecast_read *read)
 {
     struct review_call *call = CONTAINER_OF(read, struct review_call, read);
-    struct problem problem;
     if (edge_failed(&call->edge, read->request.status)) {
         return;
     }
     if (call->location_id.size > 0 && !supply_knows(&call->supply, call->location_id)) {
-        refusal_missing(&problem, "location_id", "location", call->location_id,
-                        "UpsertLocation");
-        edge_fail(&call->edge, &problem);
+        edge_fail_not_found(&call->edge, "location_id", "location", call->location_id,
+                            "UpsertLocation");
     } else if (call->kind->of_customers) {
         call->next_customer = call->cursor.customer_first;
         call->stop_us = service_now().monotonic_us + call->budget_us;
@@ -314,11 +313,8 @@ static enum status review_check_options(struct review_call *call,
     return STATUS_OK;
 }
 
-static enum status review_check(struct review_call *call,
-                                const Souk__V1__ReviewStockRequest *request,
-                                struct problem *problem)
+RPC_INTAKE(ReviewStock, review_call, call)
 {
-    const struct service *service = call->edge.service;
     uint64_t cursor[CURSOR_NUMBERS] = {0, 0, UINT64_MAX};
     call->kind = review_kind_of(request->kind);
     if (call->kind == NULL) {
@@ -330,7 +326,7 @@ static enum status review_check(struct review_call *call,
     TRY(review_check_options(call, request, problem));
     TRY(check_page_size(request->page_size, &call->page_size, problem));
     TRY(service_require_level(service, FEATURE_LEVEL_3, "ReviewStock", problem));
-    TRY(pager_open(&call->pager, &call->edge, PAGE_LIST_STOCK_REVIEW,
+    TRY(pager_open(&call->pager, edge, PAGE_LIST_STOCK_REVIEW,
                    hash64(call->location_id, call->days << 8 | request->kind),
                    request->page_token, problem));
     if (call->pager.resumed &&
@@ -339,30 +335,15 @@ static enum status review_check(struct review_call *call,
                            "page_token: is not of this review");
     }
     call->cursor = (struct review_cursor){cursor[0], cursor[1], cursor[2]};
-    return STATUS_OK;
-}
-
-void review_stock(struct rpc_call *rpc, const Souk__V1__ReviewStockRequest *request,
-                  void *context)
-{
-    struct review_call *call = EDGE_NEW(call, context, rpc);
-    struct problem problem;
-    if (call == NULL) {
-        return;
-    }
-    if (review_check(call, request, &problem) != STATUS_OK) {
-        edge_fail(&call->edge, &problem);
-        return;
-    }
     uint64_t now_us = service_now().monotonic_us;
-    uint64_t share_us = call->edge.deadline_us > now_us
-                            ? (call->edge.deadline_us - now_us) / BUDGET_SHARE
-                            : 0;
+    uint64_t share_us =
+        edge->deadline_us > now_us ? (edge->deadline_us - now_us) / BUDGET_SHARE : 0;
     call->budget_us = share_us < BUDGET_US_MAX ? share_us : BUDGET_US_MAX;
     call->now_ms = service_now().wall_ms;
-    call->page_arena = arena_child(call->edge.arena, 0);
-    call->sku_arena = arena_child(call->edge.arena, 0);
-    forecast_read_init(&call->read, &call->edge);
+    call->page_arena = arena_child(edge->arena, 0);
+    call->sku_arena = arena_child(edge->arena, 0);
+    forecast_read_init(&call->read, edge);
     forecast_read_supply(&call->read, call->cursor.sku_hash, &call->supply,
                          review_got_supply);
+    return STATUS_OK;
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "server/service/hold/buyer_service.h"
-
+/* ListOrders and BatchGetBuyers: from a person to their orders, and back. */
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/souk/v1/hold.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/persona/persona_read.h"
@@ -108,17 +108,16 @@ static void orders_persona_read(struct persona_read *read)
     edge_many_submit(list->many, orders_listed);
 }
 
-static enum status orders_check(struct order_list *list,
-                                const Souk__V1__ListOrdersRequest *request,
-                                struct problem *problem)
+RPC_INTAKE(ListOrders, edge_many, many)
 {
-    const struct service *service = list->many->edge.service;
+    struct order_list *list = many->user =
+        arena_zalloc(many->scatter.arena, sizeof *list);
+    list->many = many;
     struct hash128 *actor = &list->persona.query.actor;
     bool customer =
         request->actor_case == SOUK__V1__LIST_ORDERS_REQUEST__ACTOR_CUSTOMER_ID;
     bool visitor = request->actor_case == SOUK__V1__LIST_ORDERS_REQUEST__ACTOR_VISITOR_ID;
     uint64_t cursor[CURSOR_NUMBERS];
-    TRY(service_require_level(service, FEATURE_LEVEL_3, "ListOrders", problem));
     TRY(intake_person(service, customer ? request->customer_id : NULL,
                       visitor ? request->visitor_id : NULL, actor, problem));
     TRY(check_page_size(request->page_size, &list->page_size, problem));
@@ -129,28 +128,11 @@ static enum status orders_check(struct order_list *list,
     if (pager_read_numbers(&list->pager, cursor, CURSOR_NUMBERS)) {
         list->after = (struct order_place){(int64_t)cursor[0], {cursor[1], cursor[2]}};
     }
-    return STATUS_OK;
-}
-
-void buyer_list_orders(struct rpc_call *rpc, const Souk__V1__ListOrdersRequest *request,
-                       void *context)
-{
-    struct edge_many *many = edge_many_new(context, rpc, request);
-    struct problem problem;
-    if (many == NULL) {
-        return;
-    }
-    struct order_list *list = many->user =
-        arena_zalloc(many->scatter.arena, sizeof *list);
-    list->many = many;
-    if (orders_check(list, request, &problem) != STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-        return;
-    }
-    list->persona.edge = &many->edge;
+    list->persona.edge = edge;
     list->persona.query.all_links = true;
     list->persona.done = orders_persona_read;
     persona_read_start(&list->persona);
+    return STATUS_OK;
 }
 
 /* --- BatchGetBuyers: a hold does not say whose it is, so every customer shard is asked ------- */
@@ -183,7 +165,7 @@ static bool buyers_name(const struct service *service, const struct order_buyer 
 static void buyers_reply(struct edge_many *many)
 {
     edge_many_trailers(many);
-    souk__v1__hold_service__batch_get_buyers__reply(many->edge.rpc, many->user);
+    edge_reply(&many->edge, NULL, many->user);
 }
 
 static void buyers_owners_read(struct edge_many *many)
@@ -255,13 +237,10 @@ static enum status buyers_fill(struct shard_request *part, void *asked)
     return STATUS_OK;
 }
 
-static enum status buyers_ask(struct edge_many *many, struct problem *problem)
+RPC_INTAKE(BatchGetBuyers, edge_many, many)
 {
-    const Souk__V1__BatchGetBuyersRequest *request = many->request;
     struct reply memory = {.arena = many->scatter.arena};
     struct order_places *asked = reply_alloc(&memory, sizeof *asked);
-    TRY(service_require_level(many->edge.service, FEATURE_LEVEL_3, "BatchGetBuyers",
-                              problem));
     TRY(check_count("hold_ids", request->n_hold_ids, 1, ORDER_BUYERS_MAX, problem));
     struct order_place *places =
         reply_alloc(&memory, request->n_hold_ids * sizeof *places);
@@ -278,20 +257,6 @@ static enum status buyers_ask(struct edge_many *many, struct problem *problem)
         places[i] = (struct order_place){.hold_id = {id.anchor, id.unique}};
     }
     (void)scatter_all(&many->scatter, SHARD_MAP_CUSTOMER, buyers_fill, asked);
+    edge_many_submit(many, buyers_found);
     return STATUS_OK;
-}
-
-void buyer_get_buyers(struct rpc_call *rpc,
-                      const Souk__V1__BatchGetBuyersRequest *request, void *context)
-{
-    struct edge_many *many = edge_many_new(context, rpc, request);
-    struct problem problem;
-    if (many == NULL) {
-        return;
-    }
-    if (buyers_ask(many, &problem) != STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-    } else {
-        edge_many_submit(many, buyers_found);
-    }
 }

@@ -71,8 +71,7 @@ enum status hold_intake_one(struct edge *edge, const Souk__V1__CreateHoldRequest
     const struct service *service = edge->service;
     *out = (struct inventory_command){.kind = INVENTORY_HOLD_CREATE};
     TRY(rpc_message_fault(&request->base, problem));
-    TRY(edge_identity(edge, request->request_id, request->request_time, &out->identity,
-                      problem));
+    TRY(EDGE_IDENTITY(edge, request, &out->identity, problem));
     TRY(intake_hold(request, service->settings, edge->arena, &out->hold_create, problem));
     out->hold_create.parallel_commit = service_cluster_level(service) >= FEATURE_LEVEL_3;
     hold_avoid_outage(edge, &out->hold_create);
@@ -192,7 +191,7 @@ static void hold_batch_reply(struct edge_many *many)
         edge_fail_memory(&many->edge);
     } else {
         hold_batch_trailers(holds);
-        souk__v1__hold_service__batch_create_holds__reply(many->edge.rpc, &response);
+        edge_reply(&many->edge, NULL, &response.base);
     }
 }
 
@@ -289,40 +288,30 @@ static bool hold_batch_new(struct hold_batch **out, struct edge_many *many,
     return holds->commands != NULL && holds->shards != NULL;
 }
 
-void hold_batch_create(struct rpc_call *rpc,
-                       const Souk__V1__BatchCreateHoldsRequest *request, void *context)
+RPC_INTAKE(BatchCreateHolds, edge_many, many)
 {
-    struct edge_many *many = edge_many_new(context, rpc, request);
     struct batch *batch;
     struct hold_batch *holds;
-    struct problem problem;
-    if (many == NULL) {
-        return;
-    }
-    if (batch_begin(&batch, many, request->n_requests, &problem) != STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-        return;
-    }
+    TRY(batch_begin(&batch, many, request->n_requests, problem));
     if (!hold_batch_new(&holds, many, batch)) {
-        edge_fail_memory(&many->edge);
-        return;
+        return edge_no_memory(problem);
     }
     for (uint32_t i = 0; i < batch->count; i++) {
         struct inventory_command *command = &holds->commands[i];
         struct slice bytes;
-        if (hold_intake(&many->edge, request->requests[i], command, &problem) !=
-                STATUS_OK ||
-            edge_encode_sku(&many->edge, command, &bytes, &holds->shards[i], &problem) !=
+        if (hold_intake(edge, request->requests[i], command, problem) != STATUS_OK ||
+            edge_encode_sku(edge, command, &bytes, &holds->shards[i], problem) !=
                 STATUS_OK) {
             *command = (struct inventory_command){0};
-            batch_refuse(batch, i, &problem);
+            batch_refuse(batch, i, problem);
         } else if (quote_accounts_pending(command)) {
             batch->items[i].status = STATUS_TOO_LARGE; /* unless it gets a run */
         } else {
             batch_take(batch, i, bytes, command->identity.anchor);
         }
     }
-    many->edge.request_id = "";
+    edge->request_id = "";
     many->user = holds;
     batch_submit(batch, hold_batch_proposed);
+    return STATUS_OK;
 }

@@ -26,20 +26,4 @@ void hold_item_count(const struct batch_item *item, const struct rpc_call *rpc);
 void hold_result(struct reply *reply, const Souk__V1__CreateHoldRequest *request,
                  const struct batch_item *item, Souk__V1__BatchCreateHoldsResult *out);
 
-/* BatchCreateHolds. */
-void hold_batch_create(struct rpc_call *rpc,
-                       const Souk__V1__BatchCreateHoldsRequest *request, void *context);
-
-/* StreamHolds. */
-void hold_stream_open(struct rpc_stream *rpc, void *context);
-void hold_stream_message(struct rpc_stream *rpc,
-                         const Souk__V1__StreamHoldsRequest *request, void *user);
-void hold_stream_half_close(struct rpc_stream *rpc, void *user);
-void hold_stream_writable(struct rpc_stream *rpc, void *user);
-void hold_stream_draining(struct rpc_stream *rpc, void *user);
-void hold_stream_malformed(struct rpc_stream *rpc, const struct problem *problem,
-                           void *user);
-void hold_stream_done(struct rpc_stream *rpc, const struct rpc_status *status,
-                      void *user);
-
 #endif

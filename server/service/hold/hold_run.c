@@ -443,7 +443,7 @@ void hold_run_problem(const struct hold_run *run, struct problem *out)
         return;
     }
     if (run->status != STATUS_OUTCOME_UNKNOWN || run->pending_count == 0) {
-        problem_set(out, run->status, "", "%s", status_text(run->status));
+        check_failed(out, run->status);
         return;
     }
     for (size_t i = 0; i < run->pending_count && i < HOLD_RUN_SHARDS_NAMED_MAX; i++) {

@@ -8,14 +8,11 @@
 #include "server/service/convert/reply.h"
 #include "server/service/convert/warehouse_view.h"
 #include "server/service/delivery/hold_promise.h"
-#include "server/service/hold/buyer_service.h"
 #include "server/service/hold/hold_change.h"
 #include "server/service/hold/hold_many.h"
 #include "server/service/hold/hold_parcels.h"
 #include "server/service/hold/hold_run.h"
 #include "server/service/hold/hold_substitutes.h"
-#include "server/service/hold/order_search.h"
-#include "server/service/hold/orphan_service.h"
 #include "server/service/watch/watch_run.h"
 
 /* --- On the way ---------------------------------------------------------------------- */
@@ -47,16 +44,14 @@ static void hold_one_ended(struct hold_run *run)
                run->command.kind == INVENTORY_HOLD_CREATE &&
 
                hold_first_available(&run->command.hold_create) > 0) {
-        struct problem problem;
         char line[sizeof "lines[18446744073709551615]"];
         snprintf(line, sizeof line, "lines[%zu]",
                  hold_first_available(&run->command.hold_create));
-        problem_set(
-            &problem, run->status, line,
+        EDGE_FAIL(
+            &one->edge, run->status, line,
             "shard %llu has no quorum, and keeps this request's id because it has the "
             "first SKU; to hold the rest, send a new request that starts with %s",
             (unsigned long long)run->shard_id, line);
-        edge_fail(&one->edge, &problem);
     } else {
         edge_command_ended(one);
     }
@@ -92,53 +87,36 @@ void hold_propose(struct edge_one *one, struct inventory_command *command,
 
 /* --- Creating ---------------------------------------------------------------------- */
 
-static void hold_created(struct edge_one *one)
+RPC_REPLY(hold_created, CreateHold, create_hold)
 {
     const struct inventory_outcome *outcome = &one->outcome->inventory;
-    struct reply reply = {.arena = one->edge.arena};
-    Souk__V1__CreateHoldResponse response = SOUK__V1__CREATE_HOLD_RESPONSE__INIT;
     const struct slice unavailable = one->asked->hold_create.unavailable;
-    response.hold = reply_hold(&reply, &outcome->hold);
-    response.stamp = reply_stamp(&reply, &one->call.stamp);
+    response->hold = reply_hold(reply, &outcome->hold);
     if (unavailable.size > 0) {
-        response.unavailable_sku_ids =
-            reply_alloc(&reply, unavailable.size * sizeof(char *));
+        response->unavailable_sku_ids =
+            reply_alloc(reply, unavailable.size * sizeof(char *));
     }
     for (size_t i = 0;
-         !reply.failed && i < unavailable.size && i < outcome->hold.line_count; i++) {
+         !reply->failed && i < unavailable.size && i < outcome->hold.line_count; i++) {
         if (unavailable.data[i] != 0 && outcome->hold.lines[i].granted == 0) {
-            response.unavailable_sku_ids[response.n_unavailable_sku_ids++] =
-                reply_text(&reply, outcome->hold.lines[i].sku_id);
+            response->unavailable_sku_ids[response->n_unavailable_sku_ids++] =
+                reply_text(reply, outcome->hold.lines[i].sku_id);
         }
     }
-    if (reply.failed) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    edge_trailers(&one->edge, &one->call.stamp, 1, outcome->replayed);
-    souk__v1__hold_service__create_hold__reply(one->edge.rpc, &response);
 }
 
-static void hold_create(struct rpc_call *rpc, const Souk__V1__CreateHoldRequest *request,
-                        void *context)
+RPC_INTAKE(CreateHold, edge_one, one)
 {
-    struct edge_one *one = edge_one_new(context, rpc, request);
     struct inventory_command command;
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    if (hold_intake_one(&one->edge, request, &command, &problem) != STATUS_OK ||
-        hold_substitutes_check(request, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
+    TRY(hold_intake_one(edge, request, &command, problem));
+    TRY(hold_substitutes_check(request, problem));
     one->refused = request->substitutes > 0 ? hold_substitutes_refuse : NULL;
     if (request->fewest_parcels) {
         hold_parcels_propose(one, &command, hold_created);
     } else {
         hold_propose(one, &command, hold_created);
     }
+    return STATUS_OK;
 }
 
 /* --- Changing ---------------------------------------------------------------------- */
@@ -153,71 +131,33 @@ enum status hold_id_take(const char *field, const char *text,
                : refusal_missing(problem, field, "hold", id, NULL);
 }
 
-struct edge_one *hold_change_begin(struct rpc_call *rpc, struct service *service,
-                                   struct inventory_command *command,
-                                   const char *request_id,
-                                   const Google__Protobuf__Timestamp *request_time,
-                                   const char *hold_id)
+enum status hold_change_begin(struct edge_one *one, struct inventory_command *command,
+                              const char *hold_id, struct problem *problem)
 {
-    struct edge_one *one = edge_one_new(service, rpc, NULL);
     bool order =
         command->kind == INVENTORY_ORDER_CHANGE || command->kind == INVENTORY_HOLD_MERGE;
-    struct problem problem;
-    if (one == NULL) {
-        return NULL;
-    }
-    if (edge_identity(&one->edge, request_id, request_time, &command->identity,
-                      &problem) != STATUS_OK ||
-        hold_id_take("hold_id", hold_id,
-                     order ? &command->order.hold_id : &command->hold_change.hold_id,
-                     &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return NULL;
-    }
     one->named = slice_from_string(hold_id);
-    return one;
+    return hold_id_take("hold_id", hold_id,
+                        order ? &command->order.hold_id : &command->hold_change.hold_id,
+                        problem);
 }
 
-Souk__V1__Hold *hold_changed(struct edge_one *one, Souk__V1__ReadStamp **out_stamp)
-{
-    const struct inventory_outcome *outcome = &one->outcome->inventory;
-    struct reply reply = {.arena = one->edge.arena};
-    Souk__V1__Hold *hold =
-        warehouse_reply_hold(warehouse_of(one->edge.rpc), &reply, &outcome->hold);
-    *out_stamp = reply_stamp(&reply, &one->call.stamp);
-    if (reply.failed) {
-        edge_fail_memory(&one->edge);
-        return NULL;
-    }
-    edge_trailers(&one->edge, &one->call.stamp, 1, outcome->replayed);
-    return hold;
-}
+HOLD_CHANGE_REPLY(extend_hold, ExtendHold)
+HOLD_CHANGE_REPLY(release_hold, ReleaseHold)
 
-HOLD_CHANGE_REPLY(extend_hold, ExtendHold, EXTEND_HOLD)
-HOLD_CHANGE_REPLY(release_hold, ReleaseHold, RELEASE_HOLD)
-
-static void hold_release(struct rpc_call *rpc,
-                         const Souk__V1__ReleaseHoldRequest *request, void *context)
+RPC_INTAKE(ReleaseHold, edge_one, one)
 {
     struct inventory_command command = {.kind = INVENTORY_HOLD_RELEASE};
-    struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
-                                             request->request_time, request->hold_id);
-    if (one != NULL) {
-        hold_propose(one, &command, release_hold_done);
-    }
+    TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
+    TRY(hold_change_begin(one, &command, request->hold_id, problem));
+    hold_propose(one, &command, release_hold_done);
+    return STATUS_OK;
 }
 
-static void hold_commit_done(struct edge_one *one)
+RPC_REPLY(hold_commit_done, CommitHold, commit_hold)
 {
-    Souk__V1__CommitHoldResponse response = SOUK__V1__COMMIT_HOLD_RESPONSE__INIT;
-    const struct hold_one *held = one->user;
-    response.hold = hold_changed(one, &response.stamp);
-    response.pending_shards = (uint64_t *)(uintptr_t)held->run.pending_shards;
-    response.n_pending_shards = held->run.pending_count;
-    response.retaken = one->outcome->inventory.retaken;
-    if (response.hold != NULL) {
-        souk__v1__hold_service__commit_hold__reply(one->edge.rpc, &response);
-    }
+    HOLD_CHANGED(one, reply, response);
+    response->retaken = one->outcome->inventory.retaken;
 }
 
 /* The line of the hold that a refused commit is about; NULL: it has no such line. */
@@ -267,27 +207,17 @@ static void hold_commit_refused(struct edge_one *one)
     edge_fail_again(&one->edge, &problem, outcome->replayed);
 }
 
-static void hold_commit(struct rpc_call *rpc, const Souk__V1__CommitHoldRequest *request,
-                        void *context)
+RPC_INTAKE(CommitHold, edge_one, one)
 {
-    struct service *service = context;
     struct inventory_command command = {.kind = INVENTORY_HOLD_COMMIT};
     struct inventory_hold_change *change = &command.hold_change;
-    struct edge_one *one = hold_change_begin(rpc, service, &command, request->request_id,
-                                             request->request_time, request->hold_id);
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    if (check_count("lines", request->n_lines, 0,
-                    (size_t)service->settings->hold_lines_max, &problem) != STATUS_OK ||
-        intake_hold_lines(request->lines, request->n_lines, one->edge.arena,
-                          &change->lines, &problem) != STATUS_OK ||
-        intake_buyer(service, request->buyer, one->edge.arena, &change->buyer,
-                     &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
+    TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
+    TRY(hold_change_begin(one, &command, request->hold_id, problem));
+    TRY(check_count("lines", request->n_lines, 0,
+                    (size_t)service->settings->hold_lines_max, problem));
+    TRY(intake_hold_lines(request->lines, request->n_lines, edge->arena, &change->lines,
+                          problem));
+    TRY(intake_buyer(service, request->buyer, edge->arena, &change->buyer, problem));
     change->line_count = (uint32_t)request->n_lines;
     change->retake = request->late_commit == SOUK__V1__LATE_COMMIT__LATE_COMMIT_RETAKE;
     change->prepare_ms = service->settings->hold_prepare_ms;
@@ -295,20 +225,15 @@ static void hold_commit(struct rpc_call *rpc, const Souk__V1__CommitHoldRequest 
     change->require_stock = request->require_stock;
     one->refused = hold_commit_refused;
     hold_propose(one, &command, hold_commit_done);
+    return STATUS_OK;
 }
 
-static void hold_extend(struct rpc_call *rpc, const Souk__V1__ExtendHoldRequest *request,
-                        void *context)
+RPC_INTAKE(ExtendHold, edge_one, one)
 {
-    struct service *service = context;
     struct inventory_command command = {.kind = INVENTORY_HOLD_EXTEND};
     struct inventory_hold_change *change = &command.hold_change;
-    struct edge_one *one = hold_change_begin(rpc, service, &command, request->request_id,
-                                             request->request_time, request->hold_id);
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
+    TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
+    TRY(hold_change_begin(one, &command, request->hold_id, problem));
     change->life_max_ms = service->settings->hold_ttl_max_s * 1000;
     change->ttl_ms = service->settings->hold_ttl_default_s * 1000;
     if (change->ttl_ms > change->life_max_ms) {
@@ -316,13 +241,11 @@ static void hold_extend(struct rpc_call *rpc, const Souk__V1__ExtendHoldRequest 
     }
     if (request->ttl != NULL) {
         change->ttl_kind = HOLD_TTL_DURATION;
-        if (check_ttl("ttl", request->ttl, change->life_max_ms, &change->ttl_ms,
-                      &problem) != STATUS_OK) {
-            edge_fail(&one->edge, &problem);
-            return;
-        }
+        TRY(check_ttl("ttl", request->ttl, change->life_max_ms, &change->ttl_ms,
+                      problem));
     }
     hold_propose(one, &command, extend_hold_done);
+    return STATUS_OK;
 }
 
 /* --- Reading ----------------------------------------------------------------------- */
@@ -330,13 +253,11 @@ static void hold_extend(struct rpc_call *rpc, const Souk__V1__ExtendHoldRequest 
 bool hold_found(struct edge_one *one)
 {
     const struct inventory_answer *answer = &one->answer.inventory;
-    struct problem problem;
     if (answer->hold_count > 0 &&
         warehouse_sees_hold(warehouse_of(one->edge.rpc), &answer->holds[0])) {
         return true;
     }
-    refusal_missing(&problem, "hold_id", "hold", one->named, NULL);
-    edge_fail(&one->edge, &problem);
+    edge_fail_not_found(&one->edge, "hold_id", "hold", one->named, NULL);
     return false;
 }
 
@@ -357,31 +278,21 @@ static void hold_got(struct edge_one *one)
     hold_promise_reply(one, &response);
 }
 
-static void hold_get(struct rpc_call *rpc, const Souk__V1__GetHoldRequest *request,
-                     void *context)
+RPC_INTAKE(GetHold, edge_one, one)
 {
-    struct edge_one *one = edge_one_new(context, rpc, request);
     struct inventory_hold_id hold_id;
     struct slice id;
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    if (check_plain_id("hold_id", request->hold_id, &id, &problem) != STATUS_OK ||
-        edge_read_options(&one->edge, request->read, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
+    TRY(check_plain_id("hold_id", request->hold_id, &id, problem));
+    TRY(edge_read_options(edge, request->read, problem));
     if (inventory_hold_id_parse(id, &hold_id) != STATUS_OK) {
-        refusal_missing(&problem, "hold_id", "hold", id, NULL);
-        edge_fail(&one->edge, &problem);
-        return;
+        return refusal_missing(problem, "hold_id", "hold", id, NULL);
     }
     one->named = id;
     one->query = (struct replica_query){
         .kind = REPLICA_QUERY_INVENTORY,
         .inventory = {.kind = INVENTORY_QUERY_HOLD, .hold_id = hold_id}};
     edge_ask(one, SHARD_MAP_SKU, hold_id.anchor, hold_got);
+    return STATUS_OK;
 }
 
 static void *hold_item(const struct edge_list *list, struct reply *reply,
@@ -391,71 +302,19 @@ static void *hold_item(const struct edge_list *list, struct reply *reply,
     return reply_hold(reply, &page->answer.inventory.holds[index]);
 }
 
-static void hold_list(struct rpc_call *rpc, const Souk__V1__ListHoldsRequest *request,
-                      void *context)
+RPC_INTAKE(ListHolds, edge_list, list)
 {
-    struct service *service = context;
-    struct edge_list *list = edge_list_new(service, rpc);
     struct slice owner;
-    struct problem problem;
-    if (list == NULL) {
-        return;
-    }
-    if (check_text("owner", request->owner, INVENTORY_ID_BYTES_MAX, &owner, &problem) !=
-        STATUS_OK) {
-        edge_fail(&list->edge, &problem);
-        return;
-    }
+    TRY(check_text("owner", request->owner, INVENTORY_ID_BYTES_MAX, &owner, problem));
     if (owner.size == 0) {
-        problem_set(&problem, STATUS_INVALID, "owner", "owner is required");
-        edge_fail(&list->edge, &problem);
-        return;
+        return problem_set(problem, STATUS_INVALID, "owner", "owner is required");
     }
-    edge_list_start(list,
-                    &(struct edge_listing){
-                        .list = PAGE_LIST_HOLDS,
-                        .fingerprint = hash64(owner, service->map->hash_seed),
-                        .page_size = request->page_size,
-                        .page_token = request->page_token,
-                        .read = request->read,
-                        .query = {.kind = INVENTORY_QUERY_HOLD_LIST, .owner = owner},
-                        .count_offset = EDGE_LIST_COUNT(hold_count),
-                        .item = hold_item});
-}
-
-void hold_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__hold_service__handlers handlers = {
-        .create_hold = hold_create,
-        .batch_create_holds = hold_batch_create,
-        .get_hold = hold_get,
-        .list_orders = buyer_list_orders,
-        .search_orders = order_service_search,
-        .batch_get_buyers = buyer_get_buyers,
-        .list_holds = hold_list,
-        .extend_hold = hold_extend,
-        .commit_hold = hold_commit,
-        .list_orphans = orphan_service_list,
-        .release_orphans = orphan_service_release,
-        .release_hold = hold_release,
-        .fulfil_hold = order_service_fulfil,
-        .cancel_hold = order_service_cancel,
-        .edit_hold = order_service_edit,
-        .return_hold = order_service_return,
-        .merge_holds = order_service_merge,
-        .move_hold = order_service_move,
-        .undo_shipment = order_service_undo,
-        .stream_holds = {.open = hold_stream_open,
-                         .message = hold_stream_message,
-                         .events = {.half_close = hold_stream_half_close,
-                                    .writable = hold_stream_writable,
-                                    .draining = hold_stream_draining,
-                                    .malformed = hold_stream_malformed,
-                                    .done = hold_stream_done}},
-        .watch_holds = {.open = watch_holds_open,
-                        .events = {.writable = watch_run_writable,
-                                   .draining = watch_run_draining,
-                                   .done = watch_run_done}},
-    };
-    souk__v1__hold_service__register(server, &handlers, service);
+    const struct edge_listing listing = {
+        .list = PAGE_LIST_HOLDS,
+        .fingerprint = hash64(owner, service->map->hash_seed),
+        EDGE_LIST_REQUEST(request),
+        .query = {.kind = INVENTORY_QUERY_HOLD_LIST, .owner = owner},
+        .count_offset = EDGE_LIST_COUNT(hold_count),
+        .item = hold_item};
+    return edge_list_start(list, &listing, problem);
 }

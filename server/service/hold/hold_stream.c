@@ -171,7 +171,7 @@ static void hold_stream_settle(struct hold_stream *stream)
     } else if (stream->half_closed) {
         hold_stream_finish(stream, NULL);
     } else if (stream->draining) {
-        problem_set(&problem, STATUS_DRAINING, "", "%s", status_text(STATUS_DRAINING));
+        check_failed(&problem, STATUS_DRAINING);
         hold_stream_finish(stream, &problem);
     }
 }
@@ -322,8 +322,8 @@ static bool hold_stream_take(struct hold_stream *stream, unsigned count, uint64_
     return takes;
 }
 
-void hold_stream_message(struct rpc_stream *rpc,
-                         const Souk__V1__StreamHoldsRequest *request, void *user)
+static void hold_stream_message(struct rpc_stream *rpc,
+                                const Souk__V1__StreamHoldsRequest *request, void *user)
 {
     struct hold_stream *stream = user;
     struct rpc_taken *taken = rpc_stream_take(rpc);
@@ -348,7 +348,7 @@ void hold_stream_message(struct rpc_stream *rpc,
     }
 }
 
-void hold_stream_half_close(struct rpc_stream *rpc, void *user)
+static void hold_stream_half_close(struct rpc_stream *rpc, void *user)
 {
     struct hold_stream *stream = user;
     (void)rpc;
@@ -358,7 +358,7 @@ void hold_stream_half_close(struct rpc_stream *rpc, void *user)
     pthread_mutex_unlock(&stream->lock);
 }
 
-void hold_stream_writable(struct rpc_stream *rpc, void *user)
+static void hold_stream_writable(struct rpc_stream *rpc, void *user)
 {
     struct hold_stream *stream = user;
     (void)rpc;
@@ -367,7 +367,7 @@ void hold_stream_writable(struct rpc_stream *rpc, void *user)
     pthread_mutex_unlock(&stream->lock);
 }
 
-void hold_stream_draining(struct rpc_stream *rpc, void *user)
+static void hold_stream_draining(struct rpc_stream *rpc, void *user)
 {
     struct hold_stream *stream = user;
     (void)rpc;
@@ -377,8 +377,8 @@ void hold_stream_draining(struct rpc_stream *rpc, void *user)
     pthread_mutex_unlock(&stream->lock);
 }
 
-void hold_stream_malformed(struct rpc_stream *rpc, const struct problem *problem,
-                           void *user)
+static void hold_stream_malformed(struct rpc_stream *rpc, const struct problem *problem,
+                                  void *user)
 {
     (void)rpc;
     hold_stream_fail(user, problem);
@@ -410,8 +410,7 @@ static void hold_stream_idle(struct runtime_timer *timer, struct moment now)
     pthread_mutex_unlock(&stream->lock);
     if (silent) {
         struct problem problem;
-        problem_set(&problem, STATUS_STREAM_IDLE, "", "%s",
-                    status_text(STATUS_STREAM_IDLE));
+        check_failed(&problem, STATUS_STREAM_IDLE);
         hold_stream_fail(stream, &problem);
     } else {
         hold_stream_watch(stream, heard_us);
@@ -434,7 +433,7 @@ static void hold_stream_end(struct runtime_task *task, struct moment now)
     hold_stream_leave(stream);
 }
 
-void hold_stream_open(struct rpc_stream *rpc, void *context)
+static void hold_stream_open(struct rpc_stream *rpc, void *context)
 {
     struct service *service = context;
     struct hold_stream *stream = memory_zalloc(sizeof *stream);
@@ -453,7 +452,8 @@ void hold_stream_open(struct rpc_stream *rpc, void *context)
     runtime_post(service->runtime, stream->home, &stream->starting);
 }
 
-void hold_stream_done(struct rpc_stream *rpc, const struct rpc_status *status, void *user)
+static void hold_stream_done(struct rpc_stream *rpc, const struct rpc_status *status,
+                             void *user)
 {
     struct hold_stream *stream = user;
     (void)rpc;
@@ -461,3 +461,11 @@ void hold_stream_done(struct rpc_stream *rpc, const struct rpc_status *status, v
     stream->leaving.run = hold_stream_end;
     runtime_post(stream->service->runtime, stream->home, &stream->leaving);
 }
+
+RPC_STREAM(hold, stream_holds) = {.open = hold_stream_open,
+                                  .message = hold_stream_message,
+                                  .events = {.half_close = hold_stream_half_close,
+                                             .writable = hold_stream_writable,
+                                             .draining = hold_stream_draining,
+                                             .malformed = hold_stream_malformed,
+                                             .done = hold_stream_done}};

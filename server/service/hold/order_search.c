@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "server/service/hold/order_search.h"
-
+/* souk.v1.HoldService.SearchOrders. */
+#include "proto/souk/v1/hold.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/warehouse_view.h"
 #include "server/service/hold/order_ready.h"
@@ -27,40 +27,6 @@ static enum status search_states(const Souk__V1__SearchOrdersRequest *request,
     return STATUS_OK;
 }
 
-static enum status search_query(const struct edge *edge,
-                                const Souk__V1__SearchOrdersRequest *request,
-                                struct inventory_query *out, struct problem *problem)
-{
-    struct slice *ids = arena_zalloc(edge->arena, 2 * sizeof *ids);
-    TRY(service_require_level(edge->service, FEATURE_LEVEL_3, "SearchOrders", problem));
-    if (ids == NULL) {
-        return problem_set(problem, STATUS_TOO_LARGE, "", "%s",
-                           status_text(STATUS_TOO_LARGE));
-    }
-    TRY(check_id_or_empty("sku_id", request->sku_id, &ids[0], problem));
-    TRY(check_id_or_empty("location_id", request->location_id, &ids[1], problem));
-    *out = (struct inventory_query){.kind = INVENTORY_QUERY_ORDER_SEARCH,
-                                    .sku_ids = &ids[0],
-                                    .sku_count = ids[0].size > 0,
-                                    .location_ids = &ids[1],
-                                    .location_count = ids[1].size > 0,
-                                    .locations_known = true,
-                                    .ready = request->ready_to_ship};
-    TRY(check_text("reference", request->reference, INVENTORY_REFERENCE_BYTES_MAX,
-                   &out->wanted.reference, problem));
-    TRY(request->start_time != NULL ? check_time("start_time", request->start_time,
-                                                 &out->wanted.start_ms, problem)
-                                    : STATUS_OK);
-    TRY(request->end_time != NULL
-            ? check_time("end_time", request->end_time, &out->wanted.end_ms, problem)
-            : STATUS_OK);
-    if (request->end_time != NULL && out->wanted.end_ms <= out->wanted.start_ms) {
-        return problem_set(problem, STATUS_INVALID, "end_time",
-                           "end_time: must be after start_time");
-    }
-    return search_states(request, &out->order_states, problem);
-}
-
 static uint64_t search_fingerprint(const struct inventory_query *query)
 {
     uint64_t hash =
@@ -80,27 +46,42 @@ static void *search_item(const struct edge_list *list, struct reply *reply,
     return warehouse_reply_hold(warehouse_of(list->edge.rpc), reply, hold);
 }
 
-void order_service_search(struct rpc_call *rpc,
-                          const Souk__V1__SearchOrdersRequest *request, void *context)
+RPC_INTAKE(SearchOrders, edge_list, list)
 {
-    struct edge_list *list = edge_list_new(context, rpc);
     struct inventory_query query;
-    struct problem problem;
-    if (list == NULL) {
-        return;
+    struct slice *ids = arena_zalloc(edge->arena, 2 * sizeof *ids);
+    if (ids == NULL) {
+        return check_failed(problem, STATUS_TOO_LARGE);
     }
-    if (search_query(&list->edge, request, &query, &problem) != STATUS_OK) {
-        edge_fail(&list->edge, &problem);
-        return;
+    TRY(check_id_or_empty("sku_id", request->sku_id, &ids[0], problem));
+    TRY(check_id_or_empty("location_id", request->location_id, &ids[1], problem));
+    query = (struct inventory_query){.kind = INVENTORY_QUERY_ORDER_SEARCH,
+                                     .sku_ids = &ids[0],
+                                     .sku_count = ids[0].size > 0,
+                                     .location_ids = &ids[1],
+                                     .location_count = ids[1].size > 0,
+                                     .locations_known = true,
+                                     .ready = request->ready_to_ship};
+    TRY(check_text("reference", request->reference, INVENTORY_REFERENCE_BYTES_MAX,
+                   &query.wanted.reference, problem));
+    TRY(request->start_time != NULL ? check_time("start_time", request->start_time,
+                                                 &query.wanted.start_ms, problem)
+                                    : STATUS_OK);
+    TRY(request->end_time != NULL
+            ? check_time("end_time", request->end_time, &query.wanted.end_ms, problem)
+            : STATUS_OK);
+    if (request->end_time != NULL && query.wanted.end_ms <= query.wanted.start_ms) {
+        return problem_set(problem, STATUS_INVALID, "end_time",
+                           "end_time: must be after start_time");
     }
-    edge_list_start(
-        list, &(struct edge_listing){.list = PAGE_LIST_ORDER_SEARCH,
-                                     .fingerprint = search_fingerprint(&query),
-                                     .page_size = request->page_size,
-                                     .page_token = request->page_token,
-                                     .read = request->read,
-                                     .query = query,
-                                     .count_offset = EDGE_LIST_COUNT(hold_count),
-                                     .item = search_item,
-                                     .finish = query.ready ? order_ready_finish : NULL});
+    TRY(search_states(request, &query.order_states, problem));
+    const struct edge_listing listing = {.list = PAGE_LIST_ORDER_SEARCH,
+                                         .fingerprint = search_fingerprint(&query),
+                                         EDGE_LIST_REQUEST(request),
+                                         .query = query,
+                                         .count_offset = EDGE_LIST_COUNT(hold_count),
+                                         .item = search_item,
+                                         .finish =
+                                             query.ready ? order_ready_finish : NULL};
+    return edge_list_start(list, &listing, problem);
 }

@@ -8,12 +8,12 @@
 #include "server/service/hold/hold_change.h"
 #include "server/service/price/quote_token.h"
 
-HOLD_CHANGE_REPLY(fulfil_hold, FulfilHold, FULFIL_HOLD)
-HOLD_CHANGE_REPLY(cancel_hold, CancelHold, CANCEL_HOLD)
-HOLD_CHANGE_REPLY(edit_hold, EditHold, EDIT_HOLD)
-HOLD_CHANGE_REPLY(merge_holds, MergeHolds, MERGE_HOLDS)
-HOLD_CHANGE_REPLY(move_hold, MoveHold, MOVE_HOLD)
-HOLD_CHANGE_REPLY(undo_shipment, UndoShipment, UNDO_SHIPMENT)
+HOLD_CHANGE_REPLY(fulfil_hold, FulfilHold)
+HOLD_CHANGE_REPLY(cancel_hold, CancelHold)
+HOLD_CHANGE_REPLY(edit_hold, EditHold)
+HOLD_CHANGE_REPLY(merge_holds, MergeHolds)
+HOLD_CHANGE_REPLY(move_hold, MoveHold)
+HOLD_CHANGE_REPLY(undo_shipment, UndoShipment)
 
 /* --- Lines into items ------------------------------------------------------------------ */
 
@@ -131,15 +131,13 @@ static enum status order_take(struct edge *edge, const struct order_lines *lines
     return STATUS_OK;
 }
 
-static void order_propose(struct edge_one *one, struct inventory_command *command,
-                          const struct order_lines *lines, edge_finish *finish)
+static enum status order_propose(struct edge_one *one, struct inventory_command *command,
+                                 const struct order_lines *lines, edge_finish *finish,
+                                 struct problem *problem)
 {
-    struct problem problem;
-    if (order_take(&one->edge, lines, &command->order, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
+    TRY(order_take(&one->edge, lines, &command->order, problem));
     hold_propose(one, command, finish);
+    return STATUS_OK;
 }
 
 struct order_deferred {
@@ -157,26 +155,22 @@ static void order_found(struct edge_one *one)
 }
 
 /* order_propose, after the order has been read with a query of this kind. */
-static void order_read_first(struct edge_one *one, struct inventory_command *command,
-                             const struct order_lines *lines,
-                             enum inventory_query_kind kind, edge_finish *finish)
+static enum status order_read_first(struct edge_one *one,
+                                    struct inventory_command *command,
+                                    const struct order_lines *lines,
+                                    enum inventory_query_kind kind, edge_finish *finish,
+                                    struct problem *problem)
 {
     struct order_deferred *deferred = arena_alloc(one->edge.arena, sizeof *deferred);
-    struct problem problem;
-    if (deferred == NULL) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    if (order_take(&one->edge, lines, &command->order, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
+    TRY(edge_allocated(deferred, problem));
+    TRY(order_take(&one->edge, lines, &command->order, problem));
     *deferred = (struct order_deferred){.command = *command, .finish = finish};
     one->user = deferred;
     one->query = (struct replica_query){
         .kind = REPLICA_QUERY_INVENTORY,
         .inventory = {.kind = kind, .hold_id = command->order.hold_id}};
     edge_ask(one, SHARD_MAP_SKU, command->order.hold_id.anchor, order_found);
+    return STATUS_OK;
 }
 
 /* --- Shipping and cancelling ----------------------------------------------------------- */
@@ -195,10 +189,8 @@ static struct order_line order_shipment_line(const void *message, size_t index)
                                .serial_count = line->n_serials};
 }
 
-void order_service_fulfil(struct rpc_call *rpc,
-                          const Souk__V1__FulfilHoldRequest *request, void *context)
+RPC_INTAKE(FulfilHold, edge_one, one)
 {
-    struct service *service = context;
     const struct order_lines lines = {.feature =
                                           "FulfilHold with lines or already_deducted",
                                       .request = request,
@@ -210,20 +202,22 @@ void order_service_fulfil(struct rpc_call *rpc,
                  request->occurred_time == NULL;
     struct inventory_command command = {.kind = whole ? INVENTORY_HOLD_FULFIL
                                                       : INVENTORY_ORDER_CHANGE};
-    struct edge_one *one = hold_change_begin(rpc, service, &command, request->request_id,
-                                             request->request_time, request->hold_id);
-    if (one != NULL && whole) {
+    TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
+    TRY(hold_change_begin(one, &command, request->hold_id, problem));
+    if (whole) {
         command.hold_change.prepare_ms = service->settings->hold_prepare_ms;
         hold_propose(one, &command, fulfil_hold_done);
-    } else if (one != NULL && warehouse_of(rpc) != NULL) {
-        /* It has named lines. No error may reveal the state of another warehouse's order. */
-        order_read_first(one, &command, &lines, INVENTORY_QUERY_HOLD, fulfil_hold_done);
-    } else if (one != NULL) {
-        command.order.close_all = request->n_lines == 0 && request->already_deducted;
-        command.order.all =
-            request->n_lines == 0 && !request->already_deducted ? ORDER_SHIP : 0;
-        order_propose(one, &command, &lines, fulfil_hold_done);
+        return STATUS_OK;
     }
+    if (warehouse_of(edge->rpc) != NULL) {
+        /* It has named lines. No error may reveal the state of another warehouse's order. */
+        return order_read_first(one, &command, &lines, INVENTORY_QUERY_HOLD,
+                                fulfil_hold_done, problem);
+    }
+    command.order.close_all = request->n_lines == 0 && request->already_deducted;
+    command.order.all =
+        request->n_lines == 0 && !request->already_deducted ? ORDER_SHIP : 0;
+    return order_propose(one, &command, &lines, fulfil_hold_done, problem);
 }
 
 static struct order_line order_cancel_line(const void *message, size_t index)
@@ -236,8 +230,7 @@ static struct order_line order_cancel_line(const void *message, size_t index)
                                .quantity = line->quantity};
 }
 
-void order_service_cancel(struct rpc_call *rpc,
-                          const Souk__V1__CancelHoldRequest *request, void *context)
+RPC_INTAKE(CancelHold, edge_one, one)
 {
     const struct order_lines lines = {.feature = "CancelHold with lines",
                                       .request = request,
@@ -247,13 +240,13 @@ void order_service_cancel(struct rpc_call *rpc,
     bool whole = request->n_lines == 0;
     struct inventory_command command = {.kind = whole ? INVENTORY_HOLD_CANCEL
                                                       : INVENTORY_ORDER_CHANGE};
-    struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
-                                             request->request_time, request->hold_id);
-    if (one != NULL && whole) {
+    TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
+    TRY(hold_change_begin(one, &command, request->hold_id, problem));
+    if (whole) {
         hold_propose(one, &command, cancel_hold_done);
-    } else if (one != NULL) {
-        order_propose(one, &command, &lines, cancel_hold_done);
+        return STATUS_OK;
     }
+    return order_propose(one, &command, &lines, cancel_hold_done, problem);
 }
 
 /* --- Editing ---------------------------------------------------------------------------- */
@@ -269,8 +262,7 @@ static struct order_line order_edit_line(const void *message, size_t index)
                                .quantity = removes ? -line->quantity : line->quantity};
 }
 
-void order_service_edit(struct rpc_call *rpc, const Souk__V1__EditHoldRequest *request,
-                        void *context)
+RPC_INTAKE(EditHold, edge_one, one)
 {
     const struct order_lines lines = {.feature = "EditHold",
                                       .request = request,
@@ -279,17 +271,10 @@ void order_service_edit(struct rpc_call *rpc, const Souk__V1__EditHoldRequest *r
                                       .level = FEATURE_LEVEL_2,
                                       .quote_token = request->quote_token};
     struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE};
-    struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
-                                             request->request_time, request->hold_id);
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    if (intake_near(request->near, &command.order.near, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
-    order_propose(one, &command, &lines, edit_hold_done);
+    TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
+    TRY(hold_change_begin(one, &command, request->hold_id, problem));
+    TRY(intake_near(request->near, &command.order.near, problem));
+    return order_propose(one, &command, &lines, edit_hold_done, problem);
 }
 
 /* --- Moving ----------------------------------------------------------------------------- */
@@ -305,8 +290,7 @@ static struct order_line order_move_line(const void *message, size_t index)
                                .to_location_id = request->to_location_id};
 }
 
-void order_service_move(struct rpc_call *rpc, const Souk__V1__MoveHoldRequest *request,
-                        void *context)
+RPC_INTAKE(MoveHold, edge_one, one)
 {
     const struct order_lines lines = {.feature = "MoveHold",
                                       .request = request,
@@ -316,19 +300,12 @@ void order_service_move(struct rpc_call *rpc, const Souk__V1__MoveHoldRequest *r
     struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE,
                                         .order.all =
                                             request->n_lines == 0 ? ORDER_MOVE : 0};
-    struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
-                                             request->request_time, request->hold_id);
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    if (check_id_or_empty("to_location_id", request->to_location_id,
-                          &command.order.to_location_id, &problem) != STATUS_OK ||
-        intake_near(request->near, &command.order.near, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
-    order_propose(one, &command, &lines, move_hold_done);
+    TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
+    TRY(hold_change_begin(one, &command, request->hold_id, problem));
+    TRY(check_id_or_empty("to_location_id", request->to_location_id,
+                          &command.order.to_location_id, problem));
+    TRY(intake_near(request->near, &command.order.near, problem));
+    return order_propose(one, &command, &lines, move_hold_done, problem);
 }
 
 /* --- Returning -------------------------------------------------------------------------- */
@@ -367,22 +344,10 @@ static struct order_line order_return_line(const void *message, size_t index)
                                .to_location_id = line->to_location_id};
 }
 
-static void return_hold_done(struct edge_one *one)
+RPC_REPLY(return_hold_done, ReturnHold, return_hold)
 {
-    Souk__V1__ReturnHoldResponse response = SOUK__V1__RETURN_HOLD_RESPONSE__INIT;
-    const struct hold_one *held = one->user;
-    struct inventory_money refund = one->outcome->inventory.refund;
-    Souk__V1__Money money = SOUK__V1__MONEY__INIT;
-    money.currency = refund.currency;
-    money.units = refund.units;
-    money.nanos = refund.nanos;
-    response.refund = refund.currency[0] != '\0' ? &money : NULL;
-    response.hold = hold_changed(one, &response.stamp);
-    response.pending_shards = (uint64_t *)(uintptr_t)held->run.pending_shards;
-    response.n_pending_shards = held->run.pending_count;
-    if (response.hold != NULL) {
-        souk__v1__hold_service__return_hold__reply(one->edge.rpc, &response);
-    }
+    HOLD_CHANGED(one, reply, response);
+    response->refund = reply_money(reply, &one->outcome->inventory.refund);
 }
 
 static enum status order_check_exchange(const struct rpc_call *rpc,
@@ -403,11 +368,9 @@ static enum status order_check_exchange(const struct rpc_call *rpc,
 
 /* The order may have left memory by the time the command is applied, and applying never reads
  * the disk. So the order is read first, and the command carries a copy of it. */
-void order_service_return(struct rpc_call *rpc,
-                          const Souk__V1__ReturnHoldRequest *request, void *context)
+RPC_INTAKE(ReturnHold, edge_one, one)
 {
     bool exchanges = request->n_exchange > 0;
-    struct problem problem;
     const struct order_lines lines = {.feature = exchanges ? "exchange" : "ReturnHold",
                                       .request = request,
                                       .count = request->n_lines + request->n_exchange,
@@ -417,14 +380,13 @@ void order_service_return(struct rpc_call *rpc,
                                       .occurred_time = request->occurred_time,
                                       .quote_token = request->quote_token};
     struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE};
-    struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
-                                             request->request_time, request->hold_id);
-    if (one != NULL && exchanges &&
-        order_check_exchange(rpc, request, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-    } else if (one != NULL) {
-        order_read_first(one, &command, &lines, INVENTORY_QUERY_ORDER, return_hold_done);
+    TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
+    TRY(hold_change_begin(one, &command, request->hold_id, problem));
+    if (exchanges) {
+        TRY(order_check_exchange(edge->rpc, request, problem));
     }
+    return order_read_first(one, &command, &lines, INVENTORY_QUERY_ORDER,
+                            return_hold_done, problem);
 }
 
 static struct order_line order_undo_line(const void *message, size_t index)
@@ -440,8 +402,7 @@ static struct order_line order_undo_line(const void *message, size_t index)
                                .serial_count = line->n_serials};
 }
 
-void order_service_undo(struct rpc_call *rpc,
-                        const Souk__V1__UndoShipmentRequest *request, void *context)
+RPC_INTAKE(UndoShipment, edge_one, one)
 {
     const struct order_lines lines = {.feature = "UndoShipment",
                                       .request = request,
@@ -453,35 +414,24 @@ void order_service_undo(struct rpc_call *rpc,
         .kind = INVENTORY_ORDER_CHANGE,
         .order = {.all = request->n_lines == 0 ? ORDER_UNSHIP : 0,
                   .on_hand_stays = request->already_on_hand}};
-    struct edge_one *one = hold_change_begin(rpc, context, &command, request->request_id,
-                                             request->request_time, request->hold_id);
-    if (one != NULL) {
-        order_read_first(one, &command, &lines, INVENTORY_QUERY_ORDER,
-                         undo_shipment_done);
-    }
+    TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
+    TRY(hold_change_begin(one, &command, request->hold_id, problem));
+    return order_read_first(one, &command, &lines, INVENTORY_QUERY_ORDER,
+                            undo_shipment_done, problem);
 }
 
 /* --- Merging ---------------------------------------------------------------------------- */
 
-void order_service_merge(struct rpc_call *rpc, const Souk__V1__MergeHoldsRequest *request,
-                         void *context)
+RPC_INTAKE(MergeHolds, edge_one, one)
 {
-    struct service *service = context;
     struct inventory_command command = {.kind = INVENTORY_HOLD_MERGE};
-    struct edge_one *one = hold_change_begin(rpc, service, &command, request->request_id,
-                                             request->request_time, request->hold_id);
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    if (service_require_level(service, FEATURE_LEVEL_2, "MergeHolds", &problem) !=
-            STATUS_OK ||
-        hold_id_take("from_hold_id", request->from_hold_id, &command.order.donor,
-                     &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
+    TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
+    TRY(hold_change_begin(one, &command, request->hold_id, problem));
+    TRY(service_require_level(service, FEATURE_LEVEL_2, "MergeHolds", problem));
+    TRY(hold_id_take("from_hold_id", request->from_hold_id, &command.order.donor,
+                     problem));
     command.order.lines_max = (uint32_t)service->settings->hold_lines_max;
     command.order.prepare_ms = service->settings->hold_prepare_ms;
     hold_propose(one, &command, merge_holds_done);
+    return STATUS_OK;
 }

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One call takes one page of one shard's claims through the reads of shard/inventory/orphan.h:
  * scan, judge, and then either the last read or the release. */
-#include "server/service/hold/orphan_service.h"
-
+#include "proto/souk/v1/hold.grpc-c.h"
 #include "server/service/call/scatter.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
@@ -272,8 +271,6 @@ static enum status orphan_take_release(struct orphan_run *run, uint64_t *fingerp
                                        struct problem *problem)
 {
     const Souk__V1__ReleaseOrphansRequest *request = run->release;
-    TRY(service_require_level(run->edge.service, FEATURE_LEVEL_3, "ReleaseOrphans",
-                              problem));
     if (request->all == (request->n_hold_ids > 0) || (request->all && request->shipped)) {
         return problem_set(problem, STATUS_INVALID, "hold_ids",
                            "give either hold_ids or all; shipped needs hold_ids");
@@ -315,32 +312,23 @@ static enum status orphan_take(struct orphan_run *run, const char *token,
     return STATUS_OK;
 }
 
-static void orphan_start(struct rpc_call *rpc, struct service *service,
-                         const Souk__V1__ReleaseOrphansRequest *release,
-                         const char *token)
+static enum status orphan_start(struct orphan_run *run,
+                                const Souk__V1__ReleaseOrphansRequest *release,
+                                const char *token, struct problem *problem)
 {
-    struct problem problem;
-    struct orphan_run *run = EDGE_NEW(run, service, rpc);
-    if (run == NULL) {
-        return;
-    }
     run->release = release;
     scatter_init(&run->scatter, &run->edge);
-    if (orphan_take(run, token, &problem) != STATUS_OK) {
-        edge_fail(&run->edge, &problem);
-        return;
-    }
+    TRY(orphan_take(run, token, problem));
     scatter_run(&run->scatter, orphan_scanned);
+    return STATUS_OK;
 }
 
-void orphan_service_list(struct rpc_call *rpc,
-                         const Souk__V1__ListOrphansRequest *request, void *context)
+RPC_INTAKE(ListOrphans, orphan_run, run)
 {
-    orphan_start(rpc, context, NULL, request->page_token);
+    return orphan_start(run, NULL, request->page_token, problem);
 }
 
-void orphan_service_release(struct rpc_call *rpc,
-                            const Souk__V1__ReleaseOrphansRequest *request, void *context)
+RPC_INTAKE(ReleaseOrphans, orphan_run, run)
 {
-    orphan_start(rpc, context, request, request->page_token);
+    return orphan_start(run, request, request->page_token, problem);
 }

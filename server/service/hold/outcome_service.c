@@ -107,12 +107,7 @@ static void outcome_told(struct hold_run *run)
         response.hold_id = reply_hold_id(&reply, outcome->hold.hold_id);
     }
     response.stamp = reply_stamp(&reply, &run->call.stamp);
-    if (reply.failed) {
-        edge_fail_memory(&call->edge);
-        return;
-    }
-    edge_trailers(&call->edge, &run->call.stamp, 1, false);
-    souk__v1__outcome_service__get_outcome__reply(call->edge.rpc, &response);
+    edge_reply_stamped(&call->edge, &reply, &response.base, &run->call.stamp, 1, false);
 }
 
 /* --- A request that another shard decided ---------------------------------------------- */
@@ -199,46 +194,20 @@ static void outcome_fenced(struct hold_run *run)
     scatter_run(&call->search, outcome_searched);
 }
 
-static void outcome_get(struct rpc_call *rpc, const Souk__V1__GetOutcomeRequest *request,
-                        void *context)
+RPC_INTAKE(GetOutcome, outcome_call, call)
 {
     struct inventory_command seal = {.kind = INVENTORY_REQUEST_SEAL};
-    struct service *service = context;
-    struct outcome_call *call;
-    struct problem problem;
-    struct edge edge;
-    if (!edge_begin(&edge, service, rpc)) {
-        return;
-    }
-    call = arena_alloc(edge.arena, sizeof *call);
-    if (call == NULL) {
-        edge_fail_memory(&edge);
-        return;
-    }
-    call->edge = edge;
-    call->partial = false;
     call->by_hold = request->anchor_case == SOUK__V1__GET_OUTCOME_REQUEST__ANCHOR_HOLD_ID;
-    if (edge_identity(&call->edge, request->request_id, request->request_time,
-                      &seal.identity, &problem) != STATUS_OK ||
-        outcome_scope(rpc, request, &seal.identity.scope, &problem) != STATUS_OK ||
-        outcome_anchor(service, request, &seal.identity.anchor, &problem) != STATUS_OK) {
-        edge_fail(&call->edge, &problem);
-        return;
-    }
+    TRY(EDGE_IDENTITY(edge, request, &seal.identity, problem));
+    TRY(outcome_scope(edge->rpc, request, &seal.identity.scope, problem));
+    TRY(outcome_anchor(service, request, &seal.identity.anchor, problem));
     unsigned place = shard_map_find(service->map, SHARD_MAP_SKU, seal.identity.anchor);
-    hold_run_init(&call->run, service, edge.arena, edge.deadline_us,
+    hold_run_init(&call->run, service, edge->arena, edge->deadline_us,
                   shard_map_range(service->map, SHARD_MAP_SKU, place)->shard_id, &seal);
-    call->run.timeline = rpc_call_timeline(rpc);
-    scatter_init(&call->search, &call->edge);
+    call->run.timeline = rpc_call_timeline(edge->rpc);
+    scatter_init(&call->search, edge);
     call->run.finish = outcome_fenced;
     call->run.user = call;
     hold_run_start(&call->run);
-}
-
-void outcome_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__outcome_service__handlers handlers = {
-        .get_outcome = outcome_get,
-    };
-    souk__v1__outcome_service__register(server, &handlers, service);
+    return STATUS_OK;
 }

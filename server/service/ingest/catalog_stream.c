@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "server/service/ingest/catalog_stream.h"
-
+/*
+ * CatalogService.StreamCatalog: a stream as those of stock updates, whose updates are SKUs
+ * written or deleted. Each is a command of its own, and its sequence is a line of an import:
+ * so every shard takes them in order, and each once.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -11,6 +14,7 @@
 #include "server/service/convert/refusal.h"
 #include "server/service/ingest/import_names.h"
 #include "server/service/ingest/source_names.h"
+#include "server/service/ingest/source_run.h"
 #include "shard/replica/command.h"
 
 /* --- One update ------------------------------------------------------------------------ */
@@ -308,7 +312,7 @@ static enum status catalog_send(struct rpc_stream *stream,
     return souk__v1__catalog_service__stream_catalog__send(stream, &out);
 }
 
-void catalog_stream_open(struct rpc_stream *stream, void *context)
+static void catalog_stream_open(struct rpc_stream *stream, void *context)
 {
     static const struct source_kind kind = {.id_seed = INVENTORY_CATALOG_SOURCE_SEED,
                                             .take = catalog_take,
@@ -318,8 +322,9 @@ void catalog_stream_open(struct rpc_stream *stream, void *context)
     source_run_open_as(stream, context, &kind);
 }
 
-void catalog_stream_message(struct rpc_stream *stream,
-                            const Souk__V1__StreamCatalogRequest *request, void *user)
+static void catalog_stream_message(struct rpc_stream *stream,
+                                   const Souk__V1__StreamCatalogRequest *request,
+                                   void *user)
 {
     struct source_request taken = {.open = NULL};
     (void)stream;
@@ -333,3 +338,7 @@ void catalog_stream_message(struct rpc_stream *stream,
     }
     source_run_take(user, &taken);
 }
+
+RPC_STREAM(catalog, stream_catalog) = {.open = catalog_stream_open,
+                                       .message = catalog_stream_message,
+                                       .events = SOURCE_RUN_EVENTS};

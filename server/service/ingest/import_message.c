@@ -229,7 +229,7 @@ static void import_count_row(struct import_message *message, uint32_t row,
 {
     struct problem problem;
     if (status != STATUS_OK) {
-        problem_set(&problem, status, "", "%s", status_text(status));
+        check_failed(&problem, status);
         import_refuse(message, row, &problem);
     } else if (duplicate) {
         message->duplicates++;

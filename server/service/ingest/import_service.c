@@ -63,8 +63,7 @@ static enum status import_answer(struct ordered_stream *ordered, void *user,
         response.ack = &ack;
     }
     if (reply.failed) {
-        return problem_set(problem, STATUS_TOO_LARGE, "", "%s",
-                           status_text(STATUS_TOO_LARGE));
+        return check_failed(problem, STATUS_TOO_LARGE);
     }
     return souk__v1__import_service__import_rows__send(ordered->stream, &response);
 }
@@ -160,7 +159,7 @@ static void import_message_in(struct rpc_stream *rpc,
     struct problem problem;
     if (turn == NULL) {
         rpc_taken_free(taken);
-        problem_set(&problem, STATUS_TOO_LARGE, "", "%s", status_text(STATUS_TOO_LARGE));
+        check_failed(&problem, STATUS_TOO_LARGE);
         ordered_stream_fail(&stream->ordered, &problem);
         return;
     }
@@ -182,16 +181,5 @@ static void import_message_in(struct rpc_stream *rpc,
     }
 }
 
-void import_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__import_service__handlers handlers = {
-        .import_rows = {.open = import_open,
-                        .message = import_message_in,
-                        .events = {.half_close = ordered_stream_on_half_close,
-                                   .writable = ordered_stream_on_writable,
-                                   .draining = ordered_stream_on_draining,
-                                   .malformed = ordered_stream_on_malformed,
-                                   .done = ordered_stream_on_done}},
-    };
-    souk__v1__import_service__register(server, &handlers, service);
-}
+RPC_STREAM(import, import_rows) = {
+    .open = import_open, .message = import_message_in, .events = ORDERED_STREAM_EVENTS};

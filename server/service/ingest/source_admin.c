@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Every SKU shard has a row of each source, so both calls ask all of them. */
-#include "server/service/ingest/source_admin.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "proto/souk/internal/v1/source.pb-c.h"
+#include "proto/souk/v1/stock.grpc-c.h"
 #include "server/access/warehouse.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
@@ -24,16 +23,6 @@ struct source_admin {
     Souk__Internal__V1__SourcePage page;
     struct inventory_command command;
 };
-
-static struct source_admin *admin_new(struct service *service, struct rpc_call *rpc)
-{
-    struct source_admin *admin = EDGE_NEW(admin, service, rpc);
-    if (admin == NULL) {
-        return NULL;
-    }
-    scatter_init(&admin->scatter, &admin->edge);
-    return admin;
-}
 
 static void admin_fail(struct source_admin *admin, enum status status)
 {
@@ -154,23 +143,16 @@ static enum status admin_fill_list(struct shard_request *part, void *user)
     return STATUS_OK;
 }
 
-void source_admin_list(struct rpc_call *rpc,
-                       const Souk__V1__ListStreamSourcesRequest *request, void *context)
+RPC_INTAKE(ListStreamSources, source_admin, admin)
 {
-    struct source_admin *admin = admin_new(context, rpc);
-    struct problem problem;
-    if (admin == NULL) {
-        return;
-    }
+    scatter_init(&admin->scatter, edge);
     souk__internal__v1__source_page__init(&admin->page);
-    if (pager_open(&admin->pager, &admin->edge, PAGE_LIST_SOURCES, 0, request->page_token,
-                   &problem) != STATUS_OK) {
-        edge_fail(&admin->edge, &problem);
-        return;
-    }
+    TRY(pager_open(&admin->pager, edge, PAGE_LIST_SOURCES, 0, request->page_token,
+                   problem));
     (void)pager_read_numbers(&admin->pager, &admin->page.rank, 1);
     (void)scatter_all(&admin->scatter, SHARD_MAP_SKU, admin_fill_list, admin);
     scatter_run(&admin->scatter, admin_listed);
+    return STATUS_OK;
 }
 
 /* --- Deleting ------------------------------------------------------------------------------ */
@@ -180,7 +162,6 @@ static void admin_deleted(struct scatter *scatter)
     struct source_admin *admin = CONTAINER_OF(scatter, struct source_admin, scatter);
     Souk__V1__DeleteStreamSourceResponse response =
         SOUK__V1__DELETE_STREAM_SOURCE_RESPONSE__INIT;
-    struct problem problem;
     bool found = false;
     for (unsigned p = 0; p < scatter->part_count; p++) {
         const struct shard_request *call = scatter->parts[p];
@@ -192,13 +173,12 @@ static void admin_deleted(struct scatter *scatter)
         found = found || status == STATUS_OK;
     }
     if (!found) {
-        problem_set(
-            &problem, STATUS_NOT_FOUND, "source_id",
+        EDGE_FAIL(
+            &admin->edge, STATUS_NOT_FOUND, "source_id",
             "there is no such source; stock and catalogue streams have separate ones");
-        edge_fail(&admin->edge, &problem);
         return;
     }
-    souk__v1__stock_service__delete_stream_source__reply(admin->edge.rpc, &response);
+    edge_reply(&admin->edge, NULL, &response.base);
 }
 
 static enum status admin_take_source(const Souk__V1__DeleteStreamSourceRequest *request,
@@ -231,23 +211,12 @@ static enum status admin_fill_delete(struct shard_request *part, void *user)
                               shard_request_commands(part, 1));
 }
 
-void source_admin_delete(struct rpc_call *rpc,
-                         const Souk__V1__DeleteStreamSourceRequest *request,
-                         void *context)
+RPC_INTAKE(DeleteStreamSource, source_admin, admin)
 {
-    struct source_admin *admin = admin_new(context, rpc);
-    struct problem problem;
-    if (admin == NULL) {
-        return;
-    }
-    if (service_require_level(context, FEATURE_LEVEL_3, "DeleteStreamSource", &problem) !=
-            STATUS_OK ||
-        admin_take_source(request, &admin->command.source_delete.id, &problem) !=
-            STATUS_OK) {
-        edge_fail(&admin->edge, &problem);
-        return;
-    }
+    scatter_init(&admin->scatter, edge);
+    TRY(admin_take_source(request, &admin->command.source_delete.id, problem));
     admin->command.kind = INVENTORY_SOURCE_DELETE;
     (void)scatter_all(&admin->scatter, SHARD_MAP_SKU, admin_fill_delete, admin);
     scatter_run(&admin->scatter, admin_deleted);
+    return STATUS_OK;
 }

@@ -340,7 +340,7 @@ static void source_idle(struct source_run *run, struct moment now)
     if (run->gone || run->finished || now.monotonic_us < source_idle_due(run)) {
         return;
     }
-    problem_set(&problem, STATUS_STREAM_IDLE, "", "%s", status_text(STATUS_STREAM_IDLE));
+    check_failed(&problem, STATUS_STREAM_IDLE);
     if (run->opened) {
         source_flow_fail(&run->flow, &problem);
     } else {
@@ -480,7 +480,7 @@ static void source_draining(struct runtime_task *task, struct moment now)
         source_pump(run, now);
     } else if (!run->begun) {
         struct problem problem;
-        problem_set(&problem, STATUS_DRAINING, "", "%s", status_text(STATUS_DRAINING));
+        check_failed(&problem, STATUS_DRAINING);
         source_finish(run, &problem);
     }
 }
@@ -630,7 +630,7 @@ static void source_take_message(struct source_run *run,
     struct problem problem;
     if (message == NULL) {
         rpc_taken_free(taken);
-        problem_set(&problem, STATUS_TOO_LARGE, "", "%s", status_text(STATUS_TOO_LARGE));
+        check_failed(&problem, STATUS_TOO_LARGE);
         source_refuse(run, &problem);
         return;
     }
@@ -662,8 +662,9 @@ void source_run_take(struct source_run *run, const struct source_request *reques
     }
 }
 
-void source_run_message(struct rpc_stream *stream,
-                        const Souk__V1__StreamStockUpdatesRequest *request, void *user)
+static void source_run_message(struct rpc_stream *stream,
+                               const Souk__V1__StreamStockUpdatesRequest *request,
+                               void *user)
 {
     struct source_request taken = {.open = NULL};
     (void)stream;
@@ -691,7 +692,7 @@ static void source_starting(struct runtime_task *task, struct moment now)
     source_set_timer(run);
 }
 
-void source_run_open(struct rpc_stream *stream, void *context)
+static void source_run_open(struct rpc_stream *stream, void *context)
 {
     static const struct source_kind stock = {
         .take = source_message_take,
@@ -720,3 +721,6 @@ void source_run_open_as(struct rpc_stream *stream, struct service *service,
     rpc_stream_set_user(stream, run);
     source_post(run, &run->starting, source_starting);
 }
+
+RPC_STREAM(stock, stream_stock_updates) = {
+    .open = source_run_open, .message = source_run_message, .events = SOURCE_RUN_EVENTS};

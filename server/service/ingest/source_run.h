@@ -25,14 +25,16 @@ void source_run_open_as(struct rpc_stream *stream, struct service *service,
 void source_run_take(struct source_run *run, const struct source_request *request);
 const struct service *source_run_service(const struct source_run *run);
 
-/* For struct souk__v1__stock_service__stream_stock_updates__handler. */
-void source_run_open(struct rpc_stream *stream, void *context);
-void source_run_message(struct rpc_stream *stream,
-                        const Souk__V1__StreamStockUpdatesRequest *request, void *user);
 void source_run_half_close(struct rpc_stream *stream, void *user);
 void source_run_writable(struct rpc_stream *stream, void *user);
 void source_run_draining(struct rpc_stream *stream, void *user);
 void source_run_done(struct rpc_stream *stream, const struct rpc_status *status,
                      void *user);
+/* The events of such a stream, for its RPC_STREAM. */
+#define SOURCE_RUN_EVENTS                                                                \
+    {                                                                                    \
+        .half_close = source_run_half_close, .writable = source_run_writable,            \
+        .draining = source_run_draining, .done = source_run_done                         \
+    }
 
 #endif

@@ -181,12 +181,7 @@ static void insight_reply(void *user)
     response.insights = run->withdrawn ? NULL : &insights;
     response.personalization_withdrawn = run->withdrawn;
     response.stamp = reply_stamp(&reply, &run->stamp);
-    if (reply.failed) {
-        edge_fail_memory(run->edge);
-        return;
-    }
-    edge_trailers(run->edge, &run->stamp, 1, false);
-    souk__v1__insight_service__get_insights__reply(run->edge->rpc, &response);
+    edge_reply_stamped(run->edge, &reply, &response.base, &run->stamp, 1, false);
 }
 
 /* --- The catalogue ----------------------------------------------------------------- */
@@ -339,9 +334,7 @@ static void insight_finish(struct insight_call *run, enum status status)
 {
     struct problem problem;
     if (status == STATUS_NOT_FOUND) {
-        problem_set(&problem, status, run->actor_field,
-                    "nothing is stored under this id");
-        edge_fail(run->edge, &problem);
+        EDGE_FAIL(run->edge, status, run->actor_field, "nothing is stored under this id");
     } else if (status != STATUS_OK) {
         edge_fail_status(run->edge, status);
     } else if (edge_check_seen(run->edge, &run->stamp, &problem) != STATUS_OK) {
@@ -374,36 +367,6 @@ static void insight_read(struct insight_call *run)
     run->request.query = run->query;
     run->request.arena = run->page;
     shard_request_send(&run->request, insight_answered);
-}
-
-static enum status insight_check(struct insight_call *run,
-                                 const Souk__V1__GetInsightsRequest *request,
-                                 struct problem *problem)
-{
-    bool customer =
-        request->actor_case == SOUK__V1__GET_INSIGHTS_REQUEST__ACTOR_CUSTOMER_ID;
-    bool visitor =
-        request->actor_case == SOUK__V1__GET_INSIGHTS_REQUEST__ACTOR_VISITOR_ID;
-    TRY(intake_person(run->edge->service, customer ? request->customer_id : NULL,
-                      visitor ? request->visitor_id : NULL, &run->query.customer.customer,
-                      problem));
-    if (request->horizon_days < 0 || request->horizon_days > HORIZON_DAYS_MAX) {
-        return problem_set(problem, STATUS_INVALID, "horizon_days",
-                           "horizon_days: must be 0 to %d", HORIZON_DAYS_MAX);
-    }
-    if (request->as_of_time != NULL) {
-        TRY(check_time("as_of_time", request->as_of_time, &run->as_of_ms, problem));
-    }
-    if (request->as_of_time != NULL && run->as_of_ms <= 0) {
-        return problem_set(problem, STATUS_INVALID, "as_of_time",
-                           "as_of_time: must be after 1970-01-01T00:00:00Z");
-    }
-    run->horizon_days =
-        request->horizon_days > 0 ? request->horizon_days : HORIZON_DAYS_DEFAULT;
-    run->actor_field = visitor ? "visitor_id" : "customer_id";
-    run->query.kind = REPLICA_QUERY_PROFILE;
-    run->query.customer.count = CUSTOMER_HISTORY_MAX;
-    return edge_read_options(run->edge, request->read, problem);
 }
 
 static void insight_persona_read(struct persona_read *read)
@@ -472,37 +435,45 @@ static void insight_read_digest(struct insight_call *run)
     shard_request_send(&run->request, insight_got_digest);
 }
 
-static void insight_get(struct rpc_call *rpc, const Souk__V1__GetInsightsRequest *request,
-                        void *context)
+RPC_INTAKE(GetInsights, edge_many, many)
 {
-    struct edge_many *many = edge_many_new(context, rpc, request);
-    struct problem problem;
-    if (many == NULL) {
-        return;
-    }
-    struct insight_call *run = arena_zalloc(many->edge.arena, sizeof *run);
-    if (run == NULL ||
-        merchandising_copy_calendar(many->edge.service->merchandising, many->edge.arena,
-                                    &run->calendar) != STATUS_OK) {
-        edge_fail_memory(&many->edge);
-        return;
+    struct insight_call *run = arena_zalloc(edge->arena, sizeof *run);
+    if (run == NULL || merchandising_copy_calendar(service->merchandising, edge->arena,
+                                                   &run->calendar) != STATUS_OK) {
+        return edge_no_memory(problem);
     }
     many->user = run;
     run->many = many;
-    run->edge = &many->edge;
+    run->edge = edge;
     run->page = arena_child(run->edge->arena, 0);
-    if (insight_check(run, request, &problem) != STATUS_OK) {
-        edge_fail(run->edge, &problem);
-    } else if (service_cluster_level(context) >= FEATURE_LEVEL_3) {
+    bool customer =
+        request->actor_case == SOUK__V1__GET_INSIGHTS_REQUEST__ACTOR_CUSTOMER_ID;
+    bool visitor =
+        request->actor_case == SOUK__V1__GET_INSIGHTS_REQUEST__ACTOR_VISITOR_ID;
+    TRY(intake_person(run->edge->service, customer ? request->customer_id : NULL,
+                      visitor ? request->visitor_id : NULL, &run->query.customer.customer,
+                      problem));
+    if (request->horizon_days < 0 || request->horizon_days > HORIZON_DAYS_MAX) {
+        return problem_set(problem, STATUS_INVALID, "horizon_days",
+                           "horizon_days: must be 0 to %d", HORIZON_DAYS_MAX);
+    }
+    if (request->as_of_time != NULL) {
+        TRY(check_time("as_of_time", request->as_of_time, &run->as_of_ms, problem));
+    }
+    if (request->as_of_time != NULL && run->as_of_ms <= 0) {
+        return problem_set(problem, STATUS_INVALID, "as_of_time",
+                           "as_of_time: must be after 1970-01-01T00:00:00Z");
+    }
+    run->horizon_days =
+        request->horizon_days > 0 ? request->horizon_days : HORIZON_DAYS_DEFAULT;
+    run->actor_field = visitor ? "visitor_id" : "customer_id";
+    run->query.kind = REPLICA_QUERY_PROFILE;
+    run->query.customer.count = CUSTOMER_HISTORY_MAX;
+    TRY(edge_read_options(run->edge, request->read, problem));
+    if (service_cluster_level(service) >= FEATURE_LEVEL_3) {
         insight_read_digest(run);
     } else {
         insight_read_members(run);
     }
-}
-
-void insight_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__insight_service__handlers handlers = {.get_insights =
-                                                                            insight_get};
-    souk__v1__insight_service__register(server, &handlers, service);
+    return STATUS_OK;
 }

@@ -42,25 +42,13 @@ static struct key_call *key_call_of(struct document_change *change)
     return CONTAINER_OF(change, struct key_call, change);
 }
 
-/* NULL if the call has failed. */
-static struct key_call *key_call_new(struct rpc_call *rpc, void *context)
+static enum status key_call_init(struct key_call *call, struct problem *problem)
 {
-    struct key_call *call = EDGE_NEW(call, context, rpc);
-    if (call == NULL) {
-        return NULL;
-    }
-    if (service_require_level(context, FEATURE_LEVEL_3, "KeyService", &call->problem) !=
-        STATUS_OK) {
-        edge_fail(&call->edge, &call->problem);
-        return NULL;
-    }
     call->change.edge = &call->edge;
     call->change.document = DOCUMENT_API_KEYS;
     call->now =
         reply_time(&(struct reply){.arena = call->edge.arena}, service_now().wall_ms);
-    return edge_failed(&call->edge, call->now != NULL ? STATUS_OK : STATUS_TOO_LARGE)
-               ? NULL
-               : call;
+    return call->now != NULL ? STATUS_OK : check_failed(problem, STATUS_TOO_LARGE);
 }
 
 /* Responds once the nodes have the change, so that it holds on whichever the caller uses next. */
@@ -103,34 +91,26 @@ static void create_confirmed(struct confirm *confirm)
     Souk__V1__CreateKeyResponse response = SOUK__V1__CREATE_KEY_RESPONSE__INIT;
     response.key = call->key;
     response.secret = call->text;
-    souk__v1__key_service__create_key__reply(call->edge.rpc, &response);
+    edge_reply(&call->edge, NULL, &response.base);
 }
 
-static void key_create(struct rpc_call *rpc, const Souk__V1__CreateKeyRequest *request,
-                       void *context)
+RPC_INTAKE(CreateKey, key_call, call)
 {
-    struct key_call *call = key_call_new(rpc, context);
+    TRY(key_call_init(call, problem));
     struct key_random random;
-    if (call == NULL) {
-        return;
-    }
     call->key = &call->wanted;
     call->wanted =
         request->key != NULL ? *request->key : (api_key)SOUK__V1__API_KEY__INIT;
-    if (api_key_complete(call->key, &call->problem) != STATUS_OK) {
-        edge_fail(&call->edge, &call->problem);
-        return;
-    }
+    TRY(api_key_complete(call->key, problem));
     key_draw(&random, sizeof random);
     key_draw(&call->visitor_secret, sizeof call->visitor_secret);
     key_text_make(&random, api_key_role(call->key) == ROLE_PUBLISHABLE, call->text);
     key_text_hash(slice_from_string(call->text), call->hash);
-    struct reply reply = {.arena = call->edge.arena};
+    struct reply reply = {.arena = edge->arena};
     call->key->key_id = reply_text(&reply, key_text_id(slice_from_string(call->text)));
     call->key->create_time = call->now;
     if (reply.failed) {
-        edge_fail_memory(&call->edge);
-        return;
+        return edge_no_memory(problem);
     }
     souk__internal__v1__stored_key__init(&call->stored);
     call->stored.key = call->key;
@@ -139,6 +119,7 @@ static void key_create(struct rpc_call *rpc, const Souk__V1__CreateKeyRequest *r
     call->change.done = key_changed;
     call->confirm.done = create_confirmed;
     document_change_start(&call->change);
+    return STATUS_OK;
 }
 
 /* --- RevokeKey -------------------------------------------------------------------------- */
@@ -170,20 +151,18 @@ static void revoke_confirmed(struct confirm *confirm)
     response.key = call->key;
     response.confirmed_node_ids = confirm->node_ids;
     response.n_confirmed_node_ids = confirm->node_count;
-    souk__v1__key_service__revoke_key__reply(call->edge.rpc, &response);
+    edge_reply(&call->edge, NULL, &response.base);
 }
 
-static void key_revoke(struct rpc_call *rpc, const Souk__V1__RevokeKeyRequest *request,
-                       void *context)
+RPC_INTAKE(RevokeKey, key_call, call)
 {
-    struct key_call *call = key_call_new(rpc, context);
-    if (call != NULL) {
-        call->key_id = request->key_id;
-        call->change.edit = revoke_edit;
-        call->change.done = key_changed;
-        call->confirm.done = revoke_confirmed;
-        document_change_start(&call->change);
-    }
+    TRY(key_call_init(call, problem));
+    call->key_id = request->key_id;
+    call->change.edit = revoke_edit;
+    call->change.done = key_changed;
+    call->confirm.done = revoke_confirmed;
+    document_change_start(&call->change);
+    return STATUS_OK;
 }
 
 /* --- ListKeys and CreateVisitor --------------------------------------------------------- */
@@ -211,54 +190,34 @@ static void list_done(struct document_change *change)
     for (; response.n_keys < call->set->n_keys; response.n_keys++) {
         response.keys[response.n_keys] = call->set->keys[response.n_keys]->key;
     }
-    souk__v1__key_service__list_keys__reply(call->edge.rpc, &response);
+    edge_reply(&call->edge, NULL, &response.base);
 }
 
-static void key_list(struct rpc_call *rpc, const Souk__V1__ListKeysRequest *request,
-                     void *context)
+RPC_INTAKE(ListKeys, key_call, call)
 {
-    struct key_call *call = key_call_new(rpc, context);
-    (void)request;
-    if (call != NULL) {
-        call->change.edit = list_read;
-        call->change.done = list_done;
-        document_change_start(&call->change);
-    }
+    TRY(key_call_init(call, problem));
+    call->change.edit = list_read;
+    call->change.done = list_done;
+    document_change_start(&call->change);
+    return STATUS_OK;
 }
 
-static void visitor_create(struct rpc_call *rpc,
-                           const Souk__V1__CreateVisitorRequest *request, void *context)
+RPC_INTAKE(CreateVisitor, edge_local, local)
 {
-    const struct service *service = context;
-    struct key_call *call = key_call_new(rpc, context);
     Souk__V1__CreateVisitorResponse response = SOUK__V1__CREATE_VISITOR_RESPONSE__INIT;
     char id[KEY_VISITOR_BYTES + 1];
     struct secret random;
-    (void)request;
-    if (call == NULL) {
-        return;
-    }
     struct key_version *keys = key_cache_pin(service->options.keys);
     if (key_version_visitor_secret(keys).size == 0) {
-        problem_set(
-            &call->problem, STATUS_NOT_FOUND, "",
+        key_version_unpin(keys);
+        return problem_set(
+            problem, STATUS_NOT_FOUND, "",
             "visitor ids are signed once there is an API key; see souk key create");
-        edge_fail(&call->edge, &call->problem);
-    } else {
-        key_draw(&random, sizeof random);
-        key_visitor_make(key_version_visitor_secret(keys), &random, id);
-        response.visitor_id = id;
-        souk__v1__key_service__create_visitor__reply(rpc, &response);
     }
+    key_draw(&random, sizeof random);
+    key_visitor_make(key_version_visitor_secret(keys), &random, id);
+    response.visitor_id = id;
+    edge_reply(edge, NULL, &response.base);
     key_version_unpin(keys);
-}
-
-void key_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__key_service__handlers handlers = {
-        .create_key = key_create,
-        .list_keys = key_list,
-        .revoke_key = key_revoke,
-        .create_visitor = visitor_create};
-    souk__v1__key_service__register(server, &handlers, service);
+    return STATUS_OK;
 }

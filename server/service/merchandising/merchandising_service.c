@@ -39,8 +39,7 @@ static void apply_reply(struct document_call *call, uint64_t version, bool chang
     response.previous_spec = call->current_spec;
     response.version = version;
     response.changed = changed;
-    souk__v1__merchandising_service__apply_merchandising__reply(call->edge.rpc,
-                                                                &response);
+    edge_reply(&call->edge, NULL, &response.base);
 }
 
 static void apply_confirmed(struct confirm *confirm)
@@ -101,12 +100,11 @@ static void apply_compare(struct document_call *call)
         edge_fail(&call->edge, &problem);
     } else if (changed && request->_expected_version_case != 0 &&
                request->expected_version != version) {
-        problem_set(&problem, STATUS_ETAG_MISMATCH, "expected_version",
-                    "the document is at version %llu, not %llu; get it again and repeat "
-                    "your change",
-                    (unsigned long long)version,
-                    (unsigned long long)request->expected_version);
-        edge_fail(&call->edge, &problem);
+        EDGE_FAIL(&call->edge, STATUS_ETAG_MISMATCH, "expected_version",
+                  "the document is at version %llu, not %llu; get it again and repeat "
+                  "your change",
+                  (unsigned long long)version,
+                  (unsigned long long)request->expected_version);
     } else if (!changed || request->validate_only) {
         apply_reply(call, version, changed);
     } else {
@@ -143,8 +141,7 @@ static void document_take(void *user)
     } else {
         response.spec = call->current_spec;
         response.version = call->current.version;
-        souk__v1__merchandising_service__get_merchandising__reply(call->edge.rpc,
-                                                                  &response);
+        edge_reply(&call->edge, NULL, &response.base);
     }
 }
 
@@ -179,41 +176,16 @@ static enum status apply_encode(struct document_call *call, struct problem *prob
     return STATUS_OK;
 }
 
-static void document_serve(struct rpc_call *rpc, struct service *service,
-                           const Souk__V1__ApplyMerchandisingRequest *apply)
+RPC_INTAKE(GetMerchandising, document_call, call)
 {
-    struct problem problem;
-    struct document_call *call = EDGE_NEW(call, service, rpc);
-    if (call == NULL) {
-        return;
-    }
-    call->apply = apply;
-    if (service_require_level(service, FEATURE_LEVEL_2, "merchandising", &problem) !=
-            STATUS_OK ||
-        (apply != NULL && apply_encode(call, &problem) != STATUS_OK)) {
-        edge_fail(&call->edge, &problem);
-        return;
-    }
     document_read(call);
+    return STATUS_OK;
 }
 
-static void document_get(struct rpc_call *rpc,
-                         const Souk__V1__GetMerchandisingRequest *request, void *context)
+RPC_INTAKE(ApplyMerchandising, document_call, call)
 {
-    (void)request;
-    document_serve(rpc, context, NULL);
-}
-
-static void document_apply(struct rpc_call *rpc,
-                           const Souk__V1__ApplyMerchandisingRequest *request,
-                           void *context)
-{
-    document_serve(rpc, context, request);
-}
-
-void merchandising_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__merchandising_service__handlers handlers = {
-        .get_merchandising = document_get, .apply_merchandising = document_apply};
-    souk__v1__merchandising_service__register(server, &handlers, service);
+    call->apply = request;
+    TRY(apply_encode(call, problem));
+    document_read(call);
+    return STATUS_OK;
 }

@@ -6,10 +6,9 @@
  * Every step can be repeated, and the merged account's links are the list of what is left to do. It is
  * linked before its members, because it accepts no new links from then on.
  */
-#include "server/service/persona/customer_merge.h"
-
 #include <string.h>
 
+#include "proto/souk/v1/persona.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/persona/persona_read.h"
@@ -48,10 +47,8 @@ struct merge {
 static void merge_fail(struct merge *merge, enum status status, const char *field,
                        const char *message)
 {
-    struct problem problem;
-    problem_set(&problem, status, field, "%s%s%s", field, field[0] != '\0' ? ": " : "",
-                message);
-    edge_fail(&merge->many->edge, &problem);
+    EDGE_FAIL(&merge->many->edge, status, field, "%s%s%s", field,
+              field[0] != '\0' ? ": " : "", message);
 }
 
 static void merge_cut_off(struct merge *merge, enum status status)
@@ -164,8 +161,7 @@ static void merge_respond(struct merge *merge)
     Souk__V1__MergeCustomersResponse response = SOUK__V1__MERGE_CUSTOMERS_RESPONSE__INIT;
     response.persona = persona_reply_message(&reply, &merge->kept.read);
     response.stamp = reply_stamp(&reply, &merge->kept.read.stamp);
-    edge_trailers(edge, &merge->kept.read.stamp, 1, false);
-    souk__v1__persona_service__merge_customers__reply(edge->rpc, &response);
+    edge_reply_stamped(edge, NULL, &response.base, &merge->kept.read.stamp, 1, false);
 }
 
 static void members_claim(struct merge *merge);
@@ -429,9 +425,7 @@ static enum status merge_open(struct merge *merge,
                               struct problem *problem)
 {
     struct edge *edge = &merge->many->edge;
-    TRY(service_require_level(edge->service, FEATURE_LEVEL_3, "MergeCustomers", problem));
-    TRY(edge_identity(edge, request->request_id, request->request_time, &merge->identity,
-                      problem));
+    TRY(EDGE_IDENTITY(edge, request, &merge->identity, problem));
     TRY(account_open(merge, "customer_id", request->customer_id, &merge->kept, problem));
     TRY(account_open(merge, "merged_customer_id", request->merged_customer_id,
                      &merge->merged, problem));
@@ -441,19 +435,11 @@ static enum status merge_open(struct merge *merge,
                : STATUS_OK;
 }
 
-void customer_merge(struct rpc_call *rpc, const Souk__V1__MergeCustomersRequest *request,
-                    void *context)
+RPC_INTAKE(MergeCustomers, edge_many, many)
 {
-    struct edge_many *many = edge_many_new(context, rpc, request);
-    struct problem problem;
-    if (many == NULL) {
-        return;
-    }
     struct merge *merge = many->user = arena_zalloc(many->scatter.arena, sizeof *merge);
     merge->many = many;
-    if (merge_open(merge, request, &problem) == STATUS_OK) {
-        account_read(&merge->kept, merge_read_merged);
-    } else {
-        edge_fail(&many->edge, &problem);
-    }
+    TRY(merge_open(merge, request, problem));
+    account_read(&merge->kept, merge_read_merged);
+    return STATUS_OK;
 }

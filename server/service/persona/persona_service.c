@@ -4,7 +4,6 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
-#include "server/service/persona/customer_merge.h"
 #include "server/service/persona/persona_read.h"
 #include "server/service/persona/persona_settle.h"
 #include "shard/base/feature_level.h"
@@ -13,12 +12,8 @@
 
 #define MERGED_MESSAGE "this account was merged into another; use that one's id"
 
-typedef void persona_send(struct rpc_call *rpc, Souk__V1__Persona *persona,
-                          Souk__V1__ReadStamp *stamp);
-
 struct persona_call {
     struct edge_one *one;
-    persona_send *send;
     struct persona_command command; /* op 0: the call only reads */
     const char *actor_id;
     struct persona_read read;
@@ -26,35 +21,6 @@ struct persona_call {
 };
 
 /* --- Responses --------------------------------------------------------------------------- */
-
-/* All responses have the same fields. */
-#define PERSONA_SEND(method, Response)                                                   \
-    static void send_##method(struct rpc_call *rpc, Souk__V1__Persona *persona,          \
-                              Souk__V1__ReadStamp *stamp)                                \
-    {                                                                                    \
-        Souk__V1__##Response response;                                                   \
-        souk__v1__##method##_response__init(&response);                                  \
-        response.persona = persona;                                                      \
-        response.stamp = stamp;                                                          \
-        souk__v1__persona_service__##method##__reply(rpc, &response);                    \
-    }
-PERSONA_SEND(link_identity, LinkIdentityResponse)
-PERSONA_SEND(unlink_identity, UnlinkIdentityResponse)
-PERSONA_SEND(get_persona, GetPersonaResponse)
-PERSONA_SEND(set_preference, SetPreferenceResponse)
-PERSONA_SEND(delete_preference, DeletePreferenceResponse)
-PERSONA_SEND(delete_sub_profile, DeleteSubProfileResponse)
-
-static void send_visitor_consent(struct rpc_call *rpc, uint8_t withdrawn,
-                                 Souk__V1__ReadStamp *stamp)
-{
-    Souk__V1__SetVisitorConsentResponse response =
-        SOUK__V1__SET_VISITOR_CONSENT_RESPONSE__INIT;
-    response.personalization_withdrawn = (withdrawn & PERSONA_NO_PERSONALIZATION) != 0;
-    response.evidence_withdrawn = (withdrawn & PERSONA_NO_EVIDENCE) != 0;
-    response.stamp = stamp;
-    souk__v1__persona_service__set_visitor_consent__reply(rpc, &response);
-}
 
 static enum status persona_check_read(struct persona_call *call)
 {
@@ -88,18 +54,17 @@ static void persona_respond(struct persona_read *read)
         edge_fail(edge, &call->problem);
         return;
     }
-    Souk__V1__Persona *persona = persona_reply_message(&reply, read);
-    Souk__V1__ReadStamp *stamp = reply_stamp(&reply, &read->stamp);
-    if (reply.failed) {
-        edge_fail_memory(edge);
-        return;
+    ProtobufCMessage *response = edge_response(edge, &reply);
+    edge_response_set(response, "persona", persona_reply_message(&reply, read), 1);
+    edge_response_set(response, "stamp", reply_stamp(&reply, &read->stamp), 1);
+    if (response != NULL && call->command.op == PERSONA_CONSENT) {
+        Souk__V1__SetVisitorConsentResponse *consent = (void *)response;
+        consent->personalization_withdrawn =
+            (read->view.withdrawn & PERSONA_NO_PERSONALIZATION) != 0;
+        consent->evidence_withdrawn = (read->view.withdrawn & PERSONA_NO_EVIDENCE) != 0;
     }
-    edge_trailers(edge, &read->stamp, 1, wrote && call->one->outcome->customer.replayed);
-    if (call->command.op == PERSONA_CONSENT) {
-        send_visitor_consent(edge->rpc, read->view.withdrawn, stamp);
-    } else {
-        call->send(edge->rpc, persona, stamp);
-    }
+    edge_reply_stamped(edge, &reply, response, &read->stamp, 1,
+                       wrote && call->one->outcome->customer.replayed);
 }
 
 static void persona_read_back(struct edge_one *one)
@@ -163,45 +128,32 @@ static void persona_refused(struct edge_one *one)
 
 /* --- Requests ---------------------------------------------------------------------------- */
 
-/* NULL when the call has been answered. `customer_id` is NULL for a call about a visitor. */
-static struct persona_call *persona_begin(struct service *service, struct rpc_call *rpc,
-                                          const char *customer_id, persona_send *send)
+/* Sets one->user. `customer_id` is NULL for a call about a visitor. */
+static enum status persona_begin(struct edge_one *one, const char *customer_id,
+                                 enum persona_op op, struct problem *problem)
 {
-    struct edge_one *one = edge_one_new(service, rpc, NULL);
-    if (one == NULL) {
-        return NULL;
-    }
-    struct persona_call *call = arena_zalloc(one->edge.arena, sizeof *call);
-    if (call == NULL) {
-        edge_fail_memory(&one->edge);
-        return NULL;
-    }
-    one->user = call;
+    struct persona_call *call = one->user = arena_zalloc(one->edge.arena, sizeof *call);
+    TRY(edge_allocated(call, problem));
     one->refused = persona_refused;
     call->one = one;
-    call->send = send;
+    call->command.op = op;
     call->actor_id = customer_id;
-    if (service_require_level(service, FEATURE_LEVEL_2, "PersonaService",
-                              &call->problem) != STATUS_OK ||
-        (customer_id != NULL &&
-         intake_person(service, customer_id, NULL, &call->command.actor,
-                       &call->problem) != STATUS_OK)) {
-        edge_fail(&one->edge, &call->problem);
-        return NULL;
-    }
-    return call;
+    return customer_id != NULL ? intake_person(one->edge.service, customer_id, NULL,
+                                               &call->command.actor, problem)
+                               : STATUS_OK;
 }
 
 static enum status persona_encode_request(struct persona_call *call,
                                           const char *request_id,
-                                          const Google__Protobuf__Timestamp *request_time)
+                                          const Google__Protobuf__Timestamp *request_time,
+                                          struct problem *problem)
 {
     struct edge_one *one = call->one;
     struct customer_command command = {.kind = customer_persona_kind(call->command.op),
                                        .persona = call->command};
     struct inventory_identity identity;
     struct slice payload;
-    TRY(edge_identity(&one->edge, request_id, request_time, &identity, &call->problem));
+    TRY(edge_identity(&one->edge, request_id, request_time, &identity, problem));
     enum status status = command_encode_customer(&command, one->edge.arena, &payload);
     if (status == STATUS_OK) {
         command.identity =
@@ -216,51 +168,39 @@ static enum status persona_encode_request(struct persona_call *call,
         }
         status = command_encode_customer(&command, one->edge.arena, &one->command);
     }
-    return status == STATUS_OK
-               ? STATUS_OK
-               : problem_set(&call->problem, status, "", "%s", status_text(status));
+    return status == STATUS_OK ? STATUS_OK : check_failed(problem, status);
 }
 
-/* Logs call->command, unless checking its fields ended with call->problem. */
-static void persona_write(struct persona_call *call, enum persona_op op,
-                          enum status checked, const char *request_id,
-                          const Google__Protobuf__Timestamp *request_time)
+static enum status persona_write(struct persona_call *call, const char *request_id,
+                                 const Google__Protobuf__Timestamp *request_time,
+                                 struct problem *problem)
 {
-    call->command.op = op;
-    if (checked != STATUS_OK ||
-        persona_encode_request(call, request_id, request_time) != STATUS_OK) {
-        edge_fail(&call->one->edge, &call->problem);
-        return;
-    }
+    TRY(persona_encode_request(call, request_id, request_time, problem));
     persona_submit(call->one, call->command.actor, persona_read_back);
-}
-
-static enum status take_visitor(struct persona_call *call, const char *visitor_id)
-{
-    return intake_person(call->one->edge.service, NULL, visitor_id, &call->command.other,
-                         &call->problem);
+    return STATUS_OK;
 }
 
 static enum status take_names(struct persona_call *call, const char *profile_id,
-                              const char *name_field, const char *name)
+                              const char *name_field, const char *name,
+                              struct problem *problem)
 {
-    TRY(check_id_or_empty("profile_id", profile_id, &call->command.profile_id,
-                          &call->problem));
-    return check_id(name_field, name, &call->command.name, &call->problem);
+    TRY(check_id_or_empty("profile_id", profile_id, &call->command.profile_id, problem));
+    return check_id(name_field, name, &call->command.name, problem);
 }
 
 static enum status take_preference(struct persona_call *call,
-                                   const Souk__V1__SetPreferenceRequest *request)
+                                   const Souk__V1__SetPreferenceRequest *request,
+                                   struct problem *problem)
 {
     const Souk__V1__Preference *preference = request->preference;
     struct persona_command *command = &call->command;
-    struct problem *problem = &call->problem;
     const struct filter *filter;
     if (preference == NULL) {
         return problem_set(problem, STATUS_INVALID, "preference",
                            "preference is required");
     }
-    TRY(take_names(call, request->profile_id, "preference.name", preference->name));
+    TRY(take_names(call, request->profile_id, "preference.name", preference->name,
+                   problem));
     command->effect = (enum persona_effect)preference->effect;
     if (command->effect < PERSONA_PREFER || command->effect > PERSONA_NEVER) {
         return problem_set(problem, STATUS_INVALID, "preference.effect",
@@ -275,33 +215,27 @@ static enum status take_preference(struct persona_call *call,
                              "preference.filter is required, such as brand = acme");
 }
 
-static void persona_link(struct rpc_call *rpc,
-                         const Souk__V1__LinkIdentityRequest *request, void *context)
+RPC_INTAKE(LinkIdentity, edge_one, one)
 {
-    struct persona_call *call =
-        persona_begin(context, rpc, request->customer_id, send_link_identity);
-    if (call != NULL) {
-        call->command.name = slice_from_string(request->visitor_id);
-        persona_write(call, PERSONA_LINK, take_visitor(call, request->visitor_id),
-                      request->request_id, request->request_time);
-    }
+    TRY(persona_begin(one, request->customer_id, PERSONA_LINK, problem));
+    struct persona_call *call = one->user;
+    call->command.name = slice_from_string(request->visitor_id);
+    TRY(intake_person(service, NULL, request->visitor_id, &call->command.other, problem));
+    return persona_write(call, request->request_id, request->request_time, problem);
 }
 
-static void persona_unlink(struct rpc_call *rpc,
-                           const Souk__V1__UnlinkIdentityRequest *request, void *context)
+RPC_INTAKE(UnlinkIdentity, edge_one, one)
 {
-    struct persona_call *call =
-        persona_begin(context, rpc, request->customer_id, send_unlink_identity);
-    if (call != NULL) {
-        persona_write(call, PERSONA_UNLINK, take_visitor(call, request->visitor_id),
-                      request->request_id, request->request_time);
-    }
+    TRY(persona_begin(one, request->customer_id, PERSONA_UNLINK, problem));
+    struct persona_call *call = one->user;
+    TRY(intake_person(service, NULL, request->visitor_id, &call->command.other, problem));
+    return persona_write(call, request->request_id, request->request_time, problem);
 }
 
-static enum status take_consent(struct persona_call *call,
-                                const Souk__V1__SetVisitorConsentRequest *request)
+RPC_INTAKE(SetVisitorConsent, edge_one, one)
 {
-    const struct service *service = call->one->edge.service;
+    TRY(persona_begin(one, NULL, PERSONA_CONSENT, problem));
+    struct persona_call *call = one->user;
     struct persona_command *command = &call->command;
     command->purposes =
         (uint8_t)((request->_personalization_withdrawn_case != 0
@@ -312,88 +246,39 @@ static enum status take_consent(struct persona_call *call,
         (uint8_t)((request->personalization_withdrawn ? PERSONA_NO_PERSONALIZATION : 0) |
                   (request->evidence_withdrawn ? PERSONA_NO_EVIDENCE : 0));
     call->actor_id = command->purposes != 0 ? request->visitor_id : "";
-    TRY(service_require_level(service, FEATURE_LEVEL_3, "SetVisitorConsent",
-                              &call->problem));
-    return intake_person(service, NULL, request->visitor_id, &command->actor,
-                         &call->problem);
+    TRY(service_require_level(service, FEATURE_LEVEL_3, "SetVisitorConsent", problem));
+    TRY(intake_person(service, NULL, request->visitor_id, &command->actor, problem));
+    return persona_write(call, request->request_id, request->request_time, problem);
 }
 
-static void persona_set_visitor_consent(struct rpc_call *rpc,
-                                        const Souk__V1__SetVisitorConsentRequest *request,
-                                        void *context)
+RPC_INTAKE(GetPersona, edge_one, one)
 {
-    struct persona_call *call = persona_begin(context, rpc, NULL, NULL);
-    if (call != NULL) {
-        persona_write(call, PERSONA_CONSENT, take_consent(call, request),
-                      request->request_id, request->request_time);
-    }
+    TRY(persona_begin(one, request->customer_id, 0, problem));
+    TRY(edge_read_options(edge, request->read, problem));
+    persona_read_back(one);
+    return STATUS_OK;
 }
 
-static void persona_get_call(struct rpc_call *rpc,
-                             const Souk__V1__GetPersonaRequest *request, void *context)
+RPC_INTAKE(SetPreference, edge_one, one)
 {
-    struct persona_call *call =
-        persona_begin(context, rpc, request->customer_id, send_get_persona);
-    if (call == NULL) {
-        return;
-    }
-    if (edge_read_options(&call->one->edge, request->read, &call->problem) != STATUS_OK) {
-        edge_fail(&call->one->edge, &call->problem);
-        return;
-    }
-    persona_read_back(call->one);
+    TRY(persona_begin(one, request->customer_id, PERSONA_PREFERENCE_SET, problem));
+    struct persona_call *call = one->user;
+    TRY(take_preference(call, request, problem));
+    return persona_write(call, request->request_id, request->request_time, problem);
 }
 
-static void persona_set_preference(struct rpc_call *rpc,
-                                   const Souk__V1__SetPreferenceRequest *request,
-                                   void *context)
+RPC_INTAKE(DeletePreference, edge_one, one)
 {
-    struct persona_call *call =
-        persona_begin(context, rpc, request->customer_id, send_set_preference);
-    if (call != NULL) {
-        persona_write(call, PERSONA_PREFERENCE_SET, take_preference(call, request),
-                      request->request_id, request->request_time);
-    }
+    TRY(persona_begin(one, request->customer_id, PERSONA_PREFERENCE_DELETE, problem));
+    struct persona_call *call = one->user;
+    TRY(take_names(call, request->profile_id, "name", request->name, problem));
+    return persona_write(call, request->request_id, request->request_time, problem);
 }
 
-static void persona_delete_preference(struct rpc_call *rpc,
-                                      const Souk__V1__DeletePreferenceRequest *request,
-                                      void *context)
+RPC_INTAKE(DeleteSubProfile, edge_one, one)
 {
-    struct persona_call *call =
-        persona_begin(context, rpc, request->customer_id, send_delete_preference);
-    if (call != NULL) {
-        persona_write(call, PERSONA_PREFERENCE_DELETE,
-                      take_names(call, request->profile_id, "name", request->name),
-                      request->request_id, request->request_time);
-    }
-}
-
-static void persona_delete_profile(struct rpc_call *rpc,
-                                   const Souk__V1__DeleteSubProfileRequest *request,
-                                   void *context)
-{
-    struct persona_call *call =
-        persona_begin(context, rpc, request->customer_id, send_delete_sub_profile);
-    if (call != NULL) {
-        persona_write(call, PERSONA_PROFILE_DELETE,
-                      check_id("profile_id", request->profile_id,
-                               &call->command.profile_id, &call->problem),
-                      request->request_id, request->request_time);
-    }
-}
-
-void persona_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__persona_service__handlers handlers = {
-        .link_identity = persona_link,
-        .unlink_identity = persona_unlink,
-        .merge_customers = customer_merge,
-        .set_visitor_consent = persona_set_visitor_consent,
-        .get_persona = persona_get_call,
-        .set_preference = persona_set_preference,
-        .delete_preference = persona_delete_preference,
-        .delete_sub_profile = persona_delete_profile,
-    };
-    souk__v1__persona_service__register(server, &handlers, service);
+    TRY(persona_begin(one, request->customer_id, PERSONA_PROFILE_DELETE, problem));
+    struct persona_call *call = one->user;
+    TRY(check_id("profile_id", request->profile_id, &call->command.profile_id, problem));
+    return persona_write(call, request->request_id, request->request_time, problem);
 }

@@ -49,16 +49,14 @@ void persona_submit(struct edge_one *one, struct hash128 actor, edge_finish *fin
 
 void persona_fail_wait(struct edge *edge, enum status status)
 {
-    struct problem problem;
     if (status != STATUS_OUTCOME_UNKNOWN) {
         edge_fail_status(edge, status);
         return;
     }
-    problem_set(
-        &problem, status, "",
+    EDGE_FAIL(
+        edge, status, "",
         "the change is logged, but a shard did not confirm it in time; it completes "
         "by itself, and a retry with the same request_id waits for that");
-    edge_fail(edge, &problem);
 }
 
 static struct settle *settle_of(struct persona_read *read)
@@ -270,8 +268,7 @@ static void erase_links_read(struct persona_read *read)
     struct settle *settle = settle_of(read);
     struct edge *edge = &settle->one->edge;
     const struct persona *persona = &read->view.persona;
-    if (read->status != STATUS_OK) {
-        edge_fail_status(edge, read->status);
+    if (edge_failed(edge, read->status)) {
         return;
     }
     settle->others =

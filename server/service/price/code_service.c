@@ -2,10 +2,12 @@
 /* IssueCodes. It writes nothing: the codes follow from the request. */
 #include <stdio.h>
 
+#include "proto/souk/v1/price.grpc-c.h"
+#include "server/service/call/handler.h"
+#include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/price/codes.h"
-#include "server/service/price/price_service.h"
 #include "shard/base/feature_level.h"
 
 enum {
@@ -36,8 +38,6 @@ static enum status issue_check(struct issue *issue, struct problem *problem)
     const struct merchandising *document = issue->order.document;
     struct slice id;
     int64_t expire_ms = 0;
-    TRY(service_require_level(issue->edge.service, FEATURE_LEVEL_3, "IssueCodes",
-                              problem));
     TRY(check_text("batch_id", request->batch_id, INVENTORY_ID_BYTES_MAX, &id, problem));
     TRY(check_count("customer_ids", request->n_customer_ids, 0, ISSUED_MAX, problem));
     if (request->count < 0 || request->count > ISSUED_MAX ||
@@ -108,29 +108,19 @@ static void issue_reply(void *user)
     merchandising_unpin(issue->order.document);
     if (status != STATUS_OK) {
         edge_fail(&issue->edge, &problem);
-    } else if (reply.failed) {
-        edge_fail_memory(&issue->edge);
     } else {
-        edge_trailers(&issue->edge, NULL, 0, false);
-        souk__v1__price_service__issue_codes__reply(issue->edge.rpc, &response);
+        edge_reply_stamped(&issue->edge, &reply, &response.base, NULL, 0, false);
     }
 }
 
-void price_issue_codes(struct rpc_call *rpc, const Souk__V1__IssueCodesRequest *request,
-                       void *context)
+RPC_INTAKE(IssueCodes, issue, issue)
 {
-    struct service *service = context;
-    struct problem problem;
-    struct issue *issue = EDGE_NEW(issue, service, rpc);
-    if (issue == NULL) {
-        return;
-    }
     issue->request = request;
     issue->order.document = merchandising_pin(service->merchandising);
-    if (issue_check(issue, &problem) != STATUS_OK) {
+    if (issue_check(issue, problem) != STATUS_OK) {
         merchandising_unpin(issue->order.document);
-        edge_fail(&issue->edge, &problem);
-        return;
+        return problem->status;
     }
-    edge_continue(&issue->edge, issue->count > ISSUED_ON_WORKER_MAX, issue_reply, issue);
+    edge_continue(edge, issue->count > ISSUED_ON_WORKER_MAX, issue_reply, issue);
+    return STATUS_OK;
 }

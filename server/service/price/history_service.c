@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* GetPriceHistory. */
+#include "proto/souk/v1/price.grpc-c.h"
+#include "server/service/call/handler.h"
 #include "server/service/call/scatter.h"
+#include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/merchandising/request_context.h"
-#include "server/service/price/price_service.h"
 #include "shard/base/feature_level.h"
 #include "shard/merchandising/price_lists.h"
 
@@ -47,12 +49,10 @@ static void history_got_sku(struct scatter *scatter)
     struct reply reply = {.arena = call->edge.arena};
     struct price_history history;
     struct price_scope scope;
-    struct problem problem;
     struct visit visit;
     enum status status = scatter_status(scatter);
     if (status == STATUS_NOT_FOUND) {
-        (void)refusal_missing(&problem, "sku_id", "SKU", call->sku_id, "UpsertSku");
-        edge_fail(&call->edge, &problem);
+        edge_fail_not_found(&call->edge, "sku_id", "SKU", call->sku_id, "UpsertSku");
         return;
     }
     const struct merchandising *document =
@@ -69,29 +69,15 @@ static void history_got_sku(struct scatter *scatter)
     }
     merchandising_unpin(document);
     if (!edge_failed(&call->edge, reply.failed ? STATUS_TOO_LARGE : status)) {
-        edge_trailers(&call->edge, NULL, 0, false);
-        souk__v1__price_service__get_price_history__reply(call->edge.rpc, &response);
+        edge_reply_stamped(&call->edge, NULL, &response.base, NULL, 0, false);
     }
 }
 
-void price_get_history(struct rpc_call *rpc,
-                       const Souk__V1__GetPriceHistoryRequest *request, void *context)
+RPC_INTAKE(GetPriceHistory, history_call, call)
 {
-    struct service *service = context;
-    struct problem problem;
-    struct history_call *call = EDGE_NEW(call, service, rpc);
-    if (call == NULL) {
-        return;
-    }
-    if (service_require_level(service, FEATURE_LEVEL_3, "GetPriceHistory", &problem) !=
-            STATUS_OK ||
-        check_id("sku_id", request->sku_id, &call->sku_id, &problem) != STATUS_OK ||
-        request_context_read(service, request->context, &call->context, &problem) !=
-            STATUS_OK) {
-        edge_fail(&call->edge, &problem);
-        return;
-    }
-    scatter_init(&call->scatter, &call->edge);
+    TRY(check_id("sku_id", request->sku_id, &call->sku_id, problem));
+    TRY(request_context_read(service, request->context, &call->context, problem));
+    scatter_init(&call->scatter, edge);
     struct shard_request *part = scatter_add(
         &call->scatter,
         to_key(SHARD_MAP_SKU, key_hash(call->sku_id, service->map->hash_seed)));
@@ -100,4 +86,5 @@ void price_get_history(struct rpc_call *rpc,
                                                        .sku_ids = &call->sku_id,
                                                        .sku_count = 1}};
     scatter_run(&call->scatter, history_got_sku);
+    return STATUS_OK;
 }

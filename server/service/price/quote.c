@@ -2,6 +2,7 @@
 /* QuotePrices: reads the SKUs, the shopper and the order, and has the lines priced. */
 #include "server/service/price/quote.h"
 
+#include "server/service/call/handler.h"
 #include "server/service/call/kit_read.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/price/linked_facts.h"
@@ -140,9 +141,7 @@ static enum status quote_take(struct quote *quote, const struct shard_request *c
         quote->asked_max = call->item_count / 2;
         return STATUS_OK;
     }
-    return status == STATUS_OK
-               ? STATUS_OK
-               : problem_set(problem, status, "", "%s", status_text(status));
+    return status == STATUS_OK ? STATUS_OK : check_failed(problem, status);
 }
 
 static void quote_visit(void *user)
@@ -317,36 +316,20 @@ static void quote_ask(struct quote *quote)
     scatter_run(scatter, quote_got_inputs);
 }
 
-void price_quote(struct rpc_call *rpc, const Souk__V1__QuotePricesRequest *request,
-                 void *context)
+RPC_INTAKE(QuotePrices, quote, quote)
 {
-    struct service *service = context;
-    struct problem problem;
-    struct quote *quote = EDGE_NEW(quote, service, rpc);
-    if (quote == NULL) {
-        return;
-    }
     quote->request = request;
     quote->run.document = merchandising_pin(service->merchandising);
-    scatter_init(&quote->run.scatter, &quote->edge);
-    quote->run.caller = rpc;
+    scatter_init(&quote->run.scatter, edge);
+    quote->run.caller = edge->rpc;
     quote->run.waits = true;
     quote->run.visit = &quote->visit;
     quote->run.finish = quote_priced;
-    if (quote_check(quote, &problem) != STATUS_OK) {
-        quote_fail(quote, &problem);
-        return;
+    if (quote_check(quote, problem) != STATUS_OK) {
+        merchandising_unpin(quote->run.document);
+        return problem->status;
     }
     quote->named = quote->run.actor;
     quote_ask(quote);
-}
-
-void price_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__price_service__handlers handlers = {
-        .quote_prices = price_quote,
-        .list_redemptions = price_list_redemptions,
-        .issue_codes = price_issue_codes,
-        .get_price_history = price_get_history};
-    souk__v1__price_service__register(server, &handlers, service);
+    return STATUS_OK;
 }

@@ -3,8 +3,9 @@
 #ifndef SOUK_SERVER_SERVICE_PRICE_QUOTE_H
 #define SOUK_SERVER_SERVICE_PRICE_QUOTE_H
 
+#include "proto/souk/v1/price.grpc-c.h"
+#include "server/service/call/service_private.h"
 #include "server/service/price/codes.h"
-#include "server/service/price/price_service.h"
 #include "shard/inventory/price_book.h"
 #include "shard/query/customer_types.h"
 

@@ -161,8 +161,7 @@ static void quote_send(void *user)
         edge_fail_memory(&quote->edge);
         return;
     }
-    edge_trailers(&quote->edge, NULL, 0, false);
-    souk__v1__price_service__quote_prices__reply(quote->edge.rpc, &response);
+    edge_reply_stamped(&quote->edge, NULL, &response.base, NULL, 0, false);
 }
 
 void quote_reply(struct quote *quote)

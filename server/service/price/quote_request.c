@@ -91,7 +91,6 @@ enum status quote_check(struct quote *quote, struct problem *problem)
     const Souk__V1__QuotePricesRequest *request = quote->request;
     const struct service *service = quote->edge.service;
     struct price_run *run = &quote->run;
-    TRY(service_require_level(service, FEATURE_LEVEL_2, "QuotePrices", problem));
     TRY(quote_check_level_3(quote, problem));
     TRY(quote_check_lines(quote, problem));
     TRY(quote_check_stock(quote, problem));

@@ -144,8 +144,7 @@ enum status quote_set_terms(struct quote *quote, struct problem *problem)
     terms_enter_codes(quote, codes);
     if (price_lists_scope(&quote->visit, run->scatter.arena, &quote->scope) !=
         STATUS_OK) {
-        return problem_set(problem, STATUS_TOO_LARGE, "", "%s",
-                           status_text(STATUS_TOO_LARGE));
+        return check_failed(problem, STATUS_TOO_LARGE);
     }
     terms_price_lines(quote);
     return quote->totals ? terms_fill_cart(quote, problem) : STATUS_OK;

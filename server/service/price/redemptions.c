@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ListRedemptions: reads the customer's buyer key, then a page from each SKU shard, then the
  * ids behind the buyer keys of the merged page. */
+#include "proto/souk/v1/price.grpc-c.h"
 #include "server/service/call/edge_list.h"
+#include "server/service/call/handler.h"
+#include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/price/price_run.h"
-#include "server/service/price/price_service.h"
 #include "server/service/price/redemption_read.h"
 #include "server/service/service_state.h"
 #include "shard/base/feature_level.h"
@@ -44,8 +46,7 @@ static void listing_reply(struct listing *listing)
     if (response != NULL) {
         response->total_uses = page->total_uses;
         response->total_units = page->total_units;
-        edge_trailers(&listing->edge, NULL, 0, false);
-        souk__v1__price_service__list_redemptions__reply(listing->edge.rpc, response);
+        edge_reply_stamped(&listing->edge, NULL, &response->base, NULL, 0, false);
     }
 }
 
@@ -116,8 +117,7 @@ static void listing_got_page(struct redemption_read *read)
     if (status == STATUS_OK) {
         status = listing_ask_customers(listing);
     }
-    if (status != STATUS_OK) {
-        edge_fail_status(&listing->edge, status);
+    if (edge_failed(&listing->edge, status)) {
         return;
     }
     scatter_run(&read->scatter, listing_got_customers);
@@ -128,8 +128,7 @@ static void listing_got_buyer(struct scatter *scatter)
     struct listing *listing = listing_of(scatter);
     enum status status = price_buyer_take(scatter->parts[0], &listing->read.keys);
     listing->read.query.buyer = listing->read.keys.own;
-    if (status != STATUS_OK) {
-        edge_fail_status(&listing->edge, status);
+    if (edge_failed(&listing->edge, status)) {
         return;
     }
     listing->nobody = !buyer_known(listing->read.query.buyer);
@@ -167,7 +166,6 @@ static enum status listing_check(struct listing *listing, struct hash128 *out_cu
     const struct service *service = listing->edge.service;
     struct redemption_query *query = &listing->read.query;
     struct slice promotion;
-    TRY(service_require_level(service, FEATURE_LEVEL_2, "ListRedemptions", problem));
     TRY(listing_check_page(listing, problem));
     TRY(check_text("reference", request->reference, INVENTORY_REFERENCE_BYTES_MAX,
                    &query->reference, problem));
@@ -187,24 +185,17 @@ static enum status listing_check(struct listing *listing, struct hash128 *out_cu
                : STATUS_OK;
 }
 
-void price_list_redemptions(struct rpc_call *rpc,
-                            const Souk__V1__ListRedemptionsRequest *request,
-                            void *context)
+RPC_INTAKE(ListRedemptions, listing, listing)
 {
     struct hash128 customer = {0};
-    struct problem problem;
-    struct listing *listing = EDGE_NEW(listing, context, rpc);
-    if (listing == NULL) {
-        return;
-    }
     listing->request = request;
-    scatter_init(&listing->read.scatter, &listing->edge);
-    if (listing_check(listing, &customer, &problem) != STATUS_OK) {
-        edge_fail(&listing->edge, &problem);
-    } else if (request->customer_id[0] != '\0') {
+    scatter_init(&listing->read.scatter, edge);
+    TRY(listing_check(listing, &customer, problem));
+    if (request->customer_id[0] != '\0') {
         (void)price_buyer_ask(&listing->read.scatter, customer);
         scatter_run(&listing->read.scatter, listing_got_buyer);
     } else {
         redemption_read_start(&listing->read, listing_got_page);
     }
+    return STATUS_OK;
 }

@@ -19,23 +19,12 @@ static struct ranker_call *call_of(struct ranker_change *change)
     return CONTAINER_OF(change, struct ranker_call, change);
 }
 
-static void call_start(struct service *service, struct rpc_call *rpc,
-                       const struct ranker_change *change, bool enabled)
+static enum status call_start(struct ranker_call *call)
 {
-    struct problem problem;
-    struct ranker_call *call = EDGE_NEW(call, service, rpc);
-    if (call == NULL) {
-        return;
-    }
-    if (service_require_level(service, FEATURE_LEVEL_3, "the learned ranker", &problem) !=
-        STATUS_OK) {
-        edge_fail(&call->edge, &problem);
-        return;
-    }
-    call->change = (struct ranker_change){
-        .edge = &call->edge, .edit = change->edit, .done = change->done, .user = call};
-    call->enabled = enabled;
+    call->change.edge = &call->edge;
+    call->change.user = call;
     ranker_change_start(&call->change);
+    return STATUS_OK;
 }
 
 /* A run that has begun may have missed the latest events, so the next one is asked for. */
@@ -52,17 +41,14 @@ static void train_reply(struct ranker_change *change)
     Souk__V1__TrainRankerResponse response = SOUK__V1__TRAIN_RANKER_RESPONSE__INIT;
     if (!edge_failed(&call_of(change)->edge, change->status)) {
         response.run = change->state->wanted;
-        souk__v1__ranker_service__train_ranker__reply(change->edge->rpc, &response);
+        edge_reply(&call_of(change)->edge, NULL, &response.base);
     }
 }
 
-static void ranker_train(struct rpc_call *rpc,
-                         const Souk__V1__TrainRankerRequest *request, void *context)
+RPC_INTAKE(TrainRanker, ranker_call, call)
 {
-    (void)request;
-    call_start(context, rpc,
-               &(const struct ranker_change){.edit = train_edit, .done = train_reply},
-               false);
+    call->change = (struct ranker_change){.edit = train_edit, .done = train_reply};
+    return call_start(call);
 }
 
 static void get_reply(struct ranker_change *change)
@@ -95,14 +81,13 @@ static void get_reply(struct ranker_change *change)
     response.training = state->wanted > state->finished;
     response.training_percent = state->percent;
     response.last_training = state->finished > 0 ? (void *)last : NULL;
-    souk__v1__ranker_service__get_ranker__reply(edge->rpc, &response);
+    edge_reply(edge, NULL, &response.base);
 }
 
-static void ranker_get(struct rpc_call *rpc, const Souk__V1__GetRankerRequest *request,
-                       void *context)
+RPC_INTAKE(GetRanker, ranker_call, call)
 {
-    (void)request;
-    call_start(context, rpc, &(const struct ranker_change){.done = get_reply}, false);
+    call->change = (struct ranker_change){.done = get_reply};
+    return call_start(call);
 }
 
 static bool enable_edit(ranker_state *state, void *user)
@@ -117,7 +102,7 @@ static void enable_reply(struct confirm *confirm)
     Souk__V1__SetRankerEnabledResponse response =
         SOUK__V1__SET_RANKER_ENABLED_RESPONSE__INIT;
     response.enabled = call->enabled;
-    souk__v1__ranker_service__set_ranker_enabled__reply(call->edge.rpc, &response);
+    edge_reply(&call->edge, NULL, &response.base);
 }
 
 static void enable_confirm(struct ranker_change *change)
@@ -132,19 +117,9 @@ static void enable_confirm(struct ranker_change *change)
     }
 }
 
-static void ranker_enable(struct rpc_call *rpc,
-                          const Souk__V1__SetRankerEnabledRequest *request, void *context)
+RPC_INTAKE(SetRankerEnabled, ranker_call, call)
 {
-    call_start(context, rpc,
-               &(const struct ranker_change){.edit = enable_edit, .done = enable_confirm},
-               request->enabled);
-}
-
-void ranker_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__ranker_service__handlers handlers = {
-        .train_ranker = ranker_train,
-        .get_ranker = ranker_get,
-        .set_ranker_enabled = ranker_enable};
-    souk__v1__ranker_service__register(server, &handlers, service);
+    call->change = (struct ranker_change){.edit = enable_edit, .done = enable_confirm};
+    call->enabled = request->enabled;
+    return call_start(call);
 }

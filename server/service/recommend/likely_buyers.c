@@ -51,7 +51,7 @@ static void buyers_reply(struct buyers_call *call, enum status status)
         all[i].related_sku_id = call->buyers[i].related_sku_id;
         response->buyers[response->n_buyers++] = &all[i];
     }
-    rpc_call_reply(call->edge.rpc, &response->base);
+    edge_reply(&call->edge, NULL, &response->base);
 }
 
 /* --- Related SKUs ---------------------------------------------------------------------- */
@@ -186,43 +186,38 @@ static enum status buyers_intake(struct buyers_call *call, struct problem *probl
     return STATUS_OK;
 }
 
-void likely_buyers_find(struct rpc_call *rpc,
-                        const Souk__V1__FindLikelyBuyersRequest *request, void *context)
+RPC_INTAKE(FindLikelyBuyers, buyers_call, call)
 {
-    struct buyers_call *call = EDGE_NEW(call, context, rpc);
-    if (call == NULL) {
-        return;
-    }
-    uint64_t seed = call->edge.service->map->hash_seed;
+    uint64_t seed = service->map->hash_seed;
     call->request = request;
-    call->document = merchandising_pin(call->edge.service->merchandising);
+    call->document = merchandising_pin(service->merchandising);
     if (atomic_fetch_add(&calls_running, 1) >= CALLS_MAX) {
         problem_set(&call->problem, STATUS_OVERLOADED, "",
                     "this node is running %d searches for buyers; retry later",
                     CALLS_MAX);
         buyers_fail(call, &call->problem);
-        return;
+        return STATUS_OK;
     }
     if (buyers_intake(call, &call->problem) != STATUS_OK) {
         buyers_fail(call, &call->problem);
-        return;
+        return STATUS_OK;
     }
     souk__v1__find_likely_buyers_response__init(&call->response);
     call->done = buyers_reply;
-    call->step_arena = arena_child(call->edge.arena, 0);
-    call->token_arena = arena_child(call->edge.arena, 0);
+    call->step_arena = arena_child(edge->arena, 0);
+    call->token_arena = arena_child(edge->arena, 0);
     call->target = (struct affinity_target){
         .hash_seed = seed,
         .sku_hash = hash64(call->sku_id, seed),
         .related =
-            arena_alloc(arena_child(call->edge.arena, 0),
+            arena_alloc(arena_child(edge->arena, 0),
                         sizeof *call->target.related * BUYERS_RELATIONS * RELATED_COUNT)};
-    shard_request_init(&call->asked, &call->edge,
-                       to_key(SHARD_MAP_SKU, call->target.sku_hash));
+    shard_request_init(&call->asked, edge, to_key(SHARD_MAP_SKU, call->target.sku_hash));
     call->asked.query =
         (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
                                .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
                                              .sku_ids = &call->sku_id,
                                              .sku_count = 1}};
     shard_request_send(&call->asked, buyers_got_sku);
+    return STATUS_OK;
 }

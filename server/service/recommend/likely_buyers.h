@@ -76,8 +76,6 @@ struct buyers_call {
     Souk__V1__FindLikelyBuyersResponse response;
 };
 
-void likely_buyers_find(struct rpc_call *rpc,
-                        const Souk__V1__FindLikelyBuyersRequest *request, void *context);
 /* Goes on with likely_buyers_scan, or calls `done` with the failure. */
 void likely_buyers_read_variants(struct buyers_call *call);
 /* Runs the scan and the checks, and calls `done` with OK once `passed` buyers are final. */

@@ -165,8 +165,7 @@ static enum status batch_send(struct ordered_stream *ordered, void *user,
         response.results[response.n_results++] = &results[i];
     }
     if (reply.failed) {
-        return problem_set(problem, STATUS_TOO_LARGE, "", "%s",
-                           status_text(STATUS_TOO_LARGE));
+        return check_failed(problem, STATUS_TOO_LARGE);
     }
     return souk__v1__recommend_service__batch_recommend__send(ordered->stream, &response);
 }
@@ -387,8 +386,7 @@ static enum status batch_make(struct batch_message *message,
                            "the questions need more memory than one message may take");
     }
     if (!working_memory_keeps(arena->request, arena->used_bytes)) {
-        return problem_set(problem, STATUS_OVERLOADED, "", "%s",
-                           status_text(STATUS_OVERLOADED));
+        return check_failed(problem, STATUS_OVERLOADED);
     }
     for (uint32_t i = 0; i < message->count; i++) {
         batch_intake(message, run, &message->items[i], request->requests[i]);
@@ -399,7 +397,7 @@ static enum status batch_make(struct batch_message *message,
     return STATUS_OK;
 }
 
-void recommend_batch_open(struct rpc_stream *rpc, void *context)
+static void recommend_batch_open(struct rpc_stream *rpc, void *context)
 {
     static const struct ordered_ops ops = {
         .send = batch_send,
@@ -417,8 +415,9 @@ void recommend_batch_open(struct rpc_stream *rpc, void *context)
                         window < BATCH_WINDOW_MAX ? window : BATCH_WINDOW_MAX);
 }
 
-void recommend_batch_message(struct rpc_stream *rpc,
-                             const Souk__V1__BatchRecommendRequest *request, void *user)
+static void recommend_batch_message(struct rpc_stream *rpc,
+                                    const Souk__V1__BatchRecommendRequest *request,
+                                    void *user)
 {
     struct batch_stream *stream =
         CONTAINER_OF((struct ordered_stream *)user, struct batch_stream, ordered);
@@ -433,7 +432,7 @@ void recommend_batch_message(struct rpc_stream *rpc,
         message->taken = taken;
         status = batch_make(message, request, &problem);
     } else {
-        problem_set(&problem, status, "", "%s", status_text(status));
+        check_failed(&problem, status);
     }
     if (status != STATUS_OK) {
         rpc_taken_free(taken);
@@ -449,3 +448,7 @@ void recommend_batch_message(struct rpc_stream *rpc,
     }
     batch_message_unref(message);
 }
+
+RPC_STREAM(recommend, batch_recommend) = {.open = recommend_batch_open,
+                                          .message = recommend_batch_message,
+                                          .events = ORDERED_STREAM_EVENTS};

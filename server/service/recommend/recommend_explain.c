@@ -43,7 +43,7 @@ static void explain_reply(void *user)
         edge_fail_status(&explain->edge, STATUS_INTERNAL);
         return;
     }
-    souk__v1__recommend_service__explain_answer__reply(explain->edge.rpc, response);
+    edge_reply(&explain->edge, NULL, &response->base);
     souk__v1__explain_answer_response__free_unpacked(response, NULL);
 }
 
@@ -67,30 +67,22 @@ static void explain_find_node(struct shard_request *request)
         }
     }
     directory_close(&directory);
-    if (status != STATUS_OK) {
-        edge_fail_status(&explain->edge, status);
+    if (edge_failed(&explain->edge, status)) {
         return;
     }
     shard_request_node(request, node_id, explain->id_text, NULL);
     shard_request_send(request, explain_told);
 }
 
-void recommend_explain(struct rpc_call *rpc,
-                       const Souk__V1__ExplainAnswerRequest *request, void *context)
+RPC_INTAKE(ExplainAnswer, explain, explain)
 {
-    struct problem problem;
-    struct explain *explain = EDGE_NEW(explain, context, rpc);
-    if (explain == NULL) {
-        return;
-    }
     explain->id_text = slice_from_string(request->answer_id);
     if (!answer_id_parse(explain->id_text, &explain->id)) {
-        problem_set(&problem, STATUS_INVALID, "answer_id",
-                    "answer_id: the UUID that the answer carried");
-        edge_fail(&explain->edge, &problem);
-        return;
+        return problem_set(problem, STATUS_INVALID, "answer_id",
+                           "answer_id: the UUID that the answer carried");
     }
-    shard_request_init(&explain->request, &explain->edge, to_metadata());
+    shard_request_init(&explain->request, edge, to_metadata());
     explain->request.query.kind = REPLICA_QUERY_DIRECTORY;
     shard_request_send(&explain->request, explain_find_node);
+    return STATUS_OK;
 }

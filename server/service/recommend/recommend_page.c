@@ -100,7 +100,7 @@ static void page_send(void *user)
     struct page_call *call = user;
     const struct merchandising *document = call->document;
     call->response.merchandising_version = document != NULL ? document->version : 0;
-    rpc_call_reply(call->edge.rpc, &call->response.base); /* it may free the call */
+    edge_reply(&call->edge, NULL, &call->response.base); /* it may free the call */
     merchandising_unpin(document);
 }
 
@@ -168,25 +168,18 @@ static void page_run_next(struct page_call *call)
     recommend_run_start(&part->run);
 }
 
-void recommend_page(struct rpc_call *rpc, const Souk__V1__RecommendPageRequest *request,
-                    void *context)
+RPC_INTAKE(RecommendPage, page_call, call)
 {
-    struct page_call *call = EDGE_NEW(call, context, rpc);
-    struct problem problem;
-    if (call == NULL) {
-        return;
-    }
-    const struct merchandising *document =
-        merchandising_pin(call->edge.service->merchandising);
+    const struct merchandising *document = merchandising_pin(service->merchandising);
     call->request = request;
     call->document = document;
     souk__v1__recommend_page_response__init(&call->response);
-    if (page_intake(call, &problem) != STATUS_OK) {
-        edge_fail(&call->edge, &problem);
+    if (page_intake(call, problem) != STATUS_OK) {
         merchandising_unpin(document);
-        return;
+        return problem->status;
     }
     call->soft_us = call->parts[0].run.plan.soft_us;
     call->grace_us = call->parts[0].run.plan.grace_us - call->soft_us;
     page_run_next(call);
+    return STATUS_OK;
 }

@@ -43,8 +43,6 @@ struct page_call {
     bool costly; /* to pack */
 };
 
-void recommend_page(struct rpc_call *rpc, const Souk__V1__RecommendPageRequest *request,
-                    void *context);
 /* Makes the parts, each with its plan. */
 MUST_USE enum status page_intake(struct page_call *call, struct problem *problem);
 

@@ -11,8 +11,7 @@ _Static_assert(PAGE_SLOTS_MAX *CONTENT_CHOICES_MAX <= RECOMMEND_FLOW_GIVEN_MAX,
 
 static enum status page_memory(struct problem *problem)
 {
-    return problem_set(problem, STATUS_TOO_LARGE, "", "%s",
-                       status_text(STATUS_TOO_LARGE));
+    return check_failed(problem, STATUS_TOO_LARGE);
 }
 
 /* The first field that belongs to the page, or NULL. */
@@ -167,8 +166,6 @@ enum status page_intake(struct page_call *call, struct problem *problem)
     const Souk__V1__RecommendPageRequest *request = call->request;
     struct arena *arena = call->edge.arena;
     size_t parts = request->n_placements + 1, shown = request->n_content_slots;
-    TRY(service_require_level(call->edge.service, FEATURE_LEVEL_3, "RecommendPage",
-                              problem));
     TRY(check_count("placements", request->n_placements, request->n_content_slots == 0,
                     PAGE_PLACEMENTS_MAX, problem));
     TRY(check_count("content_slots", request->n_content_slots, 0, PAGE_SLOTS_MAX,

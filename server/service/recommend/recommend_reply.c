@@ -389,7 +389,7 @@ enum status recommend_check(const struct recommend_run *run, struct problem *pro
                            coverage_fraction(&flow->coverage) * 100.0);
     }
     if (flow->status != STATUS_OK) {
-        return problem_set(problem, flow->status, "", "%s", status_text(flow->status));
+        return check_failed(problem, flow->status);
     }
     TRY(recommend_check_places(run, problem));
     TRY(recommend_check_channel(run, problem));

@@ -11,7 +11,7 @@
 #include "server/service/recommend/recommend_reply.h"
 
 struct recommend_response {
-    struct rpc_call *rpc;
+    struct edge *edge;
     union {
         Souk__V1__RecommendResponse answer;
         Souk__V1__RankItemsResponse ranking;
@@ -25,38 +25,20 @@ static void recommend_leave(struct recommend_run *run)
     rpc_call_unref(run->edge.rpc);
 }
 
-/* A run for a call; NULL when the call has been answered already. */
-static struct recommend_run *
-recommend_run_new(struct rpc_call *rpc, struct service *service, const void *request)
+static void recommend_prepare(struct recommend_run *run, const void *request)
 {
-    struct edge edge;
-    struct recommend_run *run;
-    if (!edge_begin(&edge, service, rpc)) {
-        return NULL;
-    }
-    run = arena_zalloc(edge.arena, sizeof *run);
-    if (run == NULL) {
-        edge_fail_memory(&edge);
-        return NULL;
-    }
-    run->edge = edge;
     run->request = request;
-    run->items_arena = edge.arena;
+    run->items_arena = run->edge.arena;
     run->finish = recommend_finish;
     run->leave = recommend_leave;
-    return run;
 }
 
 /* `status` is that of the intake. */
-static void recommend_go(struct recommend_run *run, enum status status,
-                         const struct problem *problem)
+static enum status recommend_go(struct recommend_run *run)
 {
-    if (status != STATUS_OK) {
-        edge_fail(&run->edge, problem);
-        return;
-    }
     rpc_call_ref(run->edge.rpc); /* late answers are written to the run's memory */
     recommend_run_start(run);
+    return STATUS_OK;
 }
 
 bool recommend_responds(struct recommend_run *run)
@@ -76,7 +58,7 @@ bool recommend_responds(struct recommend_run *run)
 static void recommend_send(void *user)
 {
     const struct recommend_response *response = user;
-    rpc_call_reply(response->rpc, &response->answer.base);
+    edge_reply(response->edge, NULL, &response->answer.base);
 }
 
 /* Large items were built by a job, and another packs them. The call's arena holds all of it. */
@@ -98,46 +80,21 @@ static void recommend_finish(struct recommend_run *run)
         edge_fail_memory(&run->edge);
         return;
     }
-    response->rpc = run->edge.rpc;
+    response->edge = &run->edge;
     recommend_trailers(run);
     edge_continue(&run->edge, run->items != NULL, recommend_send, response);
 }
 
-static void recommend_serve(struct rpc_call *rpc,
-                            const Souk__V1__RecommendRequest *request, void *context)
+RPC_INTAKE(Recommend, recommend_run, run)
 {
-    struct recommend_run *run = recommend_run_new(rpc, context, request);
-    struct problem problem;
-    if (run != NULL) {
-        recommend_go(run, recommend_intake(run, request, &problem), &problem);
-    }
+    recommend_prepare(run, request);
+    TRY(recommend_intake(run, request, problem));
+    return recommend_go(run);
 }
 
-static void recommend_serve_rank(struct rpc_call *rpc,
-                                 const Souk__V1__RankItemsRequest *request, void *context)
+RPC_INTAKE(RankItems, recommend_run, run)
 {
-    struct recommend_run *run = recommend_run_new(rpc, context, request);
-    struct problem problem;
-    if (run != NULL) {
-        recommend_go(run, recommend_intake_rank(run, request, &problem), &problem);
-    }
-}
-
-void recommend_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__recommend_service__handlers handlers = {
-        .recommend = recommend_serve,
-        .recommend_page = recommend_page,
-        .rank_items = recommend_serve_rank,
-        .find_likely_buyers = likely_buyers_find,
-        .explain_answer = recommend_explain,
-        .batch_recommend = {.open = recommend_batch_open,
-                            .message = recommend_batch_message,
-                            .events = {.half_close = ordered_stream_on_half_close,
-                                       .writable = ordered_stream_on_writable,
-                                       .draining = ordered_stream_on_draining,
-                                       .malformed = ordered_stream_on_malformed,
-                                       .done = ordered_stream_on_done}},
-    };
-    souk__v1__recommend_service__register(server, &handlers, service);
+    recommend_prepare(run, request);
+    TRY(recommend_intake_rank(run, request, problem));
+    return recommend_go(run);
 }

@@ -66,12 +66,10 @@ static void segments_reply(void *user)
         merchandising_pin(one->edge.service->merchandising);
     enum status status = segments_fill(call, document, &response);
     merchandising_unpin(document);
-    if (status != STATUS_OK) {
-        edge_fail_status(&one->edge, status);
+    if (edge_failed(&one->edge, status)) {
         return;
     }
-    edge_trailers(&one->edge, &one->call.stamp, 1, false);
-    souk__v1__segment_service__get_segments__reply(one->edge.rpc, &response);
+    edge_reply_stamped(&one->edge, NULL, &response.base, &one->call.stamp, 1, false);
 }
 
 static void segments_got_links(struct scatter *scatter)
@@ -94,52 +92,39 @@ static void segments_got(struct edge_one *one)
     if (status == STATUS_OK && call->facts.digest != NULL) {
         status = linked_facts_ask(&call->scatter, &call->facts);
     }
-    if (status != STATUS_OK) {
-        edge_fail_status(&one->edge, status);
+    if (edge_failed(&one->edge, status)) {
         return;
     }
     scatter_run(&call->scatter, segments_got_links);
 }
 
 /* It reads all facts, so that they suit whichever document is current when they arrive. */
-static void segments_get(struct rpc_call *rpc,
-                         const Souk__V1__GetSegmentsRequest *request, void *context)
+RPC_INTAKE(GetSegments, edge_one, one)
 {
-    struct edge_one *one = edge_one_new(context, rpc, request);
     bool customer =
         request->actor_case == SOUK__V1__GET_SEGMENTS_REQUEST__ACTOR_CUSTOMER_ID;
     bool visitor =
         request->actor_case == SOUK__V1__GET_SEGMENTS_REQUEST__ACTOR_VISITOR_ID;
     struct facts_query query = {.now_ms = service_now().wall_ms,
                                 .wants = segments_wants_of(UINT64_MAX) | FACTS_LINKED};
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    const struct merchandising *document =
-        merchandising_pin(one->edge.service->merchandising);
+    const struct merchandising *document = merchandising_pin(service->merchandising);
     uint64_t facts_used = document != NULL ? document->facts_used : 0;
     merchandising_unpin(document);
-    if (segments_check_labels(context, facts_used, &problem) != STATUS_OK ||
-        service_require_level(context, FEATURE_LEVEL_2, "GetSegments", &problem) !=
-            STATUS_OK ||
-        intake_person(context, customer ? request->customer_id : NULL,
-                      visitor ? request->visitor_id : NULL, &query.customer,
-                      &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
-    enum status status = merchandising_copy_calendar(one->edge.service->merchandising,
-                                                     one->edge.arena, &query.calendar);
+    TRY(segments_check_labels(service, facts_used, problem));
+    TRY(service_require_level(service, FEATURE_LEVEL_2, "GetSegments", problem));
+    TRY(intake_person(service, customer ? request->customer_id : NULL,
+                      visitor ? request->visitor_id : NULL, &query.customer, problem));
+    enum status status =
+        merchandising_copy_calendar(service->merchandising, edge->arena, &query.calendar);
     const struct segments call = {.one = one, .query = query};
-    one->user = arena_copy(one->edge.arena, &call, sizeof call);
+    one->user = arena_copy(edge->arena, &call, sizeof call);
     if (status != STATUS_OK || one->user == NULL ||
-        QUERY_PACK(FACTS, one->edge.arena, &one->query,
+        QUERY_PACK(FACTS, edge->arena, &one->query,
                    &(struct facts_request){.query = query}) != STATUS_OK) {
-        edge_fail_memory(&one->edge);
-    } else {
-        edge_ask(one, SHARD_MAP_CUSTOMER, customer_hash(query.customer), segments_got);
+        return edge_no_memory(problem);
     }
+    edge_ask(one, SHARD_MAP_CUSTOMER, customer_hash(query.customer), segments_got);
+    return STATUS_OK;
 }
 
 /* --- ListSegmentMembers ---------------------------------------------------------------- */
@@ -217,42 +202,8 @@ static enum status members_condition(struct edge *edge,
                              "the merchandising document has no segment of this name");
 }
 
-static enum status members_begin(struct edge *edge,
-                                 const Souk__V1__ListSegmentMembersRequest *request,
-                                 struct edge_listing *listing, struct problem *problem)
+RPC_INTAKE(ListSegmentMembers, edge_list, list)
 {
-    struct members *members = arena_zalloc(arena_child(edge->arena, 0), sizeof *members);
-    struct slice text = {0};
-    TRY(service_require_level(edge->service, FEATURE_LEVEL_2, "ListSegmentMembers",
-                              problem));
-    TRY(members_condition(edge, request, &text, problem));
-    TRY(condition_parse(text, CONDITION_SHOPPER, edge->arena, &members->condition,
-                        problem));
-    if (members->condition == NULL) {
-        return problem_set(problem, STATUS_INVALID, "segment",
-                           "segment or when is required");
-    }
-    members->no_segments.facts_used = filter_measure(members->condition).facts;
-    const char *field = condition_level_3_field(members->no_segments.facts_used);
-    TRY(field != NULL
-            ? service_require_level(edge->service, FEATURE_LEVEL_3, field, problem)
-            : STATUS_OK);
-    if (merchandising_copy_calendar(edge->service->merchandising, edge->arena,
-                                    &members->no_segments.calendar) != STATUS_OK) {
-        return problem_set(problem, STATUS_TOO_LARGE, "", "%s",
-                           status_text(STATUS_TOO_LARGE));
-    }
-    members->no_segments.labels = label_loader_source(edge->service->labels);
-    listing->fingerprint = hash64(text, 0);
-    listing->user = members;
-    return segments_check_labels(edge->service, members->no_segments.facts_used, problem);
-}
-
-static void members_list(struct rpc_call *rpc,
-                         const Souk__V1__ListSegmentMembersRequest *request,
-                         void *context)
-{
-    struct edge_list *list = edge_list_new(context, rpc);
     struct edge_listing listing = {.list = PAGE_LIST_SEGMENT_MEMBERS,
                                    .table = SHARD_MAP_CUSTOMER,
                                    .page_size = request->page_size,
@@ -262,20 +213,26 @@ static void members_list(struct rpc_call *rpc,
                                    .ask = members_ask,
                                    .take = members_take,
                                    .item = members_item};
-    struct problem problem;
-    if (list == NULL) {
-        return;
+    struct members *members = arena_zalloc(arena_child(edge->arena, 0), sizeof *members);
+    struct slice text = {0};
+    TRY(members_condition(edge, request, &text, problem));
+    TRY(condition_parse(text, CONDITION_SHOPPER, edge->arena, &members->condition,
+                        problem));
+    if (members->condition == NULL) {
+        return problem_set(problem, STATUS_INVALID, "segment",
+                           "segment or when is required");
     }
-    if (members_begin(&list->edge, request, &listing, &problem) != STATUS_OK) {
-        edge_fail(&list->edge, &problem);
-    } else {
-        edge_list_start(list, &listing);
+    members->no_segments.facts_used = filter_measure(members->condition).facts;
+    const char *field = condition_level_3_field(members->no_segments.facts_used);
+    TRY(field != NULL ? service_require_level(service, FEATURE_LEVEL_3, field, problem)
+                      : STATUS_OK);
+    if (merchandising_copy_calendar(service->merchandising, edge->arena,
+                                    &members->no_segments.calendar) != STATUS_OK) {
+        return check_failed(problem, STATUS_TOO_LARGE);
     }
-}
-
-void segment_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__segment_service__handlers handlers = {
-        .get_segments = segments_get, .list_segment_members = members_list};
-    souk__v1__segment_service__register(server, &handlers, service);
+    members->no_segments.labels = label_loader_source(service->labels);
+    listing.fingerprint = hash64(text, 0);
+    listing.user = members;
+    TRY(segments_check_labels(service, members->no_segments.facts_used, problem));
+    return edge_list_start(list, &listing, problem);
 }

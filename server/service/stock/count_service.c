@@ -4,8 +4,6 @@
  * submission to those that its lines lie on; every shard remembers the request id, so a
  * call that ended half-way goes on when it is made again.
  */
-#include "server/service/stock/count_service.h"
-
 #include <stdio.h>
 
 #include "proto/souk/v1/stock.grpc-c.h"
@@ -34,20 +32,16 @@ struct count_call {
     bool gap_recorded; /* other shards have taken their lines */
 };
 
-/* NULL when the call has been answered. */
-static struct edge_many *count_new(void *context, struct rpc_call *rpc,
-                                   const void *request, enum inventory_command_kind kind)
+static struct inventory_command *count_begin(struct edge_many *many,
+                                             enum inventory_command_kind kind)
 {
-    struct edge_many *many = edge_many_new(context, rpc, request);
-    if (many != NULL) {
-        struct count_call *call = arena_zalloc(many->scatter.arena, sizeof *call);
-        call->command.kind = kind;
-        many->user = call;
-        if (kind != 0) {
-            edge_allow_steps(&many->edge);
-        }
+    struct count_call *call = many->user =
+        arena_zalloc(many->scatter.arena, sizeof *call);
+    call->command.kind = kind;
+    if (kind != 0) {
+        edge_allow_steps(&many->edge);
     }
-    return many;
+    return &call->command;
 }
 
 /* A submission gets the shard's lines. Other commands stand under the shard's first hash. */
@@ -136,16 +130,14 @@ static void count_guarded(struct edge_many *many)
 {
     struct inventory_command *command = &((struct count_call *)many->user)->command;
     bool closing = command->kind == INVENTORY_COUNT_CLOSE;
-    struct problem problem;
     if (!edge_many_read_ok(many)) {
         return;
     }
     if (!count_own_location(many, closing ? &command->count_close.location_id
                                           : &command->count_submit.location_id)) {
-        problem_set(&problem, STATUS_PERMISSION_DENIED, "count_id",
-                    "count_id: this count is of a location that is not in this "
-                    "certificate");
-        edge_fail(&many->edge, &problem);
+        EDGE_FAIL(&many->edge, STATUS_PERMISSION_DENIED, "count_id",
+                  "count_id: this count is of a location that is not in this "
+                  "certificate");
     } else if (closing) {
         count_round(many, true, count_fill_command, count_closed);
     } else {
@@ -244,11 +236,12 @@ static bool count_refused(struct edge_many *many, const char *count_id, bool clo
 }
 
 /* Fails the call when the reply did not fit; else its trailers go out. */
-static bool count_replies(struct edge_many *many, const struct reply *reply)
+static void count_reply(struct edge_many *many, const struct reply *reply,
+                        const ProtobufCMessage *response)
 {
     if (reply->failed) {
         edge_fail_memory(&many->edge);
-        return false;
+        return;
     }
     if (many->scatter.part_count > 0 &&
         many->scatter.parts[0]->kind == SHARD_CALL_PROPOSE) {
@@ -256,7 +249,7 @@ static bool count_replies(struct edge_many *many, const struct reply *reply)
     } else {
         edge_many_trailers(many);
     }
-    return true;
+    edge_reply(&many->edge, reply, response);
 }
 
 /* --- Start ------------------------------------------------------------------------- */
@@ -265,14 +258,12 @@ static bool count_replies(struct edge_many *many, const struct reply *reply)
 static bool count_nowhere(struct edge_many *many, const char *location_id)
 {
     const struct shard_request *part = count_failed(many, false);
-    struct problem problem;
     if (part == NULL || part->call.status != STATUS_OK ||
         part->outcomes[0].status != STATUS_NOT_FOUND) {
         return false;
     }
-    refusal_missing(&problem, "location_id", "location", slice_from_string(location_id),
-                    "UpsertLocation");
-    edge_fail(&many->edge, &problem);
+    edge_fail_not_found(&many->edge, "location_id", "location",
+                        slice_from_string(location_id), "UpsertLocation");
     return true;
 }
 
@@ -288,34 +279,21 @@ static void count_started(struct edge_many *many)
         response.location_id = request->location_id;
         response.start_time = reply_time(&reply, start_ms);
         response.stamps = edge_many_stamps(many, &reply, &response.n_stamps);
-        if (count_replies(many, &reply)) {
-            souk__v1__stock_service__start_count__reply(many->edge.rpc, &response);
-        }
+        count_reply(many, &reply, &response.base);
     }
 }
 
-void stock_start_count(struct rpc_call *rpc, const Souk__V1__StartCountRequest *request,
-                       void *context)
+RPC_INTAKE(StartCount, edge_many, many)
 {
-    struct edge_many *many = count_new(context, rpc, request, INVENTORY_COUNT_START);
-    struct problem problem;
-    if (many == NULL) {
-        return;
-    }
-    struct inventory_command *command = &((struct count_call *)many->user)->command;
+    struct inventory_command *command = count_begin(many, INVENTORY_COUNT_START);
     struct inventory_count_start *start = &command->count_start;
     start->at_submit =
         request->baseline == SOUK__V1__COUNT_BASELINE__COUNT_BASELINE_SUBMIT;
-    if (edge_identity(&many->edge, request->request_id, request->request_time,
-                      &command->identity, &problem) != STATUS_OK ||
-        check_plain_id("count_id", request->count_id, &start->count_id, &problem) !=
-            STATUS_OK ||
-        check_id("location_id", request->location_id, &start->location_id, &problem) !=
-            STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-        return;
-    }
+    TRY(EDGE_IDENTITY(edge, request, &command->identity, problem));
+    TRY(check_plain_id("count_id", request->count_id, &start->count_id, problem));
+    TRY(check_id("location_id", request->location_id, &start->location_id, problem));
     count_round(many, true, count_fill_command, count_started);
+    return STATUS_OK;
 }
 
 /* --- Submit ------------------------------------------------------------------------ */
@@ -371,33 +349,8 @@ static void count_submitted(struct edge_many *many)
             response.lines += many->scatter.parts[p]->outcomes[0].inventory.count.lines;
         }
         response.stamps = edge_many_stamps(many, &reply, &response.n_stamps);
-        if (count_replies(many, &reply)) {
-            souk__v1__stock_service__submit_count__reply(many->edge.rpc, &response);
-        }
+        count_reply(many, &reply, &response.base);
     }
-}
-
-static enum status count_check_lines(struct edge_many *many, struct problem *problem)
-{
-    const Souk__V1__SubmitCountRequest *request = many->request;
-    char field[COUNT_FIELD_BYTES];
-    struct count_call *call = many->user;
-    TRY(check_count("lines", request->n_lines, 1, INVENTORY_COUNT_SUBMIT_MAX, problem));
-    call->sku_ids =
-        (char **)arena_alloc(many->scatter.arena, request->n_lines * sizeof(char *));
-    for (size_t i = 0; i < request->n_lines; i++) {
-        const Souk__V1__CountedLine *line = request->lines[i];
-        snprintf(field, sizeof field, "lines[%zu].sku_id", i);
-        TRY(check_id(field, line->sku_id, NULL, problem));
-        snprintf(field, sizeof field, "lines[%zu].counted", i);
-        if (line->counted < 0) {
-            return problem_set(problem, STATUS_INVALID, field, "%s: must not be negative",
-                               field);
-        }
-        call->sku_ids[i] = line->sku_id;
-    }
-    return edge_many_sku_keys(many, "lines", call->sku_ids, request->n_lines, &call->keys,
-                              problem);
 }
 
 /* The SKU of the first line that a shard does not know; false: all are known. */
@@ -459,26 +412,36 @@ static void count_submit_lines(struct edge_many *many)
     }
 }
 
-void stock_submit_count(struct rpc_call *rpc, const Souk__V1__SubmitCountRequest *request,
-                        void *context)
+RPC_INTAKE(SubmitCount, edge_many, many)
 {
-    struct edge_many *many = count_new(context, rpc, request, INVENTORY_COUNT_SUBMIT);
-    struct problem problem;
-    if (many == NULL) {
-        return;
+    struct inventory_command *command = count_begin(many, INVENTORY_COUNT_SUBMIT);
+    TRY(EDGE_IDENTITY(edge, request, &command->identity, problem));
+    TRY(check_plain_id("count_id", request->count_id, &command->count_submit.count_id,
+                       problem));
+    char field[COUNT_FIELD_BYTES];
+    struct count_call *call = many->user;
+    TRY(check_count("lines", request->n_lines, 1, INVENTORY_COUNT_SUBMIT_MAX, problem));
+    call->sku_ids =
+        (char **)arena_alloc(many->scatter.arena, request->n_lines * sizeof(char *));
+    for (size_t i = 0; i < request->n_lines; i++) {
+        const Souk__V1__CountedLine *line = request->lines[i];
+        snprintf(field, sizeof field, "lines[%zu].sku_id", i);
+        TRY(check_id(field, line->sku_id, NULL, problem));
+        snprintf(field, sizeof field, "lines[%zu].counted", i);
+        if (line->counted < 0) {
+            return problem_set(problem, STATUS_INVALID, field, "%s: must not be negative",
+                               field);
+        }
+        call->sku_ids[i] = line->sku_id;
     }
-    struct inventory_command *command = &((struct count_call *)many->user)->command;
-    if (edge_identity(&many->edge, request->request_id, request->request_time,
-                      &command->identity, &problem) != STATUS_OK ||
-        check_plain_id("count_id", request->count_id, &command->count_submit.count_id,
-                       &problem) != STATUS_OK ||
-        count_check_lines(many, &problem) != STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-    } else if (warehouse_of(rpc) == NULL) {
+    TRY(edge_many_sku_keys(many, "lines", call->sku_ids, request->n_lines, &call->keys,
+                           problem));
+    if (warehouse_of(edge->rpc) == NULL) {
         count_submit_lines(many);
     } else {
         count_read(many, false, command->count_submit.count_id, 1, count_guarded);
     }
+    return STATUS_OK;
 }
 
 /* --- Close ------------------------------------------------------------------------- */
@@ -518,32 +481,23 @@ static void count_closed(struct edge_many *many)
     Souk__V1__CloseCountResponse response = SOUK__V1__CLOSE_COUNT_RESPONSE__INIT;
     if (!count_refused(many, request->count_id, true, NULL)) {
         count_close_fill(many, &reply, &response);
-        if (count_replies(many, &reply)) {
-            souk__v1__stock_service__close_count__reply(many->edge.rpc, &response);
-        }
+        count_reply(many, &reply, &response.base);
     }
 }
 
-void stock_close_count(struct rpc_call *rpc, const Souk__V1__CloseCountRequest *request,
-                       void *context)
+RPC_INTAKE(CloseCount, edge_many, many)
 {
-    struct edge_many *many = count_new(context, rpc, request, INVENTORY_COUNT_CLOSE);
-    struct problem problem;
-    if (many == NULL) {
-        return;
-    }
-    struct inventory_command *command = &((struct count_call *)many->user)->command;
+    struct inventory_command *command = count_begin(many, INVENTORY_COUNT_CLOSE);
     command->count_close.discard = request->discard;
-    if (edge_identity(&many->edge, request->request_id, request->request_time,
-                      &command->identity, &problem) != STATUS_OK ||
-        check_plain_id("count_id", request->count_id, &command->count_close.count_id,
-                       &problem) != STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-    } else if (warehouse_of(rpc) == NULL) {
+    TRY(EDGE_IDENTITY(edge, request, &command->identity, problem));
+    TRY(check_plain_id("count_id", request->count_id, &command->count_close.count_id,
+                       problem));
+    if (warehouse_of(edge->rpc) == NULL) {
         count_round(many, true, count_fill_command, count_closed);
     } else {
         count_read(many, true, command->count_close.count_id, 1, count_guarded);
     }
+    return STATUS_OK;
 }
 
 /* --- Get --------------------------------------------------------------------------- */
@@ -602,32 +556,23 @@ static void count_got(struct edge_many *many)
     const Souk__V1__GetCountRequest *request = many->request;
     struct reply reply = {.arena = many->edge.arena};
     Souk__V1__GetCountResponse response = SOUK__V1__GET_COUNT_RESPONSE__INIT;
-    struct problem problem;
     if (edge_many_read_ok(many)) {
         response.count_id = request->count_id;
         if (!count_get_fill(many, &reply, &response) && !reply.failed) {
-            refusal_missing(&problem, "count_id", "open count",
-                            slice_from_string(request->count_id), "StartCount");
-            edge_fail(&many->edge, &problem);
-        } else if (count_replies(many, &reply)) {
-            souk__v1__stock_service__get_count__reply(many->edge.rpc, &response);
+            edge_fail_not_found(&many->edge, "count_id", "open count",
+                                slice_from_string(request->count_id), "StartCount");
+        } else {
+            count_reply(many, &reply, &response.base);
         }
     }
 }
 
-void stock_get_count(struct rpc_call *rpc, const Souk__V1__GetCountRequest *request,
-                     void *context)
+RPC_INTAKE(GetCount, edge_many, many)
 {
-    struct edge_many *many = count_new(context, rpc, request, 0);
+    (void)count_begin(many, 0);
     struct slice count_id;
-    struct problem problem;
-    if (many == NULL) {
-        return;
-    }
-    if (check_plain_id("count_id", request->count_id, &count_id, &problem) != STATUS_OK ||
-        edge_read_options(&many->edge, request->read, &problem) != STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-        return;
-    }
+    TRY(check_plain_id("count_id", request->count_id, &count_id, problem));
+    TRY(edge_read_options(edge, request->read, problem));
     count_read(many, true, count_id, COUNT_DIFFERENCES_MAX, count_got);
+    return STATUS_OK;
 }

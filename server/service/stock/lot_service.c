@@ -41,13 +41,10 @@ static void listing_got(struct scatter *scatter)
     struct pager *pager = &listing->pager;
     enum status status = scatter_status(scatter);
     if (status == STATUS_NOT_FOUND) {
-        struct problem problem;
-        (void)refusal_missing(&problem, "sku_id", "SKU", listing->query.sku_id, NULL);
-        edge_fail(&listing->edge, &problem);
+        edge_fail_not_found(&listing->edge, "sku_id", "SKU", listing->query.sku_id, NULL);
         return;
     }
-    if (status != STATUS_OK) {
-        edge_fail_status(&listing->edge, status);
+    if (edge_failed(&listing->edge, status)) {
         return;
     }
     const struct lot_page *page = scatter->parts[0]->response;
@@ -69,19 +66,23 @@ static void listing_got(struct scatter *scatter)
     if (response != NULL) {
         response->stamps = &stamp;
         response->n_stamps = 1;
-        souk__v1__lot_service__list_lots__reply(listing->edge.rpc, response);
+        edge_reply(&listing->edge, NULL, &response->base);
     }
 }
 
-static enum status listing_take(struct lot_listing *listing,
-                                const Souk__V1__ListLotsRequest *request,
-                                struct problem *problem)
+static enum status listing_fill(struct shard_request *part, void *user)
 {
-    const struct service *service = listing->edge.service;
+    const struct lot_listing *listing = user;
+    SHARD_QUERY(part, LOTS, &listing->query);
+    return STATUS_OK;
+}
+
+RPC_INTAKE(ListLots, lot_listing, listing)
+{
+    scatter_init(&listing->scatter, edge);
     struct lot_query *query = &listing->query;
     struct arena *arena = listing->scatter.arena;
     struct replica_query filters;
-    TRY(service_require_level(service, FEATURE_LEVEL_3, "ListLots", problem));
     TRY(check_id_or_empty("sku_id", request->sku_id, &query->sku_id, problem));
     TRY(check_id_or_empty("location_id", request->location_id, &query->location_id,
                           problem));
@@ -96,44 +97,15 @@ static enum status listing_take(struct lot_listing *listing,
     TRY(check_page_size(request->page_size, &query->page_size, problem));
     query->cursor.sku_hash =
         query->sku_id.size > 0 ? hash64(query->sku_id, service->map->hash_seed) : 0;
-    TRY(pager_open(&listing->pager, &listing->edge, REPLICA_METHOD_LOTS,
+    TRY(pager_open(&listing->pager, edge, REPLICA_METHOD_LOTS,
                    hash64(filters.message.request, 0), request->page_token, problem));
     if (listing->pager.resumed &&
         lot_cursor_unpack(listing->pager.cursor, arena, &query->cursor) != STATUS_OK) {
         return problem_set(problem, STATUS_BAD_TOKEN, "page_token",
                            "page_token: is malformed");
     }
-    return STATUS_OK;
-}
-
-static enum status listing_fill(struct shard_request *part, void *user)
-{
-    const struct lot_listing *listing = user;
-    SHARD_QUERY(part, LOTS, &listing->query);
-    return STATUS_OK;
-}
-
-static void lot_list(struct rpc_call *rpc, const Souk__V1__ListLotsRequest *request,
-                     void *context)
-{
-    struct lot_listing *listing = EDGE_NEW(listing, context, rpc);
-    struct problem problem;
-    if (listing == NULL) {
-        return;
-    }
-    scatter_init(&listing->scatter, &listing->edge);
-    if (listing_take(listing, request, &problem) != STATUS_OK) {
-        edge_fail(&listing->edge, &problem);
-        return;
-    }
     (void)scatter_group(&listing->scatter, SHARD_MAP_SKU, &listing->query.cursor.sku_hash,
                         1, listing_fill, listing);
     scatter_run(&listing->scatter, listing_got);
-}
-
-void lot_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__lot_service__handlers handlers = {.list_lots =
-                                                                        lot_list};
-    souk__v1__lot_service__register(server, &handlers, service);
+    return STATUS_OK;
 }

@@ -256,7 +256,7 @@ static void check_reply(struct edge_many *many)
         }
         if (edge_many_fits(many, &reply, &response.base)) {
             edge_many_trailers(many);
-            souk__v1__stock_service__check_availability__reply(many->edge.rpc, &response);
+            edge_reply(&many->edge, NULL, &response.base);
         }
     }
 }
@@ -351,12 +351,8 @@ static void check_ask(struct edge_many *many)
     edge_many_submit(many, check_answered);
 }
 
-void stock_check_availability(struct rpc_call *rpc,
-                              const Souk__V1__CheckAvailabilityRequest *request,
-                              void *context)
+RPC_INTAKE(CheckAvailability, edge_many, many)
 {
-    struct edge_many *many = edge_many_new(context, rpc, request);
-    if (many != NULL) {
-        check_ask(many);
-    }
+    check_ask(many);
+    return STATUS_OK;
 }

@@ -8,54 +8,31 @@
 
 /* --- One level --------------------------------------------------------------------- */
 
-static void stock_got_level(struct edge_one *one)
+RPC_REPLY(stock_got_level, GetStockLevel, get_stock_level)
 {
-    struct reply reply = {.arena = one->edge.arena};
-    Souk__V1__GetStockLevelResponse response = SOUK__V1__GET_STOCK_LEVEL_RESPONSE__INIT;
     if (one->answer.inventory.level_count > 0) {
-        response.level = reply_level(&reply, &one->answer.inventory.levels[0]);
+        response->level = reply_level(reply, &one->answer.inventory.levels[0]);
     }
-    response.stamp = reply_stamp(&reply, &one->call.stamp);
-    if (reply.failed) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    edge_trailers(&one->edge, &one->call.stamp, 1, false);
-    souk__v1__stock_service__get_stock_level__reply(one->edge.rpc, &response);
 }
 
-void stock_get_level(struct rpc_call *rpc, const Souk__V1__GetStockLevelRequest *request,
-                     void *context)
+RPC_INTAKE(GetStockLevel, edge_one, one)
 {
-    struct service *service = context;
-    struct edge_one *one = edge_one_new(service, rpc, request);
     struct slice *ids; /* the SKU, the location, the channel */
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    ids = arena_alloc(one->edge.arena, 3 * sizeof *ids);
-    if (ids == NULL) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    if (check_id("sku_id", request->sku_id, &ids[0], &problem) != STATUS_OK ||
-        check_id("location_id", request->location_id, &ids[1], &problem) != STATUS_OK ||
-        check_text("channel", request->channel, INVENTORY_ID_BYTES_MAX, &ids[2],
-                   &problem) != STATUS_OK ||
-        edge_read_options(&one->edge, request->read, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
-    one->query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                                        .inventory = {.kind = INVENTORY_QUERY_LEVEL,
-                                                      .sku_ids = &ids[0],
-                                                      .sku_count = 1,
-                                                      .location_ids = &ids[1],
-                                                      .location_count = 1,
-                                                      .demand.channel = ids[2]}};
-    edge_ask(one, SHARD_MAP_SKU, hash64(ids[0], service->map->hash_seed),
-             stock_got_level);
+    ids = arena_alloc(edge->arena, 3 * sizeof *ids);
+    TRY(edge_allocated(ids, problem));
+    TRY(check_id("sku_id", request->sku_id, &ids[0], problem));
+    TRY(check_id("location_id", request->location_id, &ids[1], problem));
+    TRY(check_text("channel", request->channel, INVENTORY_ID_BYTES_MAX, &ids[2],
+                   problem));
+    TRY(edge_read_options(edge, request->read, problem));
+    const struct inventory_query query = {.kind = INVENTORY_QUERY_LEVEL,
+                                          .sku_ids = &ids[0],
+                                          .sku_count = 1,
+                                          .location_ids = &ids[1],
+                                          .location_count = 1,
+                                          .demand.channel = ids[2]};
+    edge_ask_inventory(one, ids[0], &query, stock_got_level);
+    return STATUS_OK;
 }
 
 /* --- Many SKUs --------------------------------------------------------------------- */
@@ -103,8 +80,7 @@ static void stock_got_levels(struct edge_many *many)
                                  (size_t)many->edge.service->settings->message_max_bytes;
         if (small || edge_many_fits(many, &reply, &response.base)) {
             edge_many_trailers(many);
-            souk__v1__stock_service__batch_get_stock_levels__reply(many->edge.rpc,
-                                                                   &response);
+            edge_reply(&many->edge, NULL, &response.base);
         }
     }
 }
@@ -126,34 +102,22 @@ enum status stock_ids(struct edge *edge, const char *field, char *const *texts,
     return STATUS_OK;
 }
 
-void stock_batch_get_levels(struct rpc_call *rpc,
-                            const Souk__V1__BatchGetStockLevelsRequest *request,
-                            void *context)
+RPC_INTAKE(BatchGetStockLevels, edge_many, many)
 {
-    struct edge_many *many = edge_many_new(context, rpc, request);
     struct inventory_query query = {.kind = INVENTORY_QUERY_LEVEL_BATCH,
                                     .location_count = (uint32_t)request->n_location_ids};
     struct slice *locations = NULL;
-    struct problem problem;
-    if (many == NULL) {
-        return;
-    }
-    if (edge_read_options(&many->edge, request->read, &problem) != STATUS_OK ||
-        stock_ids(&many->edge, "location_ids", request->location_ids,
-                  request->n_location_ids, &locations, &problem) != STATUS_OK ||
-        check_text("channel", request->channel, INVENTORY_ID_BYTES_MAX,
-                   &query.demand.channel, &problem) != STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-        return;
-    }
+    TRY(edge_read_options(edge, request->read, problem));
+    TRY(stock_ids(edge, "location_ids", request->location_ids, request->n_location_ids,
+                  &locations, problem));
+    TRY(check_text("channel", request->channel, INVENTORY_ID_BYTES_MAX,
+                   &query.demand.channel, problem));
     many->allow_partial = request->allow_partial;
     query.location_ids = locations;
-    if (edge_many_by_sku(many, "sku_ids", request->sku_ids, request->n_sku_ids, &query,
-                         &problem) != STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-        return;
-    }
+    TRY(edge_many_by_sku(many, "sku_ids", request->sku_ids, request->n_sku_ids, &query,
+                         problem));
     edge_many_submit(many, stock_got_levels);
+    return STATUS_OK;
 }
 
 /* --- Lists ------------------------------------------------------------------------- */
@@ -210,8 +174,7 @@ static enum status stock_subject_make(struct edge_list *list, const char *sku_id
     uint64_t seed = list->edge.service->map->hash_seed;
     struct stock_subject *subject = arena_zalloc(list->edge.arena, sizeof *subject);
     if (subject == NULL) {
-        return problem_set(problem, STATUS_TOO_LARGE, "", "%s",
-                           status_text(STATUS_TOO_LARGE));
+        return check_failed(problem, STATUS_TOO_LARGE);
     }
     TRY(check_id_or_empty("sku_id", sku_id, &subject->ids[0], problem));
     TRY(check_id_or_empty("location_id", location_id, &subject->ids[1], problem));
@@ -224,39 +187,28 @@ static enum status stock_subject_make(struct edge_list *list, const char *sku_id
     return STATUS_OK;
 }
 
-void stock_list_levels(struct rpc_call *rpc,
-                       const Souk__V1__ListStockLevelsRequest *request, void *context)
+RPC_INTAKE(ListStockLevels, edge_list, list)
 {
-    struct edge_list *list = edge_list_new(context, rpc);
     struct stock_subject *subject;
     struct slice channel;
-    struct problem problem;
     bool one;
-    if (list == NULL) {
-        return;
-    }
-    if (stock_subject_make(list, request->sku_id, "", &subject, &problem) != STATUS_OK ||
-        check_text("channel", request->channel, INVENTORY_ID_BYTES_MAX, &channel,
-                   &problem) != STATUS_OK) {
-        edge_fail(&list->edge, &problem);
-        return;
-    }
+    TRY(stock_subject_make(list, request->sku_id, "", &subject, problem));
+    TRY(check_text("channel", request->channel, INVENTORY_ID_BYTES_MAX, &channel,
+                   problem));
     one = subject->ids[0].size > 0;
     const struct inventory_query query = {.kind = INVENTORY_QUERY_LEVEL_LIST,
                                           .sku_ids = subject->ids,
                                           .sku_count = one ? 1 : 0,
                                           .demand.channel = channel};
-    edge_list_start(list,
-                    &(struct edge_listing){.list = PAGE_LIST_LEVELS,
-                                           .fingerprint = subject->fingerprint,
-                                           .page_size = request->page_size,
-                                           .page_token = request->page_token,
-                                           .only = one ? &subject->sku_hash : NULL,
-                                           .read = request->read,
-                                           .query = query,
-                                           .count_offset = EDGE_LIST_COUNT(level_count),
-                                           .item = stock_level_item,
-                                           .amend = stock_stamp_ancestors});
+    const struct edge_listing listing = {.list = PAGE_LIST_LEVELS,
+                                         .fingerprint = subject->fingerprint,
+                                         EDGE_LIST_REQUEST(request),
+                                         .only = one ? &subject->sku_hash : NULL,
+                                         .query = query,
+                                         .count_offset = EDGE_LIST_COUNT(level_count),
+                                         .item = stock_level_item,
+                                         .amend = stock_stamp_ancestors};
+    return edge_list_start(list, &listing, problem);
 }
 
 static void *stock_movement_item(const struct edge_list *list, struct reply *reply,
@@ -321,25 +273,14 @@ static enum status stock_movements_wanted(const Souk__V1__ListMovementsRequest *
     return STATUS_OK;
 }
 
-void stock_list_movements(struct rpc_call *rpc,
-                          const Souk__V1__ListMovementsRequest *request, void *context)
+RPC_INTAKE(ListMovements, edge_list, list)
 {
-    struct edge_list *list = edge_list_new(context, rpc);
     struct stock_subject *subject;
-    struct problem problem;
     bool one;
-    if (list == NULL) {
-        return;
-    }
-    if (stock_subject_make(list, request->sku_id, request->location_id, &subject,
-                           &problem) != STATUS_OK ||
-        stock_movements_traced(list->edge.service, request, subject, &problem) !=
-            STATUS_OK ||
-        stock_movements_wanted(request, list->edge.service->map->hash_seed, subject,
-                               &problem) != STATUS_OK) {
-        edge_fail(&list->edge, &problem);
-        return;
-    }
+    TRY(stock_subject_make(list, request->sku_id, request->location_id, &subject,
+                           problem));
+    TRY(stock_movements_traced(service, request, subject, problem));
+    TRY(stock_movements_wanted(request, service->map->hash_seed, subject, problem));
     one = subject->ids[0].size > 0;
     const struct inventory_query query = {
         .kind = one && !request->with_deleted ? INVENTORY_QUERY_MOVEMENTS
@@ -349,14 +290,12 @@ void stock_list_movements(struct rpc_call *rpc,
         .location_ids = &subject->ids[1],
         .location_count = subject->ids[1].size > 0 ? 1 : 0,
         .wanted = subject->wanted};
-    edge_list_start(
-        list, &(struct edge_listing){.list = PAGE_LIST_MOVEMENTS,
-                                     .fingerprint = subject->fingerprint,
-                                     .page_size = request->page_size,
-                                     .page_token = request->page_token,
-                                     .only = one ? &subject->sku_hash : NULL,
-                                     .read = request->read,
-                                     .query = query,
-                                     .count_offset = EDGE_LIST_COUNT(movement_count),
-                                     .item = stock_movement_item});
+    const struct edge_listing listing = {.list = PAGE_LIST_MOVEMENTS,
+                                         .fingerprint = subject->fingerprint,
+                                         EDGE_LIST_REQUEST(request),
+                                         .only = one ? &subject->sku_hash : NULL,
+                                         .query = query,
+                                         .count_offset = EDGE_LIST_COUNT(movement_count),
+                                         .item = stock_movement_item};
+    return edge_list_start(list, &listing, problem);
 }

@@ -6,27 +6,15 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
-#include "server/service/ingest/source_admin.h"
 #include "server/service/ingest/source_run.h"
-#include "server/service/stock/allot_service.h"
-#include "server/service/stock/count_service.h"
 #include "server/service/stock/stock_read.h"
 #include "server/service/watch/watch_run.h"
 
-static void stock_adjusted(struct edge_one *one)
+RPC_REPLY(stock_adjusted, AdjustStock, adjust_stock)
 {
     const struct inventory_outcome *outcome = &one->outcome->inventory;
-    struct reply reply = {.arena = one->edge.arena};
-    Souk__V1__AdjustStockResponse response = SOUK__V1__ADJUST_STOCK_RESPONSE__INIT;
-    response.level = outcome->has_level ? reply_level(&reply, &outcome->level) : NULL;
-    response.superseded = outcome->superseded;
-    response.stamp = reply_stamp(&reply, &one->call.stamp);
-    if (reply.failed) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    edge_trailers(&one->edge, &one->call.stamp, 1, outcome->replayed);
-    souk__v1__stock_service__adjust_stock__reply(one->edge.rpc, &response);
+    response->level = outcome->has_level ? reply_level(reply, &outcome->level) : NULL;
+    response->superseded = outcome->superseded;
 }
 
 static enum status stock_intake_adjust(struct edge *edge,
@@ -36,26 +24,17 @@ static enum status stock_intake_adjust(struct edge *edge,
 {
     *out = (struct inventory_command){.kind = INVENTORY_STOCK_ADJUST};
     TRY(rpc_message_fault(&request->base, problem));
-    TRY(edge_identity(edge, request->request_id, request->request_time, &out->identity,
-                      problem));
+    TRY(EDGE_IDENTITY(edge, request, &out->identity, problem));
     return intake_adjustment(request->adjustment, edge->arena, &out->stock_adjust,
                              problem);
 }
 
-static void stock_adjust(struct rpc_call *rpc,
-                         const Souk__V1__AdjustStockRequest *request, void *context)
+RPC_INTAKE(AdjustStock, edge_one, one)
 {
-    struct edge_one *one = edge_one_new(context, rpc, request);
     struct inventory_command command;
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    if (stock_intake_adjust(&one->edge, request, &command, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
+    TRY(stock_intake_adjust(edge, request, &command, problem));
     edge_propose_sku(one, &command, stock_adjusted);
+    return STATUS_OK;
 }
 
 /* --- Batches ----------------------------------------------------------------------- */
@@ -96,145 +75,65 @@ static void stock_batch_adjusted(struct edge_many *many)
         edge_fail_memory(&many->edge);
     } else {
         edge_many_trailers(many);
-        souk__v1__stock_service__batch_adjust_stock__reply(many->edge.rpc, &response);
+        edge_reply(&many->edge, NULL, &response.base);
     }
 }
 
-static void stock_batch_adjust(struct rpc_call *rpc,
-                               const Souk__V1__BatchAdjustStockRequest *request,
-                               void *context)
+RPC_INTAKE(BatchAdjustStock, edge_many, many)
 {
-    struct edge_many *many = edge_many_new(context, rpc, request);
     struct batch *batch;
-    struct problem problem;
-    if (many == NULL) {
-        return;
-    }
-    if (batch_begin(&batch, many, request->n_requests, &problem) != STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-        return;
-    }
+    TRY(batch_begin(&batch, many, request->n_requests, problem));
     for (uint32_t i = 0; i < batch->count; i++) {
         struct inventory_command command;
         struct slice bytes;
         unsigned shard;
-        if (stock_intake_adjust(&many->edge, request->requests[i], &command, &problem) !=
+        if (stock_intake_adjust(edge, request->requests[i], &command, problem) !=
                 STATUS_OK ||
-            edge_encode_sku(&many->edge, &command, &bytes, &shard, &problem) !=
-                STATUS_OK) {
-            batch_refuse(batch, i, &problem);
+            edge_encode_sku(edge, &command, &bytes, &shard, problem) != STATUS_OK) {
+            batch_refuse(batch, i, problem);
         } else {
             batch_take(batch, i, bytes, command.identity.anchor);
         }
     }
-    many->edge.request_id = "";
+    edge->request_id = "";
     batch_submit(batch, stock_batch_adjusted);
+    return STATUS_OK;
 }
 
 /* --- Absolute values --------------------------------------------------------------- */
 
-static void stock_written(struct edge_one *one)
+RPC_REPLY(stock_written, SetStock, set_stock)
 {
     const struct inventory_outcome *outcome = &one->outcome->inventory;
-    struct reply reply = {.arena = one->edge.arena};
-    Souk__V1__SetStockResponse response = SOUK__V1__SET_STOCK_RESPONSE__INIT;
-    response.level = outcome->has_level ? reply_level(&reply, &outcome->level) : NULL;
-    response.superseded = outcome->superseded;
-    response.stamp = reply_stamp(&reply, &one->call.stamp);
-    if (reply.failed) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    edge_trailers(&one->edge, &one->call.stamp, 1, outcome->replayed);
-    souk__v1__stock_service__set_stock__reply(one->edge.rpc, &response);
+    response->level = outcome->has_level ? reply_level(reply, &outcome->level) : NULL;
+    response->superseded = outcome->superseded;
 }
 
-static void stock_set(struct rpc_call *rpc, const Souk__V1__SetStockRequest *request,
-                      void *context)
+RPC_INTAKE(SetStock, edge_one, one)
 {
-    struct edge_one *one = edge_one_new(context, rpc, request);
     struct inventory_command command = {.kind = INVENTORY_STOCK_SET};
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    if (edge_identity(&one->edge, request->request_id, request->request_time,
-                      &command.identity, &problem) != STATUS_OK ||
-        intake_set(request, &command.stock_set, &problem) != STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
+    TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
+    TRY(intake_set(request, &command.stock_set, problem));
     edge_propose_sku(one, &command, stock_written);
+    return STATUS_OK;
 }
 
 /* --- Moves ------------------------------------------------------------------------- */
 
-static void stock_moved(struct edge_one *one)
+RPC_REPLY(stock_moved, MoveStock, move_stock)
 {
     const struct inventory_outcome *outcome = &one->outcome->inventory;
-    struct reply reply = {.arena = one->edge.arena};
-    Souk__V1__MoveStockResponse response = SOUK__V1__MOVE_STOCK_RESPONSE__INIT;
-    response.from_level = reply_level(&reply, &outcome->level);
-    response.to_level = outcome->has_level_to ? reply_level(&reply, &outcome->level_to)
-                                              : response.from_level;
-    response.superseded = outcome->superseded;
-    response.stamp = reply_stamp(&reply, &one->call.stamp);
-    if (reply.failed) {
-        edge_fail_memory(&one->edge);
-        return;
-    }
-    edge_trailers(&one->edge, &one->call.stamp, 1, outcome->replayed);
-    souk__v1__stock_service__move_stock__reply(one->edge.rpc, &response);
+    response->from_level = reply_level(reply, &outcome->level);
+    response->to_level = outcome->has_level_to ? reply_level(reply, &outcome->level_to)
+                                               : response->from_level;
+    response->superseded = outcome->superseded;
 }
 
-static void stock_move(struct rpc_call *rpc, const Souk__V1__MoveStockRequest *request,
-                       void *context)
+RPC_INTAKE(MoveStock, edge_one, one)
 {
-    struct edge_one *one = edge_one_new(context, rpc, request);
     struct inventory_command command = {.kind = INVENTORY_STOCK_MOVE};
-    struct problem problem;
-    if (one == NULL) {
-        return;
-    }
-    if (edge_identity(&one->edge, request->request_id, request->request_time,
-                      &command.identity, &problem) != STATUS_OK ||
-        intake_move(request, one->edge.arena, &command.stock_move, &problem) !=
-            STATUS_OK) {
-        edge_fail(&one->edge, &problem);
-        return;
-    }
+    TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
+    TRY(intake_move(request, edge->arena, &command.stock_move, problem));
     edge_propose_sku(one, &command, stock_moved);
-}
-
-void stock_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__stock_service__handlers handlers = {
-        .check_availability = stock_check_availability,
-        .get_stock_level = stock_get_level,
-        .batch_get_stock_levels = stock_batch_get_levels,
-        .list_stock_levels = stock_list_levels,
-        .adjust_stock = stock_adjust,
-        .batch_adjust_stock = stock_batch_adjust,
-        .set_stock = stock_set,
-        .move_stock = stock_move,
-        .allot_stock = allot_stock,
-        .start_count = stock_start_count,
-        .get_count = stock_get_count,
-        .submit_count = stock_submit_count,
-        .close_count = stock_close_count,
-        .stream_stock_updates = {.open = source_run_open,
-                                 .message = source_run_message,
-                                 .events = {.half_close = source_run_half_close,
-                                            .writable = source_run_writable,
-                                            .draining = source_run_draining,
-                                            .done = source_run_done}},
-        .watch_stock = {.open = watch_stock_open,
-                        .events = {.writable = watch_run_writable,
-                                   .draining = watch_run_draining,
-                                   .done = watch_run_done}},
-        .list_movements = stock_list_movements,
-        .list_stream_sources = source_admin_list,
-        .delete_stream_source = source_admin_delete,
-    };
-    souk__v1__stock_service__register(server, &handlers, service);
+    return STATUS_OK;
 }

@@ -396,18 +396,17 @@ static void listing_copy_experiments(struct listing *listing)
     merchandising_unpin(document);
 }
 
-static enum status listing_check(struct listing *listing,
-                                 const Souk__V1__ListTimelineRequest *request,
-                                 struct problem *problem)
+RPC_INTAKE(ListTimeline, edge_many, many)
 {
-    const struct service *service = listing->many->edge.service;
+    struct listing *listing = many->user =
+        arena_zalloc(many->scatter.arena, sizeof *listing);
+    listing->many = many;
     struct timeline_query *query = &listing->query;
     struct persona_member *self = &listing->self;
     bool customer =
         request->actor_case == SOUK__V1__LIST_TIMELINE_REQUEST__ACTOR_CUSTOMER_ID;
     self->visitor =
         request->actor_case == SOUK__V1__LIST_TIMELINE_REQUEST__ACTOR_VISITOR_ID;
-    TRY(service_require_level(service, FEATURE_LEVEL_3, "ListTimeline", problem));
     TRY(intake_person(service, customer ? request->customer_id : NULL,
                       self->visitor ? request->visitor_id : NULL, &self->actor, problem));
     TRY(check_page_size(request->page_size, &query->count, problem));
@@ -416,36 +415,12 @@ static enum status listing_check(struct listing *listing,
     TRY(pager_open(&listing->pager, &listing->many->edge, PAGE_LIST_TIMELINE,
                    self->actor.low, request->page_token, problem));
     query->after = redemption_id_decode(listing->pager.cursor);
-    return STATUS_OK;
-}
-
-static void timeline_list(struct rpc_call *rpc,
-                          const Souk__V1__ListTimelineRequest *request, void *context)
-{
-    struct edge_many *many = edge_many_new(context, rpc, request);
-    struct problem problem;
-    if (many == NULL) {
-        return;
-    }
-    struct listing *listing = many->user =
-        arena_zalloc(many->scatter.arena, sizeof *listing);
-    listing->many = many;
-    if (listing_check(listing, request, &problem) != STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-        return;
-    }
     listing_copy_experiments(listing);
-    scatter_init(&listing->redemptions.scatter, &many->edge);
-    listing->persona.edge = &many->edge;
+    scatter_init(&listing->redemptions.scatter, edge);
+    listing->persona.edge = edge;
     listing->persona.query =
         (struct persona_query){.actor = listing->self.actor, .all_links = true};
     listing->persona.done = listing_got_persona;
     persona_read_start(&listing->persona);
-}
-
-void timeline_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__timeline_service__handlers handlers = {
-        .list_timeline = timeline_list};
-    souk__v1__timeline_service__register(server, &handlers, service);
+    return STATUS_OK;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "proto/souk/v1/hold.grpc-c.h"
+#include "server/service/call/handler.h"
 #include "server/service/convert/check.h"
 #include "server/service/convert/warehouse_view.h"
 #include "server/service/watch/watch_private.h"
@@ -207,8 +208,8 @@ static enum status holds_take_request(struct watch *watch,
     return watch_ledger_resume(watch, request->resume_token, problem);
 }
 
-void watch_holds_open(struct rpc_stream *stream,
-                      const Souk__V1__WatchHoldsRequest *request, void *context)
+static void watch_holds_open(struct rpc_stream *stream,
+                             const Souk__V1__WatchHoldsRequest *request, void *context)
 {
     static const struct watch_kind kind = {
         .token_salt = WATCH_TOKEN_OF_HOLDS,
@@ -224,3 +225,5 @@ void watch_holds_open(struct rpc_stream *stream,
     struct problem problem;
     watch_start(watch, holds_take_request(watch, request, &problem), &problem);
 }
+
+RPC_STREAM(hold, watch_holds) = {.open = watch_holds_open, .events = WATCH_RUN_EVENTS};

@@ -100,7 +100,7 @@ static void watch_finish(struct watch *watch, const struct problem *problem)
 static void watch_fail(struct watch *watch, enum status status)
 {
     struct problem problem;
-    problem_set(&problem, status, "", "%s", status_text(status));
+    check_failed(&problem, status);
     pthread_mutex_lock(&watch->mutex);
     watch_finish(watch, &problem);
     pthread_mutex_unlock(&watch->mutex);
@@ -342,8 +342,7 @@ static void watch_fire(struct runtime_timer *timer, struct moment now)
                (uint64_t)settings->watch_slow_max_ms * UINT64_C(1000);
     if (slow && !watch->finished) {
         struct problem problem;
-        problem_set(&problem, STATUS_WATCH_TOO_SLOW, "", "%s",
-                    status_text(STATUS_WATCH_TOO_SLOW));
+        check_failed(&problem, STATUS_WATCH_TOO_SLOW);
         metric_add(METRIC_WATCHES_SLOW, 1);
         watch_finish(watch, &problem);
     } else if (watch->parts_unready == 0 && watch->blocked_us == 0 &&

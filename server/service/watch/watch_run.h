@@ -17,14 +17,15 @@
 #include "proto/souk/v1/hold.pb-c.h"
 #include "proto/souk/v1/stock.pb-c.h"
 
-/* For the handlers of watch_stock and watch_holds; the context is the service. */
-void watch_stock_open(struct rpc_stream *stream,
-                      const Souk__V1__WatchStockRequest *request, void *context);
-void watch_holds_open(struct rpc_stream *stream,
-                      const Souk__V1__WatchHoldsRequest *request, void *context);
 void watch_run_writable(struct rpc_stream *stream, void *user);
 void watch_run_draining(struct rpc_stream *stream, void *user);
 void watch_run_done(struct rpc_stream *stream, const struct rpc_status *status,
                     void *user);
+/* The events of such a stream, for its RPC_STREAM. */
+#define WATCH_RUN_EVENTS                                                                 \
+    {                                                                                    \
+        .writable = watch_run_writable, .draining = watch_run_draining,                  \
+        .done = watch_run_done                                                           \
+    }
 
 #endif

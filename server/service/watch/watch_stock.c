@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/souk/v1/stock.grpc-c.h"
+#include "server/service/call/handler.h"
 #include "server/service/convert/check.h"
 #include "server/service/convert/warehouse_view.h"
 #include "server/service/watch/watch_private.h"
@@ -322,8 +323,8 @@ static enum status watch_take_request(struct watch *watch,
     return watch_ledger_resume(watch, request->resume_token, problem);
 }
 
-void watch_stock_open(struct rpc_stream *stream,
-                      const Souk__V1__WatchStockRequest *request, void *context)
+static void watch_stock_open(struct rpc_stream *stream,
+                             const Souk__V1__WatchStockRequest *request, void *context)
 {
     static const struct watch_kind kind = {
         .ask = stock_ask,
@@ -338,3 +339,5 @@ void watch_stock_open(struct rpc_stream *stream,
     struct problem problem;
     watch_start(watch, watch_take_request(watch, request, &problem), &problem);
 }
+
+RPC_STREAM(stock, watch_stock) = {.open = watch_stock_open, .events = WATCH_RUN_EVENTS};

@@ -9,6 +9,7 @@
  * before this one does no harm: by then the parent refuses reads.
  */
 #include "proto/souk/v1/trigger.grpc-c.h"
+#include "server/service/call/handler.h"
 #include "server/service/convert/reply_trigger.h"
 #include "server/service/price/codes.h"
 #include "server/service/watch/watch_private.h"
@@ -86,7 +87,7 @@ static bool triggers_read(struct watch_part *part, struct watch_step *out,
         part->failing_us = part->failing_us != 0 ? part->failing_us : now.monotonic_us;
         if (status == STATUS_DRAINING ||
             now.monotonic_us - part->failing_us >= FAILING_MAX_US) {
-            problem_set(problem, status, "", "%s", status_text(status));
+            check_failed(problem, status);
         }
         return false;
     }
@@ -196,12 +197,4 @@ static void triggers_open(struct rpc_stream *stream,
     watch_start(watch, triggers_take_request(watch, request, &problem), &problem);
 }
 
-void trigger_service_register(struct service *service, struct rpc_server *server)
-{
-    static const struct souk__v1__trigger_service__handlers handlers = {
-        .watch_triggers = {.open = triggers_open,
-                           .events = {.writable = watch_run_writable,
-                                      .draining = watch_run_draining,
-                                      .done = watch_run_done}}};
-    souk__v1__trigger_service__register(server, &handlers, service);
-}
+RPC_STREAM(trigger, watch_triggers) = {.open = triggers_open, .events = WATCH_RUN_EVENTS};

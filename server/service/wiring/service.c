@@ -164,44 +164,6 @@ void service_set_address(struct service *service, const char *address)
     snprintf(service->address, sizeof service->address, "%s", address);
 }
 
-void service_register(struct service *service, struct rpc_server *server)
-{
-    service->server = server;
-    catalog_service_register(service, server);
-    location_service_register(service, server);
-    stock_service_register(service, server);
-    delivery_service_register(service, server);
-    key_service_register(service, server);
-    lot_service_register(service, server);
-    experiment_service_register(service, server);
-    forecast_service_register(service, server);
-    hold_service_register(service, server);
-    price_service_register(service, server);
-    outcome_service_register(service, server);
-    customer_service_register(service, server);
-    persona_service_register(service, server);
-    event_service_register(service, server);
-    insight_service_register(service, server);
-    segment_service_register(service, server);
-    timeline_service_register(service, server);
-    trigger_service_register(service, server);
-    recommend_service_register(service, server);
-    merchandising_service_register(service, server);
-    console_service_register(service, server);
-    limit_service_register(service, server);
-    route_service_register(service, server);
-    upgrade_service_register(service, server);
-    secret_service_register(service, server);
-    shard_service_register(service, server);
-    backup_service_register(service, server);
-    purge_service_register(service, server);
-    scrub_service_register(service, server);
-    evidence_service_register(service, server);
-    ranker_service_register(service, server);
-    import_service_register(service, server);
-    cluster_service_register(service, server);
-}
-
 const struct rpc_items *service_items(void)
 {
     static const struct rpc_items items[] = {
