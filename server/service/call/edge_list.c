@@ -120,7 +120,7 @@ char *edge_list_token(const struct edge_list *list, struct reply *reply)
     const char *token = token_sign_text(list->edge.service, TOKEN_PAGE,
                                         list_walk_token(&list->walk), list->walk.arena);
     reply->failed = reply->failed || token == NULL;
-    return reply_text(reply, slice_from_string(token != NULL ? token : ""));
+    return reply_string(reply, token != NULL ? token : "");
 }
 
 void edge_list_reply(struct edge_list *list)

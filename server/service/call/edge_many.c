@@ -189,8 +189,7 @@ char **edge_many_unavailable(const struct edge_many *many, char *const *ids, siz
     for (unsigned p = 0; unavailable != NULL && p < many->scatter.part_count; p++) {
         const struct shard_request *part = many->scatter.parts[p];
         for (uint32_t i = 0; part->status != STATUS_OK && i < part->item_count; i++) {
-            unavailable[(*out_count)++] =
-                reply_text(reply, slice_from_string(ids[part->items[i]]));
+            unavailable[(*out_count)++] = reply_string(reply, ids[part->items[i]]);
         }
     }
     return unavailable;

@@ -87,9 +87,8 @@ static void catalog_fill_batch(struct edge_many *many, struct reply *reply,
     for (unsigned p = 0; p < many->scatter.part_count; p++) {
         asked += many->scatter.parts[p]->item_count;
     }
-    response->skus = reply_alloc(reply, (asked + 1) * sizeof *response->skus);
-    response->missing_sku_ids =
-        reply_alloc(reply, (asked + 1) * sizeof *response->missing_sku_ids);
+    REPLY_ROOM(reply, response->skus, asked);
+    REPLY_ROOM(reply, response->missing_sku_ids, asked);
     const Souk__V1__BatchGetSkusRequest *request = many->request;
     response->unavailable_sku_ids =
         edge_many_unavailable(many, request->sku_ids, request->n_sku_ids, reply,

@@ -91,14 +91,10 @@ static Souk__V1__GeneratedSku *generate_one(const struct generate *generate,
                                             const struct batch_item *item)
 {
     const struct inventory_sku_upsert upsert = generate_sku(generate, place);
-    Souk__V1__GeneratedSku *message = reply_alloc(reply, sizeof *message);
     struct refusal_names names = {.prefix = "sku.", .sku_id = upsert.sku.sku_id};
     struct problem problem;
     bool written = item != NULL && item->status == STATUS_OK && item->outcome != NULL;
-    if (message == NULL) {
-        return NULL;
-    }
-    souk__v1__generated_sku__init(message);
+    REPLY_BEGIN(reply, message, GeneratedSku, generated_sku);
     message->sku = reply_sku(reply, written && item->outcome->inventory.has_sku
                                         ? &item->outcome->inventory.sku
                                         : &upsert.sku);
@@ -118,17 +114,10 @@ static void generate_reply(struct generate *generate, const struct batch_item *i
     struct edge *edge = &generate->one->edge;
     struct reply reply = {.arena = edge->arena};
     Souk__V1__GenerateSkusResponse response = SOUK__V1__GENERATE_SKUS_RESPONSE__INIT;
-    response.skus =
-        reply_alloc(&reply, (generate->codes.count + 1) * sizeof *response.skus);
-    response.stamps =
-        reply_alloc(&reply, (generate->stamp_count + 1) * sizeof *response.stamps);
-    for (uint32_t i = 0; i < generate->codes.count && !reply.failed; i++) {
-        response.skus[response.n_skus++] =
-            generate_one(generate, &reply, i, items != NULL ? &items[i] : NULL);
-    }
-    for (unsigned i = 0; i < generate->stamp_count && !reply.failed; i++) {
-        response.stamps[response.n_stamps++] = reply_stamp(&reply, &generate->stamps[i]);
-    }
+    REPLY_EACH(&reply, &response, skus, generate->codes.count,
+               generate_one(generate, &reply, i, items != NULL ? &items[i] : NULL));
+    REPLY_EACH(&reply, &response, stamps, generate->stamp_count,
+               reply_stamp(&reply, &generate->stamps[i]));
     edge_reply_stamped(edge, &reply, &response.base, generate->stamps,
                        generate->stamp_count, replayed);
 }

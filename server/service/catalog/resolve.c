@@ -34,10 +34,8 @@ static void resolve_reply(struct resolve *resolve, const struct inventory_sku *s
     response.sku = reply_sku(&reply, sku);
     response.kind = kind;
     response.retired = retired;
-    response.stamps = reply_alloc(&reply, RESOLVE_READS_MAX * sizeof *response.stamps);
-    for (unsigned i = 0; i < resolve->reads && !reply.failed; i++) {
-        response.stamps[response.n_stamps++] = reply_stamp(&reply, &resolve->stamps[i]);
-    }
+    REPLY_EACH(&reply, &response, stamps, resolve->reads,
+               reply_stamp(&reply, &resolve->stamps[i]));
     edge_reply_stamped(&one->edge, &reply, &response.base, resolve->stamps,
                        resolve->reads, false);
 }
@@ -160,13 +158,10 @@ static void *resolve_item(const struct edge_list *list, struct reply *reply,
                           const struct edge_page *page, uint32_t index)
 {
     const struct inventory_alias *alias = &page->answer.inventory.aliases[index];
-    Souk__V1__Identifier *out = reply_alloc(reply, sizeof *out);
     (void)list;
-    if (out != NULL) {
-        souk__v1__identifier__init(out);
-        out->identifier = reply_text(reply, alias->identifier);
-        out->sku_id = reply_text(reply, alias->sku_id);
-    }
+    REPLY_BEGIN(reply, out, Identifier, identifier);
+    out->identifier = reply_text(reply, alias->identifier);
+    out->sku_id = reply_text(reply, alias->sku_id);
     return out;
 }
 

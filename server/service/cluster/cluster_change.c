@@ -104,9 +104,9 @@ static void change_reply_init(struct cluster_change *change)
     const struct service *service = change->edge.service;
     struct reply reply = {.arena = change->edge.arena};
     Souk__V1__InitClusterResponse response = SOUK__V1__INIT_CLUSTER_RESPONSE__INIT;
-    response.cluster_id = reply_text(&reply, slice_from_string(service->cluster_id));
+    response.cluster_id = reply_string(&reply, service->cluster_id);
     response.node_id = service->options.node_id;
-    response.peer_address = reply_text(&reply, slice_from_string(change->peer_address));
+    response.peer_address = reply_string(&reply, change->peer_address);
     edge_reply(&change->edge, &reply, &response.base);
 }
 

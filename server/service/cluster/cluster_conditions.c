@@ -49,7 +49,7 @@ static void conditions_init(struct conditions *list, struct arena *arena, size_t
     *list = (struct conditions){.reply.arena = arena,
                                 .response = SOUK__V1__GET_CLUSTER_RESPONSE__INIT,
                                 .capacity = capacity};
-    list->response.conditions = reply_alloc(&list->reply, capacity * sizeof(void *));
+    REPLY_ROOM(&list->reply, list->response.conditions, capacity);
 }
 
 static void conditions_append(struct conditions *list, Souk__V1__NodeCondition *condition)
@@ -73,8 +73,8 @@ __attribute__((format(printf, 4, 5))) static void conditions_add(struct conditio
     if (condition != NULL) {
         souk__v1__node_condition__init(condition);
         condition->node_id = list->node_id;
-        condition->reason = reply_text(&list->reply, slice_from_string(reason));
-        condition->message = reply_text(&list->reply, slice_from_string(message));
+        condition->reason = reply_string(&list->reply, reason);
+        condition->message = reply_string(&list->reply, message);
         condition->failing = failing;
         conditions_append(list, condition);
     }

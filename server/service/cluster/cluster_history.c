@@ -94,7 +94,7 @@ static void rates_append(struct reply *reply, const struct rates *rates, int64_t
     }
     souk__v1__traffic__init(traffic);
     traffic->time = reply_time(reply, time_ms);
-    traffic->method = reply_text(reply, slice_from_string(rates->method));
+    traffic->method = reply_string(reply, rates->method);
     traffic->calls_per_second = (float)rates->calls;
     traffic->errors_per_second = (float)rates->errors;
     traffic->p50_ms = rates_quantile_ms(rates, 0.5);
@@ -140,7 +140,7 @@ static void survey_methods(struct reply *reply, const node_report *const *report
             }
         }
     }
-    out->methods = reply_alloc(reply, (count + 1) * sizeof(void *));
+    REPLY_ROOM(reply, out->methods, count);
     for (size_t i = 0; i < count; i++) {
         rates_append(reply, &all[i], 0, out->methods, &out->n_methods);
     }
@@ -179,7 +179,7 @@ static Souk__V1__NodeHistory *survey_node(const struct edge_many *many,
     }
     node->node_id = part->to.node_id;
     const struct node_label label = service_node_label(many->edge.service, node->node_id);
-    node->name = reply_text(reply, slice_from_string(label.text));
+    node->name = reply_string(reply, label.text);
     return node;
 }
 
@@ -193,7 +193,7 @@ static void survey_reply(struct edge_many *many)
     const node_report *reports[DIRECTORY_NODES_MAX + 1];
     const node_report *eldest = NULL;
     size_t count = 0;
-    response.nodes = reply_alloc(&reply, many->scatter.part_count * sizeof(void *));
+    REPLY_ROOM(&reply, response.nodes, many->scatter.part_count);
     for (unsigned p = 0; p < many->scatter.part_count && !reply.failed; p++) {
         const node_report *report = survey_report(many->scatter.parts[p]);
         response.nodes[response.n_nodes++] =

@@ -46,8 +46,7 @@ static void report_role(struct reply *reply, const struct spec_node *listed,
                         Souk__V1__NodePlacement *node)
 {
     node->role = cluster_reply_role(reply, listed);
-    node->group =
-        reply_text(reply, slice_from_string(listed != NULL ? listed->group : ""));
+    node->group = reply_string(reply, listed != NULL ? listed->group : "");
 }
 
 static void report_nodes(struct placement_report *report)
@@ -61,11 +60,9 @@ static void report_nodes(struct placement_report *report)
         souk__v1__node_placement__init(node);
         node->node_id = known->node_id;
         node->name = cluster_reply_name(reply, directory, known->node_id);
-        node->zone =
-            reply_text(reply, slice_from_string(directory_zone(directory, known)));
-        node->state =
-            reply_text(reply, slice_from_string(rollout_node_state(directory, known)));
-        node->address = reply_text(reply, slice_from_string(known->client_address));
+        node->zone = reply_string(reply, directory_zone(directory, known));
+        node->state = reply_string(reply, rollout_node_state(directory, known));
+        node->address = reply_string(reply, known->client_address);
         node->memory_capacity_bytes = known->capacity.memory_bytes;
         node->disk_capacity_bytes = known->capacity.disk_bytes;
         report_role(reply, directory_listed(directory, known), node);
@@ -75,9 +72,9 @@ static void report_nodes(struct placement_report *report)
         if (directory_find_name(directory, listed->name) == NULL) {
             Souk__V1__NodePlacement *node = response->nodes[response->n_nodes++];
             souk__v1__node_placement__init(node);
-            node->name = reply_text(reply, slice_from_string(listed->name));
-            node->zone = reply_text(reply, slice_from_string(listed->zone));
-            node->state = reply_text(reply, slice_from_string("missing"));
+            node->name = reply_string(reply, listed->name);
+            node->zone = reply_string(reply, listed->zone);
+            node->state = reply_string(reply, "missing");
             report_role(reply, listed, node);
         }
     }
@@ -237,7 +234,7 @@ char *cluster_reply_refusal(struct reply *reply, const struct plan_room *room,
         (double)(disk ? room->used.disk_bytes : room->used.memory_bytes) / mib,
         (double)(disk ? capacity.disk_bytes : capacity.memory_bytes) / mib,
         disk ? "enlarge its disk" : "raise its memory_budget_bytes");
-    return reply_text(reply, slice_from_string(text));
+    return reply_string(reply, text);
 }
 
 static void report_rooms(struct placement_report *report)
@@ -275,7 +272,7 @@ static void report_progress(struct placement_report *report)
     report_rooms(report);
     report_waiting(report, waiting);
     response->reached = waiting[0] == '\0';
-    response->waiting_for = reply_text(&report->reply, slice_from_string(waiting));
+    response->waiting_for = reply_string(&report->reply, waiting);
 }
 
 static void report_send(struct edge_many *many, const struct directory *directory)
@@ -289,12 +286,9 @@ static void report_send(struct edge_many *many, const struct directory *director
     struct reply *reply = &report.reply;
     response->generation = directory->generation;
     response->spec = cluster_reply_spec(reply, directory);
-    response->nodes = (Souk__V1__NodePlacement **)reply_array(
-        reply, DIRECTORY_NODES_MAX + SPEC_NODES_MAX, sizeof **response->nodes);
-    response->under_replicated_shard_ids =
-        reply_alloc(reply, report.shard_count * sizeof(uint64_t));
-    response->changing_shard_ids =
-        reply_alloc(reply, report.shard_count * sizeof(uint64_t));
+    REPLY_ARRAY(reply, response->nodes, DIRECTORY_NODES_MAX + SPEC_NODES_MAX);
+    REPLY_ROOM(reply, response->under_replicated_shard_ids, report.shard_count);
+    REPLY_ROOM(reply, response->changing_shard_ids, report.shard_count);
     if (!reply->failed) {
         report_nodes(&report);
         for (unsigned i = 0; i < report.shard_count; i++) {

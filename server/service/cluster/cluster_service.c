@@ -59,14 +59,11 @@ static Souk__V1__EvidenceTotals *cluster_evidence(const struct replica_status *s
                                                   struct reply *reply)
 {
     const struct evidence_counters *counters = &status->evidence;
-    Souk__V1__EvidenceTotals *evidence = reply_alloc(reply, sizeof *evidence);
-    if (evidence != NULL) {
-        souk__v1__evidence_totals__init(evidence);
-        evidence->sessions = counters->sessions;
-        evidence->sessions_waiting = counters->waiting;
-        evidence->postings = counters->postings;
-        evidence->memory_bytes = status->evidence_bytes; /* histories, too */
-    }
+    REPLY_BEGIN(reply, evidence, EvidenceTotals, evidence_totals);
+    evidence->sessions = counters->sessions;
+    evidence->sessions_waiting = counters->waiting;
+    evidence->postings = counters->postings;
+    evidence->memory_bytes = status->evidence_bytes; /* histories, too */
     return evidence;
 }
 
@@ -89,11 +86,7 @@ static Souk__V1__Replica *cluster_replica(const struct replica_status *status,
     const struct raft_follower *follower = cluster_follower(status, member->replica_id);
     const struct directory_place *place =
         directory_find_replica(directory, member->replica_id);
-    Souk__V1__Replica *replica = reply_alloc(reply, sizeof *replica);
-    if (replica == NULL) {
-        return NULL;
-    }
-    souk__v1__replica__init(replica);
+    REPLY_BEGIN(reply, replica, Replica, replica);
     replica->replica_id = member->replica_id;
     replica->node_id = member->node_id;
     replica->role = (Souk__V1__ReplicaRole)member->role; /* numbered alike */
@@ -120,7 +113,7 @@ static void cluster_replicas(const struct replica_status *status,
                              Souk__V1__Shard *shard)
 {
     const struct raft_members *members = &status->members;
-    shard->replicas = reply_alloc(reply, (members->count + 1) * sizeof *shard->replicas);
+    REPLY_ROOM(reply, shard->replicas, members->count);
     for (uint32_t i = 0; i < members->count && !reply->failed; i++) {
         shard->replicas[shard->n_replicas] =
             cluster_replica(status, &members->member[i], directory, reply);
@@ -192,11 +185,7 @@ static Souk__V1__Shard *cluster_shard(const struct edge_many *many, unsigned pla
         cluster_planned(directory, part->call.shard_id, table, &planned);
         status = &planned;
     }
-    Souk__V1__Shard *shard = reply_alloc(reply, sizeof *shard);
-    if (shard == NULL) {
-        return NULL;
-    }
-    souk__v1__shard__init(shard);
+    REPLY_BEGIN(reply, shard, Shard, shard);
     shard->shard_id = part->call.shard_id;
     shard->table = (Souk__V1__ShardTable)status->kind; /* numbered alike */
     if (range != NULL) {
@@ -221,11 +210,7 @@ static Souk__V1__Node *cluster_node(const struct service *service, uint64_t node
                                     struct reply *reply)
 {
     const struct service_options *options = &service->options;
-    Souk__V1__Node *node = reply_alloc(reply, sizeof *node);
-    if (node == NULL) {
-        return NULL;
-    }
-    souk__v1__node__init(node);
+    REPLY_BEGIN(reply, node, Node, node);
     node->node_id = node_id;
     node->connected =
         node_id == options->node_id ||
@@ -233,14 +218,14 @@ static Souk__V1__Node *cluster_node(const struct service *service, uint64_t node
     const struct build_info build = node_id == options->node_id
                                         ? *build_info()
                                         : options->build_of(options->user, node_id);
-    node->version = reply_text(reply, slice_from_string(build.version));
-    node->commit = reply_text(reply, slice_from_string(build.commit));
+    node->version = reply_string(reply, build.version);
+    node->commit = reply_string(reply, build.commit);
     if (known != NULL) {
-        node->address = reply_text(reply, slice_from_string(known->client_address));
-        node->peer_address = reply_text(reply, slice_from_string(known->peer_address));
+        node->address = reply_string(reply, known->client_address);
+        node->peer_address = reply_string(reply, known->peer_address);
     }
     if (node_id == options->node_id) {
-        node->address = reply_text(reply, slice_from_string(service->address));
+        node->address = reply_string(reply, service->address);
         node->start_time = reply_time(reply, options->start_ms);
         node->ready = options->ready(options->user);
     } else {
@@ -254,7 +239,7 @@ static void cluster_nodes(const struct service *service,
                           Souk__V1__GetClusterResponse *response)
 {
     size_t count = directory->node_count;
-    response->nodes = reply_alloc(reply, (count + 1) * sizeof *response->nodes);
+    REPLY_ROOM(reply, response->nodes, count);
     if (count == 0 && !reply->failed) {
         response->nodes[response->n_nodes++] =
             cluster_node(service, service->options.node_id, NULL, reply);
@@ -293,14 +278,14 @@ static void cluster_reply(struct edge_many *many, const struct directory *direct
     unsigned shards = cluster_shard_count(service->map);
     Souk__V1__GetClusterResponse response = SOUK__V1__GET_CLUSTER_RESPONSE__INIT;
     Souk__V1__ClusterTotals totals = SOUK__V1__CLUSTER_TOTALS__INIT;
-    response.cluster_id = reply_text(&reply, slice_from_string(service->cluster_id));
+    response.cluster_id = reply_string(&reply, service->cluster_id);
     response.map_version = service->map->version;
     response.feature_level = service_cluster_level(service);
     response.newest_feature_level = FEATURE_LEVEL_NEWEST;
     response.last_backup = last_backup_get(service->last_backup, reply.arena);
     cluster_nodes(service, directory, &reply, &response);
     response.totals = &totals;
-    response.shards = reply_alloc(&reply, (shards + 1) * sizeof *response.shards);
+    REPLY_ROOM(&reply, response.shards, shards);
     /* The directory's group is a shard only where there is a cluster. */
     unsigned shown = directory->version > 0 ? shards : shards - 1;
     for (unsigned p = 0; p < shown && !reply.failed; p++) {
@@ -366,27 +351,21 @@ RPC_INTAKE(GetCluster, edge_many, many)
 
 static void activity_metrics(struct reply *reply, Souk__V1__GetNodeActivityResponse *out)
 {
-    Souk__V1__Metric *metrics = reply_alloc(reply, METRIC_COUNT * sizeof *metrics);
-    out->metrics = reply_alloc(reply, METRIC_COUNT * sizeof *out->metrics);
+    REPLY_ARRAY(reply, out->metrics, METRIC_COUNT);
     for (unsigned i = 0; i < METRIC_COUNT && !reply->failed; i++) {
-        souk__v1__metric__init(&metrics[i]);
-        metrics[i].name =
-            reply_text(reply, slice_from_string(metric_name((enum metric)i)));
-        metrics[i].value = metric_value((enum metric)i);
-        metrics[i].sum_us = metric_sum_us((enum metric)i);
-        out->metrics[out->n_metrics++] = &metrics[i];
+        Souk__V1__Metric *each = out->metrics[out->n_metrics++];
+        souk__v1__metric__init(each);
+        each->name = reply_string(reply, metric_name((enum metric)i));
+        each->value = metric_value((enum metric)i);
+        each->sum_us = metric_sum_us((enum metric)i);
     }
 }
 
 static Souk__V1__MethodActivity *activity_method(struct reply *reply,
                                                  const struct rpc_method_count *count)
 {
-    Souk__V1__MethodActivity *method = reply_alloc(reply, sizeof *method);
-    if (method == NULL) {
-        return NULL;
-    }
-    souk__v1__method_activity__init(method);
-    method->method = reply_text(reply, slice_from_string(count->path + 1));
+    REPLY_BEGIN(reply, method, MethodActivity, method_activity);
+    method->method = reply_string(reply, count->path + 1);
     method->ended = count->ended;
     method->refused = count->refused;
     method->took_us = count->took_us;
@@ -406,7 +385,7 @@ static void activity_methods(const struct rpc_server *server, struct reply *repl
     while (rpc_server_count(server, methods, &count)) {
         methods++;
     }
-    out->methods = reply_alloc(reply, (methods + 1) * sizeof *out->methods);
+    REPLY_ROOM(reply, out->methods, methods);
     for (size_t i = 0; i < methods && !reply->failed; i++) {
         if (rpc_server_count(server, i, &count) && count.ended > 0) {
             out->methods[out->n_methods++] = activity_method(reply, &count);
@@ -425,7 +404,7 @@ RPC_INTAKE(GetNodeActivity, edge_local, local)
     }
     response.node_id = service->options.node_id;
     response.start_time = reply_time(&reply, service->options.start_ms);
-    response.version = reply_text(&reply, slice_from_string(build_info()->version));
+    response.version = reply_string(&reply, build_info()->version);
     response.clock_us = service_now().monotonic_us;
     response.latency_edges_us = edges_us;
     response.n_latency_edges_us = METRIC_BUCKETS;

@@ -10,6 +10,7 @@
 #include "server/coordinator/shard_layout.h"
 #include "server/service/call/edge.h"
 #include "server/service/call/service_private.h"
+#include "server/service/convert/reply_fields.h"
 #include "shard/base/feature_level.h"
 #include "shard/placement/plan.h"
 #include "shard/placement/split.h"
@@ -129,45 +130,38 @@ enum status cluster_take_spec(const struct shard_map *map,
 
 char *cluster_reply_role(struct reply *reply, const struct spec_node *listed)
 {
-    return reply_text(
-        reply, slice_from_string(listed != NULL && listed->reader ? "reader" : "voter"));
+    return reply_string(reply, listed != NULL && listed->reader ? "reader" : "voter");
 }
 
-Souk__V1__ClusterSpec *cluster_reply_spec(struct reply *reply,
-                                          const struct directory *directory)
+/* clang-format off */
+static REPLY_FIELDS(node_spec_reply, spec_node, NodeSpec, node_spec,
+    (STRING, name)
+    (STRING, zone)
+    (NUMBER, drain)
+    (VALUE, role, cluster_reply_role(reply, in))
+    (STRING, group))
+    /* clang-format on */
+
+    Souk__V1__ClusterSpec *cluster_reply_spec(struct reply *reply,
+                                              const struct directory *directory)
 {
     const struct spec *spec = &directory->spec;
     if (directory->generation == 0) {
         return NULL;
     }
-    Souk__V1__ClusterSpec *out = reply_alloc(reply, sizeof *out);
-    Souk__V1__ShardCounts *shards = reply_alloc(reply, sizeof *shards);
-    Souk__V1__NodeSpec **nodes =
-        (Souk__V1__NodeSpec **)reply_array(reply, spec->node_count, sizeof **nodes);
-    if (reply->failed) {
-        return NULL;
-    }
-    souk__v1__shard_counts__init(shards);
+    REPLY_BEGIN(reply, out, ClusterSpec, cluster_spec);
+    REPLY_BEGIN(reply, shards, ShardCounts, shard_counts);
     shards->_sku_case = SOUK__V1__SHARD_COUNTS___SKU_SKU;
     shards->sku = spec->sku_shards;
     shards->_customer_case = SOUK__V1__SHARD_COUNTS___CUSTOMER_CUSTOMER;
     shards->customer = spec->customer_shards;
     shards->max_bytes = spec->shard_max_bytes;
-    for (uint32_t i = 0; i < spec->node_count; i++) {
-        souk__v1__node_spec__init(nodes[i]);
-        nodes[i]->name = reply_text(reply, slice_from_string(spec->nodes[i].name));
-        nodes[i]->zone = reply_text(reply, slice_from_string(spec->nodes[i].zone));
-        nodes[i]->drain = spec->nodes[i].drain;
-        nodes[i]->role = cluster_reply_role(reply, &spec->nodes[i]);
-        nodes[i]->group = reply_text(reply, slice_from_string(spec->nodes[i].group));
-    }
-    souk__v1__cluster_spec__init(out);
     out->_replication_factor_case =
         SOUK__V1__CLUSTER_SPEC___REPLICATION_FACTOR_REPLICATION_FACTOR;
     out->replication_factor = spec->replication_factor;
     out->shards = shards;
-    out->nodes = nodes;
-    out->n_nodes = spec->node_count;
+    REPLY_EACH(reply, out, nodes, spec->node_count,
+               node_spec_reply(reply, &spec->nodes[i]));
     out->dead_after = reply_duration_us(reply, spec->dead_after_ms * 1000);
     out->paused = spec->paused;
     return out;
@@ -181,9 +175,7 @@ char *cluster_reply_name(struct reply *reply, const struct directory *directory,
     if (node_id != 0) {
         (void)snprintf(id, sizeof id, "%llu", (unsigned long long)node_id);
     }
-    return reply_text(
-        reply,
-        slice_from_string(node != NULL && node->name[0] != '\0' ? node->name : id));
+    return reply_string(reply, node != NULL && node->name[0] != '\0' ? node->name : id);
 }
 
 static void apply_add_step(void *context, const struct directory *directory,
@@ -196,10 +188,8 @@ static void apply_add_step(void *context, const struct directory *directory,
         return;
     }
     souk__v1__placement_step__init(step);
-    step->action =
-        reply_text(reply, slice_from_string(plan_action_name(planned->step.action)));
-    step->reason =
-        reply_text(reply, slice_from_string(plan_reason_name(planned->reason)));
+    step->action = reply_string(reply, plan_action_name(planned->step.action));
+    step->reason = reply_string(reply, plan_reason_name(planned->reason));
     step->shard_id = planned->step.shard_id;
     step->node = cluster_reply_name(reply, directory, planned->step.node_id);
     step->from_node = cluster_reply_name(reply, directory, planned->step.from_node_id);
@@ -230,8 +220,8 @@ static bool apply_add_splits(struct spec_apply *apply, const struct directory *d
             break;
         }
         souk__v1__placement_step__init(step);
-        step->action = reply_text(reply, slice_from_string("split_shard"));
-        step->reason = reply_text(reply, slice_from_string("shards"));
+        step->action = reply_string(reply, "split_shard");
+        step->reason = reply_string(reply, "shards");
         step->shard_id = shard_ids[i];
         apply->response.steps[apply->response.n_steps++] = step;
     }
@@ -266,7 +256,7 @@ static void apply_add_refusals(struct spec_apply *apply,
     struct reply *reply = &apply->reply;
     struct plan_room rooms[DIRECTORY_NODES_MAX];
     plan_rooms(directory, rooms);
-    response->refusals = reply_alloc(reply, DIRECTORY_NODES_MAX * sizeof(char *));
+    REPLY_ROOM(reply, response->refusals, DIRECTORY_NODES_MAX);
     for (uint32_t i = 0; i < directory->node_count; i++) {
         const struct directory_node *node = &directory->nodes[i];
         char text[REFUSAL_TEXT_BYTES];
@@ -278,8 +268,7 @@ static void apply_add_refusals(struct spec_apply *apply,
         if (!reply->failed) {
             (void)snprintf(text, sizeof text, "node %s is refused a replica: %s", name,
                            why);
-            response->refusals[response->n_refusals++] =
-                reply_text(reply, slice_from_string(text));
+            response->refusals[response->n_refusals++] = reply_string(reply, text);
         }
     }
 }
@@ -309,8 +298,8 @@ static enum status apply_preview(struct spec_apply *apply, struct directory *dir
     response->generation = directory->generation;
     response->changed = directory->generation != generation;
     response->spec = cluster_reply_spec(reply, directory);
-    response->missing_nodes = reply_alloc(reply, SPEC_NODES_MAX * sizeof(char *));
-    response->steps = reply_alloc(reply, (2 * limit + 1) * sizeof(void *));
+    REPLY_ROOM(reply, response->missing_nodes, SPEC_NODES_MAX);
+    REPLY_ROOM(reply, response->steps, 2 * limit);
     for (uint32_t i = 0; i < apply->spec.node_count && !reply->failed; i++) {
         char *name = apply->spec.nodes[i].name;
         if (directory_find_name(directory, name) == NULL && !apply->spec.nodes[i].drain) {

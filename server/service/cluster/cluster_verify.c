@@ -36,8 +36,7 @@ static void verify_reply(struct verify *verify)
     Souk__V1__VerifyShardResponse response = SOUK__V1__VERIFY_SHARD_RESPONSE__INIT;
     response.log_index = verify->index;
     response.agree = true;
-    response.replicas = (Souk__V1__ReplicaDigest **)reply_array(
-        &reply, verify->members.count, sizeof **response.replicas);
+    REPLY_ARRAY(&reply, response.replicas, verify->members.count);
     for (uint32_t i = 0; i < verify->members.count && !reply.failed; i++) {
         Souk__V1__ReplicaDigest *digest = response.replicas[response.n_replicas++];
         souk__v1__replica_digest__init(digest);
@@ -46,8 +45,7 @@ static void verify_reply(struct verify *verify)
         if (parts[i]->status == STATUS_OK) {
             digest->digest = parts[i]->answer.digest;
         } else {
-            digest->reason =
-                reply_text(&reply, slice_from_string(status_name(parts[i]->status)));
+            digest->reason = reply_string(&reply, status_name(parts[i]->status));
         }
         response.agree = response.agree && parts[i]->status == STATUS_OK &&
                          digest->digest == parts[0]->answer.digest;

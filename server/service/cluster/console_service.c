@@ -25,13 +25,12 @@ static void caller_methods(const struct rpc_server *server,
     while (rpc_server_count(server, count, &method)) {
         count++;
     }
-    out->methods = reply_alloc(reply, (count + 1) * sizeof *out->methods);
+    REPLY_ROOM(reply, out->methods, count);
     for (size_t i = 0; !reply->failed && rpc_server_count(server, i, &method); i++) {
         /* A caller without a role has come this far only if roles are not required. */
         if (credential->role == ROLE_NONE ||
             role_table_allows(role_table_find(method.path), credential)) {
-            out->methods[out->n_methods++] =
-                reply_text(reply, slice_from_string(method.path + 1));
+            out->methods[out->n_methods++] = reply_string(reply, method.path + 1);
         }
     }
 }
@@ -43,11 +42,10 @@ RPC_INTAKE(GetCaller, edge_local, local)
     Souk__V1__GetCallerResponse response = SOUK__V1__GET_CALLER_RESPONSE__INIT;
     struct reply reply = {.arena = edge->arena};
     if (credential->role != ROLE_NONE) {
-        response.role =
-            reply_text(&reply, slice_from_string(role_name(credential->role)));
+        response.role = reply_string(&reply, role_name(credential->role));
     }
-    response.name = reply_text(&reply, slice_from_string(credential->name));
-    response.location_ids = reply_alloc(&reply, (locations->size + 1) * sizeof(char *));
+    response.name = reply_string(&reply, credential->name);
+    REPLY_ROOM(&reply, response.location_ids, locations->size);
     for (size_t at = 0; at < locations->size && !reply.failed;) {
         const struct slice id = slice_from_string((const char *)locations->data + at);
         response.location_ids[response.n_location_ids++] = reply_text(&reply, id);

@@ -49,8 +49,7 @@ static void status_reply(struct edge_many *many)
         return;
     }
     response.n_shards = many->scatter.part_count;
-    response.shards = (Souk__V1__ShardEvidence **)reply_array(&reply, response.n_shards,
-                                                              sizeof **response.shards);
+    REPLY_ARRAY(&reply, response.shards, response.n_shards);
     for (size_t i = 0; i < response.n_shards; i++) {
         const struct shard_request *part = many->scatter.parts[i];
         const Souk__Internal__V1__RebuildStatus *status = part->response;

@@ -14,26 +14,22 @@ struct limit_call {
     int64_t value;
 };
 
-static void limit_describe(struct reply *reply, enum cluster_limit limit, int64_t value,
-                           Souk__V1__Limit *out)
+static Souk__V1__Limit *limit_describe(struct reply *reply, enum cluster_limit limit,
+                                       int64_t value)
 {
-    souk__v1__limit__init(out);
-    out->name = reply_text(reply, slice_from_string(cluster_limit_name(limit)));
+    REPLY_BEGIN(reply, out, Limit, limit);
+    out->name = reply_string(reply, cluster_limit_name(limit));
     out->value = value;
-    out->description = reply_text(reply, slice_from_string(cluster_limit_help(limit)));
+    out->description = reply_string(reply, cluster_limit_help(limit));
+    return out;
 }
 
 static void limit_reply_list(struct edge *edge, const struct cluster_limits *limits)
 {
     Souk__V1__ListLimitsResponse response = SOUK__V1__LIST_LIMITS_RESPONSE__INIT;
-    Souk__V1__Limit rows[CLUSTER_LIMIT_COUNT], *pointers[CLUSTER_LIMIT_COUNT];
     struct reply reply = {.arena = edge->arena};
-    for (unsigned i = 0; i < CLUSTER_LIMIT_COUNT; i++) {
-        limit_describe(&reply, (enum cluster_limit)i, limits->values[i], &rows[i]);
-        pointers[i] = &rows[i];
-    }
-    response.limits = pointers;
-    response.n_limits = CLUSTER_LIMIT_COUNT;
+    REPLY_EACH(&reply, &response, limits, CLUSTER_LIMIT_COUNT,
+               limit_describe(&reply, (enum cluster_limit)i, limits->values[i]));
     edge_reply(edge, &reply, &response.base);
 }
 
@@ -60,17 +56,16 @@ static void limit_was_set(struct shard_request *request)
 {
     struct limit_call *limit = CONTAINER_OF(request, struct limit_call, request);
     Souk__V1__SetLimitResponse response = SOUK__V1__SET_LIMIT_RESPONSE__INIT;
-    Souk__V1__Limit row;
     struct reply reply = {.arena = limit->edge.arena};
     enum status status = request->status;
-    limit_describe(&reply, limit->limit, limit->value, &row);
+    response.limit = limit_describe(&reply, limit->limit, limit->value);
     if (status != STATUS_OK || reply.failed) {
         edge_fail_status(&limit->edge, status != STATUS_OK ? status : STATUS_TOO_LARGE);
         return;
     }
-    log_event(LOG_INFO, "limit changed", LOG_STRING("name", row.name),
-              LOG_U64("value", (uint64_t)row.value));
-    response.limit = &row;
+    log_event(LOG_INFO, "limit changed",
+              LOG_STRING("name", cluster_limit_name(limit->limit)),
+              LOG_U64("value", (uint64_t)limit->value));
     edge_reply(&limit->edge, NULL, &response.base);
 }
 

@@ -47,8 +47,7 @@ static enum status purge_desk_answer(struct service *service, struct shard_call 
         runtime_purge(service->runtime, positions, request->n_positions);
     Souk__V1__NodePurge node = SOUK__V1__NODE_PURGE__INIT;
     node.done = waiting_for == NULL;
-    node.waiting_for =
-        reply_text(&reply, slice_from_string(node.done ? "" : waiting_for));
+    node.waiting_for = reply_string(&reply, node.done ? "" : waiting_for);
     return reply.failed ? STATUS_TOO_LARGE
                         : message_pack(&node.base, call->arena, &call->reply);
 }
@@ -80,8 +79,7 @@ static void purge_reply(struct edge_many *many)
     Souk__V1__PurgeErasedResponse *response = many->user;
     struct reply reply = {.arena = many->scatter.arena};
     response->n_nodes = many->scatter.part_count;
-    response->nodes = (Souk__V1__NodePurge **)reply_array(&reply, response->n_nodes,
-                                                          sizeof **response->nodes);
+    REPLY_ARRAY(&reply, response->nodes, response->n_nodes);
     response->done = true;
     for (size_t i = 0; i < response->n_nodes; i++) {
         purge_fill_node(&reply, many->scatter.parts[i], response->nodes[i]);
@@ -116,8 +114,7 @@ static void purge_positions_known(struct edge_many *many)
         return;
     }
     asked.n_positions = scatter->part_count - 1;
-    asked.positions = (Souk__V1__PurgePosition **)reply_array(&reply, asked.n_positions,
-                                                              sizeof **asked.positions);
+    REPLY_ARRAY(&reply, asked.positions, asked.n_positions);
     for (size_t i = 0; i < asked.n_positions; i++) {
         purge_fill_position(many->request, &scatter->parts[i]->call, asked.positions[i]);
     }

@@ -89,8 +89,7 @@ static void scrub_reply(struct edge_many *many)
             return;
         }
     }
-    response.nodes = (Souk__V1__NodeScrub **)reply_array(&reply, many->scatter.part_count,
-                                                         sizeof **response.nodes);
+    REPLY_ARRAY(&reply, response.nodes, many->scatter.part_count);
     for (unsigned p = 0; p < many->scatter.part_count && !reply.failed; p++) {
         const struct shard_request *part = many->scatter.parts[p];
         if (!scrub_includes(request, part->to.node_id)) {
@@ -102,9 +101,8 @@ static void scrub_reply(struct edge_many *many)
             *node = *(const Souk__V1__NodeScrub *)part->response;
         } else {
             node->reason =
-                reply_text(&reply, slice_from_string(part->status == STATUS_NOT_FOUND
-                                                         ? "UNIMPLEMENTED"
-                                                         : "NO_RESPONSE"));
+                reply_string(&reply, part->status == STATUS_NOT_FOUND ? "UNIMPLEMENTED"
+                                                                      : "NO_RESPONSE");
         }
         node->node_id = part->to.node_id;
     }

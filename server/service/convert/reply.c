@@ -6,11 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "server/service/convert/reply_fields.h"
 #include "shard/base/encode.h"
 #include "shard/base/uuid.h"
 #include "shard/inventory/kit.h"
-
-#define Souk__V1__name Souk__V1__##name
 
 static char reply_empty[1]; /* never written */
 
@@ -42,6 +41,11 @@ char *reply_text(struct reply *reply, struct slice text)
     memcpy(copy, text.data, text.size);
     copy[text.size] = '\0';
     return copy;
+}
+
+char *reply_string(struct reply *reply, const char *text)
+{
+    return reply_text(reply, slice_from_string(text));
 }
 
 Google__Protobuf__Timestamp *reply_time(struct reply *reply, int64_t ms)
@@ -90,19 +94,14 @@ char *reply_hold_id(struct reply *reply, struct inventory_hold_id id)
     return reply_text(reply, slice_of(text, INVENTORY_HOLD_ID_TEXT_BYTES));
 }
 
-Souk__V1__ReadStamp *reply_stamp(struct reply *reply, const struct replica_stamp *stamp)
-{
-    Souk__V1__ReadStamp *message = reply_take(reply, sizeof *message);
-    if (message != NULL) {
-        souk__v1__read_stamp__init(message);
-        message->shard_id = stamp->shard_id;
-        message->range_epoch = stamp->range_epoch;
-        message->log_index = stamp->log_index;
-        message->log_time = reply_time(reply, stamp->log_time_ms);
-        message->leader = !stamp->by_follower;
-    }
-    return message;
-}
+/* clang-format off */
+REPLY_FIELDS(reply_stamp, replica_stamp, ReadStamp, read_stamp,
+    (NUMBER, shard_id)
+    (NUMBER, range_epoch)
+    (NUMBER, log_index)
+    (TIME, log_time, log_time_ms)
+    (VALUE, leader, !in->by_follower))
+/* clang-format on */
 
 Souk__V1__Money *reply_money(struct reply *reply, const struct inventory_money *money)
 {
@@ -112,7 +111,7 @@ Souk__V1__Money *reply_money(struct reply *reply, const struct inventory_money *
     }
     if (message != NULL) {
         souk__v1__money__init(message);
-        message->currency = reply_text(reply, slice_from_string(money->currency));
+        message->currency = reply_string(reply, money->currency);
         message->units = money->units;
         message->nanos = money->nanos;
     }
@@ -121,8 +120,8 @@ Souk__V1__Money *reply_money(struct reply *reply, const struct inventory_money *
 
 /* --- Attributes, texts ------------------------------------------------------------- */
 
-static char **reply_texts(struct reply *reply, const struct slice *texts, uint32_t count,
-                          size_t *out_count)
+char **reply_texts(struct reply *reply, const struct slice *texts, size_t count,
+                   size_t *out_count)
 {
     char **copies = reply_alloc(reply, (count + 1) * sizeof *copies);
     *out_count = copies ? count : 0;
@@ -277,8 +276,15 @@ Souk__V1__Product *reply_product(struct reply *reply,
     return message;
 }
 
-Souk__V1__Location *reply_location(struct reply *reply,
-                                   const struct inventory_location *location)
+/* clang-format off */
+static REPLY_FIELDS(reply_routing, inventory_routing, LocationRouting, location_routing,
+    (NUMBER, priority)
+    (NUMBER, disabled)
+    (TEXT, supplied_by))
+    /* clang-format on */
+
+    Souk__V1__Location *reply_location(struct reply *reply,
+                                       const struct inventory_location *location)
 {
     Souk__V1__Location *message = reply_alloc(reply, sizeof *message);
     if (message == NULL) {
@@ -286,13 +292,7 @@ Souk__V1__Location *reply_location(struct reply *reply,
     }
     SHOW_RESOURCE(location, LOCATION_FIELDS);
     if (inventory_routing_given(&location->routing)) {
-        message->routing = reply_alloc(reply, sizeof *message->routing);
-    }
-    if (message->routing != NULL) {
-        souk__v1__location_routing__init(message->routing);
-        message->routing->priority = location->routing.priority;
-        message->routing->disabled = location->routing.disabled;
-        message->routing->supplied_by = reply_text(reply, location->routing.supplied_by);
+        message->routing = reply_routing(reply, &location->routing);
     }
     return message;
 }
@@ -314,8 +314,7 @@ static void reply_fill_level(Souk__V1__StockLevel *message, const int64_t *bucke
 static void reply_allotments(struct reply *reply, const struct inventory_level *level,
                              Souk__V1__StockLevel *message)
 {
-    message->allotments = (Souk__V1__StockAllotment **)reply_array(
-        reply, level->allotment_count, sizeof **message->allotments);
+    REPLY_ARRAY(reply, message->allotments, level->allotment_count);
     message->n_allotments = message->allotments ? level->allotment_count : 0;
     for (size_t i = 0; i < message->n_allotments; i++) {
         const struct inventory_allotment *from = &level->allotments[i];
@@ -340,11 +339,7 @@ static void reply_allotments(struct reply *reply, const struct inventory_level *
 Souk__V1__StockLevel *reply_level(struct reply *reply,
                                   const struct inventory_level *level)
 {
-    Souk__V1__StockLevel *message = reply_take(reply, sizeof *message);
-    if (message == NULL) {
-        return NULL;
-    }
-    souk__v1__stock_level__init(message);
+    REPLY_BEGIN(reply, message, StockLevel, stock_level);
     reply_fill_level(message, level->buckets);
     message->sku_id = reply_text(reply, level->sku_id);
     message->location_id = reply_text(reply, level->location_id);
@@ -360,17 +355,12 @@ Souk__V1__StockLevel *reply_level(struct reply *reply,
 
 Souk__V1__Hold *reply_hold(struct reply *reply, const struct inventory_hold *hold)
 {
-    Souk__V1__Hold *message = reply_alloc(reply, sizeof *message);
-    if (message == NULL) {
-        return NULL;
-    }
-    souk__v1__hold__init(message);
+    REPLY_BEGIN(reply, message, Hold, hold);
     message->hold_id = reply_hold_id(reply, hold->hold_id);
     message->state = (Souk__V1__HoldState)hold->state;
     message->owner = reply_text(reply, hold->owner);
     message->reference = reply_text(reply, hold->reference);
-    message->lines = (Souk__V1__HoldLine **)reply_array(reply, hold->line_count,
-                                                        sizeof **message->lines);
+    REPLY_ARRAY(reply, message->lines, hold->line_count);
     message->n_lines = message->lines ? hold->line_count : 0;
     for (size_t i = 0; i < message->n_lines; i++) {
         Souk__V1__HoldLine *line = message->lines[i];
@@ -402,21 +392,11 @@ Souk__V1__Hold *reply_hold(struct reply *reply, const struct inventory_hold *hol
     return message;
 }
 
-static void reply_leg(struct reply *reply, const struct inventory_leg *leg,
-                      Souk__V1__Movement *message)
+static Souk__V1__StockLevel *reply_buckets(struct reply *reply, const int64_t *buckets)
 {
-    Souk__V1__StockLevel *before = reply_alloc(reply, sizeof *before);
-    Souk__V1__StockLevel *after = reply_alloc(reply, sizeof *after);
-    if (before == NULL || after == NULL) {
-        return;
-    }
-    souk__v1__stock_level__init(before);
-    souk__v1__stock_level__init(after);
-    reply_fill_level(before, leg->before);
-    reply_fill_level(after, leg->after);
-    message->to_location_id = reply_text(reply, leg->location_id);
-    message->to_before = before;
-    message->to_after = after;
+    REPLY_BEGIN(reply, level, StockLevel, stock_level);
+    reply_fill_level(level, buckets);
+    return level;
 }
 
 static void reply_trace(struct reply *reply, const struct inventory_trace *trace,
@@ -438,24 +418,14 @@ static void reply_trace(struct reply *reply, const struct inventory_trace *trace
 Souk__V1__Movement *reply_movement(struct reply *reply,
                                    const struct inventory_movement *movement)
 {
-    Souk__V1__Movement *message = reply_alloc(reply, sizeof *message);
-    Souk__V1__StockLevel *before = reply_alloc(reply, sizeof *before);
-    Souk__V1__StockLevel *after = reply_alloc(reply, sizeof *after);
-    if (message == NULL || before == NULL || after == NULL) {
-        return NULL;
-    }
-    souk__v1__movement__init(message);
-    souk__v1__stock_level__init(before);
-    souk__v1__stock_level__init(after);
-    reply_fill_level(before, movement->before);
-    reply_fill_level(after, movement->after);
+    REPLY_BEGIN(reply, message, Movement, movement);
     message->sku_id = reply_text(reply, movement->sku_id);
     message->location_id = reply_text(reply, movement->location_id);
     message->reason = (Souk__V1__StockReason)movement->reason;
     message->reference = reply_text(reply, movement->reference);
     message->hold_id = reply_hold_id(reply, movement->hold_id);
-    message->before = before;
-    message->after = after;
+    message->before = reply_buckets(reply, movement->before);
+    message->after = reply_buckets(reply, movement->after);
     message->log_time = reply_time(reply, movement->log_ms);
     message->shard_id = movement->position.shard_id;
     message->log_index = movement->position.index;
@@ -463,7 +433,9 @@ Souk__V1__Movement *reply_movement(struct reply *reply,
     message->occurred_time = reply_time(reply, movement->occurred_ms);
     reply_trace(reply, &movement->trace, message);
     if (movement->to.location_id.size > 0) {
-        reply_leg(reply, &movement->to, message);
+        message->to_location_id = reply_text(reply, movement->to.location_id);
+        message->to_before = reply_buckets(reply, movement->to.before);
+        message->to_after = reply_buckets(reply, movement->to.after);
     }
     return message;
 }
@@ -473,8 +445,7 @@ Souk__V1__Movement *reply_movement(struct reply *reply,
 static void reply_customer_attributes(struct reply *reply, Souk__V1__Customer *message,
                                       const struct customer_profile *profile)
 {
-    message->attributes = (Souk__V1__Attribute **)reply_array(
-        reply, profile->attribute_count, sizeof **message->attributes);
+    REPLY_ARRAY(reply, message->attributes, profile->attribute_count);
     message->n_attributes = message->attributes ? profile->attribute_count : 0;
     for (size_t i = 0; i < message->n_attributes; i++) {
         const struct customer_attribute *attribute = &profile->attributes[i];
@@ -501,13 +472,8 @@ static void reply_customer_attributes(struct reply *reply, Souk__V1__Customer *m
 Souk__V1__Customer *reply_customer(struct reply *reply,
                                    const struct customer_profile *profile)
 {
-    Souk__V1__Customer *message = reply_alloc(reply, sizeof *message);
-    Souk__V1__Consent *consent = reply_alloc(reply, sizeof *consent);
-    if (message == NULL || consent == NULL) {
-        return NULL;
-    }
-    souk__v1__customer__init(message);
-    souk__v1__consent__init(consent);
+    REPLY_BEGIN(reply, message, Customer, customer);
+    REPLY_BEGIN(reply, consent, Consent, consent);
     consent->personalization_withdrawn = profile->personalization_withdrawn;
     consent->evidence_withdrawn = profile->evidence_withdrawn;
     if (profile->marketing_granted) {
@@ -525,36 +491,31 @@ Souk__V1__Customer *reply_customer(struct reply *reply,
     return message;
 }
 
-static Souk__V1__Money *reply_customer_money(struct reply *reply,
-                                             const struct customer_money *money)
+Souk__V1__Money *reply_customer_money(struct reply *reply, struct customer_money money)
 {
-    struct inventory_money same = {.units = money->units, .nanos = money->nanos};
-    _Static_assert(sizeof same.currency == sizeof money->currency, "both ISO 4217");
-    memcpy(same.currency, money->currency, sizeof same.currency);
+    struct inventory_money same = {.units = money.units, .nanos = money.nanos};
+    _Static_assert(sizeof same.currency == sizeof money.currency, "both ISO 4217");
+    memcpy(same.currency, money.currency, sizeof same.currency);
     return reply_money(reply, &same);
 }
 
 Souk__V1__Event *reply_event(struct reply *reply, const struct customer_event *event,
                              const char *actor_id, bool visitor)
 {
-    Souk__V1__Event *message = reply_alloc(reply, sizeof *message);
-    if (message == NULL) {
-        return NULL;
-    }
-    souk__v1__event__init(message);
+    REPLY_BEGIN(reply, message, Event, event);
     message->event_id = reply_text(reply, event->event_id);
     if (visitor) {
         message->actor_case = SOUK__V1__EVENT__ACTOR_VISITOR_ID;
-        message->visitor_id = reply_text(reply, slice_from_string(actor_id));
+        message->visitor_id = reply_string(reply, actor_id);
     } else {
         message->actor_case = SOUK__V1__EVENT__ACTOR_CUSTOMER_ID;
-        message->customer_id = reply_text(reply, slice_from_string(actor_id));
+        message->customer_id = reply_string(reply, actor_id);
     }
     message->kind = (Souk__V1__EventKind)event->kind;
     message->sku_id = reply_text(reply, event->sku_id);
     message->session_id = reply_text(reply, event->session_id);
     message->quantity = event->quantity;
-    message->price = reply_customer_money(reply, &event->price);
+    message->price = reply_customer_money(reply, event->price);
     message->occurred_time = reply_time(reply, event->occurred_ms);
     message->detail = reply_text(reply, event->detail);
     message->location_id = reply_text(reply, event->location_id);
@@ -572,10 +533,7 @@ Souk__V1__Event *reply_event(struct reply *reply, const struct customer_event *e
 
 Souk__V1__ItemStatus *reply_item_ok(struct reply *reply)
 {
-    Souk__V1__ItemStatus *status = reply_alloc(reply, sizeof *status);
-    if (status != NULL) {
-        souk__v1__item_status__init(status);
-    }
+    REPLY_BEGIN(reply, status, ItemStatus, item_status);
     return status;
 }
 
@@ -585,10 +543,9 @@ Souk__V1__ItemStatus *reply_item_status(struct reply *reply,
     Souk__V1__ItemStatus *status = reply_item_ok(reply);
     if (status != NULL && problem->status != STATUS_OK) {
         status->code = (int32_t)status_code(problem->status);
-        status->reason =
-            reply_text(reply, slice_from_string(status_name(problem->status)));
-        status->message = reply_text(reply, slice_from_string(problem->message));
-        status->field = reply_text(reply, slice_from_string(problem->field));
+        status->reason = reply_string(reply, status_name(problem->status));
+        status->message = reply_string(reply, problem->message);
+        status->field = reply_string(reply, problem->field);
     }
     return status;
 }

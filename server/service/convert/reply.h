@@ -25,6 +25,29 @@ struct reply {
     bool failed;
 };
 
+/* Declares `name`, a new empty message. If memory is out, the calling function returns NULL. */
+#define REPLY_BEGIN(reply, name, Message, message)                                       \
+    Souk__V1__##Message *const name = reply_take(reply, sizeof *(name));                 \
+    if ((name) == NULL) {                                                                \
+        return NULL;                                                                     \
+    }                                                                                    \
+    souk__v1__##message##__init(name)
+/* Gives a repeated field zeroed room for `count` items. */
+#define REPLY_ROOM(reply, field, count)                                                  \
+    ((field) = (__typeof__(field))reply_alloc(reply, ((size_t)(count) + 1) *             \
+                                                         sizeof(__typeof__(*(field)))))
+/* The same, and each item points to a message that is yet to be initialized. */
+#define REPLY_ARRAY(reply, field, count)                                                 \
+    ((field) = (__typeof__(field))reply_array(reply, count, sizeof **(field)))
+/* Fills a repeated field with the value of `item` for each `i` below `count`. */
+#define REPLY_EACH(reply, message, field, count, item)                                   \
+    do {                                                                                 \
+        REPLY_ROOM(reply, (message)->field, count);                                      \
+        for (uint32_t i = 0; i < (count) && !(reply)->failed; i++) {                     \
+            (message)->field[(message)->n_##field++] = item;                             \
+        }                                                                                \
+    } while (0)
+
 /* Zeroed; when memory is out, NULL and the reply has failed. */
 void *reply_alloc(struct reply *reply, size_t size);
 /* Not zeroed: for a message whose init function sets every byte. */
@@ -33,6 +56,9 @@ void *reply_take(struct reply *reply, size_t size);
 void **reply_array(struct reply *reply, size_t count, size_t size);
 /* Never NULL. */
 char *reply_text(struct reply *reply, struct slice text);
+char *reply_string(struct reply *reply, const char *text);
+char **reply_texts(struct reply *reply, const struct slice *texts, size_t count,
+                   size_t *out_count);
 /* NULL for 0, which stands for "none". */
 Google__Protobuf__Timestamp *reply_time(struct reply *reply, int64_t ms);
 Google__Protobuf__Duration *reply_duration_us(struct reply *reply, uint64_t us);
@@ -41,6 +67,7 @@ char *reply_hold_id(struct reply *reply, struct inventory_hold_id id);
 
 Souk__V1__ReadStamp *reply_stamp(struct reply *reply, const struct replica_stamp *stamp);
 Souk__V1__Money *reply_money(struct reply *reply, const struct inventory_money *money);
+Souk__V1__Money *reply_customer_money(struct reply *reply, struct customer_money money);
 Souk__V1__Sku *reply_sku(struct reply *reply, const struct inventory_sku *sku);
 Souk__V1__Product *reply_product(struct reply *reply,
                                  const struct inventory_product *product);

@@ -12,11 +12,7 @@ static Souk__V1__RangeCoverage *recommend_range(const struct coverage *coverage,
 {
     const struct shard_range *range = shard_map_range(coverage->map, table, index);
     const struct coverage_range *heard = &coverage->ranges[table][index];
-    Souk__V1__RangeCoverage *message = reply_alloc(reply, sizeof *message);
-    if (message == NULL) {
-        return NULL;
-    }
-    souk__v1__range_coverage__init(message);
+    REPLY_BEGIN(reply, message, RangeCoverage, range_coverage);
     message->shard_id = range->shard_id;
     message->table = (Souk__V1__ShardTable)table;
     message->start_key = range->start;
@@ -37,12 +33,8 @@ Souk__V1__Coverage *recommend_reply_coverage(struct reply *reply,
                                              const struct coverage *coverage,
                                              bool missing_only, int64_t wall_ms)
 {
-    Souk__V1__Coverage *message = reply_alloc(reply, sizeof *message);
     size_t most = 0;
-    if (message == NULL) {
-        return NULL;
-    }
-    souk__v1__coverage__init(message);
+    REPLY_BEGIN(reply, message, Coverage, coverage);
     message->fraction = coverage_fraction(coverage);
     message->missing_only = missing_only;
     message->map_version = coverage->map->version;
@@ -50,7 +42,7 @@ Souk__V1__Coverage *recommend_reply_coverage(struct reply *reply,
          table++) {
         most += coverage->asked[table] ? shard_map_count(coverage->map, table) : 0;
     }
-    message->ranges = reply_alloc(reply, (most + 1) * sizeof *message->ranges);
+    REPLY_ROOM(reply, message->ranges, most);
     for (enum shard_map_table table = SHARD_MAP_SKU; table <= SHARD_MAP_CUSTOMER;
          table++) {
         unsigned count =

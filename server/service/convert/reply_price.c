@@ -1,23 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/convert/reply_price.h"
 
+#include "server/service/convert/reply_fields.h"
 #include "shard/inventory/price_book.h"
 
-Souk__V1__ItemPrice *reply_price(struct reply *reply, const struct price_item *item)
-{
-    Souk__V1__ItemPrice *message = reply_alloc(reply, sizeof *message);
-    if (message != NULL) {
-        souk__v1__item_price__init(message);
-        message->sku_id = reply_text(reply, item->sku_id);
-        message->quantity = item->quantity;
-        message->list_price = reply_money(reply, &item->list);
-        message->offered_price = reply_money(reply, &item->offered);
-        message->promotion = reply_text(reply, item->promotion);
-        message->personalized = item->personalized;
-        message->price_list = reply_text(reply, item->price_list);
-    }
-    return message;
-}
+/* clang-format off */
+REPLY_FIELDS(reply_price, price_item, ItemPrice, item_price,
+    (TEXT, sku_id)
+    (NUMBER, quantity)
+    (MONEY, list_price, list)
+    (MONEY, offered_price, offered)
+    (TEXT, promotion)
+    (NUMBER, personalized)
+    (TEXT, price_list))
+/* clang-format on */
 
 /* --- Totals -------------------------------------------------------------------------------- */
 
@@ -46,15 +42,12 @@ static Souk__V1__Money *reply_amount(struct reply *reply, const struct price_ite
 static Souk__V1__Totals *reply_totals(struct reply *reply, const struct price_item *line,
                                       const struct sums *sums, bool refundable)
 {
-    Souk__V1__Totals *message = reply_alloc(reply, sizeof *message);
-    if (message != NULL) {
-        souk__v1__totals__init(message);
-        message->subtotal = reply_amount(reply, line, sums->subtotal);
-        message->discount = reply_amount(reply, line, sums->subtotal - sums->total);
-        message->total = reply_amount(reply, line, sums->total);
-        message->refund =
-            refundable ? reply_amount(reply, line, sums->total - sums->kept) : NULL;
-    }
+    REPLY_BEGIN(reply, message, Totals, totals);
+    message->subtotal = reply_amount(reply, line, sums->subtotal);
+    message->discount = reply_amount(reply, line, sums->subtotal - sums->total);
+    message->total = reply_amount(reply, line, sums->total);
+    message->refund =
+        refundable ? reply_amount(reply, line, sums->total - sums->kept) : NULL;
     return message;
 }
 

@@ -144,20 +144,16 @@ static Souk__V1__ExportedEvent *export_event(struct customer_export *export,
     const struct customer_history *history = &export->request.answer.history;
     const struct customer_event *event = &history->events[place];
     const struct persona_member *member = export->member;
-    Souk__V1__ExportedEvent *message = reply_alloc(reply, sizeof *message);
-    if (message != NULL) {
-        souk__v1__exported_event__init(message);
-        message->event =
-            member != NULL && member->id.size > 0
-                ? reply_event(reply, event, reply_text(reply, member->id),
-                              member->visitor)
-                : reply_event(reply, event, export->actor_id, export->visitor);
-        if (message->event != NULL && member != NULL) {
-            message->event->profile_id = reply_text(reply, member->profile_id);
-        }
-        message->record_time = reply_time(reply, history->recorded_ms[place]);
-        message->import_line = event->line;
+    REPLY_BEGIN(reply, message, ExportedEvent, exported_event);
+    message->event =
+        member != NULL && member->id.size > 0
+            ? reply_event(reply, event, reply_text(reply, member->id), member->visitor)
+            : reply_event(reply, event, export->actor_id, export->visitor);
+    if (message->event != NULL && member != NULL) {
+        message->event->profile_id = reply_text(reply, member->profile_id);
     }
+    message->record_time = reply_time(reply, history->recorded_ms[place]);
+    message->import_line = event->line;
     return message;
 }
 
@@ -166,12 +162,8 @@ static enum status export_send_page(struct customer_export *export)
     const struct customer_history *history = &export->request.answer.history;
     struct reply reply = {.arena = &export->page};
     Souk__V1__ExportCustomerResponse message = SOUK__V1__EXPORT_CUSTOMER_RESPONSE__INIT;
-    message.events =
-        reply_alloc(&reply, (history->event_count + 1) * sizeof *message.events);
-    for (uint32_t i = 0; i < history->event_count && !reply.failed; i++) {
-        message.events[i] = export_event(export, &reply, i);
-    }
-    message.n_events = history->event_count;
+    REPLY_EACH(&reply, &message, events, history->event_count,
+               export_event(export, &reply, i));
     message.stamp = reply_stamp(&reply, &export->request.call.stamp);
     return reply.failed ? STATUS_TOO_LARGE
                         : souk__v1__customer_service__export_customer__send(
@@ -183,12 +175,8 @@ static enum status export_send_redemptions(struct customer_export *export)
     const struct redemption_page *page = &export->redemptions.page;
     struct reply reply = {.arena = &export->page};
     Souk__V1__ExportCustomerResponse message = SOUK__V1__EXPORT_CUSTOMER_RESPONSE__INIT;
-    message.redemptions =
-        (Souk__V1__Redemption **)reply_alloc(&reply, page->count * sizeof(void *));
-    for (uint32_t i = 0; i < page->count && !reply.failed; i++) {
-        message.redemptions[message.n_redemptions++] =
-            redemption_reply(&reply, &page->found[i], export->profile.customer_id);
-    }
+    REPLY_EACH(&reply, &message, redemptions, page->count,
+               redemption_reply(&reply, &page->found[i], export->profile.customer_id));
     message.stamp = reply_stamp(&reply, &export->stamp);
     return reply.failed ? STATUS_TOO_LARGE
                         : souk__v1__customer_service__export_customer__send(

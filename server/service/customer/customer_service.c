@@ -118,14 +118,10 @@ static Souk__V1__ErasureProof *customer_proof(struct reply *reply,
     const struct customer_erasure *erased = &one->outcome->customer.erased;
     Souk__V1__ErasureProof *proof = reply_alloc(reply, sizeof *proof);
     const struct confirm *confirm = one->user;
-    Souk__V1__ErasureConfirmation *each =
-        reply_alloc(reply, RAFT_MEMBERS_MAX * sizeof *each);
-    Souk__V1__ErasureConfirmation **all =
-        reply_alloc(reply, RAFT_MEMBERS_MAX * sizeof *all);
     struct replica_stamp stamp = one->call.stamp;
     stamp.log_index = erased->log_index;
     stamp.log_time_ms = erased->log_ms;
-    if (proof == NULL || each == NULL || all == NULL) {
+    if (proof == NULL) {
         return NULL;
     }
     souk__v1__erasure_proof__init(proof);
@@ -135,14 +131,13 @@ static Souk__V1__ErasureProof *customer_proof(struct reply *reply,
     proof->profile_removed = erased->profile;
     proof->persona_removed = erased->persona;
     proof->owner_remains = erased->linked;
-    for (uint32_t i = 0; i < confirm->node_count; i++) {
-        souk__v1__erasure_confirmation__init(&each[i]);
-        each[i].node_id = confirm->node_ids[i];
-        each[i].log_index = erased->log_index;
-        all[i] = &each[i];
+    REPLY_ROOM(reply, proof->confirmations, confirm->node_count);
+    for (uint32_t i = 0; i < confirm->node_count && !reply->failed; i++) {
+        REPLY_BEGIN(reply, each, ErasureConfirmation, erasure_confirmation);
+        each->node_id = confirm->node_ids[i];
+        each->log_index = erased->log_index;
+        proof->confirmations[proof->n_confirmations++] = each;
     }
-    proof->confirmations = all;
-    proof->n_confirmations = confirm->node_count;
     return proof;
 }
 

@@ -205,7 +205,7 @@ void event_batch_totals(const struct event_batch *batch, struct reply *reply,
                         struct event_totals *out)
 {
     *out = (struct event_totals){0};
-    out->failures = reply_alloc(reply, (batch->count + 1) * sizeof *out->failures);
+    REPLY_ROOM(reply, out->failures, batch->count);
     if (out->failures == NULL) {
         return;
     }

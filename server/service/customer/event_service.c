@@ -25,8 +25,7 @@ static void event_recorded(struct event_batch *batch)
     response.duplicates = totals.duplicates;
     response.failures = totals.failures;
     response.n_failures = totals.failure_count;
-    response.stamps =
-        reply_alloc(&reply, (scatter->part_count + 1) * sizeof *response.stamps);
+    REPLY_ROOM(&reply, response.stamps, scatter->part_count);
     for (unsigned p = 0; p < scatter->part_count && !reply.failed; p++) {
         if (scatter->parts[p]->call.status == STATUS_OK) {
             response.stamps[response.n_stamps++] =

@@ -4,34 +4,28 @@
 #include "server/access/warehouse.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
+#include "server/service/convert/reply_fields.h"
 #include "shard/query/sku_types.h"
 #include "shard/replica/command.h"
 
-static Souk__V1__Delivery *delivery_reply(struct reply *reply,
-                                          const struct delivery_listed *listed)
-{
-    Souk__V1__Delivery *out = reply_alloc(reply, sizeof *out);
-    if (out == NULL) {
-        return NULL;
-    }
-    souk__v1__delivery__init(out);
-    out->sku_id = reply_text(reply, listed->sku_id);
-    out->location_id = reply_text(reply, listed->location_id);
-    out->reference = reply_text(reply, listed->reference);
-    out->quantity = listed->delivery.quantity;
-    out->received = listed->delivery.received;
-    out->open = out->quantity - out->received;
-    out->expected_time = reply_time(reply, listed->delivery.expected_ms);
-    out->transfer = listed->origin.transfer;
-    out->transfer_lot = reply_text(reply, listed->origin.lot);
-    out->overdue = out->open > 0 && listed->delivery.expected_ms < service_now().wall_ms;
-    return out;
-}
+/* clang-format off */
+static REPLY_FIELDS(delivery_reply, delivery_listed, Delivery, delivery,
+    (TEXT, sku_id)
+    (TEXT, location_id)
+    (TEXT, reference)
+    (NUMBER, quantity, delivery.quantity)
+    (NUMBER, received, delivery.received)
+    (VALUE, open, out->quantity - out->received)
+    (TIME, expected_time, delivery.expected_ms)
+    (NUMBER, transfer, origin.transfer)
+    (TEXT, transfer_lot, origin.lot)
+    (VALUE, overdue, out->open > 0 && in->delivery.expected_ms < service_now().wall_ms))
+    /* clang-format on */
 
-/* --- Writes -------------------------------------------------------------------------------- */
+    /* --- Writes -------------------------------------------------------------------------------- */
 
-/* The fields of any of the three requests. */
-struct delivery_request {
+    /* The fields of any of the three requests. */
+    struct delivery_request {
     const char *request_id;
     const Google__Protobuf__Timestamp *request_time;
     const char *sku_id;

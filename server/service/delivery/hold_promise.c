@@ -51,8 +51,7 @@ static enum status promises_fill(struct shard_request *part, void *user)
     asked.hold_anchor = id.anchor;
     asked.hold_unique = id.unique;
     asked.n_lines = part->item_count;
-    asked.lines = (Souk__Internal__V1__PromiseLine **)reply_array(&memory, asked.n_lines,
-                                                                  sizeof **asked.lines);
+    REPLY_ARRAY(&memory, asked.lines, asked.n_lines);
     if (memory.failed) {
         return STATUS_TOO_LARGE;
     }

@@ -27,8 +27,8 @@ static void assignments_reply(struct edge_one *one)
             experiment, persona_variant_key(&persona, one->query.customer.customer));
         if (experiment_runs(experiment, now_ms) && !response.personalization_withdrawn) {
             souk__v1__experiment_assignment__init(&each[i]);
-            each[i].experiment = reply_text(&reply, slice_from_string(experiment->name));
-            each[i].variant = reply_text(&reply, slice_from_string(arm->name));
+            each[i].experiment = reply_string(&reply, experiment->name);
+            each[i].variant = reply_string(&reply, arm->name);
             all[response.n_assignments++] = &each[i];
         }
     }

@@ -9,16 +9,11 @@ enum {
     EXPOSURE_ROWS_MAX = 100, /* of one variant */
 };
 
-static char *report_text(struct reply *reply, const char *text)
-{
-    return reply_text(reply, slice_from_string(text));
-}
-
 static char *report_arm_name(const struct report_call *call, struct reply *reply,
                              uint32_t arm)
 {
-    return report_text(reply,
-                       call->experiment != NULL ? call->experiment->arms[arm].name : "");
+    return reply_string(reply,
+                        call->experiment != NULL ? call->experiment->arms[arm].name : "");
 }
 
 static Souk__V1__ConfidenceInterval *report_interval(struct reply *reply,
@@ -27,8 +22,7 @@ static Souk__V1__ConfidenceInterval *report_interval(struct reply *reply,
     if (!interval.known) {
         return NULL;
     }
-    Souk__V1__ConfidenceInterval *out = reply_alloc(reply, sizeof *out);
-    souk__v1__confidence_interval__init(out);
+    REPLY_BEGIN(reply, out, ConfidenceInterval, confidence_interval);
     out->lower = interval.lower;
     out->upper = interval.upper;
     return out;
@@ -37,8 +31,7 @@ static Souk__V1__ConfidenceInterval *report_interval(struct reply *reply,
 static Souk__V1__SequentialComparison *report_sequential(struct reply *reply,
                                                          struct comparison in)
 {
-    Souk__V1__SequentialComparison *out = reply_alloc(reply, sizeof *out);
-    souk__v1__sequential_comparison__init(out);
+    REPLY_BEGIN(reply, out, SequentialComparison, sequential_comparison);
     out->interval = report_interval(reply, in.interval);
     out->lift_interval = report_interval(reply, in.lift_interval);
     out->p_value = in.p_value;
@@ -51,8 +44,7 @@ static Souk__V1__Comparison *report_comparison(struct reply *reply,
                                                const struct estimate *control)
 {
     const struct comparison in = statistics_compare(variant, control);
-    Souk__V1__Comparison *out = reply_alloc(reply, sizeof *out);
-    souk__v1__comparison__init(out);
+    REPLY_BEGIN(reply, out, Comparison, comparison);
     out->difference = in.difference;
     out->interval = report_interval(reply, in.interval);
     out->lift_interval = report_interval(reply, in.lift_interval);
@@ -83,8 +75,7 @@ static Souk__V1__Estimate *report_metric(const struct report_call *call,
     if (!estimate.known) {
         return NULL;
     }
-    Souk__V1__Estimate *out = reply_alloc(reply, sizeof *out);
-    souk__v1__estimate__init(out);
+    REPLY_BEGIN(reply, out, Estimate, estimate);
     out->value = estimate.value;
     out->interval = report_interval(reply, estimate.interval);
     if (control.known) {
@@ -107,13 +98,13 @@ static void report_fill_row(const struct report_call *call, struct reply *reply,
 {
     souk__v1__report_row__init(out);
     if (call->request->by_placement) {
-        out->placement = report_text(reply, call->placements[row->key.placement]);
+        out->placement = reply_string(reply, call->placements[row->key.placement]);
     }
     if (call->request->by_segment) {
         out->segment =
-            report_text(reply, row->key.segment < call->document->segment_count
-                                   ? call->document->segment_names[row->key.segment]
-                                   : "(none)");
+            reply_string(reply, row->key.segment < call->document->segment_count
+                                    ? call->document->segment_names[row->key.segment]
+                                    : "(none)");
     }
     out->variant = report_arm_name(call, reply, row->key.arm);
     out->customers = row->customers;
@@ -158,7 +149,7 @@ static Souk__V1__SampleRatio *report_sample_ratio(const struct report_call *call
     uint32_t count = assignment_arm_count(&assignment);
     double shares[ASSIGNMENT_ARMS_MAX] = {0};
     souk__v1__sample_ratio__init(out);
-    out->variants = (void *)reply_array(reply, count, sizeof **out->variants);
+    REPLY_ARRAY(reply, out->variants, count);
     out->n_variants = count;
     for (uint32_t arm = 0; arm < count; arm++) {
         Souk__V1__VariantShare *share = out->variants[arm];
@@ -184,9 +175,8 @@ static void report_fill_exposure(const struct report_call *call, struct reply *r
                                  Souk__V1__GetReportResponse *response)
 {
     struct exposure_row rows[EXPOSURE_ROWS_MAX], total;
-    response->exposure =
-        (void *)reply_array(reply, (size_t)call->report.size.arm * EXPOSURE_ROWS_MAX,
-                            sizeof **response->exposure);
+    REPLY_ARRAY(reply, response->exposure,
+                (size_t)call->report.size.arm * EXPOSURE_ROWS_MAX);
     for (uint32_t arm = 0; arm < call->report.size.arm; arm++) {
         size_t count =
             exposure_top(&call->exposure, arm, rows, EXPOSURE_ROWS_MAX, &total);
@@ -213,7 +203,7 @@ static void report_fill_cohort(const struct report_call *call, struct reply *rep
     out->start_time = reply_time(reply, call->cohort_starts[first]);
     out->variant = report_arm_name(call, reply, arm);
     out->customers = buyers[first];
-    out->periods = (void *)reply_array(reply, count - first - 1, sizeof **out->periods);
+    REPLY_ARRAY(reply, out->periods, count - first - 1);
     for (uint32_t i = first + 1; i < count; i++) {
         Souk__V1__CohortPeriod *period = out->periods[out->n_periods++];
         souk__v1__cohort_period__init(period);
@@ -226,9 +216,8 @@ static void report_fill_cohort(const struct report_call *call, struct reply *rep
 static void report_fill_cohorts(const struct report_call *call, struct reply *reply,
                                 Souk__V1__GetReportResponse *response)
 {
-    response->cohorts = (void *)reply_array(
-        reply, (size_t)call->report.size.arm * call->query.cohort_count,
-        sizeof **response->cohorts);
+    REPLY_ARRAY(reply, response->cohorts,
+                (size_t)call->report.size.arm * call->query.cohort_count);
     for (uint32_t first = 0; first < call->query.cohort_count; first++) {
         for (uint32_t arm = 0; arm < call->report.size.arm; arm++) {
             if (call->cohorts[arm].buyers[first][first] > 0) {
@@ -243,8 +232,7 @@ void report_reply(struct report_call *call)
 {
     Souk__V1__GetReportResponse response = SOUK__V1__GET_REPORT_RESPONSE__INIT;
     struct reply reply = {.arena = &call->arena};
-    response.rows =
-        (void *)reply_array(&reply, call->report.row_count, sizeof **response.rows);
+    REPLY_ARRAY(&reply, response.rows, call->report.row_count);
     for (size_t i = 0; i < call->report.slot_count; i++) {
         if (call->report.slots[i] != NULL) {
             report_fill_row(call, &reply, call->report.slots[i],

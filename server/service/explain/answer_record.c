@@ -301,53 +301,47 @@ static void answer_tell_sources(const struct answer_record *record, struct reply
                                 Souk__V1__ExplainAnswerResponse *out)
 {
     uint32_t count = record->placement.source_count;
-    Souk__V1__AnswerSource *sources = reply_alloc(reply, count * sizeof *sources);
-    out->sources = reply_alloc(reply, count * sizeof *out->sources);
+    REPLY_ARRAY(reply, out->sources, count);
     for (uint32_t i = 0; i < count && !reply->failed; i++) {
         const struct placement_source *source = &record->placement.sources[i];
-        souk__v1__answer_source__init(&sources[i]);
-        sources[i].source =
-            reply_text(reply, slice_from_string(recommend_source_name(source->source)));
-        sources[i].weight =
+        Souk__V1__AnswerSource *each = out->sources[out->n_sources++];
+        souk__v1__answer_source__init(each);
+        each->source = reply_string(reply, recommend_source_name(source->source));
+        each->weight =
             record->sources[i].weight > 0 ? record->sources[i].weight : source->weight;
-        sources[i].tier = source->tier;
-        sources[i].asked = record->sources[i].asked;
-        sources[i].candidates = record->sources[i].candidates;
-        out->sources[out->n_sources++] = &sources[i];
+        each->tier = source->tier;
+        each->asked = record->sources[i].asked;
+        each->candidates = record->sources[i].candidates;
     }
 }
 
 static void answer_tell_seeds(const struct answer_record *record, struct reply *reply,
                               Souk__V1__ExplainAnswerResponse *out)
 {
-    Souk__V1__AnswerSeed *seeds =
-        reply_alloc(reply, (record->seed_count + 1) * sizeof *seeds);
-    out->seeds = reply_alloc(reply, (record->seed_count + 1) * sizeof *out->seeds);
+    REPLY_ARRAY(reply, out->seeds, record->seed_count);
     for (uint32_t i = 0; i < record->seed_count && !reply->failed; i++) {
-        souk__v1__answer_seed__init(&seeds[i]);
-        seeds[i].sku_id = record->seeds[i].sku_id;
-        seeds[i].origin = (Souk__V1__AnswerSeedOrigin)record->seeds[i].origin;
-        out->seeds[out->n_seeds++] = &seeds[i];
+        Souk__V1__AnswerSeed *each = out->seeds[out->n_seeds++];
+        souk__v1__answer_seed__init(each);
+        each->sku_id = record->seeds[i].sku_id;
+        each->origin = (Souk__V1__AnswerSeedOrigin)record->seeds[i].origin;
     }
 }
 
 static void answer_tell_stages(const struct answer_record *record, struct reply *reply,
                                Souk__V1__ExplainAnswerResponse *out)
 {
-    Souk__V1__AnswerStage *stages = reply_alloc(reply, RECOMMEND_PHASES * sizeof *stages);
-    out->stages = reply_alloc(reply, RECOMMEND_PHASES * sizeof *out->stages);
+    REPLY_ARRAY(reply, out->stages, RECOMMEND_PHASES);
     for (unsigned i = 0; i < RECOMMEND_DONE && !reply->failed; i++) {
         const struct recommend_phase_report *report = &record->stages[i];
         if (report->rounds == 0) {
             continue;
         }
-        souk__v1__answer_stage__init(&stages[i]);
-        stages[i].stage = reply_text(
-            reply, slice_from_string(recommend_phase_text((enum recommend_phase)i)));
-        stages[i].elapsed = reply_duration_us(reply, report->elapsed_us);
-        stages[i].allowed = reply_duration_us(reply, report->allowed_us);
-        stages[i].rounds = report->rounds;
-        out->stages[out->n_stages++] = &stages[i];
+        Souk__V1__AnswerStage *each = out->stages[out->n_stages++];
+        souk__v1__answer_stage__init(each);
+        each->stage = reply_string(reply, recommend_phase_text((enum recommend_phase)i));
+        each->elapsed = reply_duration_us(reply, report->elapsed_us);
+        each->allowed = reply_duration_us(reply, report->allowed_us);
+        each->rounds = report->rounds;
     }
 }
 
@@ -372,21 +366,19 @@ static void answer_tell_reasons(const struct answer_item *item,
                                 struct answer_totals *totals, struct reply *reply,
                                 Souk__V1__RecommendedItem *out)
 {
-    Souk__V1__Reason *reasons =
-        reply_alloc(reply, (item->reason_count + 1) * sizeof *reasons);
-    out->reasons = reply_alloc(reply, (item->reason_count + 1) * sizeof *out->reasons);
+    REPLY_ARRAY(reply, out->reasons, item->reason_count);
     for (size_t i = 0; i < item->reason_count && !reply->failed; i++) {
-        souk__v1__reason__init(&reasons[i]);
-        reasons[i].kind = (Souk__V1__ReasonKind)item->reasons[i].kind;
-        reasons[i].related_sku_id = item->reasons[i].related_sku_id;
-        reasons[i].location_id = item->reasons[i].location_id;
-        reasons[i].rule = item->reasons[i].rule;
-        reasons[i].evidence_count = item->reasons[i].evidence_count;
-        reasons[i].weight = item->reasons[i].weight;
-        reasons[i].fallback = item->reasons[i].fallback;
-        reasons[i].at_least = item->reasons[i].at_least;
-        reasons[i].evidence_total = answer_total(totals, &item->reasons[i]);
-        out->reasons[out->n_reasons++] = &reasons[i];
+        Souk__V1__Reason *each = out->reasons[out->n_reasons++];
+        souk__v1__reason__init(each);
+        each->kind = (Souk__V1__ReasonKind)item->reasons[i].kind;
+        each->related_sku_id = item->reasons[i].related_sku_id;
+        each->location_id = item->reasons[i].location_id;
+        each->rule = item->reasons[i].rule;
+        each->evidence_count = item->reasons[i].evidence_count;
+        each->weight = item->reasons[i].weight;
+        each->fallback = item->reasons[i].fallback;
+        each->at_least = item->reasons[i].at_least;
+        each->evidence_total = answer_total(totals, &item->reasons[i]);
     }
 }
 
@@ -396,22 +388,15 @@ static void answer_tell_features(const struct forest *forest,
 {
     uint8_t features[FOREST_STRONGEST];
     uint32_t count = forest_strongest(forest, row, features);
-    out->strongest_features = reply_alloc(reply, FOREST_STRONGEST * sizeof(char *));
-    for (uint32_t i = 0; i < count && !reply->failed; i++) {
-        out->strongest_features[out->n_strongest_features++] =
-            reply_text(reply, slice_from_string(feature_name(features[i])));
-    }
+    REPLY_EACH(reply, out, strongest_features, count,
+               reply_string(reply, feature_name(features[i])));
 }
 
 static Souk__V1__RecommendedItem *
 answer_tell_item(const struct answer_item *item, const struct forest *forest,
                  uint32_t rank, struct answer_totals *totals, struct reply *reply)
 {
-    Souk__V1__RecommendedItem *out = reply_alloc(reply, sizeof *out);
-    if (out == NULL) {
-        return NULL;
-    }
-    souk__v1__recommended_item__init(out);
+    REPLY_BEGIN(reply, out, RecommendedItem, recommended_item);
     out->sku_id = item->sku_id;
     out->name = item->name;
     out->rank = rank;
@@ -465,7 +450,7 @@ void answer_record_explain(const struct answer_head *head, const uint64_t *total
     answer_id_format(&head->id, id);
     out->answer_id = reply_text(reply, slice_of(id, UUID_TEXT_BYTES));
     out->answer_time = reply_time(reply, record->wall_ms);
-    out->placement = reply_text(reply, slice_from_string(record->placement.name));
+    out->placement = reply_string(reply, record->placement.name);
     out->model_run = record->model_run;
     out->merchandising_version = record->rules.version;
     out->rules = rule_effects_reply(&record->rules, reply, &out->n_rules);
@@ -473,11 +458,9 @@ void answer_record_explain(const struct answer_head *head, const uint64_t *total
     answer_tell_seeds(record, reply, out);
     answer_tell_dropped(record, reply, out);
     answer_tell_stages(record, reply, out);
-    out->items = reply_alloc(reply, (record->item_count + 1) * sizeof *out->items);
-    for (size_t i = 0; i < record->item_count && !reply->failed; i++) {
-        out->items[out->n_items++] =
-            answer_tell_item(&record->items[i], forest, (uint32_t)i + 1, &left, reply);
-    }
+    REPLY_EACH(
+        reply, out, items, record->item_count,
+        answer_tell_item(&record->items[i], forest, (uint32_t)i + 1, &left, reply));
     out->coverage = recommend_reply_coverage(reply, &coverage, false, record->wall_ms);
     out->consent_used =
         recommend_reply_consent(record->consent_used, &out->n_consent_used);

@@ -22,7 +22,7 @@ struct rule_effects rule_effects_of(const struct recommend_flow *flow,
     for (uint32_t i = 0; i < rules->count; i++) {
         acted += counts[i] > 0;
     }
-    out.effects = reply_alloc(reply, (acted + 1) * sizeof *out.effects);
+    REPLY_ROOM(reply, out.effects, acted);
     for (uint32_t i = 0; out.effects != NULL && i < rules->count; i++) {
         const struct rule *rule = &rules->entries[i];
         if (counts[i] > 0) {

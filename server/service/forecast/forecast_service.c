@@ -41,16 +41,11 @@ static void forecast_reply(struct forecast_call *run, const struct replica_stamp
     struct reply reply = {.arena = run->edge->arena};
     Souk__V1__ForecastStockResponse response = SOUK__V1__FORECAST_STOCK_RESPONSE__INIT;
     size_t count = run->level_count + run->supplier_count;
-    Souk__V1__StockForecast *forecasts =
-        reply_alloc(&reply, (count + 1) * sizeof *forecasts);
-    Souk__V1__StockForecast **pointers =
-        (Souk__V1__StockForecast **)reply_alloc(&reply, (count + 1) * sizeof(void *));
+    REPLY_ARRAY(&reply, response.forecasts, count);
     for (size_t i = 0; i < count && !reply.failed; i++) {
-        pointers[i] = &forecasts[i];
         forecast_fill(&run->plan, &run->history, forecast_level(run, i), &reply,
-                      pointers[i]);
+                      response.forecasts[i]);
     }
-    response.forecasts = pointers;
     response.n_forecasts = count;
     response.next_page_token = run->next_page_token;
     response.stamp = reply_stamp(&reply, stamp);

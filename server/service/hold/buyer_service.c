@@ -197,8 +197,7 @@ static void buyers_found(struct edge_many *many)
         arena_zalloc(reply.arena, request->n_hold_ids * sizeof *owners);
     souk__v1__batch_get_buyers_response__init(response);
     response->n_buyers = request->n_hold_ids;
-    response->buyers = (Souk__V1__OrderBuyer **)reply_array(&reply, response->n_buyers,
-                                                            sizeof **response->buyers);
+    REPLY_ARRAY(&reply, response->buyers, response->n_buyers);
     for (size_t i = 0; i < response->n_buyers; i++) {
         souk__v1__order_buyer__init(response->buyers[i]);
         response->buyers[i]->hold_id = request->hold_ids[i];

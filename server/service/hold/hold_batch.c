@@ -179,13 +179,11 @@ static void hold_batch_reply(struct edge_many *many)
     struct reply reply = {.arena = many->edge.arena};
     Souk__V1__BatchCreateHoldsResponse response =
         SOUK__V1__BATCH_CREATE_HOLDS_RESPONSE__INIT;
-    Souk__V1__BatchCreateHoldsResult *results =
-        reply_alloc(&reply, batch->count * sizeof *results);
-    response.results = reply_alloc(&reply, batch->count * sizeof *response.results);
+    REPLY_ARRAY(&reply, response.results, batch->count);
     for (uint32_t i = 0; i < batch->count && !reply.failed; i++) {
-        hold_result(&reply, request->requests[i], &batch->items[i], &results[i]);
+        Souk__V1__BatchCreateHoldsResult *each = response.results[response.n_results++];
+        hold_result(&reply, request->requests[i], &batch->items[i], each);
         hold_item_count(&batch->items[i], many->edge.rpc);
-        response.results[response.n_results++] = &results[i];
     }
     if (reply.failed) {
         edge_fail_memory(&many->edge);

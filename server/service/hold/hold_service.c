@@ -93,8 +93,7 @@ RPC_REPLY(hold_created, CreateHold, create_hold)
     const struct slice unavailable = one->asked->hold_create.unavailable;
     response->hold = reply_hold(reply, &outcome->hold);
     if (unavailable.size > 0) {
-        response->unavailable_sku_ids =
-            reply_alloc(reply, unavailable.size * sizeof(char *));
+        REPLY_ROOM(reply, response->unavailable_sku_ids, unavailable.size);
     }
     for (size_t i = 0;
          !reply->failed && i < unavailable.size && i < outcome->hold.line_count; i++) {

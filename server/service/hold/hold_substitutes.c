@@ -95,25 +95,14 @@ substitutes_question(const Souk__V1__CreateHoldRequest *hold,
 {
     static char placement[] = "similar";
     const Souk__V1__HoldLine *line = hold->lines[shortage->line];
-    Souk__V1__RecommendRequest *request = reply_alloc(reply, sizeof *request);
-    Souk__V1__StockFilter *stock = reply_alloc(reply, sizeof *stock);
-    Souk__V1__Budget *budget = reply_alloc(reply, sizeof *budget);
-    char **cart = reply_alloc(reply, (hold->n_lines + 1) * sizeof *cart);
-    if (reply->failed) {
-        return NULL;
-    }
-    souk__v1__recommend_request__init(request);
-    souk__v1__stock_filter__init(stock);
-    souk__v1__budget__init(budget);
-    for (size_t i = 0; i < hold->n_lines; i++) {
-        cart[i] = hold->lines[i]->sku_id;
-    }
+    REPLY_BEGIN(reply, request, RecommendRequest, recommend_request);
+    REPLY_BEGIN(reply, stock, StockFilter, stock_filter);
+    REPLY_BEGIN(reply, budget, Budget, budget);
     request->placement = placement;
     request->count = hold->substitutes;
     request->no_personalization = true;
     request->separate_variants = true; /* another colour is often the best substitute */
-    request->cart = cart;
-    request->n_cart = hold->n_lines;
+    REPLY_EACH(reply, request, cart, hold->n_lines, hold->lines[i]->sku_id);
     request->seeds = (char **)(uintptr_t)&line->sku_id; /* read alone */
     request->n_seeds = 1;
     request->stock = stock;

@@ -60,19 +60,14 @@ static Souk__V1__OrphanKind orphan_kind(const struct inventory_claim *claim)
 static Souk__V1__Orphan *orphan_item(struct reply *reply,
                                      const struct inventory_claim *claim, bool shipped)
 {
-    Souk__V1__Orphan *out = reply_alloc(reply, sizeof *out);
-    if (out == NULL) {
-        return NULL;
-    }
-    souk__v1__orphan__init(out);
+    REPLY_BEGIN(reply, out, Orphan, orphan);
     out->kind = orphan_kind(claim);
     out->hold_id = reply_hold_id(reply, claim->hold_id);
     out->reference = reply_text(reply, claim->reference);
     out->hold_state = (Souk__V1__HoldState)claim->hold_state;
     *(claim->kind == CLAIM_PROMOTION ? &out->promotion : &out->sku_id) =
         reply_text(reply, claim->name);
-    out->lines = (Souk__V1__OrphanLine **)reply_array(reply, claim->line_count,
-                                                      sizeof **out->lines);
+    REPLY_ARRAY(reply, out->lines, claim->line_count);
     out->n_lines = out->lines != NULL ? claim->line_count : 0;
     for (size_t i = 0; i < out->n_lines; i++) {
         const struct inventory_claim_line *line = &claim->lines[i];

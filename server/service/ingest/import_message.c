@@ -420,7 +420,7 @@ void import_message_ack(const struct import_message *message, struct reply *repl
     ack->duplicates = message->duplicates;
     ack->erased = message->erased;
     ack->consent_granted = message->consent_granted;
-    ack->failures = reply_alloc(reply, (rows + 1) * sizeof *ack->failures);
+    REPLY_ROOM(reply, ack->failures, rows);
     for (size_t i = 0; i < rows && !reply->failed; i++) {
         Souk__V1__ImportFailure *failure;
         if (message->refused[i] == NULL) {

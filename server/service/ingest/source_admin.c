@@ -82,16 +82,12 @@ static enum status source_rows_gather(struct scatter *scatter, struct source_row
 static Souk__V1__StreamSource *source_reply(struct reply *reply,
                                             const Souk__Internal__V1__ListedSource *row)
 {
-    Souk__V1__StreamSource *source = reply_alloc(reply, sizeof *source);
     struct slice name = slice_of(row->name.data, row->name.len);
     char key[SOURCE_KEY_DIGITS + 1];
-    if (source == NULL) {
-        return NULL;
-    }
+    REPLY_BEGIN(reply, source, StreamSource, stream_source);
     snprintf(key, sizeof key, "%016" PRIx64 "%016" PRIx64, row->id_high, row->id_low);
-    souk__v1__stream_source__init(source);
     source->source_id = reply_text(reply, name);
-    source->key = reply_text(reply, slice_from_string(key));
+    source->key = reply_string(reply, key);
     source->catalog = hash128(name, INVENTORY_CATALOG_SOURCE_SEED).high == row->id_high;
     source->source_epoch = row->epoch;
     source->last_sequence = row->through;

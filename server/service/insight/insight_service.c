@@ -53,13 +53,6 @@ struct insight_call {
 
 /* --- The response ------------------------------------------------------------------ */
 
-static Souk__V1__Money *insight_money(struct reply *reply, struct customer_money money)
-{
-    struct inventory_money same = {.units = money.units, .nanos = money.nanos};
-    memcpy(same.currency, money.currency, sizeof same.currency);
-    return reply_money(reply, &same);
-}
-
 static void insight_fill_purchases(const struct insight_call *run,
                                    const struct activity *activity, struct reply *reply,
                                    Souk__V1__Insights *out)
@@ -68,7 +61,7 @@ static void insight_fill_purchases(const struct insight_call *run,
     double lifetime = lifetime_purchases(&activity->history, LIFETIME_DAYS);
     struct customer_money total = {0};
     out->purchases = reply_alloc(reply, sizeof *out->purchases);
-    out->spend = reply_alloc(reply, CURRENCIES_MAX * sizeof(Souk__V1__CustomerSpend *));
+    REPLY_ROOM(reply, out->spend, CURRENCIES_MAX);
     if (out->purchases == NULL || out->spend == NULL) {
         return;
     }
@@ -87,10 +80,10 @@ static void insight_fill_purchases(const struct insight_call *run,
             return;
         }
         souk__v1__customer_spend__init(spend);
-        spend->total = insight_money(reply, total);
-        spend->expected = insight_money(
+        spend->total = reply_customer_money(reply, total);
+        spend->expected = reply_customer_money(
             reply, activity_scale(&total, expected / activity->purchase_days));
-        spend->lifetime_value = insight_money(
+        spend->lifetime_value = reply_customer_money(
             reply, activity_scale(&total, lifetime / activity->purchase_days));
         out->spend[out->n_spend++] = spend;
     }
@@ -201,7 +194,7 @@ static void insight_read_skus(struct insight_call *run)
     size_t batch_max = (size_t)run->edge->service->settings->batch_max_items;
     char **ids = reply_alloc(&memory, SKUS_MAX * sizeof(char *));
     struct problem problem;
-    run->skus = reply_alloc(&memory, (run->event_count + 1) * sizeof *run->skus);
+    REPLY_ROOM(&memory, run->skus, run->event_count);
     if (ids == NULL || run->skus == NULL) {
         edge_fail_memory(run->edge);
         return;

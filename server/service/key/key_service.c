@@ -181,16 +181,9 @@ static void list_done(struct document_change *change)
     if (edge_failed(&call->edge, change->status)) {
         return;
     }
-    response.keys =
-        arena_alloc(call->edge.arena, (call->set->n_keys + 1) * sizeof(api_key *));
-    if (response.keys == NULL) {
-        edge_fail_memory(&call->edge);
-        return;
-    }
-    for (; response.n_keys < call->set->n_keys; response.n_keys++) {
-        response.keys[response.n_keys] = call->set->keys[response.n_keys]->key;
-    }
-    edge_reply(&call->edge, NULL, &response.base);
+    struct reply reply = {.arena = call->edge.arena};
+    REPLY_EACH(&reply, &response, keys, call->set->n_keys, call->set->keys[i]->key);
+    edge_reply(&call->edge, &reply, &response.base);
 }
 
 RPC_INTAKE(ListKeys, key_call, call)

@@ -2,7 +2,7 @@
 #include "server/service/persona/persona_read.h"
 
 #include "server/service/call/service_private.h"
-#include "server/service/convert/reply.h"
+#include "server/service/convert/reply_fields.h"
 #include "shard/base/feature_level.h"
 
 /* --- Reading ----------------------------------------------------------------------------- */
@@ -149,23 +149,15 @@ void persona_merged_keys(const struct persona_read *read, struct buyer_keys *key
 
 /* --- As a message ------------------------------------------------------------------------ */
 
-static Souk__V1__Preference **
-reply_preferences(struct reply *reply, const struct persona *persona, size_t *out_count)
-{
-    Souk__V1__Preference **all = (Souk__V1__Preference **)reply_array(
-        reply, persona->preference_count, sizeof **all);
-    for (uint32_t i = 0; i < persona->preference_count && !reply->failed; i++) {
-        souk__v1__preference__init(all[i]);
-        all[i]->name = reply_text(reply, persona->preferences[i].name);
-        all[i]->effect = (Souk__V1__PreferenceEffect)persona->preferences[i].effect;
-        all[i]->filter = reply_text(reply, persona->preferences[i].filter);
-    }
-    *out_count = persona->preference_count;
-    return all;
-}
+/* clang-format off */
+static REPLY_FIELDS(reply_preference, persona_preference, Preference, preference,
+    (TEXT, name)
+    (ENUM, effect)
+    (TEXT, filter))
+    /* clang-format on */
 
-static void reply_link(struct reply *reply, const struct persona_other_link *link,
-                       Souk__V1__Persona *message)
+    static void reply_link(struct reply *reply, const struct persona_other_link *link,
+                           Souk__V1__Persona *message)
 {
     if (reply->failed) {
         return;
@@ -186,10 +178,8 @@ static void reply_links(struct reply *reply, struct hash128 actor,
 {
     const struct persona *persona = &view->persona;
     size_t most = persona->link_count + view->other_link_count;
-    message->links =
-        (Souk__V1__IdentityLink **)reply_array(reply, most, sizeof **message->links);
-    message->merged_customer_ids =
-        (char **)reply_alloc(reply, (most + 1) * sizeof(char *));
+    REPLY_ARRAY(reply, message->links, most);
+    REPLY_ROOM(reply, message->merged_customer_ids, most);
     for (uint32_t i = 0; i < view->other_link_count; i++) {
         if (persona_same(view->other_links[i].holder, actor)) {
             reply_link(reply, &view->other_links[i], message);
@@ -213,21 +203,18 @@ Souk__V1__Persona *persona_reply_message(struct reply *reply,
     const struct persona_view *view = &read->view;
     const struct persona *persona = &view->persona;
     struct persona profile;
-    Souk__V1__Persona *message = reply_alloc(reply, sizeof *message);
-    if (message == NULL) {
-        return NULL;
-    }
-    souk__v1__persona__init(message);
-    message->preferences = reply_preferences(reply, persona, &message->n_preferences);
+    REPLY_BEGIN(reply, message, Persona, persona);
+    REPLY_EACH(reply, message, preferences, persona->preference_count,
+               reply_preference(reply, &persona->preferences[i]));
     reply_links(reply, read->query.actor, view, message);
-    message->profiles = (Souk__V1__SubProfile **)reply_array(
-        reply, persona->profile_count, sizeof **message->profiles);
-    for (uint32_t i = 0; i < persona->profile_count && !reply->failed; i++) {
+    REPLY_ARRAY(reply, message->profiles, persona->profile_count);
+    for (uint32_t p = 0; p < persona->profile_count && !reply->failed; p++) {
         Souk__V1__SubProfile *each = message->profiles[message->n_profiles++];
         souk__v1__sub_profile__init(each);
-        each->profile_id = reply_text(reply, persona->profiles[i]);
-        reply->failed |= persona_decode(view->rows[1 + i], &profile) != STATUS_OK;
-        each->preferences = reply_preferences(reply, &profile, &each->n_preferences);
+        each->profile_id = reply_text(reply, persona->profiles[p]);
+        reply->failed |= persona_decode(view->rows[1 + p], &profile) != STATUS_OK;
+        REPLY_EACH(reply, each, preferences, reply->failed ? 0 : profile.preference_count,
+                   reply_preference(reply, &profile.preferences[i]));
     }
     return reply->failed ? NULL : message;
 }

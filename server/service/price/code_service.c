@@ -89,7 +89,7 @@ static enum status issue_codes(struct issue *issue, struct reply *reply,
                               problem));
         }
         code_issue(issue->edge.service, &order, text);
-        codes[i]->code = reply_text(reply, slice_from_string(text));
+        codes[i]->code = reply_string(reply, text);
     }
     return STATUS_OK;
 }
@@ -100,8 +100,7 @@ static void issue_reply(void *user)
     Souk__V1__IssueCodesResponse response = SOUK__V1__ISSUE_CODES_RESPONSE__INIT;
     struct reply reply = {.arena = issue->edge.arena};
     struct problem problem;
-    response.codes = (Souk__V1__IssuedCode **)reply_array(&reply, issue->count,
-                                                          sizeof **response.codes);
+    REPLY_ARRAY(&reply, response.codes, issue->count);
     response.n_codes = issue->count;
     response.expire_time = reply_time(&reply, code_expire_ms(issue->order.day));
     enum status status = issue_codes(issue, &reply, response.codes, &problem);

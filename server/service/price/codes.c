@@ -94,7 +94,7 @@ static void code_attach(const struct service *service,
                                      (uint32_t)(day < CODE_DAY_MAX ? day : CODE_DAY_MAX),
                                      &customer};
     code_issue(service, &order, text);
-    message->code = reply_text(reply, slice_from_string(text));
+    message->code = reply_string(reply, text);
     message->code_expire_time = reply_time(reply, code_expire_ms(order.day));
 }
 
@@ -244,11 +244,7 @@ static Souk__V1__CodeReason code_reason(const struct price_run *run, uint32_t in
 Souk__V1__CodeResult *code_result(const struct price_run *run,
                                   const struct entered_code *code, struct reply *reply)
 {
-    Souk__V1__CodeResult *message = reply_alloc(reply, sizeof *message);
-    if (message == NULL) {
-        return NULL;
-    }
-    souk__v1__code_result__init(message);
+    REPLY_BEGIN(reply, message, CodeResult, code_result);
     message->status = code->status;
     uint32_t closest = 0;
     for (uint32_t i = 0, seen = 0;
@@ -257,8 +253,7 @@ Souk__V1__CodeResult *code_result(const struct price_run *run,
         if (seen == 0 || status < message->status) {
             closest = i;
             message->status = status;
-            message->promotion =
-                reply_text(reply, slice_from_string(promotion_name(run->document, i)));
+            message->promotion = reply_string(reply, promotion_name(run->document, i));
         }
     }
     if (message->status == STATUS(NOT_APPLICABLE)) {

@@ -25,8 +25,7 @@ static void history_fill(struct reply *reply, const struct price_history *histor
     const struct inventory_money prior = price_history_prior(history, now_ms);
     response->lowest_price = reply_money(reply, &lowest);
     response->prior_price = reply_money(reply, &prior);
-    response->periods = (Souk__V1__PricePeriod **)reply_array(reply, history->count,
-                                                              sizeof **response->periods);
+    REPLY_ARRAY(reply, response->periods, history->count);
     for (size_t i = 0; response->periods != NULL && i < history->count; i++) {
         const struct price_period *period = &history->periods[i];
         Souk__V1__PricePeriod *message = response->periods[response->n_periods];

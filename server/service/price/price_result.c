@@ -129,9 +129,8 @@ static void line_explain(struct reply *reply, const struct price_line *line,
 {
     const struct promotion *promotion = line->offer.promotion;
     if (message != NULL && promotion != NULL) {
-        message->description =
-            reply_text(reply, slice_from_string(promotion->description));
-        message->why = reply_text(reply, slice_from_string(promotion->why));
+        message->description = reply_string(reply, promotion->description);
+        message->why = reply_string(reply, promotion->why);
         message->floored = line->offer.discounted.floored;
     }
 }
@@ -152,9 +151,8 @@ static void share_explain(const struct price_run *run, struct reply *reply,
     for (size_t i = 0; i < totals->n_discounts; i++) {
         Souk__V1__Discount *discount = totals->discounts[i];
         if (strcmp(discount->promotion, promotion->name) == 0) {
-            discount->description =
-                reply_text(reply, slice_from_string(promotion->description));
-            discount->why = reply_text(reply, slice_from_string(promotion->why));
+            discount->description = reply_string(reply, promotion->description);
+            discount->why = reply_string(reply, promotion->why);
             discount->code =
                 code != NULL ? reply_text(reply, code->text) : discount->code;
             discount->floored |= share->floored;

@@ -73,7 +73,7 @@ static void response_add_codes(const struct quote *quote, struct reply *reply,
                                Souk__V1__QuotePricesResponse *response)
 {
     const Souk__V1__QuotePricesRequest *request = quote->request;
-    response->codes = reply_alloc(reply, (request->n_codes + 1) * sizeof(void *));
+    REPLY_ROOM(reply, response->codes, request->n_codes);
     for (size_t i = 0; i < request->n_codes && !reply->failed; i++) {
         Souk__V1__CodeResult *result =
             code_result(&quote->run, &quote->entered[i], reply);

@@ -86,15 +86,11 @@ Souk__V1__Redemption *redemption_reply(struct reply *reply,
                                        const struct redemption *found,
                                        struct slice customer_id)
 {
-    Souk__V1__Redemption *message = reply_alloc(reply, sizeof *message);
     struct price_reader reader;
     struct price_item item = {0};
-    if (message == NULL) {
-        return NULL;
-    }
+    REPLY_BEGIN(reply, message, Redemption, redemption);
     prices_open(&reader, found->prices);
     (void)prices_next_of(&reader, PRICE_USE, &item);
-    souk__v1__redemption__init(message);
     message->promotion = reply_text(reply, item.promotion);
     message->hold_id = reply_hold_id(reply, found->id.hold_id);
     message->reference = reply_text(reply, found->reference);

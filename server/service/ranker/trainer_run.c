@@ -135,8 +135,7 @@ static enum status run_train(struct run *run)
 static Souk__V1__RankingQuality *report_quality(struct reply *reply,
                                                 struct list_quality quality)
 {
-    Souk__V1__RankingQuality *out = reply_alloc(reply, sizeof *out);
-    souk__v1__ranking_quality__init(out);
+    REPLY_BEGIN(reply, out, RankingQuality, ranking_quality);
     out->ndcg = quality.ndcg;
     out->hit_rate = quality.hit_rate;
     return out;
@@ -176,7 +175,7 @@ static char *report_failure(const struct run *run, struct reply *reply)
         snprintf(text, sizeof text, "%s; check souk status, then train again",
                  status_text(run->status));
     }
-    return reply_text(reply, slice_from_string(text));
+    return reply_string(reply, text);
 }
 
 static ProtobufCBinaryData run_report(struct run *run, const ranker_state *state)
@@ -192,8 +191,7 @@ static ProtobufCBinaryData run_report(struct run *run, const ranker_state *state
         report.events = run->events;
         report.sample_fraction = (double)run->hash_max / (double)UINT64_MAX;
         report.n_evaluations = RANKER_TASKS;
-        report.evaluations = (Souk__V1__RankerEvaluation **)reply_array(
-            &reply, RANKER_TASKS, sizeof **report.evaluations);
+        REPLY_ARRAY(&reply, report.evaluations, RANKER_TASKS);
     } else {
         report.failure = report_failure(run, &reply);
     }

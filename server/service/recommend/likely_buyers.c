@@ -40,16 +40,14 @@ static void buyers_reply(struct buyers_call *call, enum status status)
     if (edge_failed(&call->edge, status)) {
         return;
     }
-    Souk__V1__LikelyBuyer *all = reply_alloc(&reply, (call->passed + 1) * sizeof *all);
-    response->buyers = (Souk__V1__LikelyBuyer **)reply_alloc(&reply, (call->passed + 1) *
-                                                                         sizeof(void *));
+    REPLY_ARRAY(&reply, response->buyers, call->passed);
     for (uint32_t i = 0; i < call->passed; i++) {
-        souk__v1__likely_buyer__init(&all[i]);
-        all[i].customer_id = call->buyers[i].customer_id;
-        all[i].score = call->buyers[i].score;
-        all[i].reason = (Souk__V1__BuyerReason)call->buyers[i].reason;
-        all[i].related_sku_id = call->buyers[i].related_sku_id;
-        response->buyers[response->n_buyers++] = &all[i];
+        Souk__V1__LikelyBuyer *each = response->buyers[response->n_buyers++];
+        souk__v1__likely_buyer__init(each);
+        each->customer_id = call->buyers[i].customer_id;
+        each->score = call->buyers[i].score;
+        each->reason = (Souk__V1__BuyerReason)call->buyers[i].reason;
+        each->related_sku_id = call->buyers[i].related_sku_id;
     }
     edge_reply(&call->edge, NULL, &response->base);
 }

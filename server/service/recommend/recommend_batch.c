@@ -151,18 +151,15 @@ static enum status batch_send(struct ordered_stream *ordered, void *user,
     struct batch_message *message = user;
     struct reply reply = {.arena = rpc_taken_arena(message->taken)};
     Souk__V1__BatchRecommendResponse response = SOUK__V1__BATCH_RECOMMEND_RESPONSE__INIT;
-    Souk__V1__BatchRecommendResult *results =
-        reply_alloc(&reply, message->count * sizeof *results);
-    response.results = reply_alloc(&reply, message->count * sizeof *response.results);
+    REPLY_ARRAY(&reply, response.results, message->count);
     batch_fit(message);
     for (uint32_t i = 0; i < message->count && !reply.failed; i++) {
         struct batch_item *item = &message->items[i];
-        souk__v1__batch_recommend_result__init(&results[i]);
-        results[i].status = item->problem != NULL
-                                ? reply_item_status(&reply, item->problem)
-                                : reply_item_ok(&reply);
-        results[i].answer = item->problem != NULL ? NULL : &item->answer;
-        response.results[response.n_results++] = &results[i];
+        Souk__V1__BatchRecommendResult *each = response.results[response.n_results++];
+        souk__v1__batch_recommend_result__init(each);
+        each->status = item->problem != NULL ? reply_item_status(&reply, item->problem)
+                                             : reply_item_ok(&reply);
+        each->answer = item->problem != NULL ? NULL : &item->answer;
     }
     if (reply.failed) {
         return check_failed(problem, STATUS_TOO_LARGE);

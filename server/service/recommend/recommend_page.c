@@ -40,7 +40,7 @@ static void slot_reply(const struct recommend_run *run, uint32_t index,
     const struct content_slot *slot = run->plan.page->slots[index];
     const struct slot_result *result = &run->flow.slots.results[index];
     souk__v1__shown_content__init(out);
-    out->slot = reply_text(reply, slice_from_string(slot->name));
+    out->slot = reply_string(reply, slot->name);
     out->answer_id = slot_answer_id(run, slot, reply);
     out->experiment = recommend_reply_trial(&result->trial, reply);
     out->consent_used = recommend_reply_consent(result->personal, &out->n_consent_used);
@@ -62,8 +62,7 @@ static void page_take_slots(struct page_call *call, const struct recommend_run *
     const struct recommend_flow *flow = &run->flow;
     Souk__V1__RecommendPageResponse *response = &call->response;
     Souk__V1__ShownContent *all = reply_alloc(reply, flow->slots.count * sizeof *all);
-    response->content =
-        (Souk__V1__ShownContent **)reply_alloc(reply, flow->slots.count * sizeof(void *));
+    REPLY_ROOM(reply, response->content, flow->slots.count);
     response->content_coverage = recommend_reply_coverage(
         reply, &flow->coverage, flow->plan.missing_ranges_only, flow->env.wall_ms);
     for (uint32_t i = 0; i < flow->slots.count && !reply->failed; i++) {

@@ -17,11 +17,8 @@
 static Souk__V1__Reason *recommend_reason(struct reply *reply,
                                           Souk__V1__RecommendedItem *message)
 {
-    Souk__V1__Reason *reason = reply_take(reply, sizeof *reason);
-    if (reason != NULL) {
-        souk__v1__reason__init(reason);
-        message->reasons[message->n_reasons++] = reason;
-    }
+    REPLY_BEGIN(reply, reason, Reason, reason);
+    message->reasons[message->n_reasons++] = reason;
     return reason;
 }
 
@@ -163,11 +160,7 @@ static Souk__V1__RecommendedItem *recommend_item(const struct recommend_run *run
 {
     const struct recommend_flow *flow = &run->flow;
     const struct recommend_shown *shown = &flow->answer.items[place];
-    Souk__V1__RecommendedItem *message = reply_take(reply, sizeof *message);
-    if (message == NULL) {
-        return NULL;
-    }
-    souk__v1__recommended_item__init(message);
+    REPLY_BEGIN(reply, message, RecommendedItem, recommended_item);
     message->rank = place + 1;
     message->score = shown->score;
     if (shown->stock != NULL && shown->stock->sku != NULL) {
@@ -233,11 +226,7 @@ static Souk__V1__RankedItem *recommend_ranked(const struct recommend_run *run,
                                               struct reply *reply)
 {
     const struct recommend_shown *shown = &run->flow.answer.items[place];
-    Souk__V1__RankedItem *message = reply_alloc(reply, sizeof *message);
-    if (message == NULL) {
-        return NULL;
-    }
-    souk__v1__ranked_item__init(message);
+    REPLY_BEGIN(reply, message, RankedItem, ranked_item);
     message->item = item;
     message->found = shown->stock != NULL && shown->stock->found;
     message->sellable = shown->sellable;
@@ -261,9 +250,8 @@ Souk__V1__ExperimentAssignment *recommend_reply_trial(const struct recommend_tri
         trial->arm != NULL ? reply_alloc(reply, sizeof *message) : NULL;
     if (message != NULL) {
         souk__v1__experiment_assignment__init(message);
-        message->experiment =
-            reply_text(reply, slice_from_string(trial->experiment->name));
-        message->variant = reply_text(reply, slice_from_string(trial->arm->name));
+        message->experiment = reply_string(reply, trial->experiment->name);
+        message->variant = reply_string(reply, trial->arm->name);
     }
     return message;
 }
@@ -321,7 +309,7 @@ void recommend_reply_rank(struct recommend_run *run, struct reply *reply,
 {
     const struct recommend_flow *flow = &run->flow;
     Souk__V1__RecommendedItem **items = recommend_reply_items(run, reply);
-    answer->items = reply_alloc(reply, (flow->answer.count + 1) * sizeof *answer->items);
+    REPLY_ROOM(reply, answer->items, flow->answer.count);
     for (uint32_t i = 0; i < flow->answer.count && !reply->failed; i++) {
         Souk__V1__RankedItem *item = recommend_ranked(run, i, items[i], reply);
         if (item != NULL) {

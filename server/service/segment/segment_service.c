@@ -47,11 +47,11 @@ static enum status segments_fill(struct segments *call,
         return STATUS_OK;
     }
     response->merchandising_version = document->version;
-    response->segments = (char **)reply_alloc(&reply, SEGMENTS_MAX * sizeof(char *));
+    REPLY_ROOM(&reply, response->segments, SEGMENTS_MAX);
     for (uint32_t i = 0; i < document->segment_count && !reply.failed; i++) {
         if (segment_set_has(&visit.segments, i)) {
             response->segments[response->n_segments++] =
-                reply_text(&reply, slice_from_string(document->segment_names[i]));
+                reply_string(&reply, document->segment_names[i]);
         }
     }
     return reply.failed ? STATUS_TOO_LARGE : STATUS_OK;

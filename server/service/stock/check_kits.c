@@ -75,9 +75,9 @@ static void fold_status(struct reply *reply, size_t line, struct slice part_id,
         reply->failed = true;
         return;
     }
-    kit->status->message = reply_text(reply, slice_from_string(problem.message));
+    kit->status->message = reply_string(reply, problem.message);
     kit->failed_part_id = reply_text(reply, part_id);
-    kit->status->field = reply_text(reply, slice_from_string(field));
+    kit->status->field = reply_string(reply, field);
 }
 
 /* A preorder is refused if a part has no units from the date of the others on. */

@@ -526,8 +526,7 @@ static bool count_get_fill(const struct edge_many *many, struct reply *reply,
                            Souk__V1__GetCountResponse *response)
 {
     bool found = false;
-    response->differences =
-        reply_alloc(reply, COUNT_DIFFERENCES_MAX * sizeof *response->differences);
+    REPLY_ROOM(reply, response->differences, COUNT_DIFFERENCES_MAX);
     for (unsigned p = 0; p < many->scatter.part_count && !reply->failed; p++) {
         const struct inventory_open_count *count =
             many->scatter.parts[p]->answer.inventory.open_count;

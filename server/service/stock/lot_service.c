@@ -5,7 +5,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/refusal.h"
-#include "server/service/convert/reply.h"
+#include "server/service/convert/reply_fields.h"
 #include "shard/base/feature_level.h"
 #include "shard/query/sku_types.h"
 
@@ -16,26 +16,20 @@ struct lot_listing {
     struct lot_query query;
 };
 
-static Souk__V1__Lot *lot_reply(struct reply *reply, const struct inventory_lot *row)
-{
-    Souk__V1__Lot *out = reply_alloc(reply, sizeof *out);
-    if (out == NULL) {
-        return NULL;
-    }
-    souk__v1__lot__init(out);
-    out->sku_id = reply_text(reply, row->sku_id);
-    out->location_id = reply_text(reply, row->location_id);
-    out->lot = reply_text(reply, row->lot);
-    out->serial = reply_text(reply, row->serial);
-    out->expire_time = reply_time(reply, row->expire_ms);
-    out->on_hand = row->buckets[STOCK_BUCKET_ON_HAND];
-    out->damaged = row->buckets[STOCK_BUCKET_DAMAGED];
-    out->quality_control = row->buckets[STOCK_BUCKET_QUALITY_CONTROL];
-    out->incoming = row->buckets[STOCK_BUCKET_INCOMING];
-    return out;
-}
+/* clang-format off */
+static REPLY_FIELDS(lot_reply, inventory_lot, Lot, lot,
+    (TEXT, sku_id)
+    (TEXT, location_id)
+    (TEXT, lot)
+    (TEXT, serial)
+    (TIME, expire_time, expire_ms)
+    (NUMBER, on_hand, buckets[STOCK_BUCKET_ON_HAND])
+    (NUMBER, damaged, buckets[STOCK_BUCKET_DAMAGED])
+    (NUMBER, quality_control, buckets[STOCK_BUCKET_QUALITY_CONTROL])
+    (NUMBER, incoming, buckets[STOCK_BUCKET_INCOMING]))
+    /* clang-format on */
 
-static void listing_got(struct scatter *scatter)
+    static void listing_got(struct scatter *scatter)
 {
     struct lot_listing *listing = CONTAINER_OF(scatter, struct lot_listing, scatter);
     struct pager *pager = &listing->pager;

@@ -115,12 +115,8 @@ static Souk__V1__AvailabilityResult *check_result(struct reply *reply,
                                                   size_t index,
                                                   const struct inventory_check *check)
 {
-    Souk__V1__AvailabilityResult *result = reply_alloc(reply, sizeof *result);
     struct problem problem = {.status = STATUS_OK};
-    if (result == NULL) {
-        return NULL;
-    }
-    souk__v1__availability_result__init(result);
+    REPLY_BEGIN(reply, result, AvailabilityResult, availability_result);
     if (check->status != STATUS_OK) {
         check_problem(line, index, check, &problem);
     }
@@ -142,7 +138,7 @@ static void check_fill(const struct edge_many *many, struct reply *reply,
                        Souk__V1__CheckAvailabilityResponse *response)
 {
     const Souk__V1__CheckAvailabilityRequest *request = many->request;
-    response->results = reply_alloc(reply, request->n_lines * sizeof *response->results);
+    REPLY_ROOM(reply, response->results, request->n_lines);
     response->stamps = edge_many_stamps(many, reply, &response->n_stamps);
     response->all_available = true;
     for (unsigned p = 0; p < many->scatter.part_count && !reply->failed; p++) {

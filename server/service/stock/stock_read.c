@@ -45,9 +45,8 @@ static void stock_fill_levels(struct edge_many *many, struct reply *reply,
         levels += many->scatter.parts[p]->answer.inventory.level_count;
         missing += many->scatter.parts[p]->answer.inventory.missing_count;
     }
-    response->levels = reply_alloc(reply, (levels + 1) * sizeof *response->levels);
-    response->missing_sku_ids =
-        reply_alloc(reply, (missing + 1) * sizeof *response->missing_sku_ids);
+    REPLY_ROOM(reply, response->levels, levels);
+    REPLY_ROOM(reply, response->missing_sku_ids, missing);
     const Souk__V1__BatchGetStockLevelsRequest *request = many->request;
     response->unavailable_sku_ids =
         edge_many_unavailable(many, request->sku_ids, request->n_sku_ids, reply,

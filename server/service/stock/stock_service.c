@@ -46,30 +46,28 @@ static void stock_batch_adjusted(struct edge_many *many)
     struct reply reply = {.arena = many->edge.arena};
     Souk__V1__BatchAdjustStockResponse response =
         SOUK__V1__BATCH_ADJUST_STOCK_RESPONSE__INIT;
-    Souk__V1__BatchAdjustStockResult *results =
-        reply_alloc(&reply, batch->count * sizeof *results);
-    response.results = reply_alloc(&reply, batch->count * sizeof *response.results);
+    REPLY_ARRAY(&reply, response.results, batch->count);
     batch_collect(batch);
     for (uint32_t i = 0; i < batch->count && !reply.failed; i++) {
         const struct batch_item *item = &batch->items[i];
         struct refusal_names names;
         struct problem problem;
-        souk__v1__batch_adjust_stock_result__init(&results[i]);
+        Souk__V1__BatchAdjustStockResult *each = response.results[response.n_results++];
+        souk__v1__batch_adjust_stock_result__init(each);
         refusal_names_of_adjust(request->requests[i], &names);
         if (batch_item_problem(item, &names, &problem) != STATUS_OK) {
             rpc_call_count_error(many->edge.rpc, problem.status);
-            results[i].status = reply_item_status(&reply, &problem);
+            each->status = reply_item_status(&reply, &problem);
         } else {
-            results[i].status = reply_item_ok(&reply);
+            each->status = reply_item_ok(&reply);
         }
         if (item->outcome != NULL) {
-            results[i].replayed = item->outcome->inventory.replayed;
-            results[i].superseded = item->outcome->inventory.superseded;
-            results[i].level = item->outcome->inventory.has_level
-                                   ? reply_level(&reply, &item->outcome->inventory.level)
-                                   : NULL;
+            each->replayed = item->outcome->inventory.replayed;
+            each->superseded = item->outcome->inventory.superseded;
+            each->level = item->outcome->inventory.has_level
+                              ? reply_level(&reply, &item->outcome->inventory.level)
+                              : NULL;
         }
-        response.results[response.n_results++] = &results[i];
     }
     if (reply.failed) {
         edge_fail_memory(&many->edge);

@@ -11,6 +11,7 @@
 #include "proto/souk/v1/timeline.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
+#include "server/service/convert/reply_fields.h"
 #include "server/service/convert/reply_trigger.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/persona/persona_read.h"
@@ -93,43 +94,27 @@ static void listing_add(struct listing *listing, struct entry entry)
 static Souk__V1__ShownRecommendation *reply_answer(struct reply *reply,
                                                    const struct timeline_answer *answer)
 {
-    Souk__V1__ShownRecommendation *out = reply_alloc(reply, sizeof *out);
-    char **sku_ids =
-        (char **)reply_alloc(reply, (answer->sku_count + 1) * sizeof *sku_ids);
     char id[UUID_TEXT_BYTES + 1];
-    if (reply->failed) {
-        return NULL;
-    }
-    souk__v1__shown_recommendation__init(out);
+    REPLY_BEGIN(reply, out, ShownRecommendation, shown_recommendation);
     uuid_format(answer->answer_id, id);
-    out->answer_id = reply_text(reply, slice_from_string(id));
-    for (out->sku_ids = sku_ids; out->n_sku_ids < answer->sku_count; out->n_sku_ids++) {
-        sku_ids[out->n_sku_ids] = reply_text(reply, answer->sku_ids[out->n_sku_ids]);
-    }
+    out->answer_id = reply_string(reply, id);
+    out->sku_ids =
+        reply_texts(reply, answer->sku_ids, answer->sku_count, &out->n_sku_ids);
     return out;
 }
 
-static Souk__V1__ExperimentAssignment *reply_variant(struct reply *reply,
-                                                     const struct entry *entry)
-{
-    Souk__V1__ExperimentAssignment *out = reply_alloc(reply, sizeof *out);
-    if (out != NULL) {
-        souk__v1__experiment_assignment__init(out);
-        out->experiment = reply_text(reply, slice_from_string(entry->variant.experiment));
-        out->variant = reply_text(reply, slice_from_string(entry->variant.name));
-    }
-    return out;
-}
+/* clang-format off */
+static REPLY_FIELDS(reply_variant, entry, ExperimentAssignment, experiment_assignment,
+    (STRING, experiment, variant.experiment)
+    (STRING, variant, variant.name))
+    /* clang-format on */
 
-static Souk__V1__TimelineEntry *
-reply_entry(struct reply *reply, const struct listing *listing, const struct entry *entry)
+    static Souk__V1__TimelineEntry *reply_entry(struct reply *reply,
+                                                const struct listing *listing,
+                                                const struct entry *entry)
 {
     const struct persona_member *member = entry->member;
-    Souk__V1__TimelineEntry *out = reply_alloc(reply, sizeof *out);
-    if (out == NULL) {
-        return NULL;
-    }
-    souk__v1__timeline_entry__init(out);
+    REPLY_BEGIN(reply, out, TimelineEntry, timeline_entry);
     out->time = reply_time(reply, entry->place.create_ms);
     *(member->visitor ? &out->visitor_id : &out->merged_customer_id) =
         reply_text(reply, member->id);

@@ -48,8 +48,7 @@ static enum status holds_send_snapshot(struct watch *watch, struct watch_part *p
     struct reply reply = {.arena = &part->arena};
     Souk__V1__WatchHoldsResponse message = SOUK__V1__WATCH_HOLDS_RESPONSE__INIT;
     Souk__V1__HoldSnapshot snapshot = SOUK__V1__HOLD_SNAPSHOT__INIT;
-    snapshot.holds =
-        reply_alloc(&reply, (answer->hold_count + 1) * sizeof *snapshot.holds);
+    REPLY_ROOM(&reply, snapshot.holds, answer->hold_count);
     for (uint32_t i = 0; i < answer->hold_count && !reply.failed; i++) {
         if (warehouse_sees_hold(watch_warehouse(watch), &answer->holds[i])) {
             snapshot.holds[snapshot.n_holds++] =
@@ -68,16 +67,13 @@ static enum status holds_send_snapshot(struct watch *watch, struct watch_part *p
 static Souk__V1__HoldChange *holds_change(const struct watch *watch, struct reply *reply,
                                           const struct inventory_hold_event *event)
 {
-    Souk__V1__HoldChange *change = reply_alloc(reply, sizeof *change);
-    if (change != NULL) {
-        souk__v1__hold_change__init(change);
-        change->kind = (Souk__V1__HoldChangeKind)event->kind;
-        change->hold = warehouse_reply_hold(watch_warehouse(watch), reply, &event->hold);
-        change->log_time = reply_time(reply, event->log_ms);
-        change->shard_id = event->position.shard_id;
-        change->log_index = event->position.index;
-        change->log_sub = event->position.sub;
-    }
+    REPLY_BEGIN(reply, change, HoldChange, hold_change);
+    change->kind = (Souk__V1__HoldChangeKind)event->kind;
+    change->hold = warehouse_reply_hold(watch_warehouse(watch), reply, &event->hold);
+    change->log_time = reply_time(reply, event->log_ms);
+    change->shard_id = event->position.shard_id;
+    change->log_index = event->position.index;
+    change->log_sub = event->position.sub;
     return change;
 }
 
@@ -87,8 +83,7 @@ static enum status holds_send_changes(struct watch *watch, struct watch_part *pa
     struct reply reply = {.arena = &part->arena};
     Souk__V1__WatchHoldsResponse message = SOUK__V1__WATCH_HOLDS_RESPONSE__INIT;
     Souk__V1__HoldChanges changes = SOUK__V1__HOLD_CHANGES__INIT;
-    changes.changes =
-        reply_alloc(&reply, (answer->hold_event_count + 1) * sizeof *changes.changes);
+    REPLY_ROOM(&reply, changes.changes, answer->hold_event_count);
     for (uint32_t i = 0; i < answer->hold_event_count && !reply.failed; i++) {
         if (warehouse_sees_hold(watch_warehouse(watch), &answer->hold_events[i].hold)) {
             changes.changes[changes.n_changes++] =

@@ -77,8 +77,7 @@ static enum status stock_send_levels(struct watch *watch, struct watch_part *par
     struct reply reply = {.arena = &part->arena};
     Souk__V1__WatchStockResponse message = SOUK__V1__WATCH_STOCK_RESPONSE__INIT;
     Souk__V1__StockSnapshot snapshot = SOUK__V1__STOCK_SNAPSHOT__INIT;
-    snapshot.levels =
-        reply_alloc(&reply, (answer->level_count + 1) * sizeof *snapshot.levels);
+    REPLY_ROOM(&reply, snapshot.levels, answer->level_count);
     for (uint32_t i = 0; i < answer->level_count && !reply.failed; i++) {
         if (watch_wants_location(watch, answer->levels[i].location_id)) {
             snapshot.levels[snapshot.n_levels++] =
@@ -138,8 +137,7 @@ static void watch_changes(const struct watch *watch,
                           const struct inventory_answer *answer, struct reply *reply,
                           Souk__V1__StockChanges *out)
 {
-    out->changes =
-        reply_alloc(reply, (answer->movement_count + 1) * sizeof *out->changes);
+    REPLY_ROOM(reply, out->changes, answer->movement_count);
     for (uint32_t i = 0; i < answer->movement_count && !reply->failed; i++) {
         Souk__V1__StockChange *change = watch_change(watch, &answer->movements[i], reply);
         if (change != NULL) {
