@@ -72,7 +72,7 @@
         UNARY(Experiment, GetReport, get_report, RULE_ANALYST | RULE_SHEDDABLE, LEVEL_IN_INTAKE) \
     SERVICE(Forecast, forecast) \
         UNARY(Forecast, ForecastStock, forecast_stock, RULE_WAREHOUSE | RULE_ANALYST, ANY_LEVEL) \
-        UNARY(Forecast, ReviewStock, review_stock, RULE_ANALYST | RULE_SHEDDABLE, ANY_LEVEL) \
+        UNARY(Forecast, ReviewStock, review_stock, RULE_ANALYST | RULE_SHEDDABLE, LEVEL_IN_INTAKE) \
     SERVICE(Hold, hold) \
         UNARY(Hold, CreateHold, create_hold, RULE_STOREFRONT | RULE_URGENT, ANY_LEVEL) \
         UNARY(Hold, BatchCreateHolds, batch_create_holds, RULE_STOREFRONT | RULE_URGENT, ANY_LEVEL) \

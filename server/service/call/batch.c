@@ -21,8 +21,7 @@ enum status batch_begin(struct batch **out_batch, struct edge_many *many, size_t
     }
     if (batch == NULL || batch->commands == NULL || batch->keys == NULL ||
         batch->places == NULL || batch->items == NULL) {
-        return problem_set(problem, STATUS_TOO_LARGE, "requests", "%s",
-                           status_text(STATUS_TOO_LARGE));
+        return check_failed(problem, "requests", STATUS_TOO_LARGE);
     }
     many->user = batch;
     *out_batch = batch;
@@ -87,7 +86,7 @@ enum status batch_item_problem(const struct batch_item *item,
     } else if (item->outcome != NULL && item->outcome->kind == REPLICA_SKU) {
         refusal_of_outcome(&item->outcome->inventory, names, out);
     } else {
-        check_failed(out, item->status);
+        check_failed(out, "", item->status);
     }
     return out->status;
 }

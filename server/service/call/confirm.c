@@ -71,3 +71,11 @@ void confirm_start(struct confirm *confirm)
     confirm->nodes.query.kind = REPLICA_QUERY_STATUS;
     shard_request_send(&confirm->nodes, confirm_nodes_known);
 }
+
+void confirm_metadata(struct confirm *confirm, const struct edge *edge, uint64_t index,
+                      void (*done)(struct confirm *confirm))
+{
+    *confirm = (struct confirm){
+        .edge = edge, .shard_id = DIRECTORY_SHARD_ID, .index = index, .done = done};
+    confirm_start(confirm);
+}

@@ -34,5 +34,8 @@ struct confirm {
 
 /* All but "in" is zero. `done` runs once, whatever fails. */
 void confirm_start(struct confirm *confirm);
+/* Fills in the struct for an entry of the metadata group, and starts. */
+void confirm_metadata(struct confirm *confirm, const struct edge *edge, uint64_t index,
+                      void (*done)(struct confirm *confirm));
 
 #endif

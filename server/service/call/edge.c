@@ -58,7 +58,7 @@ void edge_fail(struct edge *edge, const struct problem *problem)
 void edge_fail_status(struct edge *edge, enum status status)
 {
     struct problem problem;
-    check_failed(&problem, status);
+    check_failed(&problem, "", status);
     edge_fail(edge, &problem);
 }
 
@@ -198,13 +198,6 @@ void edge_fail_again(struct edge *edge, const struct problem *problem, bool repl
     edge_fail(edge, problem);
 }
 
-void edge_fail_decided(struct edge *edge, enum status status, bool replayed)
-{
-    struct problem problem;
-    check_failed(&problem, status);
-    edge_fail_again(edge, &problem, replayed);
-}
-
 void edge_trailers(struct edge *edge, const struct replica_stamp *stamps, unsigned count,
                    bool replayed)
 {
@@ -306,7 +299,7 @@ static enum status edge_take_token(struct edge *edge, struct slice bytes,
     TRY(session_token_decode(bytes, service->incarnation, UINT64_MAX, &token, problem));
     if (edge->seen == NULL) {
         edge->seen = arena_copy(edge->arena, &token, sizeof token);
-        return edge->seen ? STATUS_OK : check_failed(problem, STATUS_TOO_LARGE);
+        return edge->seen ? STATUS_OK : check_failed(problem, "", STATUS_TOO_LARGE);
     }
     for (unsigned i = 0; i < token.count; i++) {
         session_token_add(edge->seen, token.marks[i].shard_id, token.marks[i].index);
@@ -434,7 +427,7 @@ void edge_fail_call(struct edge *edge, const struct shard_call *call, enum statu
         problem_set(&problem, status, "", "shard %" PRIu64 ": %s", call->shard_id,
                     status_text(status));
     } else {
-        check_failed(&problem, status);
+        check_failed(&problem, "", status);
     }
     edge_fail(edge, &problem);
 }
@@ -443,8 +436,9 @@ void edge_refuse(struct edge_one *one)
 {
     struct refusal_names names = {.prefix = ""};
     if (one->outcome->kind != REPLICA_SKU) {
-        edge_fail_decided(&one->edge, one->outcome->status,
-                          one->outcome->customer.replayed);
+        struct problem problem;
+        (void)check_failed(&problem, "", one->outcome->status);
+        edge_fail_again(&one->edge, &problem, one->outcome->customer.replayed);
         return;
     }
     if (one->asked != NULL) {
@@ -562,7 +556,7 @@ static void edge_fail_missing(struct edge_one *one)
     } else if (query->sku_count > 0) {
         refusal_missing(&problem, "sku_id", "SKU", query->sku_ids[0], "UpsertSku");
     } else {
-        check_failed(&problem, STATUS_NOT_FOUND);
+        check_failed(&problem, "", STATUS_NOT_FOUND);
     }
     edge_fail(&one->edge, &problem);
 }
@@ -610,11 +604,8 @@ void edge_ask(struct edge_one *one, enum shard_map_table table, uint64_t hash,
     edge_submit(&one->edge, &one->call, edge_ask_done);
 }
 
-void edge_ask_inventory(struct edge_one *one, struct slice id,
-                        const struct inventory_query *query, edge_finish *finish)
+void edge_ask_owner(struct edge_one *one, struct slice id, edge_finish *finish)
 {
-    one->query =
-        (struct replica_query){.kind = REPLICA_QUERY_INVENTORY, .inventory = *query};
     edge_ask(one, SHARD_MAP_SKU, hash64(id, one->edge.service->map->hash_seed), finish);
 }
 

@@ -88,8 +88,6 @@ void edge_fail_status(struct edge *edge, enum status status);
 MUST_USE bool edge_failed(struct edge *edge, enum status status);
 /* The same for a refusal that may be a remembered one. */
 void edge_fail_again(struct edge *edge, const struct problem *problem, bool replayed);
-/* The same for what a customer shard decided. */
-void edge_fail_decided(struct edge *edge, enum status status, bool replayed);
 /* The request is too large for what is left of the call's memory. */
 void edge_fail_memory(struct edge *edge);
 /* The same error, for an intake to return. */
@@ -126,6 +124,11 @@ void edge_trailers(struct edge *edge, const struct replica_stamp *stamps, unsign
 MUST_USE enum status edge_check_seen(const struct edge *edge,
                                      const struct replica_stamp *stamp,
                                      struct problem *problem);
+
+/* A query of the kind INVENTORY_QUERY_<KIND>, with these members of struct inventory_query. */
+#define INVENTORY_READ(KIND, ...)                                                        \
+    ((struct replica_query){.kind = REPLICA_QUERY_INVENTORY,                             \
+                            .inventory = {.kind = INVENTORY_QUERY_##KIND, __VA_ARGS__}})
 
 struct edge_one;
 typedef void edge_finish(struct edge_one *one);
@@ -173,9 +176,8 @@ void edge_refuse(struct edge_one *one);
 /* Asks one->query of the owner of a key. */
 void edge_ask(struct edge_one *one, enum shard_map_table table, uint64_t hash,
               edge_finish *finish);
-/* The same for an inventory query, of the shard that owns `id`. */
-void edge_ask_inventory(struct edge_one *one, struct slice id,
-                        const struct inventory_query *query, edge_finish *finish);
+/* The same for the SKU shard that owns an id. */
+void edge_ask_owner(struct edge_one *one, struct slice id, edge_finish *finish);
 /* Sends the response with the trailers of the shard's stamp and outcome. */
 void edge_one_reply(struct edge_one *one, const struct reply *reply,
                     const ProtobufCMessage *response);

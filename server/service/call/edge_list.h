@@ -87,6 +87,14 @@ struct edge_listing {
     void (*finish)(struct edge_list *list);
 };
 
+/* Defines the `item` of an inventory list, which converts each of the answer's `items`. */
+#define EDGE_LIST_ITEM(name, items, convert)                                             \
+    static void *name(const struct edge_list *list, struct reply *reply,                 \
+                      const struct edge_page *page, uint32_t index)                      \
+    {                                                                                    \
+        (void)list;                                                                      \
+        return convert(reply, &page->answer.inventory.items[index]);                     \
+    }
 /* The members of a listing that come straight from its request. */
 #define EDGE_LIST_REQUEST(request)                                                       \
     .page_size = (request)->page_size, .page_token = (request)->page_token,              \

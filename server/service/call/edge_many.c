@@ -2,7 +2,6 @@
 #include "server/service/call/edge_many.h"
 
 #include "proto/pack/pack.h"
-#include "server/service/convert/refusal.h"
 #include "server/service/service_state.h"
 
 struct edge_many *edge_many_from(struct edge *edge, const void *request)
@@ -216,6 +215,14 @@ void edge_many_trailers(struct edge_many *many)
     edge_trailers(&many->edge, stamps, scatter_stamps(&many->scatter, stamps), false);
 }
 
+void edge_many_reply(struct edge_many *many, const struct reply *reply,
+                     const ProtobufCMessage *response)
+{
+    struct replica_stamp stamps[SESSION_TOKEN_SHARDS_MAX];
+    edge_reply_stamped(&many->edge, reply, response, stamps,
+                       scatter_stamps(&many->scatter, stamps), false);
+}
+
 void edge_many_write_trailers(struct edge_many *many)
 {
     struct replica_stamp stamps[SESSION_TOKEN_SHARDS_MAX];
@@ -224,4 +231,18 @@ void edge_many_write_trailers(struct edge_many *many)
         replayed = replayed && many->scatter.parts[p]->outcomes[0].inventory.replayed;
     }
     edge_trailers(&many->edge, stamps, scatter_stamps(&many->scatter, stamps), replayed);
+}
+
+enum status edge_ids(struct edge *edge, const char *field, char *const *texts,
+                     size_t count, struct slice **out, struct problem *problem)
+{
+    struct slice *ids = arena_alloc(edge->arena, (count + 1) * sizeof *ids);
+    TRY(check_count(field, count, 0, (size_t)edge->service->settings->batch_max_items,
+                    problem));
+    TRY(check_allocated(field, ids, problem));
+    for (size_t i = 0; i < count; i++) {
+        TRY(check_id_at((struct check_place){field, i, ""}, texts[i], &ids[i], problem));
+    }
+    *out = ids;
+    return STATUS_OK;
 }

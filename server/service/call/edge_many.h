@@ -49,9 +49,15 @@ Souk__V1__ReadStamp **edge_many_stamps(const struct edge_many *many, struct repl
 void edge_many_trailers(struct edge_many *many);
 /* The same for one command on each shard; a replay if it is one on all of them. */
 void edge_many_write_trailers(struct edge_many *many);
+/* edge_reply with edge_many_trailers. */
+void edge_many_reply(struct edge_many *many, const struct reply *reply,
+                     const ProtobufCMessage *response);
 /* Whether the response to a batch read may be sent: it was built whole, and is within
  * message_max_bytes. If not, the call is answered with how to ask for less. */
 MUST_USE bool edge_many_fits(struct edge_many *many, const struct reply *reply,
                              const ProtobufCMessage *response);
+/* Ids of a repeated field, checked: at most batch_max_items. */
+MUST_USE enum status edge_ids(struct edge *edge, const char *field, char *const *texts,
+                              size_t count, struct slice **out, struct problem *problem);
 
 #endif

@@ -35,7 +35,7 @@ struct handler_row {
     const char *feature; /* what needs the level; NULL: the RPC itself */
 };
 
-/* Reads the session header, checks the level, allocates the state and runs the intake. */
+/* Reads the session header, allocates the state, checks the level and runs the intake. */
 void handler_serve(const struct handler_row *row, struct service *service,
                    struct rpc_call *rpc, const void *request);
 

@@ -132,11 +132,8 @@ static void page_compare(struct scatter *scatter)
 static enum status page_fill(struct shard_request *part, void *user)
 {
     const struct location_repair *repair = user;
-    part->query = (struct replica_query){
-        .kind = REPLICA_QUERY_INVENTORY,
-        .inventory = {.kind = INVENTORY_QUERY_LOCATION_LIST,
-                      .page_size = PAGE_LOCATIONS,
-                      .page_token = buffer_slice(&repair->scan.cursor)}};
+    part->query = INVENTORY_READ(LOCATION_LIST, .page_size = PAGE_LOCATIONS,
+                                 .page_token = buffer_slice(&repair->scan.cursor));
     return STATUS_OK;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/call/ordered_stream.h"
 
+#include "server/service/convert/check.h"
 #include "shard/base/log.h"
 
 void ordered_stream_open(struct ordered_stream *ordered, struct rpc_stream *stream,
@@ -59,7 +60,7 @@ static void ordered_stream_flush(struct ordered_stream *ordered)
         ordered_stream_finish(ordered, NULL);
     } else if (ordered->draining) {
         struct problem problem;
-        check_failed(&problem, STATUS_DRAINING);
+        check_failed(&problem, "", STATUS_DRAINING);
         ordered_stream_finish(ordered, &problem);
     }
 }

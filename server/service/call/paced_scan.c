@@ -92,11 +92,8 @@ struct shard_address paced_scan_sku_shard(const struct paced_scan *scan)
 struct replica_query paced_scan_sku_query(const struct paced_scan *scan,
                                           uint32_t page_size)
 {
-    return (struct replica_query){
-        .kind = REPLICA_QUERY_INVENTORY,
-        .inventory = {.kind = INVENTORY_QUERY_SKU_LIST,
-                      .page_size = page_size,
-                      .page_token = buffer_slice(&scan->cursor)}};
+    return INVENTORY_READ(SKU_LIST, .page_size = page_size,
+                          .page_token = buffer_slice(&scan->cursor));
 }
 
 void paced_scan_sku_next(struct paced_scan *scan, struct slice next_token)

@@ -14,5 +14,7 @@ bool purge_desk_serve(struct service *service, struct shard_call *call);
 bool conditions_desk_serve(struct service *service, struct shard_call *call);
 /* Likewise for the question about a node's history. */
 bool history_desk_serve(struct service *service, struct shard_call *call);
+/* Likewise for the question about a scrub. */
+bool scrub_desk_serve(struct service *service, struct shard_call *call);
 
 #endif

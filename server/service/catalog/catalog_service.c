@@ -50,10 +50,7 @@ RPC_INTAKE(DeleteSku, edge_one, one)
     struct inventory_command command = {.kind = INVENTORY_SKU_DELETE};
     TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
     TRY(check_id("sku_id", request->sku_id, &command.sku_delete.sku_id, problem));
-    if (inventory_etag_parse(slice_from_string(request->etag),
-                             &command.sku_delete.etag) != STATUS_OK) {
-        return check_failed(problem, STATUS_ETAG_MISMATCH);
-    }
+    TRY(check_etag("", request->etag, &command.sku_delete.etag, problem));
     edge_propose_sku(one, &command, catalog_deleted);
     return STATUS_OK;
 }
@@ -73,53 +70,42 @@ RPC_INTAKE(GetSku, edge_one, one)
     TRY(edge_allocated(id, problem));
     TRY(check_id("sku_id", request->sku_id, id, problem));
     TRY(edge_read_options(edge, request->read, problem));
-    const struct inventory_query query = {
-        .kind = INVENTORY_QUERY_SKU, .sku_ids = id, .sku_count = 1};
-    edge_ask_inventory(one, *id, &query, catalog_got);
+    one->query = INVENTORY_READ(SKU, .sku_ids = id, .sku_count = 1);
+    edge_ask_owner(one, *id, catalog_got);
     return STATUS_OK;
-}
-
-/* Puts the parts' SKUs in the order of the request. */
-static void catalog_fill_batch(struct edge_many *many, struct reply *reply,
-                               Souk__V1__BatchGetSkusResponse *response)
-{
-    size_t asked = 0, skus = 0, missing = 0;
-    for (unsigned p = 0; p < many->scatter.part_count; p++) {
-        asked += many->scatter.parts[p]->item_count;
-    }
-    REPLY_ROOM(reply, response->skus, asked);
-    REPLY_ROOM(reply, response->missing_sku_ids, asked);
-    const Souk__V1__BatchGetSkusRequest *request = many->request;
-    response->unavailable_sku_ids =
-        edge_many_unavailable(many, request->sku_ids, request->n_sku_ids, reply,
-                              &response->n_unavailable_sku_ids);
-    response->stamps = edge_many_stamps(many, reply, &response->n_stamps);
-    if (reply->failed) {
-        return;
-    }
-    for (unsigned p = 0; p < many->scatter.part_count; p++) {
-        const struct inventory_answer *answer = &many->scatter.parts[p]->answer.inventory;
-        for (uint32_t i = 0; i < answer->sku_count; i++) {
-            response->skus[skus++] = reply_sku(reply, &answer->skus[i]);
-        }
-        for (uint32_t i = 0; i < answer->missing_count; i++) {
-            response->missing_sku_ids[missing++] = reply_text(reply, answer->missing[i]);
-        }
-    }
-    response->n_skus = skus;
-    response->n_missing_sku_ids = missing;
 }
 
 static void catalog_got_batch(struct edge_many *many)
 {
     struct reply reply = {.arena = many->edge.arena};
     Souk__V1__BatchGetSkusResponse response = SOUK__V1__BATCH_GET_SKUS_RESPONSE__INIT;
-    if (edge_many_read_ok(many)) {
-        catalog_fill_batch(many, &reply, &response);
-        if (edge_many_fits(many, &reply, &response.base)) {
-            edge_many_trailers(many);
-            edge_reply(&many->edge, NULL, &response.base);
+    if (!edge_many_read_ok(many)) {
+        return;
+    }
+    /* Puts the parts' SKUs in the order of the request. */
+    size_t asked = 0;
+    for (unsigned p = 0; p < many->scatter.part_count; p++) {
+        asked += many->scatter.parts[p]->item_count;
+    }
+    REPLY_ROOM(&reply, response.skus, asked);
+    REPLY_ROOM(&reply, response.missing_sku_ids, asked);
+    const Souk__V1__BatchGetSkusRequest *request = many->request;
+    response.unavailable_sku_ids =
+        edge_many_unavailable(many, request->sku_ids, request->n_sku_ids, &reply,
+                              &response.n_unavailable_sku_ids);
+    response.stamps = edge_many_stamps(many, &reply, &response.n_stamps);
+    for (unsigned p = 0; p < many->scatter.part_count && !reply.failed; p++) {
+        const struct inventory_answer *answer = &many->scatter.parts[p]->answer.inventory;
+        for (uint32_t i = 0; i < answer->sku_count; i++) {
+            response.skus[response.n_skus++] = reply_sku(&reply, &answer->skus[i]);
         }
+        for (uint32_t i = 0; i < answer->missing_count; i++) {
+            response.missing_sku_ids[response.n_missing_sku_ids++] =
+                reply_text(&reply, answer->missing[i]);
+        }
+    }
+    if (edge_many_fits(many, &reply, &response.base)) {
+        edge_many_reply(many, NULL, &response.base);
     }
 }
 
@@ -134,12 +120,7 @@ RPC_INTAKE(BatchGetSkus, edge_many, many)
     return STATUS_OK;
 }
 
-static void *catalog_item(const struct edge_list *list, struct reply *reply,
-                          const struct edge_page *page, uint32_t index)
-{
-    (void)list;
-    return reply_sku(reply, &page->answer.inventory.skus[index]);
-}
+EDGE_LIST_ITEM(catalog_item, skus, reply_sku)
 
 /* The filter and the query of a listing. Without them, page tokens are those of earlier releases. */
 static enum status catalog_list_narrow(const struct edge *edge,

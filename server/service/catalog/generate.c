@@ -133,31 +133,9 @@ static void generate_upserted(struct edge_many *many)
     generate_reply(generate, batch->items, generate->one->outcome->inventory.replayed);
 }
 
-static bool generate_take(struct generate *generate, struct batch *batch)
-{
-    for (uint32_t i = 0; i < generate->codes.count; i++) {
-        struct inventory_command command = {.kind = INVENTORY_SKU_UPSERT,
-                                            .identity = generate->identity};
-        struct problem problem;
-        struct slice bytes;
-        unsigned shard;
-        command.sku_upsert = generate_sku(generate, i);
-        command.identity.request_id =
-            generate_request_id(generate, command.sku_upsert.sku.sku_id);
-        if (edge_encode_sku(&generate->one->edge, &command, &bytes, &shard, &problem) !=
-            STATUS_OK) {
-            edge_fail(&generate->one->edge, &problem);
-            return false;
-        }
-        batch_take(batch, i, bytes, command.identity.anchor);
-    }
-    return true;
-}
-
 static void generate_noted(struct edge_one *one)
 {
     struct generate *generate = one->user;
-    struct edge_many *many;
     struct batch *batch;
     struct problem problem;
     if (one->outcome->inventory.etag != generate->product.etag) {
@@ -167,7 +145,7 @@ static void generate_noted(struct edge_one *one)
         edge_fail_again(&one->edge, &problem, one->outcome->inventory.replayed);
         return;
     }
-    many = edge_many_from(&one->edge, one->request);
+    struct edge_many *many = edge_many_from(&one->edge, one->request);
     if (many == NULL) {
         return;
     }
@@ -176,9 +154,22 @@ static void generate_noted(struct edge_one *one)
         return;
     }
     batch->user = generate;
-    if (generate_take(generate, batch)) {
-        batch_submit(batch, generate_upserted);
+    for (uint32_t i = 0; i < generate->codes.count; i++) {
+        struct inventory_command command = {.kind = INVENTORY_SKU_UPSERT,
+                                            .identity = generate->identity};
+        struct slice bytes;
+        unsigned shard;
+        command.sku_upsert = generate_sku(generate, i);
+        command.identity.request_id =
+            generate_request_id(generate, command.sku_upsert.sku.sku_id);
+        if (edge_encode_sku(&one->edge, &command, &bytes, &shard, &problem) !=
+            STATUS_OK) {
+            edge_fail(&one->edge, &problem);
+            return;
+        }
+        batch_take(batch, i, bytes, command.identity.anchor);
     }
+    batch_submit(batch, generate_upserted);
 }
 
 static void generate_note(struct generate *generate)
@@ -240,42 +231,23 @@ static void generate_looked(struct edge_many *many)
     struct generate *generate = many->user;
     struct slice first = slice_of(NULL, 0);
     uint32_t collisions = 0;
-    bool read = edge_many_read_ok(many);
-    for (unsigned p = 0; read && p < many->scatter.part_count; p++) {
+    if (!edge_many_read_ok(many)) {
+        return;
+    }
+    for (unsigned p = 0; p < many->scatter.part_count; p++) {
         generate_look(generate, many->scatter.parts[p], &collisions, &first);
     }
     generate->stamp_count = scatter_stamps(&many->scatter, generate->stamps);
-    if (read && collisions > 0) {
+    if (collisions > 0) {
         EDGE_FAIL(&generate->one->edge, STATUS_ALREADY_EXISTS, "code_template",
                   "code_template: '%.*s' and %u more are ids or aliases of other SKUs; "
                   "nothing was written",
                   (int)first.size, (const char *)first.data, collisions - 1);
-    }
-    if (!read || collisions > 0) {
-        return;
-    }
-    if (generate->validate_only) {
+    } else if (generate->validate_only) {
         generate_reply(generate, NULL, false);
     } else {
         generate_note(generate);
     }
-}
-
-static bool generate_ids(struct generate *generate)
-{
-    struct arena *arena = generate->one->edge.arena;
-    uint32_t count = generate->codes.count;
-    generate->ids = arena_zalloc(arena, (count + 1) * sizeof *generate->ids);
-    generate->existing = arena_zalloc(arena, (count + 1) * sizeof *generate->existing);
-    for (uint32_t i = 0; generate->ids != NULL && i < count; i++) {
-        struct slice id = generate->codes.codes[i].sku_id;
-        generate->ids[i] = arena_zalloc(arena, id.size + 1);
-        if (generate->ids[i] == NULL) {
-            return false;
-        }
-        memcpy(generate->ids[i], id.data, id.size);
-    }
-    return generate->ids != NULL && generate->existing != NULL;
 }
 
 static void generate_got_product(struct edge_one *one)
@@ -291,9 +263,18 @@ static void generate_got_product(struct edge_one *one)
         edge_fail(&one->edge, &problem);
         return;
     }
-    many = generate_ids(generate) ? edge_many_from(&one->edge, one->request) : NULL;
-    if (many == NULL) {
+    struct reply memory = {.arena = one->edge.arena};
+    REPLY_ROOM(&memory, generate->ids, generate->codes.count);
+    REPLY_ROOM(&memory, generate->existing, generate->codes.count);
+    for (uint32_t i = 0; i < generate->codes.count && !memory.failed; i++) {
+        generate->ids[i] = reply_text(&memory, generate->codes.codes[i].sku_id);
+    }
+    if (memory.failed) {
         edge_fail_memory(&one->edge);
+        return;
+    }
+    many = edge_many_from(&one->edge, one->request);
+    if (many == NULL) {
         return;
     }
     many->user = generate;
@@ -316,14 +297,12 @@ static enum status generate_base(const Souk__V1__GenerateSkusRequest *request,
     if (request->base_sku != NULL) {
         base = *request->base_sku;
     }
-    if (base.sku_id[0] != '\0' || base.product_id[0] != '\0' || base.name[0] != '\0' ||
-        base.n_options > 0 || base.n_gtins > 0 || base.n_aliases > 0 ||
-        base.etag[0] != '\0') {
-        return problem_set(
-            problem, STATUS_INVALID, "base_sku",
-            "base_sku: sku_id, product_id, name, options, gtins, aliases and "
-            "etag are each SKU's own");
-    }
+    REJECT_IF(
+        base.sku_id[0] != '\0' || base.product_id[0] != '\0' || base.name[0] != '\0' ||
+            base.n_options > 0 || base.n_gtins > 0 || base.n_aliases > 0 ||
+            base.etag[0] != '\0',
+        "base_sku",
+        "sku_id, product_id, name, options, gtins, aliases and etag are each SKU's own");
     base.sku_id = request->product_id; /* an id, to be checked alike */
     return intake_sku(&base, NULL, generate->one->edge.service->settings,
                       generate->one->edge.arena, &generate->base, problem);
@@ -341,8 +320,7 @@ RPC_INTAKE(GenerateSkus, edge_one, one)
     TRY(check_text("code_template", request->code_template, INVENTORY_TEXT_BYTES_MAX,
                    &generate->template_text, problem));
     TRY(generate_base(request, generate, problem));
-    const struct inventory_query query = {.kind = INVENTORY_QUERY_PRODUCT,
-                                          .product_id = generate->product_id};
-    edge_ask_inventory(one, generate->product_id, &query, generate_got_product);
+    one->query = INVENTORY_READ(PRODUCT, .product_id = generate->product_id);
+    edge_ask_owner(one, generate->product_id, generate_got_product);
     return STATUS_OK;
 }

@@ -35,13 +35,12 @@ static void location_copied(struct edge_many *many)
 static void location_upserted(struct edge_one *one)
 {
     const struct shard_map *map = one->edge.service->map;
-    struct edge_many *many;
     if (shard_map_count(map, SHARD_MAP_SKU) == 1 ||
         !one->outcome->inventory.has_location) {
         location_reply(one);
         return;
     }
-    many = edge_many_from(&one->edge, one->request);
+    struct edge_many *many = edge_many_from(&one->edge, one->request);
     if (many == NULL) {
         return;
     }
@@ -95,9 +94,8 @@ static enum status location_validate(struct edge_one *one,
     } else {
         struct slice *id = &kept->location.location_id;
         one->user = kept;
-        const struct inventory_query query = {
-            .kind = INVENTORY_QUERY_LOCATION, .location_ids = id, .location_count = 1};
-        edge_ask_inventory(one, *id, &query, location_compared);
+        one->query = INVENTORY_READ(LOCATION, .location_ids = id, .location_count = 1);
+        edge_ask_owner(one, *id, location_compared);
     }
     return STATUS_OK;
 }
@@ -132,18 +130,12 @@ RPC_INTAKE(GetLocation, edge_one, one)
     TRY(edge_allocated(id, problem));
     TRY(check_id("location_id", request->location_id, id, problem));
     TRY(edge_read_options(edge, request->read, problem));
-    const struct inventory_query query = {
-        .kind = INVENTORY_QUERY_LOCATION, .location_ids = id, .location_count = 1};
-    edge_ask_inventory(one, *id, &query, location_got);
+    one->query = INVENTORY_READ(LOCATION, .location_ids = id, .location_count = 1);
+    edge_ask_owner(one, *id, location_got);
     return STATUS_OK;
 }
 
-static void *location_item(const struct edge_list *list, struct reply *reply,
-                           const struct edge_page *page, uint32_t index)
-{
-    (void)list;
-    return reply_location(reply, &page->answer.inventory.locations[index]);
-}
+EDGE_LIST_ITEM(location_item, locations, reply_location)
 
 RPC_INTAKE(ListLocations, edge_list, list)
 {

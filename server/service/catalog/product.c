@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The calls of CatalogService about products; `context` is the struct service. */
+/* The calls of CatalogService about products. */
 #include "proto/souk/v1/catalog.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
@@ -61,9 +61,8 @@ static enum status product_validate(struct edge_one *one,
     }
     one->user = arena_copy(one->edge.arena, upsert, sizeof *upsert);
     TRY(edge_allocated(one->user, problem));
-    const struct inventory_query query = {.kind = INVENTORY_QUERY_PRODUCT,
-                                          .product_id = id};
-    edge_ask_inventory(one, id, &query, product_compared);
+    one->query = INVENTORY_READ(PRODUCT, .product_id = id);
+    edge_ask_owner(one, id, product_compared);
     return STATUS_OK;
 }
 
@@ -94,10 +93,7 @@ RPC_INTAKE(DeleteProduct, edge_one, one)
     TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
     TRY(check_id("product_id", request->product_id, &command.product_delete.product_id,
                  problem));
-    if (inventory_etag_parse(slice_from_string(request->etag),
-                             &command.product_delete.etag) != STATUS_OK) {
-        return check_failed(problem, STATUS_ETAG_MISMATCH);
-    }
+    TRY(check_etag("", request->etag, &command.product_delete.etag, problem));
     one->named = command.product_delete.product_id;
     one->refused = product_refused;
     edge_propose_sku(one, &command, product_deleted);
@@ -116,18 +112,12 @@ RPC_INTAKE(GetProduct, edge_one, one)
     struct slice id;
     TRY(check_id("product_id", request->product_id, &id, problem));
     TRY(edge_read_options(edge, request->read, problem));
-    const struct inventory_query query = {.kind = INVENTORY_QUERY_PRODUCT,
-                                          .product_id = id};
-    edge_ask_inventory(one, id, &query, product_got);
+    one->query = INVENTORY_READ(PRODUCT, .product_id = id);
+    edge_ask_owner(one, id, product_got);
     return STATUS_OK;
 }
 
-static void *product_item(const struct edge_list *list, struct reply *reply,
-                          const struct edge_page *page, uint32_t index)
-{
-    (void)list;
-    return reply_product(reply, &page->answer.inventory.products[index]);
-}
+EDGE_LIST_ITEM(product_item, products, reply_product)
 
 RPC_INTAKE(ListProducts, edge_list, list)
 {

@@ -9,6 +9,7 @@
 #include "server/service/call/edge.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
+#include "server/service/convert/reply_fields.h"
 #include "shard/base/gtin.h"
 
 enum {
@@ -78,24 +79,15 @@ static bool resolve_listed(const struct resolve *resolve, const struct inventory
     return false;
 }
 
-static void resolve_note(struct resolve *resolve)
-{
-    resolve->stamps[resolve->reads++] = resolve->one->call.stamp;
-}
-
 static void resolve_got_sku(struct edge_one *one)
 {
     struct resolve *resolve = one->user;
     const struct inventory_answer *answer = &one->answer.inventory;
     Souk__V1__IdentifierKind kind;
-    bool listed;
-    resolve_note(resolve);
-    if (answer->sku_count == 0) {
-        resolve_fail(resolve, "; it is kept for the SKU ", resolve->alias.sku_id);
-        return;
-    }
-    listed = resolve_listed(resolve, &answer->skus[0], &kind);
-    if (!listed && resolve->alias.state != INVENTORY_ALIAS_BOUND) {
+    resolve->stamps[resolve->reads++] = one->call.stamp;
+    bool found = answer->sku_count > 0;
+    bool listed = found && resolve_listed(resolve, &answer->skus[0], &kind);
+    if (!found || (!listed && resolve->alias.state != INVENTORY_ALIAS_BOUND)) {
         resolve_fail(resolve, "; it is kept for the SKU ", resolve->alias.sku_id);
         return;
     }
@@ -105,19 +97,17 @@ static void resolve_got_sku(struct edge_one *one)
 static void resolve_ask_sku(struct resolve *resolve)
 {
     struct edge_one *one = resolve->one;
-    const struct inventory_query query = {.kind = INVENTORY_QUERY_SKU_BATCH,
-                                          .sku_ids = &resolve->alias.sku_id,
-                                          .sku_count = 1};
-    edge_ask_inventory(one, resolve->alias.sku_id, &query, resolve_got_sku);
+    one->query =
+        INVENTORY_READ(SKU_BATCH, .sku_ids = &resolve->alias.sku_id, .sku_count = 1);
+    edge_ask_owner(one, resolve->alias.sku_id, resolve_got_sku);
 }
 
 static void resolve_ask(struct resolve *resolve, struct slice identifier,
                         edge_finish *finish)
 {
     struct edge_one *one = resolve->one;
-    const struct inventory_query query = {.kind = INVENTORY_QUERY_IDENTIFIER,
-                                          .identifier = identifier};
-    edge_ask_inventory(one, identifier, &query, finish);
+    one->query = INVENTORY_READ(IDENTIFIER, .identifier = identifier);
+    edge_ask_owner(one, identifier, finish);
 }
 
 static void resolve_found(struct edge_one *one)
@@ -125,7 +115,7 @@ static void resolve_found(struct edge_one *one)
     struct resolve *resolve = one->user;
     const struct inventory_answer *answer = &one->answer.inventory;
     bool again = resolve->reads == 0 && !slice_equal(resolve->asked, resolve->canonical);
-    resolve_note(resolve);
+    resolve->stamps[resolve->reads++] = one->call.stamp;
     if (answer->sku_count > 0 && resolve->reads == 1) {
         resolve_reply(resolve, &answer->skus[0],
                       SOUK__V1__IDENTIFIER_KIND__IDENTIFIER_KIND_SKU_ID, false);
@@ -154,18 +144,15 @@ RPC_INTAKE(ResolveIdentifier, edge_one, one)
 
 /* --- All of them --------------------------------------------------------------------- */
 
-static void *resolve_item(const struct edge_list *list, struct reply *reply,
-                          const struct edge_page *page, uint32_t index)
-{
-    const struct inventory_alias *alias = &page->answer.inventory.aliases[index];
-    (void)list;
-    REPLY_BEGIN(reply, out, Identifier, identifier);
-    out->identifier = reply_text(reply, alias->identifier);
-    out->sku_id = reply_text(reply, alias->sku_id);
-    return out;
-}
+/* clang-format off */
+static REPLY_FIELDS(identifier_reply, inventory_alias, Identifier, identifier,
+    (TEXT, identifier)
+    (TEXT, sku_id))
+    /* clang-format on */
 
-RPC_INTAKE(ListIdentifiers, edge_list, list)
+    EDGE_LIST_ITEM(resolve_item, aliases, identifier_reply)
+
+        RPC_INTAKE(ListIdentifiers, edge_list, list)
 {
     const struct edge_listing listing = {.list = PAGE_LIST_IDENTIFIERS,
                                          EDGE_LIST_REQUEST(request),

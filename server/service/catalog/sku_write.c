@@ -230,8 +230,7 @@ static void sku_write_reserved(struct edge_many *many)
     struct batch *batch = many->user;
     struct sku_write *write = batch->user;
     struct edge_one *one = write->one;
-    enum status status = sku_write_collect(write, batch);
-    if (edge_failed(&one->edge, status)) {
+    if (edge_failed(&one->edge, sku_write_collect(write, batch))) {
         return;
     }
     if (write->holder.size > 0) {
@@ -285,9 +284,8 @@ static void sku_trial_ask(struct sku_trial *trial)
         identifier = inventory_identifier_canonical(
             sku_write_named(&trial->write, trial->asked - 1, path), one->edge.arena);
     }
-    const struct inventory_query query = {.kind = INVENTORY_QUERY_IDENTIFIER,
-                                          .identifier = identifier};
-    edge_ask_inventory(one, identifier, &query, sku_trial_answered);
+    one->query = INVENTORY_READ(IDENTIFIER, .identifier = identifier);
+    edge_ask_owner(one, identifier, sku_trial_answered);
 }
 
 /* What the SKU's own shard would say of it. */
@@ -301,8 +299,7 @@ static enum status sku_trial_own(const struct sku_trial *trial, struct problem *
     }
     if (answer->sku_count > 0 && upsert->etag != 0 &&
         upsert->etag != answer->skus[0].etag) {
-        return problem_set(problem, STATUS_ETAG_MISMATCH, "sku.etag", "%s",
-                           status_text(STATUS_ETAG_MISMATCH));
+        return check_failed(problem, "sku.etag", STATUS_ETAG_MISMATCH);
     }
     return answer->sku_count == 0 && answer->has_alias &&
                    !slice_equal(answer->alias.sku_id, upsert->sku.sku_id)

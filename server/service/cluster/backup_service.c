@@ -7,7 +7,6 @@
 #include "proto/souk/internal/v1/backup.pb-c.h"
 #include "proto/souk/v1/backup.grpc-c.h"
 #include "server/service/call/service_private.h"
-#include "server/service/cluster/last_backup.h"
 #include "server/service/token.h"
 #include "shard/backup/backup_format.h"
 #include "shard/base/encode.h"
@@ -280,7 +279,7 @@ RPC_INTAKE(ReadBackup, backup_reading, reading)
     uint64_t node_id = read_varint(&reader);
     struct slice key = read_bytes(&reader);
     if (reader_finish(&reader) != STATUS_OK || node_id == 0 || asked.backup_id == 0) {
-        return check_failed(problem, STATUS_BAD_TOKEN);
+        return check_failed(problem, "", STATUS_BAD_TOKEN);
     }
     asked.from_key = (ProtobufCBinaryData){key.size, (uint8_t *)(uintptr_t)key.data};
     shard_request_init(&reading->request, edge, to_replica(shard_id, node_id));

@@ -3,10 +3,9 @@
  * Changing the cluster: commands of the directory group, and leadership. They carry no
  * request id: each names a state that shall be, so that repeating it does no harm.
  */
-#include "server/service/cluster/cluster_change.h"
-
 #include "server/service/call/edge.h"
 #include "server/service/call/service_private.h"
+#include "server/service/cluster/cluster_spec.h"
 #include "server/service/convert/refusal.h"
 #include "server/service/convert/reply.h"
 #include "shard/base/feature_level.h"
@@ -17,22 +16,11 @@ enum {
     CHANGE_ASK_US = 1000 * 1000, /* for a node that may be down */
 };
 
-enum cluster_change_kind {
-    CLUSTER_CHANGE_INIT,
-    CLUSTER_CHANGE_REMOVE_NODE,
-    CLUSTER_CHANGE_ADD_REPLICA,
-    CLUSTER_CHANGE_REMOVE_REPLICA,
-};
-
 struct cluster_change {
     struct edge edge;
     struct shard_request request;
-    enum cluster_change_kind kind;
     struct directory_command command;
     char peer_address[DIRECTORY_ADDRESS_BYTES_MAX + 1];
-    /* Of a transfer: whom to ask first. */
-    uint64_t shard_id;
-    uint64_t node_id;
     void (*allowed)(struct cluster_change *change); /* continues a manual change */
     /* Of an addition: the node's replica that is leaving, or 0, in this version of the directory. */
     uint64_t leaving_id;
@@ -58,7 +46,7 @@ static void change_refuse(struct cluster_change *change, enum status status)
     unsigned long long node = command->node_id, shard = command->shard_id;
     const struct node_label label = service_node_label(change->edge.service, node);
     struct problem problem;
-    check_failed(&problem, status);
+    check_failed(&problem, "", status);
     switch ((int)status) {
     case STATUS_ALREADY_EXISTS:
         problem_set(&problem, status, "",
@@ -120,25 +108,18 @@ static void change_done(struct shard_request *request)
         change_refuse(change, request->status);
         return;
     }
-    uint64_t replica_id = request->outcomes[0].directory.replica_id;
     Souk__V1__AddReplicaResponse added = SOUK__V1__ADD_REPLICA_RESPONSE__INIT;
     Souk__V1__RemoveReplicaResponse removed = SOUK__V1__REMOVE_REPLICA_RESPONSE__INIT;
     Souk__V1__RemoveNodeResponse node = SOUK__V1__REMOVE_NODE_RESPONSE__INIT;
-    switch (change->kind) {
-    case CLUSTER_CHANGE_INIT:
+    added.replica_id = removed.replica_id = request->outcomes[0].directory.replica_id;
+    if (change->command.kind == DIRECTORY_INIT) {
         change_reply_init(change);
-        break;
-    case CLUSTER_CHANGE_REMOVE_NODE:
+    } else if (change->command.kind == DIRECTORY_REMOVE_NODE) {
         edge_reply(&change->edge, NULL, &node.base);
-        break;
-    case CLUSTER_CHANGE_ADD_REPLICA:
-        added.replica_id = replica_id;
-        edge_reply(&change->edge, NULL, &added.base);
-        break;
-    case CLUSTER_CHANGE_REMOVE_REPLICA:
-        removed.replica_id = replica_id;
-        edge_reply(&change->edge, NULL, &removed.base);
-        break;
+    } else {
+        edge_reply(&change->edge, NULL,
+                   change->command.kind == DIRECTORY_ADD_REPLICA ? &added.base
+                                                                 : &removed.base);
     }
 }
 
@@ -300,7 +281,6 @@ RPC_INTAKE(InitCluster, cluster_change, change)
 {
     TRY(service->options.begin_cluster(service->options.user, change->peer_address,
                                        sizeof change->peer_address, problem));
-    change->kind = CLUSTER_CHANGE_INIT;
     change->command = (struct directory_command){
         .kind = DIRECTORY_INIT,
         .node_id = service->options.node_id,
@@ -313,51 +293,32 @@ RPC_INTAKE(InitCluster, cluster_change, change)
     return STATUS_OK;
 }
 
-/* A change of one kind, from the numbers that it takes. */
-static enum status change_one(struct cluster_change *change,
-                              enum cluster_change_kind kind,
-                              const struct directory_command *command,
-                              struct problem *problem)
-{
-    if (kind != CLUSTER_CHANGE_REMOVE_NODE) {
-        TRY(cluster_shard_known(change->edge.service, command->shard_id, problem));
-    }
-    change->kind = kind;
-    change->command = *command;
-    if (kind == CLUSTER_CHANGE_REMOVE_NODE) {
-        change_submit(change);
-    } else if (kind == CLUSTER_CHANGE_ADD_REPLICA) {
-        add_begin(change);
-    } else {
-        change_guard(change, change_submit);
-    }
-    return STATUS_OK;
-}
-
 RPC_INTAKE(RemoveNode, cluster_change, change)
 {
-    return change_one(change, CLUSTER_CHANGE_REMOVE_NODE,
-                      &(struct directory_command){.kind = DIRECTORY_REMOVE_NODE,
-                                                  .node_id = request->node_id},
-                      problem);
+    change->command = (struct directory_command){.kind = DIRECTORY_REMOVE_NODE,
+                                                 .node_id = request->node_id};
+    change_submit(change);
+    return STATUS_OK;
 }
 
 RPC_INTAKE(AddReplica, cluster_change, change)
 {
-    return change_one(change, CLUSTER_CHANGE_ADD_REPLICA,
-                      &(struct directory_command){.kind = DIRECTORY_ADD_REPLICA,
-                                                  .shard_id = request->shard_id,
-                                                  .node_id = request->node_id},
-                      problem);
+    TRY(cluster_shard_known(service, request->shard_id, problem));
+    change->command = (struct directory_command){.kind = DIRECTORY_ADD_REPLICA,
+                                                 .shard_id = request->shard_id,
+                                                 .node_id = request->node_id};
+    add_begin(change);
+    return STATUS_OK;
 }
 
 RPC_INTAKE(RemoveReplica, cluster_change, change)
 {
-    return change_one(change, CLUSTER_CHANGE_REMOVE_REPLICA,
-                      &(struct directory_command){.kind = DIRECTORY_REMOVE_REPLICA,
-                                                  .shard_id = request->shard_id,
-                                                  .node_id = request->node_id},
-                      problem);
+    TRY(cluster_shard_known(service, request->shard_id, problem));
+    change->command = (struct directory_command){.kind = DIRECTORY_REMOVE_REPLICA,
+                                                 .shard_id = request->shard_id,
+                                                 .node_id = request->node_id};
+    change_guard(change, change_submit);
+    return STATUS_OK;
 }
 
 /* --- Leadership ---------------------------------------------------------------------- */
@@ -393,12 +354,12 @@ static void transfer_asked(struct shard_request *request)
     }
     const struct raft_members *members = &request->answer.replica->members;
     for (uint32_t i = 0; i < members->count; i++) {
-        if (members->member[i].node_id == change->node_id &&
+        if (members->member[i].node_id == change->command.node_id &&
             members->member[i].role == RAFT_VOTER) {
             replica_id = members->member[i].replica_id;
         }
     }
-    if (replica_id == 0 && change->node_id != 0) {
+    if (replica_id == 0 && change->command.node_id != 0) {
         change_refuse(change, STATUS_NOT_FOUND);
         return;
     }
@@ -407,7 +368,7 @@ static void transfer_asked(struct shard_request *request)
         EDGE_FAIL(&change->edge, STATUS_NOT_FOUND, "node_id",
                   "the shard's leader hears nothing of node %s; souk cluster status "
                   "shows who is silent",
-                  service_node_label(change->edge.service, change->node_id).text);
+                  service_node_label(change->edge.service, change->command.node_id).text);
         return;
     }
     shard_request_transfer(request, replica_id);
@@ -416,7 +377,8 @@ static void transfer_asked(struct shard_request *request)
 
 static void transfer_begin(struct cluster_change *change)
 {
-    shard_request_init(&change->request, &change->edge, to_shard(change->shard_id));
+    shard_request_init(&change->request, &change->edge,
+                       to_shard(change->command.shard_id));
     change->request.query =
         (struct replica_query){.kind = REPLICA_QUERY_STATUS, .at_leader = true};
     shard_request_send(&change->request, transfer_asked);
@@ -425,9 +387,6 @@ static void transfer_begin(struct cluster_change *change)
 RPC_INTAKE(TransferLeader, cluster_change, change)
 {
     TRY(cluster_shard_known(service, request->shard_id, problem));
-    change->kind = CLUSTER_CHANGE_REMOVE_REPLICA;
-    change->shard_id = request->shard_id;
-    change->node_id = request->node_id;
     change->command = (struct directory_command){.shard_id = request->shard_id,
                                                  .node_id = request->node_id};
     change_guard(change, transfer_begin);

@@ -370,19 +370,24 @@ static void survey_reply(struct edge_many *many)
 
 static void survey_nodes_known(struct edge_many *many)
 {
-    if (!edge_failed(&many->edge,
-                     cluster_ask_nodes(many, slice_from_string(CONDITIONS_QUESTION),
-                                       &souk__v1__get_cluster_response__descriptor,
-                                       CONDITIONS_WAIT_US))) {
-        edge_many_submit(many, survey_reply);
-    }
+    cluster_ask_nodes(many, CONDITIONS_QUESTION, NULL,
+                      &souk__v1__get_cluster_response__descriptor, CONDITIONS_WAIT_US,
+                      survey_reply);
 }
 
-enum status cluster_ask_nodes(struct edge_many *many, struct slice question,
-                              const ProtobufCMessageDescriptor *response_type,
-                              uint64_t wait_max_us)
+void cluster_ask_nodes(struct edge_many *many, const char *prefix,
+                       const ProtobufCMessage *message,
+                       const ProtobufCMessageDescriptor *response_type,
+                       uint64_t wait_max_us, edge_many_finish *finish)
 {
     struct scatter *scatter = &many->scatter;
+    size_t size = strlen(prefix);
+    uint8_t *bytes = arena_alloc(
+        scatter->arena,
+        size + 1 + (message != NULL ? protobuf_c_message_get_packed_size(message) : 0));
+    memcpy(bytes, prefix, size + 1);
+    size += message != NULL ? protobuf_c_message_pack(message, bytes + size) : 0;
+    const struct slice question = slice_of(bytes, size);
     uint64_t wait_us = (uint64_t)rpc_call_time_left_us(many->edge.rpc) / 2;
     struct directory directory;
     enum status status =
@@ -399,7 +404,9 @@ enum status cluster_ask_nodes(struct edge_many *many, struct slice question,
                            response_type);
     }
     directory_close(&directory);
-    return status;
+    if (!edge_failed(&many->edge, status)) {
+        edge_many_submit(many, finish);
+    }
 }
 
 void cluster_get_conditions(struct edge_many *many)

@@ -7,11 +7,12 @@
 
 void cluster_get_conditions(struct edge_many *many);
 
-/* After a round whose last part read the metadata: adds the question for every node. Silent nodes
- * are awaited for half of the call's time at most. */
-MUST_USE enum status cluster_ask_nodes(struct edge_many *many, struct slice question,
-                                       const ProtobufCMessageDescriptor *response_type,
-                                       uint64_t wait_max_us);
+/* After a round whose last part read the metadata: asks every node the prefix followed by the
+ * message, which may be NULL. Silent nodes are awaited for half of the call's time at most. */
+void cluster_ask_nodes(struct edge_many *many, const char *prefix,
+                       const ProtobufCMessage *message,
+                       const ProtobufCMessageDescriptor *response_type,
+                       uint64_t wait_max_us, edge_many_finish *finish);
 
 /* The other end of such a question: sets call->reply from the bytes after the prefix. */
 typedef enum status cluster_node_answer(struct service *service, struct shard_call *call,

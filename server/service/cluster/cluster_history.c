@@ -221,23 +221,10 @@ static void survey_reply(struct edge_many *many)
 static void survey_nodes_known(struct edge_many *many)
 {
     struct survey *survey = many->user;
-    const size_t prefix = sizeof HISTORY_QUESTION - 1;
-    size_t size = prefix + protobuf_c_message_get_packed_size(&survey->request.base);
-    uint8_t *question = arena_alloc(many->edge.arena, size);
-    if (question == NULL) {
-        edge_fail_memory(&many->edge);
-        return;
-    }
-    memcpy(question, HISTORY_QUESTION, prefix);
-    protobuf_c_message_pack(&survey->request.base, question + prefix);
-    if (!edge_failed(
-            &many->edge,
-            cluster_ask_nodes(many, slice_of(question, size),
-                              &souk__internal__v1__node_history_response__descriptor,
-                              HISTORY_WAIT_US))) {
-        survey->asked_ms = system_clock_wall_ms();
-        edge_many_submit(many, survey_reply);
-    }
+    survey->asked_ms = system_clock_wall_ms();
+    cluster_ask_nodes(many, HISTORY_QUESTION, &survey->request.base,
+                      &souk__internal__v1__node_history_response__descriptor,
+                      HISTORY_WAIT_US, survey_reply);
 }
 
 /* Points begin at multiples of their length, so that they stay the same from call to call. */

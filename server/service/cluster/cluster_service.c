@@ -3,7 +3,6 @@
  * changes it. */
 #include "proto/souk/v1/cluster.grpc-c.h"
 #include "server/service/call/service_private.h"
-#include "server/service/cluster/cluster_change.h"
 #include "server/service/cluster/cluster_conditions.h"
 #include "server/service/cluster/cluster_spec.h"
 #include "server/service/cluster/last_backup.h"
@@ -124,15 +123,11 @@ static void cluster_replicas(const struct replica_status *status,
     }
 }
 
-static void cluster_counters(const struct replica_status *status, struct reply *reply,
-                             Souk__V1__Shard *shard)
+static Souk__V1__ClusterTotals *cluster_counters(const struct replica_status *status,
+                                                 struct reply *reply,
+                                                 Souk__V1__Shard *shard)
 {
-    Souk__V1__ClusterTotals *totals = reply_alloc(reply, sizeof *totals);
-    if (totals == NULL) {
-        return;
-    }
-    souk__v1__cluster_totals__init(totals);
-    shard->totals = totals;
+    REPLY_BEGIN(reply, totals, ClusterTotals, cluster_totals);
     if (status->kind == REPLICA_SKU) {
         const struct inventory_counters *counters = &status->inventory;
         shard->memory_bytes = counters->memory_bytes;
@@ -148,6 +143,7 @@ static void cluster_counters(const struct replica_status *status, struct reply *
         totals->events = counters->events;
         shard->evidence = cluster_evidence(status, reply);
     }
+    return totals;
 }
 
 /* Of a shard that no replica answers for, the directory still says where it is to be. */
@@ -199,7 +195,7 @@ static Souk__V1__Shard *cluster_shard(const struct edge_many *many, unsigned pla
     shard->log_time = reply_time(reply, status->log_time_ms);
     shard->from_leader = led;
     cluster_replicas(status, directory, reply, shard);
-    cluster_counters(status, reply, shard);
+    shard->totals = cluster_counters(status, reply, shard);
     return shard->totals != NULL ? shard : NULL;
 }
 

@@ -44,13 +44,12 @@ static enum status spec_take_label(char out[static SPEC_LABEL_BYTES_MAX + 1],
                                    const char *text, size_t index, const char *key,
                                    struct problem *problem)
 {
-    char field[sizeof problem->field];
     bool required = strcmp(key, "name") == 0;
     if (spec_label_set(out, slice_from_string(text)) && (!required || text[0] != '\0')) {
         return STATUS_OK;
     }
-    (void)snprintf(field, sizeof field, "spec.nodes[%zu].%s", index, key);
-    return problem_set(problem, STATUS_INVALID, field,
+    return problem_set(problem, STATUS_INVALID,
+                       FIELD_PATH("spec.nodes[%zu].%s", index, key),
                        "a node's %s is 1 to %d letters, digits, '.', '-' and '_'", key,
                        SPEC_LABEL_BYTES_MAX);
 }
@@ -58,7 +57,6 @@ static enum status spec_take_label(char out[static SPEC_LABEL_BYTES_MAX + 1],
 static enum status spec_take_node(const Souk__V1__NodeSpec *in, size_t index,
                                   struct spec_node *out, struct problem *problem)
 {
-    char field[sizeof problem->field];
     TRY(spec_take_label(out->name, in->name, index, "name", problem));
     TRY(spec_take_label(out->zone, in->zone, index, "zone", problem));
     TRY(spec_take_label(out->group, in->group, index, "group", problem));
@@ -67,8 +65,7 @@ static enum status spec_take_node(const Souk__V1__NodeSpec *in, size_t index,
     if (out->reader || in->role[0] == '\0' || strcmp(in->role, "voter") == 0) {
         return STATUS_OK;
     }
-    (void)snprintf(field, sizeof field, "spec.nodes[%zu].role", index);
-    return problem_set(problem, STATUS_INVALID, field,
+    return problem_set(problem, STATUS_INVALID, FIELD_PATH("spec.nodes[%zu].role", index),
                        "a node's role is voter or reader");
 }
 

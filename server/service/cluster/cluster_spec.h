@@ -5,6 +5,7 @@
 
 #include "proto/souk/v1/cluster.grpc-c.h"
 #include "server/service/convert/reply.h"
+#include "server/service/service.h"
 #include "shard/placement/directory.h"
 
 struct shard_map;
@@ -33,5 +34,9 @@ void cluster_ask_groups(struct scatter *scatter, bool at_leader);
 
 /* As NodeSpec.role. Accepts NULL. */
 char *cluster_reply_role(struct reply *reply, const struct spec_node *listed);
+
+/* OK, or NOT_FOUND when the cluster has no such shard. */
+enum status cluster_shard_known(const struct service *service, uint64_t shard_id,
+                                struct problem *problem);
 
 #endif

@@ -7,7 +7,7 @@
  */
 #include "server/service/call/edge.h"
 #include "server/service/call/service_private.h"
-#include "server/service/cluster/cluster_change.h"
+#include "server/service/cluster/cluster_spec.h"
 #include "server/service/convert/reply.h"
 #include "shard/replica/command.h"
 

@@ -136,11 +136,8 @@ static void record_changed(struct document_change *change)
 {
     struct record_call *call = CONTAINER_OF(change, struct record_call, change);
     if (!edge_failed(&call->edge, change->status)) {
-        call->confirm.edge = &call->edge;
-        call->confirm.shard_id = DIRECTORY_SHARD_ID;
-        call->confirm.index = change->log_index;
-        call->confirm.done = record_confirmed;
-        confirm_start(&call->confirm);
+        confirm_metadata(&call->confirm, &call->edge, change->log_index,
+                         record_confirmed);
     }
 }
 

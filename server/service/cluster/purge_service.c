@@ -122,16 +122,8 @@ static void purge_positions_known(struct edge_many *many)
     response->positions = asked.positions;
     response->n_positions = asked.n_positions;
     many->user = response;
-    size_t prefix = sizeof PURGE_QUESTION - 1;
-    size_t size = prefix + protobuf_c_message_get_packed_size(&asked.base);
-    uint8_t *question = reply_alloc(&reply, size);
-    memcpy(question, PURGE_QUESTION, prefix);
-    (void)protobuf_c_message_pack(&asked.base, question + prefix);
-    if (!edge_failed(&many->edge, cluster_ask_nodes(many, slice_of(question, size),
-                                                    &souk__v1__node_purge__descriptor,
-                                                    PURGE_NODE_WAIT_US))) {
-        edge_many_submit(many, purge_reply);
-    }
+    cluster_ask_nodes(many, PURGE_QUESTION, &asked.base,
+                      &souk__v1__node_purge__descriptor, PURGE_NODE_WAIT_US, purge_reply);
 }
 
 static enum status purge_ask_position(struct shard_request *part, void *user)

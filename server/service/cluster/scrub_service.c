@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "server/service/cluster/scrub_service.h"
-
+/* souk.v1.ScrubService. */
 #include <string.h>
 
 #include "proto/souk/v1/scrub.grpc-c.h"
@@ -48,8 +47,7 @@ static enum status scrub_desk_answer(struct service *service, struct shard_call 
     node.passes = state.passes;
     node.read_bytes = state.read_bytes;
     node.total_bytes = state.total_bytes;
-    node.complete_time =
-        state.completed_ms != 0 ? reply_time(&reply, state.completed_ms) : NULL;
+    node.complete_time = reply_time(&reply, state.completed_ms);
     node.damaged_count = state.damaged_count;
     node.unchecked_count = state.unchecked_count;
     node.damaged_files = names;
@@ -111,21 +109,8 @@ static void scrub_reply(struct edge_many *many)
 
 static void scrub_nodes_known(struct edge_many *many)
 {
-    const Souk__V1__ScrubRequest *request = many->request;
-    size_t prefix = sizeof SCRUB_QUESTION - 1;
-    size_t size = prefix + protobuf_c_message_get_packed_size(&request->base);
-    uint8_t *question = arena_alloc(many->edge.arena, size);
-    if (question == NULL) {
-        edge_fail_memory(&many->edge);
-        return;
-    }
-    memcpy(question, SCRUB_QUESTION, prefix);
-    (void)protobuf_c_message_pack(&request->base, question + prefix);
-    if (!edge_failed(&many->edge, cluster_ask_nodes(many, slice_of(question, size),
-                                                    &souk__v1__node_scrub__descriptor,
-                                                    SCRUB_NODE_WAIT_US))) {
-        edge_many_submit(many, scrub_reply);
-    }
+    cluster_ask_nodes(many, SCRUB_QUESTION, many->request,
+                      &souk__v1__node_scrub__descriptor, SCRUB_NODE_WAIT_US, scrub_reply);
 }
 
 RPC_INTAKE(Scrub, edge_many, many)

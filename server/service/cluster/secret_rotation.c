@@ -35,11 +35,8 @@ static void rotation_applied(struct shard_request *request)
         return;
     }
     rotation->secret_id = request->outcomes[0].directory.replica_id;
-    rotation->confirm = (struct confirm){.edge = rotation->edge,
-                                         .shard_id = DIRECTORY_SHARD_ID,
-                                         .index = request->call.stamp.log_index,
-                                         .done = rotation_confirmed};
-    confirm_start(&rotation->confirm);
+    confirm_metadata(&rotation->confirm, rotation->edge, request->call.stamp.log_index,
+                     rotation_confirmed);
 }
 
 static void rotation_propose(struct secret_rotation *rotation)

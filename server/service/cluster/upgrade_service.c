@@ -139,12 +139,8 @@ static void upgrade_go_on(struct upgrade *upgrade,
     if (!done || (last && service_cluster_level(service) < FEATURE_LEVEL_NEWEST)) {
         upgrade_ask(upgrade, UPGRADE_PAUSE_US);
     } else if (upgrade->step == 0 && shard->level < FEATURE_LEVEL_NEWEST) {
-        upgrade->roll_call =
-            (struct confirm){.edge = &upgrade->edge,
-                             .shard_id = DIRECTORY_SHARD_ID,
-                             .index = upgrade->request.call.stamp.log_index,
-                             .done = upgrade_roll_called};
-        confirm_start(&upgrade->roll_call);
+        confirm_metadata(&upgrade->roll_call, &upgrade->edge,
+                         upgrade->request.call.stamp.log_index, upgrade_roll_called);
     } else if (last || upgrade->validate_only) {
         upgrade_reply(upgrade);
     } else {

@@ -1,28 +1,53 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/convert/check.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "shard/base/identifier.h"
+#include "shard/inventory/types.h"
 
 enum {
     CHECK_NANOS_END = 1000000000,
     CHECK_NANOS_OF_MS = 1000000,
-    CHECK_FIELD_BYTES = 96,
 };
 static const int64_t check_time_least_s = -62135596800; /* 0001-01-01 */
 static const int64_t check_time_most_s = 253402300799;  /* 9999-12-31 */
 static const int64_t check_duration_most_s = 315576000000;
 
+const char *check_path(char *out, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(out, CHECK_FIELD_PATH_BYTES, format, arguments);
+    va_end(arguments);
+    return out;
+}
+
+void check_invalid(struct problem *problem, const char *field, const char *format, ...)
+{
+    char text[sizeof problem->message];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    (void)problem_set(problem, STATUS_INVALID, field, "%s: %s", field, text);
+}
+
+enum status check_etag(const char *field, const char *text, uint64_t *out,
+                       struct problem *problem)
+{
+    return inventory_etag_parse(slice_from_string(text), out) == STATUS_OK
+               ? STATUS_OK
+               : check_failed(problem, field, STATUS_ETAG_MISMATCH);
+}
+
 enum status check_id(const char *field, const char *text, struct slice *out,
                      struct problem *problem)
 {
     struct slice id = slice_from_string(text);
-    if (!identifier_valid(id)) {
-        return problem_set(problem, STATUS_INVALID, field,
-                           "%s: an id is " IDENTIFIER_RULE, field);
-    }
+    REJECT_IF(!identifier_valid(id), field, "an id is " IDENTIFIER_RULE);
     if (out != NULL) {
         *out = id;
     }
@@ -32,23 +57,20 @@ enum status check_id(const char *field, const char *text, struct slice *out,
 enum status check_plain_id(const char *field, const char *text, struct slice *out,
                            struct problem *problem)
 {
-    if (!identifier_plain(slice_from_string(text))) {
-        return problem_set(problem, STATUS_INVALID, field,
-                           "%s: an id is " IDENTIFIER_PLAIN_RULE, field);
-    }
+    REJECT_IF(!identifier_plain(slice_from_string(text)), field,
+              "an id is " IDENTIFIER_PLAIN_RULE);
     return check_id(field, text, out, problem);
 }
 
 enum status check_id_at(struct check_place place, const char *text, struct slice *out,
                         struct problem *problem)
 {
-    char path[64];
     *out = slice_from_string(text);
     if (identifier_valid(*out)) {
         return STATUS_OK;
     }
-    snprintf(path, sizeof path, "%s[%zu]%s", place.list, place.index, place.leaf);
-    return check_id(path, text, out, problem);
+    return check_id(FIELD_PATH("%s[%zu]%s", place.list, place.index, place.leaf), text,
+                    out, problem);
 }
 
 enum status check_id_or_empty(const char *field, const char *text, struct slice *out,
@@ -67,18 +89,12 @@ enum status check_text(const char *field, const char *text, size_t bytes_max,
                        struct slice *out, struct problem *problem)
 {
     struct slice slice = slice_from_string(text);
-    if (slice.size > bytes_max) {
-        return problem_set(problem, STATUS_INVALID, field,
-                           "%s: %zu bytes exceeds the limit of %zu", field, slice.size,
-                           bytes_max);
-    }
+    REJECT_IF(slice.size > bytes_max, field, "%zu bytes exceeds the limit of %zu",
+              slice.size, bytes_max);
     for (size_t i = 0; i < slice.size; i++) {
-        if (slice.data[i] < 0x20 || slice.data[i] == 0x7f) {
-            return problem_set(
-                problem, STATUS_INVALID, field,
-                "%s: byte %zu is the control character 0x%02x, which is not allowed",
-                field, i, slice.data[i]);
-        }
+        REJECT_IF(slice.data[i] < 0x20 || slice.data[i] == 0x7f, field,
+                  "byte %zu is the control character 0x%02x, which is not allowed", i,
+                  slice.data[i]);
     }
     *out = slice;
     return STATUS_OK;
@@ -87,21 +103,16 @@ enum status check_text(const char *field, const char *text, size_t bytes_max,
 enum status check_count(const char *field, size_t count, size_t least, size_t most,
                         struct problem *problem)
 {
-    if (count < least || count > most) {
-        return problem_set(problem, STATUS_INVALID, field,
-                           "%s: has %zu items; must have %zu to %zu", field, count, least,
-                           most);
-    }
+    REJECT_IF(count < least || count > most, field, "has %zu items; must have %zu to %zu",
+              count, least, most);
     return STATUS_OK;
 }
 
 enum status check_page_size(int32_t page_size, uint32_t *out, struct problem *problem)
 {
-    if (page_size < 0 || page_size > CHECK_PAGE_SIZE_MAX) {
-        return problem_set(problem, STATUS_INVALID, "page_size",
-                           "page_size: must be 1 to %d, or 0 for %d", CHECK_PAGE_SIZE_MAX,
-                           CHECK_PAGE_SIZE_DEFAULT);
-    }
+    REJECT_IF(page_size < 0 || page_size > CHECK_PAGE_SIZE_MAX, "page_size",
+              "must be 1 to %d, or 0 for %d", CHECK_PAGE_SIZE_MAX,
+              CHECK_PAGE_SIZE_DEFAULT);
     *out = page_size == 0 ? CHECK_PAGE_SIZE_DEFAULT : (uint32_t)page_size;
     return STATUS_OK;
 }
@@ -109,11 +120,12 @@ enum status check_page_size(int32_t page_size, uint32_t *out, struct problem *pr
 enum status check_time(const char *field, const Google__Protobuf__Timestamp *time,
                        int64_t *out_ms, struct problem *problem)
 {
-    if (time->seconds < check_time_least_s || time->seconds > check_time_most_s ||
-        time->nanos < 0 || time->nanos >= CHECK_NANOS_END) {
-        return problem_set(problem, STATUS_INVALID, field,
-                           "%s: must be a time in the years 1 to 9999", field);
+    if (time == NULL) {
+        return STATUS_OK;
     }
+    REJECT_IF(time->seconds < check_time_least_s || time->seconds > check_time_most_s ||
+                  time->nanos < 0 || time->nanos >= CHECK_NANOS_END,
+              field, "must be a time in the years 1 to 9999");
     *out_ms = time->seconds * 1000 + time->nanos / 1000000;
     return STATUS_OK;
 }
@@ -129,11 +141,9 @@ enum status check_duration(const char *field, const Google__Protobuf__Duration *
                  !(duration->seconds > 0 && duration->nanos < 0) &&
                  !(duration->seconds < 0 && duration->nanos > 0);
     ms = whole ? duration->seconds * 1000 + (duration->nanos + 999999) / 1000000 : 0;
-    if (!whole || ms <= 0 || ms > most_ms) {
-        return problem_set(problem, STATUS_INVALID, field,
-                           "%s: must be above 0 and at most %lld.%03lld s", field,
-                           (long long)(most_ms / 1000), (long long)(most_ms % 1000));
-    }
+    REJECT_IF(!whole || ms <= 0 || ms > most_ms, field,
+              "must be above 0 and at most %lld.%03lld s", (long long)(most_ms / 1000),
+              (long long)(most_ms % 1000));
     *out_ms = ms;
     return STATUS_OK;
 }
@@ -142,10 +152,8 @@ enum status check_ttl(const char *field, const Google__Protobuf__Duration *durat
                       int64_t most_ms, int64_t *out_ms, struct problem *problem)
 {
     TRY(check_duration(field, duration, most_ms, out_ms, problem));
-    if (duration->seconds == 0 && duration->nanos < CHECK_NANOS_OF_MS) {
-        return problem_set(problem, STATUS_INVALID, field, "%s: must be at least 0.001 s",
-                           field);
-    }
+    REJECT_IF(duration->seconds == 0 && duration->nanos < CHECK_NANOS_OF_MS, field,
+              "must be at least 0.001 s");
     return STATUS_OK;
 }
 
@@ -161,12 +169,9 @@ enum status check_identity(const char *request_id,
                            "request_id is required: use a new UUIDv7 as the idempotency "
                            "key of each request, and repeat it in every retry");
     }
-    if (!request_id_valid(id)) {
-        return problem_set(
-            problem, STATUS_INVALID, "request_id",
-            "request_id: must be 1 to %d printable ASCII characters without spaces",
-            REQUEST_ID_BYTES_MAX);
-    }
+    REJECT_IF(!request_id_valid(id), "request_id",
+              "must be 1 to %d printable ASCII characters without spaces",
+              REQUEST_ID_BYTES_MAX);
     if (!uuid7_time_ms(id, &ms)) {
         if (request_time == NULL) {
             return problem_set(problem, STATUS_REQUEST_ID_REQUIRED, "request_time",
@@ -199,30 +204,20 @@ enum status check_money(const char *field, const Souk__V1__Money *money,
                         bool signed_money, struct check_money *out,
                         struct problem *problem)
 {
-    char path[CHECK_FIELD_BYTES];
     *out = (struct check_money){0};
     if (money == NULL ||
         (money->currency[0] == '\0' && money->units == 0 && money->nanos == 0)) {
         return STATUS_OK;
     }
-    if (!check_currency(money->currency)) {
-        snprintf(path, sizeof path, "%s.currency", field);
-        return problem_set(problem, STATUS_INVALID, path,
-                           "%s: must be three capital letters (ISO 4217), such as EUR",
-                           path);
-    }
-    if (money->nanos <= -CHECK_NANOS_END || money->nanos >= CHECK_NANOS_END ||
-        (money->units > 0 && money->nanos < 0) ||
-        (money->units < 0 && money->nanos > 0)) {
-        snprintf(path, sizeof path, "%s.nanos", field);
-        return problem_set(problem, STATUS_INVALID, path,
-                           "%s: must be below 10^9 and have the sign of units", path);
-    }
-    if (!signed_money && (money->units < 0 || money->nanos < 0)) {
-        snprintf(path, sizeof path, "%s.units", field);
-        return problem_set(problem, STATUS_INVALID, path, "%s: must not be negative",
-                           path);
-    }
+    REJECT_IF(!check_currency(money->currency), FIELD_PATH("%s.currency", field),
+              "must be three capital letters (ISO 4217), such as EUR");
+    REJECT_IF(money->nanos <= -CHECK_NANOS_END || money->nanos >= CHECK_NANOS_END ||
+                  (money->units > 0 && money->nanos < 0) ||
+                  (money->units < 0 && money->nanos > 0),
+              FIELD_PATH("%s.nanos", field),
+              "must be below 10^9 and have the sign of units");
+    REJECT_IF(!signed_money && (money->units < 0 || money->nanos < 0),
+              FIELD_PATH("%s.units", field), "must not be negative");
     memcpy(out->currency, money->currency, sizeof out->currency);
     out->units = money->units;
     out->nanos = money->nanos;

@@ -18,6 +18,7 @@
 #include "shard/base/status.h"
 
 enum {
+    CHECK_FIELD_PATH_BYTES = 96,
     CHECK_PAGE_SIZE_DEFAULT = 100,
     CHECK_PAGE_SIZE_MAX = 1000,
     /* How far ahead of this node's clock a request may say it was made. */
@@ -25,12 +26,40 @@ enum {
 };
 
 /* Fills the problem with a status and its standard text, and returns the status. */
-static inline enum status check_failed(struct problem *problem, enum status status)
+static inline enum status check_failed(struct problem *problem, const char *field,
+                                       enum status status)
 {
-    (void)problem_set(problem, status, "", "%s", status_text(status));
+    (void)problem_set(problem, status, field, "%s", status_text(status));
     return status;
 }
 
+/* Fills the problem with INVALID and the message "FIELD: TEXT". */
+void check_invalid(struct problem *problem, const char *field, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* One rule of a request: if the condition holds, the field is invalid for the reason given. Like
+ * TRY, it returns from the calling function, whose `problem` it fills. */
+#define REJECT_IF(condition, field, ...)                                                 \
+    do {                                                                                 \
+        if (condition) {                                                                 \
+            check_invalid(problem, field, __VA_ARGS__);                                  \
+            return STATUS_INVALID;                                                       \
+        }                                                                                \
+    } while (0)
+/* TOO_LARGE unless the memory for a field could be allocated. */
+static inline enum status check_allocated(const char *field, const void *block,
+                                          struct problem *problem)
+{
+    return block != NULL ? STATUS_OK : check_failed(problem, field, STATUS_TOO_LARGE);
+}
+
+/* A field's path from printf arguments. It lasts until the end of the enclosing block. */
+#define FIELD_PATH(...) check_path((char[CHECK_FIELD_PATH_BYTES]){0}, __VA_ARGS__)
+const char *check_path(char *out, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* A malformed etag matches nothing, so it is ETAG_MISMATCH. */
+MUST_USE enum status check_etag(const char *field, const char *text, uint64_t *out,
+                                struct problem *problem);
 /* An id: 1-128 of [A-Za-z0-9._~:-]. `out` may be NULL. */
 MUST_USE enum status check_id(const char *field, const char *text, struct slice *out,
                               struct problem *problem);
@@ -58,7 +87,7 @@ MUST_USE enum status check_count(const char *field, size_t count, size_t least,
 /* 0 becomes the default. */
 MUST_USE enum status check_page_size(int32_t page_size, uint32_t *out,
                                      struct problem *problem);
-/* Years 1 to 9999. Unix milliseconds. */
+/* Years 1 to 9999. Unix milliseconds. An absent time leaves `out_ms` unchanged. */
 MUST_USE enum status check_time(const char *field,
                                 const Google__Protobuf__Timestamp *time, int64_t *out_ms,
                                 struct problem *problem);

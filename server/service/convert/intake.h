@@ -116,4 +116,26 @@ MUST_USE enum status intake_buyer(const struct service *service,
                                   const Souk__V1__Buyer *buyer, struct arena *arena,
                                   struct slice *out, struct problem *problem);
 
+MUST_USE enum status intake_attribute(const Souk__V1__Attribute *attribute,
+                                      const char *field, struct inventory_attribute *out,
+                                      struct problem *problem);
+/* The new value of one bucket. */
+MUST_USE enum status intake_bucket(struct inventory_stock_set *out,
+                                   enum stock_bucket bucket, const char *field,
+                                   int64_t value, struct problem *problem);
+/* The same for a field that is alone in its oneof, if it is set. */
+#define INTAKE_BUCKET(out, BUCKET, prefix, message, field, problem)                      \
+    ((message)->field##_change_case == 0                                                 \
+         ? STATUS_OK                                                                     \
+         : intake_bucket(out, STOCK_BUCKET_##BUCKET, prefix #field, (message)->field,    \
+                         problem))
+
+/* intake_person for the oneof `actor` of a message, whose type is named in capitals. */
+#define INTAKE_ACTOR(service, message, TYPE, out, problem)                               \
+    intake_person(                                                                       \
+        service, ACTOR_IS(message, TYPE, CUSTOMER) ? (message)->customer_id : NULL,      \
+        ACTOR_IS(message, TYPE, VISITOR) ? (message)->visitor_id : NULL, out, problem)
+#define ACTOR_IS(message, TYPE, KIND)                                                    \
+    ((message)->actor_case == SOUK__V1__##TYPE##__ACTOR_##KIND##_ID)
+
 #endif

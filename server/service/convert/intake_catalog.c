@@ -49,9 +49,7 @@ enum status intake_merged_names(const Google__Protobuf__FieldMask *mask,
     struct slice *names = arena_alloc(arena, (2 * mask->n_paths + 1) * sizeof *names);
     uint32_t count = 0, literal_count = 0;
     bool whole = false;
-    if (names == NULL) {
-        return intake_memory(problem);
-    }
+    TRY(intake_allocated(names, problem));
     struct slice *literals = names + mask->n_paths;
     for (size_t i = 0; i < mask->n_paths; i++) {
         const char *name = intake_attribute_path(mask->paths[i]);
@@ -106,11 +104,8 @@ static enum status intake_mask(const Google__Protobuf__FieldMask *mask,
         while (path->path != NULL && strcmp(path->path, name) != 0) {
             path++;
         }
-        if (path->path == NULL) {
-            return problem_set(problem, STATUS_INVALID, "update_mask",
-                               "update_mask: '%.40s' is not a field that can be written",
-                               mask->paths[i]);
-        }
+        REJECT_IF(path->path == NULL, "update_mask",
+                  "'%.40s' is not a field that can be written", mask->paths[i]);
         *out_mask |= path->field;
     }
     if (*out_mask == 0) {
@@ -130,15 +125,12 @@ static const struct intake_path intake_sku_paths[] = {
     {NULL, 0},
 };
 
-static enum status intake_attribute(const Souk__V1__Attribute *attribute,
-                                    const char *field, struct inventory_attribute *out,
-                                    struct problem *problem)
+enum status intake_attribute(const Souk__V1__Attribute *attribute, const char *field,
+                             struct inventory_attribute *out, struct problem *problem)
 {
     *out = (struct inventory_attribute){.kind = INVENTORY_ATTRIBUTE_TEXT};
     TRY(check_text(field, attribute->name, INTAKE_NAME_BYTES_MAX, &out->name, problem));
-    if (out->name.size == 0) {
-        return problem_set(problem, STATUS_INVALID, field, "%s: needs a name", field);
-    }
+    REJECT_IF(out->name.size == 0, field, "needs a name");
     switch (attribute->value_case) {
     case SOUK__V1__ATTRIBUTE__VALUE_TEXT:
         return check_text(field, attribute->text, INVENTORY_TEXT_BYTES_MAX, &out->text,
@@ -171,21 +163,16 @@ static enum status intake_attributes(Souk__V1__Attribute **attributes, size_t co
                                      const struct inventory_attribute **out,
                                      struct problem *problem)
 {
-    struct inventory_attribute *items;
     char field[INTAKE_FIELD_BYTES];
     TRY(check_count(rules->field, count, 0, rules->count_max, problem));
-    items = arena_alloc(arena, (count + 1) * sizeof *items);
-    if (items == NULL) {
-        return intake_memory(problem);
-    }
+    struct inventory_attribute *items = arena_alloc(arena, (count + 1) * sizeof *items);
+    TRY(intake_allocated(items, problem));
     for (size_t i = 0; i < count; i++) {
         snprintf(field, sizeof field, "%s[%zu]", rules->field, i);
         TRY(intake_attribute(attributes[i], field, &items[i], problem));
         for (size_t j = 0; j < i; j++) {
-            if (slice_equal(items[j].name, items[i].name)) {
-                return problem_set(problem, STATUS_INVALID, field,
-                                   "%s: duplicates the name at index %zu", field, j);
-            }
+            REJECT_IF(slice_equal(items[j].name, items[i].name), field,
+                      "duplicates the name at index %zu", j);
         }
     }
     *out = items;
@@ -196,19 +183,14 @@ static enum status intake_texts(char **texts, size_t count,
                                 const struct intake_rules *rules, struct arena *arena,
                                 const struct slice **out, struct problem *problem)
 {
-    struct slice *items;
     char field[INTAKE_FIELD_BYTES];
     TRY(check_count(rules->field, count, 0, rules->count_max, problem));
-    items = arena_alloc(arena, (count + 1) * sizeof *items);
-    if (items == NULL) {
-        return intake_memory(problem);
-    }
+    struct slice *items = arena_alloc(arena, (count + 1) * sizeof *items);
+    TRY(intake_allocated(items, problem));
     for (size_t i = 0; i < count; i++) {
         snprintf(field, sizeof field, "%s[%zu]", rules->field, i);
         TRY(check_text(field, texts[i], rules->bytes_max, &items[i], problem));
-        if (items[i].size == 0) {
-            return problem_set(problem, STATUS_INVALID, field, "%s: empty", field);
-        }
+        REJECT_IF(items[i].size == 0, field, "empty");
     }
     *out = items;
     return STATUS_OK;
@@ -248,15 +230,6 @@ static enum status intake_texts(char **texts, size_t count,
 #define TAKE_LATER_MANY(kind, bit, level, member, field, detail, count, most)            \
     TAKE_LATER(kind, bit, level, count, field)
 
-static enum status intake_resource_etag(const char *field, const char *text,
-                                        uint64_t *out, struct problem *problem)
-{
-    return inventory_etag_parse(slice_from_string(text), out) == STATUS_OK
-               ? STATUS_OK
-               : problem_set(problem, STATUS_ETAG_MISMATCH, field, "%s",
-                             status_text(STATUS_ETAG_MISMATCH));
-}
-
 /* Digits whose last one is another than the check digit get told which it would be. */
 static enum status intake_gtin(struct slice gtin, const char *field,
                                struct problem *problem)
@@ -288,9 +261,7 @@ static enum status intake_identifiers(const struct inventory_sku *sku,
     const uint32_t count = sku->gtin_count + sku->alias_count;
     struct slice *seen = arena_alloc(arena, (count + 1) * sizeof *seen);
     char field[INTAKE_FIELD_BYTES];
-    if (seen == NULL) {
-        return intake_memory(problem);
-    }
+    TRY(intake_allocated(seen, problem));
     for (uint32_t i = 0; i < count; i++) {
         bool gtin = i < sku->gtin_count;
         uint32_t place = gtin ? i : i - sku->gtin_count;
@@ -303,15 +274,11 @@ static enum status intake_identifiers(const struct inventory_sku *sku,
                                "%s: an alias is " IDENTIFIER_RULE, field);
         }
         seen[i] = inventory_identifier_canonical(text, arena);
-        if (!gtin && slice_equal(text, sku->sku_id)) {
-            return problem_set(problem, STATUS_INVALID, field,
-                               "%s: this is the SKU's own id", field);
-        }
+        REJECT_IF(!gtin && slice_equal(text, sku->sku_id), field,
+                  "this is the SKU's own id");
         for (uint32_t j = 0; j < i; j++) {
-            if (slice_equal(seen[j], seen[i])) {
-                return problem_set(problem, STATUS_INVALID, field,
-                                   "%s: duplicates an earlier identifier", field);
-            }
+            REJECT_IF(slice_equal(seen[j], seen[i]), field,
+                      "duplicates an earlier identifier");
         }
     }
     return STATUS_OK;
@@ -322,13 +289,10 @@ static enum status intake_embedding(const Souk__V1__Sku *sku, struct arena *aren
                                     struct slice *out, struct problem *problem)
 {
     size_t size = sku->n_embedding * 4;
-    uint8_t *bytes;
     TRY(check_count("sku.embedding", sku->n_embedding, 0,
                     INVENTORY_EMBEDDING_BYTES_MAX / 4, problem));
-    bytes = arena_alloc(arena, size + 1);
-    if (bytes == NULL) {
-        return intake_memory(problem);
-    }
+    uint8_t *bytes = arena_alloc(arena, size + 1);
+    TRY(intake_allocated(bytes, problem));
     for (size_t i = 0; i < sku->n_embedding; i++) {
         uint32_t bits;
         memcpy(&bits, &sku->embedding[i], sizeof bits);
@@ -396,9 +360,7 @@ enum status intake_sku(const Souk__V1__Sku *sku, const Google__Protobuf__FieldMa
     struct inventory_sku *plain = &out->sku;
     *out = (struct inventory_sku_upsert){
         .attributes_max = (uint32_t)settings->attributes_max, .keeps_promises = true};
-    if (sku == NULL) {
-        return problem_set(problem, STATUS_INVALID, "sku", "sku: missing");
-    }
+    REJECT_IF(sku == NULL, "sku", "missing");
     out->update_mask = SKU_FIELDS_ALL;
     if (mask != NULL) {
         TRY(intake_mask(mask, intake_sku_paths, SKU_FIELDS_NONE, &out->update_mask,
@@ -427,9 +389,8 @@ enum status intake_sku(const Souk__V1__Sku *sku, const Google__Protobuf__FieldMa
     TRY(intake_embedding(sku, arena, &plain->embedding, problem));
     TRY(intake_identifiers(plain, arena, problem));
     out->must_exist = strcmp(sku->etag, "*") == 0;
-    return out->must_exist
-               ? STATUS_OK
-               : intake_resource_etag("sku.etag", sku->etag, &out->etag, problem);
+    return out->must_exist ? STATUS_OK
+                           : check_etag("sku.etag", sku->etag, &out->etag, problem);
 }
 #undef RESOURCE
 
@@ -449,18 +410,14 @@ static enum status intake_axis(const Souk__V1__OptionAxis *message, const char *
     const struct intake_rules rules = {field, INVENTORY_AXIS_VALUES_MAX,
                                        INVENTORY_ID_BYTES_MAX};
     TRY(check_text(field, message->name, INTAKE_NAME_BYTES_MAX, &out->name, problem));
-    if (out->name.size == 0 || message->n_values == 0) {
-        return problem_set(problem, STATUS_INVALID, field,
-                           "%s: needs a name and at least one value", field);
-    }
+    REJECT_IF(out->name.size == 0 || message->n_values == 0, field,
+              "needs a name and at least one value");
     TRY(intake_texts(message->values, message->n_values, &rules, arena, &out->values,
                      problem));
     for (uint32_t i = 0; i < message->n_values; i++) {
         for (uint32_t j = 0; j < i; j++) {
-            if (slice_equal(out->values[i], out->values[j])) {
-                return problem_set(problem, STATUS_INVALID, field,
-                                   "%s: value %u duplicates value %u", field, i, j);
-            }
+            REJECT_IF(slice_equal(out->values[i], out->values[j]), field,
+                      "value %u duplicates value %u", i, j);
         }
     }
     out->value_count = (uint32_t)message->n_values;
@@ -474,17 +431,13 @@ static enum status intake_axes(Souk__V1__OptionAxis **messages, size_t count,
     struct inventory_axis *axes = arena_zalloc(arena, (count + 1) * sizeof *axes);
     char field[INTAKE_FIELD_BYTES];
     TRY(check_count(rules->field, count, 0, rules->count_max, problem));
-    if (axes == NULL) {
-        return intake_memory(problem);
-    }
+    TRY(intake_allocated(axes, problem));
     for (size_t i = 0; i < count; i++) {
         snprintf(field, sizeof field, "%s[%zu]", rules->field, i);
         TRY(intake_axis(messages[i], field, arena, &axes[i], problem));
         for (size_t j = 0; j < i; j++) {
-            if (slice_equal(axes[j].name, axes[i].name)) {
-                return problem_set(problem, STATUS_INVALID, field,
-                                   "%s: duplicates the name at index %zu", field, j);
-            }
+            REJECT_IF(slice_equal(axes[j].name, axes[i].name), field,
+                      "duplicates the name at index %zu", j);
         }
     }
     *out = axes;
@@ -498,9 +451,7 @@ enum status intake_product(const Souk__V1__Product *product,
 {
     struct inventory_product *plain = &out->product;
     *out = (struct inventory_product_upsert){.update_mask = PRODUCT_FIELDS_ALL};
-    if (product == NULL) {
-        return problem_set(problem, STATUS_INVALID, "product", "product: missing");
-    }
+    REJECT_IF(product == NULL, "product", "missing");
     if (mask != NULL) {
         TRY(intake_mask(mask, intake_product_paths, PRODUCT_FIELDS_NONE,
                         &out->update_mask, problem));
@@ -509,7 +460,7 @@ enum status intake_product(const Souk__V1__Product *product,
     uint32_t whole = out->update_mask == PRODUCT_FIELDS_ALL ? PRODUCT_FIELDS_ALL : 0;
     PRODUCT_FIELDS(TAKE_ONE, TAKE_MANY)
     PRODUCT_FIELDS(TAKE_LATER, TAKE_LATER_MANY)
-    return intake_resource_etag("product.etag", product->etag, &out->etag, problem);
+    return check_etag("product.etag", product->etag, &out->etag, problem);
 }
 #undef RESOURCE
 
@@ -527,12 +478,10 @@ static const struct intake_path intake_location_paths[] = {
 static enum status intake_time_zone(const char *text, bool written,
                                     struct problem *problem)
 {
-    if (text[0] != '\0' &&
-        !(written ? time_zone_known(text) : time_zone_well_formed(text))) {
-        return problem_set(problem, STATUS_INVALID, "location.time_zone",
-                           "location.time_zone: must be a name in the server's tz "
-                           "database, like Europe/Berlin");
-    }
+    REJECT_IF(text[0] != '\0' &&
+                  !(written ? time_zone_known(text) : time_zone_well_formed(text)),
+              "location.time_zone",
+              "must be a name in the server's tz database, like Europe/Berlin");
     return STATUS_OK;
 }
 
@@ -544,10 +493,8 @@ static enum status intake_channels(const Souk__V1__Location *location,
         snprintf(field, sizeof field, "location.channels[%u]", i);
         TRY(check_plain_id(field, location->channels[i], NULL, problem));
         for (uint32_t j = 0; j < i; j++) {
-            if (strcmp(location->channels[i], location->channels[j]) == 0) {
-                return problem_set(problem, STATUS_INVALID, field,
-                                   "%s: duplicates the channel at index %u", field, j);
-            }
+            REJECT_IF(strcmp(location->channels[i], location->channels[j]) == 0, field,
+                      "duplicates the channel at index %u", j);
         }
     }
     return STATUS_OK;
@@ -581,9 +528,7 @@ enum status intake_location(const Souk__V1__Location *location,
 {
     struct inventory_location *plain = &out->location;
     *out = (struct inventory_location_upsert){0};
-    if (location == NULL) {
-        return problem_set(problem, STATUS_INVALID, "location", "location: missing");
-    }
+    REJECT_IF(location == NULL, "location", "missing");
     if (mask != NULL) {
         TRY(intake_mask(mask, intake_location_paths, LOCATION_FIELDS_NONE,
                         &out->update_mask, problem));
@@ -599,6 +544,6 @@ enum status intake_location(const Souk__V1__Location *location,
     TRY(intake_channels(location, problem));
     TRY(intake_routing(location->routing, out, problem));
     LOCATION_FIELDS(TAKE_LATER, TAKE_LATER_MANY)
-    return intake_resource_etag("location.etag", location->etag, &out->etag, problem);
+    return check_etag("location.etag", location->etag, &out->etag, problem);
 }
 #undef RESOURCE

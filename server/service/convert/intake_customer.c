@@ -11,38 +11,14 @@
 
 enum {
     INTAKE_FIELD_BYTES = 96,
-    INTAKE_NAME_BYTES_MAX = 128,
 };
 #define INTAKE_BEHIND_MS ((int64_t)CUSTOMER_CLOCK_BEHIND_DAYS * 24 * 60 * 60 * 1000)
 
-static enum status intake_customer_attribute(const Souk__V1__Attribute *attribute,
-                                             const char *field,
-                                             struct customer_attribute *out,
-                                             struct problem *problem)
-{
-    *out = (struct customer_attribute){.kind = CUSTOMER_ATTRIBUTE_TEXT};
-    TRY(check_text(field, attribute->name, INTAKE_NAME_BYTES_MAX, &out->name, problem));
-    if (out->name.size == 0) {
-        return problem_set(problem, STATUS_INVALID, field, "%s: needs a name", field);
-    }
-    switch (attribute->value_case) {
-    case SOUK__V1__ATTRIBUTE__VALUE_TEXT:
-        return check_text(field, attribute->text, CUSTOMER_TEXT_BYTES_MAX, &out->text,
-                          problem);
-    case SOUK__V1__ATTRIBUTE__VALUE_NUMBER:
-        out->kind = CUSTOMER_ATTRIBUTE_NUMBER;
-        out->number = attribute->number;
-        return STATUS_OK;
-    case SOUK__V1__ATTRIBUTE__VALUE_FLAG:
-        out->kind = CUSTOMER_ATTRIBUTE_FLAG;
-        out->number = attribute->flag ? 1 : 0;
-        return STATUS_OK;
-    case SOUK__V1__ATTRIBUTE__VALUE__NOT_SET:
-        break;
-    }
-    return problem_set(problem, STATUS_INVALID, field,
-                       "%s: needs a text, a number or a flag", field);
-}
+_Static_assert((int)CUSTOMER_ATTRIBUTE_TEXT == INVENTORY_ATTRIBUTE_TEXT &&
+                   (int)CUSTOMER_ATTRIBUTE_NUMBER == INVENTORY_ATTRIBUTE_NUMBER &&
+                   (int)CUSTOMER_ATTRIBUTE_FLAG == INVENTORY_ATTRIBUTE_FLAG &&
+                   (int)CUSTOMER_TEXT_BYTES_MAX == INVENTORY_TEXT_BYTES_MAX,
+               "customers and SKUs share the conversions of attributes");
 
 static enum status intake_customer_attributes(const Souk__V1__Customer *customer,
                                               size_t count_max, struct arena *arena,
@@ -50,22 +26,22 @@ static enum status intake_customer_attributes(const Souk__V1__Customer *customer
                                               struct problem *problem)
 {
     size_t count = customer->n_attributes;
-    struct customer_attribute *items;
     char field[INTAKE_FIELD_BYTES];
     TRY(check_count("customer.attributes", count, 0, count_max, problem));
-    items = arena_alloc(arena, (count + 1) * sizeof *items);
-    if (items == NULL) {
-        return check_failed(problem, STATUS_TOO_LARGE);
-    }
+    struct customer_attribute *items = arena_alloc(arena, (count + 1) * sizeof *items);
+    TRY(check_allocated("", items, problem));
     for (size_t i = 0; i < count; i++) {
         snprintf(field, sizeof field, "customer.attributes[%zu]", i);
-        TRY(intake_customer_attribute(customer->attributes[i], field, &items[i],
-                                      problem));
+        struct inventory_attribute taken;
+        TRY(intake_attribute(customer->attributes[i], field, &taken, problem));
+        items[i] =
+            (struct customer_attribute){.name = taken.name,
+                                        .kind = (enum customer_attribute_kind)taken.kind,
+                                        .text = taken.text,
+                                        .number = taken.number};
         for (size_t j = 0; j < i; j++) {
-            if (slice_equal(items[j].name, items[i].name)) {
-                return problem_set(problem, STATUS_INVALID, field,
-                                   "%s: duplicates the name at index %zu", field, j);
-            }
+            REJECT_IF(slice_equal(items[j].name, items[i].name), field,
+                      "duplicates the name at index %zu", j);
         }
     }
     out->attributes = items;
@@ -94,9 +70,7 @@ enum status intake_customer(const struct service *service,
 {
     size_t attributes_max = (size_t)service->settings->attributes_max;
     *out = (struct customer_upsert){.attributes_max = (uint32_t)attributes_max};
-    if (customer == NULL) {
-        return problem_set(problem, STATUS_INVALID, "customer", "customer: missing");
-    }
+    REJECT_IF(customer == NULL, "customer", "missing");
     TRY(check_id("customer.customer_id", customer->customer_id, &out->profile.customer_id,
                  problem));
     TRY(service_require_id(service, "customer.customer_id", out->profile.customer_id,
@@ -110,11 +84,7 @@ enum status intake_customer(const struct service *service,
         out->profile.evidence_withdrawn = customer->consent->evidence_withdrawn;
         TRY(intake_marketing(service, customer->consent, out, problem));
     }
-    if (inventory_etag_parse(slice_from_string(customer->etag), &out->etag) !=
-        STATUS_OK) {
-        return problem_set(problem, STATUS_ETAG_MISMATCH, "customer.etag", "%s",
-                           status_text(STATUS_ETAG_MISMATCH));
-    }
+    TRY(check_etag("customer.etag", customer->etag, &out->etag, problem));
     out->customer =
         service_pseudonym(service, SERVICE_ACTOR_CUSTOMER, out->profile.customer_id);
     return STATUS_OK;
@@ -187,11 +157,9 @@ enum status intake_customer_mask(const struct service *service,
         return STATUS_OK;
     }
     /* Elsewhere a missing value clears its field, which here would grant consent by omission. */
-    if ((fields & (CUSTOMER_PATH_CONSENT | CUSTOMER_PATH_MARKETING)) != 0 &&
-        upsert->consent_kept) {
-        return problem_set(problem, STATUS_INVALID, "customer.consent",
-                           "customer.consent: required when update_mask names it");
-    }
+    REJECT_IF((fields & (CUSTOMER_PATH_CONSENT | CUSTOMER_PATH_MARKETING)) != 0 &&
+                  upsert->consent_kept,
+              "customer.consent", "required when update_mask names it");
     upsert->merges = (fields & CUSTOMER_PATH_ATTRIBUTES) == 0;
     upsert->personalization_kept = (fields & CUSTOMER_PATH_PERSONALIZATION) == 0;
     upsert->evidence_kept = (fields & CUSTOMER_PATH_EVIDENCE) == 0;
@@ -226,10 +194,7 @@ enum status intake_profile_id(const struct service *service, const char *profile
                               struct problem *problem)
 {
     TRY(check_id_or_empty("profile_id", profile_id, out, problem));
-    if (out->size > 0 && !of_customer) {
-        return problem_set(problem, STATUS_INVALID, "profile_id",
-                           "profile_id: needs a customer_id");
-    }
+    REJECT_IF(out->size > 0 && !of_customer, "profile_id", "needs a customer_id");
     return out->size > 0
                ? service_require_level(service, FEATURE_LEVEL_2, "profile_id", problem)
                : STATUS_OK;
@@ -259,14 +224,10 @@ static enum status intake_event_id(const Souk__V1__Event *event, uint64_t line,
                                    struct customer_event *out, struct problem *problem)
 {
     out->event_id = slice_from_string(event->event_id);
-    if (line == 0 || out->event_id.size > 0) {
-        if (!request_id_valid(out->event_id)) {
-            return problem_set(problem, STATUS_INVALID, "event_id",
-                               "event_id: must be a unique id of 1 to %d printable ASCII "
-                               "characters without spaces",
-                               REQUEST_ID_BYTES_MAX);
-        }
-    }
+    REJECT_IF((line == 0 || out->event_id.size > 0) && !request_id_valid(out->event_id),
+              "event_id",
+              "must be a unique id of 1 to %d printable ASCII characters without spaces",
+              REQUEST_ID_BYTES_MAX);
     out->line = line;
     return STATUS_OK;
 }
@@ -280,11 +241,9 @@ static enum status intake_occurred(const Souk__V1__Event *event, uint64_t line,
         return STATUS_OK;
     }
     TRY(check_time("occurred_time", event->occurred_time, out_ms, problem));
-    if (line == 0 && *out_ms < now_ms - INTAKE_BEHIND_MS) {
-        return problem_set(problem, STATUS_INVALID, "occurred_time",
-                           "occurred_time: more than 10 years ago; load old events with "
-                           "ImportRows (souk import events)");
-    }
+    REJECT_IF(
+        line == 0 && *out_ms < now_ms - INTAKE_BEHIND_MS, "occurred_time",
+        "more than 10 years ago; load old events with ImportRows (souk import events)");
     return STATUS_OK;
 }
 
@@ -294,10 +253,8 @@ static enum status intake_answer_id(const struct service *service, const char *t
     if (text[0] == '\0') {
         return STATUS_OK;
     }
-    if (!uuid_parse(slice_from_string(text), out_id) || uuid_is_nil(*out_id)) {
-        return problem_set(problem, STATUS_INVALID, "answer_id",
-                           "answer_id: must be the UUID that a recommendation returned");
-    }
+    REJECT_IF(!uuid_parse(slice_from_string(text), out_id) || uuid_is_nil(*out_id),
+              "answer_id", "must be the UUID that a recommendation returned");
     return service_require_level(service, FEATURE_LEVEL_2, "answer_id", problem);
 }
 
@@ -312,11 +269,10 @@ static enum status intake_order(const struct service *service,
     if (event->hold_id[0] == '\0') {
         return STATUS_OK;
     }
-    if (inventory_hold_id_parse(slice_from_string(event->hold_id), &id) != STATUS_OK ||
-        (id.anchor | id.unique) == 0) {
-        return problem_set(problem, STATUS_INVALID, "hold_id",
-                           "hold_id: must be an id that CreateHold returned");
-    }
+    REJECT_IF(inventory_hold_id_parse(slice_from_string(event->hold_id), &id) !=
+                      STATUS_OK ||
+                  (id.anchor | id.unique) == 0,
+              "hold_id", "must be an id that CreateHold returned");
     out->hold_id = (struct hash128){id.anchor, id.unique};
     return service_require_level(service, FEATURE_LEVEL_3, "hold_id", problem);
 }
@@ -326,12 +282,10 @@ static enum status intake_buyer_fields(const struct service *service,
                                        struct sale_buyer *out, struct problem *problem)
 {
     bool customer = buyer->actor_case == SOUK__V1__BUYER__ACTOR_CUSTOMER_ID;
-    bool visitor = buyer->actor_case == SOUK__V1__BUYER__ACTOR_VISITOR_ID;
     struct customer_event probe = {.event_id = slice_from_string("buyer"),
                                    .kind = CUSTOMER_EVENT_SEARCH};
     struct problem refusal;
-    TRY(intake_person(service, customer ? buyer->customer_id : NULL,
-                      visitor ? buyer->visitor_id : NULL, &out->actor, problem));
+    TRY(INTAKE_ACTOR(service, buyer, BUYER, &out->actor, problem));
     TRY(intake_profile_id(service, buyer->profile_id, customer, &out->profile_id,
                           problem));
     TRY(intake_answer_id(service, buyer->answer_id, &out->answer_id, problem));
@@ -354,9 +308,8 @@ enum status intake_buyer(const struct service *service, const Souk__V1__Buyer *b
     }
     TRY(service_require_level(service, FEATURE_LEVEL_3, "buyer", problem));
     if (intake_buyer_fields(service, buyer, &plain, &inner) != STATUS_OK) {
-        char field[sizeof "buyer." + sizeof inner.field];
-        (void)snprintf(field, sizeof field, "buyer.%s", inner.field);
-        return problem_set(problem, inner.status, field, "buyer: %s", inner.message);
+        return problem_set(problem, inner.status, FIELD_PATH("buyer.%s", inner.field),
+                           "buyer: %s", inner.message);
     }
     bool customer = buyer->actor_case == SOUK__V1__BUYER__ACTOR_CUSTOMER_ID;
     struct buffer id = {0}, bytes = {0};
@@ -369,9 +322,7 @@ enum status intake_buyer(const struct service *service, const Souk__V1__Buyer *b
     *out = arena_slice(arena, buffer_slice(&bytes));
     buffer_close(&id);
     buffer_close(&bytes);
-    return out->size > 0 ? STATUS_OK
-                         : problem_set(problem, STATUS_TOO_LARGE, "buyer", "%s",
-                                       status_text(STATUS_TOO_LARGE));
+    return out->size > 0 ? STATUS_OK : check_failed(problem, "buyer", STATUS_TOO_LARGE);
 }
 
 enum status intake_event(const struct service *service, const Souk__V1__Event *event,
@@ -388,9 +339,8 @@ enum status intake_event(const struct service *service, const Souk__V1__Event *e
     TRY(intake_profile_id(service, event->profile_id,
                           event->actor_case == SOUK__V1__EVENT__ACTOR_CUSTOMER_ID,
                           &out->profile_id, problem));
-    if (out->kind < CUSTOMER_EVENT_VIEW || out->kind >= CUSTOMER_EVENT_KINDS) {
-        return problem_set(problem, STATUS_INVALID, "kind", "kind: missing or unknown");
-    }
+    REJECT_IF(out->kind < CUSTOMER_EVENT_VIEW || out->kind >= CUSTOMER_EVENT_KINDS,
+              "kind", "missing or unknown");
     TRY(check_id_or_empty("sku_id", event->sku_id, &out->sku_id, problem));
     if (out->sku_id.size > 0) {
         out->sku_hash = hash64(out->sku_id, service->map->hash_seed);
@@ -408,11 +358,8 @@ enum status intake_event(const struct service *service, const Souk__V1__Event *e
         TRY(service_require_level(service, FEATURE_LEVEL_3,
                                   "an impression or click without sku_id", problem));
     }
-    if (event->quantity < 0) {
-        return problem_set(
-            problem, STATUS_INVALID, "quantity",
-            "quantity: must not be negative; record a return with the kind RETURN");
-    }
+    REJECT_IF(event->quantity < 0, "quantity",
+              "must not be negative; record a return with the kind RETURN");
     TRY(check_money("price", event->price, true, &price, problem));
     memcpy(out->price.currency, price.currency, sizeof out->price.currency);
     out->price.units = price.units;

@@ -66,14 +66,10 @@ static enum status entry_name(const Souk__V1__ListPrice *price, struct place *pl
 static enum status entry_period(const Souk__V1__ListPrice *price, struct place *place,
                                 struct price_entry *out)
 {
-    if (price->start_time != NULL) {
-        TRY(check_time(place_at(place, ".start_time"), price->start_time, &out->start_ms,
-                       place->problem));
-    }
-    if (price->end_time != NULL) {
-        TRY(check_time(place_at(place, ".end_time"), price->end_time, &out->end_ms,
-                       place->problem));
-    }
+    TRY(check_time(place_at(place, ".start_time"), price->start_time, &out->start_ms,
+                   place->problem));
+    TRY(check_time(place_at(place, ".end_time"), price->end_time, &out->end_ms,
+                   place->problem));
     return price->end_time != NULL && out->end_ms <= out->start_ms
                ? place_fail(place, ".end_time", "must be after the start")
                : STATUS_OK;
@@ -138,6 +134,5 @@ enum status intake_list_prices(const Souk__V1__Sku *sku, bool whole, struct aren
     bool copied = out->sku.list_prices.size == bytes.size;
     buffer_close(&bytes);
     return copied ? STATUS_OK
-                  : problem_set(problem, STATUS_TOO_LARGE, "sku.list_prices", "%s",
-                                status_text(STATUS_TOO_LARGE));
+                  : check_failed(problem, "sku.list_prices", STATUS_TOO_LARGE);
 }

@@ -11,8 +11,14 @@ enum {
 
 static inline enum status intake_memory(struct problem *problem)
 {
-    return problem_set(problem, STATUS_TOO_LARGE, "",
-                       "the request needs more memory than one call may take");
+    (void)problem_set(problem, STATUS_TOO_LARGE, "",
+                      "the request needs more memory than one call may take");
+    return STATUS_TOO_LARGE;
+}
+
+static inline enum status intake_allocated(const void *block, struct problem *problem)
+{
+    return block != NULL ? STATUS_OK : intake_memory(problem);
 }
 
 #endif

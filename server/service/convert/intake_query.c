@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/convert/intake_query.h"
 
+#include "server/service/convert/check.h"
 #include "server/service/service_state.h"
 #include "shard/base/feature_level.h"
 
@@ -21,8 +22,7 @@ enum status intake_query(const struct service *service, const char *text,
     out->packed = word_query_pack(
         language[0] != '\0' ? language : service->settings->query_language, text, arena);
     if (parsed == NULL || out->packed.size == 0) {
-        return problem_set(problem, STATUS_TOO_LARGE, "query", "%s",
-                           status_text(STATUS_TOO_LARGE));
+        return check_failed(problem, "query", STATUS_TOO_LARGE);
     }
     return word_query_parse(out->packed, parsed, problem);
 }

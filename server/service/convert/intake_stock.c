@@ -2,7 +2,6 @@
 /* Changes of levels, and holds. */
 #include "server/service/convert/intake.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "server/service/convert/check.h"
@@ -18,7 +17,6 @@ enum status intake_trace(const char *lot, char *const *serials, size_t count,
                          struct problem *problem)
 {
     size_t size = 0;
-    char *list;
     *out = (struct inventory_trace){.lot = slice_from_string(lot)};
     if (count == 0) {
         return STATUS_OK;
@@ -26,10 +24,8 @@ enum status intake_trace(const char *lot, char *const *serials, size_t count,
     for (size_t i = 0; i < count; i++) {
         size += strlen(serials[i]) + 1;
     }
-    list = arena_alloc(arena, size);
-    if (list == NULL) {
-        return intake_memory(problem);
-    }
+    char *list = arena_alloc(arena, size);
+    TRY(intake_allocated(list, problem));
     out->serials = slice_of(list, size);
     for (size_t i = 0; i < count; i++) {
         size = strlen(serials[i]) + 1;
@@ -56,26 +52,18 @@ enum status intake_adjustment(const Souk__V1__StockAdjustment *adjustment,
                               struct problem *problem)
 {
     *out = (struct inventory_stock_adjust){0};
-    if (adjustment == NULL) {
-        return problem_set(problem, STATUS_INVALID, "adjustment", "adjustment: missing");
-    }
+    REJECT_IF(adjustment == NULL, "adjustment", "missing");
     TRY(check_id("adjustment.sku_id", adjustment->sku_id, &out->sku_id, problem));
     TRY(check_id("adjustment.location_id", adjustment->location_id, &out->location_id,
                  problem));
     TRY(check_text("adjustment.reference", adjustment->reference,
                    INVENTORY_REFERENCE_BYTES_MAX, &out->reference, problem));
-    if (adjustment->occurred_time != NULL) {
-        TRY(check_time("adjustment.occurred_time", adjustment->occurred_time,
-                       &out->occurred_ms, problem));
-    }
-    if (adjustment->quantity == 0) {
-        return problem_set(problem, STATUS_INVALID, "adjustment.quantity",
-                           "adjustment.quantity: 0 changes nothing; give the difference");
-    }
-    if ((unsigned)adjustment->reason >= STOCK_REASON_HOLD) {
-        return problem_set(problem, STATUS_INVALID, "adjustment.reason",
-                           "adjustment.reason: only the server may use this reason");
-    }
+    TRY(check_time("adjustment.occurred_time", adjustment->occurred_time,
+                   &out->occurred_ms, problem));
+    REJECT_IF(adjustment->quantity == 0, "adjustment.quantity",
+              "0 changes nothing; give the difference");
+    REJECT_IF((unsigned)adjustment->reason >= STOCK_REASON_HOLD, "adjustment.reason",
+              "only the server may use this reason");
     out->bucket = adjustment->bucket == 0 ? STOCK_BUCKET_ON_HAND
                                           : (enum stock_bucket)adjustment->bucket;
     if (adjustment->quantity == INT64_MIN) {
@@ -87,23 +75,16 @@ enum status intake_adjustment(const Souk__V1__StockAdjustment *adjustment,
     out->reason = (enum stock_reason)adjustment->reason;
     TRY(intake_expiry("adjustment.expire_time", adjustment->expire_time, &out->expire_ms,
                       problem));
-    if (out->expire_ms != 0 && (out->delta < 0 || adjustment->lot[0] == '\0')) {
-        return problem_set(problem, STATUS_INVALID, "adjustment.expire_time",
-                           "adjustment.expire_time: needs a lot and a positive quantity");
-    }
+    REJECT_IF(out->expire_ms != 0 && (out->delta < 0 || adjustment->lot[0] == '\0'),
+              "adjustment.expire_time", "needs a lot and a positive quantity");
     return intake_trace(adjustment->lot, adjustment->serials, adjustment->n_serials,
                         arena, &out->trace, problem);
 }
 
-/* The new value of one bucket. */
-static enum status intake_bucket(struct inventory_stock_set *out,
-                                 enum stock_bucket bucket, const char *field,
-                                 int64_t value, struct problem *problem)
+enum status intake_bucket(struct inventory_stock_set *out, enum stock_bucket bucket,
+                          const char *field, int64_t value, struct problem *problem)
 {
-    if (value < 0) {
-        return problem_set(problem, STATUS_INVALID, field, "%s: must not be negative",
-                           field);
-    }
+    REJECT_IF(value < 0, field, "must not be negative");
     out->mask |= 1u << bucket;
     out->buckets[bucket] = value;
     return STATUS_OK;
@@ -118,31 +99,11 @@ static enum status intake_set_buckets(const Souk__V1__SetStockRequest *request,
         TRY(intake_bucket(out, STOCK_BUCKET_ON_HAND, "on_hand", request->on_hand,
                           problem));
     }
-    if (request->safety_stock_change_case ==
-        SOUK__V1__SET_STOCK_REQUEST__SAFETY_STOCK_CHANGE_SAFETY_STOCK) {
-        TRY(intake_bucket(out, STOCK_BUCKET_SAFETY_STOCK, "safety_stock",
-                          request->safety_stock, problem));
-    }
-    if (request->backorder_limit_change_case ==
-        SOUK__V1__SET_STOCK_REQUEST__BACKORDER_LIMIT_CHANGE_BACKORDER_LIMIT) {
-        TRY(intake_bucket(out, STOCK_BUCKET_BACKORDER_LIMIT, "backorder_limit",
-                          request->backorder_limit, problem));
-    }
-    if (request->damaged_change_case ==
-        SOUK__V1__SET_STOCK_REQUEST__DAMAGED_CHANGE_DAMAGED) {
-        TRY(intake_bucket(out, STOCK_BUCKET_DAMAGED, "damaged", request->damaged,
-                          problem));
-    }
-    if (request->quality_control_change_case ==
-        SOUK__V1__SET_STOCK_REQUEST__QUALITY_CONTROL_CHANGE_QUALITY_CONTROL) {
-        TRY(intake_bucket(out, STOCK_BUCKET_QUALITY_CONTROL, "quality_control",
-                          request->quality_control, problem));
-    }
-    if (request->incoming_change_case ==
-        SOUK__V1__SET_STOCK_REQUEST__INCOMING_CHANGE_INCOMING) {
-        TRY(intake_bucket(out, STOCK_BUCKET_INCOMING, "incoming", request->incoming,
-                          problem));
-    }
+    TRY(INTAKE_BUCKET(out, SAFETY_STOCK, "", request, safety_stock, problem));
+    TRY(INTAKE_BUCKET(out, BACKORDER_LIMIT, "", request, backorder_limit, problem));
+    TRY(INTAKE_BUCKET(out, DAMAGED, "", request, damaged, problem));
+    TRY(INTAKE_BUCKET(out, QUALITY_CONTROL, "", request, quality_control, problem));
+    TRY(INTAKE_BUCKET(out, INCOMING, "", request, incoming, problem));
     if (out->mask == 0) {
         return problem_set(problem, STATUS_INVALID, "on_hand",
                            "nothing to write: give on_hand, damaged, quality_control, "
@@ -162,14 +123,9 @@ enum status intake_move(const Souk__V1__MoveStockRequest *request, struct arena 
                           problem));
     TRY(check_text("reference", request->reference, INVENTORY_REFERENCE_BYTES_MAX,
                    &out->reference, problem));
-    if (request->occurred_time != NULL) {
-        TRY(check_time("occurred_time", request->occurred_time, &out->occurred_ms,
-                       problem));
-    }
-    if ((unsigned)request->reason >= STOCK_REASON_HOLD) {
-        return problem_set(problem, STATUS_INVALID, "reason",
-                           "reason: only the server may use this reason");
-    }
+    TRY(check_time("occurred_time", request->occurred_time, &out->occurred_ms, problem));
+    REJECT_IF((unsigned)request->reason >= STOCK_REASON_HOLD, "reason",
+              "only the server may use this reason");
     if (out->to_location_id.size == 0) {
         out->to_location_id = out->location_id;
     }
@@ -191,25 +147,17 @@ enum status intake_set(const Souk__V1__SetStockRequest *request,
     TRY(check_id("location_id", request->location_id, &out->location_id, problem));
     TRY(check_text("reference", request->reference, INVENTORY_REFERENCE_BYTES_MAX,
                    &out->reference, problem));
-    if (request->occurred_time != NULL) {
-        TRY(check_time("occurred_time", request->occurred_time, &out->occurred_ms,
-                       problem));
-    }
-    if ((unsigned)request->reason >= STOCK_REASON_HOLD) {
-        return problem_set(problem, STATUS_INVALID, "reason",
-                           "reason: only the server may use this reason");
-    }
+    TRY(check_time("occurred_time", request->occurred_time, &out->occurred_ms, problem));
+    REJECT_IF((unsigned)request->reason >= STOCK_REASON_HOLD, "reason",
+              "only the server may use this reason");
     TRY(intake_set_buckets(request, out, problem));
     out->reason = (enum stock_reason)request->reason;
     if (request->condition_case ==
         SOUK__V1__SET_STOCK_REQUEST__CONDITION_EXPECTED_ON_HAND) {
         out->has_expected_on_hand = true;
         out->expected_on_hand = request->expected_on_hand;
-    } else if (request->condition_case == SOUK__V1__SET_STOCK_REQUEST__CONDITION_ETAG &&
-               inventory_etag_parse(slice_from_string(request->etag), &out->etag) !=
-                   STATUS_OK) {
-        return problem_set(problem, STATUS_ETAG_MISMATCH, "etag", "%s",
-                           status_text(STATUS_ETAG_MISMATCH));
+    } else if (request->condition_case == SOUK__V1__SET_STOCK_REQUEST__CONDITION_ETAG) {
+        return check_etag("etag", request->etag, &out->etag, problem);
     }
     return STATUS_OK;
 }
@@ -226,12 +174,8 @@ static enum status intake_line(const Souk__V1__HoldLine *line, size_t index,
         TRY(check_id_at((struct check_place){"lines", index, ".location_id"},
                         line->location_id, &out->location_id, problem));
     }
-    if (line->quantity <= 0) {
-        char field[INTAKE_FIELD_BYTES];
-        snprintf(field, sizeof field, "lines[%zu].quantity", index);
-        return problem_set(problem, STATUS_INVALID, field, "%s: must be greater than 0",
-                           field);
-    }
+    REJECT_IF(line->quantity <= 0, FIELD_PATH("lines[%zu].quantity", index),
+              "must be greater than 0");
     return STATUS_OK;
 }
 
@@ -241,9 +185,7 @@ enum status intake_hold_lines(Souk__V1__HoldLine *const *lines, size_t count,
                               struct problem *problem)
 {
     struct inventory_hold_line *taken = arena_alloc(arena, (count + 1) * sizeof *taken);
-    if (taken == NULL) {
-        return intake_memory(problem);
-    }
+    TRY(intake_allocated(taken, problem));
     for (size_t i = 0; i < count; i++) {
         TRY(intake_line(lines[i], i, &taken[i], problem));
     }
@@ -255,20 +197,17 @@ static enum status intake_replaces(const Souk__V1__CreateHoldRequest *request,
                                    struct arena *arena, struct inventory_hold_create *out,
                                    struct problem *problem)
 {
-    struct inventory_hold_id *ids;
     TRY(check_count("replaces", request->n_replaces, 0, INVENTORY_REPLACES_MAX, problem));
-    ids = arena_alloc(arena, (request->n_replaces + 1) * sizeof *ids);
-    if (ids == NULL) {
-        return intake_memory(problem);
-    }
+    struct inventory_hold_id *ids =
+        arena_alloc(arena, (request->n_replaces + 1) * sizeof *ids);
+    TRY(intake_allocated(ids, problem));
     for (size_t i = 0; i < request->n_replaces; i++) {
         struct slice id;
         TRY(check_id_at((struct check_place){"replaces", i, ""}, request->replaces[i],
                         &id, problem));
         if (inventory_hold_id_parse(id, &ids[i]) != STATUS_OK) {
-            char field[INTAKE_FIELD_BYTES];
-            snprintf(field, sizeof field, "replaces[%zu]", i);
-            return refusal_missing(problem, field, "hold", id, NULL);
+            return refusal_missing(problem, FIELD_PATH("replaces[%zu]", i), "hold", id,
+                                   NULL);
         }
     }
     out->replaces = ids;
@@ -335,10 +274,8 @@ enum status intake_hold(const Souk__V1__CreateHoldRequest *request,
 enum status allot_take(const Souk__V1__StockAllotment *from, const char *path,
                        struct inventory_allotment *out, struct problem *problem)
 {
-    char channel[64];
-    snprintf(channel, sizeof channel, "%s.channel", path);
-    TRY(check_text(channel, from->channel, INVENTORY_ID_BYTES_MAX, &out->channel,
-                   problem));
+    TRY(check_text(FIELD_PATH("%s.channel", path), from->channel, INVENTORY_ID_BYTES_MAX,
+                   &out->channel, problem));
     if (from->amount_case == SOUK__V1__STOCK_ALLOTMENT__AMOUNT_UNITS) {
         out->units = from->units;
     } else if (from->amount_case == SOUK__V1__STOCK_ALLOTMENT__AMOUNT_SHARE) {

@@ -34,6 +34,12 @@ void refusal_names_of_adjust(const Souk__V1__AdjustStockRequest *request,
     }
 }
 
+#define ROW_NAMES(row, record)                                                           \
+    ((struct refusal_names){.prefix = #record ".",                                       \
+                            .sku_id = slice_from_string((row)->record->sku_id),          \
+                            .location_id =                                               \
+                                slice_from_string((row)->record->location_id)})
+
 void refusal_names_of_row(const Souk__V1__ImportRow *row, struct refusal_names *out)
 {
     *out = (struct refusal_names){.prefix = ""};
@@ -47,24 +53,16 @@ void refusal_names_of_row(const Souk__V1__ImportRow *row, struct refusal_names *
         out->location_id = slice_from_string(row->location->location_id);
         return;
     case SOUK__V1__IMPORT_ROW__RECORD_STOCK:
-        out->prefix = "stock.";
-        out->sku_id = slice_from_string(row->stock->sku_id);
-        out->location_id = slice_from_string(row->stock->location_id);
+        *out = ROW_NAMES(row, stock);
         return;
     case SOUK__V1__IMPORT_ROW__RECORD_ALLOTMENT:
-        out->prefix = "allotment.";
-        out->sku_id = slice_from_string(row->allotment->sku_id);
-        out->location_id = slice_from_string(row->allotment->location_id);
+        *out = ROW_NAMES(row, allotment);
         return;
     case SOUK__V1__IMPORT_ROW__RECORD_DELIVERY:
-        out->prefix = "delivery.";
-        out->sku_id = slice_from_string(row->delivery->sku_id);
-        out->location_id = slice_from_string(row->delivery->location_id);
+        *out = ROW_NAMES(row, delivery);
         return;
     case SOUK__V1__IMPORT_ROW__RECORD_LOT:
-        out->prefix = "lot.";
-        out->sku_id = slice_from_string(row->lot->sku_id);
-        out->location_id = slice_from_string(row->lot->location_id);
+        *out = ROW_NAMES(row, lot);
         return;
     case SOUK__V1__IMPORT_ROW__RECORD_PRODUCT:
     case SOUK__V1__IMPORT_ROW__RECORD_IDENTIFIER:

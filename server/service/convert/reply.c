@@ -105,16 +105,13 @@ REPLY_FIELDS(reply_stamp, replica_stamp, ReadStamp, read_stamp,
 
 Souk__V1__Money *reply_money(struct reply *reply, const struct inventory_money *money)
 {
-    Souk__V1__Money *message = NULL;
-    if (money->currency[0] != '\0') {
-        message = reply_take(reply, sizeof *message);
+    if (money->currency[0] == '\0') {
+        return NULL;
     }
-    if (message != NULL) {
-        souk__v1__money__init(message);
-        message->currency = reply_string(reply, money->currency);
-        message->units = money->units;
-        message->nanos = money->nanos;
-    }
+    REPLY_BEGIN(reply, message, Money, money);
+    message->currency = reply_string(reply, money->currency);
+    message->units = money->units;
+    message->nanos = money->nanos;
     return message;
 }
 
@@ -142,31 +139,36 @@ void **reply_array(struct reply *reply, size_t count, size_t size)
     return block ? pointers : NULL;
 }
 
+static Souk__V1__Attribute *reply_attribute(struct reply *reply,
+                                            const struct inventory_attribute *attribute)
+{
+    REPLY_BEGIN(reply, message, Attribute, attribute);
+    message->name = reply_text(reply, attribute->name);
+    switch (attribute->kind) {
+    case INVENTORY_ATTRIBUTE_TEXT:
+        message->value_case = SOUK__V1__ATTRIBUTE__VALUE_TEXT;
+        message->text = reply_text(reply, attribute->text);
+        break;
+    case INVENTORY_ATTRIBUTE_NUMBER:
+        message->value_case = SOUK__V1__ATTRIBUTE__VALUE_NUMBER;
+        message->number = attribute->number;
+        break;
+    case INVENTORY_ATTRIBUTE_FLAG:
+        message->value_case = SOUK__V1__ATTRIBUTE__VALUE_FLAG;
+        message->flag = attribute->number != 0;
+        break;
+    }
+    return message;
+}
+
 static Souk__V1__Attribute **
 reply_attributes(struct reply *reply, const struct inventory_attribute *attributes,
                  uint32_t count, size_t *out_count)
 {
-    Souk__V1__Attribute **messages =
-        (Souk__V1__Attribute **)reply_array(reply, count, sizeof **messages);
+    Souk__V1__Attribute **messages = reply_alloc(reply, (count + 1) * sizeof *messages);
     *out_count = messages ? count : 0;
     for (uint32_t i = 0; i < *out_count; i++) {
-        const struct inventory_attribute *attribute = &attributes[i];
-        souk__v1__attribute__init(messages[i]);
-        messages[i]->name = reply_text(reply, attribute->name);
-        switch (attribute->kind) {
-        case INVENTORY_ATTRIBUTE_TEXT:
-            messages[i]->value_case = SOUK__V1__ATTRIBUTE__VALUE_TEXT;
-            messages[i]->text = reply_text(reply, attribute->text);
-            break;
-        case INVENTORY_ATTRIBUTE_NUMBER:
-            messages[i]->value_case = SOUK__V1__ATTRIBUTE__VALUE_NUMBER;
-            messages[i]->number = attribute->number;
-            break;
-        case INVENTORY_ATTRIBUTE_FLAG:
-            messages[i]->value_case = SOUK__V1__ATTRIBUTE__VALUE_FLAG;
-            messages[i]->flag = attribute->number != 0;
-            break;
-        }
+        messages[i] = reply_attribute(reply, &attributes[i]);
     }
     return messages;
 }
@@ -185,22 +187,18 @@ static float *reply_floats(struct reply *reply, struct slice bytes, size_t *out_
 
 static Souk__V1__Kit *reply_kit(struct reply *reply, struct slice kit)
 {
-    Souk__V1__Kit *message = reply_alloc(reply, sizeof *message);
+    REPLY_BEGIN(reply, message, Kit, kit);
     struct kit_part part;
     size_t count = 0;
     for (struct slice rest = kit; kit_next(&rest, &part);) {
         count++;
     }
-    Souk__V1__KitPart **parts =
-        (Souk__V1__KitPart **)reply_array(reply, count, sizeof **parts);
-    if (message == NULL || parts == NULL) {
-        return NULL;
-    }
-    souk__v1__kit__init(message);
-    for (message->parts = parts; kit_next(&kit, &part); message->n_parts++, parts++) {
-        souk__v1__kit_part__init(*parts);
-        (*parts)->sku_id = reply_text(reply, part.sku_id);
-        (*parts)->quantity = part.quantity;
+    REPLY_ROOM(reply, message->parts, count);
+    while (!reply->failed && kit_next(&kit, &part)) {
+        REPLY_BEGIN(reply, each, KitPart, kit_part);
+        each->sku_id = reply_text(reply, part.sku_id);
+        each->quantity = part.quantity;
+        message->parts[message->n_parts++] = each;
     }
     return message;
 }
@@ -238,7 +236,6 @@ static Souk__V1__OptionAxis **reply_axes(struct reply *reply,
 #define SHOW_RESOURCE(resource, fields)                                                  \
     do {                                                                                 \
         const struct inventory_##resource *shown = resource;                             \
-        souk__v1__##resource##__init(message);                                           \
         message->resource##_id = reply_text(reply, shown->resource##_id);                \
         message->etag = reply_etag(reply, shown->etag);                                  \
         message->create_time = reply_time(reply, shown->create_ms);                      \
@@ -248,10 +245,7 @@ static Souk__V1__OptionAxis **reply_axes(struct reply *reply,
 
 Souk__V1__Sku *reply_sku(struct reply *reply, const struct inventory_sku *sku)
 {
-    Souk__V1__Sku *message = reply_take(reply, sizeof *message);
-    if (message == NULL) {
-        return NULL;
-    }
+    REPLY_BEGIN(reply, message, Sku, sku);
     SHOW_RESOURCE(sku, SKU_FIELDS);
     message->tracking = (Souk__V1__SkuTracking)sku->tracking;
     message->lot_tracking =
@@ -269,10 +263,8 @@ Souk__V1__Sku *reply_sku(struct reply *reply, const struct inventory_sku *sku)
 Souk__V1__Product *reply_product(struct reply *reply,
                                  const struct inventory_product *product)
 {
-    Souk__V1__Product *message = reply_alloc(reply, sizeof *message);
-    if (message != NULL) {
-        SHOW_RESOURCE(product, PRODUCT_FIELDS);
-    }
+    REPLY_BEGIN(reply, message, Product, product);
+    SHOW_RESOURCE(product, PRODUCT_FIELDS);
     return message;
 }
 
@@ -286,10 +278,7 @@ static REPLY_FIELDS(reply_routing, inventory_routing, LocationRouting, location_
     Souk__V1__Location *reply_location(struct reply *reply,
                                        const struct inventory_location *location)
 {
-    Souk__V1__Location *message = reply_alloc(reply, sizeof *message);
-    if (message == NULL) {
-        return NULL;
-    }
+    REPLY_BEGIN(reply, message, Location, location);
     SHOW_RESOURCE(location, LOCATION_FIELDS);
     if (inventory_routing_given(&location->routing)) {
         message->routing = reply_routing(reply, &location->routing);
@@ -442,31 +431,15 @@ Souk__V1__Movement *reply_movement(struct reply *reply,
 
 /* --- Customers, items -------------------------------------------------------------- */
 
-static void reply_customer_attributes(struct reply *reply, Souk__V1__Customer *message,
-                                      const struct customer_profile *profile)
+static Souk__V1__Attribute *
+reply_customer_attribute(struct reply *reply, const struct customer_attribute *attribute)
 {
-    REPLY_ARRAY(reply, message->attributes, profile->attribute_count);
-    message->n_attributes = message->attributes ? profile->attribute_count : 0;
-    for (size_t i = 0; i < message->n_attributes; i++) {
-        const struct customer_attribute *attribute = &profile->attributes[i];
-        Souk__V1__Attribute *item = message->attributes[i];
-        souk__v1__attribute__init(item);
-        item->name = reply_text(reply, attribute->name);
-        switch (attribute->kind) {
-        case CUSTOMER_ATTRIBUTE_TEXT:
-            item->value_case = SOUK__V1__ATTRIBUTE__VALUE_TEXT;
-            item->text = reply_text(reply, attribute->text);
-            break;
-        case CUSTOMER_ATTRIBUTE_NUMBER:
-            item->value_case = SOUK__V1__ATTRIBUTE__VALUE_NUMBER;
-            item->number = attribute->number;
-            break;
-        case CUSTOMER_ATTRIBUTE_FLAG:
-            item->value_case = SOUK__V1__ATTRIBUTE__VALUE_FLAG;
-            item->flag = attribute->number != 0;
-            break;
-        }
-    }
+    const struct inventory_attribute same = {
+        .name = attribute->name,
+        .kind = (enum inventory_attribute_kind)attribute->kind,
+        .text = attribute->text,
+        .number = attribute->number};
+    return reply_attribute(reply, &same);
 }
 
 Souk__V1__Customer *reply_customer(struct reply *reply,
@@ -482,7 +455,8 @@ Souk__V1__Customer *reply_customer(struct reply *reply,
         consent->marketing_granted = true;
     }
     message->customer_id = reply_text(reply, profile->customer_id);
-    reply_customer_attributes(reply, message, profile);
+    REPLY_EACH(reply, message, attributes, profile->attribute_count,
+               reply_customer_attribute(reply, &profile->attributes[i]));
     message->consent = consent;
     message->etag = reply_etag(reply, profile->etag);
     message->create_time = reply_time(reply, profile->create_ms);

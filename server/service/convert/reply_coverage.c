@@ -65,3 +65,12 @@ char **recommend_reply_consent(bool used, size_t *out_count)
     *out_count = used;
     return purposes;
 }
+
+Souk__V1__ItemStock *reply_item_stock(struct reply *reply, int64_t available,
+                                      const struct replica_stamp *stamp)
+{
+    REPLY_BEGIN(reply, stock, ItemStock, item_stock);
+    stock->available = available;
+    stock->stamp = reply_stamp(reply, stamp);
+    return stock;
+}

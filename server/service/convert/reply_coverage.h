@@ -11,5 +11,7 @@ Souk__V1__Coverage *recommend_reply_coverage(struct reply *reply,
                                              const struct coverage *coverage,
                                              bool missing_only, int64_t wall_ms);
 char **recommend_reply_consent(bool used, size_t *out_count);
+Souk__V1__ItemStock *reply_item_stock(struct reply *reply, int64_t available,
+                                      const struct replica_stamp *stamp);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
+ * CustomerService.ExportCustomer: the profile, then the events page by page, as the reader
+ * takes them. One page is in memory at a time, beside what the stream has queued.
+ *
  *     open -> ASKING --persona, profile--> ASKING --page--> SENDING --queued--> ASKING ...
  *                                                            |   ^
  *                                                queue full  v   | writable

@@ -52,7 +52,6 @@ static void customer_merge_refused(struct edge_one *one)
 
 RPC_INTAKE(UpsertCustomer, edge_one, one)
 {
-    struct hash128 actor;
     struct customer_command command = {.kind = CUSTOMER_UPSERT};
     struct inventory_identity identity;
     TRY(EDGE_IDENTITY(edge, request, &identity, problem));
@@ -61,7 +60,7 @@ RPC_INTAKE(UpsertCustomer, edge_one, one)
     TRY(intake_customer_mask(service, request->update_mask, edge->arena, &command.upsert,
                              problem));
     TRY(customer_upsert_check(&command.upsert, problem));
-    actor = command.upsert.customer;
+    const struct hash128 actor = command.upsert.customer;
     TRY(customer_log(one, &command, &identity, customer_hash(actor),
                      customer_upsert_fingerprint(&command.upsert), problem));
     one->refused = request->update_mask != NULL ? customer_merge_refused : NULL;
@@ -99,32 +98,15 @@ struct customer_erasing {
     struct edge_one *one;
 };
 
-static enum status customer_erased_actor(const struct edge_one *one,
-                                         const Souk__V1__EraseCustomerRequest *request,
-                                         struct hash128 *out_actor,
-                                         struct problem *problem)
-{
-    bool customer =
-        request->actor_case == SOUK__V1__ERASE_CUSTOMER_REQUEST__ACTOR_CUSTOMER_ID;
-    bool visitor =
-        request->actor_case == SOUK__V1__ERASE_CUSTOMER_REQUEST__ACTOR_VISITOR_ID;
-    return intake_person(one->edge.service, customer ? request->customer_id : NULL,
-                         visitor ? request->visitor_id : NULL, out_actor, problem);
-}
-
 static Souk__V1__ErasureProof *customer_proof(struct reply *reply,
                                               const struct edge_one *one)
 {
     const struct customer_erasure *erased = &one->outcome->customer.erased;
-    Souk__V1__ErasureProof *proof = reply_alloc(reply, sizeof *proof);
     const struct confirm *confirm = one->user;
     struct replica_stamp stamp = one->call.stamp;
     stamp.log_index = erased->log_index;
     stamp.log_time_ms = erased->log_ms;
-    if (proof == NULL) {
-        return NULL;
-    }
-    souk__v1__erasure_proof__init(proof);
+    REPLY_BEGIN(reply, proof, ErasureProof, erasure_proof);
     proof->stamp = reply_stamp(reply, &stamp);
     proof->events_removed = erased->events;
     proof->sessions_removed = erased->sessions;
@@ -166,7 +148,9 @@ static void customer_erased_everywhere(struct runtime_barrier *barrier)
     struct edge_one *one = CONTAINER_OF(barrier, struct customer_erasing, barrier)->one;
     struct hash128 actor;
     struct problem problem;
-    ASSERT(customer_erased_actor(one, one->request, &actor, &problem) == STATUS_OK);
+    const Souk__V1__EraseCustomerRequest *request = one->request;
+    ASSERT(INTAKE_ACTOR(one->edge.service, request, ERASE_CUSTOMER_REQUEST, &actor,
+                        &problem) == STATUS_OK);
     answer_memory_forget(one->edge.service->answers, actor, customer_answers_forgotten,
                          one);
 }
@@ -205,7 +189,8 @@ RPC_INTAKE(EraseCustomer, edge_one, one)
     struct customer_command command = {.kind = CUSTOMER_ERASE};
     struct inventory_identity identity;
     TRY(EDGE_IDENTITY(edge, request, &identity, problem));
-    TRY(customer_erased_actor(one, request, &command.erase.customer, problem));
+    TRY(INTAKE_ACTOR(service, request, ERASE_CUSTOMER_REQUEST, &command.erase.customer,
+                     problem));
     TRY(customer_log(one, &command, &identity, customer_hash(command.erase.customer),
                      customer_erase_fingerprint(&command.erase), problem));
     persona_submit_erase(one, &command, customer_erased);

@@ -66,11 +66,11 @@ static enum status event_stream_answer(struct ordered_stream *ordered, void *use
     Souk__V1__StreamEventsResponse response = SOUK__V1__STREAM_EVENTS_RESPONSE__INIT;
     enum status status = event_batch_status(&message->batch);
     if (status != STATUS_OK) {
-        return check_failed(problem, status);
+        return check_failed(problem, "", status);
     }
     event_batch_totals(&message->batch, &reply, &totals);
     if (reply.failed) {
-        return check_failed(problem, STATUS_TOO_LARGE);
+        return check_failed(problem, "", STATUS_TOO_LARGE);
     }
     response.sequence = message->sequence;
     response.stored = totals.stored;

@@ -64,11 +64,9 @@ static enum status delivery_take(struct edge *edge,
                        problem));
         change->expected_ms -= change->expected_ms == 0; /* refused, as any before 1970 */
     }
-    if (receipt != NULL && receipt->occurred_time != NULL) {
+    if (receipt != NULL) {
         TRY(check_time("occurred_time", receipt->occurred_time, &change->occurred_ms,
                        problem));
-    }
-    if (receipt != NULL) {
         TRY(intake_expiry("expire_time", receipt->expire_time, &change->expire_ms,
                           problem));
         TRY(intake_trace(receipt->lot, receipt->serials, receipt->n_serials, edge->arena,
@@ -220,8 +218,7 @@ RPC_INTAKE(CancelDelivery, edge_one, one)
 {
     bool all = request->sku_id[0] == '\0';
     struct inventory_command command = {.kind = all ? INVENTORY_DELIVERY_CANCEL_ALL
-                                                    : INVENTORY_DELIVERY_CANCEL,
-                                        .delivery_change.quantity = 0};
+                                                    : INVENTORY_DELIVERY_CANCEL};
     return delivery_write(one, DELIVERY_REQUEST(request, NULL, NULL), &command, problem);
 }
 

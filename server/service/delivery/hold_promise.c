@@ -24,11 +24,6 @@ struct promises {
     uint64_t deadline_us;
 };
 
-static void promises_send(struct edge_one *one, const Souk__V1__GetHoldResponse *response)
-{
-    edge_reply_stamped(&one->edge, NULL, &response->base, &one->call.stamp, 1, false);
-}
-
 /* The date of the kit that the line is a part of, or NULL. */
 static struct kit_date *promises_kit(const struct promises *promises, size_t line)
 {
@@ -135,7 +130,7 @@ static void promises_answered(struct scatter *scatter)
     if (again && ++promises->rounds < KIT_DATE_ROUNDS_MAX) {
         promises_ask(promises);
     } else {
-        promises_send(promises->one, &promises->response);
+        edge_one_reply(promises->one, NULL, &promises->response.base);
     }
 }
 
@@ -148,7 +143,7 @@ void hold_promise_reply(struct edge_one *one, const Souk__V1__GetHoldResponse *r
         count += promise_wanted(hold->lines[i]);
     }
     if (count == 0 || service_cluster_level(service) < FEATURE_LEVEL_3) {
-        promises_send(one, response);
+        edge_one_reply(one, NULL, &response->base);
         return;
     }
     struct promises *promises = arena_alloc(one->edge.arena, sizeof *promises);

@@ -3,9 +3,9 @@
 #include "proto/souk/v1/report.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
-#include "server/service/experiment/report_call.h"
 #include "server/service/merchandising/holder.h"
 #include "shard/customer/persona_context.h"
+#include "shard/merchandising/experiments.h"
 
 static void assignments_reply(struct edge_one *one)
 {
@@ -38,14 +38,9 @@ static void assignments_reply(struct edge_one *one)
 
 RPC_INTAKE(GetAssignments, edge_one, one)
 {
-    bool customer =
-        request->actor_case == SOUK__V1__GET_ASSIGNMENTS_REQUEST__ACTOR_CUSTOMER_ID;
-    bool visitor =
-        request->actor_case == SOUK__V1__GET_ASSIGNMENTS_REQUEST__ACTOR_VISITOR_ID;
     one->query = (struct replica_query){.kind = REPLICA_QUERY_CONTEXT};
-    TRY(intake_person(service, customer ? request->customer_id : NULL,
-                      visitor ? request->visitor_id : NULL, &one->query.customer.customer,
-                      problem));
+    TRY(INTAKE_ACTOR(service, request, GET_ASSIGNMENTS_REQUEST,
+                     &one->query.customer.customer, problem));
     edge_ask(one, SHARD_MAP_CUSTOMER, customer_hash(one->query.customer.customer),
              assignments_reply);
     return STATUS_OK;

@@ -31,13 +31,10 @@ static enum status intake_cohorts(struct report_call *call, int64_t last_ms,
     int64_t start_ms = query->start_ms;
     query->cohort_starts = call->cohort_starts;
     do {
-        if (query->cohort_count == COHORT_PERIODS_MAX) {
-            return problem_set(
-                problem, STATUS_INVALID, "retention",
-                "retention: the report spans more than %d such periods; choose "
-                "longer ones, or a later start_time",
-                COHORT_PERIODS_MAX);
-        }
+        REJECT_IF(query->cohort_count == COHORT_PERIODS_MAX, "retention",
+                  "the report spans more than %d such periods; choose longer ones, or a "
+                  "later start_time",
+                  COHORT_PERIODS_MAX);
         call->cohort_starts[query->cohort_count++] = start_ms;
         start_ms = cohort_period_start(unit, start_ms, 1);
     } while (start_ms < last_ms);
@@ -52,9 +49,7 @@ static enum status intake_period(struct report_call *call, struct problem *probl
     struct report_query *query = &call->query;
     int64_t now_ms = service_now().wall_ms;
     query->end_ms = INT64_MAX;
-    if (request->end_time != NULL) {
-        TRY(check_time("end_time", request->end_time, &query->end_ms, problem));
-    }
+    TRY(check_time("end_time", request->end_time, &query->end_ms, problem));
     int64_t last_ms = query->end_ms < now_ms ? query->end_ms : now_ms;
     bool cohorts =
         request->retention != SOUK__V1__RETENTION_PERIOD__RETENTION_PERIOD_UNSPECIFIED;
@@ -63,21 +58,15 @@ static enum status intake_period(struct report_call *call, struct problem *probl
                           ? cohort_period_start((enum cohort_unit)request->retention,
                                                 last_ms - 1, 1 - RETENTION_PERIODS)
                           : last_ms - PERIOD_DAYS * DAY_MS;
-    if (request->start_time != NULL) {
-        TRY(check_time("start_time", request->start_time, &query->start_ms, problem));
-    }
+    TRY(check_time("start_time", request->start_time, &query->start_ms, problem));
     if (experiment != NULL) {
         query->start_ms = query->start_ms > experiment->start_ms ? query->start_ms
                                                                  : experiment->start_ms;
         query->end_ms =
             query->end_ms < experiment->end_ms ? query->end_ms : experiment->end_ms;
     }
-    if (query->end_ms <= query->start_ms) {
-        return problem_set(
-            problem, STATUS_INVALID, "start_time",
-            "start_time: must be before end_time%s",
-            experiment != NULL ? ", and the period must overlap the experiment's" : "");
-    }
+    REJECT_IF(query->end_ms <= query->start_ms, "start_time", "must be before end_time%s",
+              experiment != NULL ? ", and the period must overlap the experiment's" : "");
     /* A segment that a variant can move customers into would bias the comparison. */
     query->facts_ms = experiment != NULL ? experiment->start_ms - 1 : last_ms;
     return cohorts ? intake_cohorts(call, query->end_ms < now_ms ? query->end_ms : now_ms,
@@ -105,10 +94,8 @@ static enum status intake_experiment(struct report_call *call, struct problem *p
     if (!request->exposed_only) {
         return STATUS_OK;
     }
-    if (call->experiment == NULL || call->experiment->placement == NULL) {
-        return problem_set(problem, STATUS_INVALID, "exposed_only",
-                           "exposed_only: needs an experiment that has a placement");
-    }
+    REJECT_IF(call->experiment == NULL || call->experiment->placement == NULL,
+              "exposed_only", "needs an experiment that has a placement");
     query->exposure_tag = assignment_tag(call->experiment->placement->placement.name);
     return service_require_level(call->edge.service, FEATURE_LEVEL_3, "exposed_only",
                                  problem);
@@ -117,15 +104,10 @@ static enum status intake_experiment(struct report_call *call, struct problem *p
 static enum status intake_metrics(const struct report_call *call, struct problem *problem)
 {
     const Souk__V1__GetReportRequest *request = call->request;
-    if (!isfinite(request->revenue_cap) || request->revenue_cap < 0) {
-        return problem_set(
-            problem, STATUS_INVALID, "revenue_cap",
-            "revenue_cap: must be a positive amount, or 0 for the default");
-    }
-    if ((unsigned)request->retention > COHORT_MONTH) {
-        return problem_set(problem, STATUS_INVALID, "retention",
-                           "retention: must be DAY, WEEK or MONTH");
-    }
+    REJECT_IF(!isfinite(request->revenue_cap) || request->revenue_cap < 0, "revenue_cap",
+              "must be a positive amount, or 0 for the default");
+    REJECT_IF((unsigned)request->retention > COHORT_MONTH, "retention",
+              "must be DAY, WEEK or MONTH");
     return request->retention != SOUK__V1__RETENTION_PERIOD__RETENTION_PERIOD_UNSPECIFIED
                ? service_require_level(call->edge.service, FEATURE_LEVEL_3, "retention",
                                        problem)
@@ -155,23 +137,18 @@ enum status report_intake(struct report_call *call, struct problem *problem)
     TRY(service_require_level(call->edge.service, FEATURE_LEVEL_2, "GetReport", problem));
     TRY(intake_experiment(call, problem));
     TRY(intake_metrics(call, problem));
-    if (request->attribution_days < 0 ||
-        request->attribution_days > ATTRIBUTION_DAYS_MAX) {
-        return problem_set(problem, STATUS_INVALID, "attribution_days",
-                           "attribution_days: must be 0 to %d", ATTRIBUTION_DAYS_MAX);
-    }
+    REJECT_IF(request->attribution_days < 0 ||
+                  request->attribution_days > ATTRIBUTION_DAYS_MAX,
+              "attribution_days", "must be 0 to %d", ATTRIBUTION_DAYS_MAX);
     query->window_ms =
         (request->attribution_days > 0 ? request->attribution_days : ATTRIBUTION_DAYS) *
         DAY_MS;
     query->currency = slice_from_string(request->currency);
-    if (query->currency.size > 0 &&
-        (query->currency.size != sizeof call->currency - 1 ||
-         strspn(request->currency, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") !=
-             query->currency.size)) {
-        return problem_set(
-            problem, STATUS_INVALID, "currency",
-            "currency: must be three capital letters (ISO 4217), such as EUR");
-    }
+    REJECT_IF(query->currency.size > 0 &&
+                  (query->currency.size != sizeof call->currency - 1 ||
+                   strspn(request->currency, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") !=
+                       query->currency.size),
+              "currency", "must be three capital letters (ISO 4217), such as EUR");
     memcpy(call->currency, request->currency, query->currency.size);
     query->sales = request->margin;
     query->items =
@@ -179,11 +156,9 @@ enum status report_intake(struct report_call *call, struct problem *problem)
     if (request->by_placement) {
         intake_placements(call);
     }
-    if (request->by_segment &&
-        (call->document == NULL || call->document->segment_count == 0)) {
-        return problem_set(problem, STATUS_INVALID, "by_segment",
-                           "by_segment: the merchandising document has no segments");
-    }
+    REJECT_IF(request->by_segment &&
+                  (call->document == NULL || call->document->segment_count == 0),
+              "by_segment", "the merchandising document has no segments");
     if (request->by_segment && segments_need_labels(call->document->facts_used) &&
         !label_loader_want(call->edge.service->labels)) {
         return problem_set(

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "server/service/call/edge.h"
 #include "shard/base/buffer.h"
 #include "shard/base/memory.h"
 #include "shard/inventory/kit.h"
@@ -70,10 +71,7 @@ uint64_t sku_cache_ask(struct sku_cache *cache, const struct shard_map *map,
         }
     }
     *out_query =
-        (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                               .inventory = {.kind = INVENTORY_QUERY_SKU_BATCH,
-                                             .sku_ids = ids,
-                                             .sku_count = (uint32_t)cache->asked}};
+        INVENTORY_READ(SKU_BATCH, .sku_ids = ids, .sku_count = (uint32_t)cache->asked);
     return shard_map_range(map, SHARD_MAP_SKU, shard)->shard_id;
 }
 

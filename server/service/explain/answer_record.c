@@ -5,6 +5,7 @@
 
 #include "server/pipeline/rerank.h"
 #include "server/service/convert/reply_coverage.h"
+#include "server/service/convert/reply_fields.h"
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 
@@ -27,7 +28,6 @@ struct answer_item {
     char *sku_id;
     char *name;
     bool has_stock;
-    bool by_leader;
     bool ranked; /* by a model, from `row` */
     struct forest_row row;
     int64_t available;
@@ -153,7 +153,6 @@ static void answer_take_item(struct answer_block *block, struct answer_item *out
                                              : stamp->log_time->seconds * 1000 +
                                                    stamp->log_time->nanos / 1000000;
         out->available = item->stock->available;
-        out->by_leader = stamp->leader;
         out->stamp = (struct replica_stamp){stamp->shard_id, stamp->range_epoch,
                                             stamp->log_index, ms, !stamp->leader};
     }
@@ -315,20 +314,15 @@ static void answer_tell_sources(const struct answer_record *record, struct reply
     }
 }
 
-static void answer_tell_seeds(const struct answer_record *record, struct reply *reply,
-                              Souk__V1__ExplainAnswerResponse *out)
-{
-    REPLY_ARRAY(reply, out->seeds, record->seed_count);
-    for (uint32_t i = 0; i < record->seed_count && !reply->failed; i++) {
-        Souk__V1__AnswerSeed *each = out->seeds[out->n_seeds++];
-        souk__v1__answer_seed__init(each);
-        each->sku_id = record->seeds[i].sku_id;
-        each->origin = (Souk__V1__AnswerSeedOrigin)record->seeds[i].origin;
-    }
-}
+/* clang-format off */
+static REPLY_FIELDS(seed_reply, answer_seed, AnswerSeed, answer_seed,
+    (VALUE, sku_id, in->sku_id)
+    (ENUM, origin))
+    /* clang-format on */
 
-static void answer_tell_stages(const struct answer_record *record, struct reply *reply,
-                               Souk__V1__ExplainAnswerResponse *out)
+    static void answer_tell_stages(const struct answer_record *record,
+                                   struct reply *reply,
+                                   Souk__V1__ExplainAnswerResponse *out)
 {
     REPLY_ARRAY(reply, out->stages, RECOMMEND_PHASES);
     for (unsigned i = 0; i < RECOMMEND_DONE && !reply->failed; i++) {
@@ -382,16 +376,6 @@ static void answer_tell_reasons(const struct answer_item *item,
     }
 }
 
-static void answer_tell_features(const struct forest *forest,
-                                 const struct forest_row *row, struct reply *reply,
-                                 Souk__V1__RecommendedItem *out)
-{
-    uint8_t features[FOREST_STRONGEST];
-    uint32_t count = forest_strongest(forest, row, features);
-    REPLY_EACH(reply, out, strongest_features, count,
-               reply_string(reply, feature_name(features[i])));
-}
-
 static Souk__V1__RecommendedItem *
 answer_tell_item(const struct answer_item *item, const struct forest *forest,
                  uint32_t rank, struct answer_totals *totals, struct reply *reply)
@@ -404,40 +388,30 @@ answer_tell_item(const struct answer_item *item, const struct forest *forest,
     out->price = reply_money(reply, &item->price);
     answer_tell_reasons(item, totals, reply, out);
     if (item->ranked && forest != NULL) {
-        answer_tell_features(forest, &item->row, reply, out);
+        uint8_t features[FOREST_STRONGEST];
+        uint32_t count = forest_strongest(forest, &item->row, features);
+        REPLY_EACH(reply, out, strongest_features, count,
+                   reply_string(reply, feature_name(features[i])));
     }
     if (item->has_stock) {
-        out->stock = reply_alloc(reply, sizeof *out->stock);
-    }
-    if (out->stock != NULL) {
-        souk__v1__item_stock__init(out->stock);
-        out->stock->available = item->available;
-        out->stock->stamp = reply_stamp(reply, &item->stamp);
-        if (out->stock->stamp != NULL) {
-            out->stock->stamp->leader = item->by_leader;
-        }
+        out->stock = reply_item_stock(reply, item->available, &item->stamp);
     }
     return out;
 }
 
-static void answer_tell_dropped(const struct answer_record *record, struct reply *reply,
-                                Souk__V1__ExplainAnswerResponse *out)
-{
-    out->dropped = reply_alloc(reply, sizeof *out->dropped);
-    if (out->dropped != NULL) {
-        souk__v1__answer_dropped__init(out->dropped);
-        out->dropped->not_sellable = record->dropped[DROP_NOT_SELLABLE];
-        out->dropped->filtered = record->dropped[DROP_FILTERED];
-        out->dropped->not_diverse = record->dropped[DROP_NOT_DIVERSE];
-        out->dropped->not_listed = record->dropped[DROP_NOT_LISTED];
-        out->dropped->unanswered = record->dropped[DROP_UNANSWERED];
-        out->dropped->excluded = record->dropped[DROP_EXCLUDED];
-    }
-}
+/* clang-format off */
+static REPLY_FIELDS(dropped_reply, answer_record, AnswerDropped, answer_dropped,
+    (NUMBER, not_sellable, dropped[DROP_NOT_SELLABLE])
+    (NUMBER, filtered, dropped[DROP_FILTERED])
+    (NUMBER, not_diverse, dropped[DROP_NOT_DIVERSE])
+    (NUMBER, not_listed, dropped[DROP_NOT_LISTED])
+    (NUMBER, unanswered, dropped[DROP_UNANSWERED])
+    (NUMBER, excluded, dropped[DROP_EXCLUDED]))
+    /* clang-format on */
 
-void answer_record_explain(const struct answer_head *head, const uint64_t *totals,
-                           const struct ranker *ranker, struct reply *reply,
-                           Souk__V1__ExplainAnswerResponse *out)
+    void answer_record_explain(const struct answer_head *head, const uint64_t *totals,
+                               const struct ranker *ranker, struct reply *reply,
+                               Souk__V1__ExplainAnswerResponse *out)
 {
     const struct answer_record *record =
         CONTAINER_OF(head, const struct answer_record, head);
@@ -455,8 +429,9 @@ void answer_record_explain(const struct answer_head *head, const uint64_t *total
     out->merchandising_version = record->rules.version;
     out->rules = rule_effects_reply(&record->rules, reply, &out->n_rules);
     answer_tell_sources(record, reply, out);
-    answer_tell_seeds(record, reply, out);
-    answer_tell_dropped(record, reply, out);
+    REPLY_EACH(reply, out, seeds, record->seed_count,
+               seed_reply(reply, &record->seeds[i]));
+    out->dropped = dropped_reply(reply, record);
     answer_tell_stages(record, reply, out);
     REPLY_EACH(
         reply, out, items, record->item_count,

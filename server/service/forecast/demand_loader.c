@@ -201,10 +201,7 @@ static void loader_next_sku(struct demand_loader *loader)
             loader->cursor = hash64(loader->sku_id, loader->source.hash_seed);
             loader_prepare(loader, &loader->sku_arena);
             loader->request.query =
-                (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                                       .inventory = {.kind = INVENTORY_QUERY_LEVEL_BATCH,
-                                                     .sku_ids = &loader->sku_id,
-                                                     .sku_count = 1}};
+                INVENTORY_READ(LEVEL_BATCH, .sku_ids = &loader->sku_id, .sku_count = 1);
             shard_request_send(&loader->request, loader_answered);
             return;
         }

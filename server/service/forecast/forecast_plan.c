@@ -15,10 +15,7 @@ enum {
 enum status forecast_check_days(const char *field, int32_t days, int most,
                                 struct problem *problem)
 {
-    if (days < 0 || days > most) {
-        return problem_set(problem, STATUS_INVALID, field, "%s: must be 0 to %d", field,
-                           most);
-    }
+    REJECT_IF(days < 0 || days > most, field, "must be 0 to %d", most);
     return STATUS_OK;
 }
 
@@ -34,10 +31,8 @@ enum status forecast_plan_init(struct forecast_plan *plan,
     plan->service_level = fpclassify(options.service_level) == FP_ZERO
                               ? SERVICE_LEVEL_DEFAULT
                               : options.service_level;
-    if (!(plan->service_level >= 0.5 && plan->service_level <= 0.999)) {
-        return problem_set(problem, STATUS_INVALID, "service_level",
-                           "service_level: must be 0.5 to 0.999");
-    }
+    REJECT_IF(!(plan->service_level >= 0.5 && plan->service_level <= 0.999),
+              "service_level", "must be 0.5 to 0.999");
     plan->horizon_days =
         (unsigned)((lead > 0 ? lead : LEAD_DAYS_DEFAULT) + options.review_days);
     plan->history_days = (size_t)(history > 0 ? history : HISTORY_DAYS_DEFAULT);

@@ -4,7 +4,6 @@
 #include "server/service/call/service_private.h"
 #include "server/service/forecast/forecast_plan.h"
 #include "server/service/forecast/forecast_read.h"
-#include "server/service/forecast/review_call.h"
 #include "shard/base/working_memory.h"
 
 enum {
@@ -119,10 +118,7 @@ static void forecast_got_supply(struct forecast_read *read)
         shard_request_init(&run->all_levels, run->edge,
                            to_key(SHARD_MAP_SKU, run->sku_hash));
         run->all_levels.query =
-            (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                                   .inventory = {.kind = INVENTORY_QUERY_LEVEL_BATCH,
-                                                 .sku_ids = run->ids,
-                                                 .sku_count = 1}};
+            INVENTORY_READ(LEVEL_BATCH, .sku_ids = run->ids, .sku_count = 1);
         shard_request_send(&run->all_levels, forecast_got_all_levels);
     }
 }
@@ -208,10 +204,8 @@ RPC_INTAKE(ForecastStock, edge_one, one)
         (struct forecast_options){request->lead_time_days, request->review_days,
                                   request->history_days, request->service_level},
         problem));
-    if (run->ids[1].size > 0 && request->page_token[0] != '\0') {
-        return problem_set(problem, STATUS_INVALID, "page_token",
-                           "page_token: must be empty with a location_id");
-    }
+    REJECT_IF(run->ids[1].size > 0 && request->page_token[0] != '\0', "page_token",
+              "must be empty with a location_id");
     run->resumed = request->page_token[0] != '\0';
     run->due = forecast_plan_due(&run->plan, service_now().wall_ms);
     run->sku_hash = hash64(run->ids[0], run->edge->service->map->hash_seed);
@@ -220,13 +214,9 @@ RPC_INTAKE(ForecastStock, edge_one, one)
     }
     TRY(edge_read_options(edge, request->read, problem));
     one->user = run;
-    one->query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                                        .inventory = {.kind = INVENTORY_QUERY_LEVEL,
-                                                      .sku_ids = &run->ids[0],
-                                                      .sku_count = 1,
-                                                      .location_ids = &run->ids[1],
-                                                      .location_count = 1,
-                                                      .wanted = run->due}};
+    one->query = INVENTORY_READ(LEVEL, .sku_ids = &run->ids[0], .sku_count = 1,
+                                .location_ids = &run->ids[1], .location_count = 1,
+                                .wanted = run->due);
     edge_ask(one, SHARD_MAP_SKU, run->sku_hash, forecast_got_level);
     return STATUS_OK;
 }

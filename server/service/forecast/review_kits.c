@@ -95,12 +95,8 @@ static void kits_ask(struct review_call *call)
     shard_request_init(&call->request, &call->edge, to_shard(range->shard_id));
     call->request.arena = call->page_arena;
     call->request.query =
-        (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                               .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
-                                             .sku_hashes = kits->hashes,
-                                             .sku_hash_count = count,
-                                             .as_known = true,
-                                             .brief = true}};
+        INVENTORY_READ(AVAILABILITY, .sku_hashes = kits->hashes, .sku_hash_count = count,
+                       .as_known = true, .brief = true);
     shard_request_send(&call->request, kits_answered);
 }
 

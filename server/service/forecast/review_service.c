@@ -81,15 +81,11 @@ static void review_ask_levels(struct review_call *call)
     shard_request_init(&call->request, &call->edge,
                        to_key(SHARD_MAP_SKU, call->cursor.sku_hash));
     call->request.arena = call->sku_arena;
-    call->request.query = (struct replica_query){
-        .kind = REPLICA_QUERY_INVENTORY,
-        .inventory = {.kind = INVENTORY_QUERY_LEVEL_BATCH,
-                      .sku_ids = &call->sku_id,
-                      .sku_count = 1,
-                      .location_ids = &call->location_id,
-                      .location_count =
-                          call->location_id.size > 0 && !call->kind->of_suppliers,
-                      .wanted = forecast_plan_due(&call->plan, call->now_ms)}};
+    call->request.query = INVENTORY_READ(
+        LEVEL_BATCH, .sku_ids = &call->sku_id, .sku_count = 1,
+        .location_ids = &call->location_id,
+        .location_count = call->location_id.size > 0 && !call->kind->of_suppliers,
+        .wanted = forecast_plan_due(&call->plan, call->now_ms));
     shard_request_send(&call->request, review_answered);
 }
 
@@ -279,35 +275,27 @@ static void review_got_supply(struct forecast_read *read)
     }
 }
 
-static enum status review_check_unused(const char *field, bool given,
-                                       struct problem *problem)
-{
-    return given ? problem_set(problem, STATUS_INVALID, field,
-                               "%s: does not apply to this kind of review; leave it out",
-                               field)
-                 : STATUS_OK;
-}
-
 static enum status review_check_options(struct review_call *call,
                                         const Souk__V1__ReviewStockRequest *request,
                                         struct problem *problem)
 {
+    static const char unused[] = "does not apply to this kind of review; leave it out";
     const struct review_kind *kind = call->kind;
     if (kind->days_default == 0) {
-        TRY(review_check_unused("days", request->days != 0, problem));
+        REJECT_IF(request->days != 0, "days", "%s", unused);
         return forecast_plan_init(
             &call->plan,
             (struct forecast_options){request->lead_time_days, request->review_days,
                                       request->history_days, request->service_level},
             problem);
     }
-    TRY(review_check_unused("lead_time_days", request->lead_time_days != 0, problem));
-    TRY(review_check_unused("review_days", request->review_days != 0, problem));
-    TRY(review_check_unused("history_days", request->history_days != 0, problem));
-    TRY(review_check_unused("service_level",
-                            fpclassify(request->service_level) != FP_ZERO, problem));
-    TRY(review_check_unused("location_id",
-                            kind->of_customers && call->location_id.size > 0, problem));
+    REJECT_IF(request->lead_time_days != 0, "lead_time_days", "%s", unused);
+    REJECT_IF(request->review_days != 0, "review_days", "%s", unused);
+    REJECT_IF(request->history_days != 0, "history_days", "%s", unused);
+    REJECT_IF(fpclassify(request->service_level) != FP_ZERO, "service_level", "%s",
+              unused);
+    REJECT_IF(kind->of_customers && call->location_id.size > 0, "location_id", "%s",
+              unused);
     TRY(forecast_check_days("days", request->days, kind->days_max, problem));
     call->days = (size_t)(request->days > 0 ? request->days : kind->days_default);
     return STATUS_OK;
@@ -317,10 +305,7 @@ RPC_INTAKE(ReviewStock, review_call, call)
 {
     uint64_t cursor[CURSOR_NUMBERS] = {0, 0, UINT64_MAX};
     call->kind = review_kind_of(request->kind);
-    if (call->kind == NULL) {
-        return problem_set(problem, STATUS_INVALID, "kind",
-                           "kind: must be REORDER, DEAD or LOST");
-    }
+    REJECT_IF(call->kind == NULL, "kind", "must be REORDER, DEAD or LOST");
     TRY(check_id_or_empty("location_id", request->location_id, &call->location_id,
                           problem));
     TRY(review_check_options(call, request, problem));

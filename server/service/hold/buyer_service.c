@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ListOrders and BatchGetBuyers: from a person to their orders, and back. */
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "proto/souk/v1/hold.grpc-c.h"
@@ -82,9 +81,7 @@ static void orders_listed(struct edge_many *many)
         const struct inventory_hold_id id = {list->places[i].hold_id.high,
                                              list->places[i].hold_id.low};
         scatter_add(scatter, to_key(SHARD_MAP_SKU, id.anchor))->query =
-            (struct replica_query){
-                .kind = REPLICA_QUERY_INVENTORY,
-                .inventory = {.kind = INVENTORY_QUERY_HOLD, .hold_id = id}};
+            INVENTORY_READ(HOLD, .hold_id = id);
     }
     edge_many_submit(many, orders_reply);
 }
@@ -114,12 +111,8 @@ RPC_INTAKE(ListOrders, edge_many, many)
         arena_zalloc(many->scatter.arena, sizeof *list);
     list->many = many;
     struct hash128 *actor = &list->persona.query.actor;
-    bool customer =
-        request->actor_case == SOUK__V1__LIST_ORDERS_REQUEST__ACTOR_CUSTOMER_ID;
-    bool visitor = request->actor_case == SOUK__V1__LIST_ORDERS_REQUEST__ACTOR_VISITOR_ID;
     uint64_t cursor[CURSOR_NUMBERS];
-    TRY(intake_person(service, customer ? request->customer_id : NULL,
-                      visitor ? request->visitor_id : NULL, actor, problem));
+    TRY(INTAKE_ACTOR(service, request, LIST_ORDERS_REQUEST, actor, problem));
     TRY(check_page_size(request->page_size, &list->page_size, problem));
     list->page_size =
         list->page_size < ORDERS_PAGE_MAX ? list->page_size : ORDERS_PAGE_MAX;
@@ -162,12 +155,6 @@ static bool buyers_name(const struct service *service, const struct order_buyer 
     return true;
 }
 
-static void buyers_reply(struct edge_many *many)
-{
-    edge_many_trailers(many);
-    edge_reply(&many->edge, NULL, many->user);
-}
-
 static void buyers_owners_read(struct edge_many *many)
 {
     struct reply reply = {.arena = many->scatter.arena};
@@ -180,7 +167,7 @@ static void buyers_owners_read(struct edge_many *many)
         }
         buyer->current_customer_id = reply_text(&reply, owner.customer_id);
     }
-    buyers_reply(many);
+    edge_many_reply(many, NULL, many->user);
 }
 
 /* Only the shard of a linked or merged buyer's owner has that customer's id. */
@@ -226,7 +213,7 @@ static void buyers_found(struct edge_many *many)
     if (asked) {
         edge_many_submit(many, buyers_owners_read);
     } else {
-        buyers_reply(many);
+        edge_many_reply(many, NULL, many->user);
     }
 }
 
@@ -246,13 +233,10 @@ RPC_INTAKE(BatchGetBuyers, edge_many, many)
     *asked = (struct order_places){places, (uint32_t)request->n_hold_ids};
     for (size_t i = 0; i < asked->count; i++) {
         struct inventory_hold_id id;
-        if (inventory_hold_id_parse(slice_from_string(request->hold_ids[i]), &id) !=
-            STATUS_OK) {
-            char field[32];
-            (void)snprintf(field, sizeof field, "hold_ids[%zu]", i);
-            return problem_set(problem, STATUS_INVALID, field,
-                               "%s: must be an id that CreateHold returned", field);
-        }
+        REJECT_IF(inventory_hold_id_parse(slice_from_string(request->hold_ids[i]), &id) !=
+                      STATUS_OK,
+                  FIELD_PATH("hold_ids[%zu]", i),
+                  "must be an id that CreateHold returned");
         places[i] = (struct order_place){.hold_id = {id.anchor, id.unique}};
     }
     (void)scatter_all(&many->scatter, SHARD_MAP_CUSTOMER, buyers_fill, asked);

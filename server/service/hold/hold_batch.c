@@ -29,10 +29,7 @@ static enum status hold_take_quote(struct edge *edge, const char *token,
     }
     struct inventory_hold_line *lines =
         arena_copy(edge->arena, hold->lines, hold->line_count * sizeof *lines);
-    if (lines == NULL) {
-        return problem_set(problem, STATUS_TOO_LARGE, "lines", "%s",
-                           status_text(STATUS_TOO_LARGE));
-    }
+    TRY(check_allocated("lines", lines, problem));
     for (uint32_t i = 0; i < hold->line_count; i++) {
         TRY(quote_places_apply(&quote.places, lines[i].sku_id, &lines[i].location_id,
                                problem));
@@ -151,7 +148,8 @@ enum {
 };
 
 /* The session token covers the items that went on by themselves. */
-static void hold_batch_trailers(const struct hold_batch *holds)
+static void hold_batch_send(const struct hold_batch *holds, const struct reply *reply,
+                            const ProtobufCMessage *response)
 {
     struct edge_many *many = holds->many;
     struct replica_stamp stamps[SESSION_TOKEN_SHARDS_MAX];
@@ -168,7 +166,7 @@ static void hold_batch_trailers(const struct hold_batch *holds)
             count += at == count;
         }
     }
-    edge_trailers(&many->edge, stamps, count, false);
+    edge_reply_stamped(&many->edge, reply, response, stamps, count, false);
 }
 
 static void hold_batch_reply(struct edge_many *many)
@@ -185,12 +183,7 @@ static void hold_batch_reply(struct edge_many *many)
         hold_result(&reply, request->requests[i], &batch->items[i], each);
         hold_item_count(&batch->items[i], many->edge.rpc);
     }
-    if (reply.failed) {
-        edge_fail_memory(&many->edge);
-    } else {
-        hold_batch_trailers(holds);
-        edge_reply(&many->edge, NULL, &response.base);
-    }
+    hold_batch_send(holds, &reply, &response.base);
 }
 
 static void hold_batch_over(struct hold_batch *holds)

@@ -263,9 +263,7 @@ static void hold_run_wait(struct hold_run *run)
     if (first && until_us == 0 && run->wait_us > now_us) {
         until_us = run->wait_us; /* even a short deadline gets one question */
     }
-    run->query = (struct replica_query){
-        .kind = REPLICA_QUERY_INVENTORY,
-        .inventory = {.kind = INVENTORY_QUERY_OUTCOME, .asked = &run->command}};
+    run->query = INVENTORY_READ(OUTCOME, .asked = &run->command);
     shard_call_init_read(&run->call, run->shard_id, &run->query, &run->answer);
     if (until_us == 0 || hold_run_submit(run, until_us, hold_run_told) != STATUS_OK) {
         hold_run_unheard(run);
@@ -443,7 +441,7 @@ void hold_run_problem(const struct hold_run *run, struct problem *out)
         return;
     }
     if (run->status != STATUS_OUTCOME_UNKNOWN || run->pending_count == 0) {
-        check_failed(out, run->status);
+        check_failed(out, "", run->status);
         return;
     }
     for (size_t i = 0; i < run->pending_count && i < HOLD_RUN_SHARDS_NAMED_MAX; i++) {

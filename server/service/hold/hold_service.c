@@ -13,7 +13,6 @@
 #include "server/service/hold/hold_parcels.h"
 #include "server/service/hold/hold_run.h"
 #include "server/service/hold/hold_substitutes.h"
-#include "server/service/watch/watch_run.h"
 
 /* --- On the way ---------------------------------------------------------------------- */
 
@@ -287,19 +286,12 @@ RPC_INTAKE(GetHold, edge_one, one)
         return refusal_missing(problem, "hold_id", "hold", id, NULL);
     }
     one->named = id;
-    one->query = (struct replica_query){
-        .kind = REPLICA_QUERY_INVENTORY,
-        .inventory = {.kind = INVENTORY_QUERY_HOLD, .hold_id = hold_id}};
+    one->query = INVENTORY_READ(HOLD, .hold_id = hold_id);
     edge_ask(one, SHARD_MAP_SKU, hold_id.anchor, hold_got);
     return STATUS_OK;
 }
 
-static void *hold_item(const struct edge_list *list, struct reply *reply,
-                       const struct edge_page *page, uint32_t index)
-{
-    (void)list;
-    return reply_hold(reply, &page->answer.inventory.holds[index]);
-}
+EDGE_LIST_ITEM(hold_item, holds, reply_hold)
 
 RPC_INTAKE(ListHolds, edge_list, list)
 {

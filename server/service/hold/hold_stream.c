@@ -171,7 +171,7 @@ static void hold_stream_settle(struct hold_stream *stream)
     } else if (stream->half_closed) {
         hold_stream_finish(stream, NULL);
     } else if (stream->draining) {
-        check_failed(&problem, STATUS_DRAINING);
+        check_failed(&problem, "", STATUS_DRAINING);
         hold_stream_finish(stream, &problem);
     }
 }
@@ -410,7 +410,7 @@ static void hold_stream_idle(struct runtime_timer *timer, struct moment now)
     pthread_mutex_unlock(&stream->lock);
     if (silent) {
         struct problem problem;
-        check_failed(&problem, STATUS_STREAM_IDLE);
+        check_failed(&problem, "", STATUS_STREAM_IDLE);
         hold_stream_fail(stream, &problem);
     } else {
         hold_stream_watch(stream, heard_us);

@@ -35,10 +35,8 @@ struct substitutes {
 enum status hold_substitutes_check(const Souk__V1__CreateHoldRequest *request,
                                    struct problem *problem)
 {
-    if (request->substitutes < 0 || request->substitutes > SUBSTITUTES_MAX) {
-        return problem_set(problem, STATUS_INVALID, "substitutes", "substitutes: 0 to %d",
-                           SUBSTITUTES_MAX);
-    }
+    REJECT_IF(request->substitutes < 0 || request->substitutes > SUBSTITUTES_MAX,
+              "substitutes", "0 to %d", SUBSTITUTES_MAX);
     return STATUS_OK;
 }
 

@@ -4,7 +4,6 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/warehouse_view.h"
 #include "server/service/hold/order_ready.h"
-#include "shard/base/feature_level.h"
 
 enum {
     ORDER_STATES = 1U << HOLD_STATE_COMMITTED | 1U << HOLD_STATE_FULFILLED |
@@ -17,11 +16,9 @@ static enum status search_states(const Souk__V1__SearchOrdersRequest *request,
     *out = request->n_states == 0 ? ORDER_STATES : 0;
     for (size_t i = 0; i < request->n_states; i++) {
         unsigned state = (unsigned)request->states[i];
-        if (state > HOLD_STATE_CANCELLED || (ORDER_STATES >> state & 1) == 0) {
-            return problem_set(problem, STATUS_INVALID, "states",
-                               "states: an order is committed, fulfilled or cancelled; "
-                               "ListHolds lists other holds");
-        }
+        REJECT_IF(
+            state > HOLD_STATE_CANCELLED || (ORDER_STATES >> state & 1) == 0, "states",
+            "an order is committed, fulfilled or cancelled; ListHolds lists other holds");
         *out |= (uint8_t)(1U << state);
     }
     return STATUS_OK;
@@ -48,32 +45,23 @@ static void *search_item(const struct edge_list *list, struct reply *reply,
 
 RPC_INTAKE(SearchOrders, edge_list, list)
 {
-    struct inventory_query query;
     struct slice *ids = arena_zalloc(edge->arena, 2 * sizeof *ids);
-    if (ids == NULL) {
-        return check_failed(problem, STATUS_TOO_LARGE);
-    }
+    TRY(check_allocated("", ids, problem));
     TRY(check_id_or_empty("sku_id", request->sku_id, &ids[0], problem));
     TRY(check_id_or_empty("location_id", request->location_id, &ids[1], problem));
-    query = (struct inventory_query){.kind = INVENTORY_QUERY_ORDER_SEARCH,
-                                     .sku_ids = &ids[0],
-                                     .sku_count = ids[0].size > 0,
-                                     .location_ids = &ids[1],
-                                     .location_count = ids[1].size > 0,
-                                     .locations_known = true,
-                                     .ready = request->ready_to_ship};
+    struct inventory_query query = {.kind = INVENTORY_QUERY_ORDER_SEARCH,
+                                    .sku_ids = &ids[0],
+                                    .sku_count = ids[0].size > 0,
+                                    .location_ids = &ids[1],
+                                    .location_count = ids[1].size > 0,
+                                    .locations_known = true,
+                                    .ready = request->ready_to_ship};
     TRY(check_text("reference", request->reference, INVENTORY_REFERENCE_BYTES_MAX,
                    &query.wanted.reference, problem));
-    TRY(request->start_time != NULL ? check_time("start_time", request->start_time,
-                                                 &query.wanted.start_ms, problem)
-                                    : STATUS_OK);
-    TRY(request->end_time != NULL
-            ? check_time("end_time", request->end_time, &query.wanted.end_ms, problem)
-            : STATUS_OK);
-    if (request->end_time != NULL && query.wanted.end_ms <= query.wanted.start_ms) {
-        return problem_set(problem, STATUS_INVALID, "end_time",
-                           "end_time: must be after start_time");
-    }
+    TRY(check_time("start_time", request->start_time, &query.wanted.start_ms, problem));
+    TRY(check_time("end_time", request->end_time, &query.wanted.end_ms, problem));
+    REJECT_IF(request->end_time != NULL && query.wanted.end_ms <= query.wanted.start_ms,
+              "end_time", "must be after start_time");
     TRY(search_states(request, &query.order_states, problem));
     const struct edge_listing listing = {.list = PAGE_LIST_ORDER_SEARCH,
                                          .fingerprint = search_fingerprint(&query),

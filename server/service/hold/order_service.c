@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* souk.v1.HoldService: shipping, cancelling, editing, moving, returning and merging. */
-#include <stdio.h>
 
 #include "server/access/warehouse.h"
 #include "server/service/call/service_private.h"
@@ -29,6 +28,12 @@ struct order_line {
     const char *to_location_id; /* may be NULL */
 };
 
+#define LINE_UNITS(line)                                                                 \
+    .sku_id = (line)->sku_id, .location_id = (line)->location_id,                        \
+    .quantity = (line)->quantity
+#define LINE_TRACE(line)                                                                 \
+    .lot = (line)->lot, .serials = (line)->serials, .serial_count = (line)->n_serials
+
 struct order_lines {
     const char *feature; /* for the error below `level` */
     const void *request;
@@ -52,7 +57,6 @@ static enum status order_take_line(const struct order_line *line, size_t index,
                                    struct arena *arena, struct inventory_order_item *out,
                                    struct problem *problem)
 {
-    char field[sizeof problem->field];
     struct problem fault;
     *out =
         (struct inventory_order_item){.action = line->action, .quantity = line->quantity};
@@ -62,27 +66,20 @@ static enum status order_take_line(const struct order_line *line, size_t index,
                             problem));
     TRY(order_take_location(index, ".to_location_id", line->to_location_id,
                             &out->to_location_id, problem));
-    if (line->quantity <= 0) {
-        snprintf(field, sizeof field, "lines[%zu].quantity", index);
-        return problem_set(problem, STATUS_INVALID, field,
-                           "%s: must be at least one unit", field);
-    }
-    if (line->action == 0) {
-        snprintf(field, sizeof field, "lines[%zu]", index);
-        return problem_set(problem, STATUS_INVALID, field,
-                           "%s: set at most one of damaged, inspect and lost; lost units "
-                           "have no destination, lot or serial numbers",
-                           field);
-    }
+    REJECT_IF(line->quantity <= 0, FIELD_PATH("lines[%zu].quantity", index),
+              "must be at least one unit");
+    REJECT_IF(line->action == 0, FIELD_PATH("lines[%zu]", index),
+              "set at most one of damaged, inspect and lost; lost units "
+              "have no destination, lot or serial numbers");
     if (line->lot == NULL) {
         return STATUS_OK;
     }
     TRY(intake_trace(line->lot, line->serials, line->serial_count, arena, &out->trace,
                      problem));
     if (inventory_trace_check(&out->trace, out->quantity, &fault) != STATUS_OK) {
-        snprintf(field, sizeof field, "lines[%zu].%.16s", index, fault.field);
-        return problem_set(problem, fault.status, field, "lines[%zu].%s", index,
-                           fault.message);
+        return problem_set(problem, fault.status,
+                           FIELD_PATH("lines[%zu].%.16s", index, fault.field),
+                           "lines[%zu].%s", index, fault.message);
     }
     return STATUS_OK;
 }
@@ -91,7 +88,6 @@ static enum status order_take(struct edge *edge, const struct order_lines *lines
                               struct inventory_order *out, struct problem *problem)
 {
     const struct settings *settings = edge->service->settings;
-    struct inventory_order_item *items;
     TRY(service_require_level(edge->service, lines->level, lines->feature, problem));
     if (lines->occurred_time != NULL) {
         TRY(service_require_level(edge->service, FEATURE_LEVEL_3, "occurred_time",
@@ -111,11 +107,9 @@ static enum status order_take(struct edge *edge, const struct order_lines *lines
     }
     TRY(check_count("lines", lines->count, out->close_all || out->all != 0 ? 0 : 1,
                     (size_t)settings->hold_lines_max, problem));
-    items = arena_alloc(edge->arena, (lines->count + 1) * sizeof *items);
-    if (items == NULL) {
-        return problem_set(problem, STATUS_TOO_LARGE, "lines", "%s",
-                           status_text(STATUS_TOO_LARGE));
-    }
+    struct inventory_order_item *items =
+        arena_alloc(edge->arena, (lines->count + 1) * sizeof *items);
+    TRY(check_allocated("lines", items, problem));
     for (size_t i = 0; i < lines->count; i++) {
         const struct order_line line = lines->get(lines->request, i);
         TRY(order_take_line(&line, i, edge->arena, &items[i], problem));
@@ -181,12 +175,8 @@ static struct order_line order_shipment_line(const void *message, size_t index)
     const Souk__V1__ShipmentLine *line = request->lines[index];
     return (struct order_line){.action =
                                    request->already_deducted ? ORDER_CLOSE : ORDER_SHIP,
-                               .sku_id = line->sku_id,
-                               .location_id = line->location_id,
-                               .quantity = line->quantity,
-                               .lot = line->lot,
-                               .serials = line->serials,
-                               .serial_count = line->n_serials};
+                               LINE_UNITS(line),
+                               LINE_TRACE(line)};
 }
 
 RPC_INTAKE(FulfilHold, edge_one, one)
@@ -224,10 +214,7 @@ static struct order_line order_cancel_line(const void *message, size_t index)
 {
     const Souk__V1__CancelHoldRequest *request = message;
     const Souk__V1__HoldLine *line = request->lines[index];
-    return (struct order_line){.action = ORDER_CANCEL,
-                               .sku_id = line->sku_id,
-                               .location_id = line->location_id,
-                               .quantity = line->quantity};
+    return (struct order_line){.action = ORDER_CANCEL, LINE_UNITS(line)};
 }
 
 RPC_INTAKE(CancelHold, edge_one, one)
@@ -284,9 +271,7 @@ static struct order_line order_move_line(const void *message, size_t index)
     const Souk__V1__MoveHoldRequest *request = message;
     const Souk__V1__HoldLine *line = request->lines[index];
     return (struct order_line){.action = ORDER_MOVE,
-                               .sku_id = line->sku_id,
-                               .location_id = line->location_id,
-                               .quantity = line->quantity,
+                               LINE_UNITS(line),
                                .to_location_id = request->to_location_id};
 }
 
@@ -328,19 +313,12 @@ static struct order_line order_return_line(const void *message, size_t index)
     const Souk__V1__ReturnHoldRequest *request = message;
     if (index >= request->n_lines) {
         const Souk__V1__HoldLine *added = request->exchange[index - request->n_lines];
-        return (struct order_line){.action = ORDER_ADD,
-                                   .sku_id = added->sku_id,
-                                   .location_id = added->location_id,
-                                   .quantity = added->quantity};
+        return (struct order_line){.action = ORDER_ADD, LINE_UNITS(added)};
     }
     const Souk__V1__ReturnLine *line = request->lines[index];
     return (struct order_line){.action = order_return_action(line),
-                               .sku_id = line->sku_id,
-                               .location_id = line->location_id,
-                               .quantity = line->quantity,
-                               .lot = line->lot,
-                               .serials = line->serials,
-                               .serial_count = line->n_serials,
+                               LINE_UNITS(line),
+                               LINE_TRACE(line),
                                .to_location_id = line->to_location_id};
 }
 
@@ -393,13 +371,8 @@ static struct order_line order_undo_line(const void *message, size_t index)
 {
     const Souk__V1__UndoShipmentRequest *request = message;
     const Souk__V1__ShipmentLine *line = request->lines[index];
-    return (struct order_line){.action = ORDER_UNSHIP,
-                               .sku_id = line->sku_id,
-                               .location_id = line->location_id,
-                               .quantity = line->quantity,
-                               .lot = line->lot,
-                               .serials = line->serials,
-                               .serial_count = line->n_serials};
+    return (struct order_line){
+        .action = ORDER_UNSHIP, LINE_UNITS(line), LINE_TRACE(line)};
 }
 
 RPC_INTAKE(UndoShipment, edge_one, one)

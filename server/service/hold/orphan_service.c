@@ -7,7 +7,6 @@
 #include "server/service/convert/reply.h"
 #include "server/service/hold/hold_change.h"
 #include "shard/base/encode.h"
-#include "shard/base/feature_level.h"
 #include "shard/base/log.h"
 #include "shard/query/sku_types.h"
 #include "shard/replica/command.h"
@@ -293,8 +292,7 @@ static enum status orphan_take(struct orphan_run *run, const char *token,
     if (run->pager.resumed) {
         const struct slice key = run->pager.cursor;
         if (key.size != ORPHAN_TOKEN_BYTES || key.data[8] < CLAIM_UNITS) {
-            return problem_set(problem, STATUS_BAD_TOKEN, "page_token", "%s",
-                               status_text(STATUS_BAD_TOKEN));
+            return check_failed(problem, "page_token", STATUS_BAD_TOKEN);
         }
         run->shard_hash = load_be64(key.data);
         run->page.cursor = (struct claim_cursor){key.data[8], load_be64(key.data + 9)};

@@ -40,10 +40,8 @@ static enum status outcome_anchor(const struct service *service,
         return STATUS_OK;
     case SOUK__V1__GET_OUTCOME_REQUEST__ANCHOR_HOLD_ID:
         TRY(check_plain_id("hold_id", request->hold_id, &id, problem));
-        if (inventory_hold_id_parse(id, &hold) != STATUS_OK) {
-            return problem_set(problem, STATUS_INVALID, "hold_id",
-                               "hold_id: not a valid hold id");
-        }
+        REJECT_IF(inventory_hold_id_parse(id, &hold) != STATUS_OK, "hold_id",
+                  "not a valid hold id");
         *out_anchor = hold.anchor;
         return STATUS_OK;
     default:

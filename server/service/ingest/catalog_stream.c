@@ -33,8 +33,7 @@ static enum status catalog_take_update(const struct service *service,
         TRY(intake_sku(update->sku, update->update_mask, service->settings, arena,
                        &out->sku_upsert, problem));
         if (!import_names_claim(service, arena, &out->sku_upsert)) {
-            return problem_set(problem, STATUS_TOO_LARGE, "sku", "%s",
-                               status_text(STATUS_TOO_LARGE));
+            return check_failed(problem, "sku", STATUS_TOO_LARGE);
         }
     } else {
         return problem_set(problem, STATUS_INVALID, "change",
@@ -160,8 +159,7 @@ static enum status catalog_take(struct source_intake *intake,
         TRY(catalog_cut_update(&cut, i, problem));
     }
     if (!fits || catalog_cut_pieces(&cut) != STATUS_OK) {
-        return problem_set(problem, STATUS_TOO_LARGE, "batch.updates", "%s",
-                           status_text(STATUS_TOO_LARGE));
+        return check_failed(problem, "batch.updates", STATUS_TOO_LARGE);
     }
     message->wrong = cut.wrong;
     message->wrong_count = cut.wrong_count;

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/ingest/import_message.h"
 
-#include <stdio.h>
-
 #include "server/service/call/service_private.h"
 #include "server/service/convert/check.h"
 #include "server/service/convert/intake.h"
@@ -22,8 +20,7 @@ enum status import_message_begin(struct import_message *message, struct problem 
     message->locations =
         arena_alloc(message->arena, (batch->n_rows + 1) * sizeof *message->locations);
     if (message->refused == NULL || message->locations == NULL) {
-        return problem_set(problem, STATUS_TOO_LARGE, "batch", "%s",
-                           status_text(STATUS_TOO_LARGE));
+        return check_failed(problem, "batch", STATUS_TOO_LARGE);
     }
     for (size_t i = 0; i < batch->n_rows; i++) {
         TRY(import_flow_line(message->flow, (unsigned)i, batch->rows[i]->line, problem));
@@ -229,7 +226,7 @@ static void import_count_row(struct import_message *message, uint32_t row,
 {
     struct problem problem;
     if (status != STATUS_OK) {
-        check_failed(&problem, status);
+        check_failed(&problem, "", status);
         import_refuse(message, row, &problem);
     } else if (duplicate) {
         message->duplicates++;
@@ -243,10 +240,8 @@ static void import_name_holder(const struct inventory_outcome *outcome,
                                struct problem *problem)
 {
     const struct inventory_alias *alias = &outcome->alias;
-    char field[sizeof problem->field];
     if (outcome->status == STATUS_ALREADY_EXISTS && outcome->has_alias) {
-        snprintf(field, sizeof field, "%s", problem->field);
-        problem_set(problem, STATUS_ALREADY_EXISTS, field,
+        problem_set(problem, STATUS_ALREADY_EXISTS, FIELD_PATH("%s", problem->field),
                     "'%.*s' already belongs to the SKU '%.*s' and cannot be reassigned",
                     (int)alias->identifier.size, (const char *)alias->identifier.data,
                     (int)alias->sku_id.size, (const char *)alias->sku_id.data);

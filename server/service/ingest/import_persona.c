@@ -31,10 +31,8 @@ static enum status take_merged(const struct service *service, const char *id,
     out->account = true;
     TRY(check_id("merged_customer_id", id, &out->name, problem));
     TRY(intake_person(service, id, NULL, &out->other, problem));
-    if (persona_same(out->other, out->actor)) {
-        return problem_set(problem, STATUS_INVALID, "merged_customer_id",
-                           "merged_customer_id: must differ from customer_id");
-    }
+    REJECT_IF(persona_same(out->other, out->actor), "merged_customer_id",
+              "must differ from customer_id");
     if (out->profile_id.size > 0) {
         out->former = out->other;
         out->other = persona_profile_actor(out->former, out->profile_id);
@@ -63,14 +61,13 @@ enum status import_persona_take(const struct import_message *message,
                                                          : 0) |
                       (record->evidence_withdrawn ? PERSONA_NO_EVIDENCE : 0))};
     TRY(service_require_level(service, FEATURE_LEVEL_3, "a persona", problem));
-    if (customer == (out->purposes != 0) ||
-        (visitor ? profile || merged || preference
-                 : !customer || (merged && preference) ||
-                       !(profile || merged || preference))) {
-        return problem_set(problem, STATUS_INVALID, "persona",
-                           "persona: must be one link, merged account, preference or "
-                           "sub-profile of a customer, or a visitor's consent");
-    }
+    REJECT_IF(customer == (out->purposes != 0) ||
+                  (visitor ? profile || merged || preference
+                           : !customer || (merged && preference) ||
+                                 !(profile || merged || preference)),
+              "persona",
+              "must be one link, merged account, preference or sub-profile of a "
+              "customer, or a visitor's consent");
     TRY(intake_person(service, customer ? record->customer_id : NULL, record->visitor_id,
                       &out->actor, problem));
     TRY(check_id_or_empty("profile_id", record->profile_id, &out->profile_id, problem));

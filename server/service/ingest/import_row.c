@@ -13,42 +13,6 @@
 #include "shard/inventory/delivery.h"
 #include "shard/replica/command.h"
 
-/* Buckets beside on_hand: those that are set. */
-static enum status import_take_buckets(const Souk__V1__ImportStock *stock,
-                                       struct inventory_stock_set *out,
-                                       struct problem *problem)
-{
-    const struct {
-        enum stock_bucket bucket;
-        bool set;
-        int64_t value;
-        const char *field;
-    } buckets[] = {
-        {STOCK_BUCKET_ON_HAND, true, stock->on_hand, "stock.on_hand"},
-        {STOCK_BUCKET_DAMAGED, stock->damaged_change_case != 0, stock->damaged,
-         "stock.damaged"},
-        {STOCK_BUCKET_QUALITY_CONTROL, stock->quality_control_change_case != 0,
-         stock->quality_control, "stock.quality_control"},
-        {STOCK_BUCKET_INCOMING, stock->incoming_change_case != 0, stock->incoming,
-         "stock.incoming"},
-        {STOCK_BUCKET_SAFETY_STOCK, stock->safety_stock_change_case != 0,
-         stock->safety_stock, "stock.safety_stock"},
-        {STOCK_BUCKET_BACKORDER_LIMIT, stock->backorder_limit_change_case != 0,
-         stock->backorder_limit, "stock.backorder_limit"},
-    };
-    for (size_t i = 0; i < sizeof buckets / sizeof buckets[0]; i++) {
-        if (buckets[i].set && buckets[i].value < 0) {
-            return problem_set(problem, STATUS_INVALID, buckets[i].field,
-                               "%s: must not be negative", buckets[i].field);
-        }
-        if (buckets[i].set) {
-            out->mask |= 1u << buckets[i].bucket;
-            out->buckets[buckets[i].bucket] = buckets[i].value;
-        }
-    }
-    return STATUS_OK;
-}
-
 static enum status import_take_stock(const Souk__V1__ImportStock *stock,
                                      struct inventory_stock_set *out,
                                      struct problem *problem)
@@ -58,7 +22,14 @@ static enum status import_take_stock(const Souk__V1__ImportStock *stock,
     TRY(check_id("stock.location_id", stock->location_id, &out->location_id, problem));
     TRY(check_text("stock.reference", stock->reference, INVENTORY_REFERENCE_BYTES_MAX,
                    &out->reference, problem));
-    return import_take_buckets(stock, out, problem);
+    TRY(intake_bucket(out, STOCK_BUCKET_ON_HAND, "stock.on_hand", stock->on_hand,
+                      problem));
+    TRY(INTAKE_BUCKET(out, DAMAGED, "stock.", stock, damaged, problem));
+    TRY(INTAKE_BUCKET(out, QUALITY_CONTROL, "stock.", stock, quality_control, problem));
+    TRY(INTAKE_BUCKET(out, INCOMING, "stock.", stock, incoming, problem));
+    TRY(INTAKE_BUCKET(out, SAFETY_STOCK, "stock.", stock, safety_stock, problem));
+    TRY(INTAKE_BUCKET(out, BACKORDER_LIMIT, "stock.", stock, backorder_limit, problem));
+    return STATUS_OK;
 }
 
 static enum status import_take_allotment(const Souk__V1__ImportAllotment *row,
@@ -69,10 +40,8 @@ static enum status import_take_allotment(const Souk__V1__ImportAllotment *row,
     struct inventory_allotment *allotment = arena_zalloc(arena, sizeof *allotment);
     TRY(check_id("allotment.sku_id", row->sku_id, &out->sku_id, problem));
     TRY(check_id("allotment.location_id", row->location_id, &out->location_id, problem));
-    if (row->allotment == NULL || allotment == NULL) {
-        return problem_set(problem, STATUS_INVALID, "allotment.allotment",
-                           "allotment.allotment: missing");
-    }
+    REJECT_IF(row->allotment == NULL || allotment == NULL, "allotment.allotment",
+              "missing");
     TRY(allot_take(row->allotment, "allotment.allotment", allotment, problem));
     allotment->taken = row->allotment->taken;
     allotment->sold = row->allotment->sold;
@@ -101,10 +70,8 @@ static enum status import_take_delivery(const Souk__V1__Delivery *row,
             problem, STATUS_INVALID, "delivery.open",
             "delivery: open and overdue are output only; give quantity and received");
     }
-    return row->expected_time != NULL
-               ? check_time("delivery.expected_time", row->expected_time,
-                            &out->expected_ms, problem)
-               : STATUS_OK;
+    return check_time("delivery.expected_time", row->expected_time, &out->expected_ms,
+                      problem);
 }
 
 static enum status import_take_lot(const Souk__V1__Lot *row, struct arena *arena,
@@ -202,8 +169,7 @@ static enum status import_take_sku(struct import_message *message,
                    problem));
     return import_names_claim(service, message->arena, out)
                ? STATUS_OK
-               : problem_set(problem, STATUS_TOO_LARGE, "sku", "%s",
-                             status_text(STATUS_TOO_LARGE));
+               : check_failed(problem, "sku", STATUS_TOO_LARGE);
 }
 
 /* What the record asks of a SKU shard. */
@@ -276,15 +242,12 @@ enum status import_row_take(struct import_message *message,
 {
     *out = (struct import_row){.is_event = false};
     TRY(rpc_message_fault(&row->base, problem));
-    if (row->update_mask != NULL &&
-        row->record_case != SOUK__V1__IMPORT_ROW__RECORD_CUSTOMER &&
-        row->record_case != SOUK__V1__IMPORT_ROW__RECORD_SKU &&
-        row->record_case != SOUK__V1__IMPORT_ROW__RECORD_PRODUCT &&
-        row->record_case != SOUK__V1__IMPORT_ROW__RECORD_LOCATION) {
-        return problem_set(
-            problem, STATUS_INVALID, "update_mask",
-            "update_mask: only for a row with a sku, product, location or customer");
-    }
+    REJECT_IF(row->update_mask != NULL &&
+                  row->record_case != SOUK__V1__IMPORT_ROW__RECORD_CUSTOMER &&
+                  row->record_case != SOUK__V1__IMPORT_ROW__RECORD_SKU &&
+                  row->record_case != SOUK__V1__IMPORT_ROW__RECORD_PRODUCT &&
+                  row->record_case != SOUK__V1__IMPORT_ROW__RECORD_LOCATION,
+              "update_mask", "only for a row with a sku, product, location or customer");
     switch (row->record_case) {
     case SOUK__V1__IMPORT_ROW__RECORD_LOCATION:
     case SOUK__V1__IMPORT_ROW__RECORD_SKU:

@@ -63,7 +63,7 @@ static enum status import_answer(struct ordered_stream *ordered, void *user,
         response.ack = &ack;
     }
     if (reply.failed) {
-        return check_failed(problem, STATUS_TOO_LARGE);
+        return check_failed(problem, "", STATUS_TOO_LARGE);
     }
     return souk__v1__import_service__import_rows__send(ordered->stream, &response);
 }
@@ -106,10 +106,8 @@ static enum status import_take_open(struct import_stream *stream,
     if (stream->opened) {
         return problem_set(problem, STATUS_INVALID, "open", "the stream is open already");
     }
-    if (id.size == 0) {
-        return problem_set(problem, STATUS_INVALID, "open.import_id",
-                           "open.import_id: a digest of the file and the pass over it");
-    }
+    REJECT_IF(id.size == 0, "open.import_id",
+              "a digest of the file and the pass over it");
     TRY(check_text("open.import_id", open->import_id, IMPORT_ID_BYTES_MAX, &id, problem));
     stream->opened = true;
     stream->import_id = hash128(id, 0);
@@ -159,7 +157,7 @@ static void import_message_in(struct rpc_stream *rpc,
     struct problem problem;
     if (turn == NULL) {
         rpc_taken_free(taken);
-        check_failed(&problem, STATUS_TOO_LARGE);
+        check_failed(&problem, "", STATUS_TOO_LARGE);
         ordered_stream_fail(&stream->ordered, &problem);
         return;
     }

@@ -9,7 +9,6 @@
 #include "server/access/warehouse.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
-#include "shard/base/feature_level.h"
 #include "shard/replica/command.h"
 
 enum {
@@ -187,13 +186,12 @@ static enum status admin_take_source(const Souk__V1__DeleteStreamSourceRequest *
         *out_id = hash128(name, request->catalog ? INVENTORY_CATALOG_SOURCE_SEED : 0);
         return STATUS_OK;
     }
-    if (request->source_id[0] != '\0' || request->catalog ||
-        strlen(request->key) != SOURCE_KEY_DIGITS ||
-        strspn(request->key, "0123456789abcdef") != SOURCE_KEY_DIGITS) {
-        return problem_set(problem, STATUS_INVALID, "key",
-                           "key: must be the 32 hexadecimal digits that the list of "
-                           "sources shows, with nothing else to name the source");
-    }
+    REJECT_IF(request->source_id[0] != '\0' || request->catalog ||
+                  strlen(request->key) != SOURCE_KEY_DIGITS ||
+                  strspn(request->key, "0123456789abcdef") != SOURCE_KEY_DIGITS,
+              "key",
+              "must be the 32 hexadecimal digits that the list of sources shows, with "
+              "nothing else to name the source");
     memcpy(half, request->key, sizeof half - 1);
     out_id->high = strtoull(half, NULL, 16);
     out_id->low = strtoull(request->key + sizeof half - 1, NULL, 16);

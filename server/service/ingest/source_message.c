@@ -22,17 +22,13 @@ static enum status source_take_change(const Souk__V1__StockUpdate *update,
 {
     switch (update->change_case) {
     case SOUK__V1__STOCK_UPDATE__CHANGE_QUANTITY:
-        if (update->quantity < 0) {
-            return problem_set(problem, STATUS_INVALID, "quantity",
-                               "quantity: must not be negative");
-        }
+        REJECT_IF(update->quantity < 0, "quantity", "must not be negative");
         out->absolute = true;
         out->quantity = update->quantity;
         return STATUS_OK;
     case SOUK__V1__STOCK_UPDATE__CHANGE_DELTA:
-        if (update->delta == 0 || update->delta == INT64_MIN) {
-            return problem_set(problem, STATUS_INVALID, "delta", "delta: must not be 0");
-        }
+        REJECT_IF(update->delta == 0 || update->delta == INT64_MIN, "delta",
+                  "must not be 0");
         out->quantity = update->delta;
         return STATUS_OK;
     case SOUK__V1__STOCK_UPDATE__CHANGE__NOT_SET:
@@ -79,19 +75,13 @@ static enum status source_take_update(const struct service *service,
     TRY(check_text("reference", update->reference, INVENTORY_REFERENCE_BYTES_MAX,
                    &out->reference, problem));
     TRY(source_take_change(update, out, problem));
-    if ((unsigned)update->reason >= STOCK_REASON_HOLD) {
-        return problem_set(problem, STATUS_INVALID, "reason",
-                           "reason: only the server may use this reason");
-    }
+    REJECT_IF((unsigned)update->reason >= STOCK_REASON_HOLD, "reason",
+              "only the server may use this reason");
     if (update->occurred_time != NULL) {
         TRY(check_time("occurred_time", update->occurred_time, &out->occurred_ms,
                        problem));
-        if (out->occurred_ms > service_now().wall_ms + SOURCE_AHEAD_MS) {
-            return problem_set(
-                problem, STATUS_INVALID, "occurred_time",
-                "occurred_time: more than 10 minutes ahead of the server's "
-                "clock");
-        }
+        REJECT_IF(out->occurred_ms > service_now().wall_ms + SOURCE_AHEAD_MS,
+                  "occurred_time", "more than 10 minutes ahead of the server's clock");
     }
     out->bucket =
         update->bucket == 0 ? STOCK_BUCKET_ON_HAND : (enum stock_bucket)update->bucket;
@@ -231,15 +221,9 @@ static enum status source_check_sequences(const struct source_intake *intake,
                                           const struct source_numbering *given,
                                           struct problem *problem)
 {
-    if (!intake->allow_gaps) {
-        return problem_set(problem, STATUS_INVALID, "batch.sequences",
-                           "batch.sequences: needs open.allow_gaps");
-    }
-    if (given->sequence_count != given->count || given->first != 0) {
-        return problem_set(
-            problem, STATUS_INVALID, "batch.sequences",
-            "batch.sequences: give one for each update, and no first_sequence");
-    }
+    REJECT_IF(!intake->allow_gaps, "batch.sequences", "needs open.allow_gaps");
+    REJECT_IF(given->sequence_count != given->count || given->first != 0,
+              "batch.sequences", "give one for each update, and no first_sequence");
     for (size_t i = 0; i < given->count; i++) {
         if (given->sequences[i] <= (i > 0 ? given->sequences[i - 1] : 0) ||
             given->sequences[i] >= INT64_MAX) {
@@ -260,10 +244,8 @@ static enum status source_check_first(const struct source_intake *intake, uint64
             "batch.first_sequence: got %llu, but %llu is expected; resume from there",
             (unsigned long long)first, (unsigned long long)intake->next);
     }
-    if (first == 0 || first > INT64_MAX || count > INT64_MAX - first) {
-        return problem_set(problem, STATUS_INVALID, "batch.first_sequence",
-                           "batch.first_sequence: from 1, and below 2^63 to the last");
-    }
+    REJECT_IF(first == 0 || first > INT64_MAX || count > INT64_MAX - first,
+              "batch.first_sequence", "from 1, and below 2^63 to the last");
     return STATUS_OK;
 }
 
@@ -277,10 +259,8 @@ enum status source_message_number(struct source_intake *intake,
                     (size_t)intake->service->settings->batch_max_items, problem));
     TRY(listed ? source_check_sequences(intake, &given, problem)
                : source_check_first(intake, given.first, given.count, problem));
-    if (given.mark_count != 0 && given.mark_count != given.count) {
-        return problem_set(problem, STATUS_INVALID, "batch.marks",
-                           "batch.marks: one for each update, or none");
-    }
+    REJECT_IF(given.mark_count != 0 && given.mark_count != given.count, "batch.marks",
+              "one for each update, or none");
     batch->marks = given.mark_count > 0 ? given.marks : NULL;
     batch->sequences = listed ? given.sequences : NULL;
     batch->sequence_count = (uint32_t)given.sequence_count;
@@ -312,8 +292,7 @@ enum status source_message_take(struct source_intake *intake,
             return STATUS_OK;
         }
     }
-    return problem_set(problem, STATUS_TOO_LARGE, "batch.updates", "%s",
-                       status_text(STATUS_TOO_LARGE));
+    return check_failed(problem, "batch.updates", STATUS_TOO_LARGE);
 }
 
 /* --- Asking, and what came back -------------------------------------------------------- */

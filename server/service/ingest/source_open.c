@@ -106,9 +106,9 @@ static void source_open_failed(struct source_run *run, const struct source_ask *
             "resend from %" PRIu64,
             run->acked, run->gap_expected);
     } else {
-        problem_set(&run->open_problem, status,
-                    status == STATUS_SOURCE_SUPERSEDED ? "open.source_epoch" : "", "%s",
-                    status_text(status));
+        check_failed(&run->open_problem,
+                     status == STATUS_SOURCE_SUPERSEDED ? "open.source_epoch" : "",
+                     status);
     }
 }
 

@@ -340,7 +340,7 @@ static void source_idle(struct source_run *run, struct moment now)
     if (run->gone || run->finished || now.monotonic_us < source_idle_due(run)) {
         return;
     }
-    check_failed(&problem, STATUS_STREAM_IDLE);
+    check_failed(&problem, "", STATUS_STREAM_IDLE);
     if (run->opened) {
         source_flow_fail(&run->flow, &problem);
     } else {
@@ -480,7 +480,7 @@ static void source_draining(struct runtime_task *task, struct moment now)
         source_pump(run, now);
     } else if (!run->begun) {
         struct problem problem;
-        check_failed(&problem, STATUS_DRAINING);
+        check_failed(&problem, "", STATUS_DRAINING);
         source_finish(run, &problem);
     }
 }
@@ -523,10 +523,7 @@ static enum status source_take_open(struct source_run *run,
         return problem_set(problem, STATUS_INVALID, "open", "the stream is open already");
     }
     TRY(check_plain_id("open.source_id", open->source_id, &id, problem));
-    if (open->acked_sequence > INT64_MAX) {
-        return problem_set(problem, STATUS_INVALID, "open.acked_sequence",
-                           "open.acked_sequence: below 2^63");
-    }
+    REJECT_IF(open->acked_sequence > INT64_MAX, "open.acked_sequence", "below 2^63");
     if (open->allow_gaps || open->manual_checkpoints) {
         TRY(service_require_level(
             run->service, FEATURE_LEVEL_3,
@@ -630,7 +627,7 @@ static void source_take_message(struct source_run *run,
     struct problem problem;
     if (message == NULL) {
         rpc_taken_free(taken);
-        check_failed(&problem, STATUS_TOO_LARGE);
+        check_failed(&problem, "", STATUS_TOO_LARGE);
         source_refuse(run, &problem);
         return;
     }

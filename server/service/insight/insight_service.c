@@ -8,6 +8,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
+#include "server/service/convert/reply_fields.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/persona/persona_read.h"
 #include "shard/base/buffer.h"
@@ -53,33 +54,25 @@ struct insight_call {
 
 /* --- The response ------------------------------------------------------------------ */
 
-static void insight_fill_purchases(const struct insight_call *run,
-                                   const struct activity *activity, struct reply *reply,
-                                   Souk__V1__Insights *out)
+static Souk__V1__PurchasePattern *insight_fill_purchases(const struct insight_call *run,
+                                                         const struct activity *activity,
+                                                         struct reply *reply,
+                                                         Souk__V1__Insights *out)
 {
     double expected = lifetime_purchases(&activity->history, run->horizon_days);
     double lifetime = lifetime_purchases(&activity->history, LIFETIME_DAYS);
     struct customer_money total = {0};
-    out->purchases = reply_alloc(reply, sizeof *out->purchases);
+    REPLY_BEGIN(reply, purchases, PurchasePattern, purchase_pattern);
     REPLY_ROOM(reply, out->spend, CURRENCIES_MAX);
-    if (out->purchases == NULL || out->spend == NULL) {
-        return;
-    }
-    souk__v1__purchase_pattern__init(out->purchases);
-    out->purchases->first_time = reply_time(reply, activity->first_ms);
-    out->purchases->last_time = reply_time(reply, activity->last_ms);
-    out->purchases->expected_next_time = reply_time(reply, activity->next_ms);
-    out->purchases->recency_days = activity->recency_days;
-    out->purchases->churn_risk =
-        lifetime_churn_risk(&activity->history, run->horizon_days);
-    out->purchases->expected_purchase_days = expected;
-    while (out->n_spend < CURRENCIES_MAX &&
+    purchases->first_time = reply_time(reply, activity->first_ms);
+    purchases->last_time = reply_time(reply, activity->last_ms);
+    purchases->expected_next_time = reply_time(reply, activity->next_ms);
+    purchases->recency_days = activity->recency_days;
+    purchases->churn_risk = lifetime_churn_risk(&activity->history, run->horizon_days);
+    purchases->expected_purchase_days = expected;
+    while (!reply->failed && out->n_spend < CURRENCIES_MAX &&
            activity_next_spend(run->events, run->event_count, &total)) {
-        Souk__V1__CustomerSpend *spend = reply_alloc(reply, sizeof *spend);
-        if (spend == NULL) {
-            return;
-        }
-        souk__v1__customer_spend__init(spend);
+        REPLY_BEGIN(reply, spend, CustomerSpend, customer_spend);
         spend->total = reply_customer_money(reply, total);
         spend->expected = reply_customer_money(
             reply, activity_scale(&total, expected / activity->purchase_days));
@@ -87,6 +80,7 @@ static void insight_fill_purchases(const struct insight_call *run,
             reply, activity_scale(&total, lifetime / activity->purchase_days));
         out->spend[out->n_spend++] = spend;
     }
+    return purchases;
 }
 
 static struct slice insight_category(struct reply *reply, const struct inventory_sku *sku)
@@ -104,25 +98,14 @@ static struct slice insight_category(struct reply *reply, const struct inventory
     return name;
 }
 
-static Souk__V1__Favourite **insight_rank(struct reply *reply, struct favourite *items,
-                                          size_t count, size_t *out_count)
-{
-    Souk__V1__Favourite *each = reply_alloc(reply, FAVOURITES_MAX * sizeof *each);
-    Souk__V1__Favourite **all =
-        reply_alloc(reply, FAVOURITES_MAX * sizeof(Souk__V1__Favourite *));
-    *out_count =
-        each != NULL && all != NULL ? favourite_rank(items, count, FAVOURITES_MAX) : 0;
-    for (size_t i = 0; i < *out_count; i++) {
-        souk__v1__favourite__init(&each[i]);
-        each[i].name = reply_text(reply, items[i].name);
-        each[i].purchases = (int32_t)items[i].purchases;
-        all[i] = &each[i];
-    }
-    return all;
-}
+/* clang-format off */
+static REPLY_FIELDS(favourite_reply, favourite, Favourite, favourite,
+    (TEXT, name)
+    (VALUE, purchases, (int32_t)in->purchases))
+    /* clang-format on */
 
-static void insight_fill_favourites(const struct insight_call *run, struct reply *reply,
-                                    Souk__V1__Insights *out)
+    static void insight_fill_favourites(const struct insight_call *run,
+                                        struct reply *reply, Souk__V1__Insights *out)
 {
     struct favourite brands[SKUS_MAX];
     struct favourite categories[SKUS_MAX];
@@ -143,8 +126,10 @@ static void insight_fill_favourites(const struct insight_call *run, struct reply
             }
         }
     }
-    out->brands = insight_rank(reply, brands, count, &out->n_brands);
-    out->categories = insight_rank(reply, categories, count, &out->n_categories);
+    size_t kept = favourite_rank(brands, count, FAVOURITES_MAX);
+    REPLY_EACH(reply, out, brands, kept, favourite_reply(reply, &brands[i]));
+    kept = favourite_rank(categories, count, FAVOURITES_MAX);
+    REPLY_EACH(reply, out, categories, kept, favourite_reply(reply, &categories[i]));
 }
 
 /* An event's time may be a little ahead of this node's clock. */
@@ -168,7 +153,7 @@ static void insight_reply(void *user)
     insights.purchase_days = (int32_t)activity.purchase_days;
     insights.truncated = run->truncated;
     if (activity.purchase_days > 0) {
-        insight_fill_purchases(run, &activity, &reply, &insights);
+        insights.purchases = insight_fill_purchases(run, &activity, &reply, &insights);
         insight_fill_favourites(run, &reply, &insights);
     }
     response.insights = run->withdrawn ? NULL : &insights;
@@ -439,24 +424,15 @@ RPC_INTAKE(GetInsights, edge_many, many)
     run->many = many;
     run->edge = edge;
     run->page = arena_child(run->edge->arena, 0);
-    bool customer =
-        request->actor_case == SOUK__V1__GET_INSIGHTS_REQUEST__ACTOR_CUSTOMER_ID;
     bool visitor =
         request->actor_case == SOUK__V1__GET_INSIGHTS_REQUEST__ACTOR_VISITOR_ID;
-    TRY(intake_person(run->edge->service, customer ? request->customer_id : NULL,
-                      visitor ? request->visitor_id : NULL, &run->query.customer.customer,
-                      problem));
-    if (request->horizon_days < 0 || request->horizon_days > HORIZON_DAYS_MAX) {
-        return problem_set(problem, STATUS_INVALID, "horizon_days",
-                           "horizon_days: must be 0 to %d", HORIZON_DAYS_MAX);
-    }
-    if (request->as_of_time != NULL) {
-        TRY(check_time("as_of_time", request->as_of_time, &run->as_of_ms, problem));
-    }
-    if (request->as_of_time != NULL && run->as_of_ms <= 0) {
-        return problem_set(problem, STATUS_INVALID, "as_of_time",
-                           "as_of_time: must be after 1970-01-01T00:00:00Z");
-    }
+    TRY(INTAKE_ACTOR(run->edge->service, request, GET_INSIGHTS_REQUEST,
+                     &run->query.customer.customer, problem));
+    REJECT_IF(request->horizon_days < 0 || request->horizon_days > HORIZON_DAYS_MAX,
+              "horizon_days", "must be 0 to %d", HORIZON_DAYS_MAX);
+    TRY(check_time("as_of_time", request->as_of_time, &run->as_of_ms, problem));
+    REJECT_IF(request->as_of_time != NULL && run->as_of_ms <= 0, "as_of_time",
+              "must be after 1970-01-01T00:00:00Z");
     run->horizon_days =
         request->horizon_days > 0 ? request->horizon_days : HORIZON_DAYS_DEFAULT;
     run->actor_field = visitor ? "visitor_id" : "customer_id";

@@ -48,7 +48,7 @@ static enum status key_call_init(struct key_call *call, struct problem *problem)
     call->change.document = DOCUMENT_API_KEYS;
     call->now =
         reply_time(&(struct reply){.arena = call->edge.arena}, service_now().wall_ms);
-    return call->now != NULL ? STATUS_OK : check_failed(problem, STATUS_TOO_LARGE);
+    return call->now != NULL ? STATUS_OK : check_failed(problem, "", STATUS_TOO_LARGE);
 }
 
 /* Responds once the nodes have the change, so that it holds on whichever the caller uses next. */
@@ -62,10 +62,8 @@ static void key_changed(struct document_change *change)
                   call->key->revoke_time != NULL ? "API key revoked" : "API key created",
                   LOG_STRING("key_id", call->key->key_id),
                   LOG_STRING("role", call->key->role));
-        call->confirm.edge = &call->edge;
-        call->confirm.shard_id = DIRECTORY_SHARD_ID;
-        call->confirm.index = change->log_index;
-        confirm_start(&call->confirm);
+        confirm_metadata(&call->confirm, &call->edge, change->log_index,
+                         call->confirm.done);
     }
 }
 

@@ -57,11 +57,8 @@ static void apply_decided(struct shard_request *done)
     } else if (status != STATUS_OK) {
         edge_fail_status(&call->edge, status);
     } else {
-        call->confirm = (struct confirm){.edge = &call->edge,
-                                         .shard_id = DIRECTORY_SHARD_ID,
-                                         .index = done->call.stamp.log_index,
-                                         .done = apply_confirmed};
-        confirm_start(&call->confirm);
+        confirm_metadata(&call->confirm, &call->edge, done->call.stamp.log_index,
+                         apply_confirmed);
     }
 }
 
@@ -164,9 +161,7 @@ static enum status apply_encode(struct document_call *call, struct problem *prob
     const Souk__V1__MerchandisingSpec *spec = call->apply->spec;
     struct document_stored *wanted = &call->wanted;
     struct buffer zone = {0};
-    if (spec == NULL) {
-        return problem_set(problem, STATUS_INVALID, "spec", "spec: is required");
-    }
+    REJECT_IF(spec == NULL, "spec", "is required");
     time_zone_read(spec->time_zone, &zone);
     wanted->zone_file = arena_slice(call->edge.arena, buffer_slice(&zone));
     buffer_close(&zone);

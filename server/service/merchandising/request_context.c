@@ -24,12 +24,10 @@ static enum status context_prices(const struct service *service,
     TRY(service_require_level(service, FEATURE_LEVEL_3,
                               currency[0] != '\0' ? "context.currency" : "context.market",
                               problem));
-    if (currency[0] != '\0' &&
-        (strspn(currency, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != 3 || currency[3] != '\0')) {
-        return problem_set(
-            problem, STATUS_INVALID, "context.currency",
-            "context.currency: expected three capital letters, such as EUR");
-    }
+    REJECT_IF(
+        currency[0] != '\0' &&
+            (strspn(currency, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != 3 || currency[3] != '\0'),
+        "context.currency", "expected three capital letters, such as EUR");
     memcpy(context->currency, currency, strlen(currency));
     return context_text("context.market", message->market, &context->market, problem);
 }
@@ -49,12 +47,10 @@ enum status request_context_read(const struct service *service,
     if (message->_utc_offset_minutes_case == 0) {
         return STATUS_OK;
     }
-    if (message->utc_offset_minutes < -VISIT_OFFSET_MINUTES_MAX ||
-        message->utc_offset_minutes > VISIT_OFFSET_MINUTES_MAX) {
-        return problem_set(problem, STATUS_INVALID, "context.utc_offset_minutes",
-                           "context.utc_offset_minutes: must be from -%d to %d",
-                           VISIT_OFFSET_MINUTES_MAX, VISIT_OFFSET_MINUTES_MAX);
-    }
+    REJECT_IF(message->utc_offset_minutes < -VISIT_OFFSET_MINUTES_MAX ||
+                  message->utc_offset_minutes > VISIT_OFFSET_MINUTES_MAX,
+              "context.utc_offset_minutes", "must be from -%d to %d",
+              VISIT_OFFSET_MINUTES_MAX, VISIT_OFFSET_MINUTES_MAX);
     context->has_offset = true;
     context->offset_minutes = message->utc_offset_minutes;
     return STATUS_OK;

@@ -12,7 +12,6 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/persona/persona_read.h"
-#include "shard/base/feature_level.h"
 #include "shard/replica/command.h"
 
 enum {

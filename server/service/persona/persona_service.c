@@ -168,7 +168,7 @@ static enum status persona_encode_request(struct persona_call *call,
         }
         status = command_encode_customer(&command, one->edge.arena, &one->command);
     }
-    return status == STATUS_OK ? STATUS_OK : check_failed(problem, status);
+    return status == STATUS_OK ? STATUS_OK : check_failed(problem, "", status);
 }
 
 static enum status persona_write(struct persona_call *call, const char *request_id,
@@ -202,10 +202,8 @@ static enum status take_preference(struct persona_call *call,
     TRY(take_names(call, request->profile_id, "preference.name", preference->name,
                    problem));
     command->effect = (enum persona_effect)preference->effect;
-    if (command->effect < PERSONA_PREFER || command->effect > PERSONA_NEVER) {
-        return problem_set(problem, STATUS_INVALID, "preference.effect",
-                           "preference.effect: must be PREFER, ONLY or NEVER");
-    }
+    REJECT_IF(command->effect < PERSONA_PREFER || command->effect > PERSONA_NEVER,
+              "preference.effect", "must be PREFER, ONLY or NEVER");
     TRY(check_text("preference.filter", preference->filter, PERSONA_FILTER_BYTES_MAX,
                    &command->filter, problem));
     TRY(filter_parse(command->filter, call->one->edge.arena, &filter, problem));

@@ -8,7 +8,6 @@
 #include "server/service/convert/intake.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/price/codes.h"
-#include "shard/base/feature_level.h"
 
 enum {
     ISSUED_MAX = 10000,
@@ -60,10 +59,9 @@ static enum status issue_check(struct issue *issue, struct problem *problem)
     }
     if (request->expire_time != NULL) {
         TRY(check_time("expire_time", request->expire_time, &expire_ms, problem));
-        if (expire_ms <= service_now().wall_ms || code_day(expire_ms) > CODE_DAY_MAX) {
-            return problem_set(problem, STATUS_INVALID, "expire_time",
-                               "expire_time: must be in the future, and before 2109");
-        }
+        REJECT_IF(expire_ms <= service_now().wall_ms ||
+                      code_day(expire_ms) > CODE_DAY_MAX,
+                  "expire_time", "must be in the future, and before 2109");
         issue->order.day = (uint32_t)code_day(expire_ms);
     }
     return STATUS_OK;

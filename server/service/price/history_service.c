@@ -8,7 +8,6 @@
 #include "server/service/convert/reply.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/merchandising/request_context.h"
-#include "shard/base/feature_level.h"
 #include "shard/merchandising/price_lists.h"
 
 struct history_call {
@@ -80,10 +79,7 @@ RPC_INTAKE(GetPriceHistory, history_call, call)
     struct shard_request *part = scatter_add(
         &call->scatter,
         to_key(SHARD_MAP_SKU, key_hash(call->sku_id, service->map->hash_seed)));
-    part->query = (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                                         .inventory = {.kind = INVENTORY_QUERY_SKU,
-                                                       .sku_ids = &call->sku_id,
-                                                       .sku_count = 1}};
+    part->query = INVENTORY_READ(SKU, .sku_ids = &call->sku_id, .sku_count = 1);
     scatter_run(&call->scatter, history_got_sku);
     return STATUS_OK;
 }

@@ -25,10 +25,13 @@ void quote_fail(struct quote *quote, const struct problem *problem)
     edge_fail(&quote->edge, problem);
 }
 
-static void quote_fail_status(struct quote *quote, enum status status)
+/* Fails the quote unless `status` is OK, and returns whether it did. */
+static bool quote_failed(struct quote *quote, enum status status)
 {
-    merchandising_unpin(quote->run.document);
-    edge_fail_status(&quote->edge, status);
+    if (status != STATUS_OK) {
+        merchandising_unpin(quote->run.document);
+    }
+    return edge_failed(&quote->edge, status);
 }
 
 /* --- A profile to trace the redemption through --------------------------------------------- */
@@ -36,9 +39,7 @@ static void quote_fail_status(struct quote *quote, enum status status)
 static void quote_got_profile(struct scatter *scatter)
 {
     struct quote *quote = quote_of(scatter);
-    enum status status = scatter_status(scatter);
-    if (status != STATUS_OK) {
-        quote_fail_status(quote, status);
+    if (quote_failed(quote, scatter_status(scatter))) {
         return;
     }
     quote->run.buyer.own = buyer_key(
@@ -141,7 +142,7 @@ static enum status quote_take(struct quote *quote, const struct shard_request *c
         quote->asked_max = call->item_count / 2;
         return STATUS_OK;
     }
-    return status == STATUS_OK ? STATUS_OK : check_failed(problem, status);
+    return status == STATUS_OK ? STATUS_OK : check_failed(problem, "", status);
 }
 
 static void quote_visit(void *user)
@@ -156,8 +157,7 @@ static void quote_visit(void *user)
         status = segments_visit(quote->run.document, &quote->shopper, scatter->arena,
                                 &quote->visit);
     }
-    if (status != STATUS_OK) {
-        quote_fail_status(quote, status);
+    if (quote_failed(quote, status)) {
         return;
     }
     if (quote_set_terms(quote, &problem) != STATUS_OK ||
@@ -190,19 +190,15 @@ static enum status quote_fill_skus(struct shard_request *part, void *user)
         ids[i] = quote->sku_ids[quote->asked[part->items[i]]];
         lines[i].quantity = quote->run.lines[quote->asked[part->items[i]]].quantity;
     }
-    part->query = (struct replica_query){
-        .kind = REPLICA_QUERY_INVENTORY,
-        .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
-                      .brief = quote->run.document == NULL ||
-                               !quote->run.document->item_cost.attributes,
-                      .sku_ids = ids,
-                      .sku_count = part->item_count,
-                      .check_lines = lines,
-                      .hold_ids = quote->replaced,
-                      .hold_id_count = quote->run.replaced_count,
-                      .location_ids = quote->location_ids,
-                      .location_count = (uint32_t)quote->request->n_location_ids,
-                      .demand.channel = quote->channel}};
+    part->query = INVENTORY_READ(
+        AVAILABILITY,
+        .brief =
+            quote->run.document == NULL || !quote->run.document->item_cost.attributes,
+        .sku_ids = ids, .sku_count = part->item_count, .check_lines = lines,
+        .hold_ids = quote->replaced, .hold_id_count = quote->run.replaced_count,
+        .location_ids = quote->location_ids,
+        .location_count = (uint32_t)quote->request->n_location_ids,
+        .demand.channel = quote->channel);
     return STATUS_OK;
 }
 
@@ -275,9 +271,7 @@ static void quote_got_inputs(struct scatter *scatter)
                                  : customer_hash(quote->run.actor);
     }
     bool merged = price_run_take_owner(&quote->run);
-    enum status status = merged ? quote_ask_shopper(quote) : STATUS_OK;
-    if (status != STATUS_OK) {
-        quote_fail_status(quote, status);
+    if (quote_failed(quote, merged ? quote_ask_shopper(quote) : STATUS_OK)) {
         return;
     }
     if (quote_ask_skus(quote) || merged) {
@@ -288,9 +282,7 @@ static void quote_got_inputs(struct scatter *scatter)
         quote_choose(scatter);
         return;
     }
-    status = linked_facts_ask(scatter, &quote->shopper);
-    if (status != STATUS_OK) {
-        quote_fail_status(quote, status);
+    if (quote_failed(quote, linked_facts_ask(scatter, &quote->shopper))) {
         return;
     }
     scatter_run(scatter, quote_choose);
@@ -304,13 +296,9 @@ static void quote_ask(struct quote *quote)
     if (quote->request->order_id[0] != '\0') {
         quote->order_read =
             scatter_add(scatter, to_key(SHARD_MAP_SKU, quote->order_id.anchor));
-        quote->order_read->query = (struct replica_query){
-            .kind = REPLICA_QUERY_INVENTORY,
-            .inventory = {.kind = INVENTORY_QUERY_HOLD, .hold_id = quote->order_id}};
+        quote->order_read->query = INVENTORY_READ(HOLD, .hold_id = quote->order_id);
     }
-    enum status status = quote_ask_shopper(quote);
-    if (status != STATUS_OK) {
-        quote_fail_status(quote, status);
+    if (quote_failed(quote, quote_ask_shopper(quote))) {
         return;
     }
     scatter_run(scatter, quote_got_inputs);

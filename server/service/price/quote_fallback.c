@@ -134,5 +134,5 @@ enum status quote_check_limits_read(struct quote *quote, struct problem *problem
                 run->document->promotions->all[run->uses[i].promotion].name);
         }
     }
-    return run->status == STATUS_OK ? STATUS_OK : check_failed(problem, run->status);
+    return run->status == STATUS_OK ? STATUS_OK : check_failed(problem, "", run->status);
 }

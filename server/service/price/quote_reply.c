@@ -157,11 +157,8 @@ static void quote_send(void *user)
     response.merchandising_version = document != NULL ? document->version : 0;
     buffer_close(&prices);
     merchandising_unpin(document);
-    if (reply.failed || response.quote_token == NULL) {
-        edge_fail_memory(&quote->edge);
-        return;
-    }
-    edge_reply_stamped(&quote->edge, NULL, &response.base, NULL, 0, false);
+    reply.failed |= response.quote_token == NULL;
+    edge_reply_stamped(&quote->edge, &reply, &response.base, NULL, 0, false);
 }
 
 void quote_reply(struct quote *quote)

@@ -74,14 +74,11 @@ static enum status quote_check_level_3(struct quote *quote, struct problem *prob
     }
     TRY(service_require_level(quote->edge.service, FEATURE_LEVEL_3, field, problem));
     TRY(check_count("codes", request->n_codes, 0, QUOTE_CODES_MAX, problem));
-    if (request->order_id[0] != '\0' &&
-        (inventory_hold_id_parse(slice_from_string(request->order_id),
-                                 &quote->order_id) != STATUS_OK ||
-         request->n_replaces > 0)) {
-        return problem_set(
-            problem, STATUS_INVALID, "order_id",
-            "order_id: expected the hold id of an order, without replaces");
-    }
+    REJECT_IF(request->order_id[0] != '\0' &&
+                  (inventory_hold_id_parse(slice_from_string(request->order_id),
+                                           &quote->order_id) != STATUS_OK ||
+                   request->n_replaces > 0),
+              "order_id", "expected the hold id of an order, without replaces");
     quote->totals = request->totals;
     return STATUS_OK;
 }
@@ -104,13 +101,9 @@ enum status quote_check(struct quote *quote, struct problem *problem)
     }
     run->replaced = quote->replaced;
     run->replaced_count = (uint32_t)request->n_replaces;
-    run->is_customer =
-        request->actor_case == SOUK__V1__QUOTE_PRICES_REQUEST__ACTOR_CUSTOMER_ID;
-    quote->has_actor =
-        request->actor_case != SOUK__V1__QUOTE_PRICES_REQUEST__ACTOR__NOT_SET;
-    return quote->has_actor
-               ? intake_person(service, run->is_customer ? request->customer_id : NULL,
-                               run->is_customer ? NULL : request->visitor_id, &run->actor,
-                               problem)
-               : STATUS_OK;
+    run->is_customer = ACTOR_IS(request, QUOTE_PRICES_REQUEST, CUSTOMER);
+    quote->has_actor = request->actor_case != 0;
+    return quote->has_actor ? INTAKE_ACTOR(service, request, QUOTE_PRICES_REQUEST,
+                                           &run->actor, problem)
+                            : STATUS_OK;
 }

@@ -103,20 +103,14 @@ static enum status terms_fill_cart(struct quote *quote, struct problem *problem)
         lines[i] = (struct cart_line){run->lines[i].quantity,
                                       promotions_unit(sku, quote->visit.now_ms),
                                       hash64(sku->sku_id, 0)};
-        if (!money_given(&sku->price)) {
-            return problem_set(
-                problem, STATUS_INVALID, "lines",
-                "lines: totals need a price%s%s for '%.*s'; give the SKU one",
-                quote->scope.currency[0] != '\0' ? " in " : "", quote->scope.currency,
-                size, sku->sku_id.data);
-        }
-        if (!currency_equal(sku->price.currency, lines[0].unit.currency)) {
-            return problem_set(problem, STATUS_INVALID, "lines",
-                               "lines: totals need one currency, but '%.*s' is in %s and "
-                               "the first line in %s; set context.currency",
-                               size, sku->sku_id.data, sku->price.currency,
-                               lines[0].unit.currency);
-        }
+        REJECT_IF(!money_given(&sku->price), "lines",
+                  "totals need a price%s%s for '%.*s'; give the SKU one",
+                  quote->scope.currency[0] != '\0' ? " in " : "", quote->scope.currency,
+                  size, sku->sku_id.data);
+        REJECT_IF(!currency_equal(sku->price.currency, lines[0].unit.currency), "lines",
+                  "totals need one currency, but '%.*s' is in %s and the first line in "
+                  "%s; set context.currency",
+                  size, sku->sku_id.data, sku->price.currency, lines[0].unit.currency);
     }
     run->cart_lines = lines;
     return cart_fits(lines, run->line_count)
@@ -144,7 +138,7 @@ enum status quote_set_terms(struct quote *quote, struct problem *problem)
     terms_enter_codes(quote, codes);
     if (price_lists_scope(&quote->visit, run->scatter.arena, &quote->scope) !=
         STATUS_OK) {
-        return check_failed(problem, STATUS_TOO_LARGE);
+        return check_failed(problem, "", STATUS_TOO_LARGE);
     }
     terms_price_lines(quote);
     return quote->totals ? terms_fill_cart(quote, problem) : STATUS_OK;

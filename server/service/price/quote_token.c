@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "server/coordinator/page_token.h"
+#include "server/service/convert/check.h"
 #include "server/service/token.h"
 #include "shard/base/arena.h"
 #include "shard/base/encode.h"
@@ -128,10 +129,7 @@ enum status quote_token_read(const struct service *service, const char *text,
     TRY(unverified ? STATUS_OK : status);
     body = unverified ? slice_of(text, strcspn(text, ".")) : body;
     uint8_t *bytes = arena_alloc(arena, body.size);
-    if (bytes == NULL) {
-        return problem_set(problem, STATUS_TOO_LARGE, "quote_token", "%s",
-                           status_text(STATUS_TOO_LARGE));
-    }
+    TRY(check_allocated("quote_token", bytes, problem));
     size_t size = page_token_scan((const char *)body.data, body.size, bytes);
     if (size > TOKEN_TIME_BYTES + TOKEN_MAC_BYTES && bytes[0] == 0) {
         size -= TOKEN_MAC_BYTES;

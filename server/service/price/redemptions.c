@@ -9,7 +9,6 @@
 #include "server/service/price/price_run.h"
 #include "server/service/price/redemption_read.h"
 #include "server/service/service_state.h"
-#include "shard/base/feature_level.h"
 
 struct listing {
     struct edge edge;
@@ -173,13 +172,11 @@ static enum status listing_check(struct listing *listing, struct hash128 *out_cu
     if (promotion.size > 0) {
         query->key = promotion_key(promotion, service->map->hash_seed);
     }
-    if (request->hold_id[0] != '\0' &&
-        (inventory_hold_id_parse(slice_from_string(request->hold_id), &query->hold_id) !=
-             STATUS_OK ||
-         (query->hold_id.anchor | query->hold_id.unique) == 0)) {
-        return problem_set(problem, STATUS_INVALID, "hold_id",
-                           "hold_id: not a hold id; an order number goes in `reference`");
-    }
+    REJECT_IF(request->hold_id[0] != '\0' &&
+                  (inventory_hold_id_parse(slice_from_string(request->hold_id),
+                                           &query->hold_id) != STATUS_OK ||
+                   (query->hold_id.anchor | query->hold_id.unique) == 0),
+              "hold_id", "not a hold id; an order number goes in `reference`");
     return request->customer_id[0] != '\0'
                ? intake_person(service, request->customer_id, NULL, out_customer, problem)
                : STATUS_OK;

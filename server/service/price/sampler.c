@@ -312,12 +312,8 @@ static void page_ask_stock(struct price_sampler *sampler, bool with_held,
                            scatter_finish *finish)
 {
     page_ask(sampler)->query =
-        (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                               .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
-                                             .brief = true,
-                                             .with_held = with_held,
-                                             .sku_ids = sampler->ids,
-                                             .sku_count = sampler->count}};
+        INVENTORY_READ(AVAILABILITY, .brief = true, .with_held = with_held,
+                       .sku_ids = sampler->ids, .sku_count = sampler->count);
     scatter_run(&sampler->scatter, finish);
 }
 

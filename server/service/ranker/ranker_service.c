@@ -109,11 +109,7 @@ static void enable_confirm(struct ranker_change *change)
 {
     struct ranker_call *call = call_of(change);
     if (!edge_failed(&call->edge, change->status)) {
-        call->confirm = (struct confirm){.edge = &call->edge,
-                                         .shard_id = DIRECTORY_SHARD_ID,
-                                         .index = change->log_index,
-                                         .done = enable_reply};
-        confirm_start(&call->confirm);
+        confirm_metadata(&call->confirm, &call->edge, change->log_index, enable_reply);
     }
 }
 

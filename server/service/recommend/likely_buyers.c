@@ -163,12 +163,15 @@ static enum status buyers_intake(struct buyers_call *call, struct problem *probl
 {
     const Souk__V1__FindLikelyBuyersRequest *request = call->request;
     const struct service *service = call->edge.service;
+    if (atomic_fetch_add(&calls_running, 1) >= CALLS_MAX) {
+        return problem_set(problem, STATUS_OVERLOADED, "",
+                           "this node is running %d searches for buyers; retry later",
+                           CALLS_MAX);
+    }
     TRY(service_require_level(service, FEATURE_LEVEL_3, "FindLikelyBuyers", problem));
     TRY(check_id("sku_id", request->sku_id, &call->sku_id, problem));
-    if (request->count < 0 || request->count > COUNT_MAX) {
-        return problem_set(problem, STATUS_INVALID, "count",
-                           "count: 1 to %d, or 0 for %d", COUNT_MAX, COUNT_DEFAULT);
-    }
+    REJECT_IF(request->count < 0 || request->count > COUNT_MAX, "count",
+              "1 to %d, or 0 for %d", COUNT_MAX, COUNT_DEFAULT);
     call->count = request->count > 0 ? (uint32_t)request->count : COUNT_DEFAULT;
     call->segment = segments_find(call->document, request->segment);
     if (request->segment[0] != '\0' && call->segment == SEGMENTS_MAX) {
@@ -189,16 +192,9 @@ RPC_INTAKE(FindLikelyBuyers, buyers_call, call)
     uint64_t seed = service->map->hash_seed;
     call->request = request;
     call->document = merchandising_pin(service->merchandising);
-    if (atomic_fetch_add(&calls_running, 1) >= CALLS_MAX) {
-        problem_set(&call->problem, STATUS_OVERLOADED, "",
-                    "this node is running %d searches for buyers; retry later",
-                    CALLS_MAX);
-        buyers_fail(call, &call->problem);
-        return STATUS_OK;
-    }
-    if (buyers_intake(call, &call->problem) != STATUS_OK) {
-        buyers_fail(call, &call->problem);
-        return STATUS_OK;
+    if (buyers_intake(call, problem) != STATUS_OK) {
+        buyers_release(call->document);
+        return problem->status;
     }
     souk__v1__find_likely_buyers_response__init(&call->response);
     call->done = buyers_reply;
@@ -212,10 +208,7 @@ RPC_INTAKE(FindLikelyBuyers, buyers_call, call)
                         sizeof *call->target.related * BUYERS_RELATIONS * RELATED_COUNT)};
     shard_request_init(&call->asked, edge, to_key(SHARD_MAP_SKU, call->target.sku_hash));
     call->asked.query =
-        (struct replica_query){.kind = REPLICA_QUERY_INVENTORY,
-                               .inventory = {.kind = INVENTORY_QUERY_AVAILABILITY,
-                                             .sku_ids = &call->sku_id,
-                                             .sku_count = 1}};
+        INVENTORY_READ(AVAILABILITY, .sku_ids = &call->sku_id, .sku_count = 1);
     shard_request_send(&call->asked, buyers_got_sku);
     return STATUS_OK;
 }

@@ -38,13 +38,10 @@ static void variants_next(struct buyers_call *call)
     if (!likely_buyers_page(call, PAGE_LIST_SKUS, SHARD_MAP_SKU, PAGE_SKUS, &ask)) {
         return;
     }
-    call->asked.query = (struct replica_query){
-        .kind = REPLICA_QUERY_INVENTORY,
-        .inventory = {.kind = INVENTORY_QUERY_SKU_LIST,
-                      .filter =
-                          product_filter(call->stock->sku->product_id, call->step_arena),
-                      .page_size = ask.page_size,
-                      .page_token = ask.page_token}};
+    call->asked.query = INVENTORY_READ(
+        SKU_LIST,
+        .filter = product_filter(call->stock->sku->product_id, call->step_arena),
+        .page_size = ask.page_size, .page_token = ask.page_token);
     shard_request_send(&call->asked, variants_answered);
 }
 

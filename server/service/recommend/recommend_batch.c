@@ -21,7 +21,6 @@
 #include "server/service/call/service_private.h"
 #include "server/service/recommend/recommend_intake.h"
 #include "server/service/recommend/recommend_reply.h"
-#include "server/service/recommend/recommend_service.h"
 #include "shard/base/memory.h"
 #include "shard/base/working_memory.h"
 
@@ -162,7 +161,7 @@ static enum status batch_send(struct ordered_stream *ordered, void *user,
         each->answer = item->problem != NULL ? NULL : &item->answer;
     }
     if (reply.failed) {
-        return check_failed(problem, STATUS_TOO_LARGE);
+        return check_failed(problem, "", STATUS_TOO_LARGE);
     }
     return souk__v1__recommend_service__batch_recommend__send(ordered->stream, &response);
 }
@@ -383,7 +382,7 @@ static enum status batch_make(struct batch_message *message,
                            "the questions need more memory than one message may take");
     }
     if (!working_memory_keeps(arena->request, arena->used_bytes)) {
-        return check_failed(problem, STATUS_OVERLOADED);
+        return check_failed(problem, "", STATUS_OVERLOADED);
     }
     for (uint32_t i = 0; i < message->count; i++) {
         batch_intake(message, run, &message->items[i], request->requests[i]);
@@ -429,7 +428,7 @@ static void recommend_batch_message(struct rpc_stream *rpc,
         message->taken = taken;
         status = batch_make(message, request, &problem);
     } else {
-        check_failed(&problem, status);
+        check_failed(&problem, "", status);
     }
     if (status != STATUS_OK) {
         rpc_taken_free(taken);

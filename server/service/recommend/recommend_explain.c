@@ -4,7 +4,6 @@
 #include "proto/souk/v1/recommend.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/explain/answer_ring.h"
-#include "server/service/recommend/recommend_service.h"
 
 struct explain {
     struct edge edge;
@@ -77,10 +76,8 @@ static void explain_find_node(struct shard_request *request)
 RPC_INTAKE(ExplainAnswer, explain, explain)
 {
     explain->id_text = slice_from_string(request->answer_id);
-    if (!answer_id_parse(explain->id_text, &explain->id)) {
-        return problem_set(problem, STATUS_INVALID, "answer_id",
-                           "answer_id: the UUID that the answer carried");
-    }
+    REJECT_IF(!answer_id_parse(explain->id_text, &explain->id), "answer_id",
+              "the UUID that the answer carried");
     shard_request_init(&explain->request, edge, to_metadata());
     explain->request.query.kind = REPLICA_QUERY_DIRECTORY;
     shard_request_send(&explain->request, explain_find_node);

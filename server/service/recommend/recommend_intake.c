@@ -28,12 +28,6 @@ _Static_assert((int)RECOMMEND_STOCK_NONE == (int)SOUK__V1__STOCK_MODE__STOCK_MOD
                        (int)SOUK__V1__STOCK_MODE__STOCK_MODE_VERIFIED,
                "stock modes are numbered as on the wire");
 
-static enum status recommend_memory(const char *field, struct problem *problem)
-{
-    return problem_set(problem, STATUS_TOO_LARGE, field, "%s",
-                       status_text(STATUS_TOO_LARGE));
-}
-
 /* --- Parts of a question ----------------------------------------------------------- */
 
 /* Ids of a repeated field. */
@@ -57,21 +51,16 @@ static enum status recommend_hashes(struct edge *edge, const struct recommend_id
 {
     uint64_t *hashes;
     struct slice *texts;
-    char path[64];
     TRY(check_count(ids->field, ids->count, 0, ids->most, problem));
     hashes = arena_alloc(edge->arena, (ids->count + 1) * sizeof *hashes);
     texts = arena_alloc(edge->arena, (ids->count + 1) * sizeof *texts);
     if (hashes == NULL || texts == NULL) {
-        return recommend_memory(ids->field, problem);
+        return check_failed(problem, ids->field, STATUS_TOO_LARGE);
     }
     for (size_t i = 0; i < ids->count; i++) {
-        struct slice id = slice_from_string(ids->texts[i]);
-        if (!identifier_valid(id)) {
-            snprintf(path, sizeof path, "%s[%zu]", ids->field, i);
-            return check_id(path, ids->texts[i], NULL, problem);
-        }
-        hashes[i] = hash64(id, edge->service->map->hash_seed);
-        texts[i] = id;
+        TRY(check_id_at((struct check_place){ids->field, i, ""}, ids->texts[i], &texts[i],
+                        problem));
+        hashes[i] = hash64(texts[i], edge->service->map->hash_seed);
     }
     *out = (struct recommend_hash_list){
         .hashes = hashes, .ids = texts, .count = (uint32_t)ids->count};
@@ -120,7 +109,8 @@ static enum status recommend_placement_find(struct recommend_run *run, const cha
         return STATUS_OK;
     }
     if (status != STATUS_NOT_FOUND) {
-        return status == STATUS_OK ? status : recommend_memory("placement", problem);
+        return status == STATUS_OK ? status
+                                   : check_failed(problem, "placement", STATUS_TOO_LARGE);
     }
     for (unsigned i = 0; i < PLACEMENTS && size < sizeof known; i++) {
         size += (size_t)snprintf(known + size, sizeof known - size, "%s%s",
@@ -163,19 +153,6 @@ static enum status recommend_placement(struct recommend_run *run, const char *na
     return STATUS_OK;
 }
 
-/* Who asks: at most one of the two ids is set. */
-static enum status recommend_actor(struct recommend_run *run, const char *field,
-                                   const char *text, enum service_actor kind,
-                                   struct problem *problem)
-{
-    struct slice id;
-    TRY(check_id(field, text, &id, problem));
-    run->plan.actor = service_pseudonym(run->edge.service, kind, id);
-    run->plan.has_actor = true;
-    run->plan.is_customer = kind == SERVICE_ACTOR_CUSTOMER;
-    return STATUS_OK;
-}
-
 /* Each location once. More than can be counted together are no place: then what trends is
  * that of the whole shop. */
 static enum status recommend_places(struct recommend_run *run, struct problem *problem)
@@ -183,9 +160,7 @@ static enum status recommend_places(struct recommend_run *run, struct problem *p
     struct recommend_place *places =
         arena_alloc(run->edge.arena, RECOMMEND_FLOW_PLACES_MAX * sizeof *places);
     uint32_t count = 0;
-    if (places == NULL) {
-        return recommend_memory("stock", problem);
-    }
+    TRY(check_allocated("stock", places, problem));
     for (uint32_t i = 0; i < run->plan.location_count; i++) {
         uint64_t place =
             hash_place(run->plan.location_ids[i], run->edge.service->map->hash_seed);
@@ -209,27 +184,21 @@ static enum status recommend_stock(struct recommend_run *run,
                                    const Souk__V1__StockFilter *filter,
                                    struct problem *problem)
 {
-    char path[64];
     if (filter == NULL) {
         return STATUS_OK;
     }
     if (filter->mode != SOUK__V1__STOCK_MODE__STOCK_MODE_UNSPECIFIED) {
         run->plan.stock = (enum recommend_stock)filter->mode; /* one of the enum's */
     }
-    if (filter->min_quantity < 0) {
-        return problem_set(problem, STATUS_INVALID, "stock.min_quantity",
-                           "stock.min_quantity: not below 0");
-    }
+    REJECT_IF(filter->min_quantity < 0, "stock.min_quantity", "not below 0");
     TRY(check_count("stock.location_ids", filter->n_location_ids, 0,
                     (size_t)run->edge.service->settings->batch_max_items, problem));
     struct slice *ids =
         arena_alloc(run->edge.arena, (filter->n_location_ids + 1) * sizeof *ids);
-    if (ids == NULL) {
-        return recommend_memory("stock", problem);
-    }
+    TRY(check_allocated("stock", ids, problem));
     for (size_t i = 0; i < filter->n_location_ids; i++) {
-        snprintf(path, sizeof path, "stock.location_ids[%zu]", i);
-        TRY(check_id(path, filter->location_ids[i], &ids[i], problem));
+        TRY(check_id_at((struct check_place){"stock.location_ids", i, ""},
+                        filter->location_ids[i], &ids[i], problem));
     }
     run->plan.location_ids = ids;
     run->plan.location_count = (uint32_t)filter->n_location_ids;
@@ -256,10 +225,8 @@ static enum status recommend_budget(struct recommend_run *run,
     if (budget == NULL) {
         return STATUS_OK;
     }
-    if (!(budget->min_coverage >= 0.0 && budget->min_coverage <= 1.0)) {
-        return problem_set(problem, STATUS_INVALID, "budget.min_coverage",
-                           "budget.min_coverage: from 0 to 1");
-    }
+    REJECT_IF(!(budget->min_coverage >= 0.0 && budget->min_coverage <= 1.0),
+              "budget.min_coverage", "from 0 to 1");
     plan->min_coverage = budget->min_coverage;
     if (budget->soft != NULL) {
         TRY(check_duration("budget.soft", budget->soft,
@@ -325,14 +292,10 @@ static enum status recommend_restrict_query(struct recommend_run *run,
     char *const *names = access_public_attributes(run->edge.rpc, &count);
     struct word_attributes *only =
         arena_zalloc(run->edge.arena, sizeof *only + count * sizeof *names);
-    if (only == NULL) {
-        return recommend_memory("query", problem);
-    }
+    TRY(check_allocated("query", only, problem));
     for (; only->count < count; only->count++) {
         only->names[only->count] = arena_string(run->edge.arena, names[only->count]);
-        if (only->names[only->count] == NULL) {
-            return recommend_memory("query", problem);
-        }
+        TRY(check_allocated("query", only->names[only->count], problem));
     }
     query->attributes = only;
     return STATUS_OK;
@@ -365,7 +328,9 @@ static enum status recommend_query_text(struct recommend_run *run,
     /* A document may define `search` with other sources. */
     plan->is_search = searches || strcmp(plan->placement_name,
                                          placement_at(PLACEMENT_SEARCH)->name) == 0;
-    return plan->filter_context != NULL ? STATUS_OK : recommend_memory("query", problem);
+    return plan->filter_context != NULL
+               ? STATUS_OK
+               : check_failed(problem, "query", STATUS_TOO_LARGE);
 }
 
 /* A field of SKUs, or an attribute by its name or as attributes.NAME, or options.NAME, as filters have it. */
@@ -387,13 +352,10 @@ static enum status recommend_diversity_field(struct recommend_plan *plan,
         }
     }
     for (unsigned i = 0; i < sizeof others / sizeof others[0]; i++) {
-        if (slice_equal(name, slice_from_string(others[i]))) {
-            return problem_set(
-                problem, STATUS_INVALID, "diversity.attribute",
-                "diversity.attribute: %s makes no groups; one of brand, "
-                "category, product_id, options.NAME, or the name of an attribute",
-                others[i]);
-        }
+        REJECT_IF(slice_equal(name, slice_from_string(others[i])), "diversity.attribute",
+                  "%s makes no groups; one of brand, category, product_id, options.NAME, "
+                  "or the name of an attribute",
+                  others[i]);
     }
     struct slice rest;
     if (filter_prefixed(name, "attributes.", &rest) && rest.size > 0) {
@@ -414,11 +376,10 @@ static enum status recommend_diversity(struct recommend_run *run,
     }
     TRY(check_text("diversity.attribute", diversity->attribute, IDENTIFIER_BYTES_MAX,
                    &run->plan.diversity_attribute, problem));
-    if (diversity->group_items_max > 0 && diversity->attribute[0] == '\0') {
-        return problem_set(problem, STATUS_INVALID, "diversity.attribute",
-                           "diversity.attribute: brand, category, product_id, or the "
-                           "name of an attribute whose values are groups");
-    }
+    REJECT_IF(diversity->group_items_max > 0 && diversity->attribute[0] == '\0',
+              "diversity.attribute",
+              "brand, category, product_id, or the name of an attribute whose values are "
+              "groups");
     run->plan.diversity_group_items_max = diversity->group_items_max;
     return recommend_diversity_field(&run->plan, problem);
 }
@@ -499,22 +460,15 @@ enum status recommend_intake(struct recommend_run *run,
     TRY(recommend_placement(
         run, request->placement,
         request->query[0] != '\0' ? PLACEMENT_SEARCH : PLACEMENT_SESSION, problem));
-    if (request->actor_case == SOUK__V1__RECOMMEND_REQUEST__ACTOR_CUSTOMER_ID) {
-        TRY(recommend_actor(run, "customer_id", request->customer_id,
-                            SERVICE_ACTOR_CUSTOMER, problem));
-    } else if (request->actor_case == SOUK__V1__RECOMMEND_REQUEST__ACTOR_VISITOR_ID) {
-        TRY(recommend_actor(run, "visitor_id", request->visitor_id, SERVICE_ACTOR_VISITOR,
-                            problem));
+    if (request->actor_case != 0) {
+        TRY(INTAKE_ACTOR(service, request, RECOMMEND_REQUEST, &run->plan.actor, problem));
+        run->plan.has_actor = true;
+        run->plan.is_customer = ACTOR_IS(request, RECOMMEND_REQUEST, CUSTOMER);
     }
-    TRY(intake_profile_id(service, request->profile_id,
-                          request->actor_case ==
-                              SOUK__V1__RECOMMEND_REQUEST__ACTOR_CUSTOMER_ID,
-                          &plan->profile_id, problem));
-    if (request->count < 0 || request->count > RECOMMEND_FLOW_COUNT_MAX) {
-        return problem_set(problem, STATUS_INVALID, "count",
-                           "count: 1 to %d, or 0 for %d", RECOMMEND_FLOW_COUNT_MAX,
-                           RECOMMEND_COUNT_DEFAULT);
-    }
+    TRY(intake_profile_id(service, request->profile_id, run->plan.is_customer,
+                          &run->plan.profile_id, problem));
+    REJECT_IF(request->count < 0 || request->count > RECOMMEND_FLOW_COUNT_MAX, "count",
+              "1 to %d, or 0 for %d", RECOMMEND_FLOW_COUNT_MAX, RECOMMEND_COUNT_DEFAULT);
     plan->count =
         request->count == 0 ? RECOMMEND_COUNT_DEFAULT : (uint32_t)request->count;
     plan->exclude_seen = request->exclude_seen;
@@ -555,15 +509,12 @@ static enum status recommend_given(struct recommend_run *run,
     const struct recommend_ids ids = {"sku_ids", request->sku_ids, request->n_sku_ids,
                                       RECOMMEND_FLOW_GIVEN_MAX};
     struct recommend_hash_list list;
-    struct recommend_given *given;
     uint32_t twice = UINT32_MAX;
-    char path[64];
     TRY(check_count(ids.field, ids.count, 1, ids.most, problem));
     TRY(recommend_hashes(&run->edge, &ids, &list, problem));
-    given = arena_alloc(run->edge.arena, list.count * sizeof *given);
-    if (given == NULL) {
-        return recommend_memory("sku_ids", problem);
-    }
+    struct recommend_given *given =
+        arena_alloc(run->edge.arena, list.count * sizeof *given);
+    TRY(check_allocated("sku_ids", given, problem));
     for (uint32_t i = 0; i < list.count; i++) {
         given[i] = (struct recommend_given){list.hashes[i], i};
     }
@@ -573,12 +524,8 @@ static enum status recommend_given(struct recommend_run *run,
             twice = given[i].place;
         }
     }
-    if (twice != UINT32_MAX) {
-        snprintf(path, sizeof path, "sku_ids[%u]", twice);
-        return problem_set(problem, STATUS_INVALID, path,
-                           "%s: '%.64s' was named before; each once", path,
-                           request->sku_ids[twice]);
-    }
+    REJECT_IF(twice != UINT32_MAX, FIELD_PATH("sku_ids[%u]", twice),
+              "'%.64s' was named before; each once", request->sku_ids[twice]);
     run->plan.given = list.hashes;
     run->plan.given_count = list.count;
     run->plan.count =
@@ -602,23 +549,17 @@ enum status recommend_intake_rank(struct recommend_run *run,
     recommend_plan_init(&run->plan, service->map);
     source_options_set(&run->plan, service);
     TRY(recommend_placement(run, request->placement, PLACEMENT_FOR_YOU, problem));
-    if (context_needs(&run->plan, RECOMMEND_NEEDS_QUERY)) {
-        return problem_set(
-            problem, STATUS_INVALID, "placement",
-            "placement: '%.64s' needs a query, and a ranking has none; rank by "
-            "another placement, such as for-you",
-            run->plan.placement_name);
+    REJECT_IF(context_needs(&run->plan, RECOMMEND_NEEDS_QUERY), "placement",
+              "'%.64s' needs a query, and a ranking has none; rank by another placement, "
+              "such as for-you",
+              run->plan.placement_name);
+    if (request->actor_case != 0) {
+        TRY(INTAKE_ACTOR(service, request, RANK_ITEMS_REQUEST, &run->plan.actor,
+                         problem));
+        run->plan.has_actor = true;
+        run->plan.is_customer = ACTOR_IS(request, RANK_ITEMS_REQUEST, CUSTOMER);
     }
-    if (request->actor_case == SOUK__V1__RANK_ITEMS_REQUEST__ACTOR_CUSTOMER_ID) {
-        TRY(recommend_actor(run, "customer_id", request->customer_id,
-                            SERVICE_ACTOR_CUSTOMER, problem));
-    } else if (request->actor_case == SOUK__V1__RANK_ITEMS_REQUEST__ACTOR_VISITOR_ID) {
-        TRY(recommend_actor(run, "visitor_id", request->visitor_id, SERVICE_ACTOR_VISITOR,
-                            problem));
-    }
-    TRY(intake_profile_id(service, request->profile_id,
-                          request->actor_case ==
-                              SOUK__V1__RANK_ITEMS_REQUEST__ACTOR_CUSTOMER_ID,
+    TRY(intake_profile_id(service, request->profile_id, run->plan.is_customer,
                           &run->plan.profile_id, problem));
     run->plan.no_personalization = request->no_personalization;
     run->plan.missing_ranges_only = request->missing_ranges_only;

@@ -6,7 +6,6 @@
 #include "server/service/explain/answer_memory.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/recommend/recommend_reply.h"
-#include "server/service/recommend/recommend_service.h"
 
 enum {
     PAGE_ITEMS_ON_LOOP_MAX = RECOMMEND_FLOW_COUNT_MAX, /* a job packs more */
@@ -61,14 +60,12 @@ static void page_take_slots(struct page_call *call, const struct recommend_run *
 {
     const struct recommend_flow *flow = &run->flow;
     Souk__V1__RecommendPageResponse *response = &call->response;
-    Souk__V1__ShownContent *all = reply_alloc(reply, flow->slots.count * sizeof *all);
-    REPLY_ROOM(reply, response->content, flow->slots.count);
+    REPLY_ARRAY(reply, response->content, flow->slots.count);
     response->content_coverage = recommend_reply_coverage(
         reply, &flow->coverage, flow->plan.missing_ranges_only, flow->env.wall_ms);
     for (uint32_t i = 0; i < flow->slots.count && !reply->failed; i++) {
         const struct stock_item *featured = flow->slots.results[i].featured;
-        slot_reply(run, i, reply, &all[i]);
-        response->content[response->n_content++] = &all[i];
+        slot_reply(run, i, reply, response->content[response->n_content++]);
         if (featured != NULL) {
             page_show(call, featured->sku_hash,
                       products_term(&flow->plan, featured->sku));

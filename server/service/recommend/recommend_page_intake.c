@@ -11,7 +11,7 @@ _Static_assert(PAGE_SLOTS_MAX *CONTENT_CHOICES_MAX <= RECOMMEND_FLOW_GIVEN_MAX,
 
 static enum status page_memory(struct problem *problem)
 {
-    return check_failed(problem, STATUS_TOO_LARGE);
+    return check_failed(problem, "", STATUS_TOO_LARGE);
 }
 
 /* The first field that belongs to the page, or NULL. */
@@ -93,7 +93,6 @@ static enum status placement_intake(struct page_call *call, size_t index,
     const Souk__V1__RecommendRequest *own = call->request->placements[index];
     const char *shared = page_field_set(own);
     struct problem inner;
-    char path[sizeof inner.field + sizeof "placements[18446744073709551615]."];
     if (shared != NULL) {
         problem_set(&inner, STATUS_INVALID, shared,
                     "%s: applies to the whole page; set it there", shared);
@@ -101,9 +100,9 @@ static enum status placement_intake(struct page_call *call, size_t index,
                STATUS_OK) {
         return STATUS_OK;
     }
-    (void)snprintf(path, sizeof path, "placements[%zu].%s", index, inner.field);
-    return problem_set(problem, inner.status, path, "placements[%zu]: %s", index,
-                       inner.message);
+    return problem_set(problem, inner.status,
+                       FIELD_PATH("placements[%zu].%s", index, inner.field),
+                       "placements[%zu]: %s", index, inner.message);
 }
 
 static enum status slot_intake(struct page_call *call, size_t index,
@@ -119,10 +118,8 @@ static enum status slot_intake(struct page_call *call, size_t index,
                            name);
     }
     for (size_t earlier = 0; earlier < index; earlier++) {
-        if (call->slots[earlier] == call->slots[index]) {
-            return problem_set(problem, STATUS_INVALID, path,
-                               "%s: '%s' was named before; each once", path, name);
-        }
+        REJECT_IF(call->slots[earlier] == call->slots[index], path,
+                  "'%s' was named before; each once", name);
     }
     return STATUS_OK;
 }

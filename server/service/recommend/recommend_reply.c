@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/recommend/recommend_reply.h"
 
-#include <stdio.h>
-
 #include "server/service/call/service_private.h"
 #include "server/service/explain/answer_memory.h"
 #include "server/service/explain/answer_record.h"
@@ -138,18 +136,9 @@ static void recommend_item_stock(const struct recommend_flow *flow,
     const struct replica_stamp stamp = {.shard_id = range->shard_id,
                                         .range_epoch = shown->reply->range_epoch,
                                         .log_index = shown->reply->applied_index,
-                                        .log_time_ms = shown->reply->log_time_ms};
-    Souk__V1__ItemStock *stock = reply_take(reply, sizeof *stock);
-    if (stock == NULL) {
-        return;
-    }
-    souk__v1__item_stock__init(stock);
-    stock->available = shown->stock->available;
-    stock->stamp = reply_stamp(reply, &stamp);
-    if (stock->stamp != NULL) {
-        stock->stamp->leader = !shown->reply->by_follower;
-    }
-    message->stock = stock;
+                                        .log_time_ms = shown->reply->log_time_ms,
+                                        .by_follower = shown->reply->by_follower};
+    message->stock = reply_item_stock(reply, shown->stock->available, &stamp);
     message->sku_id = reply_text(reply, shown->stock->sku->sku_id);
     message->name = reply_text(reply, shown->stock->sku->name);
     message->price = reply_money(reply, &shown->stock->sku->price);
@@ -309,13 +298,8 @@ void recommend_reply_rank(struct recommend_run *run, struct reply *reply,
 {
     const struct recommend_flow *flow = &run->flow;
     Souk__V1__RecommendedItem **items = recommend_reply_items(run, reply);
-    REPLY_ROOM(reply, answer->items, flow->answer.count);
-    for (uint32_t i = 0; i < flow->answer.count && !reply->failed; i++) {
-        Souk__V1__RankedItem *item = recommend_ranked(run, i, items[i], reply);
-        if (item != NULL) {
-            answer->items[answer->n_items++] = item;
-        }
-    }
+    REPLY_EACH(reply, answer, items, flow->answer.count,
+               recommend_ranked(run, i, items[i], reply));
     answer->coverage = recommend_reply_coverage(
         reply, &flow->coverage, flow->plan.missing_ranges_only, flow->env.wall_ms);
     answer->consent_used =
@@ -335,7 +319,6 @@ void recommend_reply_rank(struct recommend_run *run, struct reply *reply,
 static enum status recommend_check_places(const struct recommend_run *run,
                                           struct problem *problem)
 {
-    char path[64];
     uint32_t i = 0;
     if (run->flow.location_missing.size == 0 || run->plan.stock == RECOMMEND_STOCK_NONE) {
         return STATUS_OK;
@@ -344,8 +327,7 @@ static enum status recommend_check_places(const struct recommend_run *run,
            !slice_equal(run->plan.location_ids[i], run->flow.location_missing)) {
         i++;
     }
-    snprintf(path, sizeof path, "stock.location_ids[%u]", i);
-    return problem_set(problem, STATUS_NOT_FOUND, path,
+    return problem_set(problem, STATUS_NOT_FOUND, FIELD_PATH("stock.location_ids[%u]", i),
                        "there is no location '%.*s'; ListLocations has those there are",
                        (int)(run->flow.location_missing.size < 64
                                  ? run->flow.location_missing.size
@@ -377,7 +359,7 @@ enum status recommend_check(const struct recommend_run *run, struct problem *pro
                            coverage_fraction(&flow->coverage) * 100.0);
     }
     if (flow->status != STATUS_OK) {
-        return check_failed(problem, flow->status);
+        return check_failed(problem, "", flow->status);
     }
     TRY(recommend_check_places(run, problem));
     TRY(recommend_check_channel(run, problem));
@@ -415,8 +397,16 @@ unsigned recommend_stamps(const struct recommend_run *run,
     return count;
 }
 
-void recommend_trailers(struct recommend_run *run)
+bool recommend_responds(struct recommend_run *run)
 {
-    struct replica_stamp stamps[SESSION_TOKEN_SHARDS_MAX];
-    edge_trailers(&run->edge, stamps, recommend_stamps(run, stamps), false);
+    struct problem problem;
+    if (run->met_split && service_newest(run->edge.service) != run->edge.service) {
+        rpc_call_again(run->edge.rpc);
+        return false;
+    }
+    if (recommend_check(run, &problem) != STATUS_OK) {
+        edge_fail(&run->edge, &problem);
+        return false;
+    }
+    return true;
 }

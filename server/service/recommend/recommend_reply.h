@@ -25,10 +25,10 @@ Souk__V1__ExperimentAssignment *recommend_reply_trial(const struct recommend_tri
 /* What was read; returns how many stamps. */
 unsigned recommend_stamps(const struct recommend_run *run,
                           struct replica_stamp stamps[static SESSION_TOKEN_SHARDS_MAX]);
-/* What was read counts as seen. */
-void recommend_trailers(struct recommend_run *run);
 
 /* Sets run->items and run->record for either response. Any thread: it uses nothing of the loop. */
 void recommend_reply_prepare(struct recommend_run *run, struct reply *reply);
+/* False when the call has failed, or starts again because the shards are other ones now. */
+bool recommend_responds(struct recommend_run *run);
 
 #endif

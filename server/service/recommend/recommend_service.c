@@ -1,13 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* souk.v1.RecommendService: Recommend and RankItems, and who serves the rest. */
-#include "server/service/recommend/recommend_service.h"
-
 #include "proto/souk/v1/recommend.grpc-c.h"
-#include "server/service/call/ordered_stream.h"
 #include "server/service/call/service_private.h"
-#include "server/service/recommend/likely_buyers.h"
 #include "server/service/recommend/recommend_intake.h"
-#include "server/service/recommend/recommend_page.h"
 #include "server/service/recommend/recommend_reply.h"
 
 struct recommend_response {
@@ -41,20 +36,6 @@ static enum status recommend_go(struct recommend_run *run)
     return STATUS_OK;
 }
 
-bool recommend_responds(struct recommend_run *run)
-{
-    struct problem problem;
-    if (run->met_split && service_newest(run->edge.service) != run->edge.service) {
-        rpc_call_again(run->edge.rpc);
-        return false;
-    }
-    if (recommend_check(run, &problem) != STATUS_OK) {
-        edge_fail(&run->edge, &problem);
-        return false;
-    }
-    return true;
-}
-
 static void recommend_send(void *user)
 {
     const struct recommend_response *response = user;
@@ -81,7 +62,9 @@ static void recommend_finish(struct recommend_run *run)
         return;
     }
     response->edge = &run->edge;
-    recommend_trailers(run);
+    /* What was read counts as seen. */
+    struct replica_stamp stamps[SESSION_TOKEN_SHARDS_MAX];
+    edge_trailers(&run->edge, stamps, recommend_stamps(run, stamps), false);
     edge_continue(&run->edge, run->items != NULL, recommend_send, response);
 }
 

@@ -101,10 +101,6 @@ static void segments_got(struct edge_one *one)
 /* It reads all facts, so that they suit whichever document is current when they arrive. */
 RPC_INTAKE(GetSegments, edge_one, one)
 {
-    bool customer =
-        request->actor_case == SOUK__V1__GET_SEGMENTS_REQUEST__ACTOR_CUSTOMER_ID;
-    bool visitor =
-        request->actor_case == SOUK__V1__GET_SEGMENTS_REQUEST__ACTOR_VISITOR_ID;
     struct facts_query query = {.now_ms = service_now().wall_ms,
                                 .wants = segments_wants_of(UINT64_MAX) | FACTS_LINKED};
     const struct merchandising *document = merchandising_pin(service->merchandising);
@@ -112,8 +108,7 @@ RPC_INTAKE(GetSegments, edge_one, one)
     merchandising_unpin(document);
     TRY(segments_check_labels(service, facts_used, problem));
     TRY(service_require_level(service, FEATURE_LEVEL_2, "GetSegments", problem));
-    TRY(intake_person(service, customer ? request->customer_id : NULL,
-                      visitor ? request->visitor_id : NULL, &query.customer, problem));
+    TRY(INTAKE_ACTOR(service, request, GET_SEGMENTS_REQUEST, &query.customer, problem));
     enum status status =
         merchandising_copy_calendar(service->merchandising, edge->arena, &query.calendar);
     const struct segments call = {.one = one, .query = query};
@@ -228,7 +223,7 @@ RPC_INTAKE(ListSegmentMembers, edge_list, list)
                       : STATUS_OK);
     if (merchandising_copy_calendar(service->merchandising, edge->arena,
                                     &members->no_segments.calendar) != STATUS_OK) {
-        return check_failed(problem, STATUS_TOO_LARGE);
+        return check_failed(problem, "", STATUS_TOO_LARGE);
     }
     members->no_segments.labels = label_loader_source(service->labels);
     listing.fingerprint = hash64(text, 0);

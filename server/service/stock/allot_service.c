@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* AllotStock of souk.v1.StockService. */
-#include <stdio.h>
 
 #include "proto/souk/v1/stock.grpc-c.h"
 #include "server/service/call/service_private.h"
@@ -29,13 +28,10 @@ RPC_INTAKE(AllotStock, edge_one, one)
     TRY(check_count("allotments", request->n_allotments, 1, INVENTORY_ALLOTMENTS_MAX,
                     problem));
     allotments = arena_zalloc(edge->arena, request->n_allotments * sizeof *allotments);
-    if (allotments == NULL) {
-        return check_failed(problem, STATUS_TOO_LARGE);
-    }
+    TRY(check_allocated("", allotments, problem));
     for (size_t i = 0; i < request->n_allotments; i++) {
-        char path[48];
-        snprintf(path, sizeof path, "allotments[%zu]", i);
-        TRY(allot_take(request->allotments[i], path, &allotments[i], problem));
+        TRY(allot_take(request->allotments[i], FIELD_PATH("allotments[%zu]", i),
+                       &allotments[i], problem));
     }
     allot->allotments = allotments;
     allot->allotment_count = (uint32_t)request->n_allotments;

@@ -4,17 +4,16 @@
  * submission to those that its lines lie on; every shard remembers the request id, so a
  * call that ended half-way goes on when it is made again.
  */
-#include <stdio.h>
 
 #include "proto/souk/v1/stock.grpc-c.h"
 #include "server/access/warehouse.h"
 #include "server/service/call/edge.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
+#include "server/service/convert/reply_fields.h"
 #include "shard/replica/command.h"
 
 enum {
-    COUNT_FIELD_BYTES = 64,
     COUNT_DIFFERENCES_MAX = 1000, /* shown of an open count */
 };
 
@@ -172,10 +171,8 @@ static void count_refusal(const struct shard_request *part, const char *count_id
 static void count_unknown_sku(const Souk__V1__SubmitCountRequest *request, size_t index,
                               struct problem *out)
 {
-    char field[COUNT_FIELD_BYTES];
-    snprintf(field, sizeof field, "lines[%zu].sku_id", index);
-    refusal_missing(out, field, "SKU", slice_from_string(request->lines[index]->sku_id),
-                    "UpsertSku");
+    refusal_missing(out, FIELD_PATH("lines[%zu].sku_id", index), "SKU",
+                    slice_from_string(request->lines[index]->sku_id), "UpsertSku");
 }
 
 /* Where the shard's k-th line of the refused part stands in the request. */
@@ -239,15 +236,8 @@ static bool count_refused(struct edge_many *many, const char *count_id, bool clo
 static void count_reply(struct edge_many *many, const struct reply *reply,
                         const ProtobufCMessage *response)
 {
-    if (reply->failed) {
-        edge_fail_memory(&many->edge);
-        return;
-    }
-    if (many->scatter.part_count > 0 &&
-        many->scatter.parts[0]->kind == SHARD_CALL_PROPOSE) {
+    if (!reply->failed) {
         edge_many_write_trailers(many);
-    } else {
-        edge_many_trailers(many);
     }
     edge_reply(&many->edge, reply, response);
 }
@@ -418,20 +408,15 @@ RPC_INTAKE(SubmitCount, edge_many, many)
     TRY(EDGE_IDENTITY(edge, request, &command->identity, problem));
     TRY(check_plain_id("count_id", request->count_id, &command->count_submit.count_id,
                        problem));
-    char field[COUNT_FIELD_BYTES];
     struct count_call *call = many->user;
     TRY(check_count("lines", request->n_lines, 1, INVENTORY_COUNT_SUBMIT_MAX, problem));
     call->sku_ids =
         (char **)arena_alloc(many->scatter.arena, request->n_lines * sizeof(char *));
     for (size_t i = 0; i < request->n_lines; i++) {
         const Souk__V1__CountedLine *line = request->lines[i];
-        snprintf(field, sizeof field, "lines[%zu].sku_id", i);
-        TRY(check_id(field, line->sku_id, NULL, problem));
-        snprintf(field, sizeof field, "lines[%zu].counted", i);
-        if (line->counted < 0) {
-            return problem_set(problem, STATUS_INVALID, field, "%s: must not be negative",
-                               field);
-        }
+        TRY(check_id(FIELD_PATH("lines[%zu].sku_id", i), line->sku_id, NULL, problem));
+        REJECT_IF(line->counted < 0, FIELD_PATH("lines[%zu].counted", i),
+                  "must not be negative");
         call->sku_ids[i] = line->sku_id;
     }
     TRY(edge_many_sku_keys(many, "lines", call->sku_ids, request->n_lines, &call->keys,
@@ -451,9 +436,14 @@ static int64_t count_sum(int64_t sum, int64_t more)
     return sum > INT64_MAX - more ? INT64_MAX : sum + more;
 }
 
-static void count_close_fill(const struct edge_many *many, struct reply *reply,
-                             Souk__V1__CloseCountResponse *response)
+static void count_closed(struct edge_many *many)
 {
+    const Souk__V1__CloseCountRequest *request = many->request;
+    struct reply reply = {.arena = many->edge.arena};
+    Souk__V1__CloseCountResponse response = SOUK__V1__CLOSE_COUNT_RESPONSE__INIT;
+    if (count_refused(many, request->count_id, true, NULL)) {
+        return;
+    }
     for (unsigned p = 0; p < many->scatter.part_count; p++) {
         const struct inventory_outcome *outcome =
             &many->scatter.parts[p]->outcomes[0].inventory;
@@ -461,28 +451,18 @@ static void count_close_fill(const struct edge_many *many, struct reply *reply,
         if (outcome->status != STATUS_OK) {
             continue; /* it never heard of the count */
         }
-        response->location_id = reply_text(reply, count->location_id);
-        response->start_time = reply_time(reply, count->start_ms);
-        response->lines += count->lines;
-        response->changed += count->changed;
-        response->missing += count->missing;
-        response->cut += count->cut;
-        response->superseded += count->superseded;
-        response->units_found = count_sum(response->units_found, count->found);
-        response->units_lost = count_sum(response->units_lost, count->lost);
+        response.location_id = reply_text(&reply, count->location_id);
+        response.start_time = reply_time(&reply, count->start_ms);
+        response.lines += count->lines;
+        response.changed += count->changed;
+        response.missing += count->missing;
+        response.cut += count->cut;
+        response.superseded += count->superseded;
+        response.units_found = count_sum(response.units_found, count->found);
+        response.units_lost = count_sum(response.units_lost, count->lost);
     }
-    response->stamps = edge_many_stamps(many, reply, &response->n_stamps);
-}
-
-static void count_closed(struct edge_many *many)
-{
-    const Souk__V1__CloseCountRequest *request = many->request;
-    struct reply reply = {.arena = many->edge.arena};
-    Souk__V1__CloseCountResponse response = SOUK__V1__CLOSE_COUNT_RESPONSE__INIT;
-    if (!count_refused(many, request->count_id, true, NULL)) {
-        count_close_fill(many, &reply, &response);
-        count_reply(many, &reply, &response.base);
-    }
+    response.stamps = edge_many_stamps(many, &reply, &response.n_stamps);
+    count_reply(many, &reply, &response.base);
 }
 
 RPC_INTAKE(CloseCount, edge_many, many)
@@ -502,28 +482,16 @@ RPC_INTAKE(CloseCount, edge_many, many)
 
 /* --- Get --------------------------------------------------------------------------- */
 
-static void count_get_differences(const struct inventory_open_count *count,
-                                  struct reply *reply,
-                                  Souk__V1__GetCountResponse *response)
-{
-    for (uint32_t i = 0;
-         i < count->difference_count && response->n_differences < COUNT_DIFFERENCES_MAX;
-         i++) {
-        Souk__V1__CountDifference *line = reply_alloc(reply, sizeof *line);
-        if (line == NULL) {
-            return;
-        }
-        souk__v1__count_difference__init(line);
-        line->sku_id = reply_text(reply, count->differences[i].sku_id);
-        line->counted = count->differences[i].counted;
-        line->expected = count->differences[i].baseline;
-        response->differences[response->n_differences++] = line;
-    }
-}
+/* clang-format off */
+static REPLY_FIELDS(count_difference_reply, inventory_counted, CountDifference, count_difference,
+    (TEXT, sku_id)
+    (NUMBER, counted)
+    (NUMBER, expected, baseline))
+    /* clang-format on */
 
-/* False: no shard knows of it. */
-static bool count_get_fill(const struct edge_many *many, struct reply *reply,
-                           Souk__V1__GetCountResponse *response)
+    /* False: no shard knows of it. */
+    static bool count_get_fill(const struct edge_many *many, struct reply *reply,
+                               Souk__V1__GetCountResponse *response)
 {
     bool found = false;
     REPLY_ROOM(reply, response->differences, COUNT_DIFFERENCES_MAX);
@@ -544,7 +512,12 @@ static bool count_get_fill(const struct edge_many *many, struct reply *reply,
         response->changed += count->changed;
         response->units_found = count_sum(response->units_found, count->found);
         response->units_lost = count_sum(response->units_lost, count->lost);
-        count_get_differences(count, reply, response);
+        for (uint32_t i = 0; i < count->difference_count &&
+                             response->n_differences < COUNT_DIFFERENCES_MAX;
+             i++) {
+            response->differences[response->n_differences++] =
+                count_difference_reply(reply, &count->differences[i]);
+        }
     }
     response->stamps = edge_many_stamps(many, reply, &response->n_stamps);
     return found;
@@ -561,7 +534,7 @@ static void count_got(struct edge_many *many)
             edge_fail_not_found(&many->edge, "count_id", "open count",
                                 slice_from_string(request->count_id), "StartCount");
         } else {
-            count_reply(many, &reply, &response.base);
+            edge_many_reply(many, &reply, &response.base);
         }
     }
 }

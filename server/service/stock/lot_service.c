@@ -4,9 +4,7 @@
 #include "server/access/warehouse.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
-#include "server/service/convert/refusal.h"
 #include "server/service/convert/reply_fields.h"
-#include "shard/base/feature_level.h"
 #include "shard/query/sku_types.h"
 
 struct lot_listing {

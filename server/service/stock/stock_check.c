@@ -9,49 +9,12 @@
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
 #include "server/service/stock/check_kits.h"
-#include "server/service/stock/stock_read.h"
 
 enum {
     CHECK_FIELD_BYTES = 64,
 };
 
 /* --- The question ------------------------------------------------------------------ */
-
-/* What each line wants, in the order of the request. */
-static enum status check_lines_take(struct edge_many *many,
-                                    const Souk__V1__CheckAvailabilityRequest *request,
-                                    struct inventory_check_line **out_lines,
-                                    char ***out_sku_ids, struct problem *problem)
-{
-    size_t count = request->n_lines;
-    struct inventory_check_line *lines;
-    char **sku_ids, field[CHECK_FIELD_BYTES];
-    TRY(check_count("lines", count, 1,
-                    (size_t)many->edge.service->settings->batch_max_items, problem));
-    lines = arena_zalloc(many->edge.arena, count * sizeof *lines);
-    sku_ids = arena_zalloc(many->edge.arena, count * sizeof *sku_ids);
-    if (lines == NULL || sku_ids == NULL) {
-        return problem_set(problem, STATUS_TOO_LARGE, "lines", "%s",
-                           status_text(STATUS_TOO_LARGE));
-    }
-    for (size_t i = 0; i < count; i++) {
-        const Souk__V1__AvailabilityLine *line = request->lines[i];
-        snprintf(field, sizeof field, "lines[%zu].sku_id", i);
-        TRY(check_id(field, line->sku_id, NULL, problem));
-        snprintf(field, sizeof field, "lines[%zu].location_id", i);
-        TRY(check_id_or_empty(field, line->location_id, &lines[i].location_id, problem));
-        snprintf(field, sizeof field, "lines[%zu].quantity", i);
-        if (line->quantity <= 0) {
-            return problem_set(problem, STATUS_INVALID, field,
-                               "%s: must be greater than 0", field);
-        }
-        lines[i].quantity = line->quantity;
-        sku_ids[i] = line->sku_id;
-    }
-    *out_lines = lines;
-    *out_sku_ids = sku_ids;
-    return STATUS_OK;
-}
 
 /* What holds for all lines, into `out`. */
 static enum status check_question_take(struct edge *edge,
@@ -62,8 +25,8 @@ static enum status check_question_take(struct edge *edge,
     struct slice *locations;
     struct geo_point near;
     TRY(edge_read_options(edge, request->read, problem));
-    TRY(stock_ids(edge, "location_ids", request->location_ids, request->n_location_ids,
-                  &locations, problem));
+    TRY(edge_ids(edge, "location_ids", request->location_ids, request->n_location_ids,
+                 &locations, problem));
     TRY(check_text("channel", request->channel, INVENTORY_ID_BYTES_MAX,
                    &out->demand.channel, problem));
     out->location_ids = locations;
@@ -106,7 +69,7 @@ static void check_problem(const Souk__V1__AvailabilityLine *line, size_t index,
                     "requested %lld, and %lld is the most that one location has",
                     (long long)check->requested, (long long)check->location_available);
     } else {
-        problem_set(out, check->status, field, "%s", status_text(check->status));
+        check_failed(out, field, check->status);
     }
 }
 
@@ -251,8 +214,7 @@ static void check_reply(struct edge_many *many)
             response = separate->response;
         }
         if (edge_many_fits(many, &reply, &response.base)) {
-            edge_many_trailers(many);
-            edge_reply(&many->edge, NULL, &response.base);
+            edge_many_reply(many, NULL, &response.base);
         }
     }
 }
@@ -323,32 +285,51 @@ static void check_answered(struct edge_many *many)
     }
 }
 
-static void check_ask(struct edge_many *many)
+static enum status check_start(struct edge_many *many, struct problem *problem)
 {
     const Souk__V1__CheckAvailabilityRequest *request = many->request;
-    struct inventory_query asked = {.kind = INVENTORY_QUERY_CHECK};
-    struct problem problem;
     const struct checked_kits *checked = many->user;
-    struct inventory_check_line *lines = NULL;
-    char **sku_ids = NULL;
-    enum status status = check_lines_take(many, request, &lines, &sku_ids, &problem);
-    if (status == STATUS_OK && checked != NULL) {
+    size_t count = request->n_lines;
+    struct inventory_check_line *lines;
+    char **sku_ids;
+    TRY(check_count("lines", count, 1,
+                    (size_t)many->edge.service->settings->batch_max_items, problem));
+    lines = arena_zalloc(many->edge.arena, count * sizeof *lines);
+    sku_ids = arena_zalloc(many->edge.arena, count * sizeof *sku_ids);
+    if (lines == NULL || sku_ids == NULL) {
+        return check_failed(problem, "lines", STATUS_TOO_LARGE);
+    }
+    for (size_t i = 0; i < count; i++) {
+        const Souk__V1__AvailabilityLine *line = request->lines[i];
+        TRY(check_id_at((struct check_place){"lines", i, ".sku_id"}, line->sku_id,
+                        &(struct slice){0}, problem));
+        TRY(check_id_or_empty(FIELD_PATH("lines[%zu].location_id", i), line->location_id,
+                              &lines[i].location_id, problem));
+        REJECT_IF(line->quantity <= 0, FIELD_PATH("lines[%zu].quantity", i),
+                  "must be greater than 0");
+        lines[i].quantity = line->quantity;
+        sku_ids[i] = line->sku_id;
+    }
+    if (checked != NULL) {
         check_kits_date(checked->kits, checked->dates, checked->count, lines);
     }
-    asked.check_lines = lines;
+    struct inventory_query asked = {.kind = INVENTORY_QUERY_CHECK, .check_lines = lines};
     many->allow_partial = request->allow_partial;
-    if (status != STATUS_OK ||
-        check_question_take(&many->edge, request, &asked, &problem) != STATUS_OK ||
-        edge_many_by_sku(many, "lines", sku_ids, request->n_lines, &asked, &problem) !=
-            STATUS_OK) {
-        edge_fail(&many->edge, &problem);
-        return;
-    }
+    TRY(check_question_take(&many->edge, request, &asked, problem));
+    TRY(edge_many_by_sku(many, "lines", sku_ids, count, &asked, problem));
     edge_many_submit(many, check_answered);
+    return STATUS_OK;
+}
+
+static void check_ask(struct edge_many *many)
+{
+    struct problem problem;
+    if (check_start(many, &problem) != STATUS_OK) {
+        edge_fail(&many->edge, &problem);
+    }
 }
 
 RPC_INTAKE(CheckAvailability, edge_many, many)
 {
-    check_ask(many);
-    return STATUS_OK;
+    return check_start(many, problem);
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "server/service/stock/stock_read.h"
-
+/* The reading handlers of souk.v1.StockService. */
 #include "proto/souk/v1/stock.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
@@ -25,80 +24,54 @@ RPC_INTAKE(GetStockLevel, edge_one, one)
     TRY(check_text("channel", request->channel, INVENTORY_ID_BYTES_MAX, &ids[2],
                    problem));
     TRY(edge_read_options(edge, request->read, problem));
-    const struct inventory_query query = {.kind = INVENTORY_QUERY_LEVEL,
-                                          .sku_ids = &ids[0],
-                                          .sku_count = 1,
-                                          .location_ids = &ids[1],
-                                          .location_count = 1,
-                                          .demand.channel = ids[2]};
-    edge_ask_inventory(one, ids[0], &query, stock_got_level);
+    one->query =
+        INVENTORY_READ(LEVEL, .sku_ids = &ids[0], .sku_count = 1, .location_ids = &ids[1],
+                       .location_count = 1, .demand.channel = ids[2]);
+    edge_ask_owner(one, ids[0], stock_got_level);
     return STATUS_OK;
 }
 
 /* --- Many SKUs --------------------------------------------------------------------- */
-
-static void stock_fill_levels(struct edge_many *many, struct reply *reply,
-                              Souk__V1__BatchGetStockLevelsResponse *response)
-{
-    size_t levels = 0, missing = 0;
-    for (unsigned p = 0; p < many->scatter.part_count; p++) {
-        levels += many->scatter.parts[p]->answer.inventory.level_count;
-        missing += many->scatter.parts[p]->answer.inventory.missing_count;
-    }
-    REPLY_ROOM(reply, response->levels, levels);
-    REPLY_ROOM(reply, response->missing_sku_ids, missing);
-    const Souk__V1__BatchGetStockLevelsRequest *request = many->request;
-    response->unavailable_sku_ids =
-        edge_many_unavailable(many, request->sku_ids, request->n_sku_ids, reply,
-                              &response->n_unavailable_sku_ids);
-    response->stamps = edge_many_stamps(many, reply, &response->n_stamps);
-    for (unsigned p = 0; p < many->scatter.part_count && !reply->failed; p++) {
-        const struct inventory_answer *answer = &many->scatter.parts[p]->answer.inventory;
-        for (uint32_t i = 0; i < answer->level_count; i++) {
-            response->levels[response->n_levels++] =
-                reply_level(reply, &answer->levels[i]);
-        }
-        for (uint32_t i = 0; i < answer->missing_count; i++) {
-            response->missing_sku_ids[response->n_missing_sku_ids++] =
-                reply_text(reply, answer->missing[i]);
-        }
-    }
-}
 
 static void stock_got_levels(struct edge_many *many)
 {
     struct reply reply = {.arena = many->edge.arena};
     Souk__V1__BatchGetStockLevelsResponse response =
         SOUK__V1__BATCH_GET_STOCK_LEVELS_RESPONSE__INIT;
-    if (edge_many_read_ok(many)) {
-        size_t bytes_before = reply.arena->used_bytes;
-        stock_fill_levels(many, &reply, &response);
-        /* No field is shared, and none takes twice its memory on the wire. */
-        bool small =
-            !reply.failed && 2 * (reply.arena->used_bytes - bytes_before) <=
-                                 (size_t)many->edge.service->settings->message_max_bytes;
-        if (small || edge_many_fits(many, &reply, &response.base)) {
-            edge_many_trailers(many);
-            edge_reply(&many->edge, NULL, &response.base);
+    if (!edge_many_read_ok(many)) {
+        return;
+    }
+    size_t bytes_before = reply.arena->used_bytes;
+    size_t levels = 0, missing = 0;
+    for (unsigned p = 0; p < many->scatter.part_count; p++) {
+        levels += many->scatter.parts[p]->answer.inventory.level_count;
+        missing += many->scatter.parts[p]->answer.inventory.missing_count;
+    }
+    REPLY_ROOM(&reply, response.levels, levels);
+    REPLY_ROOM(&reply, response.missing_sku_ids, missing);
+    const Souk__V1__BatchGetStockLevelsRequest *request = many->request;
+    response.unavailable_sku_ids =
+        edge_many_unavailable(many, request->sku_ids, request->n_sku_ids, &reply,
+                              &response.n_unavailable_sku_ids);
+    response.stamps = edge_many_stamps(many, &reply, &response.n_stamps);
+    for (unsigned p = 0; p < many->scatter.part_count && !reply.failed; p++) {
+        const struct inventory_answer *answer = &many->scatter.parts[p]->answer.inventory;
+        for (uint32_t i = 0; i < answer->level_count; i++) {
+            response.levels[response.n_levels++] =
+                reply_level(&reply, &answer->levels[i]);
+        }
+        for (uint32_t i = 0; i < answer->missing_count; i++) {
+            response.missing_sku_ids[response.n_missing_sku_ids++] =
+                reply_text(&reply, answer->missing[i]);
         }
     }
-}
-
-enum status stock_ids(struct edge *edge, const char *field, char *const *texts,
-                      size_t count, struct slice **out, struct problem *problem)
-{
-    struct slice *ids = arena_alloc(edge->arena, (count + 1) * sizeof *ids);
-    TRY(check_count(field, count, 0, (size_t)edge->service->settings->batch_max_items,
-                    problem));
-    if (ids == NULL) {
-        return problem_set(problem, STATUS_TOO_LARGE, field, "%s",
-                           status_text(STATUS_TOO_LARGE));
+    /* No field is shared, and none takes twice its memory on the wire. */
+    bool small =
+        !reply.failed && 2 * (reply.arena->used_bytes - bytes_before) <=
+                             (size_t)many->edge.service->settings->message_max_bytes;
+    if (small || edge_many_fits(many, &reply, &response.base)) {
+        edge_many_reply(many, NULL, &response.base);
     }
-    for (size_t i = 0; i < count; i++) {
-        TRY(check_id_at((struct check_place){field, i, ""}, texts[i], &ids[i], problem));
-    }
-    *out = ids;
-    return STATUS_OK;
 }
 
 RPC_INTAKE(BatchGetStockLevels, edge_many, many)
@@ -107,8 +80,8 @@ RPC_INTAKE(BatchGetStockLevels, edge_many, many)
                                     .location_count = (uint32_t)request->n_location_ids};
     struct slice *locations = NULL;
     TRY(edge_read_options(edge, request->read, problem));
-    TRY(stock_ids(edge, "location_ids", request->location_ids, request->n_location_ids,
-                  &locations, problem));
+    TRY(edge_ids(edge, "location_ids", request->location_ids, request->n_location_ids,
+                 &locations, problem));
     TRY(check_text("channel", request->channel, INVENTORY_ID_BYTES_MAX,
                    &query.demand.channel, problem));
     many->allow_partial = request->allow_partial;
@@ -151,12 +124,7 @@ static void stock_stamp_ancestors(const struct edge_list *list, struct reply *re
     }
 }
 
-static void *stock_level_item(const struct edge_list *list, struct reply *reply,
-                              const struct edge_page *page, uint32_t index)
-{
-    (void)list;
-    return reply_level(reply, &page->answer.inventory.levels[index]);
-}
+EDGE_LIST_ITEM(stock_level_item, levels, reply_level)
 
 /* The SKU that a list is about, and the fingerprint of what was asked. */
 struct stock_subject {
@@ -172,9 +140,7 @@ static enum status stock_subject_make(struct edge_list *list, const char *sku_id
 {
     uint64_t seed = list->edge.service->map->hash_seed;
     struct stock_subject *subject = arena_zalloc(list->edge.arena, sizeof *subject);
-    if (subject == NULL) {
-        return check_failed(problem, STATUS_TOO_LARGE);
-    }
+    TRY(check_allocated("", subject, problem));
     TRY(check_id_or_empty("sku_id", sku_id, &subject->ids[0], problem));
     TRY(check_id_or_empty("location_id", location_id, &subject->ids[1], problem));
     subject->sku_hash = hash64(subject->ids[0], seed);
@@ -251,15 +217,11 @@ static enum status stock_movements_wanted(const Souk__V1__ListMovementsRequest *
     uint64_t mixed;
     TRY(check_text("reference", request->reference, INVENTORY_REFERENCE_BYTES_MAX,
                    &wanted->reference, problem));
-    if (request->start_time != NULL) {
-        TRY(check_time("start_time", request->start_time, &wanted->start_ms, problem));
-    }
+    TRY(check_time("start_time", request->start_time, &wanted->start_ms, problem));
     if (request->end_time != NULL) {
         TRY(check_time("end_time", request->end_time, &wanted->end_ms, problem));
-        if (wanted->end_ms <= wanted->start_ms || wanted->end_ms <= 0) {
-            return problem_set(problem, STATUS_INVALID, "end_time",
-                               "end_time: must be after start_time");
-        }
+        REJECT_IF(wanted->end_ms <= wanted->start_ms || wanted->end_ms <= 0, "end_time",
+                  "must be after start_time");
     }
     if (wanted->reference.size == 0 && wanted->start_ms == 0 && wanted->end_ms == 0 &&
         !request->with_deleted) {

@@ -6,9 +6,6 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
-#include "server/service/ingest/source_run.h"
-#include "server/service/stock/stock_read.h"
-#include "server/service/watch/watch_run.h"
 
 RPC_REPLY(stock_adjusted, AdjustStock, adjust_stock)
 {
@@ -57,10 +54,8 @@ static void stock_batch_adjusted(struct edge_many *many)
         refusal_names_of_adjust(request->requests[i], &names);
         if (batch_item_problem(item, &names, &problem) != STATUS_OK) {
             rpc_call_count_error(many->edge.rpc, problem.status);
-            each->status = reply_item_status(&reply, &problem);
-        } else {
-            each->status = reply_item_ok(&reply);
         }
+        each->status = reply_item_status(&reply, &problem);
         if (item->outcome != NULL) {
             each->replayed = item->outcome->inventory.replayed;
             each->superseded = item->outcome->inventory.superseded;
@@ -69,12 +64,7 @@ static void stock_batch_adjusted(struct edge_many *many)
                               : NULL;
         }
     }
-    if (reply.failed) {
-        edge_fail_memory(&many->edge);
-    } else {
-        edge_many_trailers(many);
-        edge_reply(&many->edge, NULL, &response.base);
-    }
+    edge_many_reply(many, &reply, &response.base);
 }
 
 RPC_INTAKE(BatchAdjustStock, edge_many, many)

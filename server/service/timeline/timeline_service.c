@@ -183,9 +183,7 @@ static void listing_ask_orders(struct listing *listing)
             const struct inventory_hold_id id = entry->place.hold_id;
             struct shard_request *part =
                 scatter_add(scatter, to_key(SHARD_MAP_SKU, id.anchor));
-            part->query = (struct replica_query){
-                .kind = REPLICA_QUERY_INVENTORY,
-                .inventory = {.kind = INVENTORY_QUERY_HOLD, .hold_id = id}};
+            part->query = INVENTORY_READ(HOLD, .hold_id = id);
             entry->order = part;
             asks = true;
         }
@@ -388,12 +386,9 @@ RPC_INTAKE(ListTimeline, edge_many, many)
     listing->many = many;
     struct timeline_query *query = &listing->query;
     struct persona_member *self = &listing->self;
-    bool customer =
-        request->actor_case == SOUK__V1__LIST_TIMELINE_REQUEST__ACTOR_CUSTOMER_ID;
-    self->visitor =
-        request->actor_case == SOUK__V1__LIST_TIMELINE_REQUEST__ACTOR_VISITOR_ID;
-    TRY(intake_person(service, customer ? request->customer_id : NULL,
-                      self->visitor ? request->visitor_id : NULL, &self->actor, problem));
+    bool customer = ACTOR_IS(request, LIST_TIMELINE_REQUEST, CUSTOMER);
+    self->visitor = ACTOR_IS(request, LIST_TIMELINE_REQUEST, VISITOR);
+    TRY(INTAKE_ACTOR(service, request, LIST_TIMELINE_REQUEST, &self->actor, problem));
     TRY(check_page_size(request->page_size, &query->count, problem));
     query->count = query->count < TIMELINE_PAGE_MAX ? query->count : TIMELINE_PAGE_MAX;
     listing->customer_id = slice_from_string(customer ? request->customer_id : "");

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A watch of holds: what is asked of their homes, and what the watcher is told. */
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "proto/souk/v1/hold.grpc-c.h"
@@ -31,17 +30,6 @@ static void holds_ask(struct watch_part *part)
 
 /* --- Messages -------------------------------------------------------------------------- */
 
-static enum status holds_send(struct watch *watch, Souk__V1__WatchHoldsResponse *message,
-                              struct reply *reply)
-{
-    if (watch->finished || reply->failed) {
-        return STATUS_CANCELLED;
-    }
-    message->resume_token = watch_token(watch, reply->arena);
-    return watch_sent(watch,
-                      souk__v1__hold_service__watch_holds__send(watch->stream, message));
-}
-
 static enum status holds_send_snapshot(struct watch *watch, struct watch_part *part)
 {
     const struct inventory_answer *answer = &part->request.answer.inventory;
@@ -61,7 +49,7 @@ static enum status holds_send_snapshot(struct watch *watch, struct watch_part *p
     snapshot.stamp = reply_stamp(&reply, &part->request.call.stamp);
     message.message_case = SOUK__V1__WATCH_HOLDS_RESPONSE__MESSAGE_SNAPSHOT;
     message.snapshot = &snapshot;
-    return holds_send(watch, &message, &reply);
+    return watch_send(watch, &message.base, &message.resume_token, &reply);
 }
 
 static Souk__V1__HoldChange *holds_change(const struct watch *watch, struct reply *reply,
@@ -95,38 +83,26 @@ static enum status holds_send_changes(struct watch *watch, struct watch_part *pa
     }
     message.message_case = SOUK__V1__WATCH_HOLDS_RESPONSE__MESSAGE_CHANGES;
     message.changes = &changes;
-    return holds_send(watch, &message, &reply);
+    return watch_send(watch, &message.base, &message.resume_token, &reply);
 }
 
 static enum status holds_send_heartbeat(struct watch *watch)
 {
     Souk__V1__WatchHoldsResponse message = SOUK__V1__WATCH_HOLDS_RESPONSE__INIT;
     Souk__V1__HoldHeartbeat heartbeat = SOUK__V1__HOLD_HEARTBEAT__INIT;
-    struct arena arena;
-    struct reply reply = {.arena = &arena};
-    enum status status;
-    arena_init(&arena, NULL, 0, 0);
     message.message_case = SOUK__V1__WATCH_HOLDS_RESPONSE__MESSAGE_HEARTBEAT;
     message.heartbeat = &heartbeat;
-    status = holds_send(watch, &message, &reply);
-    arena_close(&arena);
-    return status;
+    return watch_send(watch, &message.base, &message.resume_token, NULL);
 }
 
 static enum status holds_send_complete(struct watch *watch)
 {
     Souk__V1__WatchHoldsResponse message = SOUK__V1__WATCH_HOLDS_RESPONSE__INIT;
     Souk__V1__HoldSnapshot snapshot = SOUK__V1__HOLD_SNAPSHOT__INIT;
-    struct arena arena;
-    struct reply reply = {.arena = &arena};
-    enum status status;
-    arena_init(&arena, NULL, 0, 0);
     snapshot.complete = true;
     message.message_case = SOUK__V1__WATCH_HOLDS_RESPONSE__MESSAGE_SNAPSHOT;
     message.snapshot = &snapshot;
-    status = holds_send(watch, &message, &reply);
-    arena_close(&arena);
-    return status;
+    return watch_send(watch, &message.base, &message.resume_token, NULL);
 }
 
 /* --- Opening --------------------------------------------------------------------------- */
@@ -145,24 +121,17 @@ static enum status holds_take_ids(const Souk__V1__WatchHoldsRequest *request,
                                   struct arena *arena, struct inventory_hold_id **out_ids,
                                   struct problem *problem)
 {
-    struct inventory_hold_id *ids = NULL;
     TRY(check_count("hold_ids", request->n_hold_ids, 0, WATCH_HOLDS_MAX, problem));
-    ids = arena_alloc(arena, (request->n_hold_ids + 1) * sizeof *ids);
-    if (ids == NULL) {
-        return problem_set(problem, STATUS_TOO_LARGE, "hold_ids", "%s",
-                           status_text(STATUS_TOO_LARGE));
-    }
+    struct inventory_hold_id *ids =
+        arena_alloc(arena, (request->n_hold_ids + 1) * sizeof *ids);
+    TRY(check_allocated("hold_ids", ids, problem));
     for (size_t i = 0; i < request->n_hold_ids; i++) {
         const struct check_place place = {"hold_ids", i, ""};
         struct slice id;
         TRY(check_id_at(place, request->hold_ids[i], &id, problem));
-        if (inventory_hold_id_parse(id, &ids[i]) != STATUS_OK) {
-            char field[32];
-            snprintf(field, sizeof field, "hold_ids[%zu]", i);
-            return problem_set(problem, STATUS_INVALID, field,
-                               "%s: no hold has such an id; use one that CreateHold gave",
-                               field);
-        }
+        REJECT_IF(inventory_hold_id_parse(id, &ids[i]) != STATUS_OK,
+                  FIELD_PATH("hold_ids[%zu]", i),
+                  "no hold has such an id; use one that CreateHold gave");
     }
     qsort(ids, request->n_hold_ids, sizeof *ids, holds_by_id);
     *out_ids = ids;

@@ -105,7 +105,7 @@ bool watch_ledger_read(struct watch_part *part, struct watch_step *out,
         (void)refusal_missing(problem, "location_ids", "location", answer->missing[0],
                               "UpsertLocation");
     } else if (status != STATUS_OK && status != STATUS_OVERLOADED) {
-        check_failed(problem, status);
+        check_failed(problem, "", status);
     } else if (status == STATUS_OK && part->next.index > end) {
         problem_set(problem, STATUS_BAD_TOKEN, "resume_token",
                     "ahead of what this cluster has; begin with a snapshot");

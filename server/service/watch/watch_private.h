@@ -143,8 +143,9 @@ void watch_start(struct watch *watch, enum status status, const struct problem *
 
 /* "" until there is one. */
 char *watch_token(struct watch *watch, struct arena *arena);
-/* What became of a message; says it on. */
-enum status watch_sent(struct watch *watch, enum status status);
+/* Sets the message's resume token and sends it. `reply` built it, or is NULL. */
+enum status watch_send(struct watch *watch, const ProtobufCMessage *message,
+                       char **resume_token, const struct reply *reply);
 
 /* --- Watches of the ledger: stock and holds (watch_ledger.c) ----------------------------- */
 

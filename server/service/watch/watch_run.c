@@ -100,7 +100,7 @@ static void watch_finish(struct watch *watch, const struct problem *problem)
 static void watch_fail(struct watch *watch, enum status status)
 {
     struct problem problem;
-    check_failed(&problem, status);
+    check_failed(&problem, "", status);
     pthread_mutex_lock(&watch->mutex);
     watch_finish(watch, &problem);
     pthread_mutex_unlock(&watch->mutex);
@@ -168,7 +168,8 @@ static void watch_wake_all(struct watch *watch)
 
 /* --- Sending --------------------------------------------------------------------------- */
 
-enum status watch_sent(struct watch *watch, enum status status)
+/* Records what became of a message, and returns that status. */
+static enum status watch_sent(struct watch *watch, enum status status)
 {
     if (status == STATUS_OK) {
         watch->sent = true;
@@ -177,6 +178,20 @@ enum status watch_sent(struct watch *watch, enum status status)
     } else if (status == STATUS_OVERLOADED && watch->blocked_us == 0) {
         watch->blocked_us = service_now().monotonic_us;
     }
+    return status;
+}
+
+enum status watch_send(struct watch *watch, const ProtobufCMessage *message,
+                       char **resume_token, const struct reply *reply)
+{
+    if (watch->finished || (reply != NULL && reply->failed)) {
+        return STATUS_CANCELLED;
+    }
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    *resume_token = watch_token(watch, reply != NULL ? reply->arena : &arena);
+    enum status status = watch_sent(watch, rpc_stream_send(watch->stream, message));
+    arena_close(&arena);
     return status;
 }
 
@@ -342,7 +357,7 @@ static void watch_fire(struct runtime_timer *timer, struct moment now)
                (uint64_t)settings->watch_slow_max_ms * UINT64_C(1000);
     if (slow && !watch->finished) {
         struct problem problem;
-        check_failed(&problem, STATUS_WATCH_TOO_SLOW);
+        check_failed(&problem, "", STATUS_WATCH_TOO_SLOW);
         metric_add(METRIC_WATCHES_SLOW, 1);
         watch_finish(watch, &problem);
     } else if (watch->parts_unready == 0 && watch->blocked_us == 0 &&

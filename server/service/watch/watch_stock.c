@@ -50,17 +50,6 @@ static bool stock_snapshot_over(struct watch_part *part)
 
 /* --- Messages -------------------------------------------------------------------------- */
 
-static enum status stock_send(struct watch *watch, Souk__V1__WatchStockResponse *message,
-                              struct reply *reply)
-{
-    if (watch->finished || reply->failed) {
-        return STATUS_CANCELLED;
-    }
-    message->resume_token = watch_token(watch, reply->arena);
-    return watch_sent(watch,
-                      souk__v1__stock_service__watch_stock__send(watch->stream, message));
-}
-
 static bool watch_wants_location(const struct watch *watch, struct slice location_id)
 {
     for (uint32_t i = 0; i < watch->stock.location_count; i++) {
@@ -90,7 +79,7 @@ static enum status stock_send_levels(struct watch *watch, struct watch_part *par
     snapshot.stamp = reply_stamp(&reply, &part->request.call.stamp);
     message.message_case = SOUK__V1__WATCH_STOCK_RESPONSE__MESSAGE_SNAPSHOT;
     message.snapshot = &snapshot;
-    return stock_send(watch, &message, &reply);
+    return watch_send(watch, &message.base, &message.resume_token, &reply);
 }
 
 static Souk__V1__StockAlert *watch_alerts(struct reply *reply, uint32_t alerts,
@@ -117,33 +106,14 @@ static Souk__V1__StockChange *watch_change(const struct watch *watch,
     uint32_t to_alerts = watch_wants_location(watch, movement->to.location_id)
                              ? inventory_alerts_to(movement, &watch->stock.thresholds)
                              : 0;
-    Souk__V1__StockChange *change;
     if (watch->stock.alerts != 0 && ((alerts | to_alerts) & watch->stock.alerts) == 0) {
         return NULL;
     }
-    change = reply_alloc(reply, sizeof *change);
-    if (change == NULL) {
-        return NULL;
-    }
-    souk__v1__stock_change__init(change);
+    REPLY_BEGIN(reply, change, StockChange, stock_change);
     change->movement = warehouse_reply_movement(watch_warehouse(watch), reply, movement);
     change->alerts = watch_alerts(reply, alerts, &change->n_alerts);
     change->to_alerts = watch_alerts(reply, to_alerts, &change->n_to_alerts);
     return change;
-}
-
-/* Those that are wanted. */
-static void watch_changes(const struct watch *watch,
-                          const struct inventory_answer *answer, struct reply *reply,
-                          Souk__V1__StockChanges *out)
-{
-    REPLY_ROOM(reply, out->changes, answer->movement_count);
-    for (uint32_t i = 0; i < answer->movement_count && !reply->failed; i++) {
-        Souk__V1__StockChange *change = watch_change(watch, &answer->movements[i], reply);
-        if (change != NULL) {
-            out->changes[out->n_changes++] = change;
-        }
-    }
 }
 
 static enum status stock_send_changes(struct watch *watch, struct watch_part *part)
@@ -151,44 +121,40 @@ static enum status stock_send_changes(struct watch *watch, struct watch_part *pa
     struct reply reply = {.arena = &part->arena};
     Souk__V1__WatchStockResponse message = SOUK__V1__WATCH_STOCK_RESPONSE__INIT;
     Souk__V1__StockChanges changes = SOUK__V1__STOCK_CHANGES__INIT;
-    watch_changes(watch, &part->request.answer.inventory, &reply, &changes);
+    const struct inventory_answer *answer = &part->request.answer.inventory;
+    REPLY_ROOM(&reply, changes.changes, answer->movement_count);
+    for (uint32_t i = 0; i < answer->movement_count && !reply.failed; i++) {
+        Souk__V1__StockChange *change =
+            watch_change(watch, &answer->movements[i], &reply);
+        if (change != NULL) {
+            changes.changes[changes.n_changes++] = change;
+        }
+    }
     if (changes.n_changes == 0 && !reply.failed) {
         return STATUS_OK;
     }
     message.message_case = SOUK__V1__WATCH_STOCK_RESPONSE__MESSAGE_CHANGES;
     message.changes = &changes;
-    return stock_send(watch, &message, &reply);
+    return watch_send(watch, &message.base, &message.resume_token, &reply);
 }
 
 static enum status stock_send_heartbeat(struct watch *watch)
 {
     Souk__V1__WatchStockResponse message = SOUK__V1__WATCH_STOCK_RESPONSE__INIT;
     Souk__V1__StockHeartbeat heartbeat = SOUK__V1__STOCK_HEARTBEAT__INIT;
-    struct arena arena;
-    struct reply reply = {.arena = &arena};
-    enum status status;
-    arena_init(&arena, NULL, 0, 0);
     message.message_case = SOUK__V1__WATCH_STOCK_RESPONSE__MESSAGE_HEARTBEAT;
     message.heartbeat = &heartbeat;
-    status = stock_send(watch, &message, &reply);
-    arena_close(&arena);
-    return status;
+    return watch_send(watch, &message.base, &message.resume_token, NULL);
 }
 
 static enum status stock_send_complete(struct watch *watch)
 {
     Souk__V1__WatchStockResponse message = SOUK__V1__WATCH_STOCK_RESPONSE__INIT;
     Souk__V1__StockSnapshot snapshot = SOUK__V1__STOCK_SNAPSHOT__INIT;
-    struct arena arena;
-    struct reply reply = {.arena = &arena};
-    enum status status;
-    arena_init(&arena, NULL, 0, 0);
     snapshot.complete = true;
     message.message_case = SOUK__V1__WATCH_STOCK_RESPONSE__MESSAGE_SNAPSHOT;
     message.snapshot = &snapshot;
-    status = stock_send(watch, &message, &reply);
-    arena_close(&arena);
-    return status;
+    return watch_send(watch, &message.base, &message.resume_token, NULL);
 }
 
 /* --- Opening --------------------------------------------------------------------------- */
@@ -205,10 +171,7 @@ static enum status watch_take_ids(const struct watch_ids *ids, struct arena *are
 {
     TRY(check_count(ids->field, ids->count, 0, ids->most, problem));
     *out = arena_alloc(arena, (ids->count + 1) * sizeof **out);
-    if (*out == NULL) {
-        return problem_set(problem, STATUS_TOO_LARGE, ids->field, "%s",
-                           status_text(STATUS_TOO_LARGE));
-    }
+    TRY(check_allocated(ids->field, *out, problem));
     for (size_t i = 0; i < ids->count; i++) {
         TRY(check_id(ids->field, ids->texts[i], &(*out)[i], problem));
     }
@@ -303,10 +266,7 @@ static enum status watch_take_request(struct watch *watch,
     struct slice *sku_ids;
     TRY(watch_take_ids(&skus, arena, &sku_ids, problem));
     TRY(watch_take_ids(&locations, arena, &watch->stock.location_ids, problem));
-    if (request->reorder_point < 0) {
-        return problem_set(problem, STATUS_INVALID, "reorder_point",
-                           "reorder_point: from 0, for none");
-    }
+    REJECT_IF(request->reorder_point < 0, "reorder_point", "from 0, for none");
     watch->stock.location_count = (uint32_t)request->n_location_ids;
     watch->changes_only = request->changes_only;
     watch->stock.thresholds =

@@ -87,7 +87,7 @@ static bool triggers_read(struct watch_part *part, struct watch_step *out,
         part->failing_us = part->failing_us != 0 ? part->failing_us : now.monotonic_us;
         if (status == STATUS_DRAINING ||
             now.monotonic_us - part->failing_us >= FAILING_MAX_US) {
-            check_failed(problem, status);
+            check_failed(problem, "", status);
         }
         return false;
     }
@@ -115,8 +115,7 @@ static enum status triggers_send(struct watch *watch,
     response.triggers = reply_triggers(&reply, page);
     response.n_triggers = page->count;
     codes_attach(watch->edge.service, page, &reply, response.triggers);
-    response.resume_token = watch_token(watch, arena);
-    return watch_sent(watch, rpc_stream_send(watch->stream, &response.base));
+    return watch_send(watch, &response.base, &response.resume_token, NULL);
 }
 
 /* The first message is sent even if it is empty, to give the watcher a token. */

@@ -16,7 +16,6 @@
 #include "server/service/call/location_repair.h"
 #include "server/service/call/service_private.h"
 #include "server/service/cluster/last_backup.h"
-#include "server/service/cluster/scrub_service.h"
 #include "server/service/explain/answer_desk.h"
 #include "server/service/explain/answer_memory.h"
 #include "server/service/explain/erasures.h"
