@@ -5,6 +5,7 @@
 To protect another mechanism, add a Rule. Its examples are planted by --self-test.
 """
 import dataclasses
+import posixpath
 import re
 
 import common
@@ -64,11 +65,60 @@ RULES = (
                   "server/service/recommend/recommend_admission.c",
                   "server/service/recommend/recommend_run.c"),
          examples={"server/service/price/a.c": "runtime_timer_set(runtime, 0, timer, due_us);"}),
+    Rule("registers handlers; add a row to server/access/rpc_table.h",
+         within=r"server/",
+         patterns=(r"\bsouk__v1__[\w#]+__(register|handlers)\b|\brpc_server_register\b",),
+         allowed=("server/service/wiring/handlers.c",),
+         examples={"server/service/key/a.c": "souk__v1__key_service__register(server, &a, b);",
+                   "server/node/b.c": "rpc_server_register(server, &service, &a, b);"}),
+    Rule("begins its own edge; use RPC_INTAKE of server/service/call/handler.h",
+         within=r"server/service/",
+         # An edge without `rpc`, as of a background scan, does not match.
+         patterns=((r"\bedge_take_session\b|\bedge(\.|->)rpc\s*=[^=]"
+                    r"|\bedge\b[\w\s)=]*\{[^;]*\.rpc\s*="
+                    r"|struct rpc_call \*\w+,\s*const \w+Request \*\w+,\s*void \*"),),
+         # Of the streams, only the export gives its edge the call.
+         allowed=("server/service/call/handler.c", "server/service/call/edge.",
+                  "server/service/customer/customer_export.c"),
+         examples={"server/service/key/a.c": "struct edge own = {.service = a, .rpc = rpc};",
+                   "server/service/key/b.c": "call->edge.rpc = rpc;",
+                   "server/service/key/c.c": "TRY(edge_take_session(edge, problem));",
+                   "server/service/key/d.c":
+                       "void a(struct rpc_call *rpc, const ARequest *request, void *context)"}),
+    Rule("sends its own response; use RPC_REPLY or edge_reply",
+         within=r"server/service/",
+         # Streams send with the generated *__send, which is allowed.
+         patterns=(r"__reply\s*\(|\brpc_call_reply\b",),
+         allowed=("server/service/call/edge.c",),
+         examples={"server/service/key/a.c": "souk__v1__key_service__list_keys__reply(rpc, &a);",
+                   "server/service/key/b.c": "rpc_call_reply(rpc, &response.base);"}),
+    Rule("assigns the phase of a hold or part; use shard/inventory/hold/hold_life.h",
+         within=r"shard/inventory/",
+         patterns=((r"((hold|donor|part)->state|->locked|hold->step"
+                    r"|home->(fulfilling|cancelling|lapsed))\s*[|&^]?=[^=]"),),
+         # Apart from the transitions themselves, these rebuild a hold from its stored form.
+         allowed=("shard/inventory/hold/hold_life.c", "shard/inventory/state/load.c",
+                  "shard/inventory/order/order_rows.c", "shard/inventory/order/order_archive.c"),
+         examples={f"shard/inventory/hold/a{index}.c": f"{member} = 0;"
+                   for index, member in enumerate((
+                       "hold->state", "donor->state", "part->state", "other->locked", "hold->step",
+                       "home->fulfilling", "home->cancelling", "hold->home->lapsed"))}),
 )
+UNBUILT = "is named in no CMakeLists.txt, so it never runs"
+
+
+def unbuilt_tests(tree: common.Tree) -> list[str]:
+    named = set()
+    for path in tree.files():
+        if posixpath.basename(path) == "CMakeLists.txt":
+            for source in re.findall(r"[\w./]+\.c\b", re.sub(r"#.*", "", tree.read(path))):
+                named.add(posixpath.normpath(posixpath.join(posixpath.dirname(path), source)))
+    return [f"{path}: {UNBUILT}" for path in tree.files()
+            if re.fullmatch(r"tests/(.*/)?test_\w+\.c", path) and path not in named]
 
 
 def violations(tree: common.Tree) -> list[str]:
-    found = []
+    found = unbuilt_tests(tree)
     for path in tree.sources(".c", ".h"):
         # Comments keep their line breaks, so that line numbers stay right.
         code = COMMENT.sub(lambda comment: "\n" * comment[0].count("\n"), tree.read(path))
@@ -84,7 +134,14 @@ def violations(tree: common.Tree) -> list[str]:
 
 PLANTED = {f"{path} {rule.message}": ({path: code}, rule.message)
            for rule in RULES for path, code in rule.examples.items()}
+PLANTED["a test that only a comment and another directory name"] = (
+    {"tests/unit/b/test_b.c": "", "tests/unit/b/CMakeLists.txt": "# test_b.c\n",
+     "tests/unit/c/CMakeLists.txt": "souk_test(test_b SOURCES test_b.c)\n"}, UNBUILT)
 CLEAN = {
+    "tests/unit/a/test_a.c": "",
+    "tests/unit/a/CMakeLists.txt": "souk_test(test_a SOURCES test_a.c)\n",
+    "shard/inventory/hold/b.c": "return hold->state == HOLD_STATE_HELD && !hold->locked;\n",
+    "server/service/watch/a.c": "edge = (struct edge){.arena = a};\nwatch_stock__send(a, b);\n",
     "shard/query/a.c": '#include "shard/query/serve.h"\n',
     "server/node/a.c": "query.message.method = REPLICA_METHOD_LIMITS;\nruntime_timer_set(a);\n",
     "server/service/call/edge_list.c": "page_token_make(&query, key, arena);\n",

@@ -35,6 +35,7 @@ def function_violations(tree):
          "--fields=+neS",
          # These are lists of fields, not functions.
          "-I", "CODEC+,CODEC_FRAMED+,QUERY_CODEC+,QUERY_ENCODER+,QUERY_MESSAGE+",
+         "-I", "REPLY_FIELDS+",
          "-L", "-", "-f", "-"],
         cwd=tree.root, input="\n".join(files), capture_output=True, text=True, check=False)
     if done.returncode != 0:

@@ -114,7 +114,7 @@ def every_cell_is_as_documented(address):
     for who in [*ROLES, "wms", "roleless", "node", *FOREIGN]:
         caller = client(address, who)
         wrong = [name for name in table if admitted(caller, name) != (who in table[name])]
-        assert not wrong, f"{who}: server/access/role_table.c differs on {wrong}"
+        assert not wrong, f"{who}: server/access/rpc_table.h differs on {wrong}"
         caller.channel.unary_unary("/grpc.health.v1.Health/Check")(b"", timeout=30)
         recorded = {each["method"].split("/")[2] for each in audit() if each["caller"] == who}
         assert recorded == {name for name in table if who not in table[name]}, who
