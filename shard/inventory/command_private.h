@@ -54,6 +54,8 @@ bool result_status(uint8_t code, enum status *out_status);
 bool result_has_count(struct slice result);
 void result_encode(struct buffer *out, const struct inventory_command *command,
                    const struct inventory_outcome *outcome);
+/* Returns the bytes after the outcome (line_order.h). */
+struct slice result_line_order(struct slice result);
 /* These two decode only the start of a result. False: it is not that of a change of a hold. */
 bool result_pending(struct slice result);
 bool result_hold_id(struct slice result, struct inventory_hold_id *out_id);

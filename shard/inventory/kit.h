@@ -49,4 +49,7 @@ static inline bool kit_unlimited(const struct inventory_availability *availabili
            availability->available == INT64_MAX;
 }
 
+/* The number of lines or items that the caller gave, without the parts of kits. */
+uint32_t kit_asked_count(const struct inventory_command *command);
+
 #endif

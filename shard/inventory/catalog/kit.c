@@ -37,7 +37,7 @@ bool kit_valid(struct slice kit, struct slice sku_id)
 
 /* --- Expanding ----------------------------------------------------------------------------- */
 
-static uint32_t kit_asked_count(const struct inventory_command *command)
+uint32_t kit_asked_count(const struct inventory_command *command)
 {
     bool creates = command->kind == INVENTORY_HOLD_CREATE;
     uint32_t count =

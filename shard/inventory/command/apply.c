@@ -2,6 +2,7 @@
 /* One entry, one command: who may be decided, what is remembered. */
 #include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/line_order.h"
 #include "shard/inventory/state/rows.h"
 
 enum {
@@ -195,8 +196,7 @@ static void apply_replay(struct inventory *inventory, const struct request_recor
                          const struct inventory_command *command, struct arena *arena,
                          struct inventory_outcome *out)
 {
-    struct slice result = slice_of(record->result, record->result_size);
-    if (result_decode(inventory, result, command, arena, out) != STATUS_OK) {
+    if (line_order_replay(inventory, record, command, arena, out) != STATUS_OK) {
         *out = (struct inventory_outcome){.status = STATUS_INTERNAL};
     }
     out->replayed = true;
@@ -275,7 +275,8 @@ static bool apply_remembered(struct inventory *inventory,
     }
     if (command->kind != INVENTORY_REQUEST_SEAL && record->fingerprint != APPLY_SEALED &&
         (record->fingerprint != identity->fingerprint ||
-         record->anchor != identity->anchor)) {
+         record->anchor != identity->anchor) &&
+        !line_order_matches(record, command)) {
         outcome_refuse(out, STATUS_REQUEST_ID_REUSED, INVENTORY_FIELD_REQUEST_ID);
         return true;
     }
@@ -334,6 +335,7 @@ static void apply_request(struct inventory *inventory,
     }
     buffer_init(&result);
     result_encode(&result, command, out);
+    line_order_append(inventory, command, &result);
     requests_remember(inventory, &identity, buffer_slice(&result));
     buffer_close(&result);
 }

@@ -4,6 +4,7 @@
  * is the same by its fingerprint.
  */
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/line_order.h"
 #include "shard/inventory/state/rows.h"
 
 /* Numbers of statuses in stored results. Never changed, only added to. */
@@ -34,7 +35,8 @@
     X(24, PROMOTION_EXHAUSTED)                                                           \
     X(25, QUOTE_EXPIRED)                                                                 \
     X(40, QUORUM_LOST)                                                                   \
-    X(41, REQUEST_ID_EXPIRED)
+    X(41, REQUEST_ID_EXPIRED)                                                            \
+    X(43, REQUEST_ID_REUSED)
 
 enum {
     RESULT_CREATED = 1,
@@ -360,7 +362,7 @@ WIRE_INLINE unsigned result_wire(struct wire *wire, struct inventory_outcome *ou
     }
     if (outcome->has_hold) {
         hold_id_wire(wire, &outcome->hold.hold_id);
-        if (!wire_writes(wire)) {
+        if (!wire_writes(wire) && inventory != NULL) {
             result_fill_hold(inventory, command, wire->arena, &outcome->hold);
         }
         result_hold_wire(wire, &outcome->hold, command);
@@ -387,7 +389,7 @@ enum status result_decode(const struct inventory *inventory, struct slice result
 {
     struct wire *wire = WIRE_READER(result, arena);
     unsigned flags = result_wire(wire, out, command, inventory);
-    TRY(wire_finish(wire));
+    TRY(line_order_valid(wire_unread(wire)) ? wire_result(wire) : wire_finish(wire));
     if (flags & RESULT_HOLD_LINES && command->kind == INVENTORY_HOLD_COMMIT) {
         hold_retake_renumber(&command->hold_change, out);
     }
@@ -406,4 +408,15 @@ bool result_hold_id(struct slice result, struct inventory_hold_id *out_id)
     }
     hold_id_wire(wire, out_id);
     return flags & RESULT_HOLD && wire_ok(wire);
+}
+
+struct slice result_line_order(struct slice result)
+{
+    static const struct inventory_command any = {.kind = INVENTORY_REQUEST_SEAL};
+    struct arena scratch;
+    arena_init(&scratch, NULL, 0, 0);
+    struct wire *wire = WIRE_READER(result, &scratch);
+    result_wire(wire, &(struct inventory_outcome){0}, &any, NULL);
+    arena_close(&scratch);
+    return wire_ok(wire) ? wire_unread(wire) : slice_of(NULL, 0);
 }

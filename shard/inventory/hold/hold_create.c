@@ -11,6 +11,7 @@
 
 #include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/line_order.h"
 
 struct hold_group {
     struct sku_row *sku;
@@ -591,7 +592,8 @@ void hold_create(struct inventory *inventory, const struct inventory_hold_create
         outcome_refuse(out, STATUS_BAD_TOKEN, INVENTORY_FIELD_NONE);
         return;
     }
-    if (!hold_ranges(inventory, command, out)) {
+    if (!hold_ranges(inventory, command, out) ||
+        line_order_refuses_bypass(inventory, command, out)) {
         return;
     }
     if (expire_ms <= inventory->log_ms ||

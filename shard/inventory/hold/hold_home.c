@@ -242,6 +242,10 @@ void hold_home_remember(struct inventory *inventory, const struct hold_row *hold
     }
     buffer_init(&result);
     result_encode(&result, &command, outcome);
+    if (waiter->kind == INVENTORY_HOLD_CREATE && state_level_4(inventory)) {
+        buffer_append_slice(
+            &result, result_line_order(slice_of(record->result, record->result_size)));
+    }
     requests_remember(inventory, &identity, buffer_slice(&result));
     buffer_close(&result);
     free(lines);

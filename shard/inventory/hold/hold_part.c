@@ -16,6 +16,7 @@
 
 #include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/line_order.h"
 #include "shard/inventory/state/rows.h"
 
 enum {
@@ -432,6 +433,9 @@ static bool part_highest(struct inventory *inventory,
     if (other == NULL) {
         return true;
     }
+    if (other->id.anchor != message->hold_id.anchor && state_level_4(inventory)) {
+        return false; /* another coordinator counts its own attempts, and may have succeeded */
+    }
     if (other->state != HOLD_STATE_TENTATIVE || other->attempt >= message->attempt) {
         return false;
     }
@@ -535,6 +539,8 @@ static void part_prepare(struct inventory *inventory,
         outcome_refuse(&outcome, STATUS_REQUEST_ID_EXPIRED, INVENTORY_FIELD_REQUEST_ID);
     } else if (message->staged && message->state == HOLD_STATE_EXPIRED) {
         outcome_refuse(&outcome, STATUS_HOLD_EXPIRED, INVENTORY_FIELD_TTL);
+    } else if (line_order_refuses_prepare(inventory, message, &outcome)) {
+        part_rename_lines(message, &outcome);
     } else if (!part_highest(inventory, message) || !part_newest(inventory, message)) {
         outcome_refuse(&outcome, STATUS_STOCK_CONTENDED, INVENTORY_FIELD_QUANTITY);
     } else {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Queries: pure functions of the applied log. */
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/line_order.h"
 #include "shard/inventory/query/location_set.h"
 #include "shard/inventory/query/row_scan.h"
 
@@ -380,13 +381,20 @@ static enum status read_outcome(const struct inventory *inventory,
     const struct slice result = slice_of(record->result, record->result_size);
     hold = read_awaited(inventory, query, result);
     out->outcome = outcome;
+    if (query->asked->kind == INVENTORY_HOLD_CREATE &&
+        record->fingerprint != REQUEST_MATCHES_ANY &&
+        record->fingerprint != query->asked->identity.fingerprint &&
+        !line_order_matches(record, query->asked)) {
+        outcome_refuse(outcome, STATUS_REQUEST_ID_REUSED, INVENTORY_FIELD_REQUEST_ID);
+        return STATUS_OK;
+    }
     if (read_acknowledged(query, hold)) {
         outcome->status = STATUS_OK;
         outcome->created = outcome->replayed = outcome->has_hold = true;
         staging_view(hold, arena, &outcome->hold);
         return STATUS_OK;
     }
-    TRY(result_decode(inventory, result, query->asked, arena, outcome));
+    TRY(line_order_replay(inventory, record, query->asked, arena, outcome));
     outcome->replayed = true;
     requests_offer_retry(inventory, record->attempt, outcome);
     if (hold == NULL) {
