@@ -315,7 +315,7 @@ void wire_inventory_query(struct wire *wire, struct inventory_query *query)
     wire_asked(wire, query);
     if (query->kind == INVENTORY_QUERY_ORDER_SEARCH) {
         wire_u8(wire, &query->order_states);
-        wire_bool(wire, &query->ready);
+        wire_two_bools(wire, &query->ready, &query->newest_first);
     }
 }
 

@@ -51,5 +51,9 @@ struct ledger_search {
 /* Reads the store; never in apply. */
 MUST_USE enum status ledger_index_find(const struct inventory *inventory,
                                        struct ledger_search *search);
+/* Finds the lowest term in [low, high) that the index has, or the highest. NOT_FOUND: there is none. */
+MUST_USE enum status ledger_index_find_term(const struct inventory *inventory,
+                                            uint64_t low, uint64_t high, bool highest,
+                                            uint64_t *out_term);
 
 #endif

@@ -140,9 +140,12 @@ struct inventory_query {
     bool homes_only;
     uint8_t order_states; /* ORDER_SEARCH: 1 << enum hold_state */
     bool ready;           /* ORDER_SEARCH: open units, and none of them backordered */
-    bool sellable;        /* SKU_LIST: those alone of which the demand is at a location */
-    struct slice filter;  /* SKU_LIST: filter.h; those alone that it matches */
-    struct slice words;   /* SKU_LIST: likewise, a packed query of words.h; level 3 */
+    /* ORDER_SEARCH, level 4: newer orders tend to come first. The caller sorts them, and may raise
+     * wanted.start_ms from page to page to end the search early. */
+    bool newest_first;
+    bool sellable;       /* SKU_LIST: those alone of which the demand is at a location */
+    struct slice filter; /* SKU_LIST: filter.h; those alone that it matches */
+    struct slice words;  /* SKU_LIST: likewise, a packed query of words.h; level 3 */
     struct slice
         price_scope;    /* SKU_LIST: whose prices the filter reads; empty: Sku.price */
     uint32_t look_max;  /* SKU_LIST: a page ends when so many were looked at; 0: any */
@@ -277,5 +280,9 @@ uint32_t inventory_alerts(const struct inventory_movement *movement,
                           const struct inventory_thresholds *thresholds);
 uint32_t inventory_alerts_to(const struct inventory_movement *movement,
                              const struct inventory_thresholds *thresholds);
+
+/* Copies the event with everything that it points to. */
+void hold_event_copy(const struct inventory_hold_event *event, struct arena *arena,
+                     struct inventory_hold_event *out);
 
 #endif

@@ -68,8 +68,6 @@ void hold_tell(struct inventory *inventory, const struct hold_row *hold,
 void hold_events_begin(struct buffer *out, int64_t log_ms);
 void hold_event_encode(struct buffer *out, const struct inventory_hold *hold,
                        enum inventory_hold_event_kind kind);
-void hold_event_copy(const struct inventory_hold_event *event, struct arena *arena,
-                     struct inventory_hold_event *out);
 /* The events of one row, for hold_events_next. */
 struct hold_events {
     struct reader reader;

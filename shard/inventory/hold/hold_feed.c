@@ -223,8 +223,8 @@ void hold_tell(struct inventory *inventory, const struct hold_row *hold,
     if ((shipped || sold || cancelled) && hold->end_ms != 0) {
         ledger_index_add(inventory, ledger_term_of_order(inventory, hold->id));
     }
-    if ((kind == HOLD_EVENT_FULFILLED || kind == HOLD_EVENT_CANCELLED) &&
-        state_level_3(inventory)) {
+    if (state_level_4(inventory) ? order_state_ended(hold->state)
+                                 : order_event_ends(kind) && state_level_3(inventory)) {
         order_index_ended(inventory, hold);
     }
     if (counted) {

@@ -21,6 +21,7 @@ struct archive_search {
     uint64_t index;
     struct arena *arena;
     struct inventory_hold *hold;
+    struct ledger_position position;
     bool found;
 };
 
@@ -42,6 +43,7 @@ static enum status archive_visit(void *context, const struct key_order *key,
             struct inventory_hold_event copy;
             hold_event_copy(&event, search->arena, &copy);
             *search->hold = copy.hold;
+            search->position = event.position;
             search->found = true;
         }
     }
@@ -69,6 +71,16 @@ static enum status archive_find(const struct inventory *inventory,
         }
     }
     return search->found ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+enum status order_last_ended(const struct inventory *inventory,
+                             struct inventory_hold_id id, struct arena *arena,
+                             struct inventory_hold_event *out)
+{
+    struct archive_search search = {.id = id, .arena = arena, .hold = &out->hold};
+    TRY(archive_find(inventory, &search));
+    out->position = search.position;
+    return STATUS_OK;
 }
 
 static bool archive_returnable(enum hold_state state)

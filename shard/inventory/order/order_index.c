@@ -63,6 +63,21 @@ uint64_t order_index_term(const struct inventory *inventory,
     return term_of_all(inventory, query != NULL && query->ready ? "ready" : "all");
 }
 
+uint64_t order_index_state_term(const struct inventory *inventory, enum hold_state ended)
+{
+    return term_of_all(inventory,
+                       ended == HOLD_STATE_CANCELLED ? "cancelled" : "fulfilled");
+}
+
+/* The term has 13 fixed bits, one for the state and 33 for the second. */
+uint64_t order_index_time_term(enum hold_state ended, int64_t create_ms)
+{
+    const uint64_t base = UINT64_C(0x15a5) << 34, seconds = UINT64_C(1) << 33;
+    uint64_t second = create_ms > 0 ? (uint64_t)create_ms / 1000 : 0;
+    return base + (ended == HOLD_STATE_CANCELLED ? seconds : 0) +
+           (second < seconds ? second : seconds - 1);
+}
+
 /* The caller frees them unless they are in `block`. A term may be there twice. */
 static uint64_t *order_terms(const struct inventory *inventory,
                              const struct hold_row *hold,
@@ -109,6 +124,10 @@ void order_index_ended(struct inventory *inventory, const struct hold_row *hold)
     uint64_t *terms = order_terms(inventory, hold, block, &count);
     for (uint32_t i = 0; i < count; i++) {
         ledger_index_add(inventory, terms[i]);
+    }
+    if (state_level_4(inventory)) {
+        ledger_index_add(inventory, order_index_state_term(inventory, hold->state));
+        ledger_index_add(inventory, order_index_time_term(hold->state, hold->create_ms));
     }
     if (terms != block) {
         free(terms);
@@ -203,4 +222,27 @@ const struct hold_row *order_index_next(const struct inventory *inventory, uint6
         }
     }
     return NULL;
+}
+
+/* Sets are read only forwards, so this doubles its step back until it finds an order, and then bisects. */
+const struct hold_row *order_index_previous(const struct inventory *inventory,
+                                            uint64_t term, uint64_t sequence)
+{
+    const struct hold_row *best = NULL;
+    uint64_t low = 0, step = 1;
+    uint64_t high =
+        sequence < inventory->hold_sequence ? sequence : inventory->hold_sequence;
+    while (low < high) {
+        uint64_t half = (high - low + 1) / 2;
+        step = step < half ? step : half;
+        const struct hold_row *row = order_index_next(inventory, term, high - step + 1);
+        if (row != NULL && row->sequence <= high) {
+            best = row;
+            low = row->sequence;
+        } else {
+            high -= step;
+            step *= 2;
+        }
+    }
+    return best;
 }

@@ -185,3 +185,67 @@ enum status ledger_index_find(const struct inventory *inventory,
     index_find_memory(inventory, search);
     return STATUS_OK;
 }
+
+/* The range shrinks to the terms that would be better than the one found. */
+struct term_search {
+    uint64_t low;
+    uint64_t high;
+    bool highest;
+    bool found;
+};
+
+static void term_search_offer(struct term_search *search, uint64_t term)
+{
+    if (term >= search->low && term < search->high) {
+        search->low = search->highest ? term + 1 : search->low;
+        search->high = search->highest ? search->high : term;
+        search->found = true;
+    }
+}
+
+static enum status term_search_stored(const struct inventory *inventory,
+                                      uint64_t shard_id, struct term_search *search)
+{
+    struct key_order key = ledger_index_key(inventory, search->low, 0);
+    struct key_order last = ledger_index_key(inventory, search->high, 0);
+    struct buffer start = {0}, end = {0};
+    struct store_cursor *cursor = NULL;
+    key.shard_id = last.shard_id = shard_id;
+    key_append_order(&start, &key);
+    key_append_order(&end, &last);
+    const struct store_scan scan = {.start = buffer_slice(&start),
+                                    .end = buffer_slice(&end),
+                                    .descending = search->highest};
+    enum status status = store_cursor_open(inventory->options.store, &scan, &cursor);
+    if (status == STATUS_OK && cursor->valid && key_parse_order(cursor->key, &key)) {
+        term_search_offer(search, key.index >> 16 & INDEX_TERM_MASK);
+    } else if (status == STATUS_OK) {
+        status = cursor->valid ? STATUS_CHECKSUM : cursor->status;
+    }
+    store_cursor_close(cursor);
+    buffer_close(&start);
+    buffer_close(&end);
+    return status;
+}
+
+enum status ledger_index_find_term(const struct inventory *inventory, uint64_t low,
+                                   uint64_t high, bool highest, uint64_t *out_term)
+{
+    struct term_search search = {.low = low, .high = high, .highest = highest};
+    for (const struct list *node = inventory->blocks.next; node != &inventory->blocks;
+         node = node->next) {
+        const struct ledger_block *block =
+            LIST_ENTRY(node, const struct ledger_block, blocks);
+        for (size_t i = 0; i < block->term_count; i++) {
+            term_search_offer(&search, block->terms[i]);
+        }
+    }
+    for (uint32_t i = 0; inventory->options.store != NULL &&
+                         i <= inventory->ancestry.count && search.low < search.high;
+         i++) {
+        TRY(term_search_stored(
+            inventory, ledger_segment(inventory, i, 0, INDEX_LOG_END).shard_id, &search));
+    }
+    *out_term = highest ? search.low - 1 : search.high;
+    return search.found ? STATUS_OK : STATUS_NOT_FOUND;
+}

@@ -164,6 +164,10 @@ void level_note(struct inventory *inventory, struct sku_row *sku,
                 const struct inventory_movement *movement)
 {
     ledger_append(inventory, movement);
+    if (inventory->movement_count == 0 && state_level_4(inventory)) {
+        /* This tells order searches that the ledger is indexed from its start. */
+        ledger_index_add(inventory, order_index_term(inventory, NULL));
+    }
     inventory->apply.movement_sub++;
     inventory->movement_count++;
     sku->movement = movement->position;

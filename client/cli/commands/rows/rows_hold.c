@@ -64,6 +64,7 @@ static const struct command rows[] = {
       {"ready", NULL, "with open units that could all ship now", BIND("ready_to_ship", bind_switch)},
       {"since", "TIME", "created at this time or later", BIND("start_time", bind_time)},
       {"until", "TIME", "created before this time", BIND("end_time", bind_time)},
+      {"newest-first", NULL, "sort by time of creation, descending", BIND("newest_first", bind_switch)},
       OPTION_LIMIT, OPTION_MAX_STALENESS},
      RPC_LIST("HoldService/SearchOrders", "orders", &order_view)},
     {"hold commit", "HOLD [SKU[:QTY][@LOCATION]...]", 1, 1 + SOUK_HOLD_LINES_MAX,
