@@ -17,7 +17,7 @@ OPTIONS = "client/cli/commands/rows/rows_catalog.c"
 VIEWS = "client/cli/views/views_catalog.c"
 IMPORT = "client/cli/import/import_record.c"
 EXPORT = "client/cli/export/export_kinds.c"
-COLUMNS = "client/cli/import/sku_columns.h"
+COLUMNS = "client/cli/formats/sku_columns.h"
 PROTOS = {"sku": "proto/souk/v1/catalog.proto", "product": "proto/souk/v1/catalog.proto",
           "location": "proto/souk/v1/location.proto"}
 # Fields that a place handles under another name, or in another file or command.

@@ -8,7 +8,7 @@
 #include "client/cli/core/field.h"
 #include "client/cli/core/text.h"
 #include "client/cli/export/export_orders.h"
-#include "client/cli/import/sku_columns.h"
+#include "client/cli/formats/sku_columns.h"
 #include "shard/base/memory.h"
 
 #define SKU_COLUMN_NAME(name, ...) name,
@@ -100,6 +100,25 @@ static bool export_identifiers(struct export_job *job)
                         reply);
 }
 
+static void export_sku_columns(const struct souk_sku_list_reply *reply, size_t index,
+                               json_t *row)
+{
+    for (size_t i = 0; i < SKU_COLUMN_COUNT; i++) {
+        const struct sku_column *column = &sku_columns[i];
+        char *text = souk_sku_list_field_json(reply, index, column->name);
+        json_t *value = text != NULL ? json_loads(text, JSON_DECODE_ANY, NULL) : NULL;
+        int64_t time_ms;
+        if (value != NULL && column->kind == SKU_COLUMN_TIME &&
+            text_time_ms(json_string_value(value), &time_ms)) {
+            output_time(row, column->name, time_ms);
+        } else if (value != NULL) {
+            json_object_set(row, column->name, value);
+        }
+        json_decref(value);
+        free(text);
+    }
+}
+
 static bool export_catalog(struct export_job *job)
 {
     const struct souk_sku_list_request request = {.page_size = CLI_PAGE_ROWS,
@@ -122,7 +141,7 @@ static bool export_catalog(struct export_job *job)
             output_text(row, "lot_tracking",
                         lots == SOUK_LOT_TRACKING_LOTS ? "lots" : "serials");
         }
-        sku_columns_export(reply, i, row);
+        export_sku_columns(reply, i, row);
         export_put(job, row);
     }
     return export_paged(job, reply->stamps, reply->stamp_count, reply->next_page_token,

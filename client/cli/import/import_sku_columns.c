@@ -1,30 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/cli/import/sku_columns.h"
+#include "client/cli/import/import_sku_columns.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/core/output.h"
-#include "client/cli/core/text.h"
-
-enum sku_column_kind {
-    SKU_COLUMN_TEXT,
-    SKU_COLUMN_NUMBER,
-    SKU_COLUMN_FLAG,
-    SKU_COLUMN_TIME,
-};
-
-#define SKU_COLUMN_ROW(name, kind, level) {name, SKU_COLUMN_##kind, level},
-static const struct sku_column {
-    const char *name;
-    enum sku_column_kind kind;
-    uint32_t feature_level;
-} sku_columns[] = {SKU_COLUMNS(SKU_COLUMN_ROW)};
-
-enum {
-    SKU_COLUMN_COUNT = sizeof sku_columns / sizeof sku_columns[0],
-};
 
 bool sku_column_exists(const char *name)
 {
@@ -100,23 +81,4 @@ bool sku_columns_import(struct row *row, uint32_t feature_level,
     record->update_mask = mask;
     record->update_mask_count = count;
     return true;
-}
-
-void sku_columns_export(const struct souk_sku_list_reply *reply, size_t index,
-                        json_t *row)
-{
-    for (size_t i = 0; i < SKU_COLUMN_COUNT; i++) {
-        const struct sku_column *column = &sku_columns[i];
-        char *text = souk_sku_list_field_json(reply, index, column->name);
-        json_t *value = text != NULL ? json_loads(text, JSON_DECODE_ANY, NULL) : NULL;
-        int64_t time_ms;
-        if (value != NULL && column->kind == SKU_COLUMN_TIME &&
-            text_time_ms(json_string_value(value), &time_ms)) {
-            output_time(row, column->name, time_ms);
-        } else if (value != NULL) {
-            json_object_set(row, column->name, value);
-        }
-        json_decref(value);
-        free(text);
-    }
 }
