@@ -62,8 +62,9 @@ static struct inventory_sku_upsert generate_sku(const struct generate *generate,
     if (upsert.sku.state == SKU_STATE_UNSPECIFIED) {
         upsert.sku.state = SKU_STATE_ACTIVE;
     }
-    upsert.update_mask =
-        SKU_FIELDS_ALL | (upsert.update_mask & (SKU_FIELD_RELEASE | SKU_FIELD_PRICES));
+    /* A variant has every field of its base, but is no kit and keeps no lots. */
+    upsert.update_mask = SKU_FIELDS_ALL | (upsert.update_mask &
+                                           ~(uint32_t)(SKU_FIELD_KIT | SKU_FIELD_LOTS));
     upsert.if_absent = true;
     upsert.claim = true;
     return upsert;
