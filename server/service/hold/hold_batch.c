@@ -5,6 +5,7 @@
 #include "proto/souk/v1/hold.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
+#include "server/service/hold/hold_earlier.h"
 #include "server/service/hold/hold_run.h"
 #include "server/service/price/quote_accounts.h"
 #include "server/service/price/quote_token.h"
@@ -210,6 +211,8 @@ static bool hold_goes_on(const struct hold_batch *holds, uint32_t index)
     return item->outcome != NULL &&
            (item->outcome->inventory.pending || item->status == STATUS_STOCK_CONTENDED ||
             item->status == STATUS_QUORUM_LOST ||
+            hold_earlier_possible(holds->many->edge.service, &holds->commands[index],
+                                  &item->outcome->inventory) ||
             (item->outcome->inventory.replayed &&
              item->outcome->inventory.next_attempt != 0));
 }

@@ -6,6 +6,7 @@
 
 #include "server/service/call/kit_read.h"
 #include "server/service/call/service_private.h"
+#include "server/service/hold/hold_earlier.h"
 #include "server/service/price/quote_accounts.h"
 #include "shard/base/assert.h"
 #include "shard/base/hash.h"
@@ -35,6 +36,11 @@ void hold_run_init(struct hold_run *run, struct service *service, struct arena *
 
 static void hold_run_end(struct hold_run *run, enum status status)
 {
+    if (status == STATUS_OK &&
+        hold_earlier_possible(run->service, &run->command, &run->outcome.inventory)) {
+        hold_earlier_find(run);
+        return;
+    }
     run->status = status;
     run->finish(run);
 }
@@ -425,7 +431,8 @@ bool hold_run_resume(struct hold_run *run, const struct inventory_outcome *outco
     run->outcome.status = outcome->status;
     run->outcome.inventory = *outcome;
     hold_flow_heard(&run->flow, outcome);
-    if (run->flow.step == HOLD_STEP_DONE) {
+    if (run->flow.step == HOLD_STEP_DONE &&
+        !hold_earlier_possible(run->service, &run->command, outcome)) {
         return false;
     }
     hold_run_step(run);

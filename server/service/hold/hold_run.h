@@ -2,7 +2,7 @@
 /*
  * A command about a hold on its way (coordinator/hold_flow.h), with real calls and timers.
  * Lives in its caller's memory from hold_run_start to `finish`, which runs on the loop of
- * the hold's home.
+ * the shard that answered last.
  */
 #ifndef SOUK_SERVER_SERVICE_HOLD_RUN_H
 #define SOUK_SERVER_SERVICE_HOLD_RUN_H

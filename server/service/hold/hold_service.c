@@ -86,6 +86,18 @@ void hold_propose(struct edge_one *one, struct inventory_command *command,
 
 /* --- Creating ---------------------------------------------------------------------- */
 
+/* By SKU, because a replayed hold may have its lines in another order. */
+static bool hold_skips(const struct inventory_hold_create *create, struct slice sku_id)
+{
+    for (size_t i = 0; i < create->unavailable.size; i++) {
+        if (create->unavailable.data[i] != 0 &&
+            slice_equal(create->lines[i].sku_id, sku_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 RPC_REPLY(hold_created, CreateHold, create_hold)
 {
     const struct inventory_outcome *outcome = &one->outcome->inventory;
@@ -96,7 +108,8 @@ RPC_REPLY(hold_created, CreateHold, create_hold)
     }
     for (size_t i = 0;
          !reply->failed && i < unavailable.size && i < outcome->hold.line_count; i++) {
-        if (unavailable.data[i] != 0 && outcome->hold.lines[i].granted == 0) {
+        if (outcome->hold.lines[i].granted == 0 &&
+            hold_skips(&one->asked->hold_create, outcome->hold.lines[i].sku_id)) {
             response->unavailable_sku_ids[response->n_unavailable_sku_ids++] =
                 reply_text(reply, outcome->hold.lines[i].sku_id);
         }

@@ -132,19 +132,27 @@ static bool outcome_is_one_shards(const struct inventory_outcome *outcome)
     return outcome->has_count && outcome->etag == 0;
 }
 
+static bool outcome_made_hold(const struct shard_request *part)
+{
+    return outcome_is_found(part) && part->outcomes[0].inventory.created &&
+           part->outcomes[0].inventory.has_hold;
+}
+
 static void outcome_searched(struct scatter *search)
 {
     struct outcome_call *call = CONTAINER_OF(search, struct outcome_call, search);
     struct hold_run *run = &call->run;
+    bool held = false; /* which outranks the refusal of the same lines in another order */
     for (unsigned p = 0; p < search->part_count; p++) {
         const struct shard_request *part = search->parts[p];
+        held |= outcome_made_hold(part);
         call->partial |=
             outcome_is_found(part) && outcome_is_one_shards(&part->outcomes[0].inventory);
     }
     bool known = call->partial || run->outcome.inventory.status != STATUS_CANCELLED;
-    for (unsigned p = 0; p < search->part_count && !known; p++) {
+    for (unsigned p = 0; p < search->part_count && (held || !known); p++) {
         const struct shard_request *part = search->parts[p];
-        if (!outcome_is_found(part)) {
+        if (held ? !outcome_made_hold(part) : !outcome_is_found(part)) {
             continue;
         }
         const struct inventory_outcome *outcome = &part->outcomes[0].inventory;
@@ -165,12 +173,11 @@ static void outcome_searched(struct scatter *search)
     outcome_told(run);
 }
 
-/* No record, or a refusal that other shards need not share. A hold is decided in one place. */
+/* No record, or a refusal that other shards need not share. */
 static bool outcome_needs_search(const struct inventory_outcome *outcome)
 {
     return outcome->status == STATUS_CANCELLED ||
-           (outcome->status != STATUS_OK && outcome->replayed && !outcome->has_hold &&
-            outcome->shortage_count == 0 && !inventory_outcome_again(outcome->status));
+           (outcome->status != STATUS_OK && outcome->replayed && !outcome->has_hold);
 }
 
 /* The named shard may not be the one that decides: a replacing hold, for example, goes to the
