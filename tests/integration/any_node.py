@@ -95,6 +95,77 @@ def pages(call, field, **fields):
             return found
 
 
+def expect_replays(node, request, skus, hold_id):
+    """Each line comes first once, in a call, a batch and a stream."""
+    stream = node.StreamHolds()
+    for turn in range(1, len(skus) + 1):
+        retry = dict(request, lines=lines(skus[turn:] + skus[:turn]))
+        assert node.BatchCreateHolds(requests=[retry]).results[0].hold_id == hold_id
+        assert node.CreateHold(**retry).hold.hold_id == hold_id and node.replayed
+        assert stream.ask("answers", first_sequence=turn, requests=[retry]).answers[0].result.hold_id == hold_id
+    stream.outgoing.put(None)
+
+
+def reordered_lines_make_one_hold(node):
+    skus = [f"R{number}" for number in range(5)]
+    for sku in skus:
+        node.UpsertSku(sku={"sku_id": sku})
+        node.SetStock(sku_id=sku, location_id="a", on_hand=3)
+    free = [f"FREE{number}" for number in range(4)]
+    for sku in free:
+        node.UpsertSku(sku={"sku_id": sku, "tracking": "SKU_TRACKING_UNTRACKED"})
+    node.UpsertSku(sku={"sku_id": "SET", "kit": {"parts": [{"sku_id": "R0", "quantity": 1}]}})
+
+    racing = dict(once(), owner="racing")
+    with ThreadPoolExecutor(2) as pool:
+        codes = set(pool.map(lambda each: refusal(node.CreateHold, **racing, lines=lines(each)), (skus, skus[::-1])))
+    assert codes <= {None, "ABORTED"}, codes
+    winner = node.CreateHold(**racing, lines=lines(skus)).hold.hold_id
+    assert [hold.hold_id for hold in node.ListHolds(owner="racing").holds] == [winner]
+    node.ReleaseHold(hold_id=winner)
+    expect_replays(node, racing, skus, winner)
+
+    # The last of these takes the last units.
+    for cart, options in (free, {}), (["SET", *skus[1:]], {}), (skus, {"mode": "HOLD_MODE_BEST_EFFORT"}), (skus, {}):
+        key = once()
+        hold_id = node.CreateHold(**key, **options, lines=lines(cart)).hold.hold_id
+        node.CommitHold(hold_id=hold_id)
+        expect_replays(node, key | options, cart[::-1], hold_id)
+        node.FulfilHold(hold_id=hold_id)
+        expect_replays(node, key | options, cart, hold_id)
+        assert refusal(node.CreateHold, **key, **options, lines=lines(cart[1::-1])) == "INVALID_ARGUMENT"
+        assert {node.GetOutcome(**key, sku_id=sku).hold_id for sku in cart} == {hold_id}
+    assert {level.held for level in node.BatchGetStockLevels(sku_ids=skus).levels} == {0}
+
+    node.StartCount(count_id="reordered", location_id="a")
+    key, counted = once(), [{"sku_id": sku, "counted": 0} for sku in skus]
+    node.SubmitCount(**key, count_id="reordered", lines=[dict(line, counted=7) for line in counted])
+    node.SubmitCount(count_id="reordered", lines=counted)
+    late = [dict(line, counted=7) for line in counted[::-1]]
+    assert refusal(node.SubmitCount, **key, count_id="reordered", lines=late) in (None, "INVALID_ARGUMENT")
+    assert node.CloseCount(count_id="reordered").changed == 0
+    for sku in "SET", *free, *skus:
+        node.DeleteSku(sku_id=sku)
+
+
+def orders_are_listed_newest_first(node):
+    batch = node.BatchCreateHolds(requests=[dict(once(), lines=lines([sku])) for sku in SKUS * 2])
+    ids = [result.hold_id for result in batch.results]
+    for hold_id in ids:
+        node.CommitHold(hold_id=hold_id)
+    for wanted in {"ready_to_ship": True}, {"sku_id": "S0"}, {"states": ["HOLD_STATE_CANCELLED"]}, {}:
+        orders = pages(node.SearchOrders, "orders", **wanted)
+        orders.sort(key=lambda order: (order.create_time.ToMilliseconds(), order.hold_id), reverse=True)
+        assert orders and pages(node.SearchOrders, "orders", newest_first=True, page_size=3, **wanted) == orders
+    token = node.SearchOrders(newest_first=True, page_size=5).next_page_token
+    for hold_id in ids:
+        node.CancelHold(hold_id=hold_id)
+    rest = node.SearchOrders(newest_first=True, page_token=token).orders
+    assert [order.hold_id for order in rest] == [order.hold_id for order in orders[5:]]
+    assert refusal(node.SearchOrders, page_token=token) == "INVALID_ARGUMENT"
+    assert refusal(node.SearchOrders, newest_first=True, location_id="nowhere") == "NOT_FOUND"
+
+
 def live_holds_are_no_orphans(node):
     """More reservations than one page of any shard."""
     batch = node.BatchCreateHolds(requests=[dict(once(), lines=lines(SKUS)) for _ in range(200)])
@@ -495,6 +566,8 @@ def main():
     run(the_catalogue_is_kept, third)
     run(stock_is_kept, third)
     run(holds_live_and_end, third)
+    run(reordered_lines_make_one_hold, third)
+    run(orders_are_listed_newest_first, third)
     run(live_holds_are_no_orphans, third)
     run(sources_are_listed_and_deleted, third)
     run(customers_come_and_go, third)

@@ -214,12 +214,11 @@ static enum status list_take(struct edge_list *list)
     return STATUS_OK;
 }
 
-static void list_answered(struct shard_request *request)
+bool edge_list_failed(struct edge_list *list, const struct shard_request *request,
+                      enum status status)
 {
-    struct edge_list *list = CONTAINER_OF(request, struct edge_list, request);
     const struct inventory_query *query = &list->listing.query;
     struct problem problem;
-    enum status status = list_take(list);
     if (status == STATUS_NOT_FOUND && query->locations_known &&
         request->answer.inventory.missing_count > 0) {
         edge_fail_not_found(&list->edge, "location_id", "location",
@@ -232,6 +231,15 @@ static void list_answered(struct shard_request *request)
                STATUS_OK) {
         edge_fail(&list->edge, &problem);
     } else {
+        return false;
+    }
+    return true;
+}
+
+static void list_answered(struct shard_request *request)
+{
+    struct edge_list *list = CONTAINER_OF(request, struct edge_list, request);
+    if (!edge_list_failed(list, request, list_take(list))) {
         list_ask(list);
     }
 }

@@ -117,6 +117,9 @@ struct edge_list {
 MUST_USE enum status edge_list_start(struct edge_list *list,
                                      const struct edge_listing *listing,
                                      struct problem *problem);
+/* Fails the call, and returns true, unless the status and the stamp of a shard's answer are good. */
+bool edge_list_failed(struct edge_list *list, const struct shard_request *request,
+                      enum status status);
 /* For a `finish` that has `item` too: sends the response. */
 void edge_list_reply(struct edge_list *list);
 char *edge_list_token(const struct edge_list *list, struct reply *reply);

@@ -3,6 +3,7 @@
 #include "proto/souk/v1/hold.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/warehouse_view.h"
+#include "server/service/hold/order_newest.h"
 #include "server/service/hold/order_ready.h"
 
 enum {
@@ -55,6 +56,7 @@ RPC_INTAKE(SearchOrders, edge_list, list)
                                     .location_ids = &ids[1],
                                     .location_count = ids[1].size > 0,
                                     .locations_known = true,
+                                    .newest_first = request->newest_first,
                                     .ready = request->ready_to_ship};
     TRY(check_text("reference", request->reference, INVENTORY_REFERENCE_BYTES_MAX,
                    &query.wanted.reference, problem));
@@ -71,5 +73,6 @@ RPC_INTAKE(SearchOrders, edge_list, list)
                                          .item = search_item,
                                          .finish =
                                              query.ready ? order_ready_finish : NULL};
-    return edge_list_start(list, &listing, problem);
+    return query.newest_first ? order_newest_start(list, &listing, problem)
+                              : edge_list_start(list, &listing, problem);
 }
