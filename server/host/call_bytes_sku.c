@@ -3,12 +3,13 @@
 #include "server/host/call_bytes_private.h"
 #include "shard/base/assert.h"
 #include "shard/inventory/catalog_forms.h"
+#include "shard/inventory/order_details.h"
 #include "shard/replica/command.h"
 
 WIRE_KNOWS(inventory_level, 176);
 WIRE_KNOWS(inventory_expiry, 24);
 WIRE_KNOWS(inventory_allotment, 64);
-WIRE_KNOWS(inventory_hold, 136);
+WIRE_KNOWS(inventory_hold, 152);
 WIRE_KNOWS(inventory_hold_line, 96);
 WIRE_KNOWS(inventory_alias, 48);
 WIRE_KNOWS(inventory_movement, 496);
@@ -16,10 +17,10 @@ WIRE_KNOWS(inventory_query, 408); /* location_set, slicing and now_ms do not tra
 WIRE_KNOWS(inventory_availability, 64);
 WIRE_KNOWS(inventory_counters, 104);
 WIRE_KNOWS(inventory_answer, 456);
-WIRE_KNOWS(inventory_hold_event, 176);
+WIRE_KNOWS(inventory_hold_event, 192);
 WIRE_KNOWS(inventory_open_count, 80);
 WIRE_KNOWS(inventory_counted, 32);
-WIRE_KNOWS(inventory_outcome, 1296 + sizeof(struct inventory_sku) +
+WIRE_KNOWS(inventory_outcome, 1312 + sizeof(struct inventory_sku) +
                                   sizeof(struct inventory_product) +
                                   sizeof(struct inventory_location));
 WIRE_KNOWS(inventory_source_outcome, 80);
@@ -121,8 +122,8 @@ static void wire_hold(struct wire *wire, struct inventory_hold *hold)
     wire_i64(wire, &hold->create_ms);
     wire_i64(wire, &hold->expire_ms);
     wire_i64(wire, &hold->end_ms);
-    if (wire_bool_extended(wire, &hold->unsettled, hold->prices.size > 0)) {
-        wire_slice(wire, &hold->prices);
+    if (wire_bool_extended(wire, &hold->unsettled, hold_has_money(hold))) {
+        hold_money_wire(wire, hold);
     }
 }
 

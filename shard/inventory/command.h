@@ -300,6 +300,8 @@ struct inventory_hold_create {
     struct slice preferred;
     /* Level 4, BEST_EFFORT: a byte for each line, which is 1 if its shard is down and is not to be asked. */
     struct slice unavailable;
+    struct slice
+        details; /* level 4: the lines' references and the quote's context (order_details.h) */
     /* Not in the log. */
     struct slice quote_accounts; /* for the handler to compare (quote_accounts.h) */
     int64_t expire_by_ms;        /* in place of `prices`, as in a PREPARE */
@@ -352,7 +354,12 @@ enum order_action {
     ORDER_UNSHIP = 12, /* shipped units; with a RESTORE */
     ORDER_RESTORE =
         13, /* between shards only: the units are on hand and committed again */
-    ORDER_ACTION_LAST = ORDER_RESTORE,
+    /* Level 4, only for facts. The first two give a line more open units, in stock or not. */
+    ORDER_SELL = 14,
+    ORDER_REOPEN = 15, /* they had not shipped after all */
+    ORDER_UNRETURN = 16,
+    ORDER_UNRETURN_DAMAGED = 17,
+    ORDER_ACTION_LAST = ORDER_UNRETURN_DAMAGED,
 };
 
 /* Something to do with units of an order. In a command it names a SKU and perhaps a location;
@@ -373,9 +380,13 @@ struct inventory_order_item {
     uint32_t asked; /* the line that a refusal names */
     /* Level 3; of the new line. A part counts the lines of the command, or in a step of the hold. */
     uint16_t kit_role;
+    /* Level 4. */
+    uint32_t line_id;       /* in a command: only this line is meant; 0: any */
+    struct slice reference; /* of the new line */
+    bool fact; /* between shards only: of a recorded order (order_statement.h) */
 };
 
-/* ORDER_CHANGE and HOLD_MERGE. */
+/* ORDER_CHANGE, ORDER_RECORD and HOLD_MERGE. */
 struct inventory_order {
     struct inventory_hold_id hold_id;
     const struct inventory_order_item *items; /* all or none of them happen */
@@ -398,6 +409,18 @@ struct inventory_order {
     /* From INVENTORY_QUERY_ORDER: brings an ended order back into memory for a return. No part
      * of what was asked. */
     struct slice copy;
+    /* Level 4. */
+    bool
+        even_exchange; /* the added units carry the value of the cancelled and returned ones */
+    /* ORDER_RECORD; order_statement.h. It fails with ETAG_MISMATCH if the order must be read again. */
+    struct slice statement;
+};
+
+/* Level 4. ALREADY_EXISTS: the key has been bound to another hold since it was read. */
+struct inventory_order_bind {
+    struct inventory_hold_id key;
+    struct inventory_hold_id hold_id;
+    int64_t read_ms; /* a time before order_key_find found no binding */
 };
 
 enum order_phase {
@@ -490,6 +513,7 @@ struct inventory_hold_message {
     struct slice prices;
     /* Level 3. ACK, ORDER_REPLY: of the SKU, for the purchase of a buyer. */
     struct inventory_money list_price;
+    struct inventory_money cost; /* level 4; likewise */
     /* Level 3. ORDER_REPLY to the PREPARE of a merge: the donor's, as in struct sale_report. */
     struct slice buyer;
     int64_t named_ms;
@@ -651,6 +675,7 @@ struct inventory_command {
         struct inventory_hold_create hold_create;
         struct inventory_hold_change hold_change; /* all five */
         struct inventory_order order;
+        struct inventory_order_bind order_bind;
         struct inventory_tick tick;
         uint8_t request_seal; /* unused: the identity is all that it has */
         struct inventory_source_open source_open;

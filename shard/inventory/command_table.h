@@ -68,6 +68,11 @@
       check_order, command_put_order, order_change) \
     X(INVENTORY_HOLD_MERGE, 46, order, hold_merge, CLIENT, HASH(hold_id.anchor), \
       check_merge, command_put_order, order_merge) \
+    /* Level 4. An order of another system, and its number (order_statement.h). */ \
+    X(INVENTORY_ORDER_RECORD, 47, order, order_record, CLIENT, HASH(hold_id.anchor), \
+      check_record, command_put_order, order_record) \
+    X(INVENTORY_ORDER_BIND, 48, order_bind, order_bind, NONE, HASH(key.anchor), \
+      check_bind, command_put_nothing, order_bind) \
     /* Level 3. Expected deliveries; those about a whole reference go to every shard. */ \
     X(INVENTORY_DELIVERY_PUT, 110, delivery_change, delivery_put, CLIENT, ID(sku_id), \
       check_delivery_put, command_put_delivery, delivery_put) \

@@ -204,6 +204,7 @@ struct hold_row {
     struct slice reference;    /* behind the lines, and so is the channel */
     struct slice channel;
     struct slice prices;         /* owned; prices.h */
+    struct slice details;        /* owned; order_details.h */
     struct order_step *step;     /* NULL: none is under way */
     struct sale_row *sale;       /* NULL: it has no buyer */
     int64_t kept_ms;             /* an ended hold: when it last changed; 0: not since */
@@ -217,10 +218,10 @@ struct hold_row *state_hold_find(const struct inventory *inventory,
 struct hold_row *state_hold_alloc(uint32_t line_count, struct slice reference,
                                   struct slice channel);
 /* Copies them; before the hold is linked. */
-void state_hold_price(struct hold_row *hold, struct slice prices);
-/* The same, in place of those of a linked hold. */
-void state_hold_reprice(struct inventory *inventory, struct hold_row *hold,
-                        struct slice prices);
+void state_hold_price(struct hold_row *hold, struct slice prices, struct slice details);
+/* Replaces the prices or the details of a linked hold with a copy of the bytes. */
+void state_hold_replace(struct inventory *inventory, struct slice *owned,
+                        struct slice bytes);
 /* Into the map, the owner's list and, if HELD, the heaps. */
 void state_hold_link(struct inventory *inventory, struct hold_row *hold);
 /* Moves it within the heaps. */
@@ -258,7 +259,8 @@ static inline bool hold_staged(const struct hold_row *hold)
 /* Nobody is told of it: not decided yet, or decided against. */
 static inline bool state_hold_hidden(const struct hold_row *hold)
 {
-    return state_hold_told(hold) >= HOLD_STATE_TENTATIVE || hold_staged(hold);
+    return state_hold_told(hold) >= HOLD_STATE_TENTATIVE || hold_staged(hold) ||
+           hold->line_count == 0;
 }
 /* A step decides what becomes of it: nothing else may, not even its expiry. */
 static inline bool hold_busy(const struct hold_row *hold)
@@ -324,12 +326,15 @@ bool kit_group_has(const struct hold_row *hold, const struct kit_group *group,
 /* The counters of a kit's line, from those of its parts. */
 void kit_measure(const struct hold_row *hold, uint32_t kit,
                  struct inventory_hold_line *out);
-/* After the parts' lines have shipped, cancelled or returned units. */
-void kit_follow(struct hold_row *hold);
+/* After the parts' lines have shipped, cancelled or returned units.
+ * With `by_parts` (level 4), a kit that lacks a cancelled part still ships and comes back. */
+void kit_follow(struct hold_row *hold, bool by_parts);
 /* So many more kits are sold in a partial commit. */
 void kit_sell(struct hold_row *hold, uint32_t kit, int64_t count);
 /* What a refusal's `line` is for a part of the kit that the caller knows as line `asked`. */
 uint32_t kit_blame_line(uint32_t asked, int64_t per_kit);
+/* Returns `asked` again. */
+uint32_t kit_blamed_line(uint32_t line);
 /* Turns the refusal of such parts into that of their kits. */
 void kit_blame(struct inventory_outcome *out);
 /* The same for a refusal that names these lines by their index. */
@@ -421,6 +426,7 @@ struct hold_moved {
     struct hold_row *hold;
     struct part_row *part;
     bool allow_backorder;
+    bool fact; /* it has been sold, so safety stock and allotments do not make it wait */
     int64_t left; /* of the line, open after units of it have ended */
     /* FULFIL */
     bool deducted; /* from on_hand already, by another system */
@@ -576,7 +582,8 @@ void hold_part_take(struct inventory *inventory, enum inventory_command_kind kin
 /* Commits what the message's lines name; without lines, all. */
 void hold_part_commit(struct inventory *inventory, struct part_row *part,
                       const struct inventory_hold_message *message);
-/* Adds a line whose units are in the level already; makes the part in `state` if need be. */
+/* Adds a line whose units are in the level already; makes the part in `state` if need be. A line without
+ * units is added only if the part lacks it. */
 void hold_part_append(struct inventory *inventory,
                       const struct inventory_hold_message *message, enum hold_state state,
                       const struct part_line *line);

@@ -39,9 +39,10 @@ struct part_row;
     X(FULFILLED,      FULFILLED,   true,  TO(COMMITTED)) \
     X(CANCELLED,      CANCELLED,   true,  TO(COMMITTED)) \
     /* A late commit reserves the units again (hold_retake.c). Callers see EXPIRED until it is decided. */ \
-    X(EXPIRED,        EXPIRED,     false, TO(RETAKING)) \
+    X(EXPIRED,        EXPIRED,     true,  TO(RETAKING) | TO(COMMITTED)) \
     X(RETAKING,       TENTATIVE,   false, TO(COMMITTED) | TO(EXPIRED)) \
-    X(RELEASED,       RELEASED,    false, 0) \
+    /* A recorded order takes over a released or expired hold, whether or not the units are there. */ \
+    X(RELEASED,       RELEASED,    true,  TO(COMMITTED)) \
     X(ABORTED,        ABORTED,     false, 0)
 /* clang-format on */
 

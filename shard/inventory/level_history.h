@@ -40,6 +40,14 @@ struct level_history {
     uint8_t bytes[];
 };
 
+/* Which values include an earlier change, while a command is applied. */
+enum level_cover {
+    COVER_DATED,
+    /* Level 4, for recorded orders, which may be years old: an undated value was true at its log time. */
+    COVER_ANY_VALUE,
+    COVER_ALWAYS, /* the caller says that the level includes the change */
+};
+
 /* Does a dated value of the bucket include a change that occurred then? `level` may be NULL. */
 bool level_history_covers(const struct inventory *inventory,
                           const struct level_row *level, enum stock_bucket bucket,

@@ -25,6 +25,7 @@
 #include "shard/base/encode.h"
 #include "shard/inventory/allot.h"
 #include "shard/inventory/hold.h"
+#include "shard/inventory/order_statement.h"
 
 struct location_row;
 
@@ -118,6 +119,11 @@ struct order_step {
     enum order_phase phase;
     int64_t due_ms; /* of PREPARE */
     uint32_t lines_max;
+    /* Level 4. */
+    bool even_exchange;
+    struct slice statement; /* of a recorded order: what each of its lines becomes */
+    const struct order_details
+        *details; /* while the items are made; NULL below that level */
     struct hold_waiter ask;
     struct order_peer *peers;
     uint32_t peer_count;
@@ -144,6 +150,11 @@ static inline bool order_item_adds(const struct inventory_order_item *item)
 {
     return item->action == ORDER_ADD || item->action == ORDER_ADOPT ||
            item->action == ORDER_RESTORE;
+}
+
+static inline bool order_item_opens(const struct inventory_order_item *item)
+{
+    return item->action == ORDER_SELL || item->action == ORDER_REOPEN;
 }
 
 static inline bool order_returns(enum order_action action)
@@ -228,6 +239,14 @@ void backorder_fill(struct inventory *inventory);
 void backorder_announce(struct inventory *inventory, const struct hold_row *hold);
 
 /* --- order.c: requests -------------------------------------------------------------------- */
+struct order_step order_step_of(const struct inventory *inventory, struct hold_row *hold,
+                                int64_t prepare_ms, size_t items_max,
+                                struct arena *arena);
+/* Removes the serial numbers of the next `count` units, and returns them. */
+struct slice order_serials_take(struct slice *serials, int64_t count);
+/* Before all open units are cancelled without a step: refunds them in `out`. */
+void order_refund_open(struct inventory *inventory, struct hold_row *hold,
+                       struct arena *arena, struct inventory_outcome *out);
 void order_change(struct inventory *inventory, const struct inventory_order *command,
                   struct arena *arena, struct inventory_outcome *out);
 void order_merge(struct inventory *inventory, const struct inventory_order *command,
@@ -244,7 +263,7 @@ void order_confirm(struct inventory *inventory, struct hold_row *hold, int64_t p
 /* Does a shard have anything to do for it? Lines of untracked SKUs have no location. */
 static inline bool order_item_stocked(const struct inventory_order_item *item)
 {
-    return item->action == ORDER_ADD ||
+    return item->action == ORDER_ADD || item->fact ||
            (item->location_id.size > 0 && item->action != ORDER_UNSHIP &&
             item->action != ORDER_RETURN_LOST);
 }
@@ -271,6 +290,10 @@ void order_step_begin(struct inventory *inventory, struct order_step *step,
 void order_step_take(struct inventory *inventory,
                      const struct inventory_hold_message *message, struct arena *arena,
                      struct inventory_outcome *out);
+/* A hold that has ended is COMMITTED. Its lines now count what its state implied. */
+void order_reopen(struct inventory *inventory, struct hold_row *hold);
+/* Ends a committed hold that has no open units, and returns whether it did. */
+bool order_end_if_done(struct inventory *inventory, struct hold_row *hold);
 void order_step_overdue(struct inventory *inventory, struct hold_row *hold);
 /* Sends the present phase at once. */
 /* NULL: the key takes no part. */
@@ -290,6 +313,54 @@ struct order_step *order_peer_find(const struct inventory *inventory, uint64_t i
                                    uint64_t key);
 /* Into the shard's state, with its reservations or its lock. False: the donor is not there. */
 bool order_peer_link(struct inventory *inventory, struct order_step *step);
+
+/* --- order_details.c ------------------------------------------------------------------------- */
+struct sku_prices {
+    struct inventory_money list;
+    struct inventory_money cost;
+};
+/* Without currencies if the SKU is not on this shard. */
+struct sku_prices sku_prices_of(const struct inventory *inventory, uint64_t sku_hash);
+/* order_details_of, for a row. */
+void hold_details_open(const struct hold_row *hold, struct arena *arena,
+                       struct order_details *out);
+void hold_details_store(struct inventory *inventory, struct hold_row *hold,
+                        const struct order_details *details, struct arena *arena);
+/* order_money_follow, which also stores the details. */
+struct inventory_money hold_details_follow(struct inventory *inventory,
+                                           struct hold_row *hold,
+                                           struct order_details *details,
+                                           const struct order_change *change,
+                                           struct arena *arena);
+/* Sold lines keep the list price and the cost of that day: those on this shard, and those of a participant. */
+void hold_details_note_prices(struct inventory *inventory, struct hold_row *hold,
+                              uint32_t first);
+void hold_details_hear(struct inventory *inventory, struct hold_row *hold,
+                       const struct inventory_hold_message *message);
+
+/* --- order_record.c, order_key.c, order_fact.c: recorded orders -------------------------------- */
+void order_record(struct inventory *inventory, const struct inventory_order *command,
+                  struct arena *arena, struct inventory_outcome *out);
+/* Carries out a step that has a statement. */
+void order_record_apply(struct inventory *inventory, const struct order_step *step);
+/* Whether a loaded step can be carried out on this hold. */
+bool order_record_fits(struct order_step *step, const struct hold_row *hold);
+void order_bind(struct inventory *inventory, const struct inventory_order_bind *command,
+                struct arena *arena, struct inventory_outcome *out);
+/* Leaves a value in the idempotency window, under requests_tombstone_id(id, mark). */
+void order_mark(struct inventory *inventory, struct inventory_hold_id id, uint64_t mark,
+                struct slice value);
+/* order_items_check for facts. It gives the items of new lines their locations. */
+bool order_facts_check(struct inventory *inventory, struct order_step *step,
+                       struct inventory_outcome *out);
+/* Makes the item's level if need be. NULL: it has no stock on this shard. */
+struct level_row *order_fact_level(struct inventory *inventory,
+                                   const struct inventory_order_item *item);
+/* Adds the units of SELL, or those that REOPEN has put back, to their line. */
+void order_fact_open(struct inventory *inventory, const struct inventory_order_item *item,
+                     struct hold_moved line);
+void order_fact_unreturn(struct inventory *inventory, const struct order_step *step,
+                         const struct inventory_order_item *item);
 
 /* --- order_archive.c: shipped orders that have left memory ----------------------------------- */
 /* `out_copy` may be NULL. Reads the store. */

@@ -128,7 +128,7 @@ struct inventory_outcome {
     struct inventory_count_totals count;
     struct inventory_delivery delivery;
     int64_t delivery_units;        /* received or cancelled */
-    struct inventory_money refund; /* level 3; of a return from an order with totals */
+    struct inventory_money refund; /* of a return or, from level 4 on, a cancellation */
     /* A replay restores id, state, times and what was granted; the rest of a hold, a SKU
      * or a location is filled from the row as it is now, if it still stands. */
     struct inventory_hold hold;

@@ -146,6 +146,8 @@ bool prices_find_totals(struct slice prices, struct price_item *out_line);
 
 /* --- order_value.c: what the units of a hold cost ------------------------------------------- */
 
+/* The kept units of one line. */
+int64_t price_line_kept(const struct inventory_hold *hold, uint32_t line);
 struct price_units price_units_of(const struct inventory_hold *hold, struct slice sku_id);
 /* Of all units of the SKU, those of the item's line or piece. */
 struct price_units price_item_units(const struct price_item *item,

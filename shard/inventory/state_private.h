@@ -54,6 +54,7 @@ enum row_kind {
     ROW_DELIVERY = 20,   /* the SKU; delivery/delivery_table.c */
     ROW_HOLD_PART = 60,  /* the SKU; id = be64(anchor) be64(unique) of the hold */
     ROW_ORDER_STEP = 61, /* the participant's key; id = be64(step): a prepared step */
+    ROW_ORDER_KEY = 62,  /* the key; order/order_key.c */
     ROW_REDEMPTION = 65, /* the promotion; price/redemption_table.c */
     ROW_REDEMPTION_COUNT = 64,   /* likewise */
     ROW_REDEMPTION_ARCHIVE = 67, /* the shard; price/redemption_archive.c */
@@ -271,7 +272,8 @@ struct apply_context {
     enum inventory_command_kind kind;
     struct hash128 request_id;
     const struct inventory_identity *identity; /* of the request; NULL: none */
-    struct ledger_block *block;                /* NULL until there is something for it */
+    enum level_cover cover;
+    struct ledger_block *block; /* NULL until there is something for it */
 };
 
 struct inventory {

@@ -158,6 +158,13 @@ enum hold_state {
     HOLD_STATE_ABORTED = 8,
 };
 
+/* A hold in one of these states is an order. */
+static inline bool hold_state_sold(enum hold_state state)
+{
+    return state == HOLD_STATE_COMMITTED || state == HOLD_STATE_FULFILLED ||
+           state == HOLD_STATE_CANCELLED;
+}
+
 enum hold_mode {
     HOLD_MODE_ALL_OR_NOTHING = 1,
     HOLD_MODE_BEST_EFFORT = 2,
@@ -249,7 +256,8 @@ struct inventory_hold {
     bool allow_preorder;
     bool has_buyer;
     uint8_t buyer_bucket;
-    struct slice prices; /* prices.h; empty: it was created without a quote */
+    struct slice prices;  /* prices.h; empty: it was created without a quote */
+    struct slice details; /* level 4; order_details.h */
 };
 
 /* What became of a hold; all but EXTENDED name the state that it has since. */
@@ -270,7 +278,9 @@ enum inventory_hold_event_kind {
     HOLD_EVENT_BACKORDER_CHANGED = 12,
     HOLD_EVENT_MOVED = 13,
     HOLD_EVENT_SHIPMENT_UNDONE = 14, /* it is COMMITTED, even if it had ended */
-    HOLD_EVENT_LAST = HOLD_EVENT_SHIPMENT_UNDONE,
+    HOLD_EVENT_RECORDED =
+        15, /* level 4: a statement has changed an order, and may have reopened it */
+    HOLD_EVENT_LAST = HOLD_EVENT_RECORDED,
 };
 
 /* Where a movement stands: unique, growing within a shard. {0, 0, 0} means none. */

@@ -162,7 +162,7 @@ CODEC(hold_create, HoldCreate, struct inventory_hold_create,
     (NUMBER, prepare_ms) (NUMBER, best_effort_spans) (NUMBER, uncountable_is_short)
     (BYTES, prices) (BYTES, buyer) (NUMBER, quote_expire_ms) (NUMBER, allow_split)
     (NUMBER, fewest_parcels) (NUMBER, allow_preorder) (BYTES, preferred) (NUMBER, parallel_commit)
-    (BYTES, unavailable) NEAR_ROWS)
+    (BYTES, unavailable) (BYTES, details) NEAR_ROWS)
 
 CODEC(hold_change, HoldChange, struct inventory_hold_change,
     (MESSAGE, hold_id, hold_id, command_hold_id)
@@ -173,14 +173,17 @@ CODEC(hold_change, HoldChange, struct inventory_hold_change,
 CODEC(order_item, OrderItem, struct inventory_order_item,
     (ENUM, action) (BYTES, sku_id) (BYTES, location_id) (BYTES, to_location_id) (NUMBER, quantity)
     (NUMBER, line) (NUMBER, origin) (NUMBER, asked) (ENUM, kit_role) (NUMBER, occurred_ms)
-    (NUMBER, on_hand_stays) TRACE_ROWS)
+    (NUMBER, on_hand_stays) (NUMBER, line_id) (BYTES, reference) (NUMBER, fact) TRACE_ROWS)
 
 CODEC(order, Order, struct inventory_order,
     (HOLD_ID, hold, hold_id) (HOLD_ID, donor, donor)
     (LIST, items, items, item_count, INVENTORY_ORDER_ITEMS_MAX, order_item)
     (NUMBER, close_all) (NUMBER, lines_max) (NUMBER, prepare_ms) (BYTES, copy)
     (ENUM, all) (BYTES, to_location_id) (NUMBER, occurred_ms) (NUMBER, on_hand_stays)
-    (BYTES, prices) (NUMBER, quote_expire_ms) NEAR_ROWS)
+    (BYTES, prices) (NUMBER, quote_expire_ms) (NUMBER, even_exchange) (BYTES, statement) NEAR_ROWS)
+
+CODEC(order_bind, OrderBind, struct inventory_order_bind,
+    (MESSAGE, key, key, command_hold_id) (MESSAGE, hold_id, hold_id, command_hold_id) (NUMBER, read_ms))
 
 CODEC(hold_message_line, HoldMessageLine, struct inventory_message_line,
     (NUMBER, place) (BYTES, location_id) (NUMBER, quantity) (NUMBER, backordered) (NUMBER, missing))
@@ -199,6 +202,7 @@ CODEC(hold_message, HoldMessage, struct inventory_hold_message,
     (LIST, items, items, item_count, INVENTORY_ORDER_ITEMS_MAX, order_item)
     (NUMBERS, replaces, replaces, replace_count, INVENTORY_REPLACES_MAX)
     (OPTIONAL, list_price, list_price, command_money, in->list_price.currency[0] != '\0')
+    (OPTIONAL, cost, cost, command_money, in->cost.currency[0] != '\0')
     (OPTIONAL, recall, recall, redemption_recall, in->recall.step != RECALL_NONE)
     (BYTES, buyer) (NUMBER, named_ms) (NUMBER, allow_preorder) (BYTES, preferred) (NUMBER, kit) (NUMBER, striped)
     (NUMBER, ready_ms) (NUMBER, lapse_ms) (NUMBER, expire_by_ms) (NUMBER, staged)

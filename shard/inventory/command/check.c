@@ -340,7 +340,8 @@ static bool check_create(const struct inventory_hold_create *command,
         return false;
     }
     if (!check_level_2(command->allow_split, "allow_split", fault) ||
-        !check_prices(command, fault)) {
+        !check_prices(command, fault) ||
+        (command->details.size > 0 && !check_details(command, fault))) {
         return false;
     }
     if (command->allow_split &&

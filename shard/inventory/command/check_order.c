@@ -46,6 +46,12 @@ bool check_level_2(bool used, const char *path, struct check_fault *fault)
            check_refuse(fault, INVENTORY_FIELD_OTHER, path, "needs feature level 2");
 }
 
+static bool check_level_4(bool used, const char *path, struct check_fault *fault)
+{
+    return !used || fault->feature_level >= FEATURE_LEVEL_4 ||
+           check_refuse(fault, INVENTORY_FIELD_OTHER, path, "needs feature level 4");
+}
+
 bool check_trace(const struct inventory_trace *trace, int64_t units,
                  struct check_fault *fault)
 {
@@ -74,9 +80,9 @@ static bool check_item(const struct inventory_order_item *item, bool between_sha
                        struct check_fault *fault)
 {
     bool internal = item->action == ORDER_CONFIRM || item->action == ORDER_ADOPT ||
-                    item->action == ORDER_RESTORE;
+                    item->action >= ORDER_RESTORE || item->fact;
     if (item->action < ORDER_SHIP || item->action > ORDER_ACTION_LAST ||
-        (internal && !between_shards)) {
+        (internal && !between_shards) || (item->action > ORDER_RESTORE && !item->fact)) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "lines", "unknown action");
     }
     if (item->action > ORDER_ADOPT && !between_shards && !check_level_3("lines", fault)) {
@@ -90,11 +96,19 @@ static bool check_item(const struct inventory_order_item *item, bool between_sha
         return check_refuse(fault, INVENTORY_FIELD_LOCATION_ID, "location_id",
                             "not an id");
     }
-    if (item->quantity < (item->action == ORDER_CONFIRM ? 0 : 1)) {
+    if (item->quantity <
+        (item->action == ORDER_CONFIRM || item->action == ORDER_SELL ? 0 : 1)) {
         return check_refuse(fault, INVENTORY_FIELD_QUANTITY, "quantity",
                             "must be above 0");
     }
-    return check_trace(&item->trace, item->quantity, fault);
+    if (!check_utf8(item->reference, INVENTORY_REFERENCE_BYTES_MAX)) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "reference",
+                            "not UTF-8, or above 128 bytes");
+    }
+    return check_level_4(!between_shards && item->line_id != 0, "line_id", fault) &&
+           check_level_4(!between_shards && item->reference.size > 0, "reference",
+                         fault) &&
+           check_trace(&item->trace, item->quantity, fault);
 }
 
 static bool check_items(const struct inventory_order_item *items, uint32_t count,
@@ -149,6 +163,21 @@ static bool check_edit_quote(const struct inventory_order *command,
                                    "exactly the units that are added"));
 }
 
+static bool check_even_exchange(const struct inventory_order *command,
+                                struct check_fault *fault)
+{
+    uint32_t added = 0, given_up = 0;
+    for (uint32_t i = 0; i < command->item_count; i++) {
+        added += command->items[i].action == ORDER_ADD;
+        given_up += command->items[i].action == ORDER_CANCEL ||
+                    order_returns(command->items[i].action);
+    }
+    return check_level_4(true, "even_exchange", fault) &&
+           ((added > 0 && given_up > 0 && command->prices.size == 0) ||
+            check_refuse(fault, INVENTORY_FIELD_OTHER, "even_exchange",
+                         "needs units to give up, units to add, and no quote_token"));
+}
+
 bool check_order(const struct inventory_order *command, struct check_fault *fault)
 {
     if ((command->item_count > 0) + command->close_all + (command->all != 0) != 1 ||
@@ -170,7 +199,47 @@ bool check_order(const struct inventory_order *command, struct check_fault *faul
            (command->all == 0 || check_level_3("lines", fault)) &&
            (!command->on_hand_stays || check_level_3("already_on_hand", fault)) &&
            check_items(command->items, command->item_count, false, fault) &&
+           (!command->even_exchange || check_even_exchange(command, fault)) &&
            check_edit_quote(command, fault);
+}
+
+bool check_details(const struct inventory_hold_create *command, struct check_fault *fault)
+{
+    struct order_details details;
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    bool valid =
+        order_details_load(command->details, command->line_count, &arena, &details) &&
+        !details.recorded && !details.valued;
+    arena_close(&arena);
+    return check_level_4(true, "lines.reference", fault) &&
+           (valid || check_refuse(fault, INVENTORY_FIELD_OTHER, "lines", "malformed"));
+}
+
+bool check_record(const struct inventory_order *command, struct check_fault *fault)
+{
+    struct order_statement statement;
+    struct sale_buyer buyer;
+    struct problem problem;
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    bool valid =
+        order_id_given(command->hold_id) &&
+        order_statement_decode(command->statement, &arena, &statement) == STATUS_OK &&
+        order_statement_check(&statement, &problem) == STATUS_OK &&
+        check_utf8(statement.reference, INVENTORY_REFERENCE_BYTES_MAX) &&
+        check_utf8(statement.channel, INVENTORY_ID_BYTES_MAX) &&
+        (statement.buyer.size == 0 || sale_buyer_decode(statement.buyer, &buyer));
+    arena_close(&arena);
+    return check_level_4(true, "order", fault) &&
+           (valid || check_refuse(fault, INVENTORY_FIELD_OTHER, "order", "malformed"));
+}
+
+bool check_bind(const struct inventory_order_bind *command, struct check_fault *fault)
+{
+    return check_level_4(true, "order", fault) &&
+           (order_id_given(command->hold_id) ||
+            check_refuse(fault, INVENTORY_FIELD_OTHER, "order", "malformed"));
 }
 
 bool check_merge(const struct inventory_order *command, struct check_fault *fault)

@@ -21,6 +21,10 @@ bool check_level_2(bool used, const char *path, struct check_fault *fault);
 bool check_trace(const struct inventory_trace *trace, int64_t units,
                  struct check_fault *fault);
 bool check_order(const struct inventory_order *command, struct check_fault *fault);
+bool check_details(const struct inventory_hold_create *command,
+                   struct check_fault *fault);
+bool check_record(const struct inventory_order *command, struct check_fault *fault);
+bool check_bind(const struct inventory_order_bind *command, struct check_fault *fault);
 bool check_merge(const struct inventory_order *command, struct check_fault *fault);
 bool check_step(const struct inventory_hold_message *message, struct check_fault *fault);
 

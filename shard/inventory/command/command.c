@@ -188,6 +188,7 @@ static void command_put_create(struct buffer *out,
         encode_bytes(out, command->prices);
     }
     buffer_append_slice(out, command->buyer);
+    buffer_append_slice(out, command->details);
 }
 
 static void command_put_change(struct buffer *out,
@@ -265,7 +266,13 @@ static void command_put_order(struct buffer *out, const struct inventory_order *
         encode_bytes(out, item->to_location_id);
         encode_zigzag(out, item->quantity);
         command_put_trace(out, &item->trace);
+        if (item->line_id != 0 || item->reference.size > 0 || command->even_exchange) {
+            encode_u8(out, UINT8_MAX - 2 - command->even_exchange); /* no action */
+            encode_varint(out, item->line_id);
+            encode_bytes(out, item->reference);
+        }
     }
+    buffer_append_slice(out, command->statement);
     if (command->all != 0) {
         encode_u8(out, (uint8_t)command->all);
         encode_bytes(out, command->to_location_id);

@@ -232,6 +232,7 @@ static void result_fill_hold(const struct inventory *inventory,
         hold->channel = arena_slice(arena, command->hold_create.channel);
         hold->allow_backorder = command->hold_create.allow_backorder;
         hold->prices = arena_slice(arena, command->hold_create.prices);
+        hold->details = arena_slice(arena, command->hold_create.details);
     } else if (row != NULL) {
         view_hold(row, arena, hold);
         if (command->kind == INVENTORY_HOLD_COMMIT ||

@@ -72,7 +72,7 @@ void hold_move(struct inventory *inventory, const struct hold_moved *moved,
         .reference = moved->reference,
         .hold_id = moved->id,
         .channel = moved->channel,
-        .keeps_allotments = moved->deducted || moved->occurred_ms > 0,
+        .keeps_allotments = moved->deducted || (moved->occurred_ms > 0 && !moved->fact),
         .occurred_ms = moved->occurred_ms,
         .trace = moved->trace,
     };
@@ -154,6 +154,9 @@ void hold_turn(struct inventory *inventory, struct hold_row *hold, enum hold_pha
     }
     hold_transition(inventory, hold, to);
     hold_move_lines(inventory, hold, reason);
+    if (to == HOLD_PHASE_COMMITTED) {
+        hold_details_note_prices(inventory, hold, 0);
+    }
     /* Watchers hear of an undecided hold only if it succeeds. */
     if (before == HOLD_STATE_TENTATIVE ? to == HOLD_PHASE_COMMITTED
                                        : hold->state != before) {
@@ -397,10 +400,11 @@ static void hold_carry_out(struct inventory *inventory, enum inventory_command_k
         hold_commit(inventory, hold, command, arena, out);
     } else if (kind == INVENTORY_HOLD_RELEASE) {
         hold_turn(inventory, hold, HOLD_PHASE_RELEASED, STOCK_REASON_RELEASE);
+    } else if (kind == INVENTORY_HOLD_CANCEL && !begun) {
+        order_refund_open(inventory, hold, arena, out);
+        hold_turn(inventory, hold, HOLD_PHASE_CANCELLED, STOCK_REASON_CANCEL);
     } else if (hold->home != NULL) {
         hold_home_carry_out(inventory, kind, hold, out);
-    } else if (kind == INVENTORY_HOLD_CANCEL) {
-        hold_turn(inventory, hold, HOLD_PHASE_CANCELLED, STOCK_REASON_CANCEL);
     } else if (hold_may_fulfil(hold, out)) {
         hold_turn(inventory, hold, HOLD_PHASE_FULFILLED, STOCK_REASON_FULFIL);
     }

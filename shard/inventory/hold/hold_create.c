@@ -529,7 +529,7 @@ static struct hold_row *hold_build(struct inventory *inventory,
 {
     struct hold_row *hold =
         state_hold_alloc(hold_placed_count(placed), command->reference, command->channel);
-    state_hold_price(hold, command->prices);
+    state_hold_price(hold, command->prices, command->details);
     bool spans = hold_price_promoted(hold);
     hold->id = hold_id_mint(inventory, command);
     hold->owner = state_owner_get(inventory, command->owner);

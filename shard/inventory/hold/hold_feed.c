@@ -62,7 +62,7 @@ WIRE_INLINE unsigned event_head_wire(struct wire *wire,
 {
     WIRE_BYTE(wire, *kind);
     flags |= wire_bit(hold->channel.size > 0, HOLD_EVENT_CHANNEL) |
-             wire_bit(hold->prices.size > 0, HOLD_EVENT_PRICES);
+             wire_bit(hold_has_money(hold), HOLD_EVENT_PRICES);
     flags = WIRE_FLAGS(wire, BYTE, flags, {HOLD_EVENT_BUYER, &hold->has_buyer},
                        {HOLD_EVENT_BACKORDER, &hold->allow_backorder},
                        {HOLD_EVENT_PREORDER, &hold->allow_preorder});
@@ -81,7 +81,7 @@ WIRE_INLINE unsigned event_head_wire(struct wire *wire,
         wire_slice(wire, &hold->channel);
     }
     if (flags & HOLD_EVENT_PRICES) {
-        wire_slice(wire, &hold->prices);
+        hold_money_wire(wire, hold);
     }
     if (hold->has_buyer) {
         wire_u8(wire, &hold->buyer_bucket);
@@ -207,7 +207,8 @@ void hold_tell(struct inventory *inventory, const struct hold_row *hold,
     struct buffer *out = &ledger_block_open(inventory)->holds;
     bool sold = hold->sale != NULL && (hold->state == HOLD_STATE_FULFILLED ||
                                        hold->state == HOLD_STATE_CANCELLED);
-    bool counted = kind > HOLD_EVENT_CANCELLED || hold->prices.size > 0 || sold,
+    bool counted = kind > HOLD_EVENT_CANCELLED || hold->prices.size > 0 ||
+                   hold->details.size > 0 || sold,
          shipped = false;
     if (out->size == 0) {
         hold_events_begin(out, inventory->log_ms);
@@ -219,7 +220,8 @@ void hold_tell(struct inventory *inventory, const struct hold_row *hold,
         shipped = shipped || inventory_line_shipped(&line) > 0;
     }
     /* For order_archive.c. A cancelled order may have ended before, with a shipment undone since. */
-    bool cancelled = kind == HOLD_EVENT_CANCELLED && state_level_3(inventory);
+    bool cancelled = (kind == HOLD_EVENT_CANCELLED && state_level_3(inventory)) ||
+                     kind == HOLD_EVENT_RECORDED;
     if ((shipped || sold || cancelled) && hold->end_ms != 0) {
         ledger_index_add(inventory, ledger_term_of_order(inventory, hold->id));
     }
@@ -308,6 +310,7 @@ void hold_event_copy(const struct inventory_hold_event *event, struct arena *are
     out->hold.reference = arena_slice(arena, hold->reference);
     out->hold.channel = arena_slice(arena, hold->channel);
     out->hold.prices = arena_slice(arena, hold->prices);
+    out->hold.details = arena_slice(arena, hold->details);
     out->hold.lines = lines;
     out->hold.line_count = lines != NULL ? hold->line_count : 0;
     for (uint32_t i = 0; i < out->hold.line_count; i++) {
@@ -569,7 +572,8 @@ static bool hold_follows(enum hold_state before, enum inventory_hold_event_kind 
     if (kind == HOLD_EVENT_BACKORDER_CHANGED) {
         return before == HOLD_STATE_HELD || before == HOLD_STATE_COMMITTED;
     }
-    if (kind == HOLD_EVENT_RETURNED || kind == HOLD_EVENT_SHIPMENT_UNDONE) {
+    if (kind == HOLD_EVENT_RETURNED || kind == HOLD_EVENT_SHIPMENT_UNDONE ||
+        kind == HOLD_EVENT_RECORDED) {
         return before == HOLD_STATE_COMMITTED || before == HOLD_STATE_FULFILLED ||
                before == HOLD_STATE_CANCELLED;
     }
@@ -599,11 +603,14 @@ static enum status hold_audit_row(void *context, const struct key_order *key,
         struct map_node *node =
             map_find(&audit->told, hash, hold_told_equal, &event.hold.hold_id);
         struct hold_told *told;
+        bool recorded = event.kind == HOLD_EVENT_COMMITTED &&
+                        order_details_head(event.hold.details).recorded;
         if (node != NULL) {
             told = CONTAINER_OF(node, struct hold_told, node);
-            audit->wrong += !hold_follows(told->state, event.kind);
+            audit->wrong += recorded ? hold_state_sold(told->state)
+                                     : !hold_follows(told->state, event.kind);
         } else {
-            audit->wrong += event.kind != HOLD_EVENT_CREATED &&
+            audit->wrong += event.kind != HOLD_EVENT_CREATED && !recorded &&
                             event.hold.create_ms >= audit->begin_ms;
             told = arena_zalloc(&audit->arena, sizeof *told);
             told->id = event.hold.hold_id;
@@ -622,7 +629,7 @@ static void hold_audit_state(struct hold_audit *audit, const struct hold_row *ho
         map_find(&audit->told, hash_mix(hold->id.unique), hold_told_equal, &hold->id);
     struct inventory_hold view;
     if (state_hold_hidden(hold)) {
-        audit->wrong += node != NULL;
+        audit->wrong += node != NULL && hold->line_count > 0;
         return;
     }
     view_hold(hold, &audit->scratch, &view);

@@ -584,6 +584,7 @@ static void home_ack(struct inventory *inventory, struct hold_row *hold,
         return;
     }
     share->acked = message->version;
+    hold_details_hear(inventory, hold, message);
     if (message->code != 0 && share->acked == home->version &&
         hold->state == HOLD_STATE_COMMITTED && !home->own_fulfilled &&
         state_level_3(inventory)) {

@@ -29,7 +29,7 @@ bool kit_group_next(const struct hold_row *hold, uint32_t kit, struct kit_group 
                 units += hold->lines[i].quantity;
             }
         }
-        if (first) {
+        if (first && units > 0) {
             int64_t kits = hold->lines[kit].quantity;
             group->per_kit = kits > 0 && units >= kits ? level_clip(units / kits) : 1;
             return true;
@@ -80,12 +80,34 @@ void kit_measure(const struct hold_row *hold, uint32_t kit,
     kit_count_all(&out->shipped, granted - out->cancelled, 1);
 }
 
-void kit_follow(struct hold_row *hold)
+/* A kit is cancelled once all of it is, and has shipped or come back once the rest of it has. */
+static void kit_measure_by_parts(const struct hold_row *hold, uint32_t kit,
+                                 struct inventory_hold_line *out)
+{
+    out->shipped = out->returned = out->cancelled = hold->lines[kit].granted;
+    for (struct kit_group group = {0}; kit_group_next(hold, kit, &group);) {
+        wide shipped = 0, returned = 0, cancelled = 0;
+        for (uint32_t i = group.first; i < hold->line_count; i++) {
+            if (kit_group_has(hold, &group, i)) {
+                shipped += hold->lines[i].shipped;
+                returned += hold->lines[i].returned;
+                cancelled += hold->lines[i].cancelled;
+            }
+        }
+        kit_count_all(&out->cancelled, cancelled, group.per_kit);
+        kit_count_all(&out->shipped, shipped + cancelled, group.per_kit);
+        kit_count_all(&out->returned, returned + cancelled, group.per_kit);
+    }
+    out->shipped -= out->cancelled;
+    out->returned -= out->cancelled;
+}
+
+void kit_follow(struct hold_row *hold, bool by_parts)
 {
     for (uint32_t i = 0; i < hold->line_count; i++) {
         struct inventory_hold_line counted;
         if (hold->lines[i].kit_role == KIT_ROLE_KIT) {
-            kit_measure(hold, i, &counted);
+            (by_parts ? kit_measure_by_parts : kit_measure)(hold, i, &counted);
             hold->lines[i].shipped = counted.shipped;
             hold->lines[i].returned = counted.returned;
             hold->lines[i].cancelled = counted.cancelled;
@@ -113,6 +135,11 @@ void kit_sell(struct hold_row *hold, uint32_t kit, int64_t count)
 uint32_t kit_blame_line(uint32_t asked, int64_t per_kit)
 {
     return (uint32_t)per_kit << BLAME_SHIFT | asked;
+}
+
+uint32_t kit_blamed_line(uint32_t line)
+{
+    return line & ((1U << BLAME_SHIFT) - 1);
 }
 
 void kit_blame(struct inventory_outcome *out)

@@ -649,10 +649,15 @@ void hold_part_append(struct inventory *inventory,
         state_part_link(inventory, part);
         hold_ask_plan(inventory, part);
     }
+    for (uint32_t i = 0; line->quantity == 0 && i < part->line_count; i++) {
+        if (part->lines[i].place == line->place && part->lines[i].level == line->level) {
+            return;
+        }
+    }
     /* A recovery has lost the step that added a line in this place. That line moves to a place
      * which no hold has, where it is found as an orphan. */
     for (uint32_t i = 0; state_level_3(inventory) && i < part->line_count; i++) {
-        if (part->lines[i].place == line->place) {
+        if (part->lines[i].place == line->place && line->quantity > 0) {
             part->lines[i].place = INVENTORY_HOLD_LINES_MAX + i;
         }
     }

@@ -204,7 +204,7 @@ static bool retake_may(const struct hold_row *hold,
 {
     if (hold->home != NULL && command->prepare_ms <= 0) {
         outcome_refuse(out, STATUS_MULTI_SHARD_HOLD, INVENTORY_FIELD_HOLD_ID);
-    } else if (hold->home != NULL && !hold_home_settled(hold)) {
+    } else if (!hold_home_settled(hold)) {
         outcome_refuse(out, STATUS_STOCK_CONTENDED, INVENTORY_FIELD_HOLD_ID);
     }
     return out->status == STATUS_OK;

@@ -139,7 +139,7 @@ WIRE_INLINE void hold_row_wire(struct wire *wire, struct stored_hold *stored)
                            hold->state <=
                                (has_home ? HOLD_STATE_ABORTED : HOLD_STATE_CANCELLED));
     unsigned flags = wire_bit(stored->order.size > 0, HOLD_ORDER) |
-                     wire_bit(hold->prices.size > 0, HOLD_PRICES);
+                     wire_bit(hold_has_money(hold), HOLD_PRICES);
     flags = WIRE_FLAGS(wire, BYTE, flags, {HOLD_BACKORDER, &hold->allow_backorder},
                        {HOLD_PARTLY, &stored->partly});
     wire_require(wire, flags <= HOLD_FLAGS);
@@ -159,8 +159,8 @@ WIRE_INLINE void hold_row_wire(struct wire *wire, struct stored_hold *stored)
         wire_nonempty(wire, &stored->order);
     }
     if (flags & HOLD_PRICES) {
-        wire_slice(wire, &hold->prices);
-        wire_require(wire, prices_valid(hold->prices));
+        hold_money_wire(wire, hold);
+        wire_require(wire, hold->prices.size == 0 || prices_valid(hold->prices));
     }
     if (has_home) {
         home_wire(wire, &stored->home, hold->line_count);

@@ -154,7 +154,7 @@ static int64_t backorder_beyond(const struct hold_moved *moved)
 {
     struct level_row *level = moved->level;
     int64_t absent = backorder_lacking(level_unpromised(level), moved->quantity);
-    if (!level_rules_3(level)) {
+    if (!level_rules_3(level) || (moved->fact && level_waiting(level) == 0)) {
         return absent;
     }
     int64_t beyond =

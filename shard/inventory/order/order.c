@@ -3,9 +3,8 @@
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/kit.h"
 
-static struct order_step order_step_of(const struct inventory *inventory,
-                                       struct hold_row *hold, int64_t prepare_ms,
-                                       size_t items_max, struct arena *arena)
+struct order_step order_step_of(const struct inventory *inventory, struct hold_row *hold,
+                                int64_t prepare_ms, size_t items_max, struct arena *arena)
 {
     struct order_step step = {
         .hold_id = hold->id,
@@ -108,8 +107,7 @@ static int64_t *order_source(struct order_room *room, enum order_action action,
     return order_withdraws(action) == first_pass ? &room->waiting : &room->ready;
 }
 
-/* The serial numbers of the next `count` units. */
-static struct slice order_serials_take(struct slice *serials, int64_t count)
+struct slice order_serials_take(struct slice *serials, int64_t count)
 {
     const struct slice all = *serials;
     for (; count > 0 && serials->size > 0; count--) {
@@ -191,15 +189,22 @@ static bool order_exceeds(uint32_t place, int64_t requested, int64_t available,
 
 /* The units of a part that go with the kits which were just taken from the kit's room. Some may have
  * shipped, come back or moved by themselves. */
-static int64_t order_part_units(const struct hold_row *hold,
+static int64_t order_part_units(const struct order_step *step,
                                 const struct order_room *rooms, uint32_t kit,
                                 const struct kit_group *group,
                                 const struct inventory_order_item *part)
 {
+    const struct hold_row *hold = step->hold;
     bool returns = order_returns(part->action);
     wide whole = (wide)rooms[kit].dealt * group->per_kit, have = 0;
     if (part->action == ORDER_CANCEL || part->action == ORDER_UNSHIP) {
-        return level_clip(whole);
+        /* From feature level 4 on, some may have been cancelled by themselves. */
+        wide alone = -(wide)hold->lines[kit].cancelled * group->per_kit;
+        for (uint32_t i = group->first; step->details != NULL && i < hold->line_count;
+             i++) {
+            alone += kit_group_has(hold, group, i) ? hold->lines[i].cancelled : 0;
+        }
+        return level_clip(alone <= 0 ? whole : alone < whole ? whole - alone : 0);
     }
     for (uint32_t i = group->first; i < hold->line_count; i++) {
         if (kit_group_has(hold, group, i) &&
@@ -230,7 +235,7 @@ static bool order_deal_kit(struct order_step *step, struct order_room *rooms,
         struct inventory_order_item part = *asked;
         part.sku_id = hold->lines[group.first].sku->node.id;
         part.asked = kit_blame_line(asked->asked, group.per_kit);
-        int64_t units = order_part_units(hold, rooms, kit, &group, &part), left = units;
+        int64_t units = order_part_units(step, rooms, kit, &group, &part), left = units;
         for (uint32_t turn = 0; turn < 2 * hold->line_count && left > 0; turn++) {
             uint32_t i = turn % hold->line_count;
             int64_t *source =
@@ -253,6 +258,41 @@ static bool order_deal_kit(struct order_step *step, struct order_room *rooms,
     return true;
 }
 
+/* A cancellation means a kit's part only if it means no line of its own, and never below feature level 4. */
+static void order_mark_meant(const struct order_step *step, struct order_room *rooms,
+                             const struct inventory_order_item *asked)
+{
+    const struct hold_row *hold = step->hold;
+    bool spares_parts = step->details == NULL;
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        rooms[i].dealt = 0;
+        rooms[i].meant =
+            order_means(asked, &hold->lines[i]) &&
+            (asked->line_id == 0 ||
+             (step->details != NULL && asked->line_id == step->details->lines[i].id));
+        spares_parts =
+            spares_parts || (rooms[i].meant && hold->lines[i].kit_role < KIT_ROLE_PART);
+    }
+    for (uint32_t i = 0;
+         spares_parts && asked->action == ORDER_CANCEL && i < hold->line_count; i++) {
+        rooms[i].meant = rooms[i].meant && hold->lines[i].kit_role < KIT_ROLE_PART;
+    }
+}
+
+/* Returns how many of the units the line cannot give. */
+static int64_t order_draw(struct order_room *room, enum order_action action,
+                          bool first_pass, int64_t units)
+{
+    int64_t *source = order_source(room, action, first_pass);
+    if (!room->meant || source == NULL || *source <= 0) {
+        return units;
+    }
+    const int64_t taken = units < *source ? units : *source;
+    *source -= taken;
+    room->dealt += taken;
+    return units - taken;
+}
+
 static bool order_deal(struct order_step *step, struct order_room *rooms,
                        const struct inventory_order_item *asked, uint32_t place,
                        struct inventory_outcome *out)
@@ -260,20 +300,19 @@ static bool order_deal(struct order_step *step, struct order_room *rooms,
     const struct hold_row *hold = step->hold;
     struct slice serials = asked->trace.serials;
     int64_t left = asked->quantity;
-    for (uint32_t i = 0; i < hold->line_count; i++) {
-        rooms[i].dealt = 0;
-        rooms[i].meant =
-            order_means(asked, &hold->lines[i]) &&
-            (asked->action != ORDER_CANCEL || hold->lines[i].kit_role < KIT_ROLE_PART);
-    }
-    for (uint32_t turn = 0; turn < 2 * hold->line_count; turn++) {
-        struct order_room *room = &rooms[turn % hold->line_count];
-        int64_t *source = order_source(room, asked->action, turn < hold->line_count);
-        if (room->meant && source != NULL && *source > 0) {
-            int64_t taken = left < *source ? left : *source;
-            *source -= taken;
-            room->dealt += taken;
-            left -= taken;
+    /* Of an order with totals, the units that were added last go back first. */
+    const bool refunds = step->details != NULL && step->details->minor_unit != 0 &&
+                         (asked->action == ORDER_CANCEL || order_returns(asked->action));
+    order_mark_meant(step, rooms, asked);
+    for (int pass = 0; pass < 2; pass++) {
+        for (uint32_t i = hold->line_count; refunds && i-- > 0;) {
+            if (step->details->lines[i].added &&
+                hold->lines[i].kit_role < KIT_ROLE_PART) {
+                left = order_draw(&rooms[i], asked->action, pass == 0, left);
+            }
+        }
+        for (uint32_t i = 0; i < hold->line_count; i++) {
+            left = order_draw(&rooms[i], asked->action, pass == 0, left);
         }
     }
     if (left > 0) {
@@ -332,7 +371,8 @@ static bool order_deal_all(struct order_step *step, const struct inventory_order
                                              .location_id = asked->location_id,
                                              .quantity = asked->quantity,
                                              .asked = i,
-                                             .kit_role = asked->kit_role};
+                                             .kit_role = asked->kit_role,
+                                             .reference = asked->reference};
         if (asked->kit_role >= KIT_ROLE_PART) {
             uint32_t kit = asked->kit_role - (uint32_t)KIT_ROLE_PART;
             added.kit_role = (uint16_t)(KIT_ROLE_PART + lines[kit]);
@@ -427,6 +467,12 @@ void order_change(struct inventory *inventory, const struct inventory_order *com
     }
     struct order_step step = order_step_of(inventory, hold, command->prepare_ms,
                                            order_items_max(hold, command), arena);
+    struct order_details details;
+    if (state_level_4(inventory)) {
+        hold_details_open(hold, arena, &details);
+        step.details = &details;
+    }
+    step.even_exchange = command->even_exchange;
     step.near = command->near;
     step.occurred_ms = command->occurred_ms;
     step.on_hand_stays = command->on_hand_stays;
@@ -473,4 +519,92 @@ void order_merge(struct inventory *inventory, const struct inventory_order *comm
     }
     view_hold(hold, arena, &out->hold);
     out->has_hold = true;
+}
+
+/* --- Refunds without a step ------------------------------------------------------------------ */
+
+static void order_cancel_open(struct order_step *step)
+{
+    for (uint32_t i = 0; i < step->hold->line_count; i++) {
+        const struct hold_line_row *line = &step->hold->lines[i];
+        if (hold_line_open(line) > 0 && line->kit_role != KIT_ROLE_KIT) {
+            (void)order_item_put(step, ORDER_CANCEL, i, hold_line_open(line));
+        }
+    }
+}
+
+void order_refund_open(struct inventory *inventory, struct hold_row *hold,
+                       struct arena *arena, struct inventory_outcome *out)
+{
+    struct order_details details;
+    if (!state_level_4(inventory) ||
+        (hold->prices.size == 0 && !order_details_head(hold->details).valued)) {
+        return;
+    }
+    struct order_step step = order_step_of(inventory, hold, 0, hold->line_count, arena);
+    order_cancel_open(&step);
+    hold_details_open(hold, arena, &details);
+    out->refund = hold_details_follow(
+        inventory, hold, &details,
+        &(struct order_change){.items = step.items, .item_count = step.item_count},
+        arena);
+}
+
+/* A row that has only the counts of the order, as if all its lines were on other shards. */
+static struct hold_row *order_row_of(const struct inventory_hold *view,
+                                     struct arena *arena)
+{
+    struct hold_row *row =
+        arena_zalloc(arena, sizeof *row + view->line_count * sizeof *row->lines);
+    struct sku_row *skus = arena_zalloc(arena, (view->line_count + 1) * sizeof *skus);
+    *row = (struct hold_row){
+        .state = view->state, .lines = row->first_lines, .line_count = view->line_count};
+    for (uint32_t i = 0; i < view->line_count; i++) {
+        const struct inventory_hold_line *line = &view->lines[i];
+        skus[i].node.id = line->sku_id;
+        row->lines[i] = (struct hold_line_row){
+            .sku = &skus[i],
+            .remote = true,
+            .kit_role = line->kit_role,
+            .location = line->location_id,
+            .quantity = line->quantity,
+            .granted = line->granted,
+            .shipped = inventory_line_shipped(line),
+            .cancelled = inventory_line_cancelled(line, view->state),
+            .returned = line->returned,
+            .backordered = line->backordered};
+    }
+    return row;
+}
+
+void order_preview(const struct inventory_hold *hold,
+                   const struct inventory_order *command, struct arena *arena,
+                   struct inventory_outcome *out)
+{
+    struct order_details details;
+    struct order_step step = {.hold = order_row_of(hold, arena), .details = &details};
+    *out =
+        (struct inventory_outcome){.status = STATUS_OK, .has_hold = true, .hold = *hold};
+    if (hold->state != HOLD_STATE_COMMITTED &&
+        !(hold_state_sold(hold->state) && order_only_returns(command))) {
+        outcome_refuse(out,
+                       hold_verdict(hold->state == HOLD_STATE_HELD
+                                        ? INVENTORY_HOLD_CANCEL
+                                        : INVENTORY_HOLD_EXTEND,
+                                    hold->state),
+                       INVENTORY_FIELD_HOLD_ID);
+        return;
+    }
+    order_details_of(hold, arena, &details);
+    step.items = arena_alloc(arena, (order_items_max(step.hold, command) + 1) *
+                                        sizeof *step.items);
+    if (command->item_count == 0) {
+        order_cancel_open(&step);
+    }
+    if (order_deal_all(&step, command, arena, out)) {
+        out->refund = order_money_follow(
+            &details, hold,
+            &(struct order_change){.items = step.items, .item_count = step.item_count},
+            arena);
+    }
 }

@@ -142,7 +142,7 @@ static struct hold_row *archive_build(struct inventory *inventory,
     hold->state = from->state;
     hold->allow_backorder = from->allow_backorder;
     hold->allow_preorder = from->allow_preorder;
-    state_hold_price(hold, from->prices);
+    state_hold_price(hold, from->prices, from->details);
     for (uint32_t i = 0; i < from->line_count; i++) {
         struct hold_line_row *line = &hold->lines[i];
         state_line_bind(inventory, line, from->lines[i].sku_id,

@@ -10,10 +10,15 @@ struct item_rows {
         *level; /* for a return, where the units arrive; NULL if never written */
 };
 
+static bool item_unships(const struct inventory_order_item *item)
+{
+    return item->action == ORDER_RESTORE || item->action == ORDER_REOPEN;
+}
+
 /* Do units come onto the shelf? */
 static bool item_returns(const struct inventory_order_item *item)
 {
-    return order_returns(item->action) || item->action == ORDER_RESTORE;
+    return order_returns(item->action) || item_unships(item);
 }
 
 static struct slice item_location(const struct inventory_order_item *item)
@@ -255,6 +260,9 @@ static bool items_check_stock(const struct inventory *inventory,
 bool order_items_check(struct inventory *inventory, struct order_step *step,
                        struct arena *arena, struct inventory_outcome *out)
 {
+    if (step->item_count > 0 && step->items[0].fact) {
+        return order_facts_check(inventory, step, out);
+    }
     for (uint32_t i = 0; i < step->item_count; i++) {
         const struct inventory_order_item *item = &step->items[i];
         struct sku_row *sku = item_rows(inventory, item).sku;
@@ -283,7 +291,7 @@ void order_items_pin(struct inventory *inventory, const struct order_step *step,
             rows.sku->step_pins += sign;
             lots_pin(inventory, step, item, sign);
         }
-        if (rows.level != NULL && item->action == ORDER_SHIP) {
+        if (rows.level != NULL && item->action == ORDER_SHIP && !item->fact) {
             level_orders_get(rows.level)->shipping += units;
         } else if (rows.level != NULL && item->action == ORDER_CONFIRM) {
             level_orders_get(rows.level)->confirming += units;
@@ -329,8 +337,7 @@ static void item_return(struct inventory *inventory, const struct order_step *st
         rows.sku, state_location_find(inventory, item_location(item)), rows.level};
     bool stays = item->action == ORDER_RESTORE && item->on_hand_stays;
     struct level_change change = {
-        .reason =
-            item->action == ORDER_RESTORE ? STOCK_REASON_UNSHIP : STOCK_REASON_RETURN,
+        .reason = item_unships(item) ? STOCK_REASON_UNSHIP : STOCK_REASON_RETURN,
         .occurred_ms = item->occurred_ms,
         .reference = step->reference,
         .hold_id = step->hold_id,
@@ -353,7 +360,7 @@ static void item_return(struct inventory *inventory, const struct order_step *st
         change.on_hand_stays = true;
     }
     if (item->action != ORDER_RETURN) {
-        int64_t *also = &buckets[item->action == ORDER_RESTORE ? STOCK_BUCKET_COMMITTED
+        int64_t *also = &buckets[item_unships(item) ? STOCK_BUCKET_COMMITTED
                                  : item->action == ORDER_RETURN_DAMAGED
                                      ? STOCK_BUCKET_DAMAGED
                                      : STOCK_BUCKET_QUALITY_CONTROL];
@@ -384,6 +391,7 @@ static void item_end(struct inventory *inventory, const struct inventory_order_i
     line.left = open - line.quantity;
     line.trace = item->trace;
     line.occurred_ms = item->occurred_ms;
+    line.fact = item->fact && item->action == ORDER_CANCEL;
     line.deducted = item->action == ORDER_CLOSE;
     hold_move(inventory, &line,
               order_withdraws(item->action) ? STOCK_REASON_CANCEL : STOCK_REASON_FULFIL);
@@ -473,6 +481,35 @@ static void item_adopt(struct inventory *inventory, const struct order_step *ste
     }
 }
 
+static void item_apply(struct inventory *inventory, const struct order_step *step,
+                       const struct inventory_order_item *item)
+{
+    if (item_returns(item)) {
+        item_return(inventory, step, item);
+    }
+    if (order_returns(item->action)) {
+        return;
+    }
+    const struct hold_moved line = item_line(inventory, step, item);
+    if (item->action == ORDER_UNRETURN || item->action == ORDER_UNRETURN_DAMAGED) {
+        order_fact_unreturn(inventory, step, item);
+    } else if (line.level != NULL && order_item_opens(item)) {
+        order_fact_open(inventory, item, line);
+    } else if (item->action == ORDER_RESTORE) {
+        if (line.level != NULL && step->allow_backorder) {
+            backorder_unshipped(inventory, &line);
+        }
+    } else if (line.level != NULL && item->action == ORDER_ADD) {
+        item_add(inventory, step, item, &line);
+    } else if (line.level != NULL && item->action == ORDER_ADOPT) {
+        item_adopt(inventory, step, item, &line);
+    } else if (line.level != NULL) {
+        item_end(inventory, item, line);
+    } else if (item->action == ORDER_SHIP && state_level_3(inventory)) {
+        item_ship_unreserved(inventory, step, item);
+    }
+}
+
 void order_items_apply(struct inventory *inventory, const struct order_step *step)
 {
     /* So that an item that names no units does not take those of a later one. */
@@ -485,25 +522,10 @@ void order_items_apply(struct inventory *inventory, const struct order_step *ste
         if (item->action == ORDER_CONFIRM || !item_here(inventory, item)) {
             continue;
         }
-        if (item_returns(item)) {
-            item_return(inventory, step, item);
+        if (item->fact) {
+            inventory->apply.cover = item->on_hand_stays ? COVER_ALWAYS : COVER_ANY_VALUE;
         }
-        if (order_returns(item->action)) {
-            continue;
-        }
-        const struct hold_moved line = item_line(inventory, step, item);
-        if (item->action == ORDER_RESTORE) {
-            if (line.level != NULL && step->allow_backorder) {
-                backorder_unshipped(inventory, &line);
-            }
-        } else if (line.level != NULL && item->action == ORDER_ADD) {
-            item_add(inventory, step, item, &line);
-        } else if (line.level != NULL && item->action == ORDER_ADOPT) {
-            item_adopt(inventory, step, item, &line);
-        } else if (line.level != NULL) {
-            item_end(inventory, item, line);
-        } else if (item->action == ORDER_SHIP && state_level_3(inventory)) {
-            item_ship_unreserved(inventory, step, item);
-        }
+        item_apply(inventory, step, item);
+        inventory->apply.cover = COVER_DATED;
     }
 }

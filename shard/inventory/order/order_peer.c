@@ -92,6 +92,8 @@ static bool peer_check_donor(struct inventory *inventory, struct order_step *ste
     step->items = arena_alloc(arena, (donor->line_count + 1) * sizeof *step->items);
     step->item_count = 0;
     ASSERT(step->items != NULL);
+    struct order_details details;
+    (void)order_details_load(donor->details, donor->line_count, arena, &details);
     uint32_t *places = arena_alloc(arena, (donor->line_count + 1) * sizeof *places);
     for (uint32_t i = 0; i < donor->line_count; i++) {
         const struct hold_line_row *line = &donor->lines[i];
@@ -103,6 +105,7 @@ static bool peer_check_donor(struct inventory *inventory, struct order_step *ste
                 .location_id = hold_line_location(line),
                 .quantity = line->granted,
                 .origin = line->origin,
+                .reference = details.lines[line->origin].reference,
                 .kit_role = line->kit_role < KIT_ROLE_PART
                                 ? line->kit_role
                                 : (uint16_t)(KIT_ROLE_PART +
@@ -158,9 +161,13 @@ static void peer_append_lines(struct inventory *inventory, const struct order_st
             order_item_adds(item) ? state_sku_find(inventory, item->sku_id) : NULL;
         struct level_row *level =
             sku != NULL ? state_level_find(sku, item->location_id) : NULL;
-        if (level != NULL && sku->node.hash == step->key) {
-            const struct part_line line = {
-                .level = level, .place = item->line, .quantity = item->quantity};
+        struct part_line line = {
+            .level = level, .place = item->line, .quantity = item->quantity};
+        if (order_item_opens(item)) { /* it gets its units later, and may exist */
+            line = (struct part_line){.level = order_fact_level(inventory, item),
+                                      .place = item->origin};
+        }
+        if (line.level != NULL && line.level->sku->node.hash == step->key) {
             hold_part_append(inventory, message,
                              item->action == ORDER_ADOPT ? HOLD_STATE_HELD
                                                          : HOLD_STATE_COMMITTED,
@@ -197,7 +204,7 @@ static void peer_catch_up(struct inventory *inventory, const struct order_step *
     for (uint32_t i = 0; i < step->item_count; i++) {
         enum order_action action = step->items[i].action;
         if (action == ORDER_SHIP || action == ORDER_CLOSE || order_withdraws(action) ||
-            ((action == ORDER_ADD || action == ORDER_RESTORE) &&
+            ((action == ORDER_ADD || action == ORDER_RESTORE || step->items[i].fact) &&
              part->state == HOLD_STATE_HELD)) {
             hold_part_commit(inventory, part, &(struct inventory_hold_message){0});
             return;

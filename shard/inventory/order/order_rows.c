@@ -15,9 +15,10 @@ enum {
     ORDER_FLAGS = 7,
     STEP_BACKORDER = 1,
     STEP_PREORDER = 2,
-    STEP_WINDOWS = 4, /* each item is followed by `zigzag ready_ms, zigzag lapse_ms` */
-    STEP_PRICES = 8,  /* `bytes prices` follow the flags */
-    STEP_FLAGS = 15,
+    STEP_WINDOWS = 4,   /* each item is followed by `zigzag ready_ms, zigzag lapse_ms` */
+    STEP_PRICES = 8,    /* `bytes prices` follow the flags */
+    STEP_DETAILED = 16, /* level 4: more fields follow those, and each item */
+    STEP_FLAGS = 31,
 };
 
 /* --- Steps --------------------------------------------------------------------------------- */
@@ -48,6 +49,15 @@ WIRE_INLINE void order_item_wire(struct wire *wire, struct inventory_order_item 
     wire_u32(wire, &item->asked);
 }
 
+static bool step_detailed(const struct order_step *step)
+{
+    bool detailed = step->even_exchange || step->statement.size > 0;
+    for (uint32_t i = 0; i < step->item_count; i++) {
+        detailed = detailed || step->items[i].fact || step->items[i].reference.size > 0;
+    }
+    return detailed;
+}
+
 WIRE_INLINE void order_step_wire(struct wire *wire, struct order_step *step)
 {
     row_version_wire(wire);
@@ -58,13 +68,18 @@ WIRE_INLINE void order_step_wire(struct wire *wire, struct order_step *step)
     wire_slice(wire, &step->reference);
     wire_slice(wire, &step->channel);
     unsigned flags = wire_bit(step->windows != NULL, STEP_WINDOWS) |
-                     wire_bit(step->prices.size > 0, STEP_PRICES);
+                     wire_bit(step->prices.size > 0, STEP_PRICES) |
+                     wire_bit(step_detailed(step), STEP_DETAILED);
     flags = WIRE_FLAGS(wire, VARINT, flags, {STEP_BACKORDER, &step->allow_backorder},
                        {STEP_PREORDER, &step->allow_preorder});
     wire_require(wire, flags <= STEP_FLAGS);
     if (flags & STEP_PRICES) {
         wire_slice(wire, &step->prices);
         wire_require(wire, prices_valid(step->prices));
+    }
+    if (flags & STEP_DETAILED) {
+        wire_bool(wire, &step->even_exchange);
+        wire_slice(wire, &step->statement);
     }
     WIRE_LE32(wire, step->near.latitude_e7);
     WIRE_LE32(wire, step->near.longitude_e7);
@@ -75,6 +90,11 @@ WIRE_INLINE void order_step_wire(struct wire *wire, struct order_step *step)
     }
     for (uint32_t i = 0; i < step->item_count && wire_ok(wire); i++) {
         order_item_wire(wire, &step->items[i]);
+        if (flags & STEP_DETAILED) {
+            wire_bool(wire, &step->items[i].fact);
+            wire_slice(wire, &step->items[i].reference);
+        }
+        wire_require(wire, step->items[i].fact || step->items[i].action <= ORDER_RESTORE);
         if (step->windows != NULL) {
             window_wire(wire, &step->windows[i]);
         }
@@ -239,11 +259,12 @@ void order_hold_encode(struct buffer *out, const struct hold_row *hold)
 }
 
 /* Can the step be decided without reading or counting past a line of the hold? */
-static bool step_fits(const struct order_step *step, const struct hold_row *hold)
+static bool step_fits(struct order_step *step, const struct hold_row *hold)
 {
     uint32_t line_count = hold->line_count;
-    for (uint32_t i = 0; step->phase == ORDER_PHASE_PREPARE && i < step->item_count;
-         i++) {
+    const bool records = step->statement.size > 0;
+    for (uint32_t i = 0;
+         !records && step->phase == ORDER_PHASE_PREPARE && i < step->item_count; i++) {
         const struct inventory_order_item *item = &step->items[i];
         if (order_item_adds(item)
                 ? item->line != line_count++
@@ -253,7 +274,9 @@ static bool step_fits(const struct order_step *step, const struct hold_row *hold
         }
     }
     return step->phase != 0 && step->peer_count > 0 && hold->end_sequence == 0 &&
-           hold->state < HOLD_STATE_TENTATIVE && order_id_equal(step->hold_id, hold->id);
+           hold->state < HOLD_STATE_TENTATIVE &&
+           order_id_equal(step->hold_id, hold->id) &&
+           (!records || order_record_fits(step, hold));
 }
 
 static enum status hold_load_step(struct inventory *inventory, struct hold_row *hold,

@@ -182,10 +182,9 @@ static void step_count(struct hold_line_row *line,
     }
 }
 
-/* An undone shipment or an exchange. */
-static bool step_reopens(const struct order_step *step)
+static bool step_adds_lines(const struct order_step *step)
 {
-    for (uint32_t i = 0; step->hold->end_ms != 0 && i < step->item_count; i++) {
+    for (uint32_t i = 0; i < step->item_count; i++) {
         if (order_item_adds(&step->items[i])) {
             return true;
         }
@@ -193,17 +192,42 @@ static bool step_reopens(const struct order_step *step)
     return false;
 }
 
-/* An order that has ended is COMMITTED again. Its lines now count what its state implied. */
-static void step_reopen(struct inventory *inventory, struct hold_row *hold)
+/* An undone shipment or an exchange. */
+static bool step_reopens(const struct order_step *step)
+{
+    return step->hold->end_ms != 0 && step_adds_lines(step);
+}
+
+void order_reopen(struct inventory *inventory, struct hold_row *hold)
 {
     for (uint32_t i = 0; i < hold->line_count; i++) {
         struct inventory_hold_line line;
         hold_line_count(hold, &hold->lines[i], &line);
         hold->lines[i].shipped = inventory_line_shipped(&line);
-        hold->lines[i].cancelled = inventory_line_cancelled(&line, hold->state);
+        hold->lines[i].cancelled = hold_state_sold(hold->state)
+                                       ? inventory_line_cancelled(&line, hold->state)
+                                       : line.granted;
+    }
+    for (uint32_t i = 0; hold->home != NULL && i < hold->home->share_count; i++) {
+        hold->home->shares[i].voted =
+            true; /* a late commit that failed may have left it unset */
     }
     hold_transition(inventory, hold, HOLD_PHASE_COMMITTED);
     hold_price_changed(inventory, hold);
+}
+
+bool order_end_if_done(struct inventory *inventory, struct hold_row *hold)
+{
+    bool done = hold->state == HOLD_STATE_COMMITTED, shipped = false;
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        done = done && hold_line_open(&hold->lines[i]) <= 0;
+        shipped = shipped || hold->lines[i].shipped > 0;
+    }
+    if (done) {
+        hold_turn(inventory, hold, shipped ? HOLD_PHASE_FULFILLED : HOLD_PHASE_CANCELLED,
+                  shipped ? STOCK_REASON_FULFIL : STOCK_REASON_CANCEL);
+    }
+    return done;
 }
 
 static void step_announce(struct inventory *inventory, struct hold_row *hold,
@@ -223,38 +247,64 @@ static void step_announce(struct inventory *inventory, struct hold_row *hold,
         [ORDER_UNSHIP] = HOLD_EVENT_SHIPMENT_UNDONE,
         [ORDER_RESTORE] = HOLD_EVENT_SHIPMENT_UNDONE,
     };
-    bool open = false, shipped = false;
-    for (uint32_t i = 0; i < hold->line_count; i++) {
-        open = open || hold_line_open(&hold->lines[i]) > 0;
-        shipped = shipped || hold->lines[i].shipped > 0;
-    }
     if (action == ORDER_CONFIRM) {
         hold_commit_sold(inventory, hold);
-    } else if (open || hold->state != HOLD_STATE_COMMITTED) {
+    } else if (!order_end_if_done(inventory, hold)) {
         hold_tell(inventory, hold, events[action]);
-    } else if (shipped) {
-        hold_turn(inventory, hold, HOLD_PHASE_FULFILLED, STOCK_REASON_FULFIL);
-    } else {
-        hold_turn(inventory, hold, HOLD_PHASE_CANCELLED, STOCK_REASON_CANCEL);
     }
+}
+
+static bool step_changes_details(const struct inventory *inventory,
+                                 const struct order_step *step)
+{
+    bool changes = false;
+    for (uint32_t i = 0; state_level_4(inventory) && i < step->item_count; i++) {
+        const struct inventory_order_item *item = &step->items[i];
+        changes = changes || item->reference.size > 0 ||
+                  (item->action != ORDER_SHIP && item->action != ORDER_CLOSE &&
+                   hold_state_sold(step->hold->state));
+    }
+    return changes;
 }
 
 static void step_apply(struct inventory *inventory, const struct order_step *step,
                        struct inventory_outcome *out)
 {
+    if (step->statement.size > 0) {
+        order_record_apply(inventory, step);
+        return;
+    }
     struct hold_row *hold = step->hold;
-    const struct inventory_money value = edit_price_value(step);
+    const bool detailed = step_changes_details(inventory, step);
+    const struct inventory_money value =
+        detailed ? (struct inventory_money){0} : edit_price_value(step);
     const uint32_t line_count = hold->line_count;
+    struct order_details details;
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    if (detailed &&
+        step_merges(step)) { /* a cart's lines get their money when they are sold */
+        (void)order_details_load(hold->details, line_count, &arena, &details);
+    } else if (detailed) {
+        hold_details_open(hold, &arena, &details);
+    }
     if (step_reopens(step)) {
-        step_reopen(inventory, hold);
+        order_reopen(inventory, hold);
     }
     step_append_lines(inventory, step);
     order_items_apply(inventory, step);
     for (uint32_t i = 0; i < step->item_count; i++) {
         step_count(&hold->lines[step->items[i].line], &step->items[i]);
     }
-    kit_follow(hold);
+    kit_follow(hold, state_level_4(inventory));
     edit_price_apply(inventory, step, line_count, &value, out);
+    if (detailed) {
+        const struct order_change change = {step->items, step->item_count, step->prices,
+                                            step->even_exchange};
+        out->refund = hold_details_follow(inventory, hold, &details, &change, &arena);
+        hold_details_note_prices(inventory, hold, line_count);
+    }
+    arena_close(&arena);
     enum order_action action = step->item_count > 0 ? step->items[0].action : ORDER_SHIP;
     if (action == ORDER_UNSHIP) { /* watchers hear first that the order is open again */
         step_announce(inventory, hold, action);
@@ -414,6 +464,7 @@ static bool step_take_donor(struct order_step *step,
             .quantity = from->quantity,
             .line = step->hold->line_count + i,
             .origin = from->origin,
+            .reference = arena_slice(&step->arena, from->reference),
             .kit_role = (uint16_t)(from->kit_role + (from->kit_role >= KIT_ROLE_PART
                                                          ? step->hold->line_count
                                                          : 0))};
@@ -442,7 +493,8 @@ static void step_take_locations(struct order_step *step,
     for (uint32_t i = 0; i < message->item_count; i++) {
         for (uint32_t k = 0; k < step->item_count; k++) {
             struct inventory_order_item *item = &step->items[k];
-            if (item->action == ORDER_ADD && item->line == message->items[i].line) {
+            if ((item->action == ORDER_ADD || item->fact) &&
+                item->line == message->items[i].line) {
                 item->location_id =
                     arena_slice(&step->arena, message->items[i].location_id);
             }
@@ -493,6 +545,9 @@ void order_step_take(struct inventory *inventory,
     peer->replied = true;
     hold_dirty(inventory, hold);
     backorder_hear(inventory, hold, message);
+    if (step->phase == ORDER_PHASE_APPLY && step_adds_lines(step)) {
+        hold_details_hear(inventory, hold, message);
+    }
     for (uint32_t i = 0; i < step->peer_count; i++) {
         last = last && step->peers[i].replied;
     }

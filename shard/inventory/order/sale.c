@@ -5,10 +5,6 @@
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/state/rows.h"
 
-enum {
-    SALE_SKU_BLOCK_BYTES = 2048, /* enough to decode most SKUs */
-};
-
 static void sale_changed(struct inventory *inventory, struct sale_row *sale)
 {
     sale->unsaved = true;
@@ -79,30 +75,13 @@ static struct sale_price sale_price_of(const struct inventory_money *money)
     return price;
 }
 
-/* No currency if the SKU is not on this shard, or has no price. */
-static struct inventory_money sale_list_price(const struct inventory *inventory,
-                                              uint64_t sku_hash)
-{
-    const struct table_node *node = table_find_hash(&inventory->skus, sku_hash);
-    struct inventory_sku sku = {0};
-    if (node != NULL) {
-        const struct sku_row *row = CONTAINER_OF(node, const struct sku_row, node);
-        uint8_t block[SALE_SKU_BLOCK_BYTES];
-        struct arena arena;
-        arena_init(&arena, block, sizeof block, 0);
-        enum status status =
-            rows_sku_decode(slice_of(row->document, row->document_size), &arena, &sku);
-        ASSERT(status == STATUS_OK); /* it was checked when it was loaded */
-        arena_close(&arena);
-    }
-    return sku.price;
-}
-
 void sale_tell_price(const struct inventory *inventory,
                      struct inventory_hold_message *message)
 {
     if (state_level_3(inventory)) {
-        message->list_price = sale_list_price(inventory, message->sku_hash);
+        const struct sku_prices prices = sku_prices_of(inventory, message->sku_hash);
+        message->list_price = prices.list;
+        message->cost = state_level_4(inventory) ? prices.cost : message->cost;
     }
 }
 
@@ -319,16 +298,10 @@ static bool sale_has_new_units(const struct sale_row *sale)
     return units != 0;
 }
 
-static bool hold_sold(const struct hold_row *hold)
-{
-    return hold->state == HOLD_STATE_COMMITTED || hold->state == HOLD_STATE_FULFILLED ||
-           hold->state == HOLD_STATE_CANCELLED;
-}
-
 bool sale_report_follows(const struct hold_row *hold)
 {
     const struct order_step *step = hold->step;
-    if (hold->sale == NULL || !hold_sold(hold)) {
+    if (hold->sale == NULL || !hold_state_sold(hold->state)) {
         return false;
     }
     bool only_ships = step != NULL;
@@ -353,12 +326,12 @@ static void sale_follow(struct inventory *inventory, struct sale_row *sale)
         uint64_t sku_hash = hold->lines[i].sku->node.hash;
         const struct inventory_money list = hold->lines[i].remote
                                                 ? (struct inventory_money){0}
-                                                : sale_list_price(inventory, sku_hash);
+                                                : sku_prices_of(inventory, sku_hash).list;
         if (list.currency[0] != '\0') {
             sale_set_list_price(sale, sku_hash, &list);
         }
     }
-    if (hold_sold(hold) && hold_home_settled(hold)) {
+    if (hold_state_sold(hold->state) && hold_home_settled(hold)) {
         sale_count_lines(inventory, sale, true);
     }
     if (sale->lines.size > before) {

@@ -97,10 +97,16 @@ static enum status quote_verdict(const struct inventory *inventory,
                                                        : STATUS_QUOTE_EXPIRED;
     }
     *out_field = INVENTORY_FIELD_QUOTE_TOTALS;
-    if (prices_find_totals(frozen, &old) &&
-        !(prices_find_totals(step->prices, &added) &&
-          currency_equal(old.list.currency, added.list.currency) &&
-          old.minor_unit == added.minor_unit)) {
+    bool has_totals = prices_find_totals(frozen, &old);
+    if (step->details != NULL &&
+        step->details->minor_unit != 0) { /* perhaps recorded ones */
+        old = (struct price_item){.list = order_amount(step->details, 0),
+                                  .minor_unit = step->details->minor_unit};
+        has_totals = true;
+    }
+    if (has_totals && !(prices_find_totals(step->prices, &added) &&
+                        currency_equal(old.list.currency, added.list.currency) &&
+                        old.minor_unit == added.minor_unit)) {
         return STATUS_INVALID;
     }
     *out_field = INVENTORY_FIELD_QUOTE;
@@ -118,7 +124,7 @@ bool edit_price_check(const struct inventory *inventory, const struct order_step
                       int64_t quote_expire_ms, struct inventory_outcome *out)
 {
     enum inventory_field field = INVENTORY_FIELD_NONE;
-    enum status status = step_adds(step)
+    enum status status = step_adds(step) && !step->even_exchange
                              ? quote_verdict(inventory, step, quote_expire_ms, &field)
                              : STATUS_OK;
     if (status != STATUS_OK) {
@@ -246,7 +252,7 @@ static void hold_reprice(struct inventory *inventory, const struct order_step *s
     prices_begin_version_2(&prices, buyer_known(buyer) ? buyer : buyer_of(step->prices));
     prices_stack(&prices, hold->prices, before, false);
     prices_stack(&prices, step->prices, before, true);
-    state_hold_reprice(inventory, hold, buffer_slice(&prices));
+    state_hold_replace(inventory, &hold->prices, buffer_slice(&prices));
     buffer_close(&prices);
     for (uint32_t i = 0; i < step->peer_count; i++) {
         uint64_t key = step->peers[i].key;

@@ -163,6 +163,27 @@ void hold_price_changed(struct inventory *inventory, struct hold_row *hold)
     }
 }
 
+/* Level 4: an order whose lines have their own money knows which of them a quote has priced. */
+static int64_t units_by_lines(const struct hold_row *hold, const struct price_item *item)
+{
+    struct order_details details;
+    struct inventory_hold view;
+    struct arena arena;
+    wide units = -(wide)item->first_unit;
+    arena_init(&arena, NULL, 0, 0);
+    view_hold_row(hold, &arena, &view);
+    (void)order_details_load(view.details, view.line_count, &arena, &details);
+    for (uint32_t i = 0; i < view.line_count; i++) {
+        if (order_line_quoted_by(&view, &details, i, item) &&
+            !details.lines[i].replaces_return) {
+            units += view.lines[i].granted -
+                     inventory_line_cancelled(&view.lines[i], view.state);
+        }
+    }
+    arena_close(&arena);
+    return units < 0 ? 0 : units < item->quantity ? (int64_t)units : item->quantity;
+}
+
 /* Units beyond the quoted quantity came later, by a merge or an edit, and have another price or none.
  * From feature level 3 on they are the first to be cancelled,
  * whichever line the cancellation took them from. */
@@ -175,6 +196,10 @@ int64_t hold_price_units(const struct inventory *inventory, const struct hold_ro
     if (hold->state == HOLD_STATE_RELEASED || hold->state == HOLD_STATE_EXPIRED ||
         hold->state == HOLD_STATE_ABORTED) {
         return 0;
+    }
+    const struct order_details head = order_details_head(hold->details);
+    if (head.valued && !head.recorded && item->minor_unit != 0) {
+        return units_by_lines(hold, item);
     }
     for (uint32_t i = 0; i < hold->line_count && (pooled || quoted > 0); i++) {
         const struct hold_line_row *line = &hold->lines[i];

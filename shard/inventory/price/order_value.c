@@ -22,19 +22,25 @@ static wide kits_with_buyer(const struct inventory_hold *hold, uint32_t kit)
     return most;
 }
 
+int64_t price_line_kept(const struct inventory_hold *hold, uint32_t line)
+{
+    const struct inventory_hold_line *own = &hold->lines[line];
+    int64_t left = own->granted - inventory_line_cancelled(own, hold->state);
+    wide opened = own->kit_role == KIT_ROLE_KIT && left < own->granted
+                      ? kits_with_buyer(hold, line)
+                      : 0;
+    return level_clip(opened > left - own->returned ? opened : left - own->returned);
+}
+
 struct price_units price_units_of(const struct inventory_hold *hold, struct slice sku_id)
 {
     wide sold = 0, ordered = 0, kept = 0;
     for (uint32_t i = 0; i < hold->line_count; i++) {
         const struct inventory_hold_line *line = &hold->lines[i];
         if (line->kit_role < KIT_ROLE_PART && slice_equal(line->sku_id, sku_id)) {
-            int64_t left = line->granted - inventory_line_cancelled(line, hold->state);
-            wide opened = line->kit_role == KIT_ROLE_KIT && left < line->granted
-                              ? kits_with_buyer(hold, i)
-                              : 0;
             sold += line->granted;
-            ordered += left;
-            kept += opened > left - line->returned ? opened : left - line->returned;
+            ordered += line->granted - inventory_line_cancelled(line, hold->state);
+            kept += price_line_kept(hold, i);
         }
     }
     return (struct price_units){level_clip(sold), level_clip(ordered), level_clip(kept)};

@@ -83,6 +83,7 @@ void view_hold_row(const struct hold_row *hold, struct arena *arena,
         .has_buyer = hold->sale != NULL,
         .buyer_bucket = hold->sale != NULL ? hold->sale->bucket : 0,
         .prices = arena_slice(arena, hold->prices),
+        .details = arena_slice(arena, hold->details),
     };
     for (uint32_t i = 0; i < out->line_count; i++) {
         const struct hold_line_row *row = &hold->lines[i];

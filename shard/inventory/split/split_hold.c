@@ -149,7 +149,7 @@ static void split_add_peer(struct division *division, struct order_step *step,
     struct order_step prepared = *step;
     prepared.phase = 0;
     prepared.key = key;
-    prepared.prices = slice_of(NULL, 0);
+    prepared.prices = prepared.statement = slice_of(NULL, 0);
     prepared.item_count = 0;
     prepared.items =
         arena_alloc(&division->arena, step->item_count * sizeof *step->items);

@@ -380,7 +380,7 @@ static enum status load_hold_enter(struct inventory *inventory, struct hold_row 
     hold->state = stored->hold.state;
     hold->allow_backorder = stored->hold.allow_backorder;
     hold->partly = stored->partly;
-    state_hold_price(hold, stored->hold.prices);
+    state_hold_price(hold, stored->hold.prices, stored->hold.details);
     if (stored->home != NULL) {
         load_home(inventory, hold, stored->home);
     }
@@ -567,6 +567,7 @@ static enum status load_row(struct load *load, const struct key_state *key,
     case ROW_LEDGER_FLOOR:
     case ROW_REDEMPTION_ARCHIVE:
         return key->hash == inventory->options.range.start ? STATUS_OK : STATUS_CHECKSUM;
+    case ROW_ORDER_KEY:
     case ROW_REQUESTS: /* under another hash, a split has staged it for the upper half */
         return STATUS_OK;
     case ROW_SKU:

@@ -473,29 +473,35 @@ struct hold_row *state_hold_alloc(uint32_t line_count, struct slice reference,
     return hold;
 }
 
-void state_hold_price(struct hold_row *hold, struct slice prices)
+static struct slice state_own(struct slice bytes)
 {
-    if (prices.size > 0) {
-        hold->prices = slice_of(memory_copy(prices.data, prices.size), prices.size);
-    }
+    return slice_of(bytes.size > 0 ? memory_copy(bytes.data, bytes.size) : NULL,
+                    bytes.size);
 }
 
-void state_hold_reprice(struct inventory *inventory, struct hold_row *hold,
-                        struct slice prices)
+void state_hold_price(struct hold_row *hold, struct slice prices, struct slice details)
 {
-    size_t more = state_hold_size(0, prices.size) - state_hold_size(0, hold->prices.size);
+    hold->prices = state_own(prices);
+    hold->details = state_own(details);
+}
+
+void state_hold_replace(struct inventory *inventory, struct slice *owned,
+                        struct slice bytes)
+{
+    size_t more = state_hold_size(0, bytes.size) - state_hold_size(0, owned->size);
     inventory->row_bytes += more;
     inventory->retention.hold_bytes += more;
-    free((void *)(uintptr_t)hold->prices.data);
-    state_hold_price(hold, prices);
+    free((void *)(uintptr_t)owned->data);
+    *owned = state_own(bytes);
 }
 
 void state_hold_link(struct inventory *inventory, struct hold_row *hold)
 {
     map_insert(&inventory->holds, &hold->node, hash_mix(hold->id.unique));
     list_append(&hold->owner->holds, &hold->owned);
-    size_t bytes = state_hold_size(
-        hold->line_count, hold->reference.size + hold->channel.size + hold->prices.size);
+    size_t bytes =
+        state_hold_size(hold->line_count, hold->reference.size + hold->channel.size +
+                                              hold->prices.size + hold->details.size);
     inventory->row_bytes += bytes;
     inventory->retention.hold_bytes += bytes;
     for (uint32_t i = 0; i < hold->line_count; i++) {
@@ -607,14 +613,16 @@ void state_hold_forget(struct inventory *inventory, struct hold_row *hold)
         free((void *)(uintptr_t)hold->lines[i].location.data);
         state_sku_unref(inventory, hold->lines[i].sku);
     }
-    size_t bytes = state_hold_size(
-        hold->line_count, hold->reference.size + hold->channel.size + hold->prices.size);
+    size_t bytes =
+        state_hold_size(hold->line_count, hold->reference.size + hold->channel.size +
+                                              hold->prices.size + hold->details.size);
     inventory->row_bytes -= bytes;
     inventory->retention.hold_bytes -= bytes;
     if (hold->lines != hold->first_lines) {
         free(hold->lines);
     }
     free((void *)(uintptr_t)hold->prices.data);
+    free((void *)(uintptr_t)hold->details.data);
     free(hold);
 }
 

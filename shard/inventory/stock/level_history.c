@@ -18,6 +18,7 @@ enum record_kind {
     RECORD_CHANGE = 3,
     RECORD_SPAN = 4,
     RECORD_DEFICIT = 5, /* level 3 */
+    RECORD_SET = 6,     /* level 4: a floor that an undated value has left */
 };
 
 enum {
@@ -42,6 +43,7 @@ struct record {
 struct records {
     int64_t value_ms[HISTORY_BUCKETS];
     int64_t floor_ms[HISTORY_BUCKETS];
+    int64_t set_ms[HISTORY_BUCKETS];
     int64_t deficit[HISTORY_BUCKETS];
     struct record changes[HISTORY_RECORDS_MAX];
     uint32_t count;
@@ -76,7 +78,7 @@ WIRE_INLINE void history_record_wire(struct wire *wire, struct record *record,
     WIRE_SET(wire, record->bucket, tag & 15);
     wide first_ms = (wide)before_ms + wire_zigzag(wire, record->first_ms - before_ms);
     wide last_ms = first_ms;
-    if (record->kind >= RECORD_CHANGE) {
+    if (record->kind >= RECORD_CHANGE && record->kind != RECORD_SET) {
         wire_i64(wire, &record->sum);
         WIRE_SET(wire, record->decreases,
                  record->sum < 0 ? level_clip(-(wide)record->sum) : 0);
@@ -85,7 +87,7 @@ WIRE_INLINE void history_record_wire(struct wire *wire, struct record *record,
         last_ms += wire_varint(wire, (uint64_t)(record->last_ms - record->first_ms));
         wire_clipped(wire, &record->decreases);
     }
-    wire_require(wire, record->kind >= RECORD_VALUE && record->kind <= RECORD_DEFICIT);
+    wire_require(wire, record->kind >= RECORD_VALUE && record->kind <= RECORD_SET);
     wire_require(wire, record->kind != RECORD_DEFICIT || record->sum > 0);
     wire_require(wire, record->bucket != 0 && (int)record->bucket < HISTORY_BUCKETS);
     wire_require(wire, first_ms >= 0 && last_ms <= HISTORY_TIME_MAX);
@@ -165,7 +167,7 @@ static void history_append(struct inventory *inventory, struct level_row *level,
 struct level_history *level_history_load(struct slice bytes)
 {
     if (bytes.size == 0 ||
-        bytes.size > (size_t)(HISTORY_RECORDS_MAX + 3 * HISTORY_BUCKETS) *
+        bytes.size > (size_t)(HISTORY_RECORDS_MAX + 4 * HISTORY_BUCKETS) *
                          HISTORY_RECORD_BYTES_MAX) {
         return NULL;
     }
@@ -192,12 +194,15 @@ static void records_read(const struct level_history *history, struct records *ou
     struct record record;
     memset(out->value_ms, 0, sizeof out->value_ms);
     memset(out->floor_ms, 0, sizeof out->floor_ms);
+    memset(out->set_ms, 0, sizeof out->set_ms);
     memset(out->deficit, 0, sizeof out->deficit);
     out->count = 0;
     record_reader_init(&from, history);
     while (record_next(&from, &record)) {
         if (record.kind == RECORD_VALUE) {
             out->value_ms[record.bucket] = record.first_ms;
+        } else if (record.kind == RECORD_SET) {
+            out->set_ms[record.bucket] = out->floor_ms[record.bucket] = record.first_ms;
         } else if (record.kind == RECORD_FLOOR) {
             out->floor_ms[record.bucket] = record.first_ms;
         } else if (record.kind == RECORD_DEFICIT) {
@@ -229,9 +234,15 @@ static void records_write(struct inventory *inventory, struct level_row *level,
         if (record.first_ms > 0) {
             history_append(inventory, level, &record);
         }
+        record.kind = RECORD_SET;
+        record.first_ms = records->set_ms[i];
+        if (record.first_ms > records->value_ms[i]) {
+            history_append(inventory, level, &record);
+        }
         record.kind = RECORD_FLOOR;
         record.first_ms = records->floor_ms[i];
-        if (record.first_ms > records->value_ms[i]) {
+        if (record.first_ms > records->value_ms[i] &&
+            record.first_ms > records->set_ms[i]) {
             history_append(inventory, level, &record);
         }
     }
@@ -334,7 +345,7 @@ static int64_t history_time(const struct inventory *inventory, int64_t occurred_
 
 /* The time of the bucket's dated value, and of the first change; 0: there is none. */
 static int64_t history_head(const struct level_history *history, enum stock_bucket bucket,
-                            int64_t *out_first_ms)
+                            enum level_cover cover, int64_t *out_first_ms)
 {
     struct record_reader from;
     struct record record;
@@ -344,7 +355,9 @@ static int64_t history_head(const struct level_history *history, enum stock_buck
     while (*out_first_ms == 0 && record_next(&from, &record)) {
         if (record_changes(&record)) {
             *out_first_ms = record.first_ms;
-        } else if (record.kind == RECORD_VALUE && record.bucket == bucket) {
+        } else if (record.bucket == bucket &&
+                   (record.kind == RECORD_VALUE ||
+                    (record.kind == RECORD_SET && cover != COVER_DATED))) {
             value_ms = record.first_ms;
         }
     }
@@ -356,16 +369,20 @@ bool level_history_covers(const struct inventory *inventory,
                           int64_t occurred_ms)
 {
     int64_t first_ms;
+    if (inventory->apply.cover == COVER_ALWAYS) {
+        return level != NULL;
+    }
     return level != NULL && occurred_ms > 0 && !MUTANT(late_change_counted) &&
            history_time(inventory, occurred_ms) <
-               history_head(level->history, bucket, &first_ms);
+               history_head(level->history, bucket, inventory->apply.cover, &first_ms);
 }
 
 void level_history_change(struct inventory *inventory, struct level_row *level,
                           enum stock_bucket bucket, int64_t delta, int64_t occurred_ms)
 {
     int64_t first_ms, time_ms = history_time(inventory, occurred_ms);
-    int64_t value_ms = history_head(level->history, bucket, &first_ms);
+    int64_t value_ms =
+        history_head(level->history, bucket, inventory->apply.cover, &first_ms);
     int64_t oldest_ms = time_ms - LEVEL_HISTORY_KEEP_MS;
     uint32_t count = level->history != NULL ? level->history->count : 0;
     /* The eighth of slack lets one compaction drop many records. */
@@ -408,6 +425,7 @@ bool level_history_value(struct inventory *inventory, struct level_row *level,
     }
     records.count = kept;
     records.floor_ms[bucket] = time_ms;
+    records.set_ms[bucket] = !dated && state_level_4(inventory) ? time_ms : 0;
     if (dated || records.value_ms[bucket] > time_ms) {
         records.value_ms[bucket] = time_ms;
     }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-add_library(souk_test_inventory STATIC shards.c shop.c world.c)
+add_library(souk_test_inventory STATIC shards.c shop.c shop_record.c world.c)
 target_link_libraries(souk_test_inventory PUBLIC souk_inventory souk_replica souk_test_storage
                                                  souk_test_lib PRIVATE souk_warnings)
 target_compile_options(souk_test_inventory PRIVATE -Wno-pedantic -Wno-missing-prototypes)
@@ -16,3 +16,5 @@ souk_test(test_inventory
           test_refusals.c test_request.c test_retention.c test_retry.c test_source.c test_split.c test_bypass.c test_staging.c test_stock.c
           test_line_order.c
   LINKS souk_test_inventory)
+
+souk_test(test_order_lines SOURCES test_order_money.c test_order_record.c LINKS souk_test_inventory)

@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The stored form of an order's details, and what a shard adds to them. */
+#include "shard/inventory/inventory_private.h"
+#include "shard/inventory/state/rows.h"
+
+enum {
+    DETAILS_RECORDED = 1,
+    DETAILS_VALUED = 2,
+    DETAILS_CONTEXT = 4,
+    DETAILS_FLAGS = 7,
+    LINE_NAMED = 1,
+    LINE_COST = 2,
+    LINE_PRICED = 4,
+    LINE_ADDED = 8,
+    LINE_QUOTED = 16,
+    LINE_DATED = 32,
+    LINE_CORRECTED = 64,
+    LINE_REPLACES_RETURN = 128,
+    LINE_FLAGS = 255,
+    DETAILS_BLOCK_BYTES = 4096, /* enough for those of most orders */
+};
+
+static void details_head_wire(struct wire *wire, struct order_details *details)
+{
+    unsigned flags = WIRE_FLAGS(
+        wire, VARINT, wire_bit(details->context.size > 0, DETAILS_CONTEXT),
+        {DETAILS_RECORDED, &details->recorded}, {DETAILS_VALUED, &details->valued});
+    wire_require(wire, flags <= DETAILS_FLAGS);
+    if (details->recorded) {
+        wire_slice(wire, &details->source);
+        wire_slice(wire, &details->number);
+        wire_u64(wire, &details->version);
+    }
+    if (details->valued) {
+        wire_string(wire, details->currency, sizeof details->currency);
+        WIRE_BOUNDED(wire, details->minor_unit, MONEY_NANOS);
+    }
+    if (flags & DETAILS_CONTEXT) {
+        wire_slice(wire, &details->context);
+    }
+}
+
+static void value_piece_wire(struct wire *wire, struct value_piece *piece)
+{
+    wire_quantity(wire, &piece->units);
+    wire_quantity(wire, &piece->value);
+}
+
+WIRE_INLINE void line_details_wire(struct wire *wire, struct line_details *line,
+                                   uint32_t index)
+{
+    unsigned flags =
+        wire_bit(line->id != index + 1 || line->reference.size > 0, LINE_NAMED) |
+        wire_bit(money_given(&line->cost), LINE_COST) |
+        wire_bit(line->quoted_as != 0, LINE_QUOTED) |
+        wire_bit((line->ship_ms | line->return_ms) != 0, LINE_DATED) |
+        wire_bit((line->exchanged | line->lost | line->damaged) != 0, LINE_CORRECTED);
+    flags = WIRE_FLAGS(wire, VARINT, flags, {LINE_PRICED, &line->priced},
+                       {LINE_ADDED, &line->added},
+                       {LINE_REPLACES_RETURN, &line->replaces_return});
+    wire_require(wire, flags <= LINE_FLAGS);
+    money_wire(wire, &line->list);
+    if (flags & LINE_NAMED) {
+        WIRE_BOUNDED(wire, line->id, INVENTORY_HOLD_LINES_MAX);
+        wire_slice(wire, &line->reference);
+    }
+    if (flags & LINE_COST) {
+        money_wire(wire, &line->cost);
+    }
+    if (line->priced) {
+        wire_quantity(wire, &line->refunded);
+        WIRE_LIST(wire, line->pieces, line->piece_count, value_piece_wire);
+    }
+    if (flags & LINE_QUOTED) {
+        WIRE_BOUNDED(wire, line->quoted_as, index + 1);
+        wire_quantity(wire, &line->quoted_unit);
+    }
+    if (flags & LINE_DATED) {
+        wire_quantity(wire, &line->ship_ms);
+        wire_quantity(wire, &line->return_ms);
+    }
+    if (flags & LINE_CORRECTED) {
+        wire_quantity(wire, &line->exchanged);
+        wire_quantity(wire, &line->lost);
+        wire_quantity(wire, &line->damaged);
+    }
+}
+
+WIRE_INLINE void details_wire(struct wire *wire, struct order_details *details)
+{
+    details_head_wire(wire, details);
+    for (uint32_t i = 0; i < details->line_count && wire_has_tail(wire, true); i++) {
+        line_details_wire(wire, &details->lines[i], i);
+    }
+}
+
+void order_details_extend(struct order_details *details, uint32_t line_count,
+                          struct arena *arena)
+{
+    struct line_details *lines = arena_alloc(arena, (line_count + 1) * sizeof *lines);
+    for (uint32_t i = 0; i < line_count; i++) {
+        lines[i] = i < details->line_count ? details->lines[i]
+                                           : (struct line_details){.id = i + 1};
+    }
+    details->lines = lines;
+    details->line_count = line_count;
+}
+
+bool order_details_load(struct slice bytes, uint32_t line_count, struct arena *arena,
+                        struct order_details *out)
+{
+    struct wire *wire = WIRE_READER(bytes, arena);
+    *out = (struct order_details){0};
+    order_details_extend(out, line_count, arena);
+    if (bytes.size > 0) {
+        details_wire(wire, out);
+    }
+    return wire_finish(wire) == STATUS_OK;
+}
+
+struct order_details order_details_head(struct slice bytes)
+{
+    struct order_details details = {0};
+    details_head_wire(WIRE_READER(bytes, NULL), &details);
+    return details;
+}
+
+struct slice order_details_pack(const struct order_details *details, struct arena *arena)
+{
+    struct buffer bytes = {0};
+    details_wire(WIRE_WRITER(&bytes), WIRE_MUTABLE(details));
+    const struct slice packed = arena_slice(arena, buffer_slice(&bytes));
+    buffer_close(&bytes);
+    return packed;
+}
+
+/* --- At the hold's shard -------------------------------------------------------------------- */
+
+void hold_details_open(const struct hold_row *hold, struct arena *arena,
+                       struct order_details *out)
+{
+    struct inventory_hold view;
+    view_hold_row(hold, arena, &view);
+    order_details_of(&view, arena, out);
+}
+
+void hold_details_store(struct inventory *inventory, struct hold_row *hold,
+                        const struct order_details *details, struct arena *arena)
+{
+    state_hold_replace(inventory, &hold->details, order_details_pack(details, arena));
+    hold_dirty(inventory, hold);
+}
+
+struct inventory_money hold_details_follow(struct inventory *inventory,
+                                           struct hold_row *hold,
+                                           struct order_details *details,
+                                           const struct order_change *change,
+                                           struct arena *arena)
+{
+    struct inventory_hold after;
+    view_hold_row(hold, arena, &after);
+    const struct inventory_money refund =
+        order_money_follow(details, &after, change, arena);
+    hold_details_store(inventory, hold, details, arena);
+    return refund;
+}
+
+struct sku_prices sku_prices_of(const struct inventory *inventory, uint64_t sku_hash)
+{
+    const struct table_node *node = table_find_hash(&inventory->skus, sku_hash);
+    struct inventory_sku sku = {0};
+    if (node != NULL) {
+        const struct sku_row *row = CONTAINER_OF(node, const struct sku_row, node);
+        uint8_t block[DETAILS_BLOCK_BYTES];
+        struct arena arena;
+        arena_init(&arena, block, sizeof block, 0);
+        enum status status =
+            rows_sku_decode(slice_of(row->document, row->document_size), &arena, &sku);
+        ASSERT(status == STATUS_OK); /* it was checked when it was loaded */
+        arena_close(&arena);
+    }
+    return (struct sku_prices){sku.price, sku.cost};
+}
+
+static bool money_fill(struct inventory_money *money, const struct inventory_money *from)
+{
+    const bool fills = !money_given(money) && money_given(from);
+    *money = fills ? *from : *money;
+    return fills;
+}
+
+/* Gives the lines from `first` on the prices of a participant's message or, without one, those of this shard. */
+static void details_note(struct inventory *inventory, struct hold_row *hold,
+                         uint32_t first, const struct inventory_hold_message *message)
+{
+    uint8_t block[DETAILS_BLOCK_BYTES];
+    struct order_details details;
+    struct arena arena;
+    bool changed = false;
+    arena_init(&arena, block, sizeof block, 0);
+    (void)order_details_load(hold->details, hold->line_count, &arena, &details);
+    for (uint32_t i = first; i < hold->line_count; i++) {
+        const struct hold_line_row *row = &hold->lines[i];
+        struct line_details *line = &details.lines[i];
+        if (message != NULL ? row->sku->node.hash == message->sku_hash : !row->remote) {
+            const struct sku_prices prices =
+                message != NULL ? (struct sku_prices){message->list_price, message->cost}
+                                : sku_prices_of(inventory, row->sku->node.hash);
+            changed |= money_fill(&line->list, &prices.list);
+            changed |= money_fill(&line->cost, &prices.cost);
+        }
+        if (line->reference.size == 0 && details.lines[row->origin].reference.size > 0) {
+            line->reference =
+                details.lines[row->origin].reference; /* a piece of a split line */
+            changed = true;
+        }
+    }
+    if (changed) {
+        hold_details_store(inventory, hold, &details, &arena);
+    }
+    arena_close(&arena);
+}
+
+void hold_details_note_prices(struct inventory *inventory, struct hold_row *hold,
+                              uint32_t first)
+{
+    if (state_level_4(inventory) && first < hold->line_count &&
+        hold->state == HOLD_STATE_COMMITTED) {
+        details_note(inventory, hold, first, NULL);
+    }
+}
+
+void hold_details_hear(struct inventory *inventory, struct hold_row *hold,
+                       const struct inventory_hold_message *message)
+{
+    if (state_level_4(inventory) && hold_state_sold(hold->state) &&
+        (money_given(&message->list_price) || money_given(&message->cost))) {
+        details_note(inventory, hold, 0, message);
+    }
+}

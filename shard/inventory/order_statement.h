@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * An order as another system states it (feature level 4): all its lines, with absolute counts and amounts.
+ *
+ * Recording one takes four steps, each of which may be repeated:
+ *
+ *     1. Find the hold that the order's number is bound to (order_key_find), and read it and the SKUs.
+ *     2. Complete the statement from those (order_statement_complete).
+ *     3. If the number is new, bind it to the hold that it adopts, or to the id that its key gives (ORDER_BIND).
+ *     4. Propose it at the hold's shard (ORDER_RECORD), which applies the difference as one step (order.h).
+ */
+#ifndef SOUK_SHARD_INVENTORY_ORDER_STATEMENT_H
+#define SOUK_SHARD_INVENTORY_ORDER_STATEMENT_H
+
+#include "shard/inventory/order_details.h"
+
+struct inventory;
+
+/* X(name, field). A count is a part of QUANTITY, of SHIPPED (RETURNED) or of RETURNED (the last two). */
+#define STATED_COUNTS(X)                                                                 \
+    X(QUANTITY, quantity)                                                                \
+    X(SHIPPED, shipped) X(CANCELLED, cancelled) X(RETURNED, returned) X(LOST, lost)      \
+        X(DAMAGED, damaged)
+
+enum stated_count {
+#define STATED_COUNT_ENUM(name, field) STATED_##name,
+    STATED_COUNTS(STATED_COUNT_ENUM)
+#undef STATED_COUNT_ENUM
+    STATED_COUNT_COUNT,
+};
+
+struct stated_line {
+    struct slice reference;
+    struct slice sku_id;
+    struct slice location_id; /* empty: where the line is, or where the shard picks */
+    int64_t units[STATED_COUNT_COUNT];
+    int64_t ship_ms; /* 0: the statement's update_ms */
+    int64_t return_ms;
+    struct inventory_trace trace; /* of the shipped units */
+    bool priced;
+    bool has_refund; /* else it is the share of the cancelled and returned units */
+    int64_t paid;
+    int64_t refunded;
+    struct inventory_money list;
+    struct inventory_money cost;
+    uint16_t kit_role; /* a caller marks only parts */
+    uint32_t asked;    /* the caller's line */
+};
+
+struct order_statement {
+    struct slice source;
+    struct slice number; /* empty: the order is known by its hold id alone */
+    uint64_t version;
+    struct slice reference; /* of a new hold, as is the next */
+    struct slice channel;
+    int64_t order_ms; /* 0: not said, as with the next */
+    int64_t update_ms;
+    char currency[4];
+    int64_t minor_unit;
+    struct slice buyer;  /* shard/base/sale.h */
+    bool overwrite;      /* it applies also at the version that the order has */
+    bool stock_included; /* on_hand includes its shipments and returns already */
+    bool absent;         /* the read found no hold */
+    struct stated_line *lines;
+    uint32_t line_count;
+};
+
+/* The arenas of these functions must have no limit. */
+
+struct slice order_statement_pack(const struct order_statement *statement,
+                                  struct arena *arena);
+/* CHECKSUM also if the counts or amounts of a line are impossible. */
+MUST_USE enum status order_statement_decode(struct slice bytes, struct arena *arena,
+                                            struct order_statement *out);
+/* INVALID, with the field, for a caller's line that cannot be true. */
+MUST_USE enum status order_statement_check(const struct order_statement *statement,
+                                           struct problem *problem);
+
+/* Returns NULL for an unknown SKU. */
+typedef const struct inventory_sku *order_sku_lookup(void *context, struct slice sku_id);
+/* Adds the parts of kits, and takes what the caller left out from the order, which may be NULL, or else from the
+ * catalogue. NOT_FOUND for a SKU that neither has. */
+MUST_USE enum status order_statement_complete(struct order_statement *statement,
+                                              const struct inventory_hold *order,
+                                              order_sku_lookup *lookup, void *context,
+                                              struct arena *arena,
+                                              struct problem *problem);
+
+/* --- order_plan.c ------------------------------------------------------------------------- */
+
+/* Whether the hold is an order of another number. */
+bool order_is_other(const struct inventory_hold *hold,
+                    const struct order_statement *statement);
+/* Whether the order has this version already, or a later one. */
+bool order_is_current(const struct inventory_hold *hold,
+                      const struct order_statement *statement);
+
+/* An order before and after a statement. Each has one line for each of the hold's, and for each new one. */
+struct order_plan {
+    struct stated_line *before;
+    struct order_statement after;
+};
+void order_plan_make(const struct inventory_hold *hold,
+                     const struct order_statement *statement, struct arena *arena,
+                     struct order_plan *out);
+
+/* --- order_key.c -------------------------------------------------------------------------- */
+
+/* Routes to the binding of the order's number. It is also the id of the hold, unless the order adopts one. */
+struct inventory_hold_id order_key(struct slice source, struct slice number,
+                                   uint64_t hash_seed);
+
+struct order_binding {
+    struct inventory_hold_id hold_id; /* {0, 0}: the number is new */
+    bool
+        before_ledger; /* the ledger of that time is deleted, and an ended order with it */
+};
+/* Reads the store. */
+MUST_USE enum status order_key_find(const struct inventory *inventory,
+                                    struct inventory_hold_id key,
+                                    struct order_binding *out);
+
+#endif
