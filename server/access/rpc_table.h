@@ -95,6 +95,10 @@
         UNARY(Hold, BatchGetBuyers, batch_get_buyers, OPERATOR, LEVEL(3)) \
         UNARY(Hold, ListOrphans, list_orphans, RULE_UNBOUND | RULE_ANALYST, ANY_LEVEL) \
         UNARY(Hold, ReleaseOrphans, release_orphans, OPERATOR, LEVEL(3)) \
+    SERVICE(Order, order) \
+        UNARY(Order, RecordOrder, record_order, RULE_UNBOUND, LEVEL(4)) \
+        UNARY(Order, GetOrder, get_order, RULE_STOREFRONT | RULE_UNBOUND | RULE_SUPPORT, LEVEL(4)) \
+        UNARY(Order, PreviewRefund, preview_refund, RULE_STOREFRONT | RULE_UNBOUND | RULE_SUPPORT, LEVEL(4)) \
     SERVICE(Price, price) \
         UNARY(Price, QuotePrices, quote_prices, RULE_STOREFRONT | RULE_URGENT, LEVEL(2)) \
         UNARY(Price, ListRedemptions, list_redemptions, OPERATOR, LEVEL(2)) \

@@ -71,4 +71,7 @@ size_t query_response_size(enum replica_method method);
 MUST_USE enum status query_serve(struct query_context *context,
                                  const struct replica_message_query *query);
 
+/* Returns the array with room for one more item. It must have begun empty. */
+void *query_grow(struct arena *scratch, void *items, size_t count, size_t item_size);
+
 #endif

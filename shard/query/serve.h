@@ -19,8 +19,6 @@ struct query_codec {
 /* Unpacks a request that holds only numbers. Returns false for another method or malformed bytes. */
 bool query_peek(const struct replica_message_query *query, enum replica_method method,
                 void *out_request);
-/* Returns the array with room for one more item. Use it through QUERY_APPEND. */
-void *query_grow(struct arena *scratch, void *items, size_t count, size_t item_size);
 /* Moves the buffer's bytes into an arena that has no limit, and leaves the buffer empty. */
 ProtobufCBinaryData query_keep(struct buffer *bytes, struct arena *scratch);
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "server/service/convert/order_convert.h"
 #include "server/service/convert/reply_fields.h"
 #include "shard/base/encode.h"
 #include "shard/base/uuid.h"
@@ -378,6 +379,7 @@ Souk__V1__Hold *reply_hold(struct reply *reply, const struct inventory_hold *hol
     message->prices = prices.lines;
     message->n_prices = prices.count;
     message->totals = prices.totals;
+    reply_hold_details(reply, hold, message);
     return message;
 }
 

@@ -57,6 +57,7 @@ Souk__V1__Hold *warehouse_reply_hold(const struct warehouse *warehouse,
             message->lines[kept++] = message->lines[i];
         }
     }
+    message->totals = kept == message->n_lines ? message->totals : NULL;
     message->n_lines = kept;
     return message;
 }

@@ -5,6 +5,7 @@
 #include "proto/souk/v1/hold.grpc-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
+#include "server/service/convert/order_convert.h"
 #include "server/service/hold/hold_earlier.h"
 #include "server/service/hold/hold_run.h"
 #include "server/service/price/quote_accounts.h"
@@ -75,7 +76,8 @@ enum status hold_intake_one(struct edge *edge, const Souk__V1__CreateHoldRequest
     hold_avoid_outage(edge, &out->hold_create);
     TRY(intake_buyer(service, request->buyer, edge->arena, &out->hold_create.buyer,
                      problem));
-    return hold_take_quote(edge, request->quote_token, &out->hold_create, problem);
+    TRY(hold_take_quote(edge, request->quote_token, &out->hold_create, problem));
+    return intake_hold_details(request, edge->arena, &out->hold_create.details, problem);
 }
 
 enum status hold_intake(struct edge *edge, const Souk__V1__CreateHoldRequest *request,

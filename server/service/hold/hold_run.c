@@ -227,6 +227,7 @@ static int64_t *hold_run_prepare_ms(struct inventory_command *command)
     case INVENTORY_HOLD_FULFIL:
         return &command->hold_change.prepare_ms;
     case INVENTORY_ORDER_CHANGE:
+    case INVENTORY_ORDER_RECORD:
     case INVENTORY_HOLD_MERGE:
         return &command->order.prepare_ms;
     default:

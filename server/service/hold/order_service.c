@@ -1,18 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* souk.v1.HoldService: shipping, cancelling, editing, moving, returning and merging. */
 
+#include "proto/souk/v1/order.pb-c.h"
 #include "server/access/warehouse.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
 #include "server/service/hold/hold_change.h"
 #include "server/service/price/quote_token.h"
+#include "shard/inventory/order_details.h"
 
 HOLD_CHANGE_REPLY(fulfil_hold, FulfilHold)
-HOLD_CHANGE_REPLY(cancel_hold, CancelHold)
-HOLD_CHANGE_REPLY(edit_hold, EditHold)
 HOLD_CHANGE_REPLY(merge_holds, MergeHolds)
 HOLD_CHANGE_REPLY(move_hold, MoveHold)
 HOLD_CHANGE_REPLY(undo_shipment, UndoShipment)
+
+#define REFUND_REPLY(method, Method)                                                     \
+    RPC_REPLY(method##_done, Method, method)                                             \
+    {                                                                                    \
+        HOLD_CHANGED(one, reply, response);                                              \
+        response->refund = reply_money(reply, &one->outcome->inventory.refund);          \
+    }
+REFUND_REPLY(cancel_hold, CancelHold)
+REFUND_REPLY(edit_hold, EditHold)
+REFUND_REPLY(return_hold, ReturnHold)
 
 /* --- Lines into items ------------------------------------------------------------------ */
 
@@ -25,12 +35,14 @@ struct order_line {
     const char *lot; /* NULL: the message has no lot and no serials */
     char *const *serials;
     size_t serial_count;
-    const char *to_location_id; /* may be NULL */
+    const char *to_location_id; /* may be NULL, as may the next */
+    const char *reference;
+    uint32_t line_id;
 };
 
 #define LINE_UNITS(line)                                                                 \
     .sku_id = (line)->sku_id, .location_id = (line)->location_id,                        \
-    .quantity = (line)->quantity
+    .quantity = (line)->quantity, .line_id = (line)->line_id
 #define LINE_TRACE(line)                                                                 \
     .lot = (line)->lot, .serials = (line)->serials, .serial_count = (line)->n_serials
 
@@ -71,6 +83,13 @@ static enum status order_take_line(const struct order_line *line, size_t index,
     REJECT_IF(line->action == 0, FIELD_PATH("lines[%zu]", index),
               "set at most one of damaged, inspect and lost; lost units "
               "have no destination, lot or serial numbers");
+    out->line_id = line->action != ORDER_ADD ? line->line_id : 0;
+    if (line->reference != NULL && line->reference[0] != '\0') {
+        TRY(check_text(FIELD_PATH("lines[%zu].reference", index), line->reference,
+                       INVENTORY_REFERENCE_BYTES_MAX, &out->reference, problem));
+        REJECT_IF(line->action != ORDER_ADD, FIELD_PATH("lines[%zu].reference", index),
+                  "names a new line; select an existing one with line_id");
+    }
     if (line->lot == NULL) {
         return STATUS_OK;
     }
@@ -246,7 +265,9 @@ static struct order_line order_edit_line(const void *message, size_t index)
     return (struct order_line){.action = removes ? ORDER_CANCEL : ORDER_ADD,
                                .sku_id = line->sku_id,
                                .location_id = line->location_id,
-                               .quantity = removes ? -line->quantity : line->quantity};
+                               .quantity = removes ? -line->quantity : line->quantity,
+                               .reference = line->reference,
+                               .line_id = line->line_id};
 }
 
 RPC_INTAKE(EditHold, edge_one, one)
@@ -257,7 +278,8 @@ RPC_INTAKE(EditHold, edge_one, one)
                                       .get = order_edit_line,
                                       .level = FEATURE_LEVEL_2,
                                       .quote_token = request->quote_token};
-    struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE};
+    struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE,
+                                        .order.even_exchange = request->even_exchange};
     TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
     TRY(hold_change_begin(one, &command, request->hold_id, problem));
     TRY(intake_near(request->near, &command.order.near, problem));
@@ -313,19 +335,14 @@ static struct order_line order_return_line(const void *message, size_t index)
     const Souk__V1__ReturnHoldRequest *request = message;
     if (index >= request->n_lines) {
         const Souk__V1__HoldLine *added = request->exchange[index - request->n_lines];
-        return (struct order_line){.action = ORDER_ADD, LINE_UNITS(added)};
+        return (struct order_line){
+            .action = ORDER_ADD, LINE_UNITS(added), .reference = added->reference};
     }
     const Souk__V1__ReturnLine *line = request->lines[index];
     return (struct order_line){.action = order_return_action(line),
                                LINE_UNITS(line),
                                LINE_TRACE(line),
                                .to_location_id = line->to_location_id};
-}
-
-RPC_REPLY(return_hold_done, ReturnHold, return_hold)
-{
-    HOLD_CHANGED(one, reply, response);
-    response->refund = reply_money(reply, &one->outcome->inventory.refund);
 }
 
 static enum status order_check_exchange(const struct rpc_call *rpc,
@@ -357,7 +374,8 @@ RPC_INTAKE(ReturnHold, edge_one, one)
                                           exchanges ? FEATURE_LEVEL_3 : FEATURE_LEVEL_2,
                                       .occurred_time = request->occurred_time,
                                       .quote_token = request->quote_token};
-    struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE};
+    struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE,
+                                        .order.even_exchange = request->even_exchange};
     TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
     TRY(hold_change_begin(one, &command, request->hold_id, problem));
     if (exchanges) {
@@ -391,6 +409,64 @@ RPC_INTAKE(UndoShipment, edge_one, one)
     TRY(hold_change_begin(one, &command, request->hold_id, problem));
     return order_read_first(one, &command, &lines, INVENTORY_QUERY_ORDER,
                             undo_shipment_done, problem);
+}
+
+/* --- Previewing a refund ----------------------------------------------------------------- */
+
+static struct order_line order_preview_line(const void *message, size_t index)
+{
+    const Souk__V1__PreviewRefundRequest *request = message;
+    if (index < request->n_cancel_lines) {
+        return order_cancel_line(
+            &(Souk__V1__CancelHoldRequest){.lines = request->cancel_lines}, index);
+    }
+    const Souk__V1__ReturnHoldRequest returned = {.lines = request->return_lines,
+                                                  .n_lines = request->n_return_lines};
+    return order_return_line(&returned, index - request->n_cancel_lines);
+}
+
+RPC_REPLY(refund_previewed, PreviewRefund, preview_refund)
+{
+    response->refund = reply_money(reply, &one->outcome->inventory.refund);
+}
+
+static void order_preview_found(struct edge_one *one)
+{
+    struct replica_outcome outcome = {.kind = REPLICA_SKU};
+    struct arena scratch;
+    if (!hold_found(one)) {
+        return;
+    }
+    one->asked = one->user;
+    arena_init(&scratch, NULL, 0, 0);
+    order_preview(one->answer.inventory.holds, &one->asked->order, &scratch,
+                  &outcome.inventory);
+    arena_close(&scratch);
+    outcome.status = outcome.inventory.status;
+    one->outcome = arena_copy(one->edge.arena, &outcome, sizeof outcome);
+    if (one->outcome == NULL) {
+        edge_fail_memory(&one->edge);
+    } else {
+        (outcome.status == STATUS_OK ? refund_previewed : edge_refuse)(one);
+    }
+}
+
+RPC_INTAKE(PreviewRefund, edge_one, one)
+{
+    const struct order_lines lines = {.feature = "PreviewRefund",
+                                      .request = request,
+                                      .count = request->n_cancel_lines +
+                                               request->n_return_lines,
+                                      .get = order_preview_line,
+                                      .level = FEATURE_LEVEL_4};
+    struct inventory_command command = {.kind = INVENTORY_ORDER_CHANGE};
+    TRY(hold_change_begin(one, &command, request->hold_id, problem));
+    TRY(lines.count > 0 ? order_take(edge, &lines, &command.order, problem) : STATUS_OK);
+    one->user = arena_copy(edge->arena, &command, sizeof command);
+    TRY(edge_allocated(one->user, problem));
+    one->query = INVENTORY_READ(HOLD, .hold_id = command.order.hold_id);
+    edge_ask(one, SHARD_MAP_SKU, command.order.hold_id.anchor, order_preview_found);
+    return STATUS_OK;
 }
 
 /* --- Merging ---------------------------------------------------------------------------- */

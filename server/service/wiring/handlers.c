@@ -19,6 +19,7 @@
 #include "proto/souk/v1/location.grpc-c.h"
 #include "proto/souk/v1/lot.grpc-c.h"
 #include "proto/souk/v1/merchandising.grpc-c.h"
+#include "proto/souk/v1/order.grpc-c.h"
 #include "proto/souk/v1/outcome.grpc-c.h"
 #include "proto/souk/v1/persona.grpc-c.h"
 #include "proto/souk/v1/price.grpc-c.h"

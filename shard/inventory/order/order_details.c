@@ -196,7 +196,8 @@ static void details_note(struct inventory *inventory, struct hold_row *hold,
     uint8_t block[DETAILS_BLOCK_BYTES];
     struct order_details details;
     struct arena arena;
-    bool changed = false;
+    bool changed =
+        hold->details.size == 0; /* callers see line ids once there are details */
     arena_init(&arena, block, sizeof block, 0);
     (void)order_details_load(hold->details, hold->line_count, &arena, &details);
     for (uint32_t i = first; i < hold->line_count; i++) {

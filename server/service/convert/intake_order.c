@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/service/convert/check.h"
+#include "server/service/convert/intake.h"
+#include "server/service/convert/order_convert.h"
+#include "server/service/service_state.h"
+#include "shard/base/currency.h"
+
+enum {
+    ORDER_LINES_MAX = 2000,
+};
+
+static enum status order_take_time(const char *field,
+                                   const Google__Protobuf__Timestamp *time,
+                                   int64_t *out_ms, struct problem *problem)
+{
+    TRY(check_time(field, time, out_ms, problem));
+    REJECT_IF(time != NULL && (*out_ms <= 0 ||
+                               *out_ms > service_now().wall_ms + CHECK_REQUEST_AHEAD_MS),
+              field, "must be after 1970, and not in the future");
+    return STATUS_OK;
+}
+
+static enum status order_take_money(const char *field, const Souk__V1__Money *money,
+                                    struct inventory_money *out, struct problem *problem)
+{
+    struct check_money checked = {0};
+    TRY(check_money(field, money, false, &checked, problem));
+    *out = (struct inventory_money){.units = checked.units, .nanos = checked.nanos};
+    memcpy(out->currency, checked.currency, sizeof out->currency);
+    return STATUS_OK;
+}
+
+/* The first amount sets the order's currency. */
+static enum status order_take_amount(const char *field, const Souk__V1__Money *money,
+                                     struct order_statement *order, int64_t *out,
+                                     struct problem *problem)
+{
+    struct inventory_money amount;
+    if (money == NULL) {
+        return STATUS_OK;
+    }
+    TRY(order_take_money(field, money, &amount, problem));
+    REJECT_IF(!money_given(&amount), field, "needs a currency");
+    if (order->minor_unit == 0) {
+        memcpy(order->currency, amount.currency, sizeof order->currency);
+        order->minor_unit = MONEY_NANOS;
+        for (unsigned i = currency_decimals(order->currency); i > 0; i--) {
+            order->minor_unit /= 10;
+        }
+    }
+    REJECT_IF(!currency_equal(amount.currency, order->currency), field,
+              "is in %s, but the order is in %s", amount.currency, order->currency);
+    REJECT_IF(amount.nanos % order->minor_unit != 0, field,
+              "must have at most %u decimals in %s; round it as it was charged",
+              currency_decimals(order->currency), order->currency);
+    const wide_money minor_units = money_nanos(&amount) / order->minor_unit;
+    *out = minor_units < INT64_MAX ? (int64_t)minor_units : INT64_MAX;
+    return STATUS_OK;
+}
+
+static enum status order_take_kit(const char *kit_sku_id,
+                                  const struct order_statement *order,
+                                  struct stated_line *out, struct problem *problem)
+{
+    for (uint32_t i = out->asked; kit_sku_id[0] != '\0' && i-- > 0;) {
+        if (order->lines[i].kit_role == KIT_ROLE_NONE &&
+            slice_equal(order->lines[i].sku_id, slice_from_string(kit_sku_id))) {
+            out->kit_role = (uint16_t)(KIT_ROLE_PART + i);
+            return STATUS_OK;
+        }
+    }
+    REJECT_IF(kit_sku_id[0] != '\0', "kit_sku_id",
+              "no earlier line has this SKU; list the kit before its parts");
+    return STATUS_OK;
+}
+
+/* Its errors name fields without the line. */
+static enum status order_take_stated(const Souk__V1__OrderLine *line,
+                                     struct order_statement *order, struct arena *arena,
+                                     struct stated_line *out, struct problem *problem)
+{
+#define TAKE_COUNT(name, field) out->units[STATED_##name] = line->field;
+    STATED_COUNTS(TAKE_COUNT)
+#undef TAKE_COUNT
+    out->priced = line->total != NULL;
+    out->has_refund = line->refund != NULL;
+    REJECT_IF(out->has_refund && !out->priced, "refund", "needs the line's total");
+    TRY(check_text("reference", line->reference, INVENTORY_REFERENCE_BYTES_MAX,
+                   &out->reference, problem));
+    TRY(check_id("sku_id", line->sku_id, &out->sku_id, problem));
+    TRY(check_id_or_empty("location_id", line->location_id, &out->location_id, problem));
+    TRY(order_take_amount("total", line->total, order, &out->paid, problem));
+    TRY(order_take_amount("refund", line->refund, order, &out->refunded, problem));
+    TRY(order_take_money("unit_list_price", line->unit_list_price, &out->list, problem));
+    TRY(order_take_money("unit_cost", line->unit_cost, &out->cost, problem));
+    TRY(order_take_time("ship_time", line->ship_time, &out->ship_ms, problem));
+    TRY(order_take_time("return_time", line->return_time, &out->return_ms, problem));
+    TRY(intake_trace(line->lot, line->serials, line->n_serials, arena, &out->trace,
+                     problem));
+    return order_take_kit(line->kit_sku_id, order, out, problem);
+}
+
+enum status intake_order_key(const char *source, const char *number,
+                             struct order_statement *out, struct problem *problem)
+{
+    TRY(check_text("source", source, INVENTORY_REFERENCE_BYTES_MAX, &out->source,
+                   problem));
+    TRY(check_text("order_number", number, INVENTORY_REFERENCE_BYTES_MAX, &out->number,
+                   problem));
+    REJECT_IF(out->number.size == 0, "order_number", "is required");
+    REJECT_IF(out->source.size == 0, "source",
+              "is required; name the system that owns the order");
+    return STATUS_OK;
+}
+
+enum status intake_order(const struct service *service,
+                         const Souk__V1__RecordOrderRequest *request, struct arena *arena,
+                         struct order_statement *out, struct problem *problem)
+{
+    const Souk__V1__Order *order = request->order;
+    struct problem fault;
+    REJECT_IF(order == NULL, "order", "is required");
+    /* A comparison moves no stock, so it needs no times. */
+    *out = (struct order_statement){.version = order->version,
+                                    .overwrite = request->overwrite,
+                                    .stock_included =
+                                        request->stock_included || request->compare_only};
+    if (order->source[0] != '\0' || order->order_number[0] != '\0' ||
+        order->hold_id[0] == '\0') {
+        TRY(intake_order_key(order->source, order->order_number, out, problem));
+        REJECT_IF(order->version == 0, "version",
+                  "must be at least 1, and rise with every change of the order");
+    }
+    TRY(check_text("reference",
+                   order->reference[0] != '\0' ? order->reference : order->order_number,
+                   INVENTORY_REFERENCE_BYTES_MAX, &out->reference, problem));
+    TRY(order->channel[0] != '\0'
+            ? check_plain_id("channel", order->channel, &out->channel, problem)
+            : STATUS_OK);
+    TRY(order_take_time("order_time", order->order_time, &out->order_ms, problem));
+    TRY(order_take_time("update_time", order->update_time, &out->update_ms, problem));
+    TRY(intake_buyer(service, order->buyer, arena, &out->buyer, problem));
+    TRY(check_count("lines", order->n_lines, 1, ORDER_LINES_MAX, problem));
+    out->line_count = (uint32_t)order->n_lines;
+    out->lines = arena_zalloc(arena, order->n_lines * sizeof *out->lines);
+    for (uint32_t i = 0; i < out->line_count; i++) {
+        out->lines[i].asked = i;
+        if (order_take_stated(order->lines[i], out, arena, &out->lines[i], &fault) !=
+            STATUS_OK) {
+            return problem_set(problem, fault.status,
+                               FIELD_PATH("lines[%u].%s", i, fault.field), "lines[%u].%s",
+                               i, fault.message);
+        }
+    }
+    return order_statement_check(out, problem);
+}
+
+enum status intake_hold_details(const Souk__V1__CreateHoldRequest *request,
+                                struct arena *arena, struct slice *out,
+                                struct problem *problem)
+{
+    struct order_details details = {0};
+    enum status status = STATUS_OK;
+    struct arena scratch;
+    arena_init(&scratch, NULL, 0, 0);
+    for (size_t i = 0; i < request->n_lines && status == STATUS_OK; i++) {
+        if (request->lines[i]->reference[0] == '\0') {
+            continue;
+        }
+        if (details.lines == NULL) {
+            order_details_extend(&details, (uint32_t)request->n_lines, &scratch);
+        }
+        status = check_text(FIELD_PATH("lines[%zu].reference", i),
+                            request->lines[i]->reference, INVENTORY_REFERENCE_BYTES_MAX,
+                            &details.lines[i].reference, problem);
+    }
+    if (details.lines != NULL && status == STATUS_OK) {
+        *out = order_details_pack(&details, arena);
+        status = check_allocated("lines", out->size > 0 ? out->data : NULL, problem);
+    }
+    arena_close(&scratch);
+    return status;
+}

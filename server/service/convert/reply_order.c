@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "server/service/convert/order_convert.h"
+#include "server/service/convert/reply_fields.h"
+#include "shard/base/currency.h"
+#include "shard/inventory/prices.h"
+
+enum {
+    DETAILS_SCRATCH_BYTES = 4096,
+    VALUE_TEXT_BYTES = 48,
+    LINE_FIELDS_COMPARED = STATED_COUNT_COUNT + 2,
+};
+
+/* clang-format off */
+static REPLY_FIELDS(reply_line_sale, line_details, LineSale, line_sale,
+    (MONEY, unit_list_price, list) (MONEY, unit_cost, cost) (NUMBER, lost) (NUMBER, damaged)
+    (TIME, ship_time, ship_ms) (TIME, return_time, return_ms))
+
+static REPLY_FIELDS(reply_difference, stated_line, OrderDifference, order_difference,
+    (TEXT, reference) (TEXT, sku_id) (TEXT, location_id))
+    /* clang-format on */
+
+    static Souk__V1__Money *reply_order_amount(struct reply *reply,
+                                               const struct order_details *details,
+                                               int64_t amount)
+{
+    const struct inventory_money money = order_amount(details, amount);
+    return reply_money(reply, &money);
+}
+
+static void reply_sold_line(struct reply *reply, const struct inventory_hold *hold,
+                            const struct order_details *details, uint32_t index,
+                            Souk__V1__HoldLine *out)
+{
+    const struct line_money money = order_line_money(hold, details, index);
+    const uint16_t role = hold->lines[index].kit_role;
+    /* A part's share may still depend on a price that another shard has yet to report. */
+    const bool known = role < KIT_ROLE_PART || !hold->unsettled ||
+                       money_given(&details->lines[index].list) || details->recorded;
+    out->line_id = hold->details.size > 0 ? details->lines[index].id : 0;
+    out->sale = reply_line_sale(reply, &details->lines[index]);
+    if (out->sale != NULL && role >= KIT_ROLE_PART) {
+        out->sale->kit_line_id = details->lines[role - KIT_ROLE_PART].id;
+    }
+    if (out->sale != NULL && money.priced && known) {
+        out->sale->total = reply_order_amount(reply, details, money.paid);
+        out->sale->refund = reply_order_amount(reply, details, money.refunded);
+    }
+}
+
+/* Each quoted line gets the refunds of the lines that it has priced. */
+static void reply_quoted_refunds(struct reply *reply, const struct inventory_hold *hold,
+                                 const struct order_details *details,
+                                 Souk__V1__Hold *message)
+{
+    struct price_reader reader;
+    struct price_item quoted;
+    prices_open(&reader, hold->prices);
+    for (size_t p = 0;
+         p < message->n_prices && prices_next_of(&reader, PRICE_LINE, &quoted); p++) {
+        int64_t refunded = 0;
+        for (uint32_t i = 0; i < hold->line_count; i++) {
+            refunded += order_line_quoted_by(hold, details, i, &quoted)
+                            ? order_line_money(hold, details, i).refunded
+                            : 0;
+        }
+        if (message->prices[p]->totals != NULL) {
+            message->prices[p]->totals->refund =
+                details->recorded ? NULL : reply_order_amount(reply, details, refunded);
+        }
+    }
+}
+
+/* A recorded order states no discounts, so its subtotal is its total. */
+static Souk__V1__Totals *reply_order_totals(struct reply *reply,
+                                            const struct inventory_hold *hold,
+                                            const struct order_details *details,
+                                            const Souk__V1__Totals *quoted)
+{
+    const struct line_money money = order_money(details);
+    const bool discounted = quoted != NULL && !details->recorded;
+    REPLY_BEGIN(reply, totals, Totals, totals);
+    totals->total = reply_order_amount(reply, details, money.paid);
+    totals->refund = reply_order_amount(reply, details, money.refunded);
+    totals->subtotal = discounted ? quoted->subtotal : totals->total;
+    totals->discount =
+        discounted ? quoted->discount : reply_order_amount(reply, details, 0);
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        if (hold->lines[i].kit_role < KIT_ROLE_PART &&
+            !order_line_money(hold, details, i).priced &&
+            __builtin_add_overflow(totals->unpriced_quantity, hold->lines[i].granted,
+                                   &totals->unpriced_quantity)) {
+            totals->unpriced_quantity = INT64_MAX;
+        }
+    }
+    return totals;
+}
+
+void reply_hold_details(struct reply *reply, const struct inventory_hold *hold,
+                        Souk__V1__Hold *message)
+{
+    const bool sold = hold_state_sold(hold->state);
+    uint8_t block[DETAILS_SCRATCH_BYTES];
+    struct order_details details;
+    struct arena scratch;
+    if (reply->failed ||
+        (hold->details.size == 0 && (!sold || message->totals == NULL))) {
+        return;
+    }
+    arena_init(&scratch, block, sizeof block, 0);
+    order_details_of(hold, &scratch, &details);
+    message->source = reply_text(reply, details.source);
+    message->order_number = reply_text(reply, details.number);
+    message->version = details.version;
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        message->lines[i]->reference = reply_text(reply, details.lines[i].reference);
+        if (sold) {
+            reply_sold_line(reply, hold, &details, i, message->lines[i]);
+        }
+    }
+    if (details.minor_unit != 0 && order_details_head(hold->details).valued) {
+        reply_quoted_refunds(reply, hold, &details, message);
+        message->totals = reply_order_totals(reply, hold, &details, message->totals);
+    }
+    arena_close(&scratch);
+}
+
+/* --- Differences ----------------------------------------------------------------------------- */
+
+/* The counts come first, then the total and the refund. */
+static void line_value_text(const struct stated_line *line, const char *currency,
+                            unsigned field, char out[VALUE_TEXT_BYTES])
+{
+    if (field < STATED_COUNT_COUNT) {
+        snprintf(out, VALUE_TEXT_BYTES, "%" PRId64, line->units[field]);
+        return;
+    }
+    out[0] = '\0';
+    if (line->priced && line->kit_role != KIT_ROLE_KIT) {
+        char digits[VALUE_TEXT_BYTES / 2];
+        const int decimals = (int)(currency_decimals(currency) % 10);
+        const int whole =
+            snprintf(digits, sizeof digits, "%0*" PRId64, decimals + 1,
+                     field == STATED_COUNT_COUNT ? line->paid : line->refunded) -
+            decimals;
+        snprintf(out, VALUE_TEXT_BYTES, "%.*s%s%.9s %.3s", whole, digits,
+                 decimals > 0 ? "." : "", digits + whole, currency);
+    }
+}
+
+void reply_order_differences(struct reply *reply, const struct inventory_hold *hold,
+                             const struct order_plan *plan,
+                             Souk__V1__RecordOrderResponse *response)
+{
+#define FIELD_NAME(name, field) #field,
+    static const char *const fields[LINE_FIELDS_COMPARED] = {
+        STATED_COUNTS(FIELD_NAME) "total", "refund"};
+#undef FIELD_NAME
+    const Souk__V1__Totals *totals =
+        response->order != NULL ? response->order->totals : NULL;
+    response->differences = reply_alloc(
+        reply, (size_t)LINE_FIELDS_COMPARED * plan->after.line_count * sizeof(void *));
+    for (uint32_t i = 0; i < plan->after.line_count; i++) {
+        const struct stated_line *had = &plan->before[i], *line = &plan->after.lines[i];
+        /* The other counts of a kit follow from its parts, and a missing line has none to compare. */
+        const bool whole = line->kit_role != KIT_ROLE_KIT && i < hold->line_count &&
+                           line->units[STATED_QUANTITY] > 0;
+        for (unsigned field = 0;
+             field < (whole ? LINE_FIELDS_COMPARED : 1) && !reply->failed; field++) {
+            char stored[VALUE_TEXT_BYTES], stated[VALUE_TEXT_BYTES];
+            line_value_text(
+                had, totals != NULL ? totals->total->currency : plan->after.currency,
+                field, stored);
+            line_value_text(line, plan->after.currency, field, stated);
+            Souk__V1__OrderDifference *difference =
+                strcmp(stored, stated) != 0 ? reply_difference(reply, line) : NULL;
+            if (difference != NULL) {
+                difference->field = reply_string(reply, fields[field]);
+                difference->stored = reply_text(reply, slice_from_string(stored));
+                difference->stated = reply_text(reply, slice_from_string(stated));
+                response->differences[response->n_differences++] = difference;
+            }
+        }
+    }
+}

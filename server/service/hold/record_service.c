@@ -1,0 +1,428 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * RecordOrder and GetOrder; shard/inventory/order_statement.h has the steps. After each round, record_next does
+ * the first thing that is still missing. If another call has got in between, it reads again.
+ */
+#include "server/service/call/service_private.h"
+#include "server/service/convert/order_convert.h"
+#include "server/service/hold/hold_change.h"
+#include "shard/inventory/kit.h"
+#include "shard/replica/command.h"
+
+enum {
+    RECORD_ROUNDS_MAX = 32,
+    RECORD_LINES_ON_LOOP_MAX = 200,
+};
+
+struct recording {
+    struct edge edge;
+    struct scatter scatter;
+    const Souk__V1__RecordOrderRequest *request; /* NULL for GetOrder */
+    struct order_statement stated;
+    struct inventory_hold_id key;
+    struct inventory_hold_id id; /* the hold that is read */
+    struct order_binding binding;
+    int64_t read_ms;
+    unsigned rounds;
+    struct shard_request *key_read, *order_read;
+    /* The SKUs of the lines, and then the parts of their kits. */
+    struct slice *sku_ids;
+    uint64_t *sku_keys;
+    const struct inventory_sku **skus;
+    uint32_t sku_count, skus_read;
+    struct order_statement complete;
+    struct hold_run run;
+};
+
+static void record_got(struct scatter *scatter);
+
+static bool id_given(struct inventory_hold_id id)
+{
+    return (id.anchor | id.unique) != 0;
+}
+
+static bool id_equal(struct inventory_hold_id a, struct inventory_hold_id b)
+{
+    return a.anchor == b.anchor && a.unique == b.unique;
+}
+
+/* NULL: the shard has no such hold. */
+static const struct inventory_hold *record_order(const struct recording *recording)
+{
+    return recording->order_read->status == STATUS_OK
+               ? recording->order_read->answer.inventory.holds
+               : NULL;
+}
+
+/* --- SKUs ------------------------------------------------------------------------------------ */
+
+static uint32_t record_sku_place(const struct recording *recording, struct slice sku_id)
+{
+    const uint64_t key = hash64(sku_id, recording->edge.service->map->hash_seed);
+    uint32_t at = 0;
+    while (at < recording->sku_count && recording->sku_keys[at] != key) {
+        at++;
+    }
+    return at;
+}
+
+static const struct inventory_sku *record_sku(void *context, struct slice sku_id)
+{
+    const struct recording *recording = context;
+    const uint32_t at = record_sku_place(recording, sku_id);
+    return at < recording->sku_count ? recording->skus[at] : NULL;
+}
+
+static void record_want_sku(struct recording *recording, struct slice sku_id)
+{
+    struct arena *arena = recording->scatter.arena;
+    const uint32_t count = recording->sku_count;
+    if (record_sku_place(recording, sku_id) < count || count > INVENTORY_HOLD_LINES_MAX) {
+        return;
+    }
+    recording->sku_ids = query_grow(arena, recording->sku_ids, count, sizeof sku_id);
+    recording->sku_keys = query_grow(arena, recording->sku_keys, count, sizeof(uint64_t));
+    recording->skus = query_grow(arena, recording->skus, count, sizeof(void *));
+    recording->sku_ids[count] = sku_id;
+    recording->sku_keys[count] = hash64(sku_id, recording->edge.service->map->hash_seed);
+    recording->skus[recording->sku_count++] = NULL;
+}
+
+static enum status record_fill_skus(struct shard_request *part, void *user)
+{
+    const struct recording *recording = user;
+    struct slice *ids = arena_alloc(part->arena, part->item_count * sizeof *ids);
+    for (uint32_t i = 0; ids != NULL && i < part->item_count; i++) {
+        ids[i] = recording->sku_ids[recording->skus_read + part->items[i]];
+    }
+    part->query =
+        INVENTORY_READ(SKU_BATCH, .sku_ids = ids, .sku_count = part->item_count);
+    return ids != NULL ? STATUS_OK : STATUS_TOO_LARGE;
+}
+
+static void record_take_skus(struct recording *recording,
+                             const struct inventory_answer *answer)
+{
+    for (uint32_t i = 0; i < answer->sku_count; i++) {
+        struct kit_part part;
+        recording->skus[record_sku_place(recording, answer->skus[i].sku_id)] =
+            &answer->skus[i];
+        for (struct slice parts = answer->skus[i].kit; kit_next(&parts, &part);) {
+            record_want_sku(recording, part.sku_id);
+        }
+    }
+}
+
+/* --- Rounds ---------------------------------------------------------------------------------- */
+
+static void record_read(struct recording *recording, struct inventory_hold_id id)
+{
+    struct scatter *scatter = &recording->scatter;
+    if (++recording->rounds > RECORD_ROUNDS_MAX) {
+        EDGE_FAIL(&recording->edge, STATUS_STOCK_CONTENDED, "order",
+                  "order: another change of it is still undecided, or waits for a shard "
+                  "that is down; send it again");
+        return;
+    }
+    recording->id = id;
+    recording->read_ms = service_now().wall_ms;
+    recording->order_read = scatter_add(scatter, to_key(SHARD_MAP_SKU, id.anchor));
+    recording->order_read->query = INVENTORY_READ(ORDER, .hold_id = id);
+    recording->key_read = NULL;
+    if (!id_given(recording->binding.hold_id)) {
+        recording->key_read =
+            scatter_add(scatter, to_key(SHARD_MAP_SKU, recording->key.anchor));
+        SHARD_QUERY(recording->key_read, ORDER_KEY, &recording->key);
+    }
+    if (recording->skus_read < recording->sku_count) {
+        (void)scatter_group(
+            scatter, SHARD_MAP_SKU, recording->sku_keys + recording->skus_read,
+            recording->sku_count - recording->skus_read, record_fill_skus, recording);
+    }
+    scatter_run(scatter, record_got);
+}
+
+/* The version makes the command idempotent, so any new request id will do. */
+static void record_propose(struct recording *recording, struct inventory_command command,
+                           void (*finish)(struct hold_run *run))
+{
+    struct edge *edge = &recording->edge;
+    struct problem problem;
+    unsigned shard;
+    command.identity =
+        (struct inventory_identity){.kind = INVENTORY_IDENTITY_REQUEST,
+                                    .request_id = {service_nonce(), service_nonce()},
+                                    .request_ms = recording->read_ms};
+    if (edge_address_sku(edge, &command, &shard, &problem) != STATUS_OK) {
+        edge_fail(edge, &problem);
+        return;
+    }
+    hold_run_init(
+        &recording->run, edge->service, recording->scatter.arena, edge->deadline_us,
+        shard_map_range(edge->service->map, SHARD_MAP_SKU, shard)->shard_id, &command);
+    recording->run.finish = finish;
+    recording->run.user = recording;
+    hold_run_start(&recording->run);
+}
+
+static bool record_run_failed(struct hold_run *run)
+{
+    struct problem problem;
+    if (run->status != STATUS_OK) {
+        hold_run_problem(run, &problem);
+        edge_fail(&((struct recording *)run->user)->edge, &problem);
+    }
+    return run->status != STATUS_OK;
+}
+
+static void record_reply(struct recording *recording, const struct inventory_hold *order,
+                         bool ignored, const struct replica_stamp *stamp)
+{
+    Souk__V1__RecordOrderResponse response = SOUK__V1__RECORD_ORDER_RESPONSE__INIT;
+    struct reply reply = {.arena = recording->scatter.arena};
+    const struct inventory_hold *before = record_order(recording);
+    const bool existed = before != NULL && hold_state_sold(before->state);
+    response.outcome = ignored   ? SOUK__V1__RECORD_OUTCOME__RECORD_OUTCOME_IGNORED
+                       : existed ? SOUK__V1__RECORD_OUTCOME__RECORD_OUTCOME_UPDATED
+                                 : SOUK__V1__RECORD_OUTCOME__RECORD_OUTCOME_CREATED;
+    if (order != NULL && hold_state_sold(order->state)) {
+        response.order = reply_hold(&reply, order);
+        for (uint32_t i = 0; i < order->line_count; i++) {
+            response.backordered += order->lines[i].kit_role < KIT_ROLE_PART
+                                        ? order->lines[i].backordered
+                                        : 0;
+        }
+    }
+    if (existed && recording->request->compare_only) {
+        struct order_plan plan;
+        order_plan_make(before, &recording->complete, reply.arena, &plan);
+        reply_order_differences(&reply, before, &plan, &response);
+    }
+    response.stamp = reply_stamp(&reply, stamp);
+    response.pending_shards = (uint64_t *)(uintptr_t)recording->run.pending_shards;
+    response.n_pending_shards = recording->run.pending_count;
+    edge_reply_stamped(&recording->edge, &reply, &response.base, stamp, 1, false);
+}
+
+static void record_decided(struct hold_run *run)
+{
+    struct recording *recording = run->user;
+    const struct inventory_outcome *outcome = &run->outcome.inventory;
+    const struct stated_line *line =
+        &recording->stated
+             .lines[outcome->line < recording->stated.line_count ? outcome->line : 0];
+    struct problem problem;
+    if (record_run_failed(run)) {
+        return;
+    }
+    if (outcome->status == STATUS_OK) {
+        record_reply(recording, &outcome->hold, outcome->superseded, &run->call.stamp);
+    } else if (outcome->status == STATUS_ETAG_MISMATCH ||
+               outcome->status == STATUS_STOCK_CONTENDED) {
+        record_read(recording, recording->id);
+    } else if (outcome->status == STATUS_NOT_FOUND &&
+               outcome->field == INVENTORY_FIELD_SKU_ID) {
+        edge_fail_not_found(&recording->edge, FIELD_PATH("lines[%u].sku_id", line->asked),
+                            "SKU", line->sku_id, NULL);
+    } else if (outcome->status == STATUS_NOT_FOUND &&
+               outcome->field == INVENTORY_FIELD_LOCATION_ID) {
+        edge_fail_not_found(&recording->edge,
+                            FIELD_PATH("lines[%u].location_id", line->asked), "location",
+                            line->location_id, "UpsertLocation");
+    } else {
+        inventory_outcome_problem(outcome, &problem);
+        edge_fail(&recording->edge, &problem);
+    }
+}
+
+static void record_apply(struct recording *recording)
+{
+    const struct inventory_order order = {
+        .hold_id = recording->id,
+        .prepare_ms = recording->edge.service->settings->hold_prepare_ms,
+        .copy = record_order(recording) != NULL
+                    ? recording->order_read->answer.inventory.order_copy
+                    : slice_of(NULL, 0),
+        .statement =
+            order_statement_pack(&recording->complete, recording->scatter.arena)};
+    record_propose(
+        recording,
+        (struct inventory_command){.kind = INVENTORY_ORDER_RECORD, .order = order},
+        record_decided);
+}
+
+static void record_bound(struct scatter *scatter)
+{
+    struct recording *recording = CONTAINER_OF(scatter, struct recording, scatter);
+    const struct shard_request *part = scatter->parts[0];
+    if (part->status == STATUS_OK) {
+        recording->binding.hold_id = recording->id;
+        record_apply(recording);
+    } else if (part->status == STATUS_ALREADY_EXISTS) {
+        record_read(recording, recording->id);
+    } else {
+        edge_fail_call(&recording->edge, &part->call, part->status);
+    }
+}
+
+static void record_bind(struct recording *recording)
+{
+    const struct inventory_command command = {
+        .kind = INVENTORY_ORDER_BIND,
+        .identity.anchor = recording->key.anchor,
+        .order_bind = {recording->key, recording->id, recording->read_ms}};
+    struct shard_request *part =
+        scatter_add(&recording->scatter, to_key(SHARD_MAP_SKU, recording->key.anchor));
+    part->status =
+        command_encode_sku(&command, part->arena, shard_request_commands(part, 1));
+    scatter_run(&recording->scatter, record_bound);
+}
+
+static void record_spare_ended(struct hold_run *run)
+{
+    struct recording *recording = run->user;
+    if (!record_run_failed(run)) {
+        record_read(recording, recording->id);
+    }
+}
+
+/* The number is bound to another hold than the one that was read. If a version without the hold of the checkout
+ * came first, that hold reserves the order's units a second time, so it ends. */
+static void record_follow_binding(struct recording *recording,
+                                  const struct inventory_hold *spare)
+{
+    struct problem problem;
+    if (spare == NULL || recording->request == NULL || recording->request->compare_only ||
+        order_details_head(spare->details).recorded ||
+        (spare->state != HOLD_STATE_HELD && spare->state != HOLD_STATE_COMMITTED)) {
+        record_read(recording, recording->binding.hold_id);
+        return;
+    }
+    struct order_statement checked = recording->stated;
+    if (order_statement_complete(&checked, spare, record_sku, recording,
+                                 recording->scatter.arena, &problem) != STATUS_OK) {
+        edge_fail(&recording->edge, &problem);
+        return;
+    }
+    record_propose(recording,
+                   (struct inventory_command){.kind = spare->state == HOLD_STATE_HELD
+                                                          ? INVENTORY_HOLD_RELEASE
+                                                          : INVENTORY_HOLD_CANCEL,
+                                              .hold_change.hold_id = spare->hold_id},
+                   record_spare_ended);
+}
+
+static void get_reply(struct recording *recording, const struct inventory_hold *order)
+{
+    Souk__V1__GetOrderResponse response = SOUK__V1__GET_ORDER_RESPONSE__INIT;
+    struct reply reply = {.arena = recording->scatter.arena};
+    const struct order_statement *key = &recording->stated;
+    if (order == NULL || order_details_head(order->details).number.size == 0) {
+        EDGE_FAIL(&recording->edge, STATUS_NOT_FOUND, "order_number",
+                  "no order '%.*s' of source '%.*s'", (int)key->number.size,
+                  (const char *)key->number.data, (int)key->source.size,
+                  (const char *)key->source.data);
+        return;
+    }
+    response.order = reply_hold(&reply, order);
+    response.stamp = reply_stamp(&reply, &recording->order_read->call.stamp);
+    edge_reply_stamped(&recording->edge, &reply, &response.base,
+                       &recording->order_read->call.stamp, 1, false);
+}
+
+static void record_state(struct recording *recording, const struct inventory_hold *order)
+{
+    const bool current = order != NULL && order_is_current(order, &recording->stated);
+    const bool compares = recording->request->compare_only;
+    struct problem problem;
+    recording->complete = recording->stated;
+    if (order == NULL && recording->binding.before_ledger) {
+        EDGE_FAIL(&recording->edge, STATUS_ALREADY_EXISTS, "order_number",
+                  "order_number: this order has ended and left the ledger's retention, "
+                  "so it cannot change; book returned units with AdjustStock");
+    } else if ((compares || !current) &&
+               order_statement_complete(&recording->complete, order, record_sku,
+                                        recording, recording->scatter.arena,
+                                        &problem) != STATUS_OK) {
+        edge_fail(&recording->edge, &problem);
+    } else if (compares || current) {
+        record_reply(recording, order, current, &recording->order_read->call.stamp);
+    } else {
+        (id_given(recording->binding.hold_id) ? record_apply : record_bind)(recording);
+    }
+}
+
+static void record_next(void *user)
+{
+    struct recording *recording = user;
+    const struct inventory_hold *order = record_order(recording);
+    struct inventory_hold_id *bound = &recording->binding.hold_id;
+    if (recording->skus_read < recording->sku_count) {
+        record_read(recording, recording->id);
+    } else if (id_given(*bound) && !id_equal(*bound, recording->id)) {
+        record_follow_binding(recording, order);
+    } else if (order != NULL && order_is_other(order, &recording->stated)) {
+        /* A cart may be split into several orders. The first has its hold, and the others get their own. */
+        *bound = id_given(*bound) ? recording->key : *bound;
+        record_read(recording, recording->key);
+    } else {
+        (recording->request != NULL ? record_state : get_reply)(recording, order);
+    }
+}
+
+static void record_got(struct scatter *scatter)
+{
+    struct recording *recording = CONTAINER_OF(scatter, struct recording, scatter);
+    recording->skus_read = recording->sku_count;
+    for (unsigned i = 0; i < scatter->part_count; i++) {
+        const struct shard_request *part = scatter->parts[i];
+        if (part->status != STATUS_OK &&
+            (part != recording->order_read || part->status != STATUS_NOT_FOUND)) {
+            edge_fail_call(&recording->edge, &part->call, part->status);
+            return;
+        }
+        if (part == recording->key_read) {
+            recording->binding = *(const struct order_binding *)part->response;
+        } else if (part != recording->order_read) {
+            record_take_skus(recording, &part->answer.inventory);
+        }
+    }
+    edge_continue(&recording->edge,
+                  recording->stated.line_count > RECORD_LINES_ON_LOOP_MAX, record_next,
+                  recording);
+}
+
+RPC_INTAKE(RecordOrder, recording, recording)
+{
+    const struct order_statement *stated = &recording->stated;
+    recording->request = request;
+    scatter_init(&recording->scatter, edge);
+    TRY(intake_order(service, request, recording->scatter.arena, &recording->stated,
+                     problem));
+    struct inventory_hold_id id = recording->key =
+        order_key(stated->source, stated->number, service->map->hash_seed);
+    REJECT_IF(request->order->hold_id[0] != '\0' &&
+                  (inventory_hold_id_parse(slice_from_string(request->order->hold_id),
+                                           &id) != STATUS_OK ||
+                   !id_given(id)),
+              "hold_id", "is not the id of a hold; leave it empty if the order has none");
+    if (stated->number.size == 0) {
+        recording->binding.hold_id = id;
+    }
+    for (uint32_t i = 0; i < stated->line_count; i++) {
+        record_want_sku(recording, stated->lines[i].sku_id);
+    }
+    record_read(recording, id);
+    return STATUS_OK;
+}
+
+RPC_INTAKE(GetOrder, recording, recording)
+{
+    TRY(intake_order_key(request->source, request->order_number, &recording->stated,
+                         problem));
+    scatter_init(&recording->scatter, edge);
+    recording->key = order_key(recording->stated.source, recording->stated.number,
+                               service->map->hash_seed);
+    record_read(recording, recording->key);
+    return STATUS_OK;
+}
