@@ -13,6 +13,7 @@ add_library(souk_sim STATIC
   streamer.c watch.c world.c
   trade/check_arrival.c trade/check_books.c trade/check_lots.c trade/check_movements.c
   trade/check_prices.c trade/choose_lot.c trade/choose_order.c trade/choose_price.c trade/choose_stock.c trade/trade.c
+  trade/outbox.c
   ../lib/crash_files.c ../lib/memory_store.c)
 target_link_libraries(souk_sim PUBLIC souk_sim_check souk_pipeline souk_host souk_roster souk_replica souk_storage
                                       m PRIVATE souk_proto souk_build_info souk_warnings)

@@ -229,7 +229,8 @@ static void encode_write(struct sim_client *client)
                          shard_map_count(world->map, SHARD_MAP_SKU);
         client->request.shard_id =
             shard_map_range(world->map, SHARD_MAP_SKU, place)->shard_id;
-    } else if (command.kind != INVENTORY_PRICE_SAMPLE) {
+    } else if (command.kind != INVENTORY_PRICE_SAMPLE &&
+               command.kind != INVENTORY_ORDER_BIND) {
         command.identity = (struct inventory_identity){
             .kind = INVENTORY_IDENTITY_REQUEST,
             .anchor = anchor,

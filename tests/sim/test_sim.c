@@ -104,8 +104,11 @@ TEST(sim_world, is_sound_under_all_faults_and_uses_every_kind_of_operation)
     struct trade_totals traded = {0};
     const unsigned worlds = test_rounds(WORLDS);
     for (uint64_t seed = 1; seed <= worlds; seed++) {
-        struct sim_world *world = run((struct sim_options){
-            .seed = seed, .profile = SIM_PROFILE_ALL, .nodes = 3, .minutes = 1});
+        struct sim_world *world =
+            run((struct sim_options){.seed = seed + seed % 2 * TRADE_OUTBOX_SEED,
+                                     .profile = SIM_PROFILE_ALL,
+                                     .nodes = 3,
+                                     .minutes = 1});
         EXPECT(!world->history.violation.found);
 #define ADD(name) traded.name += world->counts.trade.name;
         TRADE_TOTAL_TABLE(ADD)

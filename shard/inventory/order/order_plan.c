@@ -4,6 +4,7 @@
  * units keep their location and their place among backorders. It may cover several, if the hold was split or
  * moved. A line that nothing covers loses all its units.
  */
+#include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
 
 static const uint32_t PLAN_NONE = UINT32_MAX;
@@ -22,7 +23,7 @@ bool order_is_current(const struct inventory_hold *hold,
 {
     const uint64_t version = order_details_head(hold->details).version;
     return hold_state_sold(hold->state) &&
-           (version > statement->version ||
+           ((version > statement->version && !MUTANT(old_version_recorded)) ||
             (version == statement->version && !statement->overwrite));
 }
 

@@ -13,9 +13,9 @@ struct books {
 
 /* --- Requests ---------------------------------------------------------------------------- */
 
-/* By how much the items change `committed` of a SKU. False: that depends on what has shipped. */
-static bool items_commit(const struct inventory_order *command, unsigned sku,
-                         int64_t *out_units)
+/* By how much the items change `committed` of a SKU. False: that depends on the parts of a kit. */
+static bool items_commit(const struct inventory_order *command, bool lacks_parts,
+                         unsigned sku, int64_t *out_units)
 {
     *out_units = 0;
     for (uint32_t i = 0; i < command->item_count; i++) {
@@ -28,6 +28,8 @@ static bool items_commit(const struct inventory_order *command, unsigned sku,
                 return false;
             }
             *out_units -= units;
+        } else if (kit && units > 0 && item->action != ORDER_ADD && lacks_parts) {
+            return false;
         } else if (item->action == ORDER_CANCEL) {
             *out_units -= units;
         } else if (item->action == ORDER_UNSHIP || (item->action == ORDER_ADD && !kit)) {
@@ -44,7 +46,7 @@ static void books_call(struct books *books, const struct trade_call *call)
     bool right = call->done || !call->moves_stock;
     for (unsigned sku = 0; orders && sku < TRADE_SKUS; sku++) {
         int64_t units;
-        if (items_commit(command, sku, &units)) {
+        if (items_commit(command, call->order->kit_lacks_parts, sku, &units)) {
             for (unsigned location = 0; location < TRADE_LOCATIONS; location++) {
                 units -= call->committed[sku][location];
             }
@@ -72,10 +74,11 @@ static void books_call(struct books *books, const struct trade_call *call)
 
 /* --- Orders ------------------------------------------------------------------------------ */
 
+/* A kit of which some parts are cancelled has shipped, or come back, once the others have. */
 static bool kit_is_whole(const struct inventory_hold *hold, uint32_t kit)
 {
     const struct inventory_hold_line *own = &hold->lines[kit];
-    int64_t shipped = own->granted, returned = own->granted;
+    int64_t shipped = own->granted, returned = own->granted, cancelled = own->granted;
     bool whole = true;
     for (unsigned sku = 0; sku < TRADE_SKUS; sku++) {
         struct inventory_hold_line sum = {0};
@@ -84,16 +87,20 @@ static bool kit_is_whole(const struct inventory_hold *hold, uint32_t kit)
             const struct inventory_hold_line *line = &hold->lines[i];
             if (line->kit_role == KIT_ROLE_PART + kit && trade_sku(line->sku_id) == sku) {
                 sum.granted += line->granted;
-                sum.shipped += inventory_line_shipped(line);
-                sum.returned += line->returned;
+                sum.shipped += inventory_line_shipped(line) + line->cancelled;
+                sum.returned += line->returned + line->cancelled;
+                sum.cancelled += line->cancelled;
             }
         }
         whole = whole && sum.granted == own->granted * each;
+        cancelled = each > 0 && sum.cancelled / each < cancelled ? sum.cancelled / each
+                                                                 : cancelled;
         shipped = each > 0 && sum.shipped / each < shipped ? sum.shipped / each : shipped;
         returned =
             each > 0 && sum.returned / each < returned ? sum.returned / each : returned;
     }
-    return whole && inventory_line_shipped(own) == shipped && own->returned == returned;
+    return whole && inventory_line_shipped(own) == shipped - cancelled &&
+           own->returned == returned - cancelled && own->cancelled == cancelled;
 }
 
 void books_kits(struct trade *trade, const struct inventory_hold *hold)

@@ -203,7 +203,7 @@ static bool order_spans(const struct sim_world *world, const struct trade_order 
 bool trade_movement(struct trade *trade, const struct inventory_movement *movement)
 {
     if (movement->sku_id.data[0] != 'T') {
-        return false;
+        return movement->sku_id.data[0] == 'R'; /* the outbox checks its levels */
     }
     struct trade_step step = {
         .trade = trade,
@@ -241,4 +241,7 @@ void trade_finish(struct trade *trade)
     books_finish(trade);
     arrival_finish(trade);
     prices_finish(trade);
+    if (trade->outbox != NULL) {
+        trade_outbox_finish(trade);
+    }
 }

@@ -4,6 +4,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/inventory/order_details.h"
 #include "shard/query/sku_types.h"
 #include "tests/sim/trade/trade_private.h"
 
@@ -78,11 +79,16 @@ void prices_decided(struct trade *trade, struct trade_call *call,
     totals->refunds += cents_of(call->refund) > 0;
     totals->quoted_edits += call->quote != NULL && kind == INVENTORY_ORDER_CHANGE;
     totals->exchanges += call->quote != NULL && returns;
-    order->refund_unknown |= returns && !money_given(&call->refund);
+    /* Repeating CancelHold under another request id refunds nothing. */
+    bool must_refund = returns || call_begins_with(call, ORDER_CANCEL);
+    bool may_refund = must_refund || kind == INVENTORY_HOLD_CANCEL;
+    order->refund_unknown |=
+        (may_refund && order->inherits && !money_given(&call->refund)) ||
+        (shrunk == order && !may_refund);
     /* The units that a merge has brought have no price. */
     if (money_given(&call->refund)
-            ? !returns || !order_has_totals(order)
-            : returns && order_has_totals(order) && !order->inherits) {
+            ? !may_refund || !order_has_totals(order)
+            : must_refund && order_has_totals(order) && !order->inherits) {
         world_violation(trade->world, "refunds",
                         "request %llu lacks its refund, or has one without totals",
                         (unsigned long long)call->request);
@@ -106,11 +112,16 @@ static void refunds_add_up(struct trade *trade, const struct trade_order *order,
                            struct arena *arena)
 {
     const struct inventory_hold *hold = order_read(trade, order, arena);
-    int64_t kept = hold != NULL ? cents_of(hold_kept_value(hold)) : 0;
-    bool exact = hold != NULL && order->shrunk == NULL && !order->refund_unknown &&
+    struct order_details details = {0};
+    if (hold != NULL) {
+        order_details_of(hold, arena, &details);
+    }
+    const struct line_money money = order_money(&details);
+    int64_t kept = money.paid - money.refunded;
+    bool exact = hold != NULL && !order->refund_unknown &&
                  order->created->mode == HOLD_MODE_ALL_OR_NOTHING;
     int64_t rest = order->paid - order->refunded - kept;
-    if (rest < 0 || (exact && rest > 0)) {
+    if (rest < 0 || (exact && (rest > 0 || money.refunded != order->refunded))) {
         world_violation(trade->world, "refunds",
                         "order %llx has paid %lld, got %lld back and keeps %lld",
                         (unsigned long long)order->id.unique, (long long)order->paid,
@@ -269,17 +280,34 @@ static void limits_hold(const struct grants *grants, const struct grant *user)
     }
 }
 
+/* With totals, each line knows its quote. Without, the units that were added last are cancelled first. */
+static int64_t use_units(const struct inventory_hold *hold, const struct price_item *use,
+                         struct arena *arena)
+{
+    struct order_details details;
+    int64_t units = -use->first_unit;
+    if (use->minor_unit == 0) {
+        return price_item_units(use, price_units_of(hold, use->sku_id)).ordered;
+    }
+    order_details_of(hold, arena, &details);
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        if (order_line_quoted_by(hold, &details, i, use)) {
+            units += hold->lines[i].granted -
+                     inventory_line_cancelled(&hold->lines[i], hold->state);
+        }
+    }
+    return units < 0 ? 0 : units < use->quantity ? units : use->quantity;
+}
+
 static struct holding holding_of(const struct inventory_hold *hold,
-                                 struct slice promotion)
+                                 struct slice promotion, struct arena *arena)
 {
     struct holding holding = {0};
     struct price_reader reader;
     struct price_item use;
     for (prices_open(&reader, hold->prices); prices_next_of(&reader, PRICE_USE, &use);) {
         if (slice_equal(use.promotion, promotion)) {
-            holding_add(&holding,
-                        price_item_units(&use, price_units_of(hold, use.sku_id)).ordered,
-                        use.code_id);
+            holding_add(&holding, use_units(hold, &use, arena), use.code_id);
         }
     }
     return holding;
@@ -329,7 +357,7 @@ static void limits_count_orders(const struct grants *grants, const struct grant 
             const struct inventory_hold *hold =
                 order_read(grants->trade, of->order, grants->arena);
             const struct holding now =
-                hold != NULL ? holding_of(hold, promotion) : surely;
+                hold != NULL ? holding_of(hold, promotion, grants->arena) : surely;
             bool exact = hold != NULL && (hold->state != HOLD_STATE_COMMITTED ||
                                           user->offer == OFFER_UNITS);
             holding_count(now.units < surely.units ? surely : now, of, user, least);

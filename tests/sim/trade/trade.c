@@ -9,6 +9,7 @@
 
 enum {
     ORDERS_PERCENT = 58,
+    OUTBOX_PERCENT = 25,
 };
 
 _Static_assert(TRADE_SKU_FIRST + TRADE_KIT < SIM_SKUS_MAX, "the run has their names");
@@ -37,6 +38,8 @@ struct trade *trade_new(struct sim_world *world)
     }
     trade->kit = arena_slice(&trade->arena, buffer_slice(&kit));
     buffer_close(&kit);
+    trade->outbox =
+        world->options.seed >= TRADE_OUTBOX_SEED ? trade_outbox_new(trade) : NULL;
     return trade;
 }
 
@@ -148,6 +151,10 @@ bool trade_choose(struct sim_client *client)
         client_plan(client, SIM_THINK_US);
         return false;
     }
+    if (!sets_up && trade->outbox != NULL && sim_percent(&client->rng, OUTBOX_PERCENT) &&
+        trade_outbox_choose(&choice)) {
+        return true;
+    }
     if (!sets_up && (trade_rushes(trade) || sim_percent(&client->rng, ORDERS_PERCENT))) {
         choose_trade_order(&choice);
     } else if (!sets_up) {
@@ -207,7 +214,17 @@ static void order_seen(const struct trade *trade, struct trade_order *order,
     order->state = hold->state;
     order->line_count = 0;
     for (uint32_t i = 0; i < hold->line_count; i++) {
-        order->skus |= 1U << trade_sku(hold->lines[i].sku_id);
+        const struct inventory_hold_line *line = &hold->lines[i];
+        order->skus |= 1U << trade_sku(line->sku_id);
+        int64_t cancelled = 0;
+        for (uint32_t k = i; k < hold->line_count; k++) {
+            cancelled += hold->lines[k].kit_role == KIT_ROLE_PART + i
+                             ? hold->lines[k].cancelled
+                             : 0;
+        }
+        order->kit_lacks_parts |=
+            cancelled >
+            line->cancelled * (trade_per_kit(1) + trade_per_kit(TRADE_SKU_LOTS));
     }
     for (uint32_t i = 0; i < hold->line_count && order->line_count < TRADE_LINES_MAX;
          i++) {
@@ -281,6 +298,10 @@ void trade_decided(struct trade *trade, const struct sim_operation *operation,
     call->completed_us = operation->completed_us;
     call->done = result->status == STATUS_OK;
     call->unsettled = result->unsettled;
+    if (call->stated != NULL) {
+        trade_outbox_decided(trade, call, outcome);
+        return;
+    }
     trade->setup_next += !trade->set_up && call->done;
     if (sim_operation_spans(operation->kind)) {
         order_decided(trade, call, outcome);

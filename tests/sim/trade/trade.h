@@ -18,6 +18,8 @@ enum {
     TRADE_SKUS = 5,       /* with stock; the kit follows */
     TRADE_LOCATION_FIRST = 3,
     TRADE_LOCATIONS = 2,
+    /* Runs from this seed on record orders too. Mutants and saved schedules rely on the lower ones. */
+    TRADE_OUTBOX_SEED = 5000,
 };
 
 /* X(name): what a run has exercised, for the report. */
@@ -32,7 +34,9 @@ enum {
     X(limit_refusals)                                                                    \
     X(quoted_edits)                                                                      \
     X(exchanges)                                                                         \
-    X(refunds)
+    X(refunds)                                                                           \
+    X(recorded_versions)                                                                 \
+    X(ignored_versions)
 
 struct trade_totals {
 #define TRADE_TOTAL_FIELD(name) uint64_t name;

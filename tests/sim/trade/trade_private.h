@@ -106,7 +106,8 @@ struct trade_order {
     /* By acknowledged requests. */
     int64_t returned[TRADE_SKUS];
     bool kit_returned;
-    bool refund_unknown; /* a return included a unit without a price */
+    bool kit_lacks_parts; /* some were cancelled without their kit */
+    bool refund_unknown; /* a unit without a price went back, or a commit left some out */
     bool
         shipped_unnumbered; /* such a unit may return with a serial number that is not in use */
     struct trade_account accounts[TRADE_SKUS][TRADE_LOCATIONS];
@@ -121,7 +122,10 @@ struct trade_call {
     uint64_t request;
     struct inventory_command command;
     struct trade_order *order;
-    const struct trade_quote *quote;  /* may be NULL */
+    const struct trade_quote *quote; /* may be NULL */
+    struct outbox_order
+        *stated; /* set if the call belongs to the outbox, as is the next */
+    uint64_t version;
     uint64_t after_index[TRADE_SKUS]; /* it takes effect later in the log */
     /* Its outcome. */
     uint64_t invoked_us, completed_us;
@@ -187,6 +191,7 @@ struct trade {
     struct sim_world *world;
     struct arena arena;
     struct slice kit;
+    struct trade_outbox *outbox; /* NULL: the run records no orders */
     unsigned setup_next;
     bool set_up;
     unsigned campaign;
@@ -304,6 +309,14 @@ void arrival_finish(struct trade *trade);
 void prices_decided(struct trade *trade, struct trade_call *call,
                     const struct inventory_outcome *outcome);
 void prices_finish(struct trade *trade);
+/* outbox.c */
+struct trade_outbox *trade_outbox_new(struct trade *trade);
+/* False: it has no call now. */
+bool trade_outbox_choose(struct trade_choice *choice);
+void trade_outbox_decided(struct trade *trade, const struct trade_call *call,
+                          const struct inventory_outcome *outcome);
+void trade_outbox_finish(struct trade *trade);
+
 /* check_books.c */
 void books_kits(struct trade *trade, const struct inventory_hold *hold);
 void books_finish(struct trade *trade);
