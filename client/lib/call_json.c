@@ -2,6 +2,8 @@
 /* Any unary RPC, with JSON for the request and the response. */
 #include "client/lib/call_json.h"
 
+#include <string.h>
+
 #include "client/lib/call.h"
 #include "client/lib/error.h"
 #include "client/lib/json_request.h"
@@ -13,6 +15,7 @@ struct json_method {
     struct call_method base;
     unsigned format;
     const struct message_json_rows *rows; /* of call_json_tree */
+    const char *omitted;                  /* of call_json_start_without */
 };
 
 /* A request that is known to be valid before its call starts. */
@@ -57,6 +60,14 @@ static void json_decode(struct call *call, const ProtobufCMessage *response,
     const struct json_method *method = (const void *)call_method(call);
     struct souk_json_reply *reply = out_reply;
     struct buffer text = {0};
+    if (method->omitted != NULL) {
+        const ProtobufCMessageDescriptor *type = response->descriptor;
+        void *copy = arena_copy(call_arena(call), response, type->sizeof_message);
+        const ProtobufCFieldDescriptor *field =
+            protobuf_c_message_descriptor_get_field_by_name(type, method->omitted);
+        memset((char *)copy + field->offset, 0, sizeof(void *));
+        response = copy;
+    }
     message_json_write(response, method->format, &text);
     buffer_append(&text, "", 1);
     reply->json = arena_copy(call_arena(call), text.data, text.size);
@@ -167,11 +178,20 @@ void souk_json_call_start(struct souk_client *client,
                           const struct souk_call_options *options,
                           souk_json_call_done *done, void *context)
 {
+    call_json_start_without(client, request, options, NULL, done, context);
+}
+
+void call_json_start_without(struct souk_client *client,
+                             const struct souk_json_request *request,
+                             const struct souk_call_options *options, const char *omitted,
+                             souk_json_call_done *done, void *context)
+{
     struct arena arena;
     struct json_prepared prepared = {.arena = &arena};
     struct souk_error error = SOUK_ERROR_INIT;
     arena_init(&arena, NULL, 0, 0);
     if (json_prepare(client, request, &prepared, &error) == SOUK_OK) {
+        prepared.method->omitted = omitted;
         call_start(client, &prepared.method->base, &prepared, options,
                    (rpc_function *)done, context);
     } else {

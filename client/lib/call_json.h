@@ -18,4 +18,11 @@ enum souk_code call_json_tree(struct souk_client *client,
                               const struct souk_call_options *options,
                               struct call_json_tree *tree, struct souk_error *out_error);
 
+/* As souk_json_call_start, but the reply leaves out the singular message field `omitted`, which may be NULL. The
+ * name must have static storage. */
+void call_json_start_without(struct souk_client *client,
+                             const struct souk_json_request *request,
+                             const struct souk_call_options *options, const char *omitted,
+                             souk_json_call_done *done, void *context);
+
 #endif

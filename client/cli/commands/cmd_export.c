@@ -147,7 +147,8 @@ static void export_say(const struct export_job *job)
     if (job->promised > 0) {
         fprintf(stderr,
                 "%lld levels have units that are held or committed. Holds are not in the "
-                "file: where it is imported, those units are for sale\n",
+                "file: where it is imported, those units are for sale until the file of "
+                "souk export orders commits them again\n",
                 (long long)job->promised);
     }
 }

@@ -6,6 +6,7 @@
 #include "client/cli/datasets/import_retail.h"
 #include "client/cli/import/import_job.h"
 #include "client/cli/import/import_record.h"
+#include "client/cli/import/order_files.h"
 #include "client/cli/reader/reader_cli.h"
 #include "shard/base/memory.h"
 
@@ -30,7 +31,7 @@ static const struct schema *import_schema_of(const char *kind)
                                               : import_schema(import_kind_of(kind));
 }
 
-enum command_exit cli_import(struct cli *cli)
+static enum command_exit import_file(struct cli *cli)
 {
     const char *kind = strchr(cli->line.command->path, ' ') + 1,
                *path = cli_argument(cli, 0);
@@ -38,13 +39,6 @@ enum command_exit cli_import(struct cli *cli)
     struct file_reader *reader = NULL;
     struct import_job *job;
     enum command_exit result = COMMAND_USAGE;
-    struct stat file;
-    if (stat(path, &file) == 0 && !S_ISREG(file.st_mode) && !S_ISDIR(file.st_mode)) {
-        return cli_problem(
-            cli,
-            "%s: an import reads its file more than once; save the data in a file first",
-            path);
-    }
     if (schema != NULL && (reader = file_reader_open(cli, schema)) == NULL) {
         return COMMAND_USAGE;
     }
@@ -57,4 +51,20 @@ enum command_exit cli_import(struct cli *cli)
     file_reader_free(reader);
     free(job);
     return result;
+}
+
+enum command_exit cli_import(struct cli *cli)
+{
+    for (size_t i = 0; i < cli->line.argument_count; i++) {
+        const char *path = cli_argument(cli, i);
+        struct stat file;
+        if (stat(path, &file) == 0 && !S_ISREG(file.st_mode) && !S_ISDIR(file.st_mode)) {
+            return cli_problem(cli,
+                               "%s: an import reads its file more than once; save the "
+                               "data in a file first",
+                               path);
+        }
+    }
+    return strcmp(cli->line.command->path, "import orders") == 0 ? import_orders(cli)
+                                                                 : import_file(cli);
 }

@@ -149,9 +149,10 @@ static bool export_catalog(struct export_job *job)
 }
 
 /* One page of a list that libsouk has no structs for. Takes the request. */
-static bool export_json_page(struct export_job *job, const char *method, json_t *request,
-                             const char *list,
-                             void (*rows_of)(json_t *item, json_t *rows))
+static bool
+export_json_page(struct export_job *job, const char *method, json_t *request,
+                 const char *list, void (*rows_of)(json_t *item, json_t *rows),
+                 bool (*complete)(struct export_job *job, const json_t *items))
 {
     json_t *response = NULL, *rows = json_array();
     json_object_set_new(request, "page_size", json_integer(CLI_PAGE_ROWS));
@@ -161,7 +162,8 @@ static bool export_json_page(struct export_job *job, const char *method, json_t 
                  *listed = json_object_get(response, "stamps");
     struct souk_stamp *stamps =
         memory_zalloc((json_array_size(listed) + 1) * sizeof *stamps);
-    for (size_t i = 0; i < json_array_size(items); i++) {
+    fine = fine && (complete == NULL || complete(job, items));
+    for (size_t i = 0; fine && i < json_array_size(items); i++) {
         rows_of(json_array_get(items, i), rows);
     }
     for (size_t i = 0; i < json_array_size(rows); i++) {
@@ -186,13 +188,42 @@ static bool export_json_page(struct export_job *job, const char *method, json_t 
 static bool export_kits(struct export_job *job)
 {
     return export_json_page(job, "CatalogService/ListSkus", json_object(), "skus",
-                            export_kit);
+                            export_kit, NULL);
 }
 
 static bool export_prices(struct export_job *job)
 {
     return export_json_page(job, "CatalogService/ListSkus", json_object(), "skus",
-                            export_list_prices);
+                            export_list_prices, NULL);
+}
+
+/* Gives each order its `buyer`, unless the caller's role may not read buyers. */
+static bool export_add_buyers(struct export_job *job, const json_t *orders)
+{
+    if (job->buyers_denied || json_array_size(orders) == 0) {
+        return true;
+    }
+    json_t *ids = json_array(), *response = NULL;
+    for (size_t i = 0; i < json_array_size(orders); i++) {
+        json_array_append(ids, json_object_get(json_array_get(orders, i), "hold_id"));
+    }
+    if (cli_rpc_try(job->cli, "HoldService/BatchGetBuyers",
+                    json_pack("{s:o}", "hold_ids", ids), &response) != COMMAND_OK) {
+        job->buyers_denied = job->cli->error.code == SOUK_PERMISSION_DENIED;
+        if (job->buyers_denied) {
+            souk_error_clear(&job->cli->error);
+            fputs("souk: warning: the file has no buyers, because only an operator may "
+                  "read them\n",
+                  stderr);
+        }
+        return job->buyers_denied;
+    }
+    for (size_t i = 0; i < json_array_size(orders); i++) {
+        json_object_set(json_array_get(orders, i), "buyer",
+                        json_array_get(json_object_get(response, "buyers"), i));
+    }
+    json_decref(response);
+    return true;
 }
 
 static bool export_orders(struct export_job *job)
@@ -207,7 +238,7 @@ static bool export_orders(struct export_job *job)
         output_time(request, "end_time", job->movements.end_time_ms);
     }
     return export_json_page(job, "HoldService/SearchOrders", request, "orders",
-                            export_order);
+                            export_order, export_add_buyers);
 }
 
 /* Levels, or what is allotted of them. */
@@ -477,14 +508,18 @@ static const struct export_kind export_kinds[] = {
      NULL,
      false},
     {"orders",
-     {"hold_id",     "reference",   "state",      "owner",         "channel",
-      "create_time", "end_time",    "line",       "sku_id",        "kit_sku_id",
-      "location_id", "quantity",    "granted",    "shipped",       "cancelled",
-      "returned",    "backordered", "list_price", "offered_price", "currency",
-      "promotion",   "subtotal",    "discount",   "total",         "refund"},
+     {"hold_id",         "reference",     "state",       "owner",         "channel",
+      "create_time",     "end_time",      "line",        "sku_id",        "kit_sku_id",
+      "location_id",     "quantity",      "granted",     "shipped",       "cancelled",
+      "returned",        "backordered",   "list_price",  "offered_price", "currency",
+      "promotion",       "subtotal",      "discount",    "total",         "refund",
+      "source",          "order_number",  "version",     "line_count",    "line_id",
+      "line_reference",  "kit_line_id",   "line_total",  "line_refund",   "line_currency",
+      "unit_list_price", "list_currency", "unit_cost",   "cost_currency", "lost",
+      "damaged",         "ship_time",     "return_time", "customer_id",   "visitor_id"},
      export_orders,
      NULL,
-     false},
+     true},
     {"identifiers", {"identifier", "sku_id"}, export_identifiers, NULL, false},
     {"allotments",
      {"sku_id", "location_id", "channel", "allotted", "taken", "sold"},

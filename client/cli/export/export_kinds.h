@@ -17,7 +17,7 @@ struct export_kind {
      * or job->problem. */
     bool (*page)(struct export_job *job);
     uint64_t (*total)(const struct souk_totals *totals);
-    bool widened; /* release 0.2 wrote fewer columns */
+    bool widened; /* an earlier release wrote fewer columns */
 };
 
 struct export_job {
@@ -33,6 +33,7 @@ struct export_job {
     int64_t promised;   /* units of levels that holds have */
     uint64_t anonymous; /* events whose actor has no profile */
     bool below_level_3;
+    bool buyers_denied;
 };
 
 /* The name is that of a kind. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/cli/core/field.h"
+#include "client/cli/core/text.h"
 #include "client/cli/views/views.h"
 
 enum {
@@ -106,6 +107,52 @@ static void export_price(const json_t *hold, const json_t *prices, json_t *summe
     json_object_set_new(summed, sku_id, json_true());
 }
 
+/* The columns that let souk import orders state the line again. */
+static void export_sale(const json_t *hold, const json_t *line, json_t *row)
+{
+    static const char *const amounts[][3] = {
+        {"total", "line_total", "line_currency"},
+        {"refund", "line_refund", "line_currency"},
+        {"unit_list_price", "unit_list_price", "list_currency"},
+        {"unit_cost", "unit_cost", "cost_currency"}};
+    static const char *const copied[] = {"kit_line_id", "lost", "damaged", "ship_time",
+                                         "return_time"};
+    const json_t *sale = json_object_get(line, "sale");
+    field_copy(row, hold, "source");
+    field_copy(row, hold, "order_number");
+    field_copy(row, hold, "version");
+    field_copy(row, json_object_get(hold, "buyer"), "customer_id");
+    field_copy(row, json_object_get(hold, "buyer"), "visitor_id");
+    /* A node of release 0.3 does not say what each line was paid. An import refuses a row without line_count. */
+    if (json_is_object(sale) || !json_is_object(json_object_get(hold, "totals"))) {
+        output_number(row, "line_count",
+                      (int64_t)json_array_size(json_object_get(hold, "lines")));
+    }
+    field_copy(row, line, "line_id");
+    output_text(row, "line_reference", field_text(line, "reference"));
+    for (size_t i = 0; i < sizeof amounts / sizeof *amounts; i++) {
+        const struct souk_money amount = field_money(sale, amounts[i][0]);
+        char text[TEXT_MONEY_BYTES];
+        text_money_format(&amount, text);
+        output_text(row, amounts[i][1], text);
+        output_text(row, amounts[i][2], amount.currency);
+    }
+    for (size_t i = 0; i < sizeof copied / sizeof *copied; i++) {
+        field_copy(row, sale, copied[i]);
+    }
+}
+
+/* A line's view has further keys, such as `reference`, whose columns mean something else. */
+static void export_units(const json_t *line, json_t *row)
+{
+    static const char *const keys[] = {
+        "sku_id",    "location_id", "quantity",    "granted", "fulfilled", "shipped",
+        "cancelled", "returned",    "backordered", "missing", "kit_sku_id"};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        json_object_set(row, keys[i], json_object_get(line, keys[i]));
+    }
+}
+
 void export_order(json_t *hold, json_t *rows)
 {
     const struct output output = {.format = OUTPUT_JSONL};
@@ -119,10 +166,11 @@ void export_order(json_t *hold, json_t *rows)
     for (size_t i = 0; i < json_array_size(lines); i++) {
         json_t *row = json_copy(order);
         json_object_set_new(row, "line", json_integer((json_int_t)i));
-        json_object_update(row, json_array_get(lines, i));
+        export_units(json_array_get(lines, i), row);
         if (json_object_get(row, "kit_sku_id") == NULL) {
             export_price(hold, prices, summed, row);
         }
+        export_sale(hold, json_array_get(json_object_get(hold, "lines"), i), row);
         json_array_append_new(rows, row);
     }
     json_decref(summed);

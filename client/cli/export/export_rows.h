@@ -13,7 +13,7 @@
 #include "client/include/souk/souk.h"
 
 enum {
-    EXPORT_COLUMNS_MAX = 32,
+    EXPORT_COLUMNS_MAX = 48,
 };
 
 enum export_format {

@@ -1,23 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Rows as the events of a source. They are lines of an import, which applies each once but cannot say where to
- * resume. So a stock source of the same name, which gets no updates, keeps the position.
- */
+/* Rows as the events of a source. They are lines of an import, which applies each once. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "client/cli/import/import_person.h"
-#include "client/cli/import/stream_kind.h"
+#include "client/cli/import/stream_position.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/hash.h"
 #include "shard/base/memory.h"
 
 struct event_stream {
+    struct stream_position position;
     struct souk_stock_stream_options options;
-    struct souk_stock_stream *position;
     struct souk_import *import;
-    bool claimed; /* since the last barrier */
 };
 
 static void events_describe(struct schema *out_schema, struct import_rules *out_rules)
@@ -60,7 +56,7 @@ static void events_close(void *context)
     struct event_stream *stream = context;
     if (stream != NULL) {
         souk_import_close(stream->import);
-        souk_stock_stream_close(stream->position);
+        souk_stock_stream_close(stream->position.stream);
         free(stream);
     }
 }
@@ -70,7 +66,6 @@ static enum souk_code events_open(const struct stream_start *start, void **out_s
 {
     struct event_stream *stream = memory_zalloc(sizeof *stream);
     const struct souk_stock_stream_options *options = start->options;
-    struct souk_stock_stream_options silent = *options;
     /* Shards remember this id, so how it is made must never change. */
     struct hash128 source =
         hash128(slice_from_string(options->source_id), options->source_epoch);
@@ -78,9 +73,8 @@ static enum souk_code events_open(const struct stream_start *start, void **out_s
     (void)snprintf(import_id, sizeof import_id, "source:%016" PRIx64 "%016" PRIx64,
                    source.high, source.low);
     stream->options = *options;
-    silent.on_ack = NULL;
-    enum souk_code code = souk_stock_stream_open_flags(
-        start->client, &silent, start->flags, &stream->position, out_last, out_error);
+    enum souk_code code =
+        stream_position_open(&stream->position, start, out_last, out_error);
     if (code == SOUK_OK) {
         code = souk_import_open(
             start->client,
@@ -104,13 +98,9 @@ static enum souk_code events_send(void *context, const void *updates,
 {
     struct event_stream *stream = context;
     const struct souk_import_full_event *events = updates;
-    /* A store that is restored meanwhile refuses this claim, and so the checkpoint of events that it lacks. */
-    if (!stream->claimed &&
-        (souk_stock_stream_skip(stream->position, sequences[0], out_error) != SOUK_OK ||
-         souk_stock_stream_drain(stream->position, out_error) != SOUK_OK)) {
+    if (stream_position_claim(&stream->position, sequences[0], out_error) != SOUK_OK) {
         return out_error->code;
     }
-    stream->claimed = true;
     struct souk_import_row *rows = memory_alloc(count * sizeof *rows);
     for (size_t i = 0; i < count; i++) {
         rows[i] = (struct souk_import_row){.line = sequences[i],
@@ -131,30 +121,8 @@ static enum souk_code events_drain(void *context, struct souk_error *out_error)
 static enum souk_code events_skip(void *context, uint64_t through,
                                   struct souk_error *out_error)
 {
-    const struct event_stream *stream = context;
     enum souk_code code = events_drain(context, out_error);
-    return code != SOUK_OK ? code
-                           : souk_stock_stream_skip(stream->position, through, out_error);
-}
-
-static enum souk_code events_barrier(void *context, uint64_t mark,
-                                     struct souk_error *out_error)
-{
-    struct event_stream *stream = context;
-    stream->claimed = false;
-    return souk_stock_stream_barrier(stream->position, mark, out_error);
-}
-
-static uint64_t events_mark(const void *context, uint64_t *out_sequence)
-{
-    const struct event_stream *stream = context;
-    return souk_stock_stream_mark(stream->position, out_sequence);
-}
-
-static enum souk_code events_status(void *context, struct souk_error *out_error)
-{
-    const struct event_stream *stream = context;
-    return souk_stock_stream_status(stream->position, out_error);
+    return code != SOUK_OK ? code : stream_position_skip(context, through, out_error);
 }
 
 const struct stream_kind stream_events = {
@@ -165,8 +133,8 @@ const struct stream_kind stream_events = {
     .send = events_send,
     .skip = events_skip,
     .drain = events_drain,
-    .barrier = events_barrier,
-    .mark = events_mark,
-    .status = events_status,
+    .barrier = stream_position_barrier,
+    .mark = stream_position_mark,
+    .status = stream_position_status,
     .close = events_close,
 };

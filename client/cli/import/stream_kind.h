@@ -37,5 +37,7 @@ extern const struct stream_kind stream_prices; /* struct souk_catalog_price_upda
 /* struct souk_import_full_event, which has no mark. It needs both flags of souk_stream_flag and
  * `sequences`, and a `skip` to its last one before each barrier. */
 extern const struct stream_kind stream_events;
+/* struct joined_order, with the same needs. Its acknowledgements come in any order. */
+extern const struct stream_kind stream_orders;
 
 #endif

@@ -16,9 +16,11 @@ enum {
 };
 
 #define KIND(NAME) (1U << KAFKA_##NAME)
-#define INPUTS     (KIND(IN_CATALOG) | KIND(IN_STOCK) | KIND(IN_EVENTS) | KIND(IN_PRICES))
-#define HOLDS      (KIND(OUT_ORDERS) | KIND(OUT_HOLDS))
-#define OUTPUTS    (KIND(OUT_STOCK) | HOLDS | KIND(OUT_TRIGGERS))
+#define INPUTS                                                                           \
+    (KIND(IN_CATALOG) | KIND(IN_STOCK) | KIND(IN_EVENTS) | KIND(IN_PRICES) |             \
+     KIND(IN_ORDERS))
+#define HOLDS   (KIND(OUT_ORDERS) | KIND(OUT_HOLDS))
+#define OUTPUTS (KIND(OUT_STOCK) | HOLDS | KIND(OUT_TRIGGERS))
 
 /* Where the reading is. */
 struct cursor {
@@ -45,8 +47,9 @@ static enum status refuse(struct cursor *at, const char *format, ...)
 
 const char *kafka_kind_name(enum kafka_kind kind)
 {
-    static const char *const names[KAFKA_KINDS] = {
-        "catalog", "stock", "events", "prices", "stock", "orders", "holds", "triggers"};
+    static const char *const names[KAFKA_KINDS] = {"catalog", "stock",  "events",
+                                                   "prices",  "orders", "stock",
+                                                   "orders",  "holds",  "triggers"};
     return names[kind];
 }
 
@@ -302,7 +305,7 @@ static enum status read_route(struct cursor *at, json_t *object, unsigned kinds)
     if (route->kind == KAFKA_KINDS) {
         at->key = "kind";
         return refuse(at, "give %s",
-                      kinds == INPUTS ? "stock, catalog, prices or events"
+                      kinds == INPUTS ? "stock, catalog, prices, orders or events"
                                       : "stock, orders, holds or triggers");
     }
     /* A deletion may be repeated. */

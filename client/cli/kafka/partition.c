@@ -440,7 +440,8 @@ bool kafka_input_open(struct kafka_input *input, struct kafka_task *task,
     static const struct stream_kind *const kinds[] = {[KAFKA_IN_CATALOG] = &stream_skus,
                                                       [KAFKA_IN_STOCK] = &stream_stock,
                                                       [KAFKA_IN_EVENTS] = &stream_events,
-                                                      [KAFKA_IN_PRICES] = &stream_prices};
+                                                      [KAFKA_IN_PRICES] = &stream_prices,
+                                                      [KAFKA_IN_ORDERS] = &stream_orders};
     struct command_line *line = &task->cli.line;
     input->task = task;
     input->route = route;

@@ -183,7 +183,7 @@ static void reader_report(struct file_reader *reader, struct row *row)
 static void reader_notice(struct row *row)
 {
     const char *fields = "price|cost|quantity|on_hand|damaged|quality_control|incoming|"
-                         "safety_stock|received";
+                         "safety_stock|received|unit_price|total";
     for (struct slice field; schema_next(&fields, '|', &field);) {
         const char *text = row_value(row, row_trim(row->scratch, field));
         struct souk_money amount = {.units = 0};

@@ -29,7 +29,7 @@ static bool mapping_is_guest_number(const struct mapping *mapping, const char *f
 {
     return (strcmp(cell, "0") == 0 || strcmp(cell, "-1") == 0) && field != NULL &&
            strcmp(field, "customer_id") == 0 &&
-           strcmp(mapping->schema->kind, "events") == 0;
+           schema_listed("events|orders", mapping->schema->kind);
 }
 
 /* Shops number their customers from 1, but data sets from 0. */
@@ -70,7 +70,7 @@ static bool mapping_is_null(const struct mapping *mapping, const char *field,
     bool null = (cell[0] == 'N' || cell[0] == '\\') && row->source->names == NULL &&
                 (strcmp(cell, "NULL") == 0 || strcmp(cell, "\\N") == 0);
     if (!null && field != NULL && mapping_is_nobody(cell) &&
-        strcmp(mapping->schema->kind, "events") == 0) {
+        schema_listed("events|orders", mapping->schema->kind)) {
         null =
             schema_listed("customer_id|visitor_id|session_id|event_id|profile_id", field);
     }

@@ -32,7 +32,7 @@ static bool reader_field(struct cli *cli, const struct schema *schema,
                          struct mapping_rule *rule)
 {
     static const char prefix[] = "attributes.";
-    char known[256] = "";
+    char known[512] = "";
     bool attributes =
         schema->attributes && (rule->verb == MAPPING_MAP || rule->verb == MAPPING_SET);
     if (attributes && strncmp(rule->field, prefix, sizeof prefix - 1) == 0 &&
@@ -204,7 +204,9 @@ static json_t *preview_sample(struct row *row)
         struct souk_money money = {.currency = "XXX"};
         char understood[TEXT_MONEY_BYTES];
         int64_t time_ms;
-        if (text != NULL && schema_listed("price|cost", field->name) &&
+        if (text != NULL &&
+            schema_listed("price|cost|unit_price|total|refund|unit_list_price|unit_cost",
+                          field->name) &&
             row_notation(row, text, false, &money) == NOTATION_OK) {
             text_money_format(&money, understood);
             text = understood;
@@ -212,7 +214,9 @@ static json_t *preview_sample(struct row *row)
                    row_notation(row, text, false, &money) == NOTATION_OK) {
             snprintf(understood, sizeof understood, "%lld", (long long)money.units);
             text = understood;
-        } else if (text != NULL && strcmp(field->name, "time") == 0 &&
+        } else if (text != NULL &&
+                   schema_listed("time|order_time|update_time|ship_time|return_time",
+                                 field->name) &&
                    notation_time(row->notation, text, &time_ms) == NOTATION_OK) {
             text_time_format(time_ms, understood);
             text = understood;
@@ -234,6 +238,15 @@ static void preview_open(struct preview *preview)
     }
 }
 
+void preview_reject(struct preview *preview, uint64_t line, const char *message)
+{
+    if (preview->rejected++ < PREVIEW_PROBLEMS_MAX) {
+        json_array_append_new(
+            preview->problems,
+            json_pack("{s:I,s:s}", "line", (json_int_t)line, "message", message));
+    }
+}
+
 void preview_row(struct preview *preview, struct row *row)
 {
     preview_open(preview);
@@ -241,11 +254,7 @@ void preview_row(struct preview *preview, struct row *row)
         preview_columns(preview, row->mapping);
     }
     if (row->bad) {
-        if (preview->rejected++ < PREVIEW_PROBLEMS_MAX) {
-            json_array_append_new(preview->problems,
-                                  json_pack("{s:I,s:s}", "line", (json_int_t)row->line,
-                                            "message", row->message));
-        }
+        preview_reject(preview, row->line, row->message);
     } else if (row->skip != NULL) {
         output_number(preview->skipped, row->skip,
                       json_integer_value(json_object_get(preview->skipped, row->skip)) +

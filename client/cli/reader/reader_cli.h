@@ -23,6 +23,8 @@ struct preview {
 
 /* After the row has been converted. */
 void preview_row(struct preview *preview, struct row *row);
+/* Counts a rejected row. After the first preview_row. */
+void preview_reject(struct preview *preview, uint64_t line, const char *message);
 /* Prints the report and releases the preview; the exit code. */
 enum command_exit preview_report(struct preview *preview, struct cli *cli,
                                  const struct file_reader *reader,

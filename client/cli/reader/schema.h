@@ -12,7 +12,7 @@
 #include "shard/base/slice.h"
 
 enum {
-    SCHEMA_FIELDS_MAX = 24,
+    SCHEMA_FIELDS_MAX = 44,
 };
 
 #define SCHEMA_SKU                                                                       \

@@ -27,6 +27,7 @@ struct vendor {
     const char *name;
     const char *kind;                            /* as in struct schema */
     const char *signature[VENDOR_SIGNATURE_MAX]; /* a column of each list is present */
+    bool native; /* it has Souk's name for the id, which rules out any other vendor */
     /* If set, a file without any of these columns may be a shop's own: the names of fields
      * then come before the rules, and other columns are attributes. */
     const char *proof;

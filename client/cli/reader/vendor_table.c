@@ -108,6 +108,13 @@ static const struct vendor vendors[] = {
      .consulted = "status",
      .adjust = vendor_magento_level},
 
+    /* Its quantity is what the hold asked for, and its total and refund are sums over a SKU's lines. */
+    {.name = "Souk order export", .kind = "orders", .native = true,
+     .signature = {"hold_id", "line", "granted"},
+     .rules = {MAP("quantity", "granted"), MAP("status", "state"), MAP("total", "line_total"),
+               MAP("refund", "line_refund"), MAP("currency", "line_currency")},
+     .consulted = "quantity|total|refund|currency|list_price|subtotal|backordered|fulfilled"},
+
     {.name = "Google Merchant feed", .kind = "catalog",
      .signature = {"id", "title", "link|image_link|availability|google_product_category"},
      .proof = "link|image_link|google_product_category",
@@ -142,14 +149,14 @@ static const struct vendor vendors[] = {
 
 const struct vendor *vendor_recognise(const struct mapping *mapping)
 {
-    for (size_t i = 0; i < mapping->count; i++) {
-        if (strcmp(mapping->names[i],
-                   mapping->schema->personal ? "customer_id" : "sku_id") == 0) {
-            return NULL;
-        }
+    bool native = false;
+    for (size_t i = 0; i < mapping->count && !native; i++) {
+        native = strcmp(mapping->names[i],
+                        mapping->schema->personal ? "customer_id" : "sku_id") == 0;
     }
     for (size_t v = 0; v < sizeof vendors / sizeof vendors[0]; v++) {
-        bool matches = strcmp(vendors[v].kind, mapping->schema->kind) == 0;
+        bool matches = (!native || vendors[v].native) &&
+                       strcmp(vendors[v].kind, mapping->schema->kind) == 0;
         for (size_t i = 0; matches && i < VENDOR_SIGNATURE_MAX; i++) {
             matches = vendors[v].signature[i] == NULL ||
                       mapping_column(mapping, vendors[v].signature[i]) >= 0;

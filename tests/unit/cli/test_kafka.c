@@ -66,7 +66,7 @@ TEST(kafka, a_wrong_document_is_refused_with_its_field)
         {"'inputs':[]", "spec.inputs"},
         {"'inputs':{}", "spec.inputs"},
         {"'inputs':['in']", "spec.inputs[0].topic"},
-        {"'inputs':[{'topic':'in','kind':'orders'}]", "spec.inputs[0].kind"},
+        {"'inputs':[{'topic':'in','kind':'holds'}]", "spec.inputs[0].kind"},
         {"'inputs':[{'topic':'in','kind':'events','onMissing':'skip'}]",
          "spec.inputs[0].onMissing"},
         {"'inputs':[{'topic':'in','kind':'stock','epoch':'0'}]", "spec.inputs[0].epoch"},

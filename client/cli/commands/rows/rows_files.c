@@ -71,6 +71,27 @@ static const struct command rows[] = {
      "with yes in remove is a souk price unset, and needs no amount. end_time is exclusive.\n",
      "  souk import prices prices.csv\n  souk import prices us.xlsx --set price_list=us --set currency=USD\n"
      "  souk import prices feed.csv --set competitor=mugworld --set end_time=2027-02-01\n", {IMPORT_OPTIONS}, cli_import},
+    {"import orders", "FILE...", 1, COMMAND_ARGUMENTS_MAX, "record another system's orders, or compare them",
+     "Columns: order_number,sku_id,quantity,shipped,unit_price,currency,customer_id,order_time,ship_time\n"
+     "Also accepted: source, version, status, location_id, cancelled, returned, total (of the line),\n"
+     "refund, line_reference, line_count, and the other fields of RecordOrder. A row is one line of an\n"
+     "order; a JSON record with lines is a whole souk.v1.Order. Also reads souk export orders.\n"
+     "\n"
+     "An order's rows may be anywhere in the files, and one bad row rejects them all. A newer version\n"
+     "replaces the whole order, and an older one is ignored. Units that are not in stock are backordered.\n",
+     "  souk import orders open.csv --source webshop --shipped none\n"
+     "  souk import orders 2025.csv 2026.csv --source webshop --shipped all --stock-included\n"
+     "  souk import orders orders.jsonl --compare\n",
+     {{"source", "NAME", "the system that owns the orders, if no column names it"},
+      {"shipped", "all|none", "what has shipped of a row that does not say"},
+      {"stock-included", NULL, "on_hand already reflects the shipments and returns"},
+      {"overwrite", NULL, "also apply a version that Souk has already"},
+      {"unordered", NULL, "faster, but scarce stock may not go to the oldest orders"},
+      {"compare", NULL, "list the differences and change nothing; exit 1 if there are any"},
+      {"partial", NULL, "with --compare, do not look for orders that only Souk has"},
+      DRY_RUN_OPTION, READER_OPTIONS,
+      {"rejects", "FILE", "file for rejected rows (FILE.rejects.csv)"},
+      {"outage", "DURATION", "how long to keep reconnecting (60s)"}}, cli_import},
     {"import kits", "FILE", 1, 1, "import the parts of kits",
      "Columns: sku_id,parts\n"
      "parts is a JSON object such as {\"MUG\": 2, \"TEA\": 1}; a blank one makes the SKU a plain one. Import\n"
@@ -212,7 +233,9 @@ static const struct command rows[] = {
     {"export orders", "FILE|-", 1, 1, "export the orders, one row per line",
      "Open and ended orders, as souk hold find lists them. An order that ends during the export may be\n"
      "there twice, and its later rows are right. Prices are those that a quote froze. An order with\n"
-     "totals has no offered_price; the first row of each SKU has its subtotal, discount, total and refund.\n",
+     "totals has no offered_price; the first row of each SKU has its subtotal, discount, total and refund.\n"
+     "line_total and line_refund are each line's own; a kit's are the sums of its parts'.\n"
+     "souk import orders --stock-included reads the file.\n",
      "  souk export orders orders.csv\n  souk export orders november.csv --since 2026-11-01 --until 2026-12-01\n",
      {{"since", "TIME", "created at this time or later"}, {"until", "TIME", "created before this time"},
       {"location", "LOCATION", "only orders with a line at this location"}, {"reference", "TEXT", "with exactly this reference"}, EXPORT_OPTIONS}, cli_export},
@@ -226,8 +249,8 @@ static const struct command rows[] = {
 
     {"kafka", "FILE", 1, 1, "connect Kafka topics, in and out, until Ctrl-C",
      "FILE is a YAML document of the kind KafkaConnector. Its inputs apply stock updates, catalogue\n"
-     "changes and events exactly once, and send rejected records to a dead-letter topic. Its outputs\n"
-     "publish changes of stock, orders and triggers at least once. Both resume after any failure.\n"
+     "changes, orders and events exactly once, and send rejected records to a dead-letter topic. Its\n"
+     "outputs publish changes of stock, orders and triggers at least once. Both resume after any failure.\n"
      "Run one process for each document.\n",
      "  souk kafka connector.yaml\n  souk kafka connector.yaml --once -o json\n",
      {{"once", NULL, "read the inputs to their end and exit; run no output"},

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads a row of a file of orders: one line of an order, or a whole order with `lines`. Pure. */
+#ifndef SOUK_CLIENT_CLI_IMPORT_ORDER_ROW_H
+#define SOUK_CLIENT_CLI_IMPORT_ORDER_ROW_H
+
+#include "client/cli/reader/row.h"
+#include "shard/base/hash.h"
+
+enum order_text {
+    /* Fields of souk.v1.Order. */
+    ORDER_SOURCE,
+    ORDER_NUMBER,
+    ORDER_HOLD,
+    ORDER_CHANNEL,
+    ORDER_REFERENCE,
+    /* Fields of its buyer. */
+    ORDER_CUSTOMER,
+    ORDER_VISITOR,
+    ORDER_PROFILE,
+    ORDER_SESSION,
+    ORDER_ANSWER,
+    ORDER_FIELDS,
+    ORDER_LINES = ORDER_FIELDS, /* souk.v1.OrderLine in JSON, separated by commas */
+    ORDER_OPEN_SKUS,            /* the SKUs with open units, separated by line feeds */
+    ORDER_FAULT,                /* why the row is bad */
+    ORDER_CELLS,                /* for the file of rejected rows; set by the caller */
+    ORDER_TEXTS,
+};
+
+/* A number that the row does not give is 0, and such a text is "". */
+struct order_row {
+    struct order_facts {
+        uint64_t file_line;
+        int64_t version;
+        int64_t order_ms;
+        int64_t update_ms;
+        int64_t line_count;
+        uint64_t sku_hash;
+        uint64_t line_hash; /* of the SKU and the line's reference */
+        int64_t position;   /* only an export has this and the next two */
+        int64_t line_id;
+        int64_t kit_line_id;
+        uint32_t file;   /* set by the caller */
+        bool identified; /* its order is known, even if the row is bad */
+        bool whole;
+        bool exported;       /* souk export orders wrote it */
+        bool states_shipped; /* it says whether its units have shipped */
+        bool shipped;
+        bool dated; /* it says when, reliably enough to compare with a stock count */
+    } facts;
+    const char *texts[ORDER_TEXTS];
+};
+
+struct order_defaults {
+    const char *source; /* may be NULL */
+    bool all_shipped;
+};
+
+/* Its first ORDER_FIELDS fields are those of enum order_text. */
+extern const struct schema order_schema;
+
+/* May mark the row as bad, or as skipped. The texts are in the row's arena. */
+void order_row_read(const struct order_defaults *defaults, struct row *row,
+                    struct order_row *out);
+/* Identifies an order by its source and number, or else by its hold. */
+struct hash128 order_identity(const char *source, const char *number,
+                              const char *hold_id);
+
+#endif
