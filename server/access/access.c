@@ -368,6 +368,13 @@ static enum status access_admit(void *user, struct rpc_pass *pass,
 {
     struct access *access = user;
     const struct role_rule *rule = pass->rule;
+    if (rule != NULL && access->options.awaits_replay != NULL &&
+        access->options.awaits_replay(access->options.user) &&
+        !role_table_precedes_replay(rule)) {
+        return problem_set(problem, STATUS_SHARD_MOVING, "",
+                           "this cluster was restored, and serves once souk backup "
+                           "replay has applied its journal");
+    }
     if (rule != NULL && (rule->flags & RULE_FINISHES) != 0) {
         pass->priority = RPC_PRIORITY_CRITICAL;
     } else if (rule != NULL && (rule->flags & (RULE_URGENT | RULE_SHEDDABLE)) != 0) {

@@ -19,6 +19,8 @@ struct access_options {
     bool (*keys_current)(void *user);
     void *user;
     bool restored; /* the store may lack keys that its original had */
+    /* Whether a restored cluster still lacks its journal. Any thread; may be NULL. */
+    bool (*awaits_replay)(void *user);
 };
 
 /* Checks the settings and the files that they name. */

@@ -70,3 +70,28 @@ bool role_table_allows(const struct role_rule *rule, const struct credential *cr
     }
     return (rule->flags & flags) != 0;
 }
+
+bool role_table_precedes_replay(const struct role_rule *rule)
+{
+    static const char *const prefixes[] = {
+        "/", /* health and reflection */
+        "ClusterService/",
+        "ConsoleService/",
+        "RouteService/",
+        "UpgradeService/",
+        "LimitService/",
+        "LocationService/",
+        "BackupService/RecordJournal",
+        "BackupService/ReplayJournal",
+        "CatalogService/BatchGetSkus",
+        "CatalogService/UpsertSku",
+        "KeyService/ListKeys",
+        "KeyService/RevokeKey",
+    };
+    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++) {
+        if (strncmp(rule->method, prefixes[i], strlen(prefixes[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -28,6 +28,8 @@ struct role_rule {
 
 /* By the method's path; NULL if it has no row. */
 const struct role_rule *role_table_find(const char *path);
+/* Whether the RPC is served while a restored cluster awaits its journal. */
+bool role_table_precedes_replay(const struct role_rule *rule);
 /* Always false for a NULL rule. */
 bool role_table_allows(const struct role_rule *rule, const struct credential *credential);
 

@@ -163,6 +163,9 @@
         UNARY(Backup, BeginBackup, begin_backup, OPERATOR, ANY_LEVEL) \
         UNARY(Backup, ReadBackup, read_backup, OPERATOR, ANY_LEVEL) \
         UNARY(Backup, RecordBackup, record_backup, OPERATOR, LEVEL(3)) \
+        UNARY(Backup, ReadJournal, read_journal, OPERATOR, FEATURE(4, "the journal")) \
+        UNARY(Backup, RecordJournal, record_journal, OPERATOR, FEATURE(4, "the journal")) \
+        UNARY(Backup, ReplayJournal, replay_journal, OPERATOR, FEATURE(4, "the journal")) \
     SERVICE(Purge, purge) \
         UNARY(Purge, PurgeErased, purge_erased, OPERATOR, ANY_LEVEL) \
     SERVICE(Scrub, scrub) \

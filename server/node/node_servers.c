@@ -132,6 +132,12 @@ static bool node_keys_current(void *user)
     return health_metadata_seen(node->health);
 }
 
+static bool node_awaits_replay(void *user)
+{
+    const struct node *node = user;
+    return service_awaits_replay(node->service);
+}
+
 static bool node_allows_origin(void *user, struct slice origin)
 {
     const struct node *node = user;
@@ -152,7 +158,8 @@ static enum status node_start_server(struct node *node, struct problem *problem)
     TRY(client_tls_open(settings, &node->tls, problem));
     TRY(access_open(
         &(struct access_options){settings, node->keys, node_keys_current, node,
-                                 folder_has_restore_tag(folder_identity(node->folder))},
+                                 folder_has_restore_tag(folder_identity(node->folder)),
+                                 node_awaits_replay},
         &node->access, problem));
     rpc_server_options_init(&options);
     options.guard = access_guard(node->access);

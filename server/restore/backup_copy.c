@@ -75,6 +75,67 @@ enum status backup_copy_verify(struct backup_source *source, struct problem *pro
     return copy_read(source, &(struct copy_pass){0}, problem);
 }
 
+static void copy_add_position(Souk__V1__JournalState *journal,
+                              const struct backup_shard *shard,
+                              Souk__V1__JournalFeed feed, struct arena *arena)
+{
+    Souk__V1__JournalPosition *position = arena_alloc(arena, sizeof *position);
+    souk__v1__journal_position__init(position);
+    position->feed = feed;
+    position->first_hash = shard->range_start;
+    position->last_hash = shard->range_end - 1;
+    position->log_index = shard->index + 1;
+    journal->backup_positions[journal->n_backup_positions++] = position;
+}
+
+/* If the backup's cluster had a journal, the new one waits for it. Otherwise `*out` is NULL. */
+static enum status copy_await_journal(struct staging *staging,
+                                      const struct backup_header *header,
+                                      struct arena *arena, Souk__V1__JournalState **out)
+{
+    struct document_row row = {.document = DOCUMENT_LAST_BACKUP};
+    struct document_stored stored;
+    ProtobufCMessage *message = NULL;
+    const enum status loaded = document_row_load(&row, staging->store);
+    const struct slice bytes = arena_slice(arena, buffer_slice(&row.bytes));
+    document_row_close(&row);
+    if (loaded != STATUS_OK || document_row_decode(bytes, arena, &stored) != STATUS_OK ||
+        message_unpack(&souk__v1__verified_backup__descriptor, stored.spec, arena,
+                       &message) != STATUS_OK) {
+        return problem_set(
+            staging->problem, STATUS_CHECKSUM, "",
+            "the backup's record of its journal cannot be read; use an earlier backup");
+    }
+    Souk__V1__JournalState *journal = *out =
+        ((Souk__V1__VerifiedBackup *)(void *)message)->journal;
+    if (journal == NULL) {
+        return STATUS_OK;
+    }
+    log_event(LOG_WARN,
+              "the backup has a journal, so the cluster serves after its replay",
+              LOG_STRING("next", "souk backup replay LOCATION"));
+    if (journal
+            ->replay_pending) { /* it was recovered from a cluster that was still replaying */
+        return STATUS_OK;
+    }
+    journal->replay_pending = true;
+    journal->backup_positions = (Souk__V1__JournalPosition **)arena_alloc(
+        arena, 2 * header->shard_count * sizeof(void *));
+    for (size_t i = 0; i < header->shard_count; i++) {
+        const struct backup_shard *shard = &header->shards[i];
+        if (shard->table == KEY_TABLE_CUSTOMER) {
+            copy_add_position(journal, shard,
+                              SOUK__V1__JOURNAL_FEED__JOURNAL_FEED_PRIVACY, arena);
+        } else if (shard->table == KEY_TABLE_SKU) {
+            copy_add_position(journal, shard, SOUK__V1__JOURNAL_FEED__JOURNAL_FEED_ORDERS,
+                              arena);
+            copy_add_position(journal, shard, SOUK__V1__JOURNAL_FEED__JOURNAL_FEED_STOCK,
+                              arena);
+        }
+    }
+    return STATUS_OK;
+}
+
 /* The backup's own rows name the backup before it, which may have been pruned since. */
 static enum status copy_record_origin(struct staging *staging,
                                       const struct backup_header *header)
@@ -90,11 +151,12 @@ static enum status copy_record_origin(struct staging *staging,
     backup.restored = true;
     arena_init(&arena, NULL, 0, 0);
     store_batch_init(&batch);
+    enum status status = copy_await_journal(staging, header, &arena, &backup.journal);
     bool packed =
         message_pack(&backup.base, &arena, &stored.spec) == STATUS_OK &&
         document_row_put(DOCUMENT_LAST_BACKUP, &stored, &arena, &batch) == STATUS_OK;
     ASSERT(packed); /* the arena has no limit */
-    enum status status = staging_write(staging, &batch);
+    status = status == STATUS_OK ? staging_write(staging, &batch) : status;
     store_batch_close(&batch);
     arena_close(&arena);
     return status;
@@ -122,8 +184,8 @@ enum status backup_copy(const struct backup_source *source, struct staging *stag
 
 void backup_copy_announce(const struct backup_source *source)
 {
-    log_event(LOG_WARN,
-              "restored as a new cluster; writes made after the backup are missing",
-              LOG_I64("backup_time_ms", source->summary.header.created_ms),
-              LOG_STRING("next", "repeat the erasures made since then"));
+    log_event(
+        LOG_WARN, "restored as a new cluster; writes made after the backup are missing",
+        LOG_I64("backup_time_ms", source->summary.header.created_ms),
+        LOG_STRING("next", "replay the journal, or repeat the erasures made since then"));
 }

@@ -92,4 +92,7 @@ const struct rpc_items *service_items(void);
 /* For rpc_server_options.log: logs slow, cancelled and refused calls. */
 void service_log_call(const struct rpc_call_record *record, void *user);
 
+/* Whether the cluster was restored and has not replayed its journal yet. Any thread. */
+bool service_awaits_replay(const struct service *service);
+
 #endif

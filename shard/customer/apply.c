@@ -24,6 +24,7 @@ void customer_entry_begin(struct customer_shard *shard, uint64_t index, int64_t 
     outbox_expire(shard->outbox, shard->log_ms);
     orders_entry_begin(shard);
     erased_expire(shard->markers, shard->log_ms);
+    privacy_feed_expire(shard->privacy, shard->log_ms);
 }
 
 void customer_set_feature_level(struct customer_shard *shard, uint32_t feature_level)

@@ -184,6 +184,10 @@ static inline enum customer_command_kind customer_persona_kind(enum persona_op o
                                                               : CUSTOMER_PERSONA;
 }
 
+/* The write that withdraws these purposes (enum persona_withdrawn) and changes nothing else. */
+struct customer_upsert customer_withdrawal(struct hash128 customer,
+                                           struct slice customer_id, uint8_t purposes);
+
 /* 64 bits over what the caller asked for in canonical form, without the identity. */
 uint64_t customer_upsert_fingerprint(const struct customer_upsert *upsert);
 uint64_t customer_erase_fingerprint(const struct customer_erase *erase);

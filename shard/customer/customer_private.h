@@ -26,6 +26,7 @@
 #include "shard/customer/orders.h"
 #include "shard/customer/outbox.h"
 #include "shard/customer/persona_private.h"
+#include "shard/customer/privacy_feed.h"
 #include "shard/customer/row.h"
 #include "shard/customer/tally.h"
 
@@ -197,6 +198,7 @@ struct customer_shard {
     struct outbox *outbox;
     struct orders *orders;
     struct erased *markers;
+    struct privacy_feed *privacy;
     struct session_cut cut; /* scratch */
     struct tally tally;     /* scratch */
     uint64_t *items;        /* scratch of derive: the items of one session */

@@ -157,6 +157,7 @@ void customer_collect(struct customer_shard *shard, struct store_batch *batch)
     outbox_collect(shard->outbox, batch);
     orders_collect(shard->orders, batch);
     erased_collect(shard->markers, batch);
+    privacy_feed_collect(shard->privacy, batch);
     personas_collect(&shard->personas, shard->index, batch);
     collect_lanes(&collect);
     collect_requests(&collect);

@@ -174,5 +174,11 @@ void visitor_set_consent(struct customer_shard *shard,
         (uint8_t)((persona.granted & ~purposes) | (~command->withdrawn & purposes));
     persona.kept &= (uint8_t)~purposes;
     persona_put(shard, command->actor, &persona);
+    if ((command->withdrawn & purposes) != 0) {
+        privacy_feed_add(
+            shard, (struct journal_change){.kind = JOURNAL_VISITOR_WITHDRAWAL,
+                                           .id = command->actor,
+                                           .number = command->withdrawn & purposes});
+    }
     (void)visitor_changed(shard, command->actor, true);
 }

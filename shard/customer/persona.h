@@ -200,6 +200,8 @@ enum persona_op {
     PERSONA_COPY = 11,
     PERSONA_COPIED = 12,
     PERSONA_CONSENT = 13,
+    PERSONA_FEED_RENEW =
+        14, /* level 4; a request to the shard of `actor` (privacy_feed.h) */
 };
 
 static inline bool persona_op_is_message(enum persona_op op)

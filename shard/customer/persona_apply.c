@@ -98,14 +98,25 @@ static enum status profile_delete(struct customer_shard *shard,
     struct persona persona;
     persona_get(shard, command->actor, &persona);
     uint32_t index = profile_find(&persona, command->profile_id);
+    /* The journal has only the sub-profile's pseudonym. */
+    for (uint32_t i = 0; command->profile_id.size == 0 && i < persona.profile_count;
+         i++) {
+        if (persona_same(persona_profile_actor(command->actor, persona.profiles[i]),
+                         command->other)) {
+            index = i;
+        }
+    }
     if (index == persona.profile_count) {
         return STATUS_NOT_FOUND;
     }
+    const struct hash128 profile =
+        persona_profile_actor(command->actor, persona.profiles[index]);
     array_remove(persona.profiles, sizeof persona.profiles[0], &persona.profile_count,
                  index);
     persona_put(shard, command->actor, &persona);
-    const struct hash128 profile =
-        persona_profile_actor(command->actor, command->profile_id);
+    privacy_feed_add(shard, (struct journal_change){.kind = JOURNAL_PROFILE_DELETION,
+                                                    .id = command->actor,
+                                                    .other = profile});
     orders_detach(shard, profile, command->actor);
     persona_erase(shard, profile, command->actor, (struct hash128){0}, &out->erased);
     persona_note_erased(shard, out);
@@ -214,6 +225,9 @@ static void persona_decide(struct customer_shard *shard,
     case PERSONA_UNLINK:
         out->status = link_release(shard, command);
         if (out->status == STATUS_OK) {
+            privacy_feed_add(shard, (struct journal_change){.kind = JOURNAL_UNLINK,
+                                                            .id = command->actor,
+                                                            .other = command->other});
             persona_note_erased(shard, out);
         }
         return;
@@ -228,6 +242,12 @@ static void persona_decide(struct customer_shard *shard,
         return;
     case PERSONA_CONSENT:
         visitor_set_consent(shard, command);
+        return;
+    case PERSONA_FEED_RENEW:
+        if (shard->feature_level < FEATURE_LEVEL_4) {
+            break;
+        }
+        privacy_feed_renew(shard);
         return;
     case PERSONA_CLAIM:
         visitor_claim(shard, command);
@@ -361,4 +381,9 @@ void persona_erase(struct customer_shard *shard, struct hash128 actor, struct ha
         erase_one(shard, profile, actor, request_id, out_erased);
     }
     erase_one(shard, actor, by, request_id, out_erased);
+    if (persona_same(actor, by) ||
+        actor.high != by.high) { /* else it is a deleted sub-profile */
+        privacy_feed_add(shard,
+                         (struct journal_change){.kind = JOURNAL_ERASURE, .id = actor});
+    }
 }

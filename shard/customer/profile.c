@@ -141,6 +141,13 @@ void profile_write(struct customer_shard *shard, const struct customer_upsert *u
     uint8_t written = profile_take_consent(shard, upsert, &before, &profile);
     out->granted = exists && shard->feature_level >= FEATURE_LEVEL_3 &&
                    (purposes_withheld(&before) & ~purposes_withheld(&profile)) != 0;
+    const uint8_t withdrawn =
+        purposes_withheld(&profile) & (uint8_t)~purposes_withheld(&before);
+    if (withdrawn != 0) {
+        privacy_feed_add(shard, (struct journal_change){.kind = JOURNAL_WITHDRAWAL,
+                                                        .id = upsert->customer,
+                                                        .number = withdrawn});
+    }
     if (trigger_consented(&before) && !trigger_consented(&profile)) {
         outbox_withdraw(shard->outbox, upsert->customer);
     }
@@ -170,16 +177,24 @@ void profile_write(struct customer_shard *shard, const struct customer_upsert *u
     profile_copy_out(row, arena, &out->profile);
 }
 
-void profile_withdraw(struct customer_shard *shard, struct hash128 customer,
-                      uint8_t purposes)
+struct customer_upsert customer_withdrawal(struct hash128 customer,
+                                           struct slice customer_id, uint8_t purposes)
 {
-    struct customer_upsert upsert = {
+    return (struct customer_upsert){
         .customer = customer,
         .merges = true,
         .attributes_max = CUSTOMER_ATTRIBUTES_MAX,
         .personalization_kept = (purposes & PERSONA_NO_PERSONALIZATION) == 0,
         .evidence_kept = (purposes & PERSONA_NO_EVIDENCE) == 0,
-        .marketing_written = (purposes & PERSONA_NO_MARKETING) != 0};
+        .marketing_written = (purposes & PERSONA_NO_MARKETING) != 0,
+        .profile = {.customer_id = customer_id,
+                    .personalization_withdrawn = true,
+                    .evidence_withdrawn = true}};
+}
+
+void profile_withdraw(struct customer_shard *shard, struct hash128 customer,
+                      uint8_t purposes)
+{
     struct customer_profile stored = {0};
     struct persona persona;
     struct arena arena;
@@ -190,9 +205,8 @@ void profile_withdraw(struct customer_shard *shard, struct hash128 customer,
         persona_get(shard, customer, &persona);
         stored.customer_id = arena_slice(&arena, persona.id);
     }
-    upsert.profile = (struct customer_profile){.customer_id = stored.customer_id,
-                                               .personalization_withdrawn = true,
-                                               .evidence_withdrawn = true};
+    const struct customer_upsert upsert =
+        customer_withdrawal(customer, stored.customer_id, purposes);
     if (stored.customer_id.size > 0) {
         profile_write(shard, &upsert, &arena, &(struct customer_outcome){0});
     }

@@ -144,6 +144,7 @@ static enum status rewind_value(const struct customer_rewind *rewind, uint8_t ki
         return rewind_request(rewind->now_ms, value, out);
     case ROW_SHARD:
         return rewind_shard(rewind->now_ms, value, out);
+    case ROW_PRIVACY: /* its times only decide how long it is kept */
     case ROW_LANE:
     case ROW_REFUSED:
         return STATUS_OK;

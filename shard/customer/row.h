@@ -12,6 +12,7 @@
  *     ROW_TRIGGERS customer's hash, id = be64(low)                trigger.h
  *     ROW_ORDER    actor's hash, id = be64(low) hold id           orders_table.c
  *     ROW_ERASED   a hash within the actor's bucket, no id        erased.c
+ *     ROW_PRIVACY  first hash of a bucket                         privacy_feed.c
  *     ROW_REQUEST  anchor, id = be64(high) be64(low)              a remembered outcome
  *     ROW_LANE     first hash of the range, id = import id        an import's last line
  *     ROW_SHARD    first hash of the range, no id                 log time and floors
@@ -41,6 +42,7 @@ enum customer_row_kind {
     ROW_TRIGGERS = 12,
     ROW_ORDER = 13,
     ROW_ERASED = 14,
+    ROW_PRIVACY = 20,
 };
 
 enum {

@@ -43,6 +43,7 @@ struct customer_shard *customer_new(const struct customer_options *options,
     shard->outbox = outbox_new();
     shard->orders = orders_new(options->store);
     shard->markers = erased_new();
+    shard->privacy = privacy_feed_new();
     session_cut_init(&shard->cut);
     return shard;
 }
@@ -54,6 +55,7 @@ void customer_free(struct customer_shard *shard)
         outbox_free(shard->outbox);
         orders_free(shard->orders);
         erased_free(shard->markers);
+        privacy_feed_free(shard->privacy);
         free(shard);
     }
 }
@@ -306,6 +308,8 @@ static enum status load_row(struct load *load, struct slice key, struct slice va
                                   : STATUS_CHECKSUM;
     case ROW_ORDER:
         return orders_load(load->shard->orders, &parts, value);
+    case ROW_PRIVACY:
+        return privacy_feed_load(load->shard->privacy, &parts, value);
     case ROW_ERASED:
         return parts.id.size == 0 ? erased_load(load->shard->markers, parts.hash, value)
                                   : STATUS_CHECKSUM;
@@ -449,8 +453,8 @@ struct customer_counters customer_counters(const struct customer_shard *shard)
                 (sizeof *shard->ids.ring + 2 * sizeof *shard->ids.index) +
             shard->requests.count * sizeof(struct request_row) +
             outbox_bytes(shard->outbox) + orders_bytes(shard->orders) +
-            erased_bytes(shard->markers) + shard->personas.bytes +
-            shard->personas.cold.bytes + shard->dirty_bytes,
+            erased_bytes(shard->markers) + privacy_feed_bytes(shard->privacy) +
+            shard->personas.bytes + shard->personas.cold.bytes + shard->dirty_bytes,
     };
 }
 
@@ -530,6 +534,7 @@ uint64_t customer_digest(const struct customer_shard *shard)
     digest += import_lanes_digest(&shard->lanes);
     digest += outbox_digest(shard->outbox);
     digest += orders_digest(shard->orders) + erased_digest(shard->markers);
+    digest += privacy_feed_digest(shard->privacy);
     for (struct map_node *node = map_next(&shard->requests, NULL); node != NULL;
          node = map_next(&shard->requests, node)) {
         digest += digest_request(CONTAINER_OF(node, struct request_row, node));

@@ -423,6 +423,13 @@ struct inventory_order_bind {
     int64_t read_ms; /* a time before order_key_find found no binding */
 };
 
+/* Level 4. Movements and stream positions of a journal, all for the shard of `key`. */
+struct inventory_stock_replay {
+    uint64_t key;
+    struct slice page; /* shard/base/journal_page.h */
+    bool skips_failures;
+};
+
 enum order_phase {
     ORDER_PHASE_PREPARE = 1,
     ORDER_PHASE_APPLY = 2,
@@ -521,6 +528,7 @@ struct inventory_hold_message {
     struct slice preferred; /* level 3; PREPARE; as of inventory_hold_create */
     bool allow_preorder;    /* level 3; PREPARE, ORDER_STEP */
     bool striped;           /* level 3; VOTE of a promotion: its stripes may be used */
+    bool fact;              /* level 4; step of a promotion: no limit refuses the use */
     bool staged;            /* level 3; PREPARE: a refusal is final (staging.h) */
     struct inventory_recall recall; /* level 3; STATE with `prices` */
     int64_t ready_ms, lapse_ms; /* level 3; VOTE of a preorder: its struct kit_window */
@@ -676,6 +684,7 @@ struct inventory_command {
         struct inventory_hold_change hold_change; /* all five */
         struct inventory_order order;
         struct inventory_order_bind order_bind;
+        struct inventory_stock_replay stock_replay;
         struct inventory_tick tick;
         uint8_t request_seal; /* unused: the identity is all that it has */
         struct inventory_source_open source_open;

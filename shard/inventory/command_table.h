@@ -73,6 +73,8 @@
       check_record, command_put_order, order_record) \
     X(INVENTORY_ORDER_BIND, 48, order_bind, order_bind, NONE, HASH(key.anchor), \
       check_bind, command_put_nothing, order_bind) \
+    X(INVENTORY_STOCK_REPLAY, 49, stock_replay, stock_replay, CLIENT, HASH(key), \
+      check_stock_replay, command_put_nothing, stock_replay) \
     /* Level 3. Expected deliveries; those about a whole reference go to every shard. */ \
     X(INVENTORY_DELIVERY_PUT, 110, delivery_change, delivery_put, CLIENT, ID(sku_id), \
       check_delivery_put, command_put_delivery, delivery_put) \

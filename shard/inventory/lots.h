@@ -49,6 +49,9 @@ bool lots_may_configure(const struct inventory *inventory, const struct sku_row 
                         enum sku_lots mode, struct inventory_outcome *out);
 void lots_configure(struct inventory *inventory, struct sku_row *sku, enum sku_lots mode);
 void lots_forget_old(struct inventory *inventory);
+/* 0 if the lot never expires, or is not in stock. */
+int64_t lots_expiry_of(const struct inventory *inventory, struct slice sku_id,
+                       struct slice name);
 
 /* --- lot_rows.c: stored forms ---------------------------------------------------------------- */
 void lots_collect(struct inventory *inventory, struct store_batch *batch);

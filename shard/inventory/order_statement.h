@@ -19,8 +19,8 @@ struct inventory;
 /* X(name, field). A count is a part of QUANTITY, of SHIPPED (RETURNED) or of RETURNED (the last two). */
 #define STATED_COUNTS(X)                                                                 \
     X(QUANTITY, quantity)                                                                \
-    X(SHIPPED, shipped) X(CANCELLED, cancelled) X(RETURNED, returned) X(LOST, lost)      \
-        X(DAMAGED, damaged)
+    X(SHIPPED, shipped)                                                                  \
+    X(CANCELLED, cancelled) X(RETURNED, returned) X(LOST, lost) X(DAMAGED, damaged)
 
 enum stated_count {
 #define STATED_COUNT_ENUM(name, field) STATED_##name,
@@ -63,6 +63,14 @@ struct order_statement {
     bool absent;         /* the read found no hold */
     struct stated_line *lines;
     uint32_t line_count;
+    /* An order from the journal also brings what its checkout gave it. */
+    bool restored;
+    bool allow_backorder;
+    bool allow_preorder;
+    uint64_t replay_step; /* orders its states, which may all have one version */
+    struct slice owner;
+    struct slice prices;
+    struct slice details; /* as the order had them; a line's are at its `asked` */
 };
 
 /* The arenas of these functions must have no limit. */
@@ -94,6 +102,10 @@ bool order_is_other(const struct inventory_hold *hold,
 /* Whether the order has this version already, or a later one. */
 bool order_is_current(const struct inventory_hold *hold,
                       const struct order_statement *statement);
+
+/* The statement that restores this order, without its buyer. It borrows from the hold. */
+struct order_statement order_statement_of(const struct inventory_hold *hold,
+                                          struct arena *arena);
 
 /* An order before and after a statement. Each has one line for each of the hold's, and for each new one. */
 struct order_plan {

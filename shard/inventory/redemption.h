@@ -20,6 +20,7 @@
  *
  * From feature level 3 on, a promotion may also limit units, and a single-use code is counted like a
  * buyer. An edit that needs either pins them in a prepared step (order.h) until it is decided.
+ * A recorded order whose uses are not counted takes them in the same way, but no limit refuses it.
  *
  * An order may be reopened after its use has been archived. The archive is on disk, and after a split
  * it may be another shard's, so the state is not acknowledged until the row is back (redemption_recall.c):
@@ -214,6 +215,8 @@ bool price_terms_check_sold(const struct hold_row *hold, struct inventory_outcom
 struct slice edit_price_adopt(const struct inventory *inventory,
                               const struct hold_row *hold, struct slice prices,
                               struct arena *arena);
+/* A statement is decided: the prices of its step become the hold's, with a share for each promotion. */
+void edit_price_restate(struct inventory *inventory, const struct order_step *step);
 /* Once every participant has the decision, and before the step is freed. */
 void edit_price_finish(struct inventory *inventory, const struct order_step *step);
 /* False: refused in `out`. */

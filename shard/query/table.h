@@ -55,6 +55,8 @@ enum query_flag {
     QUERY(PROMISES, 166, SKU, QUERY_BULK, PB(HoldPromises), PB(HoldPromises), serve_promises) \
     QUERY(LOTS, 180, SKU, QUERY_BULK, lot_query, lot_page, serve_lots) \
     QUERY(ORDER_KEY, 190, SKU, 0, inventory_hold_id, order_binding, serve_order_key) \
+    QUERY(SKU_JOURNAL, 210, SKU, 0, slice, slice, serve_sku_journal) \
+    QUERY(PRIVACY_JOURNAL, 211, CUSTOMER, 0, slice, slice, serve_privacy_journal) \
     QUERY(PROFILES, 50, CUSTOMER, QUERY_BULK, profiles_query, PB(ProfilesResponse), serve_profiles) \
     QUERY(REBUILD_STATUS, 65, CUSTOMER, 0, slice, PB(RebuildStatus), serve_rebuild_status) \
     QUERY(PERSONA, 70, CUSTOMER, QUERY_BULK, persona_query, persona_view, serve_persona) \

@@ -59,7 +59,7 @@ CODEC(customer_restore, CustomerRestore, struct customer_restore,
     (NUMBER, pause_ms, rebuild.pause_ms))
 
 CODEC(persona_command, PersonaCommand, struct persona_command,
-    (CHECK, in->op <= PERSONA_CONSENT, STATUS_VERSION)
+    (CHECK, in->op <= PERSONA_FEED_RENEW, STATUS_VERSION)
     (ENUM, op) (HALVES, actor, actor) (HALVES, other, other) (BYTES, name) (BYTES, profile_id)
     (ENUM, effect) (BYTES, filter) (NUMBER, version) (ENUM, withdrawn) (NUMBER, owned)
     (NUMBER, events) (NUMBER, sessions) (NUMBER, account) (HALVES, former, former) (ENUM, purposes)

@@ -182,6 +182,9 @@ CODEC(order, Order, struct inventory_order,
     (ENUM, all) (BYTES, to_location_id) (NUMBER, occurred_ms) (NUMBER, on_hand_stays)
     (BYTES, prices) (NUMBER, quote_expire_ms) (NUMBER, even_exchange) (BYTES, statement) NEAR_ROWS)
 
+CODEC(stock_replay, StockReplay, struct inventory_stock_replay,
+    (NUMBER, key) (BYTES, page) (NUMBER, skips_failures))
+
 CODEC(order_bind, OrderBind, struct inventory_order_bind,
     (MESSAGE, key, key, command_hold_id) (MESSAGE, hold_id, hold_id, command_hold_id) (NUMBER, read_ms))
 
@@ -205,7 +208,7 @@ CODEC(hold_message, HoldMessage, struct inventory_hold_message,
     (OPTIONAL, cost, cost, command_money, in->cost.currency[0] != '\0')
     (OPTIONAL, recall, recall, redemption_recall, in->recall.step != RECALL_NONE)
     (BYTES, buyer) (NUMBER, named_ms) (NUMBER, allow_preorder) (BYTES, preferred) (NUMBER, kit) (NUMBER, striped)
-    (NUMBER, ready_ms) (NUMBER, lapse_ms) (NUMBER, expire_by_ms) (NUMBER, staged)
+    (NUMBER, ready_ms) (NUMBER, lapse_ms) (NUMBER, expire_by_ms) (NUMBER, staged) (NUMBER, fact)
     (NUMBER, sku_hash) (NUMBER, version) (ENUM, state) (NUMBER, expire_ms) (NUMBER, fulfil)
     (NUMBER, code) (NUMBER, field) (NUMBER, line) (ENUM, report) (BYTES, sku_id) (BYTES, reference)
     (NUMBER, allow_backorder) (BYTES, channel) (NUMBER, request_ms) (NUMBER, attempt)

@@ -229,6 +229,15 @@ def the_cluster_is_looked_after(node):
     assert node.GetCluster().last_backup.create_time.seconds == 2000
     assert refusal(node.RecordBackup, create_time={"seconds": 1 << 36}) == "INVALID_ARGUMENT"
     assert refusal(node.RecordBackup, create_time={"seconds": 1}, name="a\nb") == "INVALID_ARGUMENT"
+    end = node.ReadJournal(position={"feed": "JOURNAL_FEED_PRIVACY", "last_hash": (1 << 64) - 1}).next
+    node.EraseCustomer(customer_id="journaled")
+    read = node.ReadJournal(position=end)
+    assert read.changes == 1 and not node.ReadJournal(position=read.next).page
+    assert refusal(node.ReadJournal, position={"feed": "JOURNAL_FEED_PRIVACY", "log_index": 1}) == "OUT_OF_RANGE"
+    assert refusal(node.ReplayJournal, page=read.page, step=1) == "FAILED_PRECONDITION"
+    assert refusal(node.ReplayJournal, page=read.page[:-1], step=1) == "INVALID_ARGUMENT"
+    assert refusal(node.RecordJournal, ship_time=read.complete_time, timeline="another")
+    assert not node.RecordJournal().HasField("journal")
     assert node.SetLimit(name="event_retention_s", value=86400).limit.value == 86400
     assert {each.name: each.value for each in node.ListLimits().limits}["event_retention_s"] == 86400
     document = {"placements": [{"name": "home", "extends": "trending"}]}

@@ -30,6 +30,7 @@ enum {
     CONDITIONS_OF_NODE_MAX = 12 + DIRECTORY_NODES_MAX,
     CONDITIONS_LEAD_FAILING_S = 600, /* a quote lasts as long, so fresh ones fail */
     CONDITIONS_MESSAGE_BYTES = 400,
+    CONDITIONS_JOURNAL_AGE_S = 120,
     CONDITIONS_FIRST_BACKUP_S = 3600, /* as in the alert SoukBackupMissing */
     /* Of souk_memory_evidence_share_percent, as in the alert SoukSmallNode. */
     CONDITIONS_SMALL_PERCENT = 85,
@@ -351,6 +352,27 @@ static void survey_backups(struct conditions *list, const struct service *servic
     }
 }
 
+static void survey_journal(struct conditions *list, const struct service *service)
+{
+    const Souk__V1__VerifiedBackup *last =
+        last_backup_get(service->last_backup, list->reply.arena);
+    if (last == NULL || last->journal == NULL || last->journal->ship_time == NULL) {
+        return;
+    }
+    long long age_s = service_now().wall_ms / 1000 - last->journal->ship_time->seconds;
+    list->node_id = 0;
+    if (last->journal->replay_pending) {
+        conditions_add(
+            list, "REPLAY_PENDING", false,
+            "the restored cluster serves no shoppers yet; run souk backup replay");
+    } else if (age_s > CONDITIONS_JOURNAL_AGE_S) {
+        conditions_add(list, "JOURNAL_OLD", false,
+                       "the stored journal is %lld min old; check the service that runs "
+                       "souk backup journal",
+                       age_s / 60);
+    }
+}
+
 static void survey_reply(struct edge_many *many)
 {
     struct conditions list;
@@ -360,6 +382,7 @@ static void survey_reply(struct edge_many *many)
         survey_collect(&list, many->scatter.parts[p]);
     }
     survey_backups(&list, many->edge.service);
+    survey_journal(&list, many->edge.service);
     if (list.reply.failed) {
         edge_fail_memory(&many->edge);
     } else {

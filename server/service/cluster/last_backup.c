@@ -24,19 +24,36 @@ struct last_backup {
     struct document_watch watch;
     pthread_mutex_t lock;
     struct buffer packed; /* a VerifiedBackup */
+    _Atomic(bool) awaits_replay;
 };
 
-/* NULL before the first version. */
+Souk__V1__VerifiedBackup *last_backup_document(struct slice packed, struct arena *arena)
+{
+    ProtobufCMessage *message = NULL;
+    return message_unpack(&souk__v1__verified_backup__descriptor, packed, arena,
+                          &message) == STATUS_OK
+               ? (void *)message
+               : NULL;
+}
+
+/* NULL before the first backup. */
 static Souk__V1__VerifiedBackup *last_backup_decode(struct slice packed,
                                                     struct arena *arena)
 {
-    ProtobufCMessage *message = NULL;
-    if (message_unpack(&souk__v1__verified_backup__descriptor, packed, arena, &message) !=
-        STATUS_OK) {
-        return NULL;
-    }
-    Souk__V1__VerifiedBackup *backup = (void *)message;
-    return backup->create_time != NULL ? backup : NULL;
+    Souk__V1__VerifiedBackup *backup = last_backup_document(packed, arena);
+    return backup != NULL && backup->create_time != NULL ? backup : NULL;
+}
+
+static Souk__V1__JournalState *last_backup_journal(struct slice packed,
+                                                   struct arena *arena)
+{
+    const Souk__V1__VerifiedBackup *backup = last_backup_document(packed, arena);
+    return backup != NULL ? backup->journal : NULL;
+}
+
+bool service_awaits_replay(const struct service *service)
+{
+    return service->last_backup->awaits_replay;
 }
 
 static void last_backup_changed(struct document_watch *watch,
@@ -54,6 +71,12 @@ static void last_backup_changed(struct document_watch *watch,
         pthread_mutex_unlock(&last->lock);
         metric_gauge_set(METRIC_BACKUP_VERIFIED,
                          backup != NULL ? backup->create_time->seconds : 0);
+        const Souk__V1__JournalState *journal = last_backup_journal(stored.spec, &arena);
+        last->awaits_replay = journal != NULL && journal->replay_pending;
+        metric_gauge_set(METRIC_JOURNAL_SHIPPED,
+                         journal != NULL && journal->ship_time != NULL
+                             ? journal->ship_time->seconds
+                             : 0);
     }
     arena_close(&arena);
 }
@@ -117,6 +140,7 @@ static enum status record_edit(struct document_change *change, struct slice spec
     if (call->newest == NULL || record_in_future(call->newest->create_time) ||
         record_time_ms(call->newest->create_time) <
             record_time_ms(call->given.create_time)) {
+        call->given.journal = last_backup_journal(spec, call->edge.arena);
         call->newest = &call->given;
         *out_next = &call->given.base;
     }

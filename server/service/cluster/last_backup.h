@@ -17,4 +17,7 @@ void last_backup_free(struct last_backup *last);
 /* A copy in the arena, with its create_time. NULL if there is none. Any thread. */
 Souk__V1__VerifiedBackup *last_backup_get(struct last_backup *last, struct arena *arena);
 
+/* Unpacks DOCUMENT_LAST_BACKUP, which may have a journal and no backup yet. NULL past the arena's limit. */
+Souk__V1__VerifiedBackup *last_backup_document(struct slice packed, struct arena *arena);
+
 #endif

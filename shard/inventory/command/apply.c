@@ -2,6 +2,7 @@
 /* One entry, one command: who may be decided, what is remembered. */
 #include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/journal.h"
 #include "shard/inventory/line_order.h"
 #include "shard/inventory/state/rows.h"
 
@@ -326,7 +327,10 @@ static void apply_request(struct inventory *inventory,
     apply_decide(inventory, command, arena, out);
     inventory->apply.identity = NULL;
     requests_offer_retry(inventory, identity.attempt, out);
-    if (!apply_decided(out) || (MUTANT(refusal_forgotten) && out->status != STATUS_OK)) {
+    /* A page of the journal comes again under the same id once its fault is repaired. */
+    const bool forgets_refusal =
+        command->kind == INVENTORY_STOCK_REPLAY || MUTANT(refusal_forgotten);
+    if (!apply_decided(out) || (forgets_refusal && out->status != STATUS_OK)) {
         return;
     }
     identity.request_id.low ^= MUTANT(retry_unknown);

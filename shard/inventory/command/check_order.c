@@ -242,6 +242,14 @@ bool check_bind(const struct inventory_order_bind *command, struct check_fault *
             check_refuse(fault, INVENTORY_FIELD_OTHER, "order", "malformed"));
 }
 
+bool check_stock_replay(const struct inventory_stock_replay *command,
+                        struct check_fault *fault)
+{
+    return check_level_4(true, "page", fault) &&
+           (command->page.size > 0 ||
+            check_refuse(fault, INVENTORY_FIELD_OTHER, "page", "is required"));
+}
+
 bool check_merge(const struct inventory_order *command, struct check_fault *fault)
 {
     if (!order_id_given(command->donor) ||

@@ -24,6 +24,8 @@ bool check_order(const struct inventory_order *command, struct check_fault *faul
 bool check_details(const struct inventory_hold_create *command,
                    struct check_fault *fault);
 bool check_record(const struct inventory_order *command, struct check_fault *fault);
+bool check_stock_replay(const struct inventory_stock_replay *command,
+                        struct check_fault *fault);
 bool check_bind(const struct inventory_order_bind *command, struct check_fault *fault);
 bool check_merge(const struct inventory_order *command, struct check_fault *fault);
 bool check_step(const struct inventory_hold_message *message, struct check_fault *fault);

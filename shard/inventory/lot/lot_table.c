@@ -467,3 +467,14 @@ void lots_close(struct inventory *inventory)
     heap_close(&lots->due);
     heap_close(&lots->shipped);
 }
+
+int64_t lots_expiry_of(const struct inventory *inventory, struct slice sku_id,
+                       struct slice name)
+{
+    const struct sku_row *sku = name.size > 0 ? state_sku_find(inventory, sku_id) : NULL;
+    const struct lot *lot =
+        sku != NULL && sku->lots != SKU_LOTS_NONE
+            ? lot_find_in_stock(inventory, lot_book(inventory, sku), name)
+            : NULL;
+    return lot != NULL ? lot->expire_ms : 0;
+}

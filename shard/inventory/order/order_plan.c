@@ -58,6 +58,37 @@ static struct stated_line plan_line_before(const struct inventory_hold *hold,
         .kit_role = line->kit_role};
 }
 
+struct order_statement order_statement_of(const struct inventory_hold *hold,
+                                          struct arena *arena)
+{
+    struct order_details details;
+    order_details_of(hold, arena, &details);
+    struct order_statement statement = {
+        .source = details.source,
+        .number = details.number,
+        .version = details.version,
+        .reference = hold->reference,
+        .channel = hold->channel,
+        .order_ms = hold->create_ms,
+        .minor_unit = details.minor_unit,
+        .overwrite = true,
+        .stock_included = true,
+        .lines = arena_alloc(arena, hold->line_count * sizeof *statement.lines),
+        .line_count = hold->line_count,
+        .restored = true,
+        .allow_backorder = hold->allow_backorder,
+        .allow_preorder = hold->allow_preorder,
+        .owner = hold->owner,
+        .prices = hold->prices,
+        .details = order_details_pack(&details, arena)};
+    memcpy(statement.currency, details.currency, sizeof statement.currency);
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        statement.lines[i] = plan_line_before(hold, &details, i);
+        statement.lines[i].asked = i;
+    }
+    return statement;
+}
+
 /* --- Matching -------------------------------------------------------------------------------- */
 
 /* From the best. Each is tried for all stated lines before the next. */

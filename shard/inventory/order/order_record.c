@@ -10,6 +10,7 @@ enum {
 };
 
 static const uint64_t RECORD_MARK = 0x7265636f72646564U; /* apart from other tombstones */
+static const uint64_t RESTORE_MARK = 0x726573746f726564U; /* has the last replay_step */
 
 /* --- The difference -------------------------------------------------------------------------- */
 
@@ -63,10 +64,16 @@ static void record_line_items(struct order_step *step, const struct order_plan *
                      line->units[STATED_QUANTITY] - line->units[STATED_CANCELLED], false);
     const struct record_delta shipped = record_delta(
         had->units[STATED_SHIPPED], line->units[STATED_SHIPPED], ship_redated);
+    /* The journal has the movements of returns, with their lots and locations. */
+    const struct record_delta none = {0};
     const struct record_delta sound =
-        record_delta(record_restocked(had), record_restocked(line), return_redated);
-    const struct record_delta damaged = record_delta(
-        had->units[STATED_DAMAGED], line->units[STATED_DAMAGED], return_redated);
+        plan->after.restored
+            ? none
+            : record_delta(record_restocked(had), record_restocked(line), return_redated);
+    const struct record_delta damaged =
+        plan->after.restored ? none
+                             : record_delta(had->units[STATED_DAMAGED],
+                                            line->units[STATED_DAMAGED], return_redated);
     struct inventory_order_item item = {
         .fact = true,
         .on_hand_stays = plan->after.stock_included,
@@ -104,7 +111,9 @@ static struct hold_row *record_placeholder(struct inventory *inventory,
 {
     struct hold_row *hold = state_hold_alloc(0, statement->reference, statement->channel);
     hold->id = id;
-    hold->owner = state_owner_get(inventory, slice_of(NULL, 0));
+    hold->owner = state_owner_get(inventory, statement->owner);
+    hold->allow_backorder = statement->allow_backorder;
+    hold->allow_preorder = statement->allow_preorder;
     hold->sequence = ++inventory->hold_sequence;
     hold->create_ms = hold->due_ms = hold->expire_ms = inventory->log_ms;
     hold_transition(inventory, hold, HOLD_PHASE_HELD);
@@ -141,6 +150,18 @@ static struct hold_row *record_open(struct inventory *inventory,
     return NULL;
 }
 
+static bool record_replayed(const struct inventory *inventory,
+                            const struct hold_row *hold,
+                            const struct order_statement *statement)
+{
+    const struct request_record *mark =
+        statement->restored
+            ? requests_find(inventory, requests_tombstone_id(hold->id, RESTORE_MARK))
+            : NULL;
+    return mark != NULL && mark->result_size == sizeof(uint64_t) &&
+           load_be64(mark->result) >= statement->replay_step;
+}
+
 static enum status record_verdict(const struct hold_row *hold)
 {
     if (hold->home != NULL && hold->home->own_fulfilled) {
@@ -167,6 +188,12 @@ static void record_begin(struct inventory *inventory, struct hold_row *hold,
         order_step_of(inventory, hold, command->prepare_ms,
                       (size_t)RECORD_ITEMS_PER_LINE * plan.after.line_count, arena);
     step.statement = order_statement_pack(&plan.after, arena);
+    /* The promotions of these prices take part, unless they count the order already. */
+    if (statement->restored) {
+        step.prices = statement->prices;
+    } else if (hold->state == HOLD_STATE_EXPIRED || hold->state == HOLD_STATE_RELEASED) {
+        step.prices = out->hold.prices;
+    }
     /* Units are freed first, so that another line of the order can have them. */
     for (uint32_t turn = 0; turn < 2 * plan.after.line_count; turn++) {
         record_line_items(&step, &plan, turn % plan.after.line_count,
@@ -202,7 +229,8 @@ void order_record(struct inventory *inventory, const struct inventory_order *com
     out->has_hold = true;
     if (order_is_other(&out->hold, &statement)) {
         outcome_refuse(out, STATUS_ETAG_MISMATCH, INVENTORY_FIELD_HOLD_ID);
-    } else if (order_is_current(&out->hold, &statement)) {
+    } else if (order_is_current(&out->hold, &statement) ||
+               record_replayed(inventory, hold, &statement)) {
         out->superseded = true;
     } else if (record_verdict(hold) != STATUS_OK) {
         outcome_refuse(out, record_verdict(hold), INVENTORY_FIELD_HOLD_ID);
@@ -294,6 +322,39 @@ static void record_details(struct order_details *details,
     }
 }
 
+/* An order from the journal gets back what stated lines do not say. */
+static void record_restore_details(struct order_details *details,
+                                   const struct order_statement *after,
+                                   struct arena *arena)
+{
+    struct order_details original;
+    if (!after->restored ||
+        !order_details_load(after->details, after->line_count, arena, &original)) {
+        return;
+    }
+    details->context = original.context;
+    for (uint32_t i = 0; i < after->line_count; i++) {
+        const struct stated_line *line = &after->lines[i];
+        if (line->units[STATED_QUANTITY] == 0 || line->asked >= original.line_count) {
+            continue;
+        }
+        const struct line_details *had = &original.lines[line->asked];
+        struct line_details *has = &details->lines[i];
+        wide units = 0;
+        for (uint32_t k = 0; k < had->piece_count; k++) {
+            units += had->pieces[k].units;
+        }
+        has->id = had->id;
+        has->added = had->added;
+        if (units == has->pieces[0].units) { /* else the line was dealt out to several */
+            has->pieces = had->pieces;
+            has->piece_count = had->piece_count;
+            has->exchanged = had->exchanged;
+            has->replaces_return = had->replaces_return;
+        }
+    }
+}
+
 /* An ended order stays as it ended if only its returns or its money change. */
 static bool record_reopens(const struct order_step *step,
                            const struct order_statement *after)
@@ -328,6 +389,12 @@ void order_record_apply(struct inventory *inventory, const struct order_step *st
     if (!was_order) {
         order_mark(inventory, hold->id, RECORD_MARK, slice_of(NULL, 0));
     }
+    if (after.restored) {
+        uint8_t replay_step[sizeof after.replay_step];
+        store_be64(replay_step, after.replay_step);
+        order_mark(inventory, hold->id, RESTORE_MARK,
+                   slice_of(replay_step, sizeof replay_step));
+    }
     if (record_reopens(step, &after)) {
         order_reopen(inventory, hold);
     } else if (step->item_count > 0 && hold->end_ms == 0) {
@@ -340,7 +407,9 @@ void order_record_apply(struct inventory *inventory, const struct order_step *st
     }
     kit_follow(hold, true);
     hold_home_cover(inventory, hold, 0, step->ask.request_ms);
+    edit_price_restate(inventory, step);
     record_details(&details, &after, &arena);
+    record_restore_details(&details, &after, &arena);
     hold_details_store(inventory, hold, &details, &arena);
     if (after.order_ms != 0 &&
         after.order_ms <= (hold->end_ms != 0 ? hold->end_ms : inventory->log_ms)) {

@@ -13,7 +13,8 @@ enum {
     STATEMENT_OVERWRITE = 1,
     STATEMENT_STOCK_INCLUDED = 2,
     STATEMENT_ABSENT = 4,
-    STATEMENT_FLAGS = 7,
+    STATEMENT_RESTORED = 8,
+    STATEMENT_FLAGS = 15,
 };
 
 struct stated_fault {
@@ -132,7 +133,8 @@ static void statement_wire(struct wire *wire, struct order_statement *statement)
     unsigned flags =
         WIRE_FLAGS(wire, VARINT, 0, {STATEMENT_OVERWRITE, &statement->overwrite},
                    {STATEMENT_STOCK_INCLUDED, &statement->stock_included},
-                   {STATEMENT_ABSENT, &statement->absent});
+                   {STATEMENT_ABSENT, &statement->absent},
+                   {STATEMENT_RESTORED, &statement->restored});
     wire_require(wire, flags <= STATEMENT_FLAGS);
     wire_slice(wire, &statement->source);
     wire_slice(wire, &statement->number);
@@ -144,6 +146,17 @@ static void statement_wire(struct wire *wire, struct order_statement *statement)
     wire_string(wire, statement->currency, sizeof statement->currency);
     WIRE_BOUNDED(wire, statement->minor_unit, MONEY_NANOS);
     wire_slice(wire, &statement->buyer);
+    if (statement->restored) {
+        wire_bool(wire, &statement->allow_backorder);
+        wire_bool(wire, &statement->allow_preorder);
+        wire_u64(wire, &statement->replay_step);
+        wire_slice(wire, &statement->owner);
+        wire_slice(wire, &statement->prices);
+        wire_slice(wire, &statement->details);
+        wire_require(
+            wire, statement->owner.size <= INVENTORY_ID_BYTES_MAX &&
+                      (statement->prices.size == 0 || prices_valid(statement->prices)));
+    }
     WIRE_LIST(wire, statement->lines, statement->line_count, stated_line_wire);
     wire_require(wire, statement->line_count > 0 &&
                            statement->line_count <= INVENTORY_HOLD_LINES_MAX);

@@ -187,18 +187,48 @@ static const struct inventory_order_item *step_item_of(const struct inventory *i
     return NULL;
 }
 
+static bool step_states_use(const struct inventory *inventory,
+                            const struct order_step *step, uint64_t key)
+{
+    struct price_reader reader;
+    struct price_item use;
+    for (prices_open(&reader, step->prices);
+         step->statement.size > 0 && prices_next_of(&reader, PRICE_USE, &use);) {
+        if (hold_price_belongs(inventory, &use, key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void edit_price_restate(struct inventory *inventory, const struct order_step *step)
+{
+    struct hold_row *hold = step->hold;
+    if (step->prices.size > 0 && !slice_equal(step->prices, hold->prices)) {
+        state_hold_replace(inventory, &hold->prices, step->prices);
+    }
+    for (uint32_t i = 0; i < step->peer_count; i++) {
+        const uint64_t key = step->peers[i].key;
+        if (step_states_use(inventory, step, key) && hold_home_share(hold, key) == NULL) {
+            hold_home_add_share(inventory, hold, (struct hold_share){.sku_hash = key},
+                                step->ask.request_ms);
+        }
+    }
+}
+
 void edit_price_message(const struct inventory *inventory, const struct order_step *step,
                         struct arena *arena, struct inventory_hold_message *message)
 {
     const struct inventory_order_item *item =
         step_item_of(inventory, step, message->sku_hash);
-    if (item != NULL && step->phase != ORDER_PHASE_ABORT) {
+    message->fact = step_states_use(inventory, step, message->sku_hash);
+    if ((item != NULL || message->fact) && step->phase != ORDER_PHASE_ABORT) {
         bool prepares = step->phase == ORDER_PHASE_PREPARE;
-        message->line = item->asked;
+        message->line = item != NULL ? item->asked : 0;
         message->prices =
             hold_price_uses_of(inventory, prepares ? step->prices : step->hold->prices,
                                prepares ? NULL : step->hold, message->sku_hash, arena);
-    } else if (message->item_count > 0) {
+    } else if (message->item_count > 0 && step->statement.size == 0) {
         message->expire_by_ms =
             price_terms_expire_by(step->prices, message->items[0].sku_id);
     }
@@ -211,6 +241,11 @@ void edit_price_finish(struct inventory *inventory, const struct order_step *ste
     struct price_reader reader;
     struct price_item use;
     if (step->prices.size == 0 || step->phase != ORDER_PHASE_APPLY) {
+        return;
+    }
+    if (step->statement.size >
+        0) { /* its uses are COMMITTED, although the order may have ended */
+        hold_price_changed(inventory, hold);
         return;
     }
     for (prices_open(&reader, step->prices); prices_next_of(&reader, PRICE_USE, &use);) {

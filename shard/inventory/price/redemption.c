@@ -267,6 +267,9 @@ enum status redemption_edit_verdict(const struct inventory *inventory,
     if (!redemption_claim_of(message->prices, &claim)) {
         return STATUS_INVALID;
     }
+    if (message->fact) {
+        return STATUS_OK;
+    }
     const struct redemption_group *code =
         row != NULL ? row->groups[REDEMPTIONS_OF_CODE] : NULL;
     return redemption_verdict(inventory, message, &claim,

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Turns the hold feed into the statements that restore its orders. */
+#include "shard/inventory/inventory_private.h"
+#include "shard/inventory/journal.h"
+
+enum {
+    JOURNAL_EVENTS_MAX = 400, /* of one page */
+};
+
+/* Whether another shard may still lack this event's movements, or its purchase. Only the buyer's shard
+ * knows whether the buyer was erased, so the RPC handler asks there. */
+static bool journal_event_waits(const struct inventory *inventory,
+                                const struct inventory_hold_event *event)
+{
+    const struct hold_row *hold = state_hold_find(inventory, event->hold.hold_id);
+    const struct sale_row *sale = sale_find(inventory, event->hold.hold_id);
+    return hold_state_sold(event->hold.state) &&
+           ((sale != NULL && sale->lines.size > 0) ||
+            (hold != NULL && (hold->step != NULL || !hold_home_acked(hold))));
+}
+
+static bool journal_event_outdated(const struct inventory_hold_event *event,
+                                   const struct inventory_hold_event *end)
+{
+    for (const struct inventory_hold_event *later = event + 1; later < end; later++) {
+        if (order_id_equal(later->hold.hold_id, event->hold.hold_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct slice journal_statement(const struct inventory_hold_event *event,
+                                      struct arena *arena)
+{
+    struct order_statement statement = order_statement_of(&event->hold, arena);
+    statement.update_ms = event->log_ms;
+    return order_statement_pack(&statement, arena);
+}
+
+enum status order_journal_read(const struct inventory *inventory, struct arena *arena,
+                               struct journal_page *page)
+{
+    const struct inventory_query query = {
+        .from = {.index = page->next_index != 0 ? page->next_index : INVENTORY_FEED_END,
+                 .sub = page->next_sub},
+        .page_size = JOURNAL_EVENTS_MAX};
+    struct inventory_answer feed = {0};
+    TRY(read_hold_feed(inventory, &query, arena, &feed));
+    const struct inventory_hold_event *end = feed.hold_events;
+    size_t line_count = 0;
+    for (; end < feed.hold_events + feed.hold_event_count; end++) {
+        if (journal_event_waits(inventory, end)) {
+            feed.next = end->position;
+            page->waiting_ms = end->log_ms;
+            break;
+        }
+        line_count += end->hold.line_count;
+    }
+    page->next_index = feed.next.index;
+    page->next_sub = feed.next.sub;
+    page->last_hash = inventory->options.range.end - 1;
+    page->changes =
+        arena_alloc(arena, (feed.hold_event_count + 1) * sizeof *page->changes);
+    page->sku_ids = arena_alloc(arena, (line_count + 1) * sizeof *page->sku_ids);
+    for (const struct inventory_hold_event *event = feed.hold_events; event < end;
+         event++) {
+        const struct inventory_hold *hold = &event->hold;
+        const bool sold = hold_state_sold(hold->state);
+        if ((!sold && hold->state != HOLD_STATE_RELEASED) ||
+            journal_event_outdated(event, end)) {
+            continue;
+        }
+        page->changes[page->change_count++] = (struct journal_change){
+            .kind = sold ? JOURNAL_ORDER : JOURNAL_RELEASE,
+            .index = event->position.index,
+            .sub = event->position.sub,
+            .id = {hold->hold_id.anchor, hold->hold_id.unique},
+            .number = sold ? 0 : (uint64_t)hold->create_ms,
+            .body = sold ? journal_statement(event, arena) : slice_of(NULL, 0)};
+        for (uint32_t i = hold->line_count;
+             sold && i-- > 0;) { /* parts before their kit */
+            page->sku_ids[page->sku_count++] = hold->lines[i].sku_id;
+        }
+    }
+    return STATUS_OK;
+}

@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Turns the ledger into pages of the journal, and applies such pages to a restored shard. */
+#include "shard/inventory/inventory_private.h"
+#include "shard/inventory/journal.h"
+#include "shard/inventory/state/rows.h"
+
+enum {
+    BUCKET_UNCHANGED = -1,
+};
+
+struct journaled_level {
+    struct slice location_id;
+    int64_t buckets[STOCK_BUCKET_HELD]; /* after the movement, or BUCKET_UNCHANGED */
+};
+
+struct journaled_movement {
+    struct slice sku_id;
+    struct journaled_level levels[2];
+    uint32_t level_count;
+    struct level_change change;
+};
+
+static void journaled_level_wire(struct wire *wire, struct journaled_level *level)
+{
+    wire_nonempty(wire, &level->location_id);
+    for (unsigned i = 1; i < STOCK_BUCKET_HELD; i++) {
+        wire_i64(wire, &level->buckets[i]);
+        wire_require(wire, level->buckets[i] >= BUCKET_UNCHANGED);
+    }
+}
+
+static void journaled_movement_wire(struct wire *wire,
+                                    struct journaled_movement *movement)
+{
+    struct level_change *change = &movement->change;
+    wire_nonempty(wire, &movement->sku_id);
+    WIRE_ARRAY(wire, movement->levels, movement->level_count, journaled_level_wire);
+    WIRE_BYTE(wire, change->reason);
+    wire_slice(wire, &change->reference);
+    hold_id_wire(wire, &change->hold_id);
+    wire_quantity(wire, &change->occurred_ms);
+    wire_slice(wire, &change->trace.lot);
+    wire_slice(wire, &change->trace.serials);
+    wire_quantity(wire, &change->expire_ms);
+    const struct slice serials = change->trace.serials;
+    wire_require(wire, movement->level_count > 0 && change->reason <= STOCK_REASON_LAST &&
+                           !slice_equal(movement->levels[0].location_id,
+                                        movement->levels[1].location_id) &&
+                           (serials.size == 0 || serials.data[serials.size - 1] == 0));
+}
+
+static void journaled_source_wire(struct wire *wire, struct source_lane *lane)
+{
+    wire_hash(wire, &lane->id);
+    wire_u64(wire, &lane->epoch);
+    wire_u64(wire, &lane->last);
+    wire_slice(wire, &lane->name);
+    wire_slice(wire, &lane->warehouse);
+}
+
+/* --- Reading --------------------------------------------------------------------------------- */
+
+static void journaled_add_level(struct journaled_movement *movement,
+                                struct slice location_id, const int64_t *before,
+                                const int64_t *after)
+{
+    struct journaled_level level = {.location_id = location_id};
+    bool changed = false;
+    for (unsigned i = 1; i < STOCK_BUCKET_HELD; i++) {
+        level.buckets[i] = before[i] != after[i] ? after[i] : BUCKET_UNCHANGED;
+        changed = changed || before[i] != after[i];
+    }
+    if (changed) {
+        movement->levels[movement->level_count++] = level;
+    }
+}
+
+static void journal_add_movement(const struct inventory *inventory,
+                                 const struct inventory_movement *from,
+                                 struct arena *arena, struct journal_page *page)
+{
+    struct journaled_movement movement = {
+        .sku_id = from->sku_id,
+        .change = {
+            .reason = from->reason,
+            .reference = from->reference,
+            .hold_id = from->hold_id,
+            .occurred_ms = from->occurred_ms > 0 ? from->occurred_ms : from->log_ms,
+            .trace = from->trace,
+            .expire_ms = lots_expiry_of(inventory, from->sku_id, from->trace.lot)}};
+    journaled_add_level(&movement, from->location_id, from->before, from->after);
+    journaled_add_level(&movement, from->to.location_id, from->to.before, from->to.after);
+    if (movement.level_count == 0) {
+        return;
+    }
+    struct buffer body = {0};
+    journaled_movement_wire(WIRE_WRITER(&body), &movement);
+    page->sku_ids[page->sku_count++] = from->sku_id;
+    page->changes[page->change_count++] =
+        (struct journal_change){.kind = JOURNAL_MOVEMENT,
+                                .index = from->position.index,
+                                .sub = from->position.sub,
+                                .id.high = state_hash(inventory, from->sku_id),
+                                .body = arena_slice(arena, buffer_slice(&body))};
+    buffer_close(&body);
+}
+
+/* With these positions, updates that a warehouse sends again after a restore are duplicates. */
+static void journal_add_sources(const struct inventory *inventory, struct arena *arena,
+                                struct journal_page *page)
+{
+    const struct map *lanes = &inventory->sources.lanes;
+    for (struct map_node *node = map_next(lanes, NULL); node != NULL;
+         node = map_next(lanes, node)) {
+        struct source_lane *lane = CONTAINER_OF(node, struct source_lane, node);
+        struct buffer body = {0};
+        if (lane->last > 0) {
+            journaled_source_wire(WIRE_WRITER(&body), lane);
+            page->changes[page->change_count++] =
+                (struct journal_change){.kind = JOURNAL_SOURCE,
+                                        .index = UINT64_MAX,
+                                        .id.high = inventory->options.range.start,
+                                        .body = arena_slice(arena, buffer_slice(&body))};
+        }
+        buffer_close(&body);
+    }
+}
+
+enum status stock_journal_read(const struct inventory *inventory, struct arena *arena,
+                               struct journal_page *page)
+{
+    const struct inventory_query query = {
+        .from = {.index = page->next_index != 0 ? page->next_index : INVENTORY_FEED_END,
+                 .sub = page->next_sub},
+        .page_size = INVENTORY_PAGE_SIZE_MAX};
+    struct inventory_answer feed = {0};
+    TRY(read_feed(inventory, &query, arena, &feed));
+    const size_t most = feed.movement_count + inventory->sources.lanes.count + 1;
+    page->next_index = feed.next.index;
+    page->next_sub = feed.next.sub;
+    page->last_hash = inventory->options.range.end - 1;
+    page->changes = arena_alloc(arena, most * sizeof *page->changes);
+    page->sku_ids = arena_alloc(arena, most * sizeof *page->sku_ids);
+    for (uint32_t i = 0; i < feed.movement_count; i++) {
+        journal_add_movement(inventory, &feed.movements[i], arena, page);
+    }
+    if (feed.next.index == 0) {
+        journal_add_sources(inventory, arena, page);
+    }
+    return STATUS_OK;
+}
+
+/* --- Replaying ------------------------------------------------------------------------------- */
+
+struct replayed_change {
+    bool valid;
+    struct journaled_movement movement;
+    struct stock_target targets[2];
+    struct source_lane source;
+};
+
+/* False: refused in `out`. */
+static bool replay_prepare(struct inventory *inventory,
+                           const struct journal_change *change,
+                           struct replayed_change *replayed,
+                           struct inventory_outcome *out)
+{
+    struct journaled_movement *movement = &replayed->movement;
+    struct wire *wire = WIRE_READER(change->body, NULL);
+    if (change->kind == JOURNAL_SOURCE) {
+        journaled_source_wire(wire, &replayed->source);
+    } else {
+        journaled_movement_wire(wire, movement);
+    }
+    replayed->valid = wire_finish(wire) == STATUS_OK;
+    if (!replayed->valid) {
+        outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_OTHER);
+    }
+    for (uint32_t i = 0; replayed->valid && i < movement->level_count; i++) {
+        replayed->valid =
+            stock_find(inventory, movement->sku_id, movement->levels[i].location_id,
+                       &replayed->targets[i], out);
+    }
+    return replayed->valid;
+}
+
+static void replay_source(struct inventory *inventory, const struct source_lane *source)
+{
+    struct source_lanes *lanes = &inventory->sources;
+    struct source_lane *lane = source_lanes_find(lanes, source->id);
+    lane = lane != NULL ? lane : source_lanes_add(lanes, source->id);
+    if (lane->epoch < source->epoch) {
+        source_lane_restart(lane, source->epoch);
+        source_lane_describe(lanes, lane, source->name, source->warehouse, 0);
+        lane->open_ms = inventory->log_ms;
+    }
+    if (lane->epoch == source->epoch && lane->delete_ms == 0 &&
+        lane->last < source->last) {
+        lane->last = source->last;
+    }
+    source_lane_mark(lanes, lane);
+    inventory->dirty_bytes += SOURCE_LANE_BYTES_ABOUT;
+}
+
+/* The journal has the values that resulted, so neither a deficit nor a dated count applies to them again. */
+static void replay_movement(struct inventory *inventory, struct replayed_change *replayed)
+{
+    const struct journaled_movement *movement = &replayed->movement;
+    struct level_change change = movement->change;
+    struct level_target writes[2] = {0};
+    change.keeps_allotments = true;
+    change.shipped_from = movement->levels[0].location_id;
+    for (uint32_t side = 0; side < movement->level_count; side++) {
+        struct stock_target *target = &replayed->targets[side];
+        target->level = state_level_find(target->sku, movement->levels[side].location_id);
+        stock_level_make(inventory, target);
+        writes[side].level = target->level;
+        memcpy(writes[side].buckets, target->level->buckets, sizeof writes[side].buckets);
+        for (enum stock_bucket i = 1; i < STOCK_BUCKET_HELD; i++) {
+            if (movement->levels[side].buckets[i] == BUCKET_UNCHANGED) {
+                continue;
+            }
+            writes[side].buckets[i] = level_settle(inventory, target->level, i,
+                                                   movement->levels[side].buckets[i]);
+            if (level_history_covers(inventory, target->level, i, change.occurred_ms)) {
+                change.occurred_ms = 0;
+            }
+        }
+    }
+    if (movement->level_count == 2) {
+        level_write_pair(inventory, &writes[0], &writes[1], &change);
+    } else {
+        level_write(inventory, writes[0].level, writes[0].buckets, &change);
+    }
+}
+
+void stock_replay(struct inventory *inventory,
+                  const struct inventory_stock_replay *command, struct arena *arena,
+                  struct inventory_outcome *out)
+{
+    struct journal_page page;
+    if (journal_page_decode(command->page, arena, &page) != STATUS_OK) {
+        outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_OTHER);
+        return;
+    }
+    struct replayed_change *changes =
+        arena_zalloc(arena, (page.change_count + 1) * sizeof *changes);
+    for (uint32_t i = 0; i < page.change_count; i++) {
+        struct inventory_outcome why = {.status = STATUS_OK};
+        if (!replay_prepare(inventory, &page.changes[i], &changes[i], &why) &&
+            (!command->skips_failures || why.status == STATUS_EPOCH_CHANGED)) {
+            outcome_refuse(out, why.status, why.field);
+            return;
+        }
+    }
+    for (uint32_t i = 0; i < page.change_count; i++) {
+        if (changes[i].valid && page.changes[i].kind == JOURNAL_SOURCE) {
+            replay_source(inventory, &changes[i].source);
+        } else if (changes[i].valid) {
+            replay_movement(inventory, &changes[i]);
+        }
+    }
+}
