@@ -213,6 +213,13 @@ groups:
         annotations:
           summary: "The cluster has never had a verified backup."
           runbook: docs/monitoring.md#soukbackupmissing
+      - alert: SoukJournalOld
+        expr: time() - max by (job, namespace) (souk_journal_shipped_timestamp_seconds > 0) > 120
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "A restore would lose the orders of the last {{ $value | humanizeDuration }}."
+          runbook: docs/monitoring.md#soukjournalold
       - alert: SoukOverloaded
         expr: rate(souk_rpc_shed_total[5m]) > 0.01 * rate(souk_rpc_started_total[5m])
         for: 10m

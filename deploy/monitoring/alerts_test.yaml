@@ -330,6 +330,18 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukBackupMissing",alertstate="firing"})
         eval_time: 62m
         exp_samples: [{labels: '{job="never",severity="warning"}', value: 1}]
+  - name: SoukJournalOld
+    interval: 1m
+    input_series:
+      - {series: 'souk_journal_shipped_timestamp_seconds{job="dead"}', values: 60x10}
+      - {series: 'souk_journal_shipped_timestamp_seconds{job="fresh",instance="a"}', values: 1+60x10}
+      - {series: 'souk_journal_shipped_timestamp_seconds{job="fresh",instance="lags"}', values: 1x10}
+      - {series: 'souk_journal_shipped_timestamp_seconds{job="off"}', values: 0x10}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SoukJournalOld",alertstate="firing"}', eval_time: 4m, exp_samples: []}
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SoukJournalOld",alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{labels: '{job="dead",severity="warning"}', value: 1}]
   - name: SoukOverloaded
     interval: 1m
     input_series:

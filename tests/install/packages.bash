@@ -47,6 +47,7 @@ souk cert client /etc/souk/tls shop --role storefront > /dev/null
         -o json | grep PERMISSION_DENIED > /dev/null
 )
 [ "$(systemctl --root=/ is-enabled souk-backup.timer)" = disabled ]
+[ "$(systemctl --root=/ is-enabled souk-journal.service)" = disabled ]
 # What systemd does for the backup unit: its directory, its credential, its environment, its command.
 install -d -o souk -m 700 /var/lib/souk-backup credentials
 install -o souk -m 400 "$(sed -n 's/^LoadCredential=admin.key://p' "$backup")" credentials/admin.key

@@ -111,3 +111,13 @@ node_start 2 --restore "$folder/fetched"
 await "the restored node" 180 node_answers 2
 cluster_is 2 'c["skus"] == 60000' > /dev/null || fail "the restored catalogue"
 echo "ok - an encrypted backup is restored"
+
+souk_at 1 backup journal rclone:vault: --once > /dev/null 2>&1 || fail "beginning a journal"
+souk_at 1 call UpsertLocation '{"location": {"location_id": "after-the-backup"}}' > /dev/null || fail "a location"
+souk_at 1 backup journal rclone:vault: --once > /dev/null || fail "resuming the journal"
+[ "$(rclone cat s3:shop/secret | grep -ac after-the-backup)" = 0 ] || fail "the journal is not encrypted"
+"$bin/souk" backup fetch rclone:vault: "$folder/journaled" > /dev/null || fail "fetch"
+node_start 3 --restore "$folder/journaled"
+await "the restored node" 180 node_answers 3
+[ "$(souk_at 3 backup replay rclone:vault: -o json | jq .locations)" = 1 ] || fail "the replay"
+echo "ok - an encrypted journal is replayed"

@@ -66,6 +66,10 @@ static enum status location_failed(struct problem *problem, const char *verb,
 static bool listing_add(struct location_listing *listing, const char *text,
                         uint64_t bytes)
 {
+    if (listing->visit != NULL) {
+        listing->visit(listing->context, text);
+        return true;
+    }
     struct backup_entry entry = {.bytes = bytes};
     listing->has_single = listing->has_single || strcmp(text, BACKUP_FILE_NAME) == 0;
     listing->has_wanted = listing->has_wanted ||
@@ -160,6 +164,23 @@ enum status location_list(const struct location *location, const char *wanted,
     backup_entries_sort(listing.entries, listing.count);
     *out_listing = listing;
     return status;
+}
+
+enum status location_walk(const struct location *location,
+                          void (*visit)(void *context, const char *name), void *context,
+                          struct problem *problem)
+{
+    struct location_listing listing = {.visit = visit, .context = context};
+    return location->remote != NULL ? list_remote(location->remote, &listing, problem)
+                                    : list_directory(location->text, &listing, problem);
+}
+
+struct location location_child(const struct location *location, const char *name,
+                               char path[static PATH_MAX])
+{
+    location_path(location, name, path);
+    return (struct location){.text = path,
+                             .remote = location->remote != NULL ? path : NULL};
 }
 
 /* --- Files ------------------------------------------------------------------------------ */

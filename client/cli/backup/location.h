@@ -25,6 +25,8 @@ struct location_listing {
     bool has_wanted;
     bool has_single; /* BACKUP_FILE_NAME, which souk backup create writes */
     bool is_file;    /* the location itself is a file */
+    void (*visit)(void *context, const char *name); /* of location_walk */
+    void *context;
 };
 
 struct location_file {
@@ -41,6 +43,13 @@ MUST_USE enum status location_parse(const char *text, struct location *out_locat
 MUST_USE enum status location_list(const struct location *location, const char *wanted,
                                    struct location_listing *out_listing,
                                    struct problem *problem);
+/* Visits the name of every file, in no order. NOT_FOUND, IO. */
+MUST_USE enum status location_walk(const struct location *location,
+                                   void (*visit)(void *context, const char *name),
+                                   void *context, struct problem *problem);
+/* The subdirectory of that name. It borrows `path`. */
+struct location location_child(const struct location *location, const char *name,
+                               char path[static PATH_MAX]);
 /* An empty name reads the location itself. Writing creates the directory, but not its parents. */
 MUST_USE enum status location_open(const struct location *location, const char *name,
                                    bool writes, struct location_file *out_file,

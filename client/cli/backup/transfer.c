@@ -177,6 +177,29 @@ bool backup_retry(struct backup_job *job, uint64_t started_us)
     return true;
 }
 
+bool backup_call(struct cli *cli, int64_t retry_ms, const char *method, json_t *request,
+                 json_t **out_response)
+{
+    struct backup_job job = {.cli = cli, .retry_ms = retry_ms};
+    json_t *response = NULL;
+    enum command_exit result;
+    uint64_t started_us;
+    souk_error_clear(&cli->error);
+    do {
+        started_us = progress_now_us();
+        result = cli_rpc_as(cli, method, SOUK_JSON_PROTO_NAMES | SOUK_JSON_NUMBERS,
+                            json_incref(request), &response);
+    } while (result == COMMAND_FAILED && cli->error.code != SOUK_NOT_FOUND &&
+             cli->error.code != SOUK_ALREADY_EXISTS && backup_retry(&job, started_us));
+    json_decref(request);
+    if (out_response != NULL) {
+        *out_response = response;
+    } else {
+        json_decref(response);
+    }
+    return result == COMMAND_OK;
+}
+
 enum command_exit backup_download(struct backup_job *job)
 {
     for (unsigned copies = 0;;) {

@@ -27,6 +27,11 @@ enum command_exit backup_download(struct backup_job *job);
  * repeated, and this has said so and waited. */
 bool backup_retry(struct backup_job *job, uint64_t started_us);
 
+/* Calls an RPC that may be repeated, as cli_rpc_try does, and retries for up to `retry_ms`. The response has no
+ * default values, so that its messages can be sent again. `out_response` may be NULL. */
+bool backup_call(struct cli *cli, int64_t retry_ms, const char *method, json_t *request,
+                 json_t **out_response);
+
 /* Reads and checks one file; a NULL location is standard input. `copy` may be NULL. Close the summary's
  * header whatever the result. */
 MUST_USE enum status backup_check(const struct location *location, const char *name,

@@ -5,6 +5,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "client/cli/backup/segment.h"
 #include "client/cli/backup/transfer.h"
 #include "client/cli/core/cli_rpc.h"
 #include "client/cli/core/field.h"
@@ -288,6 +289,30 @@ static enum command_exit run_prune(const struct backup_job *job,
     return COMMAND_OK;
 }
 
+static enum command_exit run_prune_journal(const struct backup_job *job,
+                                           const struct location_listing *listing,
+                                           json_t *shown)
+{
+    const struct backup_entry *oldest =
+        listing->entries; /* the new backup is among them */
+    struct problem problem;
+    int64_t count = 0;
+    while (oldest->pruned || oldest->name.partial ||
+           oldest->name.store != job->name.store) {
+        oldest++;
+    }
+    if (segment_prune(job->location, &oldest->name, &count, &problem) != STATUS_OK) {
+        return cli_problem(job->cli,
+                           "the new backup is stored and verified, but the journal could "
+                           "not be pruned: %s",
+                           problem.message);
+    }
+    if (count > 0) {
+        output_number(shown, "pruned_segments", count);
+    }
+    return COMMAND_OK;
+}
+
 enum command_exit cli_backup_run(struct cli *cli)
 {
     struct location location;
@@ -331,6 +356,9 @@ enum command_exit cli_backup_run(struct cli *cli)
     }
     result = result == COMMAND_OK ? run_record(&job, name, shown) : result;
     result = result == COMMAND_OK ? run_prune(&job, &listing, &retention, shown) : result;
+    if (result == COMMAND_OK && retention.keep > 0) {
+        result = run_prune_journal(&job, &listing, shown);
+    }
     if (result == COMMAND_OK) {
         output_object(&cli->output,
                       json_incref(backup_job_shown(&job, shown, started_us)));

@@ -90,6 +90,8 @@ backup:
   keep: 14
   # Before pruning, read only this many of the kept backups, oldest first. 0 reads them all.
   recheck: 0
+  # Stores the changes between backups in backup.location, and replays them after a restore.
+  journal: false
   claim:
     size: 200Gi
     className: ""

@@ -85,6 +85,9 @@ def a_copy_reads_another_location_and_writes_its_own():
     users = {place: {yaml.safe_load(each)["kind"] for each in documents if f"rclone:s:{place}" in each}
              for place in ("live", "copy")}
     assert users == {"live": {"Job", "StatefulSet"}, "copy": {"CronJob"}}, users
+    journal = render(f"{values},backup.journal=true")["Deployment", "souk-journal"]
+    env = {each["name"]: each.get("value") for each in journal["spec"]["template"]["spec"]["containers"][0]["env"]}
+    assert (env["RESTORE_LOCATION"], env["SOUK_BACKUP_LOCATION"]) == ("rclone:s:live", "rclone:s:copy")
     print("ok - a copy restores from one location and backs up to another")
 
 
@@ -92,6 +95,7 @@ def bad_values_are_refused():
     for values, why in {
         "votres=6": "votres",
         "backup.kep=3": "kep",
+        "backup.journal=true": "an object store",
         "voters=2": "voters",
         "userId=0": "userId",
         r"podLabels.app\.kubernetes\.io/name=x": "the chart sets",

@@ -152,6 +152,22 @@ static const struct command rows[] = {
      "replaces another backup. It needs no server.\n",
      "  souk backup fetch rclone:s3:shop-backups/souk ./restore\n",
      {{"name", "NAME", "a file in the location; see souk backup list (the newest)"}}, cli_backup_fetch},
+    {"backup journal", "LOCATION", 1, 1, "store the changes between backups, continuously",
+     "Stores orders, stock movements, used codes, erasures, withdrawals of consent and key revocations\n"
+     "beside the backups. It takes a backup first if LOCATION has no journal of this cluster to resume.\n"
+     "Run it as a service that restarts.\n",
+     "  souk backup journal rclone:s3:shop-backups/souk\n",
+     {{"interval", "DURATION", "the pause between rounds (15s)"}, {"once", NULL, "store what has changed so far, and exit"},
+      OPTION_BACKUP_RETRY}, cli_backup_journal},
+    {"backup replay", "LOCATION", 1, 1, "apply the journal to a restored cluster, which then serves",
+     "It stops at a missing or damaged part of the journal. Running it again resumes, and it does nothing\n"
+     "to a cluster that serves already.\n",
+     "  souk backup replay rclone:s3:shop-backups/souk\n",
+     {{"accept-gaps", NULL, "report what is missing or cannot be applied, and continue"}, OPTION_BACKUP_RETRY}, cli_backup_replay},
+    {"backup forget-journal", "", 0, 0, "tell the cluster that it has no journal",
+     "Ends the alert after you have stopped souk backup journal for good. A restored cluster then serves\n"
+     "without its journal, and can no longer replay it. No file is deleted.\n",
+     "  souk backup forget-journal\n", {{NULL, NULL, NULL}}, cli_backup_forget_journal},
 
     {"cert", "", 0, 0, "create TLS certificates for nodes and clients", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"cert authority", "DIR", 1, 1, "create a certificate authority (CA) for a cluster",

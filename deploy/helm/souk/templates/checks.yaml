@@ -47,6 +47,9 @@
 {{- end }}
 {{- end }}
 
+{{- if and $v.backup.journal (not (and $v.backup.enabled $v.backup.location)) }}
+{{- fail "backup.journal: needs backup.enabled, and an object store in backup.location" }}
+{{- end }}
 {{- $generation := int $v.restore.generation }}
 {{- if and $v.restore.backup (not $generation) }}
 {{- fail "restore.backup: a restore needs new volumes; raise restore.generation by one" }}
