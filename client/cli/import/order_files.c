@@ -150,6 +150,9 @@ static enum command_exit survey_file(struct order_survey *survey)
                            status == STATUS_CANCELLED ? survey->spool_problem.message
                                                       : problem.message);
     }
+    if (file_reader_empty(reader)) {
+        return cli_problem(files->cli, "%s: the file is empty", path);
+    }
     if (survey->has_lines && !survey->versioned) {
         warnings_add(&files->warnings, 0,
                      "the orders have no version, so it is 1; to update them from a "
@@ -324,6 +327,7 @@ enum command_exit order_files_send(struct order_files *files,
     arena_init(&dispatch->arena, NULL, 0, 0);
     progress_init(&progress, stderr, isatty(STDERR_FILENO) == 1);
     progress_begin(&progress, "orders", spool->orders.count, progress_now_us());
+    progress.share_only = true;
     while (sent < spool->orders.count && !cli_interrupted() &&
            dispatch_order(dispatch, spool, spool->sorted[sent]->last_place)) {
         progress_update(&progress, ++sent, progress_now_us());

@@ -60,6 +60,29 @@ static bool order_read_text(struct row *row, const char *field, const char **out
 
 /* --- The order's own fields ------------------------------------------------------------- */
 
+/* 1001 saved as "1001.0" or "1,001" would become a second order. Some shops do number theirs "1.001". */
+static bool order_check_number(struct row *row, const char *number)
+{
+    const size_t lead = strspn(number, "0123456789"), size = strlen(number);
+    if (lead == 0 || lead == size ||
+        strspn(number, "0123456789.,' \u00a0\u202f") < size) {
+        return true;
+    }
+    const bool grouped = lead <= 3 && size >= lead + 4 &&
+                         strspn(number + size - 3, "0123456789") == 3 &&
+                         strspn(number + size - 4, "0123456789") == 0;
+    if (strcmp(number + lead, ".0") == 0 || (grouped && number[lead] == ',')) {
+        return row_bad(row, "order_number",
+                       "'%s' was saved as a formatted number; format the column as text",
+                       number);
+    }
+    if (grouped) {
+        row_warn(row, "an order_number seems to have a thousands separator, and is "
+                      "another order than the number without it");
+    }
+    return true;
+}
+
 static bool order_read_identity(const struct order_defaults *defaults, struct row *row,
                                 struct order_row *out)
 {
@@ -68,6 +91,10 @@ static bool order_read_identity(const struct order_defaults *defaults, struct ro
         !order_read_text(row, "hold_id", &texts[ORDER_HOLD]) ||
         !row_id(row, "order_number", texts[ORDER_HOLD][0] == '\0',
                 &texts[ORDER_NUMBER])) {
+        return false;
+    }
+    if (!out->facts.whole && !out->facts.exported &&
+        !order_check_number(row, texts[ORDER_NUMBER])) {
         return false;
     }
     const char *own = texts[ORDER_SOURCE];

@@ -85,6 +85,13 @@ TEST(order_rows, the_rows_must_agree_and_be_complete)
     EXPECT(joined_has("order,sku,qty,source\n1,A,1,till\n", "differs from --source"));
 }
 
+TEST(order_rows, a_reformatted_number_makes_no_second_order)
+{
+    EXPECT(joined_has("order,sku,qty\n1001.0,A,1\n", "formatted number"));
+    EXPECT(joined_has("order;sku;qty\n1,001;A;1\n", "formatted number"));
+    EXPECT(joined_has("order,sku,qty\n1001.1,A,1\n", "'order_number':'1001.1'"));
+}
+
 TEST(order_rows, a_version_may_be_a_time_and_a_whole_order_gets_none)
 {
     EXPECT(joined_has("order,sku,qty,version\n1,A,1,2025-01-01 00:00:01\n",
