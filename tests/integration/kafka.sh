@@ -206,6 +206,20 @@ same "a quote" "$(souk price quote MUG:10 --currency USD -o json | jq -r '.price
 same "an unknown SKU's price" "$(kafka consume dead | jq -sc 'map(select(."souk-topic" == "prices") | [."souk-offset", ."souk-reason"])')" \
   '[["2","NOT_FOUND"]]'
 
+# --- Orders: a late version, an unknown SKU, and a record that is only a line.
+kafka create till:1
+sale() { printf '%s\t{"orderNumber": "%s", "version": %d, "lines": [{"skuId": "%s", "quantity": %d}]}\n' "$1" "$@"; }
+{
+  sale A 1 MUG 1 && sale A 3 MUG 3 && sale A 2 MUG 2 && sale B 1 NONE 1
+  printf 'A\t{"order_number": "A", "version": 4, "sku_id": "MUG", "quantity": 9}\n'
+} | kafka produce till
+document <<< 'inputs: [{topic: till, kind: orders, set: {source: till, location_id: berlin}}]'
+same "orders" "$(counts)" '[[5,2,0,2]]'
+same "orders, again" "$(counts)" '[[0,0,0,0]]'
+same "the order" "$(souk export orders - --reference A --format jsonl 2> /dev/null | jq -c '[.source, .version, .granted]')" '["till",3,3]'
+same "rejected orders" "$(kafka consume dead | jq -sc 'map(select(."souk-topic" == "till") | [."souk-offset", ."souk-reason"])')" \
+  '[["3","NOT_FOUND"],["4","INVALID"]]'
+
 document <<< 'inputs: [{topic: typo, kind: stock}]'
 stops "no topic typo"
 document <<< $'inputs: [{topic: stock, kind: stock}]\nproperties: {acks: 1}'
