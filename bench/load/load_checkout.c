@@ -41,7 +41,12 @@ static void checkout_committed(void *context, const struct souk_hold_reply *repl
                                const struct souk_error *error)
 {
     struct load_slot *slot = context;
-    if (checkout_continues(slot, reply, error)) {
+    if (!checkout_continues(slot, reply, error)) {
+        return;
+    }
+    if (slot->load->options.no_fulfil) {
+        load_finish(slot, NULL);
+    } else {
         const struct souk_hold_end_request request = {
             .request_id = checkout_request_id(slot), .hold_id = reply->hold.hold_id};
         souk_hold_fulfil_start(slot->load->client, &request, NULL, checkout_fulfilled,

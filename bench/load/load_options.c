@@ -37,6 +37,7 @@ void load_options_usage(FILE *out)
         "  --carts FILE    for --mix checkout; a cart a line: BUYER KEY:QUANTITY...\n"
         "                  KEY is the number of a SKU of --setup: 1 is sku-000001\n"
         "  --once          play each cart once, without warm-up, and then end\n"
+        "  --no-fulfil     end each checkout with its commit\n"
         "  --as-customers  each line of that file is a customer to recommend for\n"
         "  --placement P   of a recommendation, --count N items, 20\n"
         "  --missing-ranges  coverage lists only what is missing\n"
@@ -75,6 +76,7 @@ enum {
     OPTION_SESSIONS,
     OPTION_CARTS,
     OPTION_ONCE,
+    OPTION_NO_FULFIL,
     OPTION_AS_CUSTOMERS,
     OPTION_MISSING_RANGES,
     OPTION_PLACEMENT,
@@ -166,6 +168,9 @@ static bool parse_one(int option, struct load_options *options, double *numbers)
     case OPTION_CARTS:
         options->carts = optarg;
         return true;
+    case OPTION_NO_FULFIL:
+        options->no_fulfil = true;
+        return true;
     case OPTION_ONCE:
         options->once = true;
         return true;
@@ -244,6 +249,9 @@ static const char *options_conflict(const struct load_options *options)
     if (checkouts == options->mix.total && (options->batch > 1 || options->lines > 1)) {
         return "--batch and --lines do not apply to checkouts; --carts gives their lines";
     }
+    if (options->no_fulfil && checkouts == 0) {
+        return "--no-fulfil needs --mix checkout";
+    }
     if (options->once && (checkouts != options->mix.total || options->rate > 0)) {
         return "--once needs --mix checkout alone, without --rate";
     }
@@ -263,6 +271,7 @@ bool load_options_parse(int argc, char **argv, struct load_options *out_options)
         {"server", required_argument, NULL, OPTION_SERVER},
         {"sessions", required_argument, NULL, OPTION_SESSIONS},
         {"carts", required_argument, NULL, OPTION_CARTS},
+        {"no-fulfil", no_argument, NULL, OPTION_NO_FULFIL},
         {"once", no_argument, NULL, OPTION_ONCE},
         {"missing-ranges", no_argument, NULL, OPTION_MISSING_RANGES},
         {"as-customers", no_argument, NULL, OPTION_AS_CUSTOMERS},

@@ -47,6 +47,7 @@ struct load_options {
     const char *sessions; /* recommend asks with these, event records them */
     const char *carts;    /* the file that checkouts play */
     bool once;            /* the run ends after the last cart */
+    bool no_fulfil;       /* a checkout ends with its commit */
     bool missing_ranges;
     bool as_customers;               /* their items are customer ids */
     const char *placement;           /* of a recommendation; NULL: the server's own */
