@@ -36,6 +36,12 @@ printf '\n\003MUG' > "$folder/packed"
 type=application/proto post CatalogService/GetSku "@$folder/packed"
 grep -qa '<é>' "$folder/body" || fail "no binary response"
 
+# RecordOrder needs no request id, here or through libsouk's generic call.
+order='{"order": {"source": "till", "orderNumber": "1", "version": 1, "lines": [{"skuId": "MUG", "quantity": 1, "cancelled": 1}]}}'
+post OrderService/RecordOrder "$order"
+expect 200 '.outcome == "RECORD_OUTCOME_CREATED"'
+souk_at 1 call RecordOrder "$order" | grep -qi ignored || fail "souk call did not find the order recorded"
+
 post CatalogService/GetSku '{"skuId": "TEA"}'
 expect 404 '.code == "not_found"'
 post CatalogService/GetSku '{"skuid": "MUG"}'

@@ -86,6 +86,21 @@ def a_lost_response_is_retried_with_the_same_key(client, cluster, proxy):
 
 
 @case
+def a_recorded_order_is_retried_without_a_key(client, cluster, proxy):
+    [sku] = cluster.skus("recorded")
+    client.connect(proxy.address)
+    client.call("AdjustStock", **adjustment(sku, 5))
+    number = {"source": "till", "orderNumber": "1"}
+    line = {"skuId": sku, "quantity": 3, "shipped": 1, "total": {"currency": "EUR", "units": 30}}
+    now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+    proxy.faults = [cut(0, 1)]
+    response = client.call("RecordOrder", order=number | {"version": 1, "updateTime": now, "lines": [line]})
+    assert response["outcome"] == "RECORD_OUTCOME_IGNORED" and cluster.on_hand(sku) == 4, response
+    hold_id = client.call("GetOrder", **number)["order"]["holdId"]
+    assert client.call("PreviewRefund", holdId=hold_id)["refund"] == {"currency": "EUR", "units": "20"}
+
+
+@case
 def a_reused_request_gets_a_new_key_unless_it_has_one(client, cluster, _):
     [sku] = cluster.skus("reused")
     client.connect(cluster.addresses)
