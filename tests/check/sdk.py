@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Type-checks the client packages, their examples and test drivers against freshly generated stubs.
+"""Type-checks the client packages, their examples and test drivers, and the Vendure plugin against freshly generated stubs.
 
     tests/check/sdk.py [LANGUAGE...]
 
@@ -9,6 +9,7 @@ Each run also plants a type error
 that only the generated code can reveal, and fails unless exactly that is found. So --self-test need
 not generate everything again; it tests how findings are judged.
 """
+import json
 import os
 import pathlib
 import shutil
@@ -24,6 +25,7 @@ sys.path.append(str(common.TOP / "client/sdk"))
 from generate import api, stage
 
 EXAMPLES, DRIVERS = common.TOP / "client/examples", common.TOP / "tests/interop/sdk/drivers"
+PLUGIN = common.TOP / "client/vendure"
 QUICK_JVM = "-XX:TieredStopAtLevel=1"
 MYPY_CONFIG = """[mypy]
 disallow_untyped_defs = True
@@ -35,7 +37,8 @@ ignore_errors = True
 # For each language: where its sources are copied to, and the planted file.
 SOURCES = {
     "python": {EXAMPLES / "python/shop.py": "."},
-    "typescript": {EXAMPLES / "typescript/shop.ts": "src", DRIVERS / "driver.ts": "src"},
+    "typescript": {EXAMPLES / "typescript/shop.ts": "src", DRIVERS / "driver.ts": "src"}
+    | dict.fromkeys(PLUGIN.glob("src/*.ts"), "src/vendure"),
     "go": {EXAMPLES / "go/shop.go": "shop", DRIVERS / "driver.go": "driver"},
     "java": {EXAMPLES / "java/src/main/java/Shop.java": ".", DRIVERS / "Driver.java": "."},
 }
@@ -62,6 +65,10 @@ def prepare(language, directory):
     shutil.copytree(common.TOP / "client/sdk" / language, directory, dirs_exist_ok=True)
     if language == "typescript":
         needs(directory, "npm", "install", "--no-audit", "--no-fund", "--prefer-offline", "--fetch-retries=1")
+        # Beside the plugin's sources, where the package itself cannot resolve it.
+        vendure = json.loads((PLUGIN / "package.json").read_text())["devDependencies"]["@vendure/core"]
+        needs(directory, "npm", "install", "--no-audit", "--no-fund", "--prefer-offline", "--fetch-retries=1",
+              "--ignore-scripts", "--no-save", "--prefix=src/vendure", f"@vendure/core@{vendure}")
     elif language == "go":
         needs(directory, "go", "mod", "download")
     elif language == "java":
@@ -75,7 +82,7 @@ def command_of(language, directory):
         (directory / "mypy.ini").write_text(MYPY_CONFIG)
         return [tools.installed("mypy"), "--no-error-summary", *directory.glob("*.py"), *directory.glob("souk/*.py")]
     if language == "typescript":
-        return ["node_modules/.bin/tsc", "--noEmit", "--declaration", "false"]
+        return ["node_modules/.bin/tsc", "--noEmit", "--declaration", "false", "--experimentalDecorators"]
     if language == "go":
         return ["go", "vet", "-trimpath", "-gcflags=all=-N -l -dwarf=false", "./..."]
     # The stubs are only parsed, which takes a tenth of the time of compiling them.
