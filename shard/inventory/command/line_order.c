@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "shard/base/encode.h"
+#include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
 
 enum {
@@ -30,14 +30,53 @@ static struct ranked_line *lines_rank(const struct inventory_hold_create *create
                                       uint32_t count)
 {
     struct ranked_line *ranked = memory_alloc(count * sizeof *ranked);
+    struct order_details details = {0};
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    if (create->details.size > 0) {
+        (void)order_details_load(create->details, count, &arena, &details);
+    }
     for (uint32_t i = 0; i < count; i++) {
         const struct inventory_hold_line *line = &create->lines[i];
         ranked[i].key =
             hash64(line->sku_id, hash64(line->location_id, (uint64_t)line->quantity));
+        if (i < details.line_count) {
+            ranked[i].key = hash64(details.lines[i].reference, ranked[i].key);
+        }
         ranked[i].place = i;
     }
+    arena_close(&arena);
     qsort(ranked, count, sizeof *ranked, ranked_line_compare);
     return ranked;
+}
+
+struct line_order {
+    uint16_t places[INVENTORY_HOLD_LINES_MAX]; /* by rank */
+    uint32_t count;
+};
+
+static void place_wire(struct wire *wire, uint16_t *place)
+{
+    WIRE_BOUNDED(wire, *place, INVENTORY_HOLD_LINES_MAX);
+}
+
+static void line_order_wire(struct wire *wire, struct line_order *order)
+{
+    const unsigned mark = wire_byte(wire, LINE_ORDER_MARK);
+    wire_require(wire, mark == LINE_ORDER_MARK);
+    WIRE_ARRAY(wire, order->places, order->count, place_wire);
+}
+
+static bool line_order_decode(struct slice bytes, struct line_order *out)
+{
+    struct wire *wire = WIRE_READER(bytes, NULL);
+    out->count = 0;
+    line_order_wire(wire, out);
+    bool valid = wire_finish(wire) == STATUS_OK && out->count >= 2;
+    for (uint32_t i = 0; valid && i < out->count; i++) {
+        valid = out->places[i] < out->count;
+    }
+    return valid;
 }
 
 void line_order_append(const struct inventory *inventory,
@@ -49,30 +88,34 @@ void line_order_append(const struct inventory *inventory,
         return;
     }
     struct ranked_line *ranked = lines_rank(&command->hold_create, count);
-    encode_u8(result, LINE_ORDER_MARK);
-    encode_varint(result, count);
+    struct line_order order;
+    order.count = count;
     for (uint32_t i = 0; i < count; i++) {
-        encode_varint(result, ranked[i].place);
+        order.places[i] = (uint16_t)ranked[i].place;
     }
+    line_order_wire(WIRE_WRITER(result), &order);
     free(ranked);
-}
-
-/* Returns the number of lines, or 0 if there is no order. */
-static uint64_t line_order_open(struct reader *reader, struct slice order)
-{
-    reader_init(reader, order);
-    return read_u8(reader) == LINE_ORDER_MARK ? read_varint(reader) : 0;
 }
 
 bool line_order_valid(struct slice order)
 {
-    struct reader reader;
-    uint64_t count = line_order_open(&reader, order);
-    bool valid = count >= 2 && count <= order.size;
-    for (uint64_t i = 0; valid && i < count; i++) {
-        valid = read_varint(&reader) < count;
+    struct line_order decoded;
+    return line_order_decode(order, &decoded);
+}
+
+static struct slice details_reorder(struct slice bytes, const uint32_t *places,
+                                    uint32_t count, struct arena *arena)
+{
+    struct order_details retry, first;
+    if (bytes.size == 0 || !order_details_load(bytes, count, arena, &retry)) {
+        return bytes;
     }
-    return valid && reader_finish(&reader) == STATUS_OK;
+    first = retry;
+    order_details_extend(&first, count, arena);
+    for (uint32_t i = 0; i < count; i++) {
+        first.lines[i].reference = retry.lines[places[i]].reference;
+    }
+    return order_details_pack(&first, arena);
 }
 
 /* Rebuilds the remembered request from a reordered retry. Returns the retry's place for each of its
@@ -89,15 +132,15 @@ static const uint32_t *line_order_restore(const struct request_record *record,
     const struct slice order =
         result_line_order(slice_of(record->result, record->result_size));
     const uint32_t count = kit_asked_count(retry);
-    struct reader reader;
-    if (!line_order_valid(order) || line_order_open(&reader, order) != count) {
+    struct line_order first;
+    if (!line_order_decode(order, &first) || first.count != count) {
         return NULL;
     }
     struct ranked_line *ranked = lines_rank(&retry->hold_create, count);
     struct inventory_hold_line *lines = arena_zalloc(arena, count * sizeof *lines);
     uint32_t *places = arena_zalloc(arena, count * sizeof *places);
     for (uint32_t i = 0; i < count; i++) {
-        uint64_t first_place = read_varint(&reader);
+        const uint32_t first_place = first.places[i];
         places[first_place] = ranked[i].place;
         lines[first_place] = retry->hold_create.lines[ranked[i].place];
     }
@@ -105,6 +148,8 @@ static const uint32_t *line_order_restore(const struct request_record *record,
     *out = *retry;
     out->hold_create.lines = lines;
     out->hold_create.line_count = count;
+    out->hold_create.details =
+        details_reorder(retry->hold_create.details, places, count, arena);
     return inventory_command_fingerprint(out) == record->fingerprint ? places : NULL;
 }
 
