@@ -82,6 +82,7 @@ struct price_scope {
     int64_t now_ms;
     const struct scope_list *lists; /* the first that has a price gives it */
     uint32_t list_count;
+    bool order_only; /* one of them applies only because the order has used it */
 };
 
 /* Whether price_scope_apply may change the SKU. */
@@ -156,5 +157,10 @@ struct inventory_money price_history_lowest(const struct price_history *history,
 /* Of as many days before the present price took effect, if all of them are still known. */
 struct inventory_money price_history_prior(const struct price_history *history,
                                            int64_t now_ms);
+
+/* Of a SKU with this cost and these prices; docs/experiments.md has the rule. No currency: it has none in this one. */
+struct inventory_money price_cost_at(const struct inventory_money *cost,
+                                     struct slice list_prices, const char *currency,
+                                     int64_t at_ms);
 
 #endif

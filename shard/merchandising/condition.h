@@ -115,6 +115,8 @@ struct visit {
     uint32_t day;     /* local; 0 is Monday */
     uint32_t minute;  /* of the local day */
     char currency[4]; /* of the context */
+    struct slice
+        order_prices; /* of the order that gets the lines; its price lists still apply */
     struct filter_fact facts[FACT_COUNT];
     /* The shopper's facts and segments are filled in. False without consent to
      * personalization: then no entry that asks about the shopper applies. */

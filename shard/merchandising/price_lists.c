@@ -3,6 +3,7 @@
 
 #include "proto/souk/v1/merchandising.pb-c.h"
 #include "shard/base/identifier.h"
+#include "shard/inventory/prices.h"
 #include "shard/merchandising/compiler.h"
 
 /* --- Compiling ----------------------------------------------------------------------------- */
@@ -165,6 +166,19 @@ static const char *visit_currency(const struct visit *visit)
     return visit->currency;
 }
 
+static bool list_in_order(const struct price_list *list, const struct visit *visit)
+{
+    struct price_reader reader;
+    struct price_item line;
+    for (prices_open(&reader, visit->order_prices);
+         prices_next_of(&reader, PRICE_LINE, &line);) {
+        if (slice_equal(line.price_list, list->list.name)) {
+            return schedule_matches(&list->targeting.schedule, visit);
+        }
+    }
+    return false;
+}
+
 enum status price_lists_scope(const struct visit *visit, struct arena *arena,
                               struct price_scope *out)
 {
@@ -175,9 +189,13 @@ enum status price_lists_scope(const struct visit *visit, struct arena *arena,
     memcpy(out->currency, visit_currency(visit), sizeof out->currency);
     for (uint32_t i = 0; chosen != NULL && i < lists->count; i++) {
         const struct price_list *list = &lists->all[i];
-        if ((out->currency[0] == '\0' ||
-             currency_equal(out->currency, list->list.currency)) &&
-            list_matches(list, visit)) {
+        if (out->currency[0] != '\0' &&
+            !currency_equal(out->currency, list->list.currency)) {
+            continue;
+        }
+        const bool matches = list_matches(list, visit);
+        if (matches || (visit->order_prices.size > 0 && list_in_order(list, visit))) {
+            out->order_only = out->order_only || !matches;
             chosen[out->list_count++] = list->list;
         }
     }

@@ -156,15 +156,15 @@ enum status intake_order(const struct service *service,
 }
 
 enum status intake_hold_details(const Souk__V1__CreateHoldRequest *request,
-                                struct arena *arena, struct slice *out,
-                                struct problem *problem)
+                                struct slice context, struct arena *arena,
+                                struct slice *out, struct problem *problem)
 {
-    struct order_details details = {0};
+    struct order_details details = {.context = context};
     enum status status = STATUS_OK;
     struct arena scratch;
     arena_init(&scratch, NULL, 0, 0);
     for (size_t i = 0; i < request->n_lines && status == STATUS_OK; i++) {
-        if (request->lines[i]->reference[0] == '\0') {
+        if (request->lines[i]->reference[0] == '\0' && context.size == 0) {
             continue;
         }
         if (details.lines == NULL) {

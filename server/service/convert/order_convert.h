@@ -21,8 +21,8 @@ MUST_USE enum status intake_order_key(const char *source, const char *number,
                                       struct problem *problem);
 /* Leaves `out` empty if no line has a reference. */
 MUST_USE enum status intake_hold_details(const Souk__V1__CreateHoldRequest *request,
-                                         struct arena *arena, struct slice *out,
-                                         struct problem *problem);
+                                         struct slice context, struct arena *arena,
+                                         struct slice *out, struct problem *problem);
 
 /* reply_order.c */
 /* Adds the hold's details to its message, whose totals then are those of its lines. */

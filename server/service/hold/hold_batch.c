@@ -14,12 +14,17 @@
 
 /* --- What all that make holds share -------------------------------------------------- */
 
-static enum status hold_take_quote(struct edge *edge, const char *token,
+static enum status hold_take_quote(struct edge *edge,
+                                   const Souk__V1__CreateHoldRequest *request,
                                    struct inventory_hold_create *hold,
                                    struct problem *problem)
 {
     struct quote_token quote;
-    TRY(quote_token_read(edge->service, token, edge->arena, &quote, problem));
+    TRY(quote_token_read(edge->service, request->quote_token, edge->arena, &quote,
+                         problem));
+    TRY(quote_token_check_order(&quote, (struct inventory_hold_id){0}, problem));
+    TRY(intake_hold_details(request, quote.context, edge->arena, &hold->details,
+                            problem));
     hold->prices = quote.prices;
     hold->quote_expire_ms = quote.expire_ms;
     hold->quote_accounts = quote.accounts;
@@ -76,8 +81,7 @@ enum status hold_intake_one(struct edge *edge, const Souk__V1__CreateHoldRequest
     hold_avoid_outage(edge, &out->hold_create);
     TRY(intake_buyer(service, request->buyer, edge->arena, &out->hold_create.buyer,
                      problem));
-    TRY(hold_take_quote(edge, request->quote_token, &out->hold_create, problem));
-    return intake_hold_details(request, edge->arena, &out->hold_create.details, problem);
+    return hold_take_quote(edge, request, &out->hold_create, problem);
 }
 
 enum status hold_intake(struct edge *edge, const Souk__V1__CreateHoldRequest *request,

@@ -120,6 +120,7 @@ static enum status order_take(struct edge *edge, const struct order_lines *lines
                                   problem));
         TRY(quote_token_read(edge->service, lines->quote_token, edge->arena, &quote,
                              problem));
+        TRY(quote_token_check_order(&quote, out->hold_id, problem));
         out->prices = quote.prices;
         out->quote_expire_ms = quote.expire_ms;
         out->quote_accounts = quote.accounts;

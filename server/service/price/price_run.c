@@ -25,6 +25,21 @@ static uint32_t offer_position(const struct price_run *run, const struct offer *
                : PROMOTIONS_MAX;
 }
 
+/* Who the buyer was at checkout still counts: the order itself may have ended her first-order discount. */
+static void run_open_for_order(struct price_run *run, const struct promotions *promotions)
+{
+    for (uint32_t i = 0;
+         run->level_4 && (i = promotion_set_next(&run->in_order, i)) < PROMOTIONS_MAX;
+         i++) {
+        if (!promotion_set_has(&run->open, i) &&
+            schedule_matches(&promotions->all[i].targeting.schedule, run->visit) &&
+            (run->is_customer || !promotion_set_has(&promotions->per_customer, i))) {
+            promotion_set_put(&run->open, i, true);
+            run->order_only = true;
+        }
+    }
+}
+
 static void run_begin(struct price_run *run)
 {
     const struct promotions *promotions = price_run_promotions(run);
@@ -37,6 +52,7 @@ static void run_begin(struct price_run *run)
         promotion_set_put(&locked, run->codes[i].promotion, false);
     }
     run->open = promotions_open(promotions, run->visit, run->is_customer);
+    run_open_for_order(run, promotions);
     promotion_set_subtract(&run->open, &run->withheld);
     promotion_set_subtract(&run->open, &locked);
     if (run->cart_lines == NULL) {
@@ -115,6 +131,9 @@ static void run_total(struct price_run *run)
         }
     }
     run->cart = cart_total(run->cart_lines, run->line_count, offers, count, arena);
+    if (run->level_4) {
+        cart_spread(&run->cart, offers, count);
+    }
 }
 
 void price_run_choose(struct price_run *run)

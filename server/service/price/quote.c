@@ -134,6 +134,9 @@ static enum status quote_take(struct quote *quote, const struct shard_request *c
                            "order_id: there is no such order, or it is no longer kept");
     } else if (call == quote->order_read) {
         quote->order = call->answer.inventory.holds;
+        if (status == STATUS_OK && quote->run.level_4) {
+            quote_follow_context(quote);
+        }
     } else if (call == quote->facts) {
         status = quote_take_facts(quote);
     } else if (status == STATUS_OK || status == STATUS_NOT_FOUND) {

@@ -14,6 +14,7 @@ struct quote {
     struct price_run run; /* its document is pinned */
     const Souk__V1__QuotePricesRequest *request;
     struct visit visit;
+    struct visit_context context;
     bool has_actor;
     struct hash128 named; /* the pseudonym of the request's own id */
     bool totals;
@@ -49,6 +50,10 @@ void quote_fail(struct quote *quote, const struct problem *problem);
 MUST_USE enum status quote_check(struct quote *quote, struct problem *problem);
 
 /* --- quote_terms.c -------------------------------------------------------------------------- */
+/* What a hold keeps of the request's context; nothing if that is empty. */
+void quote_context_encode(const struct visit_context *context, struct buffer *out);
+/* Once the order is read: gives the visit the order's context, wherever the request names none. */
+void quote_follow_context(struct quote *quote);
 /* Once the SKUs, the shopper and the order are read: sets the run's prices, codes and cart. */
 MUST_USE enum status quote_set_terms(struct quote *quote, struct problem *problem);
 

@@ -100,7 +100,7 @@ static bool prices_limit_customer(struct slice prices)
 static char *quote_sign(const struct quote *quote, struct slice prices, int64_t expire_ms)
 {
     const struct price_run *run = &quote->run;
-    struct buffer skus = {0}, locations = {0};
+    struct buffer skus = {0}, locations = {0}, context = {0};
     uint8_t accounts[QUOTE_ACCOUNTS_BYTES];
     for (size_t i = 0; i < quote->request->n_location_ids; i++) {
         encode_bytes(&locations, quote->location_ids[i]);
@@ -119,9 +119,15 @@ static char *quote_sign(const struct quote *quote, struct slice prices, int64_t 
         quote_accounts_encode(run->actor, &run->buyer, accounts);
         content.accounts = slice_of(accounts, sizeof accounts);
     }
+    if (run->level_4) {
+        quote_context_encode(&quote->context, &context);
+        content.context = buffer_slice(&context);
+        content.order_id = run->order_only ? quote->order_id : content.order_id;
+    }
     char *token = quote_token_make(quote->edge.service, &content, quote->edge.arena);
     buffer_close(&skus);
     buffer_close(&locations);
+    buffer_close(&context);
     return token;
 }
 

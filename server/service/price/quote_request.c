@@ -57,6 +57,7 @@ static enum status quote_check_stock(struct quote *quote, struct problem *proble
         context.location = quote->location_ids[0];
     }
     TRY(request_context_read(quote->edge.service, request->context, &context, problem));
+    quote->context = context;
     visit_init(&quote->visit, quote->run.document, &context, service_now().wall_ms);
     return STATUS_OK;
 }
@@ -99,6 +100,7 @@ enum status quote_check(struct quote *quote, struct problem *problem)
                                "replaces[%zu]: not a hold id", i);
         }
     }
+    run->level_4 = service_cluster_level(service) >= FEATURE_LEVEL_4;
     run->replaced = quote->replaced;
     run->replaced_count = (uint32_t)request->n_replaces;
     run->is_customer = ACTOR_IS(request, QUOTE_PRICES_REQUEST, CUSTOMER);

@@ -1,8 +1,43 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a quote is priced under: its price lists, its codes, and what its order uses already. */
 #include "server/service/price/quote.h"
+#include "shard/inventory/order_details.h"
 #include "shard/merchandising/experiments.h"
 #include "shard/merchandising/price_lists.h"
+
+static void context_wire(struct wire *wire, struct visit_context *context)
+{
+    wire_slice(wire, &context->device);
+    wire_slice(wire, &context->channel);
+    wire_slice(wire, &context->location);
+    wire_slice(wire, &context->market);
+    wire_string(wire, context->currency, sizeof context->currency);
+}
+
+void quote_context_encode(const struct visit_context *context, struct buffer *out)
+{
+    if ((context->device.size | context->channel.size | context->location.size |
+         context->market.size) != 0 ||
+        context->currency[0] != '\0') {
+        context_wire(WIRE_WRITER(out), WIRE_MUTABLE(context));
+    }
+}
+
+void quote_follow_context(struct quote *quote)
+{
+    struct visit_context kept = {0}, *context = &quote->context;
+    context_wire(WIRE_READER(order_details_head(quote->order->details).context, NULL),
+                 &kept);
+    context->device = context->device.size > 0 ? context->device : kept.device;
+    context->channel = context->channel.size > 0 ? context->channel : kept.channel;
+    context->location = context->location.size > 0 ? context->location : kept.location;
+    context->market = context->market.size > 0 ? context->market : kept.market;
+    if (context->currency[0] == '\0') {
+        memcpy(context->currency, kept.currency, sizeof kept.currency);
+    }
+    visit_init(&quote->visit, quote->run.document, context, quote->visit.now_ms);
+    quote->visit.order_prices = quote->order->prices;
+}
 
 /* The first code for a promotion counts. */
 static void terms_add_code(struct quote *quote, struct price_code *codes,
@@ -140,6 +175,7 @@ enum status quote_set_terms(struct quote *quote, struct problem *problem)
         STATUS_OK) {
         return check_failed(problem, "", STATUS_TOO_LARGE);
     }
+    run->order_only = quote->scope.order_only;
     terms_price_lines(quote);
     return quote->totals ? terms_fill_cart(quote, problem) : STATUS_OK;
 }

@@ -14,8 +14,10 @@
 enum {
     TOKEN_TIME_BYTES = 8,
     TOKEN_MAC_BYTES = 16,
-    TOKEN_PLACES = 0xff, /* neither is a version of the prices */
+    TOKEN_PLACES = 0xff, /* none is a version of the prices */
     TOKEN_ACCOUNTS = 0xfe,
+    TOKEN_CONTEXT = 0xfd,
+    TOKEN_ORDER = 0xfc,
 };
 
 /* The signed bytes begin with the high byte of a time, which is 0. Those of a pseudonym begin
@@ -58,6 +60,22 @@ enum status quote_places_apply(const struct quote_places *places, struct slice s
                        (int)sku_id.size, sku_id.data);
 }
 
+static bool token_has_order(const struct quote_token *token)
+{
+    return (token->order_id.anchor | token->order_id.unique) != 0;
+}
+
+enum status quote_token_check_order(const struct quote_token *token,
+                                    struct inventory_hold_id hold_id,
+                                    struct problem *problem)
+{
+    REJECT_IF(token_has_order(token) && (token->order_id.anchor != hold_id.anchor ||
+                                         token->order_id.unique != hold_id.unique),
+              "quote_token",
+              "its prices are only for the order that it was quoted for; quote again");
+    return STATUS_OK;
+}
+
 void quote_token_encode(const struct quote_token *token, struct buffer *out)
 {
     encode_be64(out, (uint64_t)token->expire_ms);
@@ -69,6 +87,15 @@ void quote_token_encode(const struct quote_token *token, struct buffer *out)
     if (token->accounts.size > 0) {
         encode_u8(out, TOKEN_ACCOUNTS);
         encode_bytes(out, token->accounts);
+    }
+    if (token->context.size > 0) {
+        encode_u8(out, TOKEN_CONTEXT);
+        encode_bytes(out, token->context);
+    }
+    if (token_has_order(token)) {
+        encode_u8(out, TOKEN_ORDER);
+        encode_be64(out, token->order_id.anchor);
+        encode_be64(out, token->order_id.unique);
     }
     buffer_append_slice(out, token->prices);
 }
@@ -92,6 +119,13 @@ struct quote_token quote_token_decode(struct slice bytes)
     }
     if (read_tag(&in, TOKEN_ACCOUNTS)) {
         token.accounts = read_bytes(&in);
+    }
+    if (read_tag(&in, TOKEN_CONTEXT)) {
+        token.context = read_bytes(&in);
+    }
+    if (read_tag(&in, TOKEN_ORDER)) {
+        token.order_id.anchor = read_be64(&in);
+        token.order_id.unique = read_be64(&in);
     }
     token.prices = slice_of(bytes.data + bytes.size - reader_left(&in), reader_left(&in));
     return token;

@@ -8,6 +8,8 @@
  *
  *     u8 0xff, bytes sku_ids, bytes location_ids      struct quote_places
  *     u8 0xfe, bytes accounts                         quote_accounts.h
+ *     u8 0xfd, bytes context                          level 4, as is the next
+ *     u8 0xfc, be64 order_id (twice)
  */
 #ifndef SOUK_SERVER_SERVICE_PRICE_QUOTE_TOKEN_H
 #define SOUK_SERVER_SERVICE_PRICE_QUOTE_TOKEN_H
@@ -30,8 +32,16 @@ struct quote_token {
     struct slice prices;
     struct quote_places places;
     struct slice accounts; /* empty: it has no limit per customer */
+    struct slice context;  /* for order_details.context */
+    struct inventory_hold_id
+        order_id; /* not {0, 0}: only this order may get its prices */
     int64_t expire_ms;
 };
+
+/* INVALID if the token is for another order. A new hold has the id {0, 0}. */
+MUST_USE enum status quote_token_check_order(const struct quote_token *token,
+                                             struct inventory_hold_id hold_id,
+                                             struct problem *problem);
 
 /* The signed bytes. The decoded token borrows from them, and they are longer than its time. */
 void quote_token_encode(const struct quote_token *token, struct buffer *out);
