@@ -131,6 +131,10 @@ bool hold_check_lines(struct cli *cli, json_t *request)
         cli_usage(cli, "--lot and --serials need exactly one line: list it as SKU:QTY");
         return false;
     }
+    if (cli_switch(cli, "line") && json_array_size(lines) != 1) {
+        cli_usage(cli, "--line needs exactly one line: list it as SKU:QTY");
+        return false;
+    }
     for (size_t i = 0; i < json_array_size(lines); i++) {
         json_object_update(json_array_get(lines, i), json_object_get(request, "line"));
     }

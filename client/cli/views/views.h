@@ -24,8 +24,8 @@ extern const struct view level_view, level_response_view, level_move_view,
 extern const struct view delivery_view, delivery_put_view, delivery_end_view;
 
 /* views_hold.c */
-extern const struct view hold_view, hold_response_view, hold_watch_view, redemption_view,
-    order_view;
+extern const struct view hold_view, hold_response_view, order_response_view, refund_view,
+    hold_watch_view, redemption_view, order_view;
 
 /* views_price.c */
 extern const struct view price_view, line_total_view, price_totals_view, discount_view,

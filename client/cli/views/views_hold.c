@@ -10,6 +10,23 @@ static void format_erased(const struct view_cell *cell)
     }
 }
 
+/* A table shows lines in one cell, which has no room for this. */
+static void format_line_detail(const struct view_cell *cell)
+{
+    if (cell->output->format != OUTPUT_TABLE &&
+        cell->output->syntax != OUTPUT_SYNTAX_CSV) {
+        (cell->row->view != NULL ? view_optional : view_value)(cell);
+    }
+}
+
+static void format_refund(const struct view_cell *cell)
+{
+    view_money(cell);
+    if (cell->value == NULL && cell->output->format == OUTPUT_TABLE) {
+        output_text(cell->shown, "refund", "unknown: these units have no totals");
+    }
+}
+
 /* clang-format off */
 const struct view redemption_view = {
     VIEW_FIELDS(
@@ -29,6 +46,19 @@ const struct view redemption_view = {
     VIEW_RARE_COLUMNS({"CODE", "code"}),
 };
 
+static const struct view line_sale_view = {
+    VIEW_FIELDS(
+        {"total", view_money, .text = "currency"},
+        {"refund", view_money},
+        {"unit_list_price", view_money, .text = "list_currency"},
+        {"unit_cost", view_money, .text = "cost_currency"},
+        {"lost", view_value},
+        {"damaged", view_value},
+        {"ship_time", view_time},
+        {"return_time", view_time},
+        {"kit_line_id", view_value}),
+};
+
 static const struct view hold_line_view = {
     VIEW_FIELDS(
         {"sku_id", view_value},
@@ -42,7 +72,10 @@ static const struct view hold_line_view = {
         {"backordered", view_value},
         {"promise_time", view_time},
         {"missing", view_value},
-        {"kit_sku_id", view_value}),
+        {"kit_sku_id", view_value},
+        {"line_id", format_line_detail},
+        {"reference", view_value},
+        {"sale", format_line_detail, .view = &line_sale_view}),
 };
 
 const struct view hold_view = {
@@ -51,6 +84,9 @@ const struct view hold_view = {
         {"state", view_enum, .text = "HOLD_STATE_"},
         {"owner", view_value},
         {"reference", view_value},
+        {"source", view_value},
+        {"order_number", view_value},
+        {"version", view_value},
         {"channel", view_value},
         {"allow_backorder", view_value},
         {"lines", view_list_always, .view = &hold_line_view},
@@ -78,6 +114,18 @@ const struct view hold_response_view = {
         {"refund", view_money, .text = "currency"},
         {"pending_shards", view_value},
         {"unavailable_sku_ids", view_value},
+        {"stamp", view_omit}),
+};
+
+const struct view order_response_view = {
+    VIEW_FIELDS(
+        {"order", view_inline, .view = &hold_view},
+        {"stamp", view_omit}),
+};
+
+const struct view refund_view = {
+    VIEW_FIELDS(
+        {"refund", format_refund, .text = "currency"},
         {"stamp", view_omit}),
 };
 

@@ -95,8 +95,9 @@ static const char *why_not_cancelled(const struct inventory_hold *hold,
         const struct inventory_hold_line *kit =
             &hold->lines[part->kit_role - KIT_ROLE_PART];
         if (slice_equal(part->sku_id, sku_id) &&
-            part->granted > part->shipped + part->cancelled) {
-            return "a part is only cancelled with its kit";
+            part->granted - part->shipped - part->cancelled > available) {
+            return "a part is only cancelled with its kit until the cluster is at "
+                   "feature level 4";
         }
         if (slice_equal(kit->sku_id, sku_id) && part->shipped > 0 &&
             kit->granted - kit->shipped - kit->cancelled > available) {

@@ -16,6 +16,10 @@
     {"answer", "ANSWER_ID", "the recommendation that led to the purchase", BIND("buyer.answer_id")}
 #define OPTION_ORDER_QUOTE \
     {"quote", "TOKEN", "prices of the added units, from souk price quote --order HOLD --for-hold", BIND("quote_token")}
+#define OPTION_LINE \
+    {"line", "ID", "take the units from the line with this line_id (see -o json)", BIND("line.line_id", bind_number, 1, UINT16_MAX)}
+#define OPTION_EVEN \
+    {"even", NULL, "the added units carry the paid value of the others; nothing is charged or refunded", BIND("even_exchange", bind_switch)}
 
 static const struct command rows[] = {
     {"hold", "", 0, 0, "reserve stock and take the reservation through checkout",
@@ -46,6 +50,9 @@ static const struct command rows[] = {
          .strict_text = true, .check = hold_check_create, .explain = hold_explain_create, .amend = hold_amend_create)},
     {"hold get", "HOLD", 1, 1, "show one hold", NULL, "  souk hold get HOLD\n", {OPTION_MAX_STALENESS},
      RPC_HOLD("GetHold", .arguments = {{"hold_id"}}, .strict_text = true)},
+    {"hold lookup", "SOURCE NUMBER", 2, 2, "show the order that another system has recorded under a number", NULL,
+     "  souk hold lookup webshop 1001\n", {{NULL, NULL, NULL}},
+     RPC("OrderService/GetOrder", NULL, &order_response_view, .arguments = {{"source"}, {"order_number"}}, .strict_text = true)},
     {"hold list", "", 0, 0, "list the holds of an owner",
      "Lists held and committed holds unless --state is given. Ended holds are kept for up to 24 hours.\n",
      "  souk hold list --owner cart-19\n  souk hold list --owner cart-19 --state expired,released\n",
@@ -90,18 +97,25 @@ static const struct command rows[] = {
      "nothing ships. With --occurred, the units have already left, so stock is not checked.\n",
      "  souk hold fulfil HOLD\n  souk hold fulfil HOLD MUG-RED:1\n  souk hold fulfil HOLD PHONE:2 --serials A17,A18\n",
      {{"deducted", NULL, "another system has already taken the units out of on_hand", BIND("already_deducted", bind_switch)},
-      OPTION_OCCURRED(""), OPTIONS_TRACE("line."), OPTION_REQUEST_ID},
+      OPTION_OCCURRED(""), OPTIONS_TRACE("line."), OPTION_LINE, OPTION_REQUEST_ID},
      RPC_HOLD("FulfilHold", HOLD_AND_LINES, .check = hold_check_lines)},
     {"hold cancel", "HOLD [SKU[:QTY][@LOCATION]...]", 1, 1 + SOUK_HOLD_LINES_MAX, "cancel a committed hold, or part of it",
-     "Makes the given units available again, or all that have not shipped.\n",
-     "  souk hold cancel HOLD\n  souk hold cancel HOLD MUG-RED:1\n", {OPTION_REQUEST_ID},
-     RPC_HOLD("CancelHold", HOLD_AND_LINES)},
+     "Makes the given units available again, or all that have not shipped. If the order has totals,\n"
+     "refund is what was paid for them.\n",
+     "  souk hold cancel HOLD\n  souk hold cancel HOLD MUG-RED:1\n", {OPTION_LINE, OPTION_REQUEST_ID},
+     RPC_HOLD("CancelHold", HOLD_AND_LINES, .check = hold_check_lines)},
+    {"hold preview-refund", "HOLD", 1, 1, "show what a cancellation or a return would refund",
+     "Changes nothing. Without options, it previews the cancellation of all open units.\n",
+     "  souk hold preview-refund HOLD\n  souk hold preview-refund HOLD --return MUG-RED:1\n",
+     {{"cancel", "SKU[:QTY][@LOCATION]", "open units; may be repeated", BIND("cancel_lines", bind_hold_line, .repeats = true)},
+      {"return", "SKU[:QTY][@LOCATION]", "shipped units; may be repeated", BIND("return_lines", bind_hold_line, .repeats = true)}},
+     RPC("OrderService/PreviewRefund", NULL, &refund_view, .arguments = {{"hold_id"}}, .strict_text = true)},
     {"hold edit", "HOLD add|remove SKU[:QTY][@LOCATION]...", 3, 1 + SOUK_HOLD_LINES_MAX, "add units to a committed hold and remove others",
      "All of the edit happens, or none. To change a hold that is not committed yet, use\n"
-     "souk hold create --replaces. Adding units to an order that has totals requires --quote.\n",
+     "souk hold create --replaces. Adding units to an order that has totals requires --quote or --even.\n",
      "  souk hold edit HOLD remove MUG-RED:1 add MUG-BLUE:1\n",
      {{"near", "LATITUDE,LONGITUDE", "delivery point in degrees; pick the nearest location", BIND("near", bind_place)},
-      OPTION_ORDER_QUOTE, OPTION_REQUEST_ID},
+      OPTION_ORDER_QUOTE, OPTION_EVEN, OPTION_REQUEST_ID},
      RPC_HOLD("EditHold", .arguments = {{"hold_id"}}, .rest = {"lines", bind_edit_line}, .strict_text = true,
          .check = hold_check_quote)},
     {"hold move", "HOLD [SKU[:QTY][@LOCATION]...]", 1, 1 + SOUK_HOLD_LINES_MAX, "move open units of an order to another location",
@@ -111,13 +125,13 @@ static const struct command rows[] = {
      "  souk hold move HOLD --to store-7\n  souk hold move HOLD MUG-RED:1 --to hamburg\n  souk hold move HOLD\n",
      {{"to", "LOCATION", "the new location (one that has enough)", BIND("to_location_id")},
       {"near", "LATITUDE,LONGITUDE", "delivery point in degrees; pick the nearest location", BIND("near", bind_place)},
-      OPTION_REQUEST_ID},
-     RPC_HOLD("MoveHold", HOLD_AND_LINES)},
+      OPTION_LINE, OPTION_REQUEST_ID},
+     RPC_HOLD("MoveHold", HOLD_AND_LINES, .check = hold_check_lines)},
     {"hold unship", "HOLD [SKU[:QTY][@LOCATION]...]", 1, 1 + SOUK_HOLD_LINES_MAX, "undo a shipment that was recorded by mistake",
      "The given units, or all that shipped and were not returned, are on hand and committed again.\n",
      "  souk hold unship HOLD\n  souk hold unship HOLD PHONE:1 --serials A17\n",
      {{"on-hand-stays", NULL, "on_hand includes the units already, as after a mistaken --deducted", BIND("already_on_hand", bind_switch)},
-      OPTION_OCCURRED(""), OPTIONS_TRACE("line."), OPTION_REQUEST_ID},
+      OPTION_OCCURRED(""), OPTIONS_TRACE("line."), OPTION_LINE, OPTION_REQUEST_ID},
      RPC_HOLD("UndoShipment", HOLD_AND_LINES, .check = hold_check_lines)},
     {"hold return", "HOLD SKU[:QTY][@LOCATION]...", 2, 1 + SOUK_HOLD_LINES_MAX, "take shipped units back into stock",
      "An order cannot take back more than it shipped. LOCATION is the one that shipped the units.\n"
@@ -129,8 +143,8 @@ static const struct command rows[] = {
       {"lost", NULL, "the units count as returned, but do not come back", BIND("line.lost", bind_switch)},
       {"to", "LOCATION", "where they arrive (where they shipped from)", BIND("line.to_location_id")},
       {"exchange", "SKU[:QTY][@LOCATION]", "atomically add these units to the order; may be repeated", BIND("exchange", bind_hold_line, .repeats = true)},
-      OPTION_ORDER_QUOTE,
-      OPTION_OCCURRED(""), OPTIONS_TRACE("line."), OPTION_REQUEST_ID},
+      OPTION_ORDER_QUOTE, OPTION_EVEN,
+      OPTION_OCCURRED(""), OPTIONS_TRACE("line."), OPTION_LINE, OPTION_REQUEST_ID},
      RPC_HOLD("ReturnHold", HOLD_AND_LINES, .check = hold_check_lines)},
     {"hold merge", "HOLD OTHER", 2, 2, "move all lines of OTHER into HOLD",
      "Both must be held, through the same channel. The units stay reserved, and OTHER ends as released.\n",
@@ -147,7 +161,7 @@ static const struct command rows[] = {
     {"hold watch", "[HOLD...]", 0, COMMAND_ARGUMENTS_MAX, "stream current holds, then every change",
      "Watches the given holds, an owner's holds, or all, until Ctrl-C. Changes are created, extended,\n"
      "committed, fulfilled, released, expired, cancelled, partly_fulfilled, edited, returned, merged,\n"
-     "backorder_changed, moved and shipment_undone.\n"
+     "backorder_changed, moved, shipment_undone and recorded.\n"
      "The watch resumes automatically after a lost connection. On exit it prints a token;\n"
      "pass it to --token to resume later without gaps.\n",
      "  souk hold watch\n  souk hold watch --owner cart-19\n  souk hold watch HOLD --limit 1     wait for its next change\n"
