@@ -23,8 +23,8 @@ void customer_entry_begin(struct customer_shard *shard, uint64_t index, int64_t 
     customer_forget(shard);
     outbox_expire(shard->outbox, shard->log_ms);
     orders_entry_begin(shard);
-    erased_expire(shard->markers, shard->log_ms);
     privacy_feed_expire(shard->privacy, shard->log_ms);
+    erased_expire(shard->markers, shard->log_ms, shard->feature_level >= FEATURE_LEVEL_4);
 }
 
 void customer_set_feature_level(struct customer_shard *shard, uint32_t feature_level)
@@ -144,7 +144,7 @@ void customer_append_event(struct customer_shard *shard,
 }
 
 static void event_store(struct customer_shard *shard, const struct customer_event *event,
-                        bool of_shop)
+                        bool of_shop, bool backdated)
 {
     struct customer_event stored = *event;
     ASSERT(!MUTANT(apply_crashes) ||
@@ -154,8 +154,8 @@ static void event_store(struct customer_shard *shard, const struct customer_even
                             persona_profile_actor(event->customer, event->profile_id),
                             event->profile_id);
     }
-    stored.occurred_ms =
-        customer_clamp_ms(event->occurred_ms, shard->log_ms, event->line != 0);
+    stored.occurred_ms = customer_clamp_ms(event->occurred_ms, shard->log_ms,
+                                           backdated || event->line != 0);
     if (event->line != 0 && event->event_id.size > 0) {
         customer_imported_add(shard, customer_find_or_add(shard, event->customer),
                               event->event_id);
@@ -169,14 +169,14 @@ static void event_store(struct customer_shard *shard, const struct customer_even
 }
 
 void customer_store_event(struct customer_shard *shard,
-                          const struct customer_event *event)
+                          const struct customer_event *event, bool backdated)
 {
     struct hash128 id = customer_event_identity(event->customer, event->event_id);
     if (!event_ids_has(&shard->ids, id)) {
         customer_remember_event(shard, customer_find_or_add(shard, event->customer), id,
                                 shard->log_ms);
     }
-    event_store(shard, event, false);
+    event_store(shard, event, false, backdated);
 }
 
 static enum status event_room(const struct customer_shard *shard,
@@ -241,7 +241,7 @@ static void event_apply_import(struct customer_shard *shard,
         if (out->status != STATUS_OK) {
             return;
         }
-        event_store(shard, event, true);
+        event_store(shard, event, true, false);
     }
     if (!import_lanes_settle(&shard->lanes, &line, out->status == STATUS_OK)) {
         out->status = STATUS_QUANTITY_LIMIT;
@@ -281,7 +281,7 @@ static void event_apply(struct customer_shard *shard,
     if (out->status == STATUS_OK) {
         struct customer_row *row = customer_find_or_add(shard, event->customer);
         customer_remember_event(shard, row, id, shard->log_ms);
-        event_store(shard, event, true);
+        event_store(shard, event, true, false);
     }
 }
 

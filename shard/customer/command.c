@@ -89,10 +89,15 @@ enum status customer_event_check(const struct customer_event *event,
                                : !event_needs_no_item(event) || event->sku_hash != 0) {
         return refuse(problem, "sku_id", "must be " IDENTIFIER_RULE);
     }
-    if (customer_event_has_hold(event) && event->kind != CUSTOMER_EVENT_PURCHASE &&
-        !customer_event_undoes_purchase(event->kind)) {
+    if (customer_event_has_hold(event) && !customer_event_is_of_order(event->kind)) {
         return refuse(problem, "hold_id",
                       "is only for a purchase, a return or a cancellation");
+    }
+    if (event->kind == CUSTOMER_EVENT_ADJUSTMENT &&
+        customer_event_author(event) != CUSTOMER_AUTHOR_ORDER) {
+        return refuse(problem, "kind",
+                      "must not be an adjustment, which only an order makes; state the "
+                      "refund with RecordOrder");
     }
     if (event->quantity < 0) {
         return refuse(problem, "quantity", "must not be negative");

@@ -237,9 +237,9 @@ struct customer_shard {
 };
 
 /* apply.c */
-/* Stores a valid event and remembers its id. */
+/* Stores a valid event and remembers its id. One that is `backdated` may be as old as an imported one. */
 void customer_store_event(struct customer_shard *shard,
-                          const struct customer_event *event);
+                          const struct customer_event *event, bool backdated);
 
 /* Adds it to the history of event->customer as it is. */
 void customer_append_event(struct customer_shard *shard,

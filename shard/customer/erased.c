@@ -20,7 +20,7 @@ enum {
 };
 
 struct marker_value {
-    int64_t erased_ms;
+    int64_t erased_ms; /* 0 after its week */
     int64_t orders_ms;
     struct slice ids;
 };
@@ -35,6 +35,7 @@ struct marker {
 struct erased {
     struct map markers;
     struct heap aging;
+    struct heap lasting; /* after their week */
     struct store_batch staged;
     uint64_t bytes;
 };
@@ -63,9 +64,21 @@ static bool marker_older(const struct heap_node *left, const struct heap_node *r
 {
     const struct marker *a = CONTAINER_OF(left, const struct marker, aging);
     const struct marker *b = CONTAINER_OF(right, const struct marker, aging);
-    return a->value.erased_ms != b->value.erased_ms
-               ? a->value.erased_ms < b->value.erased_ms
-               : a->node.hash < b->node.hash;
+    const int64_t a_ms =
+        a->value.erased_ms != 0 ? a->value.erased_ms : a->value.orders_ms;
+    const int64_t b_ms =
+        b->value.erased_ms != 0 ? b->value.erased_ms : b->value.orders_ms;
+    return a_ms != b_ms ? a_ms < b_ms : a->node.hash < b->node.hash;
+}
+
+static struct heap *marker_heap(struct erased *erased, const struct marker *marker)
+{
+    return marker->value.erased_ms != 0 ? &erased->aging : &erased->lasting;
+}
+
+static struct marker *marker_oldest(const struct heap *heap)
+{
+    return CONTAINER_OF(heap_peek(heap), struct marker, aging);
 }
 
 static void marker_add(struct erased *erased, uint64_t hash,
@@ -78,14 +91,14 @@ static void marker_add(struct erased *erased, uint64_t hash,
         memcpy(marker->ids, value->ids.data, value->ids.size);
     }
     map_insert(&erased->markers, &marker->node, hash);
-    heap_push(&erased->aging, &marker->aging);
+    heap_push(marker_heap(erased, marker), &marker->aging);
     erased->bytes += sizeof *marker + value->ids.size + OVERHEAD_BYTES;
 }
 
 static void marker_free(struct erased *erased, struct marker *marker)
 {
     map_remove(&erased->markers, &marker->node);
-    heap_remove(&erased->aging, &marker->aging);
+    heap_remove(marker_heap(erased, marker), &marker->aging);
     erased->bytes -= sizeof *marker + marker->value.ids.size + OVERHEAD_BYTES;
     free(marker);
 }
@@ -95,18 +108,20 @@ struct erased *erased_new(void)
     struct erased *erased = memory_zalloc(sizeof *erased);
     map_init(&erased->markers);
     heap_init(&erased->aging, marker_older);
+    heap_init(&erased->lasting, marker_older);
     store_batch_init(&erased->staged);
     return erased;
 }
 
 void erased_free(struct erased *erased)
 {
-    while (erased->aging.count > 0) {
-        marker_free(erased,
-                    CONTAINER_OF(heap_peek(&erased->aging), struct marker, aging));
+    while (erased->markers.count > 0) {
+        marker_free(erased, marker_oldest(erased->aging.count > 0 ? &erased->aging
+                                                                  : &erased->lasting));
     }
     map_close(&erased->markers);
     heap_close(&erased->aging);
+    heap_close(&erased->lasting);
     store_batch_close(&erased->staged);
     free(erased);
 }
@@ -228,7 +243,8 @@ void erased_mark(struct customer_shard *shard, struct hash128 actor)
 
 bool erased_has_actor(const struct erased *erased, struct hash128 actor)
 {
-    return marker_find(erased, marker_hash(actor)) != NULL;
+    const struct marker *marker = marker_find(erased, marker_hash(actor));
+    return marker != NULL && marker->value.erased_ms != 0;
 }
 
 bool erased_has_order(const struct erased *erased, struct hash128 actor, int64_t named_ms)
@@ -249,7 +265,7 @@ static bool marker_has_event(const struct marker *marker,
                              const struct customer_event *event)
 {
     int64_t id_ms;
-    if (marker == NULL) {
+    if (marker == NULL || marker->value.erased_ms == 0) {
         return false;
     }
     return event->occurred_ms < marker->value.erased_ms ||
@@ -270,13 +286,23 @@ bool erased_has_event(const struct erased *erased, const struct customer_event *
                 event));
 }
 
-void erased_expire(struct erased *erased, int64_t log_ms)
+void erased_expire(struct erased *erased, int64_t log_ms, bool lasting)
 {
     for (unsigned i = 0; i < EXPIRE_PER_ENTRY_MAX && erased->aging.count > 0; i++) {
-        struct marker *marker =
-            CONTAINER_OF(heap_peek(&erased->aging), struct marker, aging);
+        struct marker *marker = marker_oldest(&erased->aging);
         if (marker->value.erased_ms >= log_ms - ERASED_KEEP_MS) {
             break;
+        }
+        if (lasting) {
+            const struct marker_value value = {.orders_ms = marker->value.orders_ms};
+            const uint64_t hash = marker->node.hash;
+            marker_free(erased, marker);
+            marker_add(erased, hash, &value);
+            marker_stage(erased, hash, &value);
+            if (erased->lasting.count <= ERASED_LASTING_MAX) {
+                continue;
+            }
+            marker = marker_oldest(&erased->lasting);
         }
         marker_stage(erased, marker->node.hash, NULL);
         marker_free(erased, marker);

@@ -3,7 +3,9 @@
  * What an erasure leaves for a week, so that an old batch or a report that was under way does not bring
  * the person back (feature level 3). A marker has 64 bits of a hash of the pseudonym, the time, and
  * hashes of the hold ids of its orders and of the event ids that were still remembered.
- * Private to this directory.
+ *
+ * At level 4 the hash and the time then stay, because a shop may state the person's old orders at any time. A shard
+ * keeps the newest ERASED_LASTING_MAX of these. Private to this directory.
  */
 #ifndef SOUK_SHARD_CUSTOMER_ERASED_H
 #define SOUK_SHARD_CUSTOMER_ERASED_H
@@ -15,7 +17,8 @@ struct customer_shard;
 struct erased;
 struct store_batch;
 
-#define ERASED_KEEP_MS (INT64_C(7) * 24 * 60 * 60 * 1000)
+#define ERASED_KEEP_MS     (INT64_C(7) * 24 * 60 * 60 * 1000)
+#define ERASED_LASTING_MAX 100000
 
 struct erased *erased_new(void);
 void erased_free(struct erased *erased);
@@ -31,7 +34,7 @@ bool erased_has_order(const struct erased *erased, struct hash128 actor,
                       int64_t named_ms);
 /* Whether it occurred or got its id before an erasure of its actor, or names an order that was erased. */
 bool erased_has_event(const struct erased *erased, const struct customer_event *event);
-void erased_expire(struct erased *erased, int64_t log_ms);
+void erased_expire(struct erased *erased, int64_t log_ms, bool lasting);
 
 void erased_collect(struct erased *erased, struct store_batch *batch);
 /* CHECKSUM, VERSION. */

@@ -13,6 +13,8 @@
 enum {
     ACKS_MAX = 65536, /* more are dropped, and their reports come again */
     FORGET_PER_ENTRY_MAX = 64,
+    REDATE_MS = 24 * 60 * 60 *
+                1000, /* a smaller correction of its time leaves an order where it is */
 };
 
 /* --- Erasure ------------------------------------------------------------------------------- */
@@ -122,14 +124,16 @@ static void order_undo_events(struct customer_shard *shard, struct order_row *ro
         (void)snprintf(id, sizeof id, CUSTOMER_UNDO_ID_PREFIX "%016" PRIx64 ":%u",
                        row->place.hold_id.low, number);
         customer_store_event(
-            shard, &(const struct customer_event){.event_id = slice_from_string(id),
-                                                  .customer = row->actor->id,
-                                                  .kind = CUSTOMER_EVENT_CANCEL,
-                                                  .sku_hash = note.sku_hash,
-                                                  .sku_id = note.sku_id,
-                                                  .quantity = note.units,
-                                                  .occurred_ms = note.at_ms,
-                                                  .hold_id = row->place.hold_id});
+            shard,
+            &(const struct customer_event){.event_id = slice_from_string(id),
+                                           .customer = row->actor->id,
+                                           .kind = CUSTOMER_EVENT_CANCEL,
+                                           .sku_hash = note.sku_hash,
+                                           .sku_id = note.sku_id,
+                                           .quantity = note.units,
+                                           .occurred_ms = note.at_ms,
+                                           .hold_id = row->place.hold_id},
+            shard->feature_level >= FEATURE_LEVEL_4);
     }
     order_delete(shard->orders, row);
 }
@@ -195,10 +199,13 @@ static void order_store_line(struct customer_shard *shard, struct order_row *row
                              const struct sale_buyer *buyer, const struct sale_line *line,
                              unsigned number)
 {
-    static const enum customer_event_kind kinds[SALE_ACTIONS] = {
+    static const enum customer_event_kind kinds[SALE_RENAMED] = {
         [SALE_BOUGHT] = CUSTOMER_EVENT_PURCHASE,
         [SALE_CANCELLED] = CUSTOMER_EVENT_CANCEL,
-        [SALE_RETURNED] = CUSTOMER_EVENT_RETURN};
+        [SALE_RETURNED] = CUSTOMER_EVENT_RETURN,
+        [SALE_ADJUSTED] = CUSTOMER_EVENT_ADJUSTMENT};
+    const bool dated = line->value.flags & SALE_DATED;
+    char detail[SALE_VALUE_TEXT_BYTES];
     char id[CUSTOMER_EVENT_ID_BYTES_MAX + 1];
     (void)snprintf(id, sizeof id,
                    CUSTOMER_ORDER_ID_PREFIX "%016" PRIx64 ":%" PRIu64 ":%u",
@@ -211,19 +218,108 @@ static void order_store_line(struct customer_shard *shard, struct order_row *row
         .sku_id = line->sku_id,
         .quantity = line->quantity,
         .price = {.units = line->price.units, .nanos = line->price.nanos},
-        .occurred_ms = line->at_ms,
+        .occurred_ms = dated && line->at_ms < row->place.placed_ms ? row->place.placed_ms
+                                                                   : line->at_ms,
+        .detail = sale_value_print(&line->value, detail),
         .hold_id = row->place.hold_id};
     memcpy(event.price.currency, line->price.currency, sizeof event.price.currency);
     if (buyer != NULL) {
         event.session_id = buyer->session_id;
         event.answer_id = buyer->answer_id;
     }
-    if (line->action != SALE_BOUGHT) {
+    if (customer_event_undoes_purchase(event.kind)) {
         event.quantity = order_correct(shard, row, &event);
     }
-    if (event.quantity > 0 && customer_event_check(&event, NULL) == STATUS_OK) {
-        customer_store_event(shard, &event);
+    if (event.quantity == 0 &&
+        line->value.flags & SALE_HAS_TOTAL) { /* the shop's event had only the units */
+        event.kind = CUSTOMER_EVENT_ADJUSTMENT;
+        event.quantity = 1;
+        event.price.units = line->value.total_units;
+        event.price.nanos = line->value.total_nanos;
     }
+    if (event.quantity > 0 && customer_event_check(&event, NULL) == STATUS_OK) {
+        customer_store_event(shard, &event, dated);
+    }
+}
+
+/* An order that has gone to another bucket leaves a row without a buyer, which drops repeats of its reports. */
+static struct hash128 order_nobody(uint64_t route, struct hash128 hold_id)
+{
+    const uint64_t bucket = UINT64_MAX << SALE_BUCKET_SHIFT;
+    return (struct hash128){(route & bucket) | (order_hash(hold_id) & ~bucket), 0};
+}
+
+static bool order_has_left(const struct order_row *row)
+{
+    return row->detached &&
+           persona_same(row->actor->id,
+                        order_nobody(row->actor->id.high, row->place.hold_id));
+}
+
+/* An order of a sub-profile stays there if only the customer is named. */
+static bool order_is_of(const struct customer_shard *shard, const struct order_row *row,
+                        const struct sale_buyer *buyer)
+{
+    const struct customer_event of_profile = {
+        .customer = persona_profile_actor(buyer->actor, buyer->profile_id),
+        .profile_id = buyer->profile_id};
+    return row->actor->id.high == buyer->actor.high &&
+           (buyer->profile_id.size == 0 || row->detached ||
+            persona_same(row->actor->id, of_profile.customer) ||
+            persona_event_check(shard, &of_profile) != STATUS_OK);
+}
+
+/* Stores the lines that follow a SALE_RENAMED: as purchases of `buyer` or, without one, as they are. */
+static void order_store_moved(struct customer_shard *shard, struct order_row *row,
+                              const struct sale_buyer *buyer, struct reader lines,
+                              unsigned *number)
+{
+    struct sale_line line;
+    while (!row->detached && sale_line_next(&lines, &line) &&
+           line.value.flags & SALE_MOVED) {
+        if (buyer != NULL) {
+            const bool keeps_none = line.action == SALE_ADJUSTED;
+            line.value.flags = (uint8_t)((line.value.flags & ~SALE_MOVED) | SALE_DATED);
+            line.at_ms = 0;
+            line.action = SALE_BOUGHT;
+            if (keeps_none) { /* but was not refunded in full */
+                order_store_line(shard, row, buyer, &line, ++*number);
+                line.action = SALE_CANCELLED;
+            }
+        }
+        order_store_line(shard, row, buyer, &line, ++*number);
+    }
+}
+
+/* Returns the order's row, which is a new one if the buyer or the day is another. */
+static struct order_row *order_rename(struct customer_shard *shard,
+                                      const struct sale_report *report,
+                                      struct order_row *row, const struct sale_line *line,
+                                      struct reader moved, unsigned *number)
+{
+    const uint64_t version = row->version;
+    const struct order_place place = {
+        line->at_ms > 0 ? line->at_ms : row->place.placed_ms, report->hold_id};
+    struct sale_buyer buyer;
+    if (!sale_buyer_decode(line->sku_id, &buyer) ||
+        (order_is_of(shard, row, &buyer) &&
+         (row->detached ||
+          imaxabs(place.placed_ms - row->place.placed_ms) < REDATE_MS))) {
+        return row;
+    }
+    order_store_moved(shard, row, NULL, moved, number);
+    order_delete(shard->orders, row);
+    row = sale_line_changes_bucket(line)
+              ? NULL
+              : order_open(shard, report, &buyer, place.placed_ms, NULL);
+    if (row == NULL) {
+        row =
+            order_add(shard->orders, place, order_nobody(report->route, report->hold_id));
+        row->detached = true;
+    }
+    row->version = version;
+    order_store_moved(shard, row, &buyer, moved, number);
+    return row;
 }
 
 static void orders_acknowledge(struct customer_shard *shard, struct order_ack ack)
@@ -248,11 +344,19 @@ enum status orders_apply(struct customer_shard *shard, const struct sale_report 
                    (buyer.actor.high ^ report->route) >> SALE_BUCKET_SHIFT != 0))) {
         return STATUS_INVALID;
     }
+    if (row != NULL && named && line.version > row->version && order_has_left(row)) {
+        order_delete(shard->orders, row);
+        row = NULL;
+    }
     bool first_report = row == NULL || row->version == 0;
     if (first_report && !named) {
         row = NULL;
     } else if (first_report && (row == NULL || !(row->by_events || row->detached))) {
-        row = order_open(shard, report, &buyer, line.at_ms, row);
+        row =
+            order_open(shard, report, &buyer,
+                       line.value.flags & SALE_DATED && line.at_ms == 0 ? report->named_ms
+                                                                        : line.at_ms,
+                       row);
     } else if (first_report && row->actor->id.high == buyer.actor.high) {
         order_name(shard->orders, row, buyer.sealed_id);
     }
@@ -261,9 +365,14 @@ enum status orders_apply(struct customer_shard *shard, const struct sale_report 
     do {
         number = line.version == newest ? number + 1 : 1;
         newest = line.version;
-        if (row != NULL && !row->detached &&
-            (line.version > row->version || MUTANT(sale_repeated)) &&
-            !(row->by_events && line.action == SALE_BOUGHT)) {
+        if (line.action == SALE_RENAMED) {
+            row = row != NULL && line.version > row->version
+                      ? order_rename(shard, report, row, &line, lines, &number)
+                      : row;
+            named = false;
+        } else if (row != NULL && !row->detached && !(line.value.flags & SALE_MOVED) &&
+                   (line.version > row->version || MUTANT(sale_repeated)) &&
+                   !(row->by_events && line.action == SALE_BOUGHT)) {
             /* Only the checkout belongs to the buyer's session, however the lines were batched. */
             bool checkout = named && line.version == first && line.action == SALE_BOUGHT;
             order_store_line(shard, row, checkout ? &buyer : NULL, &line, number);
@@ -407,6 +516,7 @@ bool orders_buyer(const struct customer_shard *shard, struct hash128 hold_id,
                   struct hash128 *out_actor, struct slice *out_sealed_id)
 {
     const struct order_row *row = order_find(shard->orders, hold_id);
+    row = row != NULL && order_has_left(row) ? NULL : row;
     if (row != NULL) {
         *out_actor = row->actor->id;
         *out_sealed_id = order_sealed_id(row);

@@ -52,13 +52,20 @@ enum customer_event_kind {
     CUSTOMER_EVENT_CLICK = 10,
     CUSTOMER_EVENT_DISMISS = 11,
     CUSTOMER_EVENT_STORE_VISIT = 12,
-    CUSTOMER_EVENT_CANCEL = 13, /* level 3 */
-    CUSTOMER_EVENT_KINDS = 14,
+    CUSTOMER_EVENT_CANCEL = 13,     /* level 3 */
+    CUSTOMER_EVENT_ADJUSTMENT = 14, /* level 4 */
+    CUSTOMER_EVENT_KINDS = 15,
 };
 
 static inline bool customer_event_undoes_purchase(unsigned kind)
 {
     return kind == CUSTOMER_EVENT_RETURN || kind == CUSTOMER_EVENT_CANCEL;
+}
+
+static inline bool customer_event_is_of_order(unsigned kind)
+{
+    return kind == CUSTOMER_EVENT_PURCHASE || kind == CUSTOMER_EVENT_ADJUSTMENT ||
+           customer_event_undoes_purchase(kind);
 }
 
 /* ISO 4217 and units + nanos / 1e9, both of one sign; an empty currency: no price. */

@@ -88,7 +88,7 @@ static void attribution_add(struct attribution_sums *sums,
     struct customer_money line = {0};
     sums->impressions += event->kind == CUSTOMER_EVENT_IMPRESSION;
     sums->clicks += event->kind == CUSTOMER_EVENT_CLICK;
-    if (activity_is_purchase(event) && activity_next_spend(event, 1, &line)) {
+    if (activity_next_spend(event, 1, &line)) {
         sums->revenue += attribution_nanos_of(line.units, line.nanos);
     }
 }

@@ -41,6 +41,7 @@ static void activity_sort(struct activity_event *events, size_t count)
 struct activity_event activity_event_of(const struct customer_event *event,
                                         uint32_t order)
 {
+    const enum customer_event_author author = customer_event_author(event);
     return (struct activity_event){
         .at_ms = event->occurred_ms,
         .sku_hash = event->sku_hash,
@@ -52,7 +53,10 @@ struct activity_event activity_event_of(const struct customer_event *event,
         .order = order,
         .hold = event->hold_id.low,
         .origin = event->origin,
-        .author = (uint8_t)customer_event_author(event),
+        .author = (uint8_t)author,
+        .value = author == CUSTOMER_AUTHOR_ORDER && event->detail.size > 0
+                     ? sale_value_parse(event->detail)
+                     : (struct sale_value){0},
         .actor =
             event->origin != CUSTOMER_ORIGIN_OWN ? (uint32_t)event->customer.low | 1 : 0};
 }
@@ -83,6 +87,26 @@ static void activity_drop_replaced(struct activity_event *events, size_t count)
     free(reported);
 }
 
+/* An order that has moved between two ids of the person is settled under each by itself. */
+static void activity_separate_moved(struct activity_event *events, size_t count)
+{
+    struct sku_places places;
+    sku_places_init(&places, count);
+    for (size_t i = 0; i < count; i++) {
+        if (events[i].value.flags & SALE_MOVED) {
+            (void)sku_places_add(&places, events[i].hold);
+        }
+    }
+    const uint32_t moved = places.count;
+    for (size_t i = 0; moved > 0 && i < count; i++) {
+        if (events[i].author == CUSTOMER_AUTHOR_ORDER &&
+            sku_places_add(&places, events[i].hold) < moved) {
+            events[i].hold += events[i].actor;
+        }
+    }
+    sku_places_close(&places);
+}
+
 /* Other events of one order may be under two ids of the person too. Of each
  * kind, those of the id that came first count. */
 static void activity_drop_repeats(struct activity_event *events, size_t count)
@@ -108,11 +132,18 @@ static wide_nanos activity_nanos(const struct customer_money *money)
     return (wide_nanos)money->units * NANOS_PER_UNIT + money->nanos;
 }
 
+static void activity_set_amount(struct customer_money *money, wide_nanos nanos)
+{
+    nanos = nanos > NANOS_MAX ? NANOS_MAX : nanos < -NANOS_MAX ? -NANOS_MAX : nanos;
+    money->units = (int64_t)(nanos / NANOS_PER_UNIT);
+    money->nanos = (int32_t)(nanos % NANOS_PER_UNIT);
+}
+
 /* What the event's units are worth; it saturates. */
 static wide_nanos activity_amount(const struct activity_event *event)
 {
     if (event->quantity <= 0) {
-        return 0;
+        return event->retained ? activity_nanos(&event->price) : 0;
     }
     wide_nanos price = activity_nanos(&event->price);
     wide_nanos most = NANOS_MAX / event->quantity;
@@ -187,6 +218,67 @@ static void activity_undo_orders(struct activity_event *events, size_t count)
     free(earlier);
 }
 
+/* One SKU of one order. */
+struct stated_total {
+    struct sale_value value; /* of the event that was recorded last */
+    struct customer_money price;
+    uint32_t order;
+    wide_nanos kept, amount; /* of the purchases that stand */
+    size_t last;             /* 1 + the last of those or, without any, of all */
+};
+
+static void activity_take_total(struct activity_event *purchase,
+                                const struct stated_total *stated, bool last)
+{
+    const struct sale_value *value = &stated->value;
+    const wide_nanos total =
+        (wide_nanos)value->total_units * NANOS_PER_UNIT + value->total_nanos;
+    const int64_t units = value->kept > 0 ? value->kept : 1;
+    if (!(value->flags & SALE_HAS_TOTAL) || stated->kept != value->kept) {
+        return; /* some of the order is not among these events, or the shop has sent a return ahead of it */
+    }
+    purchase->value = *value;
+    if (stated->amount != total) {
+        purchase->price = stated->price;
+        activity_set_amount(&purchase->price, total / units);
+        purchase->extra_nanos = last ? (int64_t)(total % units) : 0;
+        purchase->retained = last && value->kept == 0;
+    }
+}
+
+/* The purchases of an order that has changed are worth what its last event says. */
+static void activity_apply_totals(struct activity_event *events, size_t count)
+{
+    struct sku_places places;
+    struct stated_total *totals = memory_zalloc(count * sizeof *totals);
+    sku_places_init(&places, count);
+    for (size_t turn = 0; turn < 2 * count; turn++) {
+        struct activity_event *event = &events[turn % count];
+        const bool purchase = event->kind == CUSTOMER_EVENT_PURCHASE;
+        if (event->hold == 0) {
+            continue;
+        }
+        struct stated_total *stated =
+            &totals[sku_places_add(&places, event->sku_hash ^ event->hold)];
+        if (turn < count && event->author == CUSTOMER_AUTHOR_ORDER &&
+            event->order >= stated->order) {
+            stated->value = event->value;
+            stated->price = event->price;
+            stated->order = event->order;
+        }
+        if (turn < count && purchase) {
+            stated->last =
+                event->quantity > 0 || stated->kept == 0 ? turn + 1 : stated->last;
+            stated->kept += event->quantity;
+            stated->amount += activity_amount(event);
+        } else if (purchase) {
+            activity_take_total(event, stated, turn - count + 1 == stated->last);
+        }
+    }
+    sku_places_close(&places);
+    free(totals);
+}
+
 /* A removal takes its units from the newest additions. Without a quantity it takes what is left of
  * the newest one. */
 static void activity_undo_carts(struct activity_event *events, size_t count)
@@ -247,6 +339,7 @@ void activity_settle(struct activity_event *events, size_t count)
     for (size_t i = 0; i < count; i++) {
         if (events[i].hold != 0 && events[i].actor != 0) {
             activity_drop_replaced(events, count);
+            activity_separate_moved(events, count);
             activity_drop_repeats(events, count);
             break;
         }
@@ -257,17 +350,24 @@ void activity_settle(struct activity_event *events, size_t count)
             break;
         }
     }
+    const size_t all = count;
     while (count > 0 && !customer_event_undoes_purchase(events[count - 1].kind)) {
         count--;
-    }
-    if (count == 0) {
-        return;
     }
     for (size_t i = 0; i < count; i++) {
         if (events[i].hold != 0 && customer_event_undoes_purchase(events[i].kind)) {
             activity_undo_orders(events, count);
             break;
         }
+    }
+    for (size_t i = 0; i < all; i++) {
+        if (events[i].value.flags & SALE_HAS_TOTAL) {
+            activity_apply_totals(events, all);
+            break;
+        }
+    }
+    if (count == 0) {
+        return;
     }
     struct undoing *skus = memory_zalloc(count * sizeof *skus);
     sku_places_init(&places, count);
@@ -337,13 +437,6 @@ struct activity activity_summarize(const struct activity_event *events, size_t c
     return out;
 }
 
-static void activity_set_amount(struct customer_money *money, wide_nanos nanos)
-{
-    nanos = nanos > NANOS_MAX ? NANOS_MAX : nanos < -NANOS_MAX ? -NANOS_MAX : nanos;
-    money->units = (int64_t)(nanos / NANOS_PER_UNIT);
-    money->nanos = (int32_t)(nanos % NANOS_PER_UNIT);
-}
-
 static void activity_add(struct customer_money *total, const struct activity_event *event)
 {
     activity_set_amount(total, activity_nanos(total) + activity_amount(event));
@@ -355,7 +448,8 @@ bool activity_next_spend(const struct activity_event *events, size_t count,
     struct customer_money next = {0};
     for (size_t i = 0; i < count; i++) {
         const char *currency = events[i].price.currency;
-        if (!activity_is_purchase(&events[i]) || strcmp(currency, total->currency) <= 0) {
+        if (!(activity_is_purchase(&events[i]) || events[i].retained) ||
+            strcmp(currency, total->currency) <= 0) {
             continue;
         }
         if (next.currency[0] == '\0' || strcmp(currency, next.currency) < 0) {

@@ -3,6 +3,7 @@
 #ifndef SOUK_SHARD_INSIGHT_ACTIVITY_H
 #define SOUK_SHARD_INSIGHT_ACTIVITY_H
 
+#include "shard/base/sale.h"
 #include "shard/customer/types.h"
 #include "shard/insight/calendar.h"
 #include "shard/insight/lifetime.h"
@@ -29,6 +30,8 @@ struct activity_event {
     enum customer_event_origin origin;
     uint8_t author; /* enum customer_event_author */
     uint32_t actor; /* tells the actors of one person apart; 0 for the customer */
+    bool retained;  /* a purchase that is undone, but whose `price` was not refunded */
+    struct sale_value value; /* of an event that an order has made */
 };
 
 /* It borrows the SKU id. */

@@ -32,7 +32,7 @@ enum event_class {
 
 static enum event_class event_class_of(enum customer_event_kind kind)
 {
-    if (kind == CUSTOMER_EVENT_PURCHASE || customer_event_undoes_purchase(kind)) {
+    if (customer_event_is_of_order(kind)) {
         return CLASS_ORDER;
     }
     return kind == CUSTOMER_EVENT_CART_ADD || kind == CUSTOMER_EVENT_CART_REMOVE ||
@@ -224,8 +224,7 @@ static int64_t facts_until_ms(const struct activity_event *events, size_t count,
 /* False if the event can change more than the funnel stage. */
 static bool facts_entry_add(struct facts_entry *entry, const struct activity_event *event)
 {
-    if (event->kind == CUSTOMER_EVENT_PURCHASE ||
-        customer_event_undoes_purchase(event->kind) ||
+    if (customer_event_is_of_order(event->kind) ||
         event->kind == CUSTOMER_EVENT_CART_REMOVE || event->at_ms < entry->newest_ms ||
         event->at_ms + ACTIVITY_FUNNEL_WINDOW_MS < entry->until_ms) {
         return false;
@@ -289,8 +288,8 @@ static bool facts_cache_get(const struct customer_shard *shard, struct facts_cac
 
 static bool digest_keeps_all(enum customer_event_kind kind)
 {
-    return kind == CUSTOMER_EVENT_PURCHASE || customer_event_undoes_purchase(kind) ||
-           kind == CUSTOMER_EVENT_CART_ADD || kind == CUSTOMER_EVENT_CART_REMOVE;
+    return customer_event_is_of_order(kind) || kind == CUSTOMER_EVENT_CART_ADD ||
+           kind == CUSTOMER_EVENT_CART_REMOVE;
 }
 
 /* Keeps what concerns carts and purchases. Of the rest only the newest browsing can change the

@@ -319,6 +319,9 @@ struct sku_prices {
     struct inventory_money list;
     struct inventory_money cost;
 };
+/* Its cost in this currency, or else in its own. */
+struct inventory_money sku_cost_in(const struct inventory_sku *sku, const char *currency,
+                                   int64_t at_ms);
 /* Without currencies if the SKU is not on this shard. */
 struct sku_prices sku_prices_of(const struct inventory *inventory, uint64_t sku_hash);
 /* order_details_of, for a row. */

@@ -48,8 +48,9 @@ struct line_details {
 };
 
 struct order_details {
-    bool recorded; /* RecordOrder has stated it */
-    bool valued;   /* the lines' money is stored */
+    bool recorded;     /* RecordOrder has stated it */
+    bool valued;       /* the lines' money is stored */
+    bool one_purchase; /* no edit has added units on a later day than that of the order */
     struct slice source;
     struct slice number;
     uint64_t version;

@@ -55,6 +55,7 @@ struct order_statement {
     struct slice channel;
     int64_t order_ms; /* 0: not said, as with the next */
     int64_t update_ms;
+    int64_t read_ms; /* when the order and its SKUs were read; not stored */
     char currency[4];
     int64_t minor_unit;
     struct slice buyer;  /* shard/base/sale.h */

@@ -16,6 +16,7 @@
 
 #include "shard/base/sale.h"
 #include "shard/inventory/hold.h"
+#include "shard/inventory/money.h"
 #include "shard/storage/key.h"
 
 struct sale_sku {
@@ -23,6 +24,10 @@ struct sale_sku {
     int64_t units[SALE_ACTIONS]; /* that lines have been made for */
     int64_t refund;              /* minor units, in those lines */
     struct sale_price list;      /* for units without a quoted price */
+    /* Level 4, as last reported. Units that were lost count as cancelled. */
+    int64_t exchanged;
+    struct sale_price total; /* paid and not refunded; no currency: it has no totals */
+    struct sale_price cost;  /* of one unit */
 };
 
 struct sale_row {
@@ -32,6 +37,7 @@ struct sale_row {
     struct inventory_hold_id id;
     uint8_t bucket;
     int64_t named_ms;
+    uint64_t next_version; /* if it is ahead of the log, after a change of bucket */
     struct buffer buyer;
     struct buffer lines;
     struct sale_sku *skus;
@@ -58,6 +64,10 @@ struct sales {
 
 /* Gives the hold this buyer, unless its purchase has been reported. Empty bytes change nothing. */
 void sale_name(struct inventory *inventory, struct hold_row *hold, struct slice buyer);
+/* Gives a recorded order the stated buyer, as of the time of the order. */
+struct order_statement;
+void sale_name_stated(struct inventory *inventory, struct hold_row *hold,
+                      const struct order_statement *statement);
 /* Gives a new hold the buyer of its command, or else that of the first replaced hold that has one. */
 void sale_name_created(struct inventory *inventory, struct hold_row *hold,
                        const struct inventory_hold_create *command);
@@ -92,6 +102,24 @@ bool sale_receive(struct hold_row *hold, uint64_t version);
 bool sale_report_follows(const struct hold_row *hold);
 /* Whether a request should wait for the acknowledgement. Not part of the state. */
 bool sale_awaited(const struct inventory *inventory, const struct hold_row *hold);
+
+/* Adding lines. Their cost is that of the sale_sku. */
+struct sale_price sale_price_of(const struct inventory_money *money);
+void sale_add_line(struct sale_row *sale, struct sale_line line, int64_t quantity);
+/* Units that together cost so many nanos. If that does not divide, the last ones cost a minor unit more. */
+void sale_add_value(struct sale_row *sale, struct sale_line line, const char *currency,
+                    int64_t minor_unit, wide_money nanos, int64_t units);
+/* Up to `to` bought units. They cost what their quote says, and those without one the SKU's list price. */
+void sale_add_bought(struct sale_row *sale, const struct sale_sku *sku,
+                     struct sale_line line, int64_t to);
+
+/* --- order/sale_details.c: feature level 4 ------------------------------------------------- */
+
+/* Brings the sale up to the order's details. With `report`, it gets lines for the difference. */
+void sale_follow_details(struct inventory *inventory, struct sale_row *sale, bool report);
+/* Moves what has been reported to this buyer and time, unless they are the same; only the buyer's shard knows. */
+void sale_rename(struct inventory *inventory, struct sale_row *sale, struct slice buyer,
+                 int64_t order_ms);
 
 /* --- order/sale_table.c: memory, the store and the outbox ---------------------------------- */
 

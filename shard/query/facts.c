@@ -52,7 +52,9 @@ CODEC(facts_event, FactsEvent, struct activity_event,
     (CHECK, in->kind < CUSTOMER_EVENT_KINDS && in->quantity >= 1, STATUS_CHECKSUM)
     (ENUM, kind) (NUMBER, at_ms) (NUMBER, sku_hash) (BYTES, sku_id) (NUMBER, quantity) (NUMBER, hold)
     (CHARS, currency, price.currency) (NUMBER, units, price.units) (NUMBER, nanos, price.nanos)
-    (ENUM, origin) (NUMBER, actor) (NUMBER, counted) (ENUM, author))
+    (ENUM, origin) (NUMBER, actor) (NUMBER, counted) (ENUM, author)
+    (ENUM, value_flags, value.flags) (NUMBER, kept, value.kept) (NUMBER, total_units, value.total_units)
+    (NUMBER, total_nanos, value.total_nanos))
 
 CODEC(facts_digest, FactsDigest, struct facts_digest,
     (CHECK, in->n_links / 2 <= PERSONA_LINKS_MAX && in->n_events <= FACTS_EVENTS_MAX, STATUS_CHECKSUM)

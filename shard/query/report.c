@@ -71,7 +71,8 @@ MAPPING(report_placement, struct report_placement, PB(ReportSums), souk__interna
     (NUMBER, orders, sums.orders) (REVENUE, sums.revenue))
 
 CODEC(report_sale, ReportSale, struct report_sale,
-    (BYTES, sku_id) (NUMBER, placement) (NUMBER, quantity) (NUMBER, at_ms) (REVENUE, revenue))
+    (BYTES, sku_id) (NUMBER, placement) (NUMBER, quantity) (NUMBER, at_ms) (REVENUE, revenue)
+    (NUMBER, has_cost) (NUMBER, cost_units) (NUMBER, cost_nanos))
 
 CODEC(report_customer, ReportCustomer, struct report_customer,
     (CHECK, in->total != NULL && in->n_item_ids == in->n_item_kinds, STATUS_CHECKSUM)
@@ -195,7 +196,7 @@ static void scan_keep(struct scan *scan, const struct customer_event *event,
 static void scan_event(struct scan *scan, const struct customer_event *event)
 {
     bool purchase = event->kind == CUSTOMER_EVENT_PURCHASE;
-    bool of_order = purchase || customer_event_undoes_purchase(event->kind);
+    bool of_order = customer_event_is_of_order(event->kind);
     if (event->occurred_ms < scan->request.start_ms) {
         if (of_order && scan->request.cohort_count > 0) {
             scan_keep(scan, event, true);
@@ -262,9 +263,13 @@ static void scan_sales(struct scan *scan, struct report_customer *out)
         }
         *QUERY_APPEND(&scan->job.arena, out->sales, out->sale_count) =
             (struct report_sale){arena_slice(&scan->job.arena, event->sku_id),
-                                 scan->placements[event->order], event->quantity,
+                                 scan->placements[event->order],
+                                 event->quantity,
                                  event->at_ms,
-                                 attribution_nanos_of(revenue.units, revenue.nanos)};
+                                 attribution_nanos_of(revenue.units, revenue.nanos),
+                                 event->value.flags & SALE_HAS_COST,
+                                 event->value.cost_units,
+                                 event->value.cost_nanos};
     }
 }
 

@@ -58,6 +58,9 @@ struct report_sale {
     int64_t quantity;
     int64_t at_ms;
     attribution_nanos revenue;
+    bool has_cost; /* of one unit, from the order */
+    int64_t cost_units;
+    int32_t cost_nanos;
 };
 
 struct report_customer {

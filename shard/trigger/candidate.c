@@ -11,6 +11,7 @@
 #define GREETING_WAIT_MAX_MS (7 * ACTIVITY_DAY_MS)
 /* A login or an upgrade brings events into a history. What they made due longer ago is old history. */
 #define JOINED_LATE_MAX_MS ACTIVITY_DAY_MS
+#define ORDER_LATE_MAX_MS  (INT64_C(60) * 60 * 1000)
 
 enum {
     /* A replenishment is dropped once it is overdue by so many intervals. */
@@ -101,18 +102,23 @@ static bool search_is_due(const struct search *search, const struct trigger *can
 /*
  * Whether an event of another id of the person joined the history too late for a trigger that was due at
  * `due_ms`. A merged account has had its own triggers. Release 0.2 left sub-profiles out, and a kind that
- * it switched on has no time that would tell their old events from new ones.
+ * it switched on has no time that would tell their old events from new ones. An order that was
+ * recorded long after it was placed causes nothing that was due before then.
  */
 static bool search_joined_late(const struct search *search, enum trigger_kind kind,
                                const struct activity_event *event, int64_t due_ms)
 {
+    const int64_t recorded_ms = (int64_t)event->recorded_s * 1000;
+    if (event->author == CUSTOMER_AUTHOR_ORDER && event->origin != CUSTOMER_ORIGIN_COPY &&
+        due_ms < recorded_ms && event->at_ms < recorded_ms - ORDER_LATE_MAX_MS) {
+        return true;
+    }
     if (event->origin == CUSTOMER_ORIGIN_OWN) {
         return false;
     }
-    int64_t joined_ms = event->origin != CUSTOMER_ORIGIN_PROFILE
-                            ? (int64_t)event->recorded_s * 1000
-                        : search->rules->since_ms[kind] == 0 ? search->now_ms
-                                                             : 0;
+    int64_t joined_ms = event->origin != CUSTOMER_ORIGIN_PROFILE ? recorded_ms
+                        : search->rules->since_ms[kind] == 0     ? search->now_ms
+                                                                 : 0;
     return due_ms < search->merges.last_ms || due_ms < joined_ms - JOINED_LATE_MAX_MS;
 }
 

@@ -82,6 +82,11 @@ def holds_live_and_end(node):
         edited = node.EditHold(hold_id=kept, lines=[{"sku_id": skus[-1], "quantity": -1}]).hold
         assert sum(line.cancelled for line in edited.lines) == 1
         node.CancelHold(hold_id=kept)
+        number = {"source": "till", "order_number": kept}
+        recorded = node.RecordOrder(order={**number, "version": 1, "lines": lines(skus)}).order.hold_id
+        assert node.GetOrder(**number).order.hold_id == recorded
+        assert not node.PreviewRefund(hold_id=recorded).HasField("refund")
+        node.CancelHold(hold_id=recorded)
         assert {movement.lot for movement in node.ListMovements(lot="L7").movements} == {"L7"}
 
 

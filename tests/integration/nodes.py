@@ -13,8 +13,8 @@ import uuid
 import grpc
 
 FILES = ("backup catalog cluster console customer delivery event forecast hold import insight key limit location lot "
-         "route merchandising outcome persona price ranker recommend report scrub secret segment stock timeline "
-         "trigger").split()
+         "route merchandising order outcome persona price ranker recommend report scrub secret segment stock "
+         "timeline trigger").split()
 METHODS = {
     method.name: (module, method)
     for module in (importlib.import_module(f"souk.v1.{name}_pb2") for name in FILES)

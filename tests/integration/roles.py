@@ -160,6 +160,7 @@ def a_warehouse_stays_at_its_locations(address):
         (wms.StartCount, {"count_id": "wms:1", "location_id": "berlin2"}),
         (wms.SubmitCount, {"count_id": "berlin2:1", "lines": [{"sku_id": "MUG"}]}),
         (wms.CloseCount, {"count_id": "berlin2:1"}),
+        (wms.RecordOrder, {"order": {"hold_id": holds[1], "lines": [{**own, "quantity": 1}]}}),
         (wms.FulfilHold, {"hold_id": holds[1]}),
         (wms.FulfilHold, {"hold_id": holds[1], "lines": [{"sku_id": "MUG", "quantity": 1}]}),
         (wms.FulfilHold, {"hold_id": holds[1], "lines": [{**other, "quantity": 1}]}),

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 
 #include "shard/base/memory.h"
+#include "shard/experiment/attribution.h"
+#include "shard/inventory/order_details.h"
 #include "shard/inventory/prices.h"
 #include "shard/query/customer_types.h"
 #include "shard/replica/replica_private.h"
@@ -134,6 +136,73 @@ static int64_t kits_with_buyer(const struct inventory_hold *hold, unsigned sku)
     return prices_find_totals(hold->prices, &line) ? parts : 0;
 }
 
+/* What a report counts of the events of this hold or, with 0, of all, in nanos. They are the newest first. */
+static int64_t revenue_of(const struct events *events, uint64_t hold)
+{
+    struct attribution sums;
+    struct attribution_input input = {
+        .events = memory_alloc((events->count + 1) * sizeof *input.events),
+        .placements = memory_alloc((events->count + 1) * sizeof *input.placements)};
+    for (size_t i = events->count; i-- > 0;) {
+        if (hold == 0 || events->all[i].hold_id.low == hold) {
+            input.events[input.count] =
+                activity_event_of(&events->all[i], (uint32_t)input.count);
+            input.placements[input.count++] = ATTRIBUTION_NONE;
+        }
+    }
+    attribution_sum(&input, &sums);
+    free(input.events);
+    free(input.placements);
+    return (int64_t)sums.total.revenue;
+}
+
+/* At level 4 a lost unit is cancelled, and one that is sent again makes no event. So a SKU with such units, and a kit,
+ * is compared by the units that are kept. The money is exact. */
+static bool details_agree(struct verdict *verdict, const struct inventory_hold *hold,
+                          struct units *units, const struct units *got)
+{
+    struct order_details details;
+    bool priced = true;
+    int64_t revenue = 0;
+    order_details_of(hold, &verdict->arena, &details);
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        const struct inventory_hold_line *line = &hold->lines[i];
+        const unsigned sku = world_number(line->sku_id);
+        if (line->kit_role >= KIT_ROLE_PART) {
+            continue;
+        }
+        priced = priced && order_line_money(hold, &details, i).priced;
+        if (line->kit_role == KIT_ROLE_KIT || details.lines[i].exchanged > 0 ||
+            details.lines[i].lost > 0) {
+            memcpy(units->of[sku], got->of[sku], sizeof got->of[sku]);
+            units->of[sku][0] = price_units_of(hold, line->sku_id).kept +
+                                got->of[sku][1] + got->of[sku][2];
+        }
+    }
+    for (unsigned person = 0; priced && person < PEOPLE; person++) {
+        revenue += revenue_of(&verdict->of[person], hold->hold_id.unique);
+    }
+    const struct line_money money = order_money(&details);
+    return !priced || revenue == (money.paid - money.refunded) * details.minor_unit ||
+           disagree(verdict,
+                    "order %llx is worth %lld cents, and its buyer has spent %lld nanos",
+                    (unsigned long long)hold->hold_id.unique,
+                    (long long)(money.paid - money.refunded), (long long)revenue);
+}
+
+static bool outbox_agrees(struct verdict *verdict, unsigned buyer)
+{
+    struct events events = {0};
+    const bool read = events_read(verdict, trade_outbox_buyer(buyer), &events);
+    const long long spent = revenue_of(&events, 0),
+                    paid = trade_outbox_spend(verdict->world->trade, buyer);
+    free(events.all);
+    return read && (spent == paid ||
+                    disagree(verdict,
+                             "buyer %u of the outbox has paid %lld nanos, and spent %lld",
+                             buyer, paid, spent));
+}
+
 static bool buyer_is_right(const struct people_order *order, struct hash128 actor)
 {
     unsigned at_commit = people_commit_buyer(order->id);
@@ -168,7 +237,8 @@ static bool order_agrees(struct verdict *verdict, const struct people_order *ord
         bool purchase = event->kind == CUSTOMER_EVENT_PURCHASE;
         got.of[sku][purchase                               ? 0
                     : event->kind == CUSTOMER_EVENT_CANCEL ? 1
-                                                           : 2] += event->quantity;
+                                                           : 2] +=
+            event->kind != CUSTOMER_EVENT_ADJUSTMENT ? event->quantity : 0;
         bought |= purchase && sku == order->sku;
         priced |=
             purchase && sku == order->sku && event->price.units == people_price(sku);
@@ -193,7 +263,11 @@ static bool order_agrees(struct verdict *verdict, const struct people_order *ord
         return recorded || !named || !order->committed ||
                disagree(verdict, "order %llx is no purchase", id);
     }
-    const struct units units = units_of_hold(&answer->inventory.holds[0]);
+    struct units units = units_of_hold(&answer->inventory.holds[0]);
+    if (recorded && answer->inventory.holds->details.size > 0 &&
+        !details_agree(verdict, answer->inventory.holds, &units, &got)) {
+        return false;
+    }
     for (unsigned i = 0; (recorded || named) && i < SKUS * 3; i++) {
         int64_t missing = units.of[i / 3][i % 3] - got.of[i / 3][i % 3];
         if (missing < 0 ||
@@ -304,6 +378,9 @@ static bool verdict_find(struct verdict *verdict)
     }
     for (size_t i = 0; agree && i < people->count; i++) {
         agree = order_agrees(verdict, &people->orders[i]);
+    }
+    for (unsigned buyer = 0; agree && buyer < TRADE_OUTBOX_BUYERS; buyer++) {
+        agree = outbox_agrees(verdict, buyer);
     }
     for (unsigned customer = 0; agree && customer < PEOPLE_CUSTOMERS; customer++) {
         agree = triggers_agree(verdict, customer);

@@ -92,16 +92,16 @@ bool output_bucket_parse(const char *name, enum souk_stock_bucket last,
 static const char *const output_events[] = {
     "unspecified", "view",     "search",      "cart_add", "cart_remove",
     "wishlist",    "purchase", "return",      "rating",   "impression",
-    "click",       "dismiss",  "store_visit", "cancel"};
+    "click",       "dismiss",  "store_visit", "cancel",   "adjustment"};
 
 const char *output_event_name(enum souk_event_kind kind)
 {
-    return (unsigned)kind <= SOUK_EVENT_CANCEL ? output_events[kind] : "?";
+    return (unsigned)kind <= SOUK_EVENT_ADJUSTMENT ? output_events[kind] : "?";
 }
 
 bool output_event_parse(const char *name, enum souk_event_kind *out_kind)
 {
-    for (unsigned i = SOUK_EVENT_VIEW; i <= SOUK_EVENT_CANCEL; i++) {
+    for (unsigned i = SOUK_EVENT_VIEW; i <= SOUK_EVENT_ADJUSTMENT; i++) {
         if (strcmp(output_events[i], name) == 0) {
             *out_kind = (enum souk_event_kind)i;
             return true;

@@ -104,6 +104,7 @@ static bool sets_kind_option(struct sets *sets)
     case SOUK_EVENT_DISMISS:
     case SOUK_EVENT_STORE_VISIT:
     case SOUK_EVENT_CANCEL:
+    case SOUK_EVENT_ADJUSTMENT:
     default:
         break;
     }

@@ -657,6 +657,7 @@ static bool import_event_row(struct import_rules *rules, struct row *row,
         "dismiss|dislike",
         "store_visit",
         "cancel",
+        "adjustment",
         NULL};
     struct souk_event *event = &out->record.event;
     const char *answer_id = NULL;

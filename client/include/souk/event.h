@@ -23,7 +23,8 @@ enum souk_event_kind {
     SOUK_EVENT_CLICK = 10,
     SOUK_EVENT_DISMISS = 11,
     SOUK_EVENT_STORE_VISIT = 12,
-    SOUK_EVENT_CANCEL = 13, /* feature level 3 */
+    SOUK_EVENT_CANCEL = 13,     /* feature level 3 */
+    SOUK_EVENT_ADJUSTMENT = 14, /* feature level 4 */
 };
 
 struct souk_event {

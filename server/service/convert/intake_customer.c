@@ -263,6 +263,10 @@ static enum status intake_order(const struct service *service,
                                 struct problem *problem)
 {
     struct inventory_hold_id id;
+    if (out->kind == CUSTOMER_EVENT_ADJUSTMENT) {
+        TRY(service_require_level(service, FEATURE_LEVEL_4, "the kind ADJUSTMENT",
+                                  problem));
+    }
     if (out->kind == CUSTOMER_EVENT_CANCEL) {
         TRY(service_require_level(service, FEATURE_LEVEL_3, "the kind CANCEL", problem));
     }

@@ -493,7 +493,10 @@ Souk__V1__Event *reply_event(struct reply *reply, const struct customer_event *e
     message->quantity = event->quantity;
     message->price = reply_customer_money(reply, event->price);
     message->occurred_time = reply_time(reply, event->occurred_ms);
-    message->detail = reply_text(reply, event->detail);
+    message->detail =
+        reply_text(reply, customer_event_author(event) == CUSTOMER_AUTHOR_ORDER
+                              ? sale_value_without_cost(event->detail)
+                              : event->detail);
     message->location_id = reply_text(reply, event->location_id);
     if (!uuid_is_nil(event->answer_id)) {
         char text[UUID_TEXT_BYTES + 1];

@@ -8,6 +8,7 @@
 #include "server/service/merchandising/holder.h"
 #include "server/service/service_state.h"
 #include "shard/base/memory.h"
+#include "shard/inventory/money.h"
 #include "shard/merchandising/segment.h"
 #include "shard/query/customer_types.h"
 
@@ -65,11 +66,15 @@ static void report_add_margins(struct report_call *call, struct report_customer 
     for (size_t i = 0; i < customer->sale_count; i++) {
         const struct report_sale *sale = &customer->sales[i];
         const struct inventory_money unit =
-            cached_sku_cost(&call->skus, sku_cache_get(&call->skus, sale->sku_id),
-                            call->currency, sale->at_ms);
+            sale->has_cost
+                ? money_of(call->currency,
+                           attribution_nanos_of(sale->cost_units, sale->cost_nanos))
+                : cached_sku_cost(&call->skus, sku_cache_get(&call->skus, sale->sku_id),
+                                  call->currency, sale->at_ms);
         const attribution_nanos nanos = attribution_nanos_of(unit.units, unit.nanos);
-        if (unit.currency[0] != '\0' && sale->quantity > 0 &&
-            nanos <= attribution_nanos_of(INT64_MAX, 0) / sale->quantity) {
+        if (unit.currency[0] != '\0' &&
+            (sale->quantity == 0 ||
+             nanos <= attribution_nanos_of(INT64_MAX, 0) / sale->quantity)) {
             report_add_sale(customer, sale, nanos * sale->quantity);
             call->costed = true;
         }

@@ -125,25 +125,7 @@ void sku_cache_take(struct sku_cache *cache, const struct inventory_answer *answ
 static struct inventory_money own_cost(const struct cached_sku *sku, const char *currency,
                                        int64_t at_ms)
 {
-    struct price_entry entry, general = {0};
-    struct inventory_money highest = {0};
-    for (struct slice rest = sku->costed_prices; price_entry_next(&rest, &entry);) {
-        if (!currency_equal(entry.cost.currency, currency) ||
-            !price_entry_in_effect(&entry, at_ms)) {
-            continue;
-        }
-        if (entry.name.size == 0 && entry.quantity == 1 &&
-            entry.start_ms >= general.start_ms) {
-            general = entry;
-        }
-        if (!money_given(&highest) || money_less(&highest, &entry.cost)) {
-            highest = entry.cost;
-        }
-    }
-    if (money_given(&general.cost)) {
-        return general.cost;
-    }
-    return currency_equal(sku->cost.currency, currency) ? sku->cost : highest;
+    return price_cost_at(&sku->cost, sku->costed_prices, currency, at_ms);
 }
 
 struct inventory_money cached_sku_cost(const struct sku_cache *cache,

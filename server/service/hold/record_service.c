@@ -336,6 +336,7 @@ static void record_state(struct recording *recording, const struct inventory_hol
     const bool compares = recording->request->compare_only;
     struct problem problem;
     recording->complete = recording->stated;
+    recording->complete.read_ms = recording->read_ms;
     if (order == NULL && recording->binding.before_ledger) {
         EDGE_FAIL(&recording->edge, STATUS_ALREADY_EXISTS, "order_number",
                   "order_number: this order has ended and left the ledger's retention, "

@@ -54,32 +54,43 @@ struct insight_call {
 
 /* --- The response ------------------------------------------------------------------ */
 
+/* A buyer who has returned everything may still have paid something. */
+static Souk__V1__Insights *insight_fill_spend(const struct insight_call *run,
+                                              const struct activity *activity,
+                                              struct reply *reply,
+                                              Souk__V1__Insights *out)
+{
+    const uint32_t days = activity->purchase_days;
+    double expected =
+        days > 0 ? lifetime_purchases(&activity->history, run->horizon_days) / days : 0;
+    double lifetime =
+        days > 0 ? lifetime_purchases(&activity->history, LIFETIME_DAYS) / days : 0;
+    struct customer_money total = {0};
+    REPLY_ROOM(reply, out->spend, CURRENCIES_MAX);
+    while (!reply->failed && out->n_spend < CURRENCIES_MAX &&
+           activity_next_spend(run->events, run->event_count, &total)) {
+        REPLY_BEGIN(reply, spend, CustomerSpend, customer_spend);
+        spend->total = reply_customer_money(reply, total);
+        spend->expected = reply_customer_money(reply, activity_scale(&total, expected));
+        spend->lifetime_value =
+            reply_customer_money(reply, activity_scale(&total, lifetime));
+        out->spend[out->n_spend++] = spend;
+    }
+    return out;
+}
+
 static Souk__V1__PurchasePattern *insight_fill_purchases(const struct insight_call *run,
                                                          const struct activity *activity,
-                                                         struct reply *reply,
-                                                         Souk__V1__Insights *out)
+                                                         struct reply *reply)
 {
     double expected = lifetime_purchases(&activity->history, run->horizon_days);
-    double lifetime = lifetime_purchases(&activity->history, LIFETIME_DAYS);
-    struct customer_money total = {0};
     REPLY_BEGIN(reply, purchases, PurchasePattern, purchase_pattern);
-    REPLY_ROOM(reply, out->spend, CURRENCIES_MAX);
     purchases->first_time = reply_time(reply, activity->first_ms);
     purchases->last_time = reply_time(reply, activity->last_ms);
     purchases->expected_next_time = reply_time(reply, activity->next_ms);
     purchases->recency_days = activity->recency_days;
     purchases->churn_risk = lifetime_churn_risk(&activity->history, run->horizon_days);
     purchases->expected_purchase_days = expected;
-    while (!reply->failed && out->n_spend < CURRENCIES_MAX &&
-           activity_next_spend(run->events, run->event_count, &total)) {
-        REPLY_BEGIN(reply, spend, CustomerSpend, customer_spend);
-        spend->total = reply_customer_money(reply, total);
-        spend->expected = reply_customer_money(
-            reply, activity_scale(&total, expected / activity->purchase_days));
-        spend->lifetime_value = reply_customer_money(
-            reply, activity_scale(&total, lifetime / activity->purchase_days));
-        out->spend[out->n_spend++] = spend;
-    }
     return purchases;
 }
 
@@ -153,10 +164,11 @@ static void insight_reply(void *user)
     insights.purchase_days = (int32_t)activity.purchase_days;
     insights.truncated = run->truncated;
     if (activity.purchase_days > 0) {
-        insights.purchases = insight_fill_purchases(run, &activity, &reply, &insights);
+        insights.purchases = insight_fill_purchases(run, &activity, &reply);
         insight_fill_favourites(run, &reply, &insights);
     }
-    response.insights = run->withdrawn ? NULL : &insights;
+    response.insights =
+        run->withdrawn ? NULL : insight_fill_spend(run, &activity, &reply, &insights);
     response.personalization_withdrawn = run->withdrawn;
     response.stamp = reply_stamp(&reply, &run->stamp);
     edge_reply_stamped(run->edge, &reply, &response.base, &run->stamp, 1, false);

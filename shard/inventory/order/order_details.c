@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The stored form of an order's details, and what a shard adds to them. */
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/price_book.h"
 #include "shard/inventory/state/rows.h"
 
 enum {
     DETAILS_RECORDED = 1,
     DETAILS_VALUED = 2,
     DETAILS_CONTEXT = 4,
-    DETAILS_FLAGS = 7,
+    DETAILS_ONE_PURCHASE = 8,
+    DETAILS_FLAGS = 15,
     LINE_NAMED = 1,
     LINE_COST = 2,
     LINE_PRICED = 4,
@@ -24,7 +26,8 @@ static void details_head_wire(struct wire *wire, struct order_details *details)
 {
     unsigned flags = WIRE_FLAGS(
         wire, VARINT, wire_bit(details->context.size > 0, DETAILS_CONTEXT),
-        {DETAILS_RECORDED, &details->recorded}, {DETAILS_VALUED, &details->valued});
+        {DETAILS_RECORDED, &details->recorded}, {DETAILS_VALUED, &details->valued},
+        {DETAILS_ONE_PURCHASE, &details->one_purchase});
     wire_require(wire, flags <= DETAILS_FLAGS);
     if (details->recorded) {
         wire_slice(wire, &details->source);
@@ -165,6 +168,14 @@ struct inventory_money hold_details_follow(struct inventory *inventory,
     return refund;
 }
 
+struct inventory_money sku_cost_in(const struct inventory_sku *sku, const char *currency,
+                                   int64_t at_ms)
+{
+    const struct inventory_money cost =
+        price_cost_at(&sku->cost, sku->list_prices, currency, at_ms);
+    return money_given(&cost) ? cost : sku->cost;
+}
+
 struct sku_prices sku_prices_of(const struct inventory *inventory, uint64_t sku_hash)
 {
     const struct table_node *node = table_find_hash(&inventory->skus, sku_hash);
@@ -177,6 +188,7 @@ struct sku_prices sku_prices_of(const struct inventory *inventory, uint64_t sku_
         enum status status =
             rows_sku_decode(slice_of(row->document, row->document_size), &arena, &sku);
         ASSERT(status == STATUS_OK); /* it was checked when it was loaded */
+        sku.cost = sku_cost_in(&sku, sku.price.currency, inventory->log_ms);
         arena_close(&arena);
     }
     return (struct sku_prices){sku.price, sku.cost};
@@ -196,10 +208,12 @@ static void details_note(struct inventory *inventory, struct hold_row *hold,
     uint8_t block[DETAILS_BLOCK_BYTES];
     struct order_details details;
     struct arena arena;
-    bool changed =
-        hold->details.size == 0; /* callers see line ids once there are details */
+    const bool commits = first == 0 && message == NULL;
+    bool changed = commits || hold->details.size ==
+                                  0; /* callers see line ids once there are details */
     arena_init(&arena, block, sizeof block, 0);
     (void)order_details_load(hold->details, hold->line_count, &arena, &details);
+    details.one_purchase = details.one_purchase || commits;
     for (uint32_t i = first; i < hold->line_count; i++) {
         const struct hold_line_row *row = &hold->lines[i];
         struct line_details *line = &details.lines[i];

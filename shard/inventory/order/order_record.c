@@ -105,9 +105,9 @@ static void record_line_items(struct order_step *step, const struct order_plan *
 /* --- The command ----------------------------------------------------------------------------- */
 
 /* Until its first step is decided, a new order is a released hold without lines, which no caller sees. */
-static struct hold_row *record_placeholder(struct inventory *inventory,
-                                           struct inventory_hold_id id,
-                                           const struct order_statement *statement)
+static struct hold_row *record_empty_hold(struct inventory *inventory,
+                                          struct inventory_hold_id id,
+                                          const struct order_statement *statement)
 {
     struct hold_row *hold = state_hold_alloc(0, statement->reference, statement->channel);
     hold->id = id;
@@ -143,7 +143,7 @@ static struct hold_row *record_open(struct inventory *inventory,
     if (statement->absent &&
         requests_find(inventory, requests_tombstone_id(command->hold_id, RECORD_MARK)) ==
             NULL) {
-        return record_placeholder(inventory, command->hold_id, statement);
+        return record_empty_hold(inventory, command->hold_id, statement);
     }
     outcome_refuse(out, STATUS_ETAG_MISMATCH,
                    INVENTORY_FIELD_HOLD_ID); /* it has left memory since the read */
@@ -387,6 +387,7 @@ void order_record_apply(struct inventory *inventory, const struct order_step *st
     ASSERT(status == STATUS_OK); /* order_record_fits has checked a loaded one */
     (void)order_details_load(hold->details, hold->line_count, &arena, &details);
     if (!was_order) {
+        details.one_purchase = true;
         order_mark(inventory, hold->id, RECORD_MARK, slice_of(NULL, 0));
     }
     if (after.restored) {
@@ -415,7 +416,7 @@ void order_record_apply(struct inventory *inventory, const struct order_step *st
         after.order_ms <= (hold->end_ms != 0 ? hold->end_ms : inventory->log_ms)) {
         hold->create_ms = after.order_ms;
     }
-    sale_name(inventory, hold, after.buyer);
+    sale_name_stated(inventory, hold, &after);
     hold_tell(inventory, hold, was_order ? HOLD_EVENT_RECORDED : HOLD_EVENT_COMMITTED);
     backorder_fill(inventory);
     (void)order_end_if_done(inventory, hold);

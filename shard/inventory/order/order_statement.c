@@ -307,8 +307,15 @@ static enum status completion_line(struct completion *completion, uint32_t index
     const struct inventory_sku *sku =
         completion->lookup(completion->context, line->sku_id);
     const bool expands = line->kit_role == KIT_ROLE_NONE;
-    struct sku_prices prices =
-        sku != NULL ? (struct sku_prices){sku->price, sku->cost} : (struct sku_prices){0};
+    struct sku_prices prices = {0};
+    if (sku != NULL) {
+        const struct order_statement *statement = completion->statement;
+        prices.list = sku->price;
+        prices.cost = sku_cost_in(
+            sku,
+            statement->currency[0] != '\0' ? statement->currency : sku->price.currency,
+            statement->order_ms != 0 ? statement->order_ms : statement->read_ms);
+    }
     if (known.units == 0 && sku == NULL) {
         return stated_refuse(
             line, STATUS_NOT_FOUND,

@@ -24,15 +24,34 @@ void sale_name(struct inventory *inventory, struct hold_row *hold, struct slice 
     struct sale_row *sale = sale_get(inventory, hold);
     buffer_clear(&sale->buyer);
     buffer_append_slice(&sale->buyer, buyer);
-    sale->bucket = (uint8_t)(load_be64(buyer.data) >> SALE_BUCKET_SHIFT);
+    sale->bucket = sale_buyer_bucket(buyer);
     sale->named_ms = inventory->log_ms;
     sale_changed(inventory, sale);
     /* The other shards have reported no prices for an order that had no buyer. */
     if (hold->state == HOLD_STATE_COMMITTED && hold->home != NULL &&
-        hold_home_settled(hold)) {
+        hold_home_settled(hold) && !order_details_head(hold->details).recorded) {
         hold_home_changed(inventory, hold);
         hold_dirty(inventory, hold);
     }
+}
+
+void sale_name_stated(struct inventory *inventory, struct hold_row *hold,
+                      const struct order_statement *statement)
+{
+    if (statement->buyer.size == 0) {
+        return;
+    }
+    if (hold->sale != NULL && sale_reported(hold->sale)) {
+        sale_rename(inventory, hold->sale, statement->buyer,
+                    statement->order_ms != 0 ? hold->create_ms : 0);
+        sale_changed(inventory, hold->sale);
+    } else {
+        sale_name(inventory, hold, statement->buyer);
+    }
+    /* So that an erasure since then counts. */
+    const int64_t update_ms =
+        statement->update_ms != 0 ? statement->update_ms : hold->create_ms;
+    hold->sale->named_ms = update_ms < hold->create_ms ? update_ms : hold->create_ms;
 }
 
 void sale_tell_buyer(const struct inventory *inventory, struct inventory_hold_id donor,
@@ -68,7 +87,7 @@ void sale_name_created(struct inventory *inventory, struct hold_row *hold,
 
 /* --- Prices -------------------------------------------------------------------------------- */
 
-static struct sale_price sale_price_of(const struct inventory_money *money)
+struct sale_price sale_price_of(const struct inventory_money *money)
 {
     struct sale_price price = {.units = money->units, .nanos = money->nanos};
     memcpy(price.currency, money->currency, sizeof price.currency);
@@ -109,24 +128,31 @@ void sale_hear(struct inventory *inventory, const struct inventory_hold_message 
 
 /* --- Lines --------------------------------------------------------------------------------- */
 
-static void sale_add_line(struct sale_row *sale, struct sale_line line, int64_t quantity)
+void sale_add_line(struct sale_row *sale, struct sale_line line, int64_t quantity)
 {
-    line.quantity = quantity;
-    if (quantity > 0) {
-        sale_line_encode(&sale->lines, &line);
+    if (quantity <= 0) {
+        return;
     }
+    const struct sale_price *cost = &sale_sku_get(sale, line.sku_hash)->cost;
+    if (cost->currency[0] != '\0' &&
+        currency_equal(cost->currency, line.price.currency)) {
+        line.value.flags |= SALE_HAS_COST;
+        line.value.cost_units = cost->units;
+        line.value.cost_nanos = cost->nanos;
+    }
+    line.quantity = quantity;
+    sale_line_encode(&sale->lines, &line);
 }
 
-/* Units that together cost so many minor units. If that does not divide, the last ones cost one more. */
-static void sale_add_value(struct sale_row *sale, struct sale_line line,
-                           const struct price_item *item, int64_t value, int64_t units)
+void sale_add_value(struct sale_row *sale, struct sale_line line, const char *currency,
+                    int64_t minor_unit, wide_money nanos, int64_t units)
 {
-    wide_money nanos = (wide_money)value * item->minor_unit;
-    wide_money step = value >= units && nanos % units != 0 ? item->minor_unit : 1;
+    wide_money step =
+        nanos >= (wide_money)units * minor_unit && nanos % units != 0 ? minor_unit : 1;
     int64_t dearer = (int64_t)(nanos / step % units);
     for (int64_t more = 0; more < 2; more++) {
         const struct inventory_money price =
-            money_of(item->list.currency, (nanos / step / units + more) * step);
+            money_of(currency, (nanos / step / units + more) * step);
         line.price = sale_price_of(&price);
         sale_add_line(sale, line, more ? dearer : units - dearer);
     }
@@ -142,17 +168,16 @@ static void sale_add_quoted(struct sale_row *sale, struct sale_line line,
         int64_t first = price_item_units(&piece.item, start).sold;
         int64_t last = price_item_units(&piece.item, end).sold;
         if (last > first) {
-            sale_add_value(sale, line, &piece.item,
-                           price_piece_value(&piece, piece.use_count, last) -
-                               price_piece_value(&piece, piece.use_count, first),
-                           last - first);
+            const int64_t value = price_piece_value(&piece, piece.use_count, last) -
+                                  price_piece_value(&piece, piece.use_count, first);
+            sale_add_value(sale, line, piece.item.list.currency, piece.item.minor_unit,
+                           (wide_money)value * piece.item.minor_unit, last - first);
         }
     }
 }
 
-/* Units cost what their quote says, and those without one the SKU's list price. */
-static void sale_add_bought(struct sale_row *sale, const struct sale_sku *sku,
-                            struct sale_line line, int64_t to)
+void sale_add_bought(struct sale_row *sale, const struct sale_sku *sku,
+                     struct sale_line line, int64_t to)
 {
     const struct price_units all = {.sold = to};
     struct price_reader reader;
@@ -232,7 +257,8 @@ static bool sale_count_refund(struct sale_row *sale, const struct inventory_hold
                             ? money_share(refund - sku->refund, more[line.action], left)
                             : 0;
         if (report && more[line.action] > 0) {
-            sale_add_value(sale, line, &item, value, more[line.action]);
+            sale_add_value(sale, line, item.list.currency, item.minor_unit,
+                           (wide_money)value * item.minor_unit, more[line.action]);
         }
         sku->refund += value;
         left -= more[line.action];
@@ -240,7 +266,7 @@ static bool sale_count_refund(struct sale_row *sale, const struct inventory_hold
     return true;
 }
 
-/* Counts only grow, so a SKU's later lines, which sum fewer, add nothing. */
+/* Level 3. Counts only grow, so a SKU's later lines, which sum fewer, add nothing. */
 static void sale_count_lines(struct inventory *inventory, struct sale_row *sale,
                              bool report)
 {
@@ -276,11 +302,17 @@ static void sale_count_lines(struct inventory *inventory, struct sale_row *sale,
     arena_close(&arena);
 }
 
+static void sale_update(struct inventory *inventory, struct sale_row *sale, bool report)
+{
+    (state_level_4(inventory) ? sale_follow_details : sale_count_lines)(inventory, sale,
+                                                                        report);
+}
+
 void sale_revive(struct inventory *inventory, struct hold_row *hold, uint8_t bucket)
 {
     struct sale_row *sale = sale_get(inventory, hold);
     sale->bucket = bucket;
-    sale_count_lines(inventory, sale, false);
+    sale_update(inventory, sale, false);
     sale_changed(inventory, sale);
 }
 
@@ -304,7 +336,7 @@ bool sale_report_follows(const struct hold_row *hold)
     if (hold->sale == NULL || !hold_state_sold(hold->state)) {
         return false;
     }
-    bool only_ships = step != NULL;
+    bool only_ships = step != NULL && step->statement.size == 0;
     for (uint32_t i = 0; only_ships && i < step->item_count; i++) {
         only_ships = step->items[i].action == ORDER_SHIP;
     }
@@ -321,7 +353,9 @@ static void sale_follow(struct inventory *inventory, struct sale_row *sale)
         return;
     }
     /* Before the other shards answer, since a split may then move these SKUs away. */
-    bool priced = hold->state == HOLD_STATE_COMMITTED && sale_has_new_units(sale);
+    bool priced = hold->state == HOLD_STATE_COMMITTED &&
+                  !order_details_head(hold->details).one_purchase &&
+                  sale_has_new_units(sale);
     for (uint32_t i = 0; priced && i < hold->line_count; i++) {
         uint64_t sku_hash = hold->lines[i].sku->node.hash;
         const struct inventory_money list = hold->lines[i].remote
@@ -332,7 +366,7 @@ static void sale_follow(struct inventory *inventory, struct sale_row *sale)
         }
     }
     if (hold_state_sold(hold->state) && hold_home_settled(hold)) {
-        sale_count_lines(inventory, sale, true);
+        sale_update(inventory, sale, true);
     }
     if (sale->lines.size > before) {
         sale_send(inventory, sale);
@@ -377,15 +411,23 @@ void sale_acknowledged(struct inventory *inventory,
     }
     size_t left = sale->lines.size;
     reader_init(&reader, buffer_slice(&sale->lines));
+    struct slice next_buyer = {0};
     while (sale_line_next(&reader, &line) && line.version <= message->version) {
         left = reader_left(&reader);
+        next_buyer = sale_line_changes_bucket(&line) ? line.sku_id : next_buyer;
+    }
+    if (left < sale->lines.size || !state_level_4(inventory)) {
+        buffer_close(&sale->buyer);
+    }
+    if (next_buyer.size > 0) {
+        buffer_append_slice(&sale->buyer, next_buyer);
+        sale_send(inventory, sale);
     }
     memmove(sale->lines.data, sale->lines.data + sale->lines.size - left, left);
     sale->lines.size = left;
     if (left == 0) {
         buffer_close(&sale->lines);
     }
-    buffer_close(&sale->buyer);
     inventory->sales.silent_buckets &= ~(UINT64_C(1) << sale->bucket);
     sale_put(inventory, sale);
 }

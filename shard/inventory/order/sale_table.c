@@ -3,7 +3,9 @@
  * The sales of a shard in memory, in the store and on their way to customer shards.
  *
  *     row: version, u8 bucket, zigzag named_ms, bytes buyer, bytes lines, sku...
- *     sku: le64 sku_hash, varint bought, cancelled, returned, price; in version 2, varint refund
+ *     sku: le64 sku_hash, varint bought, cancelled, returned, price; from version 2, varint refund
+ *
+ * Version 3 (feature level 4) adds next_version after the lines, and exchanged, total and cost to a SKU.
  */
 #include <stdlib.h>
 
@@ -16,6 +18,7 @@ enum {
     SALE_SENDS_AWAITED = 2,    /* so a request waits 600 ms at most */
     SALE_ALLOCATION_BYTES = 80,
     SALE_VERSION_REFUNDS = 2,
+    SALE_VERSION_VALUES = 3,
 };
 
 static bool sale_sooner(const struct heap_node *a, const struct heap_node *b)
@@ -136,17 +139,29 @@ WIRE_INLINE void sale_buffer_wire(struct wire *wire, struct buffer *buffer)
     }
 }
 
+static unsigned sale_row_version(const struct sale_row *sale)
+{
+    bool refunds = false, values = sale->next_version != 0;
+    for (uint32_t i = 0; i < sale->sku_count; i++) {
+        const struct sale_sku *sku = &sale->skus[i];
+        refunds = refunds || sku->refund != 0;
+        values = values || sku->exchanged != 0 || sku->total.currency[0] != '\0' ||
+                 sku->cost.currency[0] != '\0';
+    }
+    return values ? SALE_VERSION_VALUES : refunds ? SALE_VERSION_REFUNDS : ROW_VERSION;
+}
+
 WIRE_INLINE void sale_wire(struct wire *wire, struct sale_row *sale)
 {
-    unsigned version = ROW_VERSION;
-    for (uint32_t i = 0; i < sale->sku_count; i++) {
-        version = sale->skus[i].refund != 0 ? SALE_VERSION_REFUNDS : version;
-    }
-    version = wire_version(wire, version, 0, SALE_VERSION_REFUNDS);
+    const unsigned version =
+        wire_version(wire, sale_row_version(sale), 0, SALE_VERSION_VALUES);
     wire_u8(wire, &sale->bucket);
     wire_i64(wire, &sale->named_ms);
     sale_buffer_wire(wire, &sale->buyer);
     sale_buffer_wire(wire, &sale->lines);
+    if (version == SALE_VERSION_VALUES) {
+        wire_u64(wire, &sale->next_version);
+    }
     wire_require(wire, sale->bucket < SALE_BUCKETS &&
                            sale_lines_valid(buffer_slice(&sale->lines)));
     for (uint32_t i = 0; wire_has_tail(wire, i < sale->sku_count); i++) {
@@ -155,8 +170,13 @@ WIRE_INLINE void sale_wire(struct wire *wire, struct sale_row *sale)
         WIRE_SET(wire, sku, sale_sku_get(sale, sku->sku_hash));
         WIRE_EACH(wire, sku->units, SALE_ACTIONS, wire_clipped);
         sale_price_wire(wire, &sku->list);
-        if (version == SALE_VERSION_REFUNDS) {
+        if (version >= SALE_VERSION_REFUNDS) {
             wire_clipped(wire, &sku->refund);
+        }
+        if (version == SALE_VERSION_VALUES) {
+            wire_clipped(wire, &sku->exchanged);
+            sale_price_wire(wire, &sku->total);
+            sale_price_wire(wire, &sku->cost);
         }
     }
 }
@@ -281,6 +301,23 @@ uint64_t sales_due_us(const struct sales *sales)
                          : UINT64_MAX;
 }
 
+/* The lines up to a change of bucket go to the earlier one, and the others wait for its acknowledgement. */
+static void report_stop_at_bucket(struct sale_report *report)
+{
+    const size_t size = report->lines.size;
+    uint64_t last = UINT64_MAX;
+    struct sale_line line;
+    struct reader reader;
+    reader_init(&reader, report->lines);
+    while (sale_line_next(&reader, &line) && line.version <= last) {
+        if (sale_line_changes_bucket(&line)) {
+            report->route = line.sku_hash << SALE_BUCKET_SHIFT;
+            last = line.version;
+        }
+        report->lines.size = size - reader_left(&reader);
+    }
+}
+
 bool inventory_take_sale(struct inventory *inventory, uint64_t now_us,
                          struct sale_report *out)
 {
@@ -295,6 +332,9 @@ bool inventory_take_sale(struct inventory *inventory, uint64_t now_us,
                                 .buyer = buffer_slice(&sale->buyer),
                                 .named_ms = sale->named_ms,
                                 .lines = buffer_slice(&sale->lines)};
+    if (sale->next_version != 0) {
+        report_stop_at_bucket(out);
+    }
     if (sale->sends >= SALE_SENDS_AWAITED) {
         sales->silent_buckets |= UINT64_C(1) << sale->bucket;
     }

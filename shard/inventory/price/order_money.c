@@ -326,6 +326,27 @@ static void line_give_up(struct order_details *details, const struct inventory_h
     out->unpriced = out->unpriced || !line->priced;
 }
 
+/* What a unit without totals was sold for. */
+static struct inventory_money line_unit_price(const struct inventory_hold *hold,
+                                              const struct order_details *details,
+                                              uint32_t line)
+{
+    struct inventory_hold earlier = *hold;
+    struct inventory_money price = details->lines[line].list;
+    struct price_reader reader;
+    struct price_item item;
+    earlier.line_count = line;
+    const int64_t unit = price_units_of(&earlier, hold->lines[line].sku_id).sold;
+    for (prices_open(&reader, hold->prices);
+         prices_next_of(&reader, PRICE_LINE, &item);) {
+        if (slice_equal(item.sku_id, hold->lines[line].sku_id) &&
+            unit >= item.below.sold && unit - item.below.sold < item.quantity) {
+            price = item.offered;
+        }
+    }
+    return price;
+}
+
 /* As many new lines as old ones replace them one by one. Otherwise they share the value by units. */
 static void lines_carry(struct order_details *details, const struct inventory_hold *hold,
                         uint32_t first, const struct outflow *outflow,
@@ -345,7 +366,8 @@ static void lines_carry(struct order_details *details, const struct inventory_ho
         line->quoted_as = from->quoted_as;
         line->quoted_unit = from->quoted_unit;
         line->replaces_return = from->replaces_return || carried->returned;
-        line->list = from->list;
+        line->list =
+            from->priced ? from->list : line_unit_price(hold, details, carried->line);
         if (from->priced || (!paired && outflow->value > 0)) {
             pieces_push(
                 line,
@@ -376,6 +398,7 @@ struct inventory_money order_money_follow(struct order_details *details,
             line->reference =
                 item->kit_role < KIT_ROLE_PART ? item->reference : line->reference;
             line->added = true;
+            details->one_purchase = details->one_purchase && change->even_exchange;
         } else if (item->action == ORDER_CANCEL || order_returns(item->action)) {
             line_give_up(details, after, item, change->even_exchange, &outflow);
         }

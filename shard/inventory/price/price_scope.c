@@ -188,3 +188,28 @@ enum status price_scope_unpack(struct slice bytes, struct arena *arena,
     price_scope_wire(wire, out);
     return wire_finish(wire);
 }
+
+struct inventory_money price_cost_at(const struct inventory_money *cost,
+                                     struct slice list_prices, const char *currency,
+                                     int64_t at_ms)
+{
+    struct price_entry entry, general = {0};
+    struct inventory_money highest = {0};
+    for (struct slice rest = list_prices; price_entry_next(&rest, &entry);) {
+        if (!currency_equal(entry.cost.currency, currency) ||
+            !price_entry_in_effect(&entry, at_ms)) {
+            continue;
+        }
+        if (entry.name.size == 0 && entry.quantity == 1 &&
+            entry.start_ms >= general.start_ms) {
+            general = entry;
+        }
+        if (!money_given(&highest) || money_less(&highest, &entry.cost)) {
+            highest = entry.cost;
+        }
+    }
+    if (money_given(&general.cost)) {
+        return general.cost;
+    }
+    return currency_equal(cost->currency, currency) ? *cost : highest;
+}

@@ -57,6 +57,20 @@ static const struct inventory_sku *sku_lookup(void *context, struct slice sku_id
     return &((struct trade_outbox *)context)->skus[world_number(sku_id)];
 }
 
+/* The first two share a bucket, and the third has the next one, which is mostly on their shard. */
+struct hash128 trade_outbox_buyer(unsigned buyer)
+{
+    static const uint64_t buckets[TRADE_OUTBOX_BUYERS] = {8, 8, 9, 50};
+    return (struct hash128){buckets[buyer] << SALE_BUCKET_SHIFT | (buyer + 1),
+                            hash_mix(buyer + 1)};
+}
+
+static unsigned buyer_of_version(const struct outbox_order *order, uint64_t version)
+{
+    return (unsigned)(hash_mix(order->number * VERSIONS + version / 2) %
+                      TRADE_OUTBOX_BUYERS);
+}
+
 /* The last SKU has one unit, so most of its lines wait. They never ship. */
 static struct order_statement
 version_of(struct trade *trade, const struct outbox_order *order, uint64_t version)
@@ -94,7 +108,16 @@ version_of(struct trade *trade, const struct outbox_order *order, uint64_t versi
         line->refunded = line->paid *
                          (line->units[STATED_CANCELLED] + line->units[STATED_RETURNED]) /
                          (int64_t)quantity;
+        if (sim_percent(&rng, 20)) { /* goodwill, or a fee */
+            line->refunded = (int64_t)rng_below(&rng, (uint64_t)line->paid + 1);
+        }
     }
+    struct buffer buyer = {0};
+    sale_buyer_encode(&buyer,
+                      &(struct sale_buyer){
+                          .actor = trade_outbox_buyer(buyer_of_version(order, version))});
+    statement.buyer = arena_slice(&trade->arena, buffer_slice(&buyer));
+    buffer_close(&buyer);
     return statement;
 }
 
@@ -268,6 +291,22 @@ void trade_outbox_decided(struct trade *trade, const struct trade_call *call,
 }
 
 /* --- The books --------------------------------------------------------------------------- */
+
+int64_t trade_outbox_spend(struct trade *trade, unsigned buyer)
+{
+    int64_t cents = 0;
+    for (unsigned i = 0;
+         trade != NULL && trade->outbox != NULL && i < trade->outbox->count; i++) {
+        const struct outbox_order *order = &trade->outbox->orders[i];
+        if (order->newest > 0 && buyer_of_version(order, order->newest) == buyer) {
+            const struct order_statement newest = version_of(trade, order, order->newest);
+            for (uint32_t k = 0; k < newest.line_count; k++) {
+                cents += newest.lines[k].paid - newest.lines[k].refunded;
+            }
+        }
+    }
+    return cents * CENT_NANOS;
+}
 
 struct outbox_books {
     int64_t gone[LEVELS], committed[LEVELS], waiting[LEVELS];

@@ -70,4 +70,11 @@ void trade_decided(struct trade *trade, const struct sim_operation *operation,
 bool trade_movement(struct trade *trade, const struct inventory_movement *movement);
 void trade_finish(struct trade *trade);
 
+enum {
+    TRADE_OUTBOX_BUYERS = 4,
+};
+struct hash128 trade_outbox_buyer(unsigned buyer);
+/* Charges less refunds of the newest versions, in nanos. `trade` may be NULL. */
+int64_t trade_outbox_spend(struct trade *trade, unsigned buyer);
+
 #endif

@@ -295,6 +295,24 @@ TEST(orders, after_an_erasure_old_orders_name_nobody_and_new_ones_count)
     world_close(&world);
 }
 
+TEST(orders, at_level_4_an_erasure_still_drops_old_orders_a_year_later)
+{
+    struct world world;
+    shop_open(&world);
+    const struct customer_command old = report_of(&world, 1, "", "3b2");
+    world.log_ms += 1000;
+    erase_anna(&world);
+    for (unsigned turn = 0; turn < 2; turn++) {
+        customer_set_feature_level(world.shard, FEATURE_LEVEL_4);
+        world.log_ms += 200 * DAY_MS;
+        (void)deliver(&world, old);
+        reload(&world);
+    }
+    (void)deliver(&world, report_of(&world, 2, "", "6b1"));
+    EXPECT_STRING(events_of(&world, anna()), "b1");
+    world_close(&world);
+}
+
 TEST(orders, a_sub_profile_gets_its_purchase_and_the_corrections)
 {
     struct world world;
