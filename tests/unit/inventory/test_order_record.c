@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Orders that another system states. */
+#include "tests/unit/customer/golden.h"
 #include "tests/unit/inventory/price_shop.h"
 #include "tests/unit/inventory/shop_record.h"
 
@@ -251,4 +252,28 @@ TEST(order_record, any_order_and_repetition_of_versions_gives_the_books_of_the_n
         shop_close(direct);
         shop_close(shop);
     }
+}
+
+RECORD_TEST(statements_and_rows_keep_their_bytes)
+{
+    struct buffer bytes = {0}, buyer = {0};
+    shop_set(shop, "A@L1", 3);
+    shop_price(shop, 'A', 1000, 400);
+    for (uint64_t version = 1; version <= 2; version++) {
+        struct order_statement statement = shop_statement(
+            shop, "1", version,
+            version == 1 ? "A:3@L1 =2000" : "A:3@L1 s2 r1 =2000 B:1@L1 =5");
+        buffer_clear(&buyer);
+        sale_buyer_encode(&buyer,
+                          &(struct sale_buyer){.actor = {hash_mix(version), version}});
+        statement.buyer = buffer_slice(&buyer);
+        encode_bytes(&bytes, order_statement_pack(&statement, &shop->shards.arena));
+        EXPECT_OK(shop_record_as(shop, statement, NO_HOLD));
+    }
+    shards_encode_rows(&shop->shards, &bytes);
+    golden_expect(shop->shards.count == 1 ? "golden/inventory/recorded_order.bin"
+                                          : "golden/inventory/recorded_order_shards.bin",
+                  buffer_slice(&bytes));
+    buffer_close(&bytes);
+    buffer_close(&buyer);
 }

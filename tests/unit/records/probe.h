@@ -28,10 +28,10 @@
     X(ledger_floor, 0x94fd2c01c898ed6b, 0xf07e8b67f6aa6fe5)                              \
     X(ledger, 0xa2742990e84b1f6f, 0xe616a6bb952bf06f)                                    \
     X(hold_events, 0x01d8e667b2e5615f, 0x7cfac6ef1366a112)                               \
-    X(result, 0x3e257fb2db722025, 0x925ef283daf93891)                                    \
+    X(result, 0x3e257fb2db722025, 0xa9f9af9410df52a8)                                    \
     X(request, 0x337c2762e8ac5ad0, 0x7cb7104075d48fe8)                                   \
     X(source, 0x3bc8a5be3e5af834, 0x40943732b5353242)                                    \
-    X(sale, 0xea1c39ab2b1619f7, 0x3edfc8427d31c671)                                      \
+    X(sale, 0xea1c39ab2b1619f7, 0xbaf9dd73fae3e9e9)                                      \
     X(sale_buyer, 0xa3b6e6f645dcc246, 0xad78901f32ff90a6)                                \
     X(sale_lines, 0x7944cef753106a0a, 0x3520d6522b7c1ab5)                                \
     X(kit, 0x901d990695316c2e, 0x669cda09991ce306)                                       \
@@ -41,7 +41,7 @@
     X(page_token, 0x8a337e4979a12088, 0x0b9d349f513c5e1a)                                \
     X(store, 0x5e95d4355ab325aa, 0xc3f45f0794a5d60e)                                     \
     X(profile, 0x019b15fabf799620, 0x4c2e9f2b85e2cbf0)                                   \
-    X(events, 0x836df0a60508012c, 0xe4e955cabee8bf66)                                    \
+    X(events, 0x836df0a60508012c, 0xd3ab4a5170304424)                                    \
     X(mark, 0x31379c18683eb479, 0xd7554ca560cf0387)                                      \
     X(customer_shard, 0x24b345ced3818e7d, 0x1a6ad87b460cad11)                            \
     X(customer_request, 0xe505c1791c4036f0, 0x6d5ea68780a63037)                          \
