@@ -254,9 +254,29 @@ TEST(order_record, any_order_and_repetition_of_versions_gives_the_books_of_the_n
     }
 }
 
-RECORD_TEST(statements_and_rows_keep_their_bytes)
+static struct buffer reports;
+
+static void acknowledge(struct shards *shards, const struct sale_report *report)
+{
+    struct sale_line line = {0};
+    struct reader reader;
+    encode_be64(&reports, report->route);
+    encode_bytes(&reports, report->buyer);
+    encode_bytes(&reports, report->lines);
+    for (reader_init(&reader, report->lines); sale_line_next(&reader, &line);) {
+    }
+    shards_post(shards, &(struct inventory_command){
+                            .kind = INVENTORY_SALE_ACK,
+                            .identity.anchor = report->hold_id.high,
+                            .hold_message = {
+                                .hold_id = {report->hold_id.high, report->hold_id.low},
+                                .version = line.version}});
+}
+
+RECORD_TEST(statements_reports_and_rows_keep_their_bytes)
 {
     struct buffer bytes = {0}, buyer = {0};
+    shop->shards.on_sale = acknowledge;
     shop_set(shop, "A@L1", 3);
     shop_price(shop, 'A', 1000, 400);
     for (uint64_t version = 1; version <= 2; version++) {
@@ -270,6 +290,8 @@ RECORD_TEST(statements_and_rows_keep_their_bytes)
         encode_bytes(&bytes, order_statement_pack(&statement, &shop->shards.arena));
         EXPECT_OK(shop_record_as(shop, statement, NO_HOLD));
     }
+    encode_bytes(&bytes, buffer_slice(&reports));
+    buffer_close(&reports);
     shards_encode_rows(&shop->shards, &bytes);
     golden_expect(shop->shards.count == 1 ? "golden/inventory/recorded_order.bin"
                                           : "golden/inventory/recorded_order_shards.bin",
