@@ -167,7 +167,8 @@ uint64_t privacy_feed_digest(const struct privacy_feed *feed)
 static void privacy_drop_oldest(struct privacy_feed *feed, uint64_t b)
 {
     struct privacy_bucket *bucket = &feed->buckets[b];
-    struct privacy_entry *entry = privacy_entry_of(list_pop(&bucket->entries));
+    struct privacy_entry *entry = privacy_entry_of(bucket->entries.next);
+    list_remove(&entry->link);
     bucket->count--;
     bucket->floor = entry->change.index + 1;
     privacy_stage(feed, b, entry, false);

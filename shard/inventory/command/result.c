@@ -91,7 +91,9 @@ bool result_status(uint8_t code, enum status *out_status)
 
 bool result_has_count(struct slice result)
 {
-    return result.size > 2 && (result.data[1] & RESULT_MORE) != 0 &&
+    /* Tombstones and marks share the window, and begin with 0. */
+    return result.size > 2 && result.data[0] != 0 &&
+           (result.data[1] & RESULT_MORE) != 0 &&
            (result.data[2] << 8 & (RESULT_COUNT | RESULT_PRODUCT)) == RESULT_COUNT;
 }
 

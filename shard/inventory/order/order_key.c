@@ -42,8 +42,7 @@ static bool binding_recent(const struct inventory *inventory,
     const struct request_record *record =
         requests_find(inventory, requests_tombstone_id(key, ORDER_KEY_MARK));
     if (record != NULL) {
-        binding_wire(WIRE_READER(slice_of(record->result, record->result_size), NULL),
-                     out);
+        binding_wire(WIRE_READER(order_mark_value(record), NULL), out);
     }
     return record != NULL;
 }
@@ -115,5 +114,16 @@ void order_mark(struct inventory *inventory, struct inventory_hold_id id, uint64
                                                     requests_tombstone_id(id, mark),
                                                 .fingerprint = mark,
                                                 .request_ms = inventory->log_ms};
-    requests_remember(inventory, &identity, value);
+    struct buffer bytes = {0};
+    buffer_append(&bytes, "", 1); /* no outcome begins with 0 */
+    buffer_append_slice(&bytes, value);
+    requests_remember(inventory, &identity, buffer_slice(&bytes));
+    buffer_close(&bytes);
+}
+
+struct slice order_mark_value(const struct request_record *record)
+{
+    return record != NULL && record->result_size > 0
+               ? slice_of(record->result + 1, record->result_size - 1)
+               : slice_of(NULL, 0);
 }

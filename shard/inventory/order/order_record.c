@@ -158,8 +158,9 @@ static bool record_replayed(const struct inventory *inventory,
         statement->restored
             ? requests_find(inventory, requests_tombstone_id(hold->id, RESTORE_MARK))
             : NULL;
-    return mark != NULL && mark->result_size == sizeof(uint64_t) &&
-           load_be64(mark->result) >= statement->replay_step;
+    const struct slice step = order_mark_value(mark);
+    return step.size == sizeof(uint64_t) &&
+           load_be64(step.data) >= statement->replay_step;
 }
 
 static enum status record_verdict(const struct hold_row *hold)

@@ -299,3 +299,15 @@ RECORD_TEST(statements_reports_and_rows_keep_their_bytes)
     buffer_close(&bytes);
     buffer_close(&buyer);
 }
+
+RECORD_TEST(numbers_that_were_just_bound_survive_splits)
+{
+    shop_set(shop, "A@L1", 100);
+    for (int turn = 0; turn < 2; turn++) {
+        for (char number = '0'; number < '0' + 64; number++) {
+            (void)shop_record(shop, (char[]){number, '\0'}, 1, "A:1");
+        }
+        shards_split_at(&shop->shards, UINT64_MAX - (UINT64_MAX >> (4 + turn)));
+    }
+    EXPECT_LEVEL("A@L1", "100/0/64");
+}
