@@ -2,7 +2,7 @@
 """The cases of recorded.sh whose orders begin in Souk."""
 from nodes import given, lines, once, refusal, run
 from prices import Cluster, apply, quote
-from recorded import ago, amount, euros, events, sell, spend
+from recorded import ago, amount, euros, events, line, sell, spend, state
 
 
 def buy(cluster, who, skus, totals=True, **fields):
@@ -108,8 +108,26 @@ def the_margin_has_the_cost_of_the_day(cluster):
 def reordered_lines_with_references_get_the_first_hold(cluster):
     asked, request = [{**each, "reference": f"r{i}"} for i, each in enumerate(lines(["M", "M", "L", "TV"]))], once()
     holds = [cluster.CreateHold(lines=asked[turn:] + asked[:turn], **request).hold for turn in range(4)]
-    assert {(each.hold_id, *(line.reference for line in each.lines)) for each in holds} == {
+    assert {(each.hold_id, *(held.reference for held in each.lines)) for each in holds} == {
         (holds[0].hold_id, "r0", "r1", "r2", "r3")}
+
+
+def resent_units_keep_the_value_of_their_sku(cluster):
+    order = buy(cluster, "rex", ["TV", "MAT", "MAT"])
+    cluster.FulfilHold(hold_id=order)
+    cluster.ReturnHold(hold_id=order, lines=lines(["TV", "MAT", "MAT"]), exchange=lines(["MAT", "TV", "MUG"]), even_exchange=True)
+    assert [amount(cluster.CancelHold(hold_id=order, lines=lines([sku])).refund) for sku in ("MAT", "MUG", "TV")] == [10, 10, 400]
+
+
+def a_kit_comes_back_whole(cluster):
+    order = buy(cluster, "kim", ["OFFICE"])
+    cluster.FulfilHold(hold_id=order)
+    cluster.ReturnHold(hold_id=order, lines=lines(["MAT"]), exchange=lines(["MAT"]), even_exchange=True)
+    cluster.FulfilHold(hold_id=order)
+    assert (amount(cluster.ReturnHold(hold_id=order, lines=lines(["OFFICE"])).refund), spend(cluster, "kim")) == (80, 0)
+    order = state(cluster, "kits", 1, [line("OFFICE", 2, shipped=2, total=euros(160))]).order.hold_id
+    refunds = [amount(cluster.ReturnHold(hold_id=order, lines=lines([sku])).refund) for sku in ("DESK", "OFFICE", "OFFICE")]
+    assert refunds == [48, 80, 32], refunds
 
 
 def main():
@@ -124,6 +142,8 @@ def main():
     run(an_edit_keeps_the_market, cluster)
     run(a_gift_has_its_share_of_the_total, cluster)
     run(the_margin_has_the_cost_of_the_day, cluster)
+    run(resent_units_keep_the_value_of_their_sku, cluster)
+    run(a_kit_comes_back_whole, cluster)
     run(reordered_lines_with_references_get_the_first_hold, cluster)
 
 

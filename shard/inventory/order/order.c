@@ -213,12 +213,29 @@ static int64_t order_part_units(const struct order_step *step,
                 returns ? rooms[i].returnable : (wide)rooms[i].ready + rooms[i].waiting;
         }
     }
-    if (part->action != ORDER_MOVE) {
+    /* From feature level 4 on, a kit comes back as complete as it can. */
+    if (part->action != ORDER_MOVE && !(returns && step->details != NULL)) {
         have -= (returns ? rooms[kit].returnable
                          : (wide)rooms[kit].ready + rooms[kit].waiting) *
                 group->per_kit;
     }
     return have < 0 ? 0 : level_clip(have < whole ? have : whole);
+}
+
+/* Up to so many units that have replaced a part come back in its place. */
+static void order_return_replacements(struct order_step *step, struct order_room *rooms,
+                                      struct inventory_order_item part, uint32_t line,
+                                      int64_t units, struct inventory_outcome *out)
+{
+    for (uint32_t i = line + 1; i < step->hold->line_count; i++) {
+        part.quantity = units < rooms[i].returnable ? units : rooms[i].returnable;
+        if (part.quantity > 0 && step->hold->lines[i].kit_role == KIT_ROLE_NONE &&
+            step->details->lines[i].id == step->details->lines[line].id) {
+            rooms[i].returnable -= part.quantity;
+            units -= part.quantity;
+            (void)order_put(step, &part, i, out);
+        }
+    }
 }
 
 static bool order_deal_kit(struct order_step *step, struct order_room *rooms,
@@ -253,6 +270,11 @@ static bool order_deal_kit(struct order_step *step, struct order_room *rooms,
         }
         if (left > 0) {
             return order_exceeds(part.asked, units, units - left, out);
+        }
+        if (step->details != NULL && order_returns(part.action)) {
+            order_return_replacements(
+                step, rooms, part, group.first,
+                level_clip((wide)rooms[kit].dealt * group.per_kit - units), out);
         }
     }
     return true;

@@ -287,10 +287,12 @@ static void line_continue(struct line_details *from, struct line_details *to,
     }
 }
 
-/* What one line of the request gives up in an even exchange. */
+/* What an even exchange gives up of one SKU. */
 struct carried {
-    uint32_t asked;
     uint32_t line;
+    uint32_t
+        counted; /* the line whose SKU counts the units: itself, or a kit's first part */
+    int64_t units;
     int64_t value;
     bool returned;
 };
@@ -301,6 +303,11 @@ struct outflow {
     int64_t value;
     bool unpriced;
 };
+
+static bool lines_same_sku(const struct inventory_hold *hold, uint32_t a, uint32_t b)
+{
+    return slice_equal(hold->lines[a].sku_id, hold->lines[b].sku_id);
+}
 
 static void line_give_up(struct order_details *details, const struct inventory_hold *hold,
                          const struct inventory_order_item *item, bool exchanges,
@@ -314,14 +321,26 @@ static void line_give_up(struct order_details *details, const struct inventory_h
         exchanges ? item->quantity : value;
     line->lost += item->action == ORDER_RETURN_LOST ? item->quantity : 0;
     line->damaged += item->action == ORDER_RETURN_DAMAGED ? item->quantity : 0;
-    if (out->count == 0 || out->lines[out->count - 1].asked != asked) {
-        const bool whole_kit = role >= KIT_ROLE_PART && asked != item->asked;
-        out->lines[out->count++] = (struct carried){
-            .asked = asked,
-            .line = whole_kit ? role - (uint32_t)KIT_ROLE_PART : item->line,
-            .returned = order_returns(item->action)};
+    const uint32_t whole = role >= KIT_ROLE_PART && asked != item->asked
+                               ? role - (uint32_t)KIT_ROLE_PART
+                               : item->line;
+    struct carried *carried = out->lines;
+    while (carried < out->lines + out->count &&
+           !lines_same_sku(hold, carried->line, whole)) {
+        carried++;
     }
-    out->lines[out->count - 1].value += value;
+    if (carried == out->lines + out->count) {
+        out->lines[out->count++] =
+            (struct carried){.line = whole,
+                             .counted = item->line,
+                             .returned = order_returns(item->action)};
+    }
+    if (lines_same_sku(hold, carried->counted, item->line)) {
+        const int64_t units = money_share(hold->lines[whole].granted, item->quantity,
+                                          hold->lines[item->line].granted);
+        carried->units += units > 0 ? units : 1;
+    }
+    carried->value += value;
     out->value += value;
     out->unpriced = out->unpriced || !line->priced;
 }
@@ -347,32 +366,85 @@ static struct inventory_money line_unit_price(const struct inventory_hold *hold,
     return price;
 }
 
-/* As many new lines as old ones replace them one by one. Otherwise they share the value by units. */
-static void lines_carry(struct order_details *details, const struct inventory_hold *hold,
-                        uint32_t first, const struct outflow *outflow,
-                        struct arena *arena)
+/* A new line of an even exchange. */
+struct replacement {
+    const struct carried *of;
+    int64_t wanting; /* units that have no value yet */
+    int64_t value;
+};
+
+/* The lines that are left replace the SKUs that are left one by one, if they are as many. Otherwise they share the value by units. */
+static void replacements_share(struct replacement *lines, uint32_t count,
+                               const struct outflow *outflow)
 {
-    struct money_split split = {.amount = outflow->value};
-    uint32_t end = first;
-    for (; end < hold->line_count && hold->lines[end].kit_role < KIT_ROLE_PART; end++) {
-        split.weight += hold->lines[end].granted;
+    const struct carried *next = outflow->lines;
+    struct money_split split = {0};
+    uint32_t wanting = 0, left = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        split.weight += lines[i].wanting;
+        wanting += lines[i].wanting > 0;
     }
-    const bool paired = end - first == outflow->count;
-    for (uint32_t i = first; i < end; i++) {
-        const struct carried *carried = &outflow->lines[paired ? i - first : 0];
-        const struct line_details *from = &details->lines[carried->line];
-        struct line_details *line = &details->lines[i];
-        const int64_t units = hold->lines[i].granted;
+    for (uint32_t i = outflow->count; i-- > 0;) {
+        split.amount += outflow->lines[i].value;
+        left += outflow->lines[i].units > 0;
+        next = outflow->lines[i].units > 0 ? &outflow->lines[i] : next;
+    }
+    lines[0].value += wanting == 0 ? split.amount : 0;
+    for (struct replacement *line = lines; line < lines + count; line++) {
+        if (line->wanting == 0) {
+            continue;
+        }
+        while (wanting == left && next->units == 0) {
+            next++;
+        }
+        line->of = line->of != NULL ? line->of : next;
+        line->value +=
+            wanting == left ? next++->value : money_split_take(&split, line->wanting);
+    }
+}
+
+/* Units first replace those of their own SKU. */
+static void lines_carry(struct order_details *details, const struct inventory_hold *hold,
+                        uint32_t first, struct outflow *outflow, struct arena *arena)
+{
+    struct replacement *lines =
+        arena_zalloc(arena, (hold->line_count - first + 1) * sizeof *lines);
+    uint32_t count = 0;
+    for (; first + count < hold->line_count &&
+           hold->lines[first + count].kit_role < KIT_ROLE_PART;
+         count++) {
+        struct replacement *line = &lines[count];
+        line->wanting = hold->lines[first + count].granted;
+        for (struct carried *old = outflow->lines; old < outflow->lines + outflow->count;
+             old++) {
+            const int64_t units = fewer(old->units, line->wanting);
+            if (units > 0 && lines_same_sku(hold, old->line, first + count)) {
+                *line = (struct replacement){old, line->wanting - units,
+                                             money_share(old->value, units, old->units)};
+                old->units -= units;
+                old->value -= line->value;
+            }
+        }
+    }
+    replacements_share(lines, count, outflow);
+    for (uint32_t i = 0; i < count && lines[i].of != NULL; i++) {
+        const struct carried *old = lines[i].of;
+        const struct line_details *from = &details->lines[old->line];
+        struct line_details *line = &details->lines[first + i];
         line->quoted_as = from->quoted_as;
         line->quoted_unit = from->quoted_unit;
-        line->replaces_return = from->replaces_return || carried->returned;
+        line->replaces_return = from->replaces_return || old->returned;
         line->list =
-            from->priced ? from->list : line_unit_price(hold, details, carried->line);
-        if (from->priced || (!paired && outflow->value > 0)) {
+            from->priced ? from->list : line_unit_price(hold, details, old->line);
+        /* By this id, a part that is sent again comes back with its kit. */
+        if (from->id > 0 && from->id <= first &&
+            hold->lines[from->id - 1].kit_role >= KIT_ROLE_PART) {
+            line->id = from->id;
+        }
+        if (from->priced || lines[i].value > 0) {
             pieces_push(
                 line,
-                (struct value_piece){units, paired ? carried->value
-                                                   : money_split_take(&split, units)},
+                (struct value_piece){hold->lines[first + i].granted, lines[i].value},
                 arena);
         }
     }
