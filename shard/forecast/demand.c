@@ -142,7 +142,9 @@ static void demand_date_availability(struct demand *demand)
             if (available < fmin(demand->available, 0)) {
                 return;
             }
-            if (pass == 1 && day->last_ms != 0) {
+            /* The stock is unknown for past orders that the level's first count includes. */
+            const bool unknown = day->gain == 0 && day->last_ms < demand->previous_ms;
+            if (pass == 1 && day->last_ms != 0 && !unknown) {
                 day->ends_stocked = available > 0;
                 day->ran_out |= available <= 0;
             }

@@ -177,6 +177,15 @@ def old_orders_fire_no_trigger_and_revive_no_buyer(cluster):
     apply(cluster)
 
 
+def past_orders_are_demand_and_no_stock_out(cluster):
+    sell(cluster, "STEADY", 10, 50)
+    for day in range(1, 21):
+        placed = ago(day * DAY + 1)
+        state(cluster, f"day-{day}", 1, [line("STEADY", 2, shipped=2)], order_time=placed, update_time=placed)
+    [forecast] = cluster.ForecastStock(sku_id="STEADY").forecasts
+    assert forecast.ran_out_days == 0 and abs(forecast.daily_demand - 2) < 0.3, forecast
+
+
 def main():
     cluster = Cluster(given())
     stock_up(cluster)
@@ -188,6 +197,7 @@ def main():
     run(spend_and_report_are_charges_less_refunds, cluster)
     run(an_order_follows_its_buyer_and_its_day, cluster)
     run(old_orders_fire_no_trigger_and_revive_no_buyer, cluster)
+    run(past_orders_are_demand_and_no_stock_out, cluster)
     run(versions_arrive_in_any_order_during_a_split, cluster)
 
 
