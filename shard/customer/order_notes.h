@@ -15,7 +15,8 @@ enum {
     ORDER_NOTES_BYTES_MAX = 16 * 1024,
 };
 
-/* An event of the shop, or, if `reported`, a correction by the order. */
+/* An event of the shop, or, if `reported`, a correction by the order. A `reported` purchase says that the
+ * order's own events were imported from another cluster, and its sku_hash is the hash of their actor. */
 struct order_note {
     enum customer_event_kind kind;
     bool reported;

@@ -117,7 +117,7 @@ static void order_undo_events(struct customer_shard *shard, struct order_row *ro
     reader_init(&reader, row->notes);
     for (unsigned number = 1; order_note_next(&reader, &note); number++) {
         char id[CUSTOMER_EVENT_ID_BYTES_MAX + 1];
-        if (note.kind != CUSTOMER_EVENT_PURCHASE) {
+        if (note.kind != CUSTOMER_EVENT_PURCHASE || note.reported) {
             order_note_encode(kept, &note);
             continue;
         }
@@ -230,8 +230,9 @@ static void order_store_line(struct customer_shard *shard, struct order_row *row
     if (customer_event_undoes_purchase(event.kind)) {
         event.quantity = order_correct(shard, row, &event);
     }
-    if (event.quantity == 0 &&
-        line->value.flags & SALE_HAS_TOTAL) { /* the shop's event had only the units */
+    /* If the shop's event had the units, the amount is left. */
+    if ((event.quantity == 0 || line->action == SALE_ADJUSTED) &&
+        line->value.flags & SALE_HAS_TOTAL) {
         event.kind = CUSTOMER_EVENT_ADJUSTMENT;
         event.quantity = 1;
         event.price.units = line->value.total_units;
@@ -322,6 +323,39 @@ static struct order_row *order_rename(struct customer_shard *shard,
     return row;
 }
 
+static bool order_was_imported(const struct order_row *row, struct hash128 actor)
+{
+    return order_notes_balance(row->notes, CUSTOMER_EVENT_PURCHASE, actor.high).reported;
+}
+
+/* The imported events stand for the lines of the first version, which add only their costs. */
+static struct order_row *order_adopt_imported(struct customer_shard *shard,
+                                              const struct sale_report *report,
+                                              const struct sale_buyer *buyer,
+                                              struct order_row *row)
+{
+    const struct hash128 actor =
+        row->actor->id.high == buyer->actor.high ? row->actor->id : buyer->actor;
+    const struct order_place place = row->place;
+    struct sale_line line;
+    struct reader lines;
+    order_delete(shard->orders, row);
+    row = order_add(shard->orders, place, actor);
+    order_name(shard->orders, row, buyer->sealed_id);
+    reader_init(&lines, report->lines);
+    for (unsigned number = 1;
+         sale_line_next(&lines, &line) && (number == 1 || line.version == row->version);
+         number++) {
+        row->version = line.version;
+        if ((line.value.flags & ~SALE_DATED) == (SALE_HAS_TOTAL | SALE_HAS_COST)) {
+            line.action = SALE_ADJUSTED;
+            order_store_line(shard, row, NULL, &line, number);
+        }
+    }
+    order_put(shard->orders, row, shard->log_ms);
+    return row;
+}
+
 static void orders_acknowledge(struct customer_shard *shard, struct order_ack ack)
 {
     struct orders *orders = shard->orders;
@@ -351,6 +385,8 @@ enum status orders_apply(struct customer_shard *shard, const struct sale_report 
     bool first_report = row == NULL || row->version == 0;
     if (first_report && !named) {
         row = NULL;
+    } else if (first_report && row != NULL && order_was_imported(row, buyer.actor)) {
+        row = order_adopt_imported(shard, report, &buyer, row);
     } else if (first_report && (row == NULL || !(row->by_events || row->detached))) {
         row =
             order_open(shard, report, &buyer,
@@ -446,6 +482,16 @@ void orders_note_event(struct customer_shard *shard, const struct customer_event
         const struct order_place place = {event->occurred_ms > 0 ? event->occurred_ms : 1,
                                           event->hold_id};
         row = order_add(shard->orders, place, event->customer);
+    }
+    if (purchase && shard->feature_level >= FEATURE_LEVEL_4 &&
+        customer_event_author(event) == CUSTOMER_AUTHOR_ORDER &&
+        !order_was_imported(row, event->customer) &&
+        row->notes.size < ORDER_NOTES_BYTES_MAX) {
+        order_note(shard, row,
+                   &(const struct order_note){.kind = event->kind,
+                                              .reported = true,
+                                              .sku_hash = event->customer.high});
+        order_put(shard->orders, row, shard->log_ms);
     }
     if (row == NULL || !persona_same(row->actor->id, event->customer) ||
         (purchase && row->by_events)) {

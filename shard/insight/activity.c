@@ -19,6 +19,9 @@ static int activity_by_time(const void *left, const void *right)
     if (a->at_ms != b->at_ms) {
         return a->at_ms < b->at_ms ? -1 : 1;
     }
+    if (a->imported != b->imported) {
+        return a->imported - 1 < b->imported - 1 ? -1 : 1; /* 0 is last */
+    }
     return a->order < b->order ? -1 : a->order > b->order;
 }
 
@@ -38,6 +41,17 @@ static void activity_sort(struct activity_event *events, size_t count)
     }
 }
 
+/* The id ends in ":version:number". */
+static uint64_t activity_place_in_order(struct slice id)
+{
+    uint64_t version = 0, number = 0;
+    for (size_t i = 0; i < id.size; i++) {
+        version = id.data[i] == ':' ? number : version;
+        number = id.data[i] == ':' ? 0 : number * 10 + (id.data[i] & 0xf);
+    }
+    return (version << 16) + number;
+}
+
 struct activity_event activity_event_of(const struct customer_event *event,
                                         uint32_t order)
 {
@@ -54,6 +68,9 @@ struct activity_event activity_event_of(const struct customer_event *event,
         .hold = event->hold_id.low,
         .origin = event->origin,
         .author = (uint8_t)author,
+        .imported = author == CUSTOMER_AUTHOR_ORDER && event->line != 0
+                        ? activity_place_in_order(event->event_id)
+                        : 0,
         .value = author == CUSTOMER_AUTHOR_ORDER && event->detail.size > 0
                      ? sale_value_parse(event->detail)
                      : (struct sale_value){0},
@@ -222,7 +239,7 @@ static void activity_undo_orders(struct activity_event *events, size_t count)
 struct stated_total {
     struct sale_value value; /* of the event that was recorded last */
     struct customer_money price;
-    uint32_t order;
+    uint64_t order;
     wide_nanos kept, amount; /* of the purchases that stand */
     size_t last;             /* 1 + the last of those or, without any, of all */
 };
@@ -254,6 +271,8 @@ static void activity_apply_totals(struct activity_event *events, size_t count)
     sku_places_init(&places, count);
     for (size_t turn = 0; turn < 2 * count; turn++) {
         struct activity_event *event = &events[turn % count];
+        const uint64_t order =
+            event->imported != 0 ? event->imported : (UINT64_C(1) << 63) + event->order;
         const bool purchase = event->kind == CUSTOMER_EVENT_PURCHASE;
         if (event->hold == 0) {
             continue;
@@ -261,10 +280,10 @@ static void activity_apply_totals(struct activity_event *events, size_t count)
         struct stated_total *stated =
             &totals[sku_places_add(&places, event->sku_hash ^ event->hold)];
         if (turn < count && event->author == CUSTOMER_AUTHOR_ORDER &&
-            event->order >= stated->order) {
+            order >= stated->order) {
             stated->value = event->value;
             stated->price = event->price;
-            stated->order = event->order;
+            stated->order = order;
         }
         if (turn < count && purchase) {
             stated->last =

@@ -121,3 +121,30 @@ TEST(activity, a_cart_counts_units)
         EXPECT_EQ(left, cases[c].left);
     }
 }
+
+TEST(activity, an_order_settles_alike_when_a_file_lists_it_backwards)
+{
+    static const struct {
+        const char *id, *detail;
+        enum customer_event_kind kind;
+    } rows[] = {
+        {"order:af:10:1", "kept=2 total=49.01", CUSTOMER_EVENT_PURCHASE},
+        {"order:af:9:2", "kept=0 total=0.00", CUSTOMER_EVENT_CANCEL},
+        {"order:af:9:1", "kept=2 total=50.00 cost=1.00", CUSTOMER_EVENT_PURCHASE}};
+    struct activity_event settled[3];
+    struct customer_money total = {0};
+    for (uint32_t i = 0; i < 3; i++) {
+        settled[i] = activity_event_of(
+            &(struct customer_event){.event_id = slice_from_string(rows[i].id),
+                                     .detail = slice_from_string(rows[i].detail),
+                                     .kind = rows[i].kind,
+                                     .quantity = 2,
+                                     .price = {"EUR", 25, 0},
+                                     .hold_id = {1, 1},
+                                     .line = i + 1},
+            i);
+    }
+    activity_settle(settled, 3);
+    EXPECT(activity_next_spend(settled, 3, &total));
+    EXPECT_EQ(total.units * 100 + total.nanos / 10000000, 4901);
+}
