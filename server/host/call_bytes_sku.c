@@ -125,6 +125,10 @@ static void wire_hold(struct wire *wire, struct inventory_hold *hold)
     if (wire_bool_extended(wire, &hold->unsettled, hold_has_money(hold))) {
         hold_money_wire(wire, hold);
     }
+    if (hold->details.size > 0) {
+        wire_bool(wire, &hold->has_buyer);
+        WIRE_BOUNDED(wire, hold->buyer_bucket, SALE_BUCKETS - 1);
+    }
 }
 
 static void wire_position(struct wire *wire, struct ledger_position *position)

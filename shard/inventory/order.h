@@ -353,6 +353,7 @@ void order_bind(struct inventory *inventory, const struct inventory_order_bind *
 /* Leaves a value in the idempotency window, under requests_tombstone_id(id, mark). */
 void order_mark(struct inventory *inventory, struct inventory_hold_id id, uint64_t mark,
                 struct slice value);
+struct request_record;
 /* Empty if `record` is NULL. */
 struct slice order_mark_value(const struct request_record *record);
 /* order_items_check for facts. It gives the items of new lines their locations. */

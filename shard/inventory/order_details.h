@@ -43,7 +43,8 @@ struct line_details {
         exchanged; /* of the cancelled and returned units, those whose value another line carries */
     int64_t lost; /* of the returned units, as is the next */
     int64_t damaged;
-    int64_t ship_ms; /* as last recorded; 0: unknown */
+    struct inventory_trace trace; /* of the shipped units, as last recorded */
+    int64_t ship_ms;              /* as last recorded; 0: unknown */
     int64_t return_ms;
 };
 

@@ -34,7 +34,8 @@ struct stated_line {
     struct slice sku_id;
     struct slice location_id; /* empty: where the line is, or where the shard picks */
     int64_t units[STATED_COUNT_COUNT];
-    int64_t ship_ms; /* 0: the statement's update_ms */
+    int64_t exchanged; /* as in line_details */
+    int64_t ship_ms;   /* 0: the statement's update_ms */
     int64_t return_ms;
     struct inventory_trace trace; /* of the shipped units */
     bool priced;
@@ -64,13 +65,13 @@ struct order_statement {
     bool absent;         /* the read found no hold */
     struct stated_line *lines;
     uint32_t line_count;
+    struct slice prices; /* for an order that has none, or is restored */
     /* An order from the journal also brings what its checkout gave it. */
     bool restored;
     bool allow_backorder;
     bool allow_preorder;
     uint64_t replay_step; /* orders its states, which may all have one version */
     struct slice owner;
-    struct slice prices;
     struct slice details; /* as the order had them; a line's are at its `asked` */
 };
 

@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from buyers import SKU_TABLE, pages, split, timeline
 from nodes import SKUS, given, lines, refusal, run, until
-from prices import Cluster, apply, stock_up
+from prices import Cluster, apply, quote, stock_up
 
 DAY = 86400
 
@@ -161,6 +161,9 @@ def an_order_follows_its_buyer_and_its_day(cluster):
     insights = cluster.GetInsights(customer_id="c11").insights
     assert (insights.purchase_days, insights.purchases.last_time.seconds) == (1, placed["seconds"])
     assert spend(cluster, "c11") == 15
+    for who, day, fields in ("c11", placed, []), ("c3", ago(0), ["order_time", "buyer"]):
+        compared = state(cluster, "moving", 13, stated, {"compare_only": True}, buyer={"customer_id": who}, order_time=day)
+        assert [each.field for each in compared.differences] == fields
 
 
 def old_orders_fire_no_trigger_and_revive_no_buyer(cluster):
@@ -186,6 +189,54 @@ def past_orders_are_demand_and_no_stock_out(cluster):
     assert forecast.ran_out_days == 0 and abs(forecast.daily_demand - 2) < 0.3, forecast
 
 
+def a_late_hold_passes_on_its_promotion(cluster):
+    for first, second in (1, 2), (2, 1):
+        apply(cluster, promotions=[{"name": f"once{first}", "percent": "10", "limit_total": 1}])
+        token = quote(cluster, ["S3"]).quote_token
+        held = cluster.CreateHold(lines=lines(["S3"]), quote_token=token).hold.hold_id
+        state(cluster, f"code-{first}", first, [line("S3")])
+        state(cluster, f"code-{first}", second, [line("S3")], hold_id=held)
+        assert refusal(cluster.CreateHold, lines=lines(["S3"]), quote_token=token) == "FAILED_PRECONDITION"
+    apply(cluster)
+
+
+def a_line_without_a_location_takes_stock_from_several(cluster):
+    sell(cluster, "SPREAD", 10, 2)
+    for location in "b", "c":
+        cluster.UpsertLocation(location={"location_id": location})
+        cluster.SetStock(sku_id="SPREAD", location_id=location, on_hand=2)
+    stated = [line("SPREAD", 7, total=euros(10))]
+    assert state(cluster, "spread", 1, stated).backordered == 1
+    assert not state(cluster, "spread", 1, stated, {"compare_only": True}).differences
+
+
+def a_fee_is_not_refunded_by_the_next_return(cluster):
+    for number, fields in enumerate(({"total": euros(100), "refund": euros(40)}, {"total": euros(50), "exchanged": 1})):
+        order = state(cluster, f"fee-{number}", 1, [line("S4", 2, shipped=2, returned=1, **fields)]).order
+        assert amount(cluster.ReturnHold(hold_id=order.hold_id, lines=lines(["S4"])).refund) == 50
+
+
+def a_later_version_corrects_the_lot(cluster):
+    cluster.UpsertSku(sku={"sku_id": "MILK", "lot_tracking": "LOT_TRACKING_LOTS"})
+    for lot in "L1", "L2":
+        cluster.AdjustStock(adjustment={"sku_id": "MILK", "location_id": "a", "quantity": 5, "lot": lot})
+    for version, (lot, left) in enumerate((("", [3, 5]), ("L2", [5, 3]), ("", [5, 3]), ("L1", [3, 5])), 1):
+        state(cluster, "milk", version, [line("MILK", 2, shipped=2, lot=lot)])
+        assert [each.on_hand for each in cluster.ListLots(sku_id="MILK").lots] == left, version
+
+
+def the_events_of_a_copied_order_count_once(cluster):
+    for version, fields in enumerate(({"cancelled": 2}, {"cancelled": 1, "refund": euros(1)}), 1):
+        stated = [line("COAT", 2, total=euros(50), **fields)]
+        state(cluster, "original", version, stated, buyer={"customer_id": "ori"})
+    copies, hold_id = events(cluster, "ori")[::-1], "0123456789abcdef-0123456789abcdef"
+    for event in copies:
+        event.customer_id, event.hold_id = "copy", hold_id
+    assert cluster.RecordEvents(events=copies).stored == 3
+    state(cluster, "copy", 1, stated, buyer={"customer_id": "copy"}, hold_id=hold_id)
+    assert spend(cluster, "copy") == 49
+
+
 def main():
     cluster = Cluster(given())
     stock_up(cluster)
@@ -198,6 +249,11 @@ def main():
     run(an_order_follows_its_buyer_and_its_day, cluster)
     run(old_orders_fire_no_trigger_and_revive_no_buyer, cluster)
     run(past_orders_are_demand_and_no_stock_out, cluster)
+    run(a_late_hold_passes_on_its_promotion, cluster)
+    run(a_line_without_a_location_takes_stock_from_several, cluster)
+    run(a_fee_is_not_refunded_by_the_next_return, cluster)
+    run(a_later_version_corrects_the_lot, cluster)
+    run(the_events_of_a_copied_order_count_once, cluster)
     run(versions_arrive_in_any_order_during_a_split, cluster)
 
 

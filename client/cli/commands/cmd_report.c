@@ -278,7 +278,8 @@ static void print_report(struct cli *cli, const json_t *report, bool brands)
     }
     if (json_is_object(json_object_get(json_array_get(rows, 0), "margin"))) {
         output_text(head, "margin",
-                    "at the catalogue's present costs; UNCOSTED revenue has none, and "
+                    "at each order's costs, or else the catalogue's; UNCOSTED revenue "
+                    "has none, and "
                     "adds no margin");
     }
     output_object(&cli->output, head);

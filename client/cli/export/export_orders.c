@@ -115,8 +115,8 @@ static void export_sale(const json_t *hold, const json_t *line, json_t *row)
         {"refund", "line_refund", "line_currency"},
         {"unit_list_price", "unit_list_price", "list_currency"},
         {"unit_cost", "unit_cost", "cost_currency"}};
-    static const char *const copied[] = {"kit_line_id", "lost", "damaged", "ship_time",
-                                         "return_time"};
+    static const char *const copied[] = {"kit_line_id", "lost",      "damaged",
+                                         "exchanged",   "ship_time", "return_time"};
     const json_t *sale = json_object_get(line, "sale");
     field_copy(row, hold, "source");
     field_copy(row, hold, "order_number");

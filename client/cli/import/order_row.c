@@ -35,7 +35,7 @@ const struct schema order_schema = {.kind = "orders", .fields = {
     {"quantity", SCHEMA_REQUIRED, "qty|quantity_ordered|qty_ordered|units|menge|anzahl"},
     ORDER_FIELD("status", SCHEMA_ORDER_STATUS), ORDER_FIELD("shipped", "quantity_shipped|qty_shipped|shipped_quantity"),
     ORDER_FIELD("cancelled", "canceled|qty_canceled|qty_cancelled"), ORDER_FIELD("returned", "qty_returned"),
-    ORDER_FIELD("lost", NULL), ORDER_FIELD("damaged", NULL),
+    ORDER_FIELD("lost", NULL), ORDER_FIELD("damaged", NULL), ORDER_FIELD("exchanged", NULL),
     ORDER_FIELD("unit_price", "price|item_price|price_each|einzelpreis"), ORDER_FIELD("total", "line_total|row_total"),
     ORDER_FIELD("refund", "line_refund|amount_refunded"), ORDER_FIELD("currency", "currency_code"),
     ORDER_FIELD("unit_list_price", "list_price"), ORDER_FIELD("list_currency", NULL),
@@ -319,7 +319,7 @@ static bool order_write_amounts(struct row *row, int64_t quantity, struct buffer
 
 static bool order_write_returns(struct row *row, struct buffer *json)
 {
-    static const char *const fields[] = {"returned", "lost", "damaged"};
+    static const char *const fields[] = {"returned", "lost", "damaged", "exchanged"};
     int64_t return_ms = 0;
     bool valid = row_time(row, "return_time", &return_ms);
     order_json_time(json, "return_time", return_ms);

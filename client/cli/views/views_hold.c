@@ -54,6 +54,7 @@ static const struct view line_sale_view = {
         {"unit_cost", view_money, .text = "cost_currency"},
         {"lost", view_value},
         {"damaged", view_value},
+        {"exchanged", view_value},
         {"ship_time", view_time},
         {"return_time", view_time},
         {"kit_line_id", view_value}),

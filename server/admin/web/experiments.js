@@ -111,7 +111,7 @@ async function results(params) {
     report.rows.length === 0 ? empty("No events in this period") : [
       paged(groupsOf(report.rows), PATH, params, (shown) => shown.map(groupResults), GROUPS_SHOWN),
       note("Bars are 95% intervals by person. The intervals of lifts are wider, because they hold however often you look.",
-        report.rows[0].margin && " Margin is at the catalogue's present costs. Uncosted revenue has no known cost, and adds no margin.")],
+        report.rows[0].margin && " Margin is at each order's costs, or else the catalogue's. Uncosted revenue has no known cost, and adds no margin.")],
     report.exposure.length > 0 && exposureTable(report.exposure, title(params.exposure)),
     report.cohorts.length > 0 && cohortTable(report.cohorts)];
 }

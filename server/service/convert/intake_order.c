@@ -82,6 +82,7 @@ static enum status order_take_stated(const Souk__V1__OrderLine *line,
 #define TAKE_COUNT(name, field) out->units[STATED_##name] = line->field;
     STATED_COUNTS(TAKE_COUNT)
 #undef TAKE_COUNT
+    out->exchanged = line->exchanged;
     out->priced = line->total != NULL;
     out->has_refund = line->refund != NULL;
     REJECT_IF(out->has_refund && !out->priced, "refund", "needs the line's total");

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <inttypes.h>
 #include <stdio.h>
+#include <time.h>
 
 #include "server/service/convert/order_convert.h"
 #include "server/service/convert/reply_fields.h"
@@ -8,6 +9,8 @@
 #include "shard/inventory/prices.h"
 
 enum {
+    ORDER_FIELDS_COMPARED = 2,
+    TIME_TOLERANCE_MS = 60 * 1000, /* for a clock that was ahead */
     DETAILS_SCRATCH_BYTES = 4096,
     VALUE_TEXT_BYTES = 48,
     LINE_FIELDS_COMPARED = STATED_COUNT_COUNT + 2,
@@ -16,7 +19,7 @@ enum {
 /* clang-format off */
 static REPLY_FIELDS(reply_line_sale, line_details, LineSale, line_sale,
     (MONEY, unit_list_price, list) (MONEY, unit_cost, cost) (NUMBER, lost) (NUMBER, damaged)
-    (TIME, ship_time, ship_ms) (TIME, return_time, return_ms))
+    (NUMBER, exchanged) (TIME, ship_time, ship_ms) (TIME, return_time, return_ms))
 
 static REPLY_FIELDS(reply_difference, stated_line, OrderDifference, order_difference,
     (TEXT, reference) (TEXT, sku_id) (TEXT, location_id))
@@ -150,8 +153,30 @@ static void line_value_text(const struct stated_line *line, const char *currency
     }
 }
 
+static void difference_add(struct reply *reply, const struct stated_line *line,
+                           const char *field, const char *stored, const char *stated,
+                           Souk__V1__RecordOrderResponse *response)
+{
+    Souk__V1__OrderDifference *difference = !reply->failed && strcmp(stored, stated) != 0
+                                                ? reply_difference(reply, line)
+                                                : NULL;
+    if (difference != NULL) {
+        difference->field = reply_string(reply, field);
+        difference->stored = reply_text(reply, slice_from_string(stored));
+        difference->stated = reply_text(reply, slice_from_string(stated));
+        response->differences[response->n_differences++] = difference;
+    }
+}
+
+static const char *difference_time(int64_t time_ms, char out[VALUE_TEXT_BYTES])
+{
+    struct tm fields = {0};
+    (void)gmtime_r(&(time_t){time_ms / 1000}, &fields);
+    return strftime(out, VALUE_TEXT_BYTES, "%Y-%m-%dT%H:%M:%SZ", &fields) > 0 ? out : "";
+}
+
 void reply_order_differences(struct reply *reply, const struct inventory_hold *hold,
-                             const struct order_plan *plan,
+                             const struct order_plan *plan, bool other_buyer,
                              Souk__V1__RecordOrderResponse *response)
 {
 #define FIELD_NAME(name, field) #field,
@@ -160,8 +185,10 @@ void reply_order_differences(struct reply *reply, const struct inventory_hold *h
 #undef FIELD_NAME
     const Souk__V1__Totals *totals =
         response->order != NULL ? response->order->totals : NULL;
-    response->differences = reply_alloc(
-        reply, (size_t)LINE_FIELDS_COMPARED * plan->after.line_count * sizeof(void *));
+    response->differences =
+        reply_alloc(reply, ((size_t)LINE_FIELDS_COMPARED * plan->after.line_count +
+                            ORDER_FIELDS_COMPARED) *
+                               sizeof(void *));
     for (uint32_t i = 0; i < plan->after.line_count; i++) {
         const struct stated_line *had = &plan->before[i], *line = &plan->after.lines[i];
         /* The other counts of a kit follow from its parts, and a missing line has none to compare. */
@@ -174,14 +201,20 @@ void reply_order_differences(struct reply *reply, const struct inventory_hold *h
                 had, totals != NULL ? totals->total->currency : plan->after.currency,
                 field, stored);
             line_value_text(line, plan->after.currency, field, stated);
-            Souk__V1__OrderDifference *difference =
-                strcmp(stored, stated) != 0 ? reply_difference(reply, line) : NULL;
-            if (difference != NULL) {
-                difference->field = reply_string(reply, fields[field]);
-                difference->stored = reply_text(reply, slice_from_string(stored));
-                difference->stated = reply_text(reply, slice_from_string(stated));
-                response->differences[response->n_differences++] = difference;
-            }
+            difference_add(reply, line, fields[field], stored, stated, response);
         }
+    }
+    const struct stated_line no_line = {0};
+    char times[2][VALUE_TEXT_BYTES];
+    if (plan->after.order_ms != 0 &&
+        imaxabs(plan->after.order_ms - hold->create_ms) > TIME_TOLERANCE_MS) {
+        difference_add(reply, &no_line, "order_time",
+                       difference_time(hold->create_ms, times[0]),
+                       difference_time(plan->after.order_ms, times[1]), response);
+    }
+    if (other_buyer) { /* the caller's role may not see who that is */
+        difference_add(reply, &no_line, "buyer",
+                       hold->has_buyer ? "another buyer" : "none", "this buyer",
+                       response);
     }
 }

@@ -7,10 +7,12 @@
 #include "server/service/convert/order_convert.h"
 #include "server/service/hold/hold_change.h"
 #include "shard/inventory/kit.h"
+#include "shard/query/orders.h"
 #include "shard/replica/command.h"
 
 enum {
     RECORD_ROUNDS_MAX = 32,
+    RECORD_MOVES_MAX = 64,
     RECORD_LINES_ON_LOOP_MAX = 200,
 };
 
@@ -32,6 +34,14 @@ struct recording {
     uint32_t sku_count, skus_read;
     struct order_statement complete;
     struct hold_run run;
+    struct slice spare_prices; /* of a hold that the order could not adopt */
+    bool ignored;              /* the version is, though the order may get those prices */
+    bool other_buyer;
+    /* Once it is recorded. */
+    struct inventory_hold recorded;
+    struct replica_stamp stamp;
+    uint32_t short_line;
+    unsigned moves;
 };
 
 static void record_got(struct scatter *scatter);
@@ -196,12 +206,89 @@ static void record_reply(struct recording *recording, const struct inventory_hol
     if (existed && recording->request->compare_only) {
         struct order_plan plan;
         order_plan_make(before, &recording->complete, reply.arena, &plan);
-        reply_order_differences(&reply, before, &plan, &response);
+        reply_order_differences(&reply, before, &plan, recording->other_buyer, &response);
     }
     response.stamp = reply_stamp(&reply, stamp);
     response.pending_shards = (uint64_t *)(uintptr_t)recording->run.pending_shards;
     response.n_pending_shards = recording->run.pending_count;
     edge_reply_stamped(&recording->edge, &reply, &response.base, stamp, 1, false);
+}
+
+/* A line without a location was put at one. What is missing there moves to others, as far as they can be asked. */
+static void record_fill_short(struct recording *recording);
+
+static void record_moved(struct hold_run *run)
+{
+    struct recording *recording = run->user;
+    if (run->status == STATUS_OK && run->outcome.inventory.status == STATUS_OK) {
+        recording->recorded = run->outcome.inventory.hold;
+        recording->stamp = run->call.stamp;
+    } else {
+        recording->short_line++;
+    }
+    record_fill_short(recording);
+}
+
+static void record_got_stock(struct scatter *scatter)
+{
+    struct recording *recording = CONTAINER_OF(scatter, struct recording, scatter);
+    const struct inventory_hold_line *line =
+        &recording->recorded.lines[recording->short_line];
+    const struct inventory_availability *stock =
+        scatter->parts[0]->answer.inventory.availabilities;
+    if (scatter->parts[0]->status != STATUS_OK || stock->best_available <= 0) {
+        recording->short_line++;
+        record_fill_short(recording);
+        return;
+    }
+    const struct inventory_order_item item = {
+        .action = ORDER_MOVE,
+        .sku_id = line->sku_id,
+        .location_id = line->location_id,
+        .quantity = line->backordered < stock->best_available ? line->backordered
+                                                              : stock->best_available};
+    const struct inventory_order move = {
+        .hold_id = recording->id,
+        .items = arena_copy(scatter->arena, &item, sizeof item),
+        .item_count = 1,
+        .lines_max = INVENTORY_HOLD_LINES_MAX,
+        .prepare_ms = recording->edge.service->settings->hold_prepare_ms};
+    record_propose(
+        recording,
+        (struct inventory_command){.kind = INVENTORY_ORDER_CHANGE, .order = move},
+        record_moved);
+}
+
+static bool record_may_move(const struct order_statement *statement,
+                            const struct inventory_hold_line *line)
+{
+    bool may = line->backordered > 0 && line->kit_role != KIT_ROLE_KIT;
+    for (uint32_t i = 0; may && i < statement->line_count; i++) {
+        may = !slice_equal(statement->lines[i].sku_id, line->sku_id) ||
+              !slice_equal(statement->lines[i].location_id, line->location_id);
+    }
+    return may;
+}
+
+static void record_fill_short(struct recording *recording)
+{
+    const struct inventory_hold *order = &recording->recorded;
+    while (recording->short_line < order->line_count &&
+           !record_may_move(&recording->complete, &order->lines[recording->short_line])) {
+        recording->short_line++;
+    }
+    if (recording->short_line == order->line_count || recording->ignored ||
+        recording->run.pending_count > 0 || ++recording->moves > RECORD_MOVES_MAX) {
+        record_reply(recording, order, recording->ignored, &recording->stamp);
+        return;
+    }
+    const struct slice *sku_id = &order->lines[recording->short_line].sku_id;
+    scatter_add(
+        &recording->scatter,
+        to_key(SHARD_MAP_SKU, hash64(*sku_id, recording->edge.service->map->hash_seed)))
+        ->query = INVENTORY_READ(AVAILABILITY, .brief = true, .sku_ids = sku_id,
+                                 .sku_count = 1, .demand.channel = order->channel);
+    scatter_run(&recording->scatter, record_got_stock);
 }
 
 static void record_decided(struct hold_run *run)
@@ -216,7 +303,8 @@ static void record_decided(struct hold_run *run)
         return;
     }
     if (outcome->status == STATUS_OK) {
-        record_reply(recording, &outcome->hold, outcome->superseded, &run->call.stamp);
+        recording->ignored = recording->ignored || outcome->superseded;
+        record_moved(run);
     } else if (outcome->status == STATUS_ETAG_MISMATCH ||
                outcome->status == STATUS_STOCK_CONTENDED) {
         record_read(recording, recording->id);
@@ -292,6 +380,9 @@ static void record_follow_binding(struct recording *recording,
                                   const struct inventory_hold *spare)
 {
     struct problem problem;
+    if (spare != NULL && !order_details_head(spare->details).recorded) {
+        recording->spare_prices = spare->prices;
+    }
     if (spare == NULL || recording->request == NULL || recording->request->compare_only ||
         order_details_head(spare->details).recorded ||
         (spare->state != HOLD_STATE_HELD && spare->state != HOLD_STATE_COMMITTED)) {
@@ -330,6 +421,34 @@ static void get_reply(struct recording *recording, const struct inventory_hold *
                        &recording->order_read->call.stamp, 1, false);
 }
 
+static void record_got_buyer(struct scatter *scatter)
+{
+    struct recording *recording = CONTAINER_OF(scatter, struct recording, scatter);
+    const struct order_buyers *found = scatter->parts[0]->response;
+    if (!edge_failed(&recording->edge, scatter_status(scatter))) {
+        recording->other_buyer =
+            found->count > 0 &&
+            found->buyers->actor.high != load_be64(recording->stated.buyer.data);
+        record_reply(recording, record_order(recording), recording->ignored,
+                     &recording->order_read->call.stamp);
+    }
+}
+
+/* A buyer who was erased makes no difference. */
+static void record_compare_buyer(struct recording *recording,
+                                 const struct inventory_hold *order)
+{
+    const struct order_place place = {
+        .hold_id = {order->hold_id.anchor, order->hold_id.unique}};
+    struct order_places holds = {
+        arena_copy(recording->scatter.arena, &place, sizeof place), 1};
+    struct shard_request *part = scatter_add(
+        &recording->scatter,
+        to_key(SHARD_MAP_CUSTOMER, (uint64_t)order->buyer_bucket << SALE_BUCKET_SHIFT));
+    SHARD_QUERY(part, ORDER_BUYERS, &holds);
+    scatter_run(&recording->scatter, record_got_buyer);
+}
+
 static void record_state(struct recording *recording, const struct inventory_hold *order)
 {
     const bool current = order != NULL && order_is_current(order, &recording->stated);
@@ -337,6 +456,8 @@ static void record_state(struct recording *recording, const struct inventory_hol
     struct problem problem;
     recording->complete = recording->stated;
     recording->complete.read_ms = recording->read_ms;
+    recording->complete.prices = recording->spare_prices;
+    recording->ignored = current;
     if (order == NULL && recording->binding.before_ledger) {
         EDGE_FAIL(&recording->edge, STATUS_ALREADY_EXISTS, "order_number",
                   "order_number: this order has ended and left the ledger's retention, "
@@ -346,7 +467,19 @@ static void record_state(struct recording *recording, const struct inventory_hol
                                         recording, recording->scatter.arena,
                                         &problem) != STATUS_OK) {
         edge_fail(&recording->edge, &problem);
+    } else if (compares && order != NULL && order->has_buyer &&
+               recording->stated.buyer.size > 0) {
+        record_compare_buyer(recording, order);
+    } else if (!compares && current && order->prices.size == 0 &&
+               recording->spare_prices.size > 0) {
+        recording->complete = order_statement_of(order, recording->scatter.arena);
+        recording->complete.restored = false;
+        recording->complete.prices = recording->spare_prices;
+        record_apply(recording);
     } else if (compares || current) {
+        /* Without details, the answer does not say whether it has a buyer. */
+        recording->other_buyer =
+            recording->stated.buyer.size > 0 && order != NULL && order->details.size > 0;
         record_reply(recording, order, current, &recording->order_read->call.stamp);
     } else {
         (id_given(recording->binding.hold_id) ? record_apply : record_bind)(recording);

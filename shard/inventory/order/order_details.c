@@ -18,7 +18,8 @@ enum {
     LINE_DATED = 32,
     LINE_CORRECTED = 64,
     LINE_REPLACES_RETURN = 128,
-    LINE_FLAGS = 255,
+    LINE_TRACED = 256,
+    LINE_FLAGS = 511,
     DETAILS_BLOCK_BYTES = 4096, /* enough for those of most orders */
 };
 
@@ -55,6 +56,7 @@ WIRE_INLINE void line_details_wire(struct wire *wire, struct line_details *line,
     unsigned flags =
         wire_bit(line->id != index + 1 || line->reference.size > 0, LINE_NAMED) |
         wire_bit(money_given(&line->cost), LINE_COST) |
+        wire_bit(inventory_trace_given(&line->trace), LINE_TRACED) |
         wire_bit(line->quoted_as != 0, LINE_QUOTED) |
         wire_bit((line->ship_ms | line->return_ms) != 0, LINE_DATED) |
         wire_bit((line->exchanged | line->lost | line->damaged) != 0, LINE_CORRECTED);
@@ -81,6 +83,10 @@ WIRE_INLINE void line_details_wire(struct wire *wire, struct line_details *line,
     if (flags & LINE_DATED) {
         wire_quantity(wire, &line->ship_ms);
         wire_quantity(wire, &line->return_ms);
+    }
+    if (flags & LINE_TRACED) {
+        wire_slice(wire, &line->trace.lot);
+        wire_slice(wire, &line->trace.serials);
     }
     if (flags & LINE_CORRECTED) {
         wire_quantity(wire, &line->exchanged);

@@ -48,6 +48,8 @@ static struct stated_line plan_line_before(const struct inventory_hold *hold,
                   [STATED_RETURNED] = line->returned,
                   [STATED_LOST] = own->lost,
                   [STATED_DAMAGED] = own->damaged},
+        .exchanged = own->exchanged,
+        .trace = own->trace,
         .ship_ms = own->ship_ms,
         .return_ms = own->return_ms,
         .priced = money.priced,
@@ -85,6 +87,8 @@ struct order_statement order_statement_of(const struct inventory_hold *hold,
     for (uint32_t i = 0; i < hold->line_count; i++) {
         statement.lines[i] = plan_line_before(hold, &details, i);
         statement.lines[i].asked = i;
+        statement.lines[i].trace =
+            (struct inventory_trace){0}; /* its movements have that */
     }
     return statement;
 }
@@ -237,16 +241,29 @@ static void plan_deal(struct order_plan *plan, const struct stated_line *stated,
     struct money_split paid = {stated->paid, stated->units[STATED_QUANTITY]};
     struct slice serials = stated->trace.serials;
     int64_t refund = stated->refunded;
+    /* The amounts stay as they are divided, unless the line has changed. */
+    wide had_paid = 0, had_refunded = 0;
+    bool same = true;
+    for (uint32_t i = 0; i < line_count; i++) {
+        const struct stated_line *had = &plan->before[lines[i]];
+        had_paid += had->paid;
+        had_refunded += had->refunded;
+        same = same && memcmp(had->units, plan->after.lines[lines[i]].units,
+                              sizeof had->units) == 0;
+    }
+    same = same && had_paid == stated->paid && had_refunded == stated->refunded;
     for (uint32_t i = 0; i < line_count; i++) {
         struct stated_line *line = &plan->after.lines[lines[i]];
-        line->paid = money_split_take(&paid, line->units[STATED_QUANTITY]);
+        line->paid = same ? plan->before[lines[i]].paid
+                          : money_split_take(&paid, line->units[STATED_QUANTITY]);
         line->trace.serials = order_serials_take(&serials, line->units[STATED_SHIPPED]);
-        plan_fill(
-            &line->refunded,
-            money_share(line->paid,
-                        line->units[STATED_CANCELLED] + line->units[STATED_RETURNED],
-                        line->units[STATED_QUANTITY]),
-            &refund);
+        plan_fill(&line->refunded,
+                  same ? plan->before[lines[i]].refunded
+                       : money_share(line->paid,
+                                     line->units[STATED_CANCELLED] +
+                                         line->units[STATED_RETURNED],
+                                     line->units[STATED_QUANTITY]),
+                  &refund);
     }
     for (uint32_t i = 0; i < line_count; i++) {
         plan_fill(&plan->after.lines[lines[i]].refunded, plan->after.lines[lines[i]].paid,
@@ -305,6 +322,21 @@ void order_plan_make(const struct inventory_hold *hold,
     }
     for (uint32_t i = 0; i < out->after.line_count; i++) {
         struct stated_line *line = &out->after.lines[i], *had = &out->before[i];
+        const int64_t given_up =
+            line->units[STATED_CANCELLED] + line->units[STATED_RETURNED];
+        line->exchanged = line->exchanged == 0 && line->paid == had->paid
+                              ? had->exchanged
+                              : line->exchanged;
+        line->exchanged = line->exchanged < given_up ? line->exchanged : given_up;
+        if (had->trace.serials.size > 0 &&
+            inventory_trace_check(&had->trace, had->units[STATED_SHIPPED],
+                                  &(struct problem){0}) != STATUS_OK) {
+            had->trace = (struct inventory_trace){0}; /* it has changed in Souk since */
+        }
+        if (!inventory_trace_given(&line->trace) &&
+            line->units[STATED_SHIPPED] == had->units[STATED_SHIPPED]) {
+            line->trace = had->trace;
+        }
         line->ship_ms =
             plan_time(line->ship_ms, had->ship_ms,
                       line->units[STATED_SHIPPED] > had->units[STATED_SHIPPED],

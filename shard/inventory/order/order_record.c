@@ -36,6 +36,16 @@ static int64_t record_restocked(const struct stated_line *line)
            line->units[STATED_DAMAGED];
 }
 
+/* Whether units that have shipped already get another lot or other serial numbers. */
+static bool record_retraces(const struct stated_line *had, const struct stated_line *line)
+{
+    struct slice serials = line->trace.serials;
+    const struct slice earlier = order_serials_take(&serials, had->units[STATED_SHIPPED]);
+    return (earlier.size > 0 && !slice_equal(earlier, had->trace.serials)) ||
+           (line->trace.lot.size > 0 && !slice_equal(line->trace.lot, had->trace.lot) &&
+            line->units[STATED_SHIPPED] <= had->units[STATED_SHIPPED]);
+}
+
 static void record_item(struct order_step *step, struct inventory_order_item item,
                         enum order_action action, int64_t quantity, int64_t occurred_ms)
 {
@@ -62,8 +72,9 @@ static void record_line_items(struct order_step *step, const struct order_plan *
     const struct record_delta sold =
         record_delta(had->units[STATED_QUANTITY] - had->units[STATED_CANCELLED],
                      line->units[STATED_QUANTITY] - line->units[STATED_CANCELLED], false);
-    const struct record_delta shipped = record_delta(
-        had->units[STATED_SHIPPED], line->units[STATED_SHIPPED], ship_redated);
+    const struct record_delta shipped =
+        record_delta(had->units[STATED_SHIPPED], line->units[STATED_SHIPPED],
+                     ship_redated || record_retraces(had, line));
     /* The journal has the movements of returns, with their lots and locations. */
     const struct record_delta none = {0};
     const struct record_delta sound =
@@ -88,7 +99,11 @@ static void record_line_items(struct order_step *step, const struct order_plan *
     if (undoes) {
         record_item(step, item, ORDER_UNRETURN, sound.undone, had->return_ms);
         record_item(step, item, ORDER_UNRETURN_DAMAGED, damaged.undone, had->return_ms);
+        item.trace = had->trace;
+        (void)order_serials_take(&item.trace.serials,
+                                 had->units[STATED_SHIPPED] - shipped.undone);
         record_item(step, item, ORDER_REOPEN, shipped.undone, had->ship_ms);
+        item.trace = (struct inventory_trace){0};
         record_item(step, item, ORDER_CANCEL, sold.undone, plan->after.order_ms);
         return;
     }
@@ -96,7 +111,14 @@ static void record_line_items(struct order_step *step, const struct order_plan *
     item.trace = line->trace;
     (void)order_serials_take(&item.trace.serials,
                              line->units[STATED_SHIPPED] - shipped.done);
-    record_item(step, item, ORDER_SHIP, shipped.done, line->ship_ms);
+    /* Units that only get another trace leave at their old time again. */
+    const int64_t again = ship_redated                    ? 0
+                          : shipped.undone < shipped.done ? shipped.undone
+                                                          : shipped.done;
+    struct inventory_order_item earlier = item;
+    earlier.trace.serials = order_serials_take(&item.trace.serials, again);
+    record_item(step, earlier, ORDER_SHIP, again, had->ship_ms);
+    record_item(step, item, ORDER_SHIP, shipped.done - again, line->ship_ms);
     item.trace = (struct inventory_trace){0};
     record_item(step, item, ORDER_RETURN, sound.done, line->return_ms);
     record_item(step, item, ORDER_RETURN_DAMAGED, damaged.done, line->return_ms);
@@ -190,7 +212,7 @@ static void record_begin(struct inventory *inventory, struct hold_row *hold,
                       (size_t)RECORD_ITEMS_PER_LINE * plan.after.line_count, arena);
     step.statement = order_statement_pack(&plan.after, arena);
     /* The promotions of these prices take part, unless they count the order already. */
-    if (statement->restored) {
+    if (statement->restored || hold->prices.size == 0) {
         step.prices = statement->prices;
     } else if (hold->state == HOLD_STATE_EXPIRED || hold->state == HOLD_STATE_RELEASED) {
         step.prices = out->hold.prices;
@@ -283,6 +305,23 @@ static void record_count_line(struct hold_line_row *line,
     line->stock.missing = hold_line_open(line) > 0 ? line->stock.missing : 0;
 }
 
+/* What was withheld of a refund is a piece without units, which no later return takes. */
+static void record_pieces(struct line_details *out, const struct stated_line *line,
+                          struct arena *arena)
+{
+    const int64_t paid_units = line->units[STATED_QUANTITY] - line->exchanged,
+                  left = line->paid - line->refunded;
+    const int64_t kept = line->units[STATED_QUANTITY] - line->units[STATED_CANCELLED] -
+                         line->units[STATED_RETURNED];
+    const int64_t share =
+        line->paid - money_share(line->paid, paid_units - kept, paid_units);
+    const int64_t withheld = kept > 0 && left > share ? left - share : 0;
+    const struct value_piece pieces[] = {{0, withheld}, {kept, left - withheld}};
+    out->pieces =
+        (struct value_piece *)arena_copy(arena, pieces, sizeof pieces) + (withheld == 0);
+    out->piece_count = line->kit_role == KIT_ROLE_KIT ? 0 : withheld == 0 ? 1 : 2;
+}
+
 static void record_details(struct order_details *details,
                            const struct order_statement *after, struct arena *arena)
 {
@@ -296,10 +335,6 @@ static void record_details(struct order_details *details,
     details->minor_unit = after->minor_unit;
     for (uint32_t i = 0; i < after->line_count; i++) {
         const struct stated_line *line = &after->lines[i];
-        const struct value_piece kept = {line->units[STATED_QUANTITY] -
-                                             line->units[STATED_CANCELLED] -
-                                             line->units[STATED_RETURNED],
-                                         line->paid - line->refunded};
         uint32_t id = details->lines[i].id;
         for (uint32_t k = 0; i >= old_count && line->reference.size > 0 && k < i; k++) {
             if (slice_equal(after->lines[k].reference, line->reference) &&
@@ -314,12 +349,13 @@ static void record_details(struct order_details *details,
             .cost = line->cost,
             .priced = line->priced,
             .refunded = line->refunded,
-            .pieces = arena_copy(arena, &kept, sizeof kept),
-            .piece_count = line->kit_role != KIT_ROLE_KIT,
+            .exchanged = line->exchanged,
+            .trace = line->trace,
             .lost = line->units[STATED_LOST],
             .damaged = line->units[STATED_DAMAGED],
             .ship_ms = line->units[STATED_SHIPPED] > 0 ? line->ship_ms : 0,
             .return_ms = line->units[STATED_RETURNED] > 0 ? line->return_ms : 0};
+        record_pieces(&details->lines[i], line, arena);
     }
 }
 
@@ -347,7 +383,8 @@ static void record_restore_details(struct order_details *details,
         }
         has->id = had->id;
         has->added = had->added;
-        if (units == has->pieces[0].units) { /* else the line was dealt out to several */
+        if (units == has->pieces[has->piece_count > 1]
+                         .units) { /* else the line was dealt out to several */
             has->pieces = had->pieces;
             has->piece_count = had->piece_count;
             has->exchanged = had->exchanged;

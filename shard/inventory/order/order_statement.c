@@ -45,6 +45,11 @@ static struct stated_fault stated_line_fault(const struct stated_line *line)
         return (struct stated_fault){
             "returned", "is less than lost plus damaged; it must include both"};
     }
+    if (line->exchanged < 0 ||
+        line->exchanged > units[STATED_CANCELLED] + units[STATED_RETURNED]) {
+        return (struct stated_fault){"exchanged",
+                                     "must be from 0 to cancelled plus returned"};
+    }
     if (line->paid < 0 ||
         line->paid > (units[STATED_QUANTITY] > 0 ? PRICE_SUBTOTAL_MAX : 0)) {
         return (struct stated_fault){
@@ -112,6 +117,7 @@ static void stated_line_wire(struct wire *wire, struct stated_line *line)
     wire_slice(wire, &line->sku_id);
     wire_slice(wire, &line->location_id);
     WIRE_EACH(wire, line->units, STATED_COUNT_COUNT, wire_quantity);
+    wire_quantity(wire, &line->exchanged);
     wire_quantity(wire, &line->ship_ms);
     wire_quantity(wire, &line->return_ms);
     wire_slice(wire, &line->trace.lot);
@@ -146,16 +152,15 @@ static void statement_wire(struct wire *wire, struct order_statement *statement)
     wire_string(wire, statement->currency, sizeof statement->currency);
     WIRE_BOUNDED(wire, statement->minor_unit, MONEY_NANOS);
     wire_slice(wire, &statement->buyer);
+    wire_slice(wire, &statement->prices);
+    wire_require(wire, statement->prices.size == 0 || prices_valid(statement->prices));
     if (statement->restored) {
         wire_bool(wire, &statement->allow_backorder);
         wire_bool(wire, &statement->allow_preorder);
         wire_u64(wire, &statement->replay_step);
         wire_slice(wire, &statement->owner);
-        wire_slice(wire, &statement->prices);
         wire_slice(wire, &statement->details);
-        wire_require(
-            wire, statement->owner.size <= INVENTORY_ID_BYTES_MAX &&
-                      (statement->prices.size == 0 || prices_valid(statement->prices)));
+        wire_require(wire, statement->owner.size <= INVENTORY_ID_BYTES_MAX);
     }
     WIRE_LIST(wire, statement->lines, statement->line_count, stated_line_wire);
     wire_require(wire, statement->line_count > 0 &&
@@ -439,8 +444,8 @@ enum status order_statement_complete(struct order_statement *statement,
         } else if (!line->has_refund) {
             const int64_t units = line->units[STATED_QUANTITY];
             line->refunded =
-                line->paid -
-                money_share(line->paid, units - stated_given_up(line), units);
+                line->paid - money_share(line->paid, units - stated_given_up(line),
+                                         units - line->exchanged);
         }
     }
     return STATUS_OK;

@@ -307,7 +307,10 @@ RECORD_TEST(numbers_that_were_just_bound_survive_splits)
         for (char number = '0'; number < '0' + 64; number++) {
             (void)shop_record(shop, (char[]){number, '\0'}, 1, "A:1");
         }
-        shards_split_at(&shop->shards, UINT64_MAX - (UINT64_MAX >> (4 + turn)));
+        for (unsigned sku = 0; turn == 0 && sku < 3; sku++) {
+            (void)shards_split(&shop->shards, shop->skus[sku]);
+        }
+        EXPECT(shop->shards.splits > 0);
     }
     EXPECT_LEVEL("A@L1", "100/0/64");
 }
