@@ -163,10 +163,20 @@ const struct view node_view = {
                  {"COMMIT", "commit"}, {"SINCE", "start_time"}, {"PEER", "peer_address"}),
 };
 
+static const struct view journal_view = {
+    VIEW_FIELDS(
+        {"ship_time", view_time, "journal_time"},
+        {"replay_pending", view_value},
+        {"timeline", view_omit},
+        {"backup_positions", view_omit},
+        {"replayed_step", view_omit}),
+};
+
 static const struct view verified_backup_view = {
     VIEW_FIELDS(
         {"create_time", view_time, "last_backup_time"},
         {"name", view_value, "last_backup_name"},
+        {"journal", view_inline, .view = &journal_view},
         {"restored", view_value, "last_backup_restored"}),
 };
 
