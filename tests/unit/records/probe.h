@@ -28,7 +28,7 @@
     X(ledger_floor, 0x94fd2c01c898ed6b, 0xf07e8b67f6aa6fe5)                              \
     X(ledger, 0xa2742990e84b1f6f, 0xe616a6bb952bf06f)                                    \
     X(hold_events, 0x01d8e667b2e5615f, 0x7cfac6ef1366a112)                               \
-    X(result, 0x3e257fb2db722025, 0xa9f9af9410df52a8)                                    \
+    X(result, 0x3e257fb2db722025, 0xec4ac2e70ce27b8b)                                    \
     X(request, 0x337c2762e8ac5ad0, 0x7cb7104075d48fe8)                                   \
     X(source, 0x3bc8a5be3e5af834, 0x40943732b5353242)                                    \
     X(sale, 0xea1c39ab2b1619f7, 0xbaf9dd73fae3e9e9)                                      \
