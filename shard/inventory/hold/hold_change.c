@@ -156,6 +156,8 @@ void hold_turn(struct inventory *inventory, struct hold_row *hold, enum hold_pha
     hold_move_lines(inventory, hold, reason);
     if (to == HOLD_PHASE_COMMITTED) {
         hold_details_note_prices(inventory, hold, 0);
+    } else if (hold->state == HOLD_STATE_CANCELLED && state_level_4(inventory)) {
+        kit_follow(hold, true); /* a kit of which a part has shipped stays sold */
     }
     /* Watchers hear of an undecided hold only if it succeeds. */
     if (before == HOLD_STATE_TENTATIVE ? to == HOLD_PHASE_COMMITTED

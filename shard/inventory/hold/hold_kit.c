@@ -91,7 +91,9 @@ static void kit_measure_by_parts(const struct hold_row *hold, uint32_t kit,
             if (kit_group_has(hold, &group, i)) {
                 shipped += hold->lines[i].shipped;
                 returned += hold->lines[i].returned;
-                cancelled += hold->lines[i].cancelled;
+                cancelled += hold->state == HOLD_STATE_CANCELLED
+                                 ? hold->lines[i].granted - hold->lines[i].shipped
+                                 : hold->lines[i].cancelled;
             }
         }
         kit_count_all(&out->cancelled, cancelled, group.per_kit);

@@ -86,10 +86,11 @@ static bool kit_is_whole(const struct inventory_hold *hold, uint32_t kit)
         for (uint32_t i = 0; i < hold->line_count; i++) {
             const struct inventory_hold_line *line = &hold->lines[i];
             if (line->kit_role == KIT_ROLE_PART + kit && trade_sku(line->sku_id) == sku) {
+                const int64_t gone = inventory_line_cancelled(line, hold->state);
                 sum.granted += line->granted;
-                sum.shipped += inventory_line_shipped(line) + line->cancelled;
-                sum.returned += line->returned + line->cancelled;
-                sum.cancelled += line->cancelled;
+                sum.shipped += inventory_line_shipped(line) + gone;
+                sum.returned += line->returned + gone;
+                sum.cancelled += gone;
             }
         }
         whole = whole && sum.granted == own->granted * each;
