@@ -136,6 +136,14 @@ def trade():
     path = write("kits.csv", "order,line,sku,qty,shipped,returned,lost,damaged,total,currency,ship_time,return_time,customer",
                  "K,1,BOX,3,3,2,1,1,30.01,EUR,2025-03-01,2025-03-02,cleo", "K,2,BOX,1,0,,,,5,EUR,,,")
     assert record(path, "--source", "till") == [1, 0, 0, 0]
+    stock(SHOP, ONE=1, EBOOK=1)
+    SHOP.UpsertLocation(location={"location_id": "b"})
+    for location in "ab":
+        SHOP.SetStock(sku_id="EBOOK", location_id=location, on_hand=0)
+    SHOP.UpsertSku(sku={"sku_id": "EBOOK", "tracking": "SKU_TRACKING_UNTRACKED"})
+    for day in 2, 1:  # the older order comes too late for the unit
+        path = write("late.csv", "order,sku,qty,shipped,order_date", f"L{day},ONE,1,0,2025-03-0{day}")
+        assert record(path, "--source", "till") == [1, 0, 0, 0]
     until(lambda: ("return", "BOX") in {event[:2] for event in events(SHOP)})
 
 
@@ -156,6 +164,16 @@ def books(node):
     return exported(node, "orders", "hold_id state source order_number version reference create_time sku_id kit_sku_id "
                     "location_id granted shipped cancelled returned lost damaged backordered line_reference line_total "
                     "line_refund line_currency unit_list_price unit_cost cost_currency ship_time return_time")
+
+
+def an_export_has_the_recorded_amounts():
+    token = souk(SHOP, "price", "quote", "TEA:1", "--totals", "--for-hold")["quote_token"]
+    hold_id = souk(SHOP, "hold", "create", "TEA:1", "--quote", token, "--reference", "P1")["hold_id"]
+    path = write("paid.csv", "order,hold_id,sku,qty,shipped,total,refund,currency",
+                 f"P1,{hold_id},TEA,1,0,3,1,EUR", "P2,,TEA,1,0,3,1,EUR")
+    record(path, "--source", "till")
+    found = [row[1:] for row in exported(SHOP, "orders", "order_number total refund currency") if row[0] in ("P1", "P2")]
+    assert found == [("3.00", "1.00", "EUR")] * 2, found
 
 
 def a_copy_has_the_orders_and_their_stock(copy, suffix):
@@ -212,5 +230,6 @@ if __name__ == "__main__":
     run(compare_lists_every_kind_of_difference)
     run(an_import_survives_an_interruption_a_split_and_a_kill)
     trade()
+    run(an_export_has_the_recorded_amounts)
     run(a_copy_has_the_orders_and_their_stock, CSV_COPY, "csv")
     run(a_copy_has_the_orders_and_their_stock, JSON_COPY, "jsonl")

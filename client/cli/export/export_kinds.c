@@ -6,6 +6,7 @@
 
 #include "client/cli/core/cli_rpc.h"
 #include "client/cli/core/field.h"
+#include "client/cli/core/sku_tracking.h"
 #include "client/cli/core/text.h"
 #include "client/cli/export/export_orders.h"
 #include "client/cli/formats/sku_columns.h"
@@ -241,6 +242,42 @@ static bool export_orders(struct export_job *job)
                             export_order, export_add_buyers);
 }
 
+/* A SKU that has become untracked or a kit keeps its empty levels, which no import accepts. Adds their ids to a set. */
+static bool export_find_stockless(struct export_job *job,
+                                  const struct souk_stock_list_reply *reply,
+                                  json_t *stockless)
+{
+    enum {
+        SKUS_PER_CALL = 100
+    };
+    for (size_t i = 0; i < reply->level_count;) {
+        json_t *ids = json_array(), *response, *sku;
+        size_t k;
+        for (; i < reply->level_count && json_array_size(ids) < SKUS_PER_CALL; i++) {
+            if (reply->levels[i].on_hand == 0) {
+                json_array_append_new(ids, json_string(reply->levels[i].sku_id));
+            }
+        }
+        if (json_array_size(ids) == 0) {
+            json_decref(ids);
+            break;
+        }
+        if (cli_rpc_as(job->cli, "CatalogService/BatchGetSkus", SOUK_JSON_PROTO_NAMES,
+                       json_pack("{s:o}", "sku_ids", ids), &response) != COMMAND_OK) {
+            return job->cli->error.code ==
+                   SOUK_PERMISSION_DENIED; /* the key may read only stock */
+        }
+        json_array_foreach(json_object_get(response, "skus"), k, sku)
+        {
+            if (!sku_tracking_has_stock(sku)) {
+                json_object_set_new(stockless, field_text(sku, "sku_id"), json_true());
+            }
+        }
+        json_decref(response);
+    }
+    return true;
+}
+
 /* Levels, or what is allotted of them. */
 static bool export_levels(struct export_job *job, bool allotments)
 {
@@ -251,8 +288,17 @@ static bool export_levels(struct export_job *job, bool allotments)
         SOUK_OK) {
         return false;
     }
+    json_t *stockless = json_object();
+    if (!export_find_stockless(job, reply, stockless)) {
+        json_decref(stockless);
+        souk_reply_free(reply);
+        return false;
+    }
     for (size_t i = 0; i < reply->level_count; i++) {
         const struct souk_stock_level *level = &reply->levels[i];
+        if (json_object_get(stockless, level->sku_id) != NULL) {
+            continue;
+        }
         for (size_t a = 0; allotments && a < level->allotment_count; a++) {
             export_put(job, export_allotment(level, &level->allotments[a]));
         }
@@ -261,6 +307,7 @@ static bool export_levels(struct export_job *job, bool allotments)
             job->promised += level->held + level->committed > 0;
         }
     }
+    json_decref(stockless);
     return export_paged(job, reply->stamps, reply->stamp_count, reply->next_page_token,
                         reply);
 }

@@ -39,21 +39,48 @@ void export_list_prices(json_t *sku, json_t *rows)
     }
 }
 
-/* An edit or an exchange appends prices, so a SKU may have several. */
-static void export_sum(const json_t *prices, const char *key, json_t *row)
+/* An edit or an exchange appends prices, so a SKU may have several, as it may have several lines. */
+static struct souk_money export_sum(const json_t *items, const char *member,
+                                    const char *key, const json_t *row)
 {
     struct souk_money sum = {0};
-    for (size_t i = 0; i < json_array_size(prices); i++) {
-        const json_t *price = json_array_get(prices, i);
-        const struct souk_money part = field_money(json_object_get(price, "totals"), key);
-        if (part.currency[0] != '\0' &&
-            field_is(price, "sku_id", field_text(row, "sku_id"))) {
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_t *item = json_array_get(items, i);
+        const struct souk_money part = field_money(json_object_get(item, member), key);
+        if (part.currency[0] != '\0' && field_text(item, "kit_sku_id")[0] == '\0' &&
+            field_is(item, "sku_id", field_text(row, "sku_id"))) {
             memcpy(sum.currency, part.currency, sizeof sum.currency);
             sum.units += part.units + (sum.nanos + part.nanos) / NANOS_PER_UNIT;
             sum.nanos = (sum.nanos + part.nanos) % NANOS_PER_UNIT;
         }
     }
-    output_money(row, key, &sum);
+    return sum;
+}
+
+/* Recording an order changes the amounts of its lines, but not its frozen prices. */
+static void export_sums(const json_t *hold, json_t *row)
+{
+    static const char *const keys[] = {"subtotal", "discount", "total", "refund"};
+    const json_t *prices = json_object_get(hold, "prices"),
+                 *lines = json_object_get(hold, "lines");
+    for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
+        const struct souk_money sum = export_sum(prices, "totals", keys[k], row);
+        output_money(row, keys[k], &sum);
+    }
+    const struct souk_money quoted = export_sum(prices, "totals", "total", row),
+                            paid = export_sum(lines, "sale", "total", row),
+                            refund = export_sum(lines, "sale", "refund", row);
+    /* The prices have a refund unless the order was recorded or replayed. */
+    if (paid.currency[0] == '\0' || json_object_get(row, "refund") != NULL) {
+        return;
+    }
+    if (strcmp(paid.currency, quoted.currency) != 0 || paid.units != quoted.units ||
+        paid.nanos != quoted.nanos) {
+        json_object_del(row, "subtotal");
+        json_object_del(row, "discount");
+    }
+    output_money(row, "total", &paid);
+    output_money(row, "refund", &refund);
 }
 
 /* With totals: the promotions of all the SKU's discounts, each once, joined by "|". */
@@ -88,7 +115,6 @@ static void export_price(const json_t *hold, const json_t *prices, json_t *summe
 {
     static const char *const keys[] = {"list_price", "offered_price", "currency",
                                        "promotion"};
-    static const char *const sums[] = {"subtotal", "discount", "total", "refund"};
     const char *sku_id = field_text(row, "sku_id");
     size_t i = 0;
     while (i < json_array_size(prices) &&
@@ -99,10 +125,8 @@ static void export_price(const json_t *hold, const json_t *prices, json_t *summe
         field_copy(row, json_array_get(prices, i), keys[k]);
     }
     export_promotions(json_object_get(hold, "prices"), row);
-    for (size_t k = 0;
-         json_object_get(summed, sku_id) == NULL && k < sizeof sums / sizeof sums[0];
-         k++) {
-        export_sum(json_object_get(hold, "prices"), sums[k], row);
+    if (json_object_get(summed, sku_id) == NULL) {
+        export_sums(hold, row);
     }
     json_object_set_new(summed, sku_id, json_true());
 }

@@ -43,7 +43,8 @@ const struct schema order_schema = {.kind = "orders", .fields = {
     ORDER_FIELD("ship_time", "shipped_at|ship_date|fulfilled_at"), ORDER_FIELD("return_time", "returned_at|return_date"),
     ORDER_FIELD("lot", "lot_number"), ORDER_FIELD("serials", "serial_numbers"), ORDER_FIELD("kit_sku_id", NULL),
     ORDER_FIELD("line_reference", "line_item_id|order_line_id"), ORDER_FIELD("line_id", NULL),
-    ORDER_FIELD("line", "line_number"), ORDER_FIELD("line_count", NULL), ORDER_FIELD("kit_line_id", NULL)}};
+    ORDER_FIELD("line", "line_number"), ORDER_FIELD("line_count", NULL), ORDER_FIELD("kit_line_id", NULL),
+    ORDER_FIELD("backordered", NULL)}};
 /* clang-format on */
 
 struct hash128 order_identity(const char *source, const char *number, const char *hold_id)
@@ -376,14 +377,19 @@ static bool order_read_line(const struct order_defaults *defaults, struct row *r
 {
     struct order_facts *facts = &out->facts;
     struct order_counts counts = {0};
+    int64_t backordered = 0;
     const char *sku_id = "", *kit_sku_id = "", *reference = "";
     struct buffer json = {0};
     if (!row_id(row, "sku_id", true, &sku_id) ||
         !row_id(row, "kit_sku_id", false, &kit_sku_id) ||
         !order_read_numbering(row, facts, &reference) ||
-        !order_read_counts(defaults, row, facts, &counts)) {
+        !order_read_counts(defaults, row, facts, &counts) ||
+        !row_number(row, "backordered", 0, &backordered)) {
         return false;
     }
+    facts->waits = backordered > 0;
+    facts->partly_served =
+        facts->waits && backordered < counts.quantity - counts.shipped - counts.cancelled;
     facts->shipped = counts.shipped > 0;
     facts->sku_hash = hash64(slice_from_string(sku_id), 0);
     facts->line_hash = hash64(slice_from_string(reference), facts->sku_hash);

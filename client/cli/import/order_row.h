@@ -40,8 +40,10 @@ struct order_row {
         int64_t position;   /* only an export has this and the next two */
         int64_t line_id;
         int64_t kit_line_id;
-        uint32_t file;   /* set by the caller */
-        bool identified; /* its order is known, even if the row is bad */
+        uint32_t file;      /* set by the caller */
+        bool identified;    /* its order is known, even if the row is bad */
+        bool waits;         /* it says that it has backordered units */
+        bool partly_served; /* and other open units too */
         bool whole;
         bool exported;       /* souk export orders wrote it */
         bool states_shipped; /* it says whether its units have shipped */

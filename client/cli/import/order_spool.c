@@ -87,15 +87,24 @@ enum status order_spool_add(struct order_spool *spool, const struct order_row *r
     }
     order->check = identity.high;
     order->last_place = place;
+    order->waits |= row->facts.waits;
+    order->partly_served |= row->facts.partly_served;
     order->order_ms = order->order_ms != 0 ? order->order_ms : row->facts.order_ms;
     return ferror(spool->file) ? spool_failed(problem) : STATUS_OK;
 }
 
-/* An order without a time is placed when it is recorded, so it is the newest. */
-static int spool_compare_ages(const void *left, const void *right)
+/* Orders that had their units come first, so that they get them again; then the oldest.
+ * An order without a time is placed when it is recorded, so it is the newest. */
+static int spool_compare_turns(const void *left, const void *right)
 {
     const struct spooled_order *a = *(const struct spooled_order *const *)left,
                                *b = *(const struct spooled_order *const *)right;
+    if (a->waits != b->waits) {
+        return a->waits ? 1 : -1;
+    }
+    if (a->partly_served != b->partly_served) {
+        return a->partly_served ? -1 : 1;
+    }
     if (a->order_ms != b->order_ms) {
         return b->order_ms == 0 || (a->order_ms != 0 && a->order_ms < b->order_ms) ? -1
                                                                                    : 1;
@@ -122,7 +131,7 @@ enum status order_spool_finish(struct order_spool *spool, struct problem *proble
             spool->sorted[count++] = &slots[slot];
         }
     }
-    qsort(spool->sorted, spool->orders.count, sizeof(void *), spool_compare_ages);
+    qsort(spool->sorted, spool->orders.count, sizeof(void *), spool_compare_turns);
     return STATUS_OK;
 }
 

@@ -16,6 +16,8 @@ struct spooled_order {
     uint64_t check;
     int64_t order_ms;
     uint64_t last_place; /* of its last row; a place is never 0 */
+    bool waits;          /* this and the next: true of any of its rows */
+    bool partly_served;
 };
 
 /* Zeroed is empty. */
@@ -23,8 +25,9 @@ struct order_spool {
     FILE *file;
     size_t size;
     struct hash_table orders;
-    char *bytes;                         /* set by order_spool_finish, as is the next */
-    const struct spooled_order **sorted; /* orders.count of them, oldest first */
+    char *bytes; /* set by order_spool_finish, as is the next */
+    const struct spooled_order *
+        *sorted; /* orders.count of them, in the order of sending */
 };
 
 /* A row that is not identified becomes an order of its own. */

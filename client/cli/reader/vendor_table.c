@@ -113,7 +113,7 @@ static const struct vendor vendors[] = {
      .signature = {"hold_id", "line", "granted"},
      .rules = {MAP("quantity", "granted"), MAP("status", "state"), MAP("total", "line_total"),
                MAP("refund", "line_refund"), MAP("currency", "line_currency")},
-     .consulted = "quantity|total|refund|currency|list_price|subtotal|backordered|fulfilled"},
+     .consulted = "quantity|total|refund|currency|list_price|subtotal|fulfilled"},
 
     {.name = "Google Merchant feed", .kind = "catalog",
      .signature = {"id", "title", "link|image_link|availability|google_product_category"},
