@@ -18,7 +18,8 @@ enum journal_feed {
 };
 
 enum journal_kind {
-    JOURNAL_ORDER = 1,   /* the body is a statement (shard/inventory/order_statement.h) */
+    /* The body is a statement (shard/inventory/order_statement.h). `number` ranks it if it has backorders. */
+    JOURNAL_ORDER = 1,
     JOURNAL_RELEASE = 2, /* of a cart that was created at `number` */
     JOURNAL_MOVEMENT =
         3, /* this body and the next are those of shard/inventory/stock/stock_journal.c */

@@ -17,6 +17,9 @@ enum {
                 1000, /* a smaller correction of its time leaves an order where it is */
 };
 
+/* Stands for a deleted sub-profile in an order from the journal. No caller can send this id. */
+static const struct slice PROFILE_DELETED = {.data = (const uint8_t *)"", .size = 1};
+
 /* --- Erasure ------------------------------------------------------------------------------- */
 
 static enum order_choice order_choose_first(void *context,
@@ -154,8 +157,9 @@ static struct order_row *order_open(struct customer_shard *shard,
     if (erased_has_order(shard->markers, buyer->actor, report->named_ms)) {
         return NULL;
     }
-    bool detached = profile && erased_has_order(shard->markers, of_profile.customer,
-                                                report->named_ms);
+    bool detached = slice_equal(buyer->profile_id, PROFILE_DELETED) ||
+                    (profile && erased_has_order(shard->markers, of_profile.customer,
+                                                 report->named_ms));
     const struct hash128 actor =
         profile && !detached ? of_profile.customer : buyer->actor;
     bool keeps_notes = noted != NULL && persona_same(noted->actor->id, actor);
@@ -267,7 +271,8 @@ static bool order_is_of(const struct customer_shard *shard, const struct order_r
     return row->actor->id.high == buyer->actor.high &&
            (buyer->profile_id.size == 0 || row->detached ||
             persona_same(row->actor->id, of_profile.customer) ||
-            persona_event_check(shard, &of_profile) != STATUS_OK);
+            (!slice_equal(buyer->profile_id, PROFILE_DELETED) &&
+             persona_event_check(shard, &of_profile) != STATUS_OK));
 }
 
 /* Stores the lines that follow a SALE_RENAMED: as purchases of `buyer` or, without one, as they are. */
@@ -568,6 +573,31 @@ bool orders_buyer(const struct customer_shard *shard, struct hash128 hold_id,
         *out_sealed_id = order_sealed_id(row);
     }
     return row != NULL;
+}
+
+struct slice orders_profile_id(const struct customer_shard *shard, struct hash128 hold_id,
+                               struct arena *arena)
+{
+    const struct order_row *row = shard->feature_level >= FEATURE_LEVEL_4
+                                      ? order_find(shard->orders, hold_id)
+                                      : NULL;
+    if (row == NULL || row->detached) {
+        return row != NULL ? PROFILE_DELETED : slice_of(NULL, 0);
+    }
+    const struct hash128 actor = row->actor->id;
+    struct persona persona;
+    persona_get(shard, actor, &persona);
+    if (!persona.owned || persona.owner.high != actor.high) {
+        return slice_of(NULL, 0);
+    }
+    const struct hash128 customer = persona.owner;
+    persona_get(shard, customer, &persona);
+    for (uint32_t i = 0; i < persona.profile_count; i++) {
+        if (persona_same(persona_profile_actor(customer, persona.profiles[i]), actor)) {
+            return arena_slice(arena, persona.profiles[i]);
+        }
+    }
+    return slice_of(NULL, 0);
 }
 
 static enum order_choice order_choose_named(void *context,

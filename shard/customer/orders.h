@@ -49,6 +49,10 @@ uint32_t orders_list(const struct customer_shard *shard, struct hash128 actor,
  * events have named, and is borrowed until the next entry or read. */
 bool orders_buyer(const struct customer_shard *shard, struct hash128 hold_id,
                   struct hash128 *out_actor, struct slice *out_sealed_id);
+/* The profile_id with which a report restores the order to its sub-profile, even a deleted one. Empty for an order
+ * of the account, and below feature level 4. */
+struct slice orders_profile_id(const struct customer_shard *shard, struct hash128 hold_id,
+                               struct arena *arena);
 /* Of the actor, or of a sub-profile's customer. Empty unless one of its orders has brought it. */
 struct slice orders_sealed_id(const struct customer_shard *shard, struct hash128 actor);
 

@@ -21,6 +21,9 @@ MUST_USE enum status order_journal_read(const struct inventory *inventory,
 MUST_USE enum status stock_journal_read(const struct inventory *inventory,
                                         struct arena *arena, struct journal_page *page);
 
+/* Empty unless the change is a movement. */
+struct slice stock_journal_sku(const struct journal_change *change);
+/* A refusal has the index of its change in out->line. It moves no stock, but may have made SKUs tracked. */
 void stock_replay(struct inventory *inventory,
                   const struct inventory_stock_replay *command, struct arena *arena,
                   struct inventory_outcome *out);

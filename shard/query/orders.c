@@ -22,7 +22,7 @@ QUERY_CODEC(order_places, OrderPlaces, order_places,
     (LIST, places, places, count, ORDER_BUYERS_MAX, order_place))
 CODEC(order_buyer, OrderBuyer, struct order_buyer,
     (NUMBER, index) (NUMBER, actor_high, actor.high) (BYTES, sealed_id) (BYTES, customer_id)
-    (HALVES, owner, owner))
+    (HALVES, owner, owner) (BYTES, profile_id))
 QUERY_CODEC(order_buyers, OrderBuyers, order_buyers,
     (LIST, buyers, buyers, count, ORDER_BUYERS_MAX, order_buyer))
 
@@ -71,6 +71,8 @@ enum status serve_order_buyers(struct query_context *context,
                 STATUS_OK) {
             buyer.customer_id = profile.customer_id;
         }
+        buyer.profile_id =
+            orders_profile_id(shard, request->places[i].hold_id, context->result.arena);
         buyer.owner = persona_linked_owner(shard, buyer.actor);
         *QUERY_APPEND(context->scratch, response->buyers, response->count) = buyer;
     }

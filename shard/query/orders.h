@@ -31,6 +31,7 @@ struct order_buyer {
     struct slice sealed_id;
     struct slice customer_id;
     struct hash128 owner;
+    struct slice profile_id;
 };
 
 struct order_buyers {

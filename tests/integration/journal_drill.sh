@@ -68,9 +68,9 @@ node_kill 12
 echo "ok - three replays at once apply each change once"
 
 node_up 11 --restore "$folder/oldest"
-souk_at 11 call UpsertSku '{"sku": {"sku_id": "NEW", "tracking": "SKU_TRACKING_UNTRACKED"}}' > /dev/null || fail "UpsertSku"
-refused "a stock movement cannot be applied" souk_at 11 backup replay "$vault"
-backup_is 11 '.gaps != [] and .movements > 20' replay "$vault" --accept-gaps
+souk_at 11 call UpsertSku '{"sku": {"sku_id": "RIVAL", "aliases": ["NEW"]}}' > /dev/null || fail "UpsertSku"
+refused "SKU NEW cannot be" souk_at 11 backup replay "$vault"
+backup_is 11 'any(.gaps[]; contains("a stock movement of SKU NEW")) and .movements > 20' replay "$vault" --accept-gaps
 audited 11
 node_kill 11
 echo "ok - a change that cannot be applied is reported, and skipped only on request"

@@ -11,7 +11,9 @@
 #include "client/cli/backup/transfer.h"
 #include "client/cli/core/cli_rpc.h"
 #include "client/cli/core/field.h"
+#include "client/cli/core/sku_tracking.h"
 #include "client/cli/core/text.h"
+#include "shard/base/hash.h"
 
 enum {
     SHIP_INTERVAL_MS = 15 * 1000,
@@ -32,11 +34,12 @@ struct shipper {
     json_t *stored;           /* the positions at which that ends */
     json_t *positions; /* those of reading, which pass changes that need no journal */
     json_t *revoked_keys;
-    /* Sets of the ids that the journal has described since the last backup. */
+    /* The ids that the journal has described since the last backup; a SKU's with a hash of its tracking. */
     json_t *known_skus;
     json_t *known_locations;
     /* Of the round. */
     struct segment segment;
+    json_t *checked_skus;
     int64_t changes;
     int64_t complete_ms;
     int64_t newest_ms;
@@ -75,6 +78,20 @@ static bool ship_record(struct shipper *shipper, int64_t complete_ms)
 
 /* --- A round --------------------------------------------------------------------------------- */
 
+/* Returns whether the journal lacks the SKU, or has it with another tracking. */
+static bool ship_note_tracking(struct shipper *shipper, const json_t *sku)
+{
+    const char *id = field_text(sku, "sku_id");
+    json_t *tracking = sku_tracking_of(sku);
+    char *text = json_dumps(tracking, JSON_COMPACT);
+    json_t *hash = json_integer((json_int_t)(hash64(slice_from_string(text), 0) >> 1));
+    const bool changed = !json_equal(json_object_get(shipper->known_skus, id), hash);
+    json_object_set_new(shipper->known_skus, id, hash);
+    free(text);
+    json_decref(tracking);
+    return changed;
+}
+
 static bool ship_describe_skus(struct shipper *shipper, json_t *ids)
 {
     json_t *response, *each;
@@ -85,7 +102,9 @@ static bool ship_describe_skus(struct shipper *shipper, json_t *ids)
     }
     json_array_foreach(json_object_get(response, "skus"), i, each)
     {
-        segment_add(&shipper->segment, json_pack("{s:O}", "sku", each));
+        if (ship_note_tracking(shipper, each)) {
+            segment_add(&shipper->segment, json_pack("{s:O}", "sku", each));
+        }
     }
     /* The orders of a SKU that has been deleted already still need one. */
     json_array_foreach(json_object_get(response, "missing_sku_ids"), i, each)
@@ -103,12 +122,14 @@ static bool ship_new_skus(struct shipper *shipper, const json_t *ids)
     json_t *batch = json_array();
     bool ok = true;
     if (json_object_size(shipper->known_skus) > SHIP_KNOWN_MAX) {
+        json_object_clear(shipper->checked_skus);
         json_object_clear(shipper->known_skus);
     }
     for (size_t i = 0; ok && i < json_array_size(ids); i++) {
         json_t *id = json_array_get(ids, i);
-        if (json_object_get(shipper->known_skus, json_string_value(id)) == NULL) {
-            json_object_set_new(shipper->known_skus, json_string_value(id), json_true());
+        if (json_object_get(shipper->checked_skus, json_string_value(id)) == NULL) {
+            json_object_set_new(shipper->checked_skus, json_string_value(id),
+                                json_true());
             json_array_append(batch, id);
         }
         ok = json_array_size(batch) < SHIP_SKUS_PER_CALL ||
@@ -123,6 +144,7 @@ static bool ship_new_skus(struct shipper *shipper, const json_t *ids)
 static bool ship_feeds(struct shipper *shipper)
 {
     bool ok = true;
+    json_object_clear(shipper->checked_skus);
     shipper->changes = 0;
     shipper->complete_ms = INT64_MAX;
     for (size_t i = 0; ok && i < json_array_size(shipper->positions);) {
@@ -362,6 +384,7 @@ enum command_exit cli_backup_journal(struct cli *cli)
         return cli_usage(cli, "%s", shipper.problem.message);
     }
     shipper.revoked_keys = json_object();
+    shipper.checked_skus = json_object();
     shipper.known_skus = json_object();
     shipper.known_locations = json_object();
     const enum command_exit result = ship_run(&shipper, interval_ms);
@@ -369,6 +392,7 @@ enum command_exit cli_backup_journal(struct cli *cli)
     json_decref(shipper.stored);
     json_decref(shipper.positions);
     json_decref(shipper.revoked_keys);
+    json_decref(shipper.checked_skus);
     json_decref(shipper.known_skus);
     json_decref(shipper.known_locations);
     return result;

@@ -5,8 +5,10 @@
 
 #include "client/cli/backup/segment.h"
 #include "client/cli/backup/transfer.h"
+#include "client/cli/backup/waiting_orders.h"
 #include "client/cli/core/field.h"
 #include "client/cli/core/progress.h"
+#include "client/cli/core/sku_tracking.h"
 #include "client/cli/core/text.h"
 
 enum {
@@ -35,7 +37,10 @@ struct replayer {
     bool reported;   /* else a failure is cli->error */
     json_t *applied; /* the positions up to which the cluster has everything */
     json_t *revoked_keys;
+    json_t *trackings; /* the latest of each SKU */
     json_t *shown;
+    int64_t backup_ms;
+    bool follows_backup; /* the segment's SKUs were read after it */
     uint64_t step;
     int64_t complete_ms;
 };
@@ -131,6 +136,80 @@ static bool replay_location(struct replayer *replayer, json_t *location)
                        json_pack("{s:O}", "location", location), NULL);
 }
 
+static const json_t *replay_found_sku(const json_t *response)
+{
+    return json_array_get(json_object_get(response, "skus"), 0);
+}
+
+/* Writes `tracking` to the SKU. It does nothing if an earlier or concurrent replay has passed
+ * this step. A refusal is only a warning, because the stock and the orders do not depend on it. */
+static bool replay_retrack(struct replayer *replayer, const json_t *stored,
+                           json_t *tracking)
+{
+    const struct souk_error *error = &replayer->cli->error;
+    json_t *state;
+    if (!replay_call(replayer, "BackupService/RecordJournal", json_object(), &state)) {
+        return false;
+    }
+    const json_t *journal = json_object_get(state, "journal");
+    const bool due = field_flag(journal, "replay_pending") &&
+                     field_unsigned(journal, "replayed_step") <= replayer->step;
+    json_decref(state);
+    if (!due) {
+        return true;
+    }
+    json_t *sku = json_copy(tracking);
+    field_copy(sku, stored, "sku_id");
+    field_copy(sku, stored, "etag");
+    if (replay_call(replayer, "CatalogService/UpsertSku",
+                    json_pack("{s:o, s:s}", "sku", sku, "update_mask", SKU_TRACKING_MASK),
+                    NULL)) {
+        return true;
+    }
+    fprintf(stderr,
+            "warning: check the tracking, kit and unit of SKU %s, which could not be "
+            "restored: %s\n",
+            field_text(stored, "sku_id"), error->message);
+    return error->code != SOUK_UNAVAILABLE && error->code != SOUK_DEADLINE_EXCEEDED;
+}
+
+/* A SKU begins to have stock at once, for the orders that follow. Other changes wait for replay_trackings. */
+static bool replay_note_tracking(struct replayer *replayer, const json_t *sku,
+                                 const json_t *stored)
+{
+    if (!replayer->follows_backup || json_object_get(sku, "etag") == NULL) {
+        return true; /* without an etag, it stands for a deleted SKU */
+    }
+    json_t *tracking = sku_tracking_of(sku);
+    json_object_set_new(replayer->trackings, field_text(sku, "sku_id"), tracking);
+    return stored == NULL || sku_tracking_has_stock(stored) ||
+           !sku_tracking_has_stock(sku) || replay_retrack(replayer, stored, tracking);
+}
+
+/* This comes last, because a SKU can stop being tracked only when its stock and its open orders are gone. */
+static bool replay_trackings(struct replayer *replayer)
+{
+    const char *id;
+    json_t *tracking, *found;
+    json_object_foreach(replayer->trackings, id, tracking)
+    {
+        if (!replay_call(replayer, "CatalogService/BatchGetSkus",
+                         json_pack("{s:[s]}", "sku_ids", id), &found)) {
+            return false;
+        }
+        const json_t *stored = replay_found_sku(found);
+        json_t *has = sku_tracking_of(stored);
+        const bool ok = stored == NULL || json_equal(has, tracking) ||
+                        replay_retrack(replayer, stored, tracking);
+        json_decref(has);
+        json_decref(found);
+        if (!ok) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool replay_sku(struct replayer *replayer, json_t *sku)
 {
     static const char *const essentials[] = {"sku_id",       "name", "tracking",
@@ -143,7 +222,11 @@ static bool replay_sku(struct replayer *replayer, json_t *sku)
         return false;
     }
     const bool exists = json_object_get(found, "skus") != NULL;
+    const bool noted = replay_note_tracking(replayer, sku, replay_found_sku(found));
     json_decref(found);
+    if (!noted) {
+        return false;
+    }
     json_object_del(sku, "etag");
     replay_count(replayer, "skus", !exists);
     if (exists || replay_call(replayer, "CatalogService/UpsertSku",
@@ -191,6 +274,7 @@ static bool replay_records(struct replayer *replayer, struct segment *segment,
                            const struct replay_pass *pass)
 {
     bool ok = true;
+    json_t *waiting = json_object();
     segment_rewind(segment);
     for (json_t *record; ok && (record = segment_next(segment)) != NULL;
          json_decref(record)) {
@@ -199,9 +283,19 @@ static bool replay_records(struct replayer *replayer, struct segment *segment,
             ok = (strcmp(pass->record, "sku") == 0 ? replay_sku
                                                    : replay_location)(replayer, value);
         } else if (value != NULL && field_is(record, "feed", pass->feed)) {
-            ok = replay_page(replayer, value, pass->counter);
+            json_t *page = field_is(record, "feed", "JOURNAL_FEED_ORDERS")
+                               ? waiting_orders_take(waiting, value)
+                               : json_incref(value);
+            ok = replay_page(replayer, page, pass->counter);
+            json_decref(page);
         }
     }
+    json_t *pages = waiting_orders_pages(waiting);
+    for (size_t i = 0; ok && feof(segment->file) && i < json_array_size(pages); i++) {
+        ok = replay_page(replayer, json_array_get(pages, i), pass->counter);
+    }
+    json_decref(pages);
+    json_decref(waiting);
     return ok &&
            (feof(segment->file) ||
             replay_gap(replayer,
@@ -224,6 +318,7 @@ static bool replay_segment(struct replayer *replayer, const struct segment_name 
     bool ok = positions_reach(replayer->applied, json_object_get(summary, "from")) ||
               replay_gap(replayer, json_sprintf("changes before %s are missing",
                                                 segment_name_format(name, text)));
+    replayer->follows_backup = name->time_ms >= replayer->backup_ms;
     replayer->step = (uint64_t)name->time_ms << REPLAY_STEP_BITS;
     for (i = 0; ok && i < sizeof replay_passes / sizeof *replay_passes; i++) {
         ok = replay_records(replayer, segment, &replay_passes[i]);
@@ -244,7 +339,7 @@ static bool replay_segment(struct replayer *replayer, const struct segment_name 
 static bool replay_choose(struct replayer *replayer, struct segment_list *list,
                           uint64_t timeline)
 {
-    const int64_t backup_ms = replayer->complete_ms;
+    const int64_t backup_ms = replayer->backup_ms;
     bool found = false, superseded = false;
     size_t kept = 0;
     for (size_t i = 0; i < list->count; i++) {
@@ -296,7 +391,8 @@ static bool replay_all(struct replayer *replayer, const json_t *state)
     struct progress progress;
     struct problem problem;
     replayer->applied = json_object_get(journal, "backup_positions");
-    (void)text_time_ms(field_text(state, "backup_time"), &replayer->complete_ms);
+    (void)text_time_ms(field_text(state, "backup_time"), &replayer->backup_ms);
+    replayer->complete_ms = replayer->backup_ms;
     replayer->reported = segment_list(&replayer->location, &list, &problem) != STATUS_OK;
     if (replayer->reported) {
         cli_problem(replayer->cli, "%s", problem.message);
@@ -315,7 +411,7 @@ static bool replay_all(struct replayer *replayer, const json_t *state)
     }
     free(list.names);
     output_time(replayer->shown, "complete_time", replayer->complete_ms);
-    return ok && replay_keys(replayer) &&
+    return ok && replay_trackings(replayer) && replay_keys(replayer) &&
            replay_call(replayer, "BackupService/RecordJournal",
                        json_pack("{s:b, s:s}", "replayed", true, "timeline",
                                  field_text(state, "cluster_id")),
@@ -339,6 +435,7 @@ enum command_exit cli_backup_replay(struct cli *cli)
     }
     const bool pending = field_flag(json_object_get(state, "journal"), "replay_pending");
     replayer.revoked_keys = json_object();
+    replayer.trackings = json_object();
     replayer.shown = json_pack("{s:b, s:i, s:[], s:i}", "replayed", pending, "segments",
                                0, "gaps", "revoked_keys", 0);
     for (size_t i = 0; i < sizeof replay_passes / sizeof *replay_passes; i++) {
@@ -351,6 +448,7 @@ enum command_exit cli_backup_replay(struct cli *cli)
     if (ok) {
         output_object(&cli->output, json_incref(replayer.shown));
     }
+    json_decref(replayer.trackings);
     json_decref(replayer.shown);
     json_decref(replayer.revoked_keys);
     json_decref(state);

@@ -5,6 +5,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/check.h"
 #include "server/service/convert/reply.h"
+#include "server/service/journal/journal_buyer.h"
 #include "shard/base/journal_page.h"
 #include "shard/inventory/order_statement.h"
 #include "shard/query/orders.h"
@@ -63,7 +64,6 @@ static void read_reply(struct journal_read *read)
     edge_reply(&read->edge, &reply, &response.base);
 }
 
-/* The shard names a sub-profile by its pseudonym alone, so such an order goes to the account. */
 static enum status read_add_buyer(struct journal_read *read,
                                   const struct order_buyer *found)
 {
@@ -80,10 +80,13 @@ static enum status read_add_buyer(struct journal_read *read,
     const struct sale_buyer buyer = {
         .actor = service_pseudonym(read->edge.service, (enum service_actor)id[0],
                                    slice_of(id + 1, found->sealed_id.size - 1)),
-        .sealed_id = found->sealed_id};
+        .sealed_id = found->sealed_id,
+        .profile_id = found->profile_id};
     struct buffer bytes = {0};
     sale_buyer_encode(&bytes, &buyer);
-    statement.buyer = buffer_slice(&bytes);
+    statement.buyer =
+        journal_buyer_seal(read->edge.service, &read->page.changes[found->index],
+                           buffer_slice(&bytes), arena);
     *body = order_statement_pack(&statement, arena);
     buffer_close(&bytes);
     return STATUS_OK;

@@ -8,8 +8,10 @@
 #include "server/service/cluster/last_backup.h"
 #include "server/service/convert/check.h"
 #include "server/service/hold/hold_run.h"
+#include "server/service/journal/journal_buyer.h"
 #include "shard/base/journal_page.h"
 #include "shard/base/log.h"
+#include "shard/inventory/journal.h"
 #include "shard/inventory/order_statement.h"
 #include "shard/replica/command.h"
 
@@ -67,20 +69,25 @@ static void step_record(struct journal_replay *replay)
 
 /* True: the call has failed. A change that no retry can apply is skipped if the caller wishes. */
 static bool replay_failed(struct journal_replay *replay, enum status status,
-                          const char *subject)
+                          const char *subject, struct slice sku_id)
 {
     if (status != STATUS_INVALID && status != STATUS_NOT_FOUND &&
         status != STATUS_SKU_UNTRACKED && status != STATUS_QUANTITY_LIMIT &&
         status != STATUS_QUANTITY_OVERFLOW && status != STATUS_ALREADY_EXISTS) {
         return edge_failed(&replay->edge, status);
     }
+    char sku[INVENTORY_ID_BYTES_MAX + 1] = "";
+    if (sku_id.size > 0 && sku_id.size < sizeof sku) {
+        memcpy(sku, sku_id.data, sku_id.size);
+    }
     if (replay->request->skip_failures) {
         log_event(LOG_WARN, "a change of the journal was skipped",
-                  LOG_STRING("change", subject), LOG_STATUS(status));
+                  LOG_STRING("change", subject), LOG_STRING("sku", sku),
+                  LOG_STATUS(status));
         return false;
     }
-    EDGE_FAIL(&replay->edge, STATUS_INVALID, "page", "page: %s cannot be applied: %s",
-              subject, status_text(status));
+    EDGE_FAIL(&replay->edge, STATUS_INVALID, "page", "page: %s%s%s cannot be applied: %s",
+              subject, sku_id.size > 0 ? " of SKU " : "", sku, status_text(status));
     return true;
 }
 
@@ -159,6 +166,17 @@ static enum status replay_fill_privacy(struct shard_request *part, void *user)
     return STATUS_OK;
 }
 
+static struct slice replay_refused_sku(const struct journal_replay *replay,
+                                       const struct shard_request *part)
+{
+    if (replay->page.feed != JOURNAL_STOCK || part->call.status != STATUS_OK ||
+        part->outcomes[0].inventory.line >= part->item_count) {
+        return slice_of(NULL, 0);
+    }
+    return stock_journal_sku(
+        &replay->page.changes[part->items[part->outcomes[0].inventory.line]]);
+}
+
 static void replay_proposed(struct scatter *scatter)
 {
     struct journal_replay *replay = CONTAINER_OF(scatter, struct journal_replay, scatter);
@@ -169,7 +187,8 @@ static void replay_proposed(struct scatter *scatter)
             /* A link or sub-profile that was made after the backup needs no removal. */
             if ((stock || status != STATUS_NOT_FOUND) &&
                 replay_failed(replay, status,
-                              stock ? "a stock movement" : "a withdrawal of consent")) {
+                              stock ? "a stock movement" : "a withdrawal of consent",
+                              replay_refused_sku(replay, scatter->parts[p]))) {
                 return;
             }
         }
@@ -201,6 +220,17 @@ static struct inventory_hold_id replay_hold_id(const struct journal_replay *repl
                                       replay->page.changes[i].id.low};
 }
 
+static struct slice orders_refused_sku(const struct replayed_order *order)
+{
+    const struct inventory_outcome *outcome = &order->run.outcome.inventory;
+    const bool of_line = outcome->field == INVENTORY_FIELD_SKU_ID ||
+                         outcome->field == INVENTORY_FIELD_LOCATION_ID ||
+                         outcome->field == INVENTORY_FIELD_QUANTITY;
+    return of_line && outcome->line < order->statement.line_count
+               ? order->statement.lines[outcome->line].sku_id
+               : slice_of(NULL, 0);
+}
+
 static void orders_leave(struct journal_replay *replay)
 {
     if (atomic_fetch_sub(&replay->open_runs, 1) > 1) {
@@ -214,7 +244,9 @@ static void orders_leave(struct journal_replay *replay)
                                    : run->pending_count > 0
                                        ? STATUS_QUORUM_LOST
                                        : run->outcome.inventory.status;
-        if (status != STATUS_HOLD_EXPIRED && replay_failed(replay, status, subject)) {
+        if (status != STATUS_HOLD_EXPIRED &&
+            replay_failed(replay, status, subject,
+                          orders_refused_sku(&replay->orders[i]))) {
             return;
         }
     }
@@ -237,6 +269,9 @@ static void orders_prepare(struct journal_replay *replay, uint32_t i)
     struct problem problem;
     unsigned shard;
     if (replay->page.changes[i].kind == JOURNAL_ORDER) {
+        order->statement.buyer =
+            journal_buyer_seal(service, &replay->page.changes[i], order->statement.buyer,
+                               replay->scatter.arena);
         order->statement.absent = absent;
         order->statement.replay_step = replay->request->step;
         command = (struct inventory_command){
@@ -272,7 +307,7 @@ static void orders_were_read(struct scatter *scatter)
     for (unsigned p = 0; p < scatter->part_count; p++) {
         const enum status status = scatter->parts[p]->status;
         if (status != STATUS_NOT_FOUND &&
-            replay_failed(replay, status, "the number of an order")) {
+            replay_failed(replay, status, "the number of an order", slice_of(NULL, 0))) {
             return;
         }
     }

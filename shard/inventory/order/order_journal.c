@@ -38,6 +38,20 @@ static struct slice journal_statement(const struct inventory_hold_event *event,
     return order_statement_pack(&statement, arena);
 }
 
+/* 0 unless units are backordered. An order with a partly served line is at the head of that queue. */
+static uint64_t journal_rank(const struct inventory_hold *hold)
+{
+    bool waits = false, served = false;
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        const struct inventory_hold_line *line = &hold->lines[i];
+        const int64_t open = line->granted - inventory_line_shipped(line) -
+                             inventory_line_cancelled(line, hold->state);
+        waits = waits || line->backordered > 0;
+        served = served || (line->backordered > 0 && line->backordered < open);
+    }
+    return waits ? (served ? 0 : UINT64_MAX / 2) + (uint64_t)hold->create_ms : 0;
+}
+
 enum status order_journal_read(const struct inventory *inventory, struct arena *arena,
                                struct journal_page *page)
 {
@@ -76,7 +90,7 @@ enum status order_journal_read(const struct inventory *inventory, struct arena *
             .index = event->position.index,
             .sub = event->position.sub,
             .id = {hold->hold_id.anchor, hold->hold_id.unique},
-            .number = sold ? 0 : (uint64_t)hold->create_ms,
+            .number = sold ? journal_rank(hold) : (uint64_t)hold->create_ms,
             .body = sold ? journal_statement(event, arena) : slice_of(NULL, 0)};
         for (uint32_t i = hold->line_count;
              sold && i-- > 0;) { /* parts before their kit */

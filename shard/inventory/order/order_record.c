@@ -93,7 +93,8 @@ static void record_line_items(struct order_step *step, const struct order_plan *
         .line = index,
         .origin = is_new ? index : step->hold->lines[index].origin,
         .asked = line->asked};
-    if (line->kit_role == KIT_ROLE_KIT || (!is_new && line->location_id.size == 0)) {
+    if (line->kit_role == KIT_ROLE_KIT ||
+        ((!is_new || plan->after.restored) && line->location_id.size == 0)) {
         return; /* it has no stock */
     }
     if (undoes) {

@@ -152,6 +152,15 @@ enum status stock_journal_read(const struct inventory *inventory, struct arena *
 
 /* --- Replaying ------------------------------------------------------------------------------- */
 
+struct slice stock_journal_sku(const struct journal_change *change)
+{
+    struct journaled_movement movement = {0};
+    if (change->kind == JOURNAL_MOVEMENT) {
+        journaled_movement_wire(WIRE_READER(change->body, NULL), &movement);
+    }
+    return movement.sku_id;
+}
+
 struct replayed_change {
     bool valid;
     struct journaled_movement movement;
@@ -159,10 +168,30 @@ struct replayed_change {
     struct source_lane source;
 };
 
+/* A movement proves how its SKU was tracked at the time, whatever the restored catalogue says. */
+static void replay_track(struct inventory *inventory,
+                         const struct journaled_movement *movement, struct arena *arena)
+{
+    const struct sku_row *sku = state_sku_find(inventory, movement->sku_id);
+    const struct inventory_trace *trace = &movement->change.trace;
+    const enum sku_lots lots = trace->serials.size > 0 ? SKU_LOTS_SERIALS
+                               : trace->lot.size > 0   ? SKU_LOTS_LOTS
+                                                       : SKU_LOTS_NONE;
+    if (sku != NULL && (sku->untracked || sku->lots < lots)) {
+        const struct inventory_sku_upsert upsert = {
+            .sku = {.sku_id = movement->sku_id,
+                    .tracking = SKU_TRACKING_TRACKED,
+                    .lots = lots},
+            .update_mask = SKU_FIELD_TRACKING | SKU_FIELD_KIT | SKU_FIELD_LOTS};
+        struct inventory_outcome outcome = {.status = STATUS_OK};
+        catalog_sku_upsert(inventory, &upsert, arena, &outcome);
+    }
+}
+
 /* False: refused in `out`. */
 static bool replay_prepare(struct inventory *inventory,
                            const struct journal_change *change,
-                           struct replayed_change *replayed,
+                           struct replayed_change *replayed, struct arena *arena,
                            struct inventory_outcome *out)
 {
     struct journaled_movement *movement = &replayed->movement;
@@ -175,6 +204,8 @@ static bool replay_prepare(struct inventory *inventory,
     replayed->valid = wire_finish(wire) == STATUS_OK;
     if (!replayed->valid) {
         outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_OTHER);
+    } else if (change->kind != JOURNAL_SOURCE) {
+        replay_track(inventory, movement, arena);
     }
     for (uint32_t i = 0; replayed->valid && i < movement->level_count; i++) {
         replayed->valid =
@@ -247,9 +278,10 @@ void stock_replay(struct inventory *inventory,
         arena_zalloc(arena, (page.change_count + 1) * sizeof *changes);
     for (uint32_t i = 0; i < page.change_count; i++) {
         struct inventory_outcome why = {.status = STATUS_OK};
-        if (!replay_prepare(inventory, &page.changes[i], &changes[i], &why) &&
+        if (!replay_prepare(inventory, &page.changes[i], &changes[i], arena, &why) &&
             (!command->skips_failures || why.status == STATUS_EPOCH_CHANGED)) {
             outcome_refuse(out, why.status, why.field);
+            out->line = i;
             return;
         }
     }

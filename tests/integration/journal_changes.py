@@ -1,0 +1,125 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The cases of journal_changes.sh. With one node it trades; with two it replays onto the second and compares them."""
+import base64
+import csv
+import json
+import time
+
+from commands import FOLDER, NODES, souk, souk_text
+from nodes import METHODS, run, until
+from souk.v1 import order_pb2
+
+METHODS.update({each.name: (order_pb2, each) for each in order_pb2.DESCRIPTOR.services_by_name["OrderService"].methods})
+SHOP, COPY = NODES[0], NODES[-1]
+VAULT = FOLDER / "vault"
+MODES = {"plain": {"tracking": "SKU_TRACKING_TRACKED"}, "free": {"tracking": "SKU_TRACKING_UNTRACKED"},
+         "lots": {"tracking": "SKU_TRACKING_TRACKED", "lot_tracking": "LOT_TRACKING_LOTS"},
+         "kit": {"kit": {"parts": [{"sku_id": "TEA", "quantity": 1}]}}}
+CHANGES = {f"{age}-{first}-{second}": (age, first, second)
+           for age in ("old", "new", "recreated") for first in MODES for second in MODES if first != second}
+
+
+def sell(sku, mode="plain"):
+    SHOP.UpsertSku(sku={"sku_id": sku, "price": {"currency": "EUR", "units": 20},
+                        "lot_tracking": "LOT_TRACKING_NONE", "kit": {}, **MODES[mode]})
+
+
+def receive(sku, quantity, mode="plain"):
+    if mode in ("plain", "lots"):
+        SHOP.AdjustStock(adjustment={"sku_id": sku, "location_id": "a", "quantity": quantity,
+                                     "lot": "L1" if mode == "lots" else ""})
+
+
+def record(number, sku, quantity=1, shipped=0, version=1, **fields):
+    line = {"sku_id": sku, "quantity": quantity, "shipped": shipped, "total": {"currency": "EUR", "units": 9 * quantity}}
+    SHOP.RecordOrder(order={"source": "shop", "order_number": number, "version": version, "lines": [line],
+                            "update_time": {"seconds": int(time.time()) + 1}, **fields})
+
+
+def ship():
+    souk(SHOP, "backup", "journal", VAULT, "--once")
+
+
+def trade():
+    SHOP.UpsertLocation(location={"location_id": "a"})
+    for sku, units in ("TEA", 1000), ("RARE", 4):
+        sell(sku)
+        receive(sku, units)
+    sell("AWAITED", "free")
+    for sku, (age, first, _) in CHANGES.items():
+        if age != "new":
+            sell(sku, first)
+    ship()
+    for sku, (age, first, second) in CHANGES.items():
+        sell(sku, first)
+        receive(sku, 1, first)
+        record(sku + "-1", sku, shipped=1)
+        if age == "recreated":
+            SHOP.DeleteSku(sku_id=sku)
+        sell(sku, second)
+        receive(sku, 5, second)
+        record(sku + "-2", sku)
+    sell("AWAITED")
+    record("awaited", "AWAITED")
+
+    cart = SHOP.CreateHold(lines=[{"sku_id": "RARE", "quantity": 1}]).hold.hold_id
+    for number in range(8):
+        record(f"rare-{number}", "RARE", 2)
+    record("rare-0", "RARE", 2, version=2)
+    record("held", "RARE", hold_id=cart)
+
+    record("own", "TEA", buyer={"customer_id": "ann"})
+    for profile in "kept", "early", "late":
+        record(profile, "TEA", buyer={"customer_id": "ann", "profile_id": "child-" + profile})
+    SHOP.DeleteSubProfile(customer_id="ann", profile_id="child-early")
+    record("early", "TEA", 2, version=2, buyer={"customer_id": "ann", "profile_id": "child-early"})
+    ship()
+    SHOP.DeleteSubProfile(customer_id="ann", profile_id="child-late")
+    ship()
+
+
+def check_equal(kind, columns, keep=lambda row: True):
+    was, found = (sorted(tuple(row[column] for column in columns.split())
+                         for row in csv.DictReader(souk_text(node, "export", kind, "-").splitlines()) if keep(row))
+                  for node in NODES)
+    assert was and was == found, (sorted(set(was) - set(found)), sorted(set(found) - set(was)))
+
+
+def skus_keep_their_tracking_and_stock():
+    assert souk(COPY, "backup", "replay", VAULT, "--accept-gaps")["gaps"] == []
+    check_equal("catalog", "sku_id stock_tracking lot_tracking")
+    check_equal("kits", "sku_id parts")
+    check_equal("stock", "sku_id on_hand committed", lambda row: row["available"] != "0")
+    check_equal("orders", "order_number sku_id location_id granted shipped total refund")
+    for sku in (sku for sku in CHANGES if sku.endswith("lots")):
+        assert COPY.ListLots(sku_id=sku).lots == SHOP.ListLots(sku_id=sku).lots, sku
+    souk_text(COPY, "stock", "audit")
+
+
+def purchases_stay_with_their_sub_profiles():
+    check_equal("events", "kind customer_id profile_id sku_id quantity")
+    check_equal("orders", "order_number customer_id")
+    for path in VAULT.glob("journal/*.journal"):
+        for line in path.read_text().splitlines():
+            page = base64.b64decode(json.loads(line.split(" ", 1)[1]).get("page", ""))
+            assert b"child-" not in page
+
+
+def backordered(node):
+    return sum(node.GetOrder(source="shop", order_number=f"rare-{number}").order.lines[0].backordered for number in range(8))
+
+
+def orders_keep_their_units_and_their_turn():
+    for units in 13, 9:
+        until(lambda units=units: backordered(SHOP) == units >= backordered(COPY))
+        check_equal("orders", "order_number backordered", lambda row: row["sku_id"] == "RARE")
+        for node in NODES:
+            node.AdjustStock(adjustment={"sku_id": "RARE", "location_id": "a", "quantity": 4})
+
+
+if COPY is SHOP:
+    trade()
+else:
+    run(skus_keep_their_tracking_and_stock)
+    run(purchases_stay_with_their_sub_profiles)
+    run(orders_keep_their_units_and_their_turn)
