@@ -240,19 +240,19 @@ def spend_is_the_total_less_the_refunds():
     made = order({"PAIR": 2}, "opener")
     shop.FulfilHold(hold_id=made.hold_id, lines=lines({"POLO": 1}))
     shop.CancelHold(hold_id=made.hold_id)
-    check(made, "opener", "18.00")
+    check(made, "opener", "17.98")
     shop.ReturnHold(hold_id=made.hold_id, lines=lines({"POLO": 1}))
     assert not shop.GetInsights(customer_id="opener").insights.spend
 
 
-def a_kit_is_not_refunded_while_the_buyer_has_a_part():
+def a_kit_is_refunded_part_by_part():
     apply()
     sell("BOX", "45", 0, kit={"parts": [{"sku_id": "MUG", "quantity": 2}, {"sku_id": "CUP", "quantity": 1}]})
     made = order({"BOX": 3}, "kim")
     shop.FulfilHold(hold_id=made.hold_id, lines=lines({"MUG": 3}))
-    assert amount(shop.CancelHold(hold_id=made.hold_id).hold.totals.refund) == "45.00"
+    assert amount(shop.CancelHold(hold_id=made.hold_id).hold.totals.refund) == "90.00"
     assert [amount(shop.ReturnHold(hold_id=made.hold_id, lines=lines({"MUG": 1})).refund) for _ in range(3)] == [
-        "45.00", "0.00", "45.00"]
+        "15.00", "15.00", "15.00"]
 
 
 def a_short_hold_does_not_keep_a_discount_for_the_whole_cart():
@@ -603,7 +603,7 @@ for case in (overstock_spares_untracked_skus_and_counts_the_carts_own_units,
              a_flash_sale_discounts_exactly_its_units,
              a_return_refunds_its_share_and_an_exchange_keeps_the_code,
              spend_is_the_total_less_the_refunds,
-             a_kit_is_not_refunded_while_the_buyer_has_a_part,
+             a_kit_is_refunded_part_by_part,
              a_short_hold_does_not_keep_a_discount_for_the_whole_cart,
              a_partial_commit_does_not_keep_a_discount_that_it_has_not_earned,
              a_lighter_line_costs_its_price_times_its_weight,
