@@ -315,21 +315,13 @@ static int64_t cart_cost(const struct cart *cart)
     return total;
 }
 
-static struct cart_share *piece_share(const struct cart_piece *piece, uint32_t id)
-{
-    for (uint32_t i = 0; i < piece->share_count; i++) {
-        if (piece->shares[i].id == id) {
-            return &piece->shares[i];
-        }
-    }
-    return NULL;
-}
-
 static bool cart_uses(const struct cart *cart, uint32_t id)
 {
     for (uint32_t i = 0; i < cart->piece_count; i++) {
-        if (piece_share(&cart->pieces[i], id) != NULL) {
-            return true;
+        for (uint32_t k = 0; k < cart->pieces[i].share_count; k++) {
+            if (cart->pieces[i].shares[k].id == id) {
+                return true;
+            }
         }
     }
     return false;
@@ -398,79 +390,4 @@ struct cart cart_total(const struct cart_line *lines, uint32_t line_count,
         best = joined[code] ? tried : best;
     }
     return best;
-}
-
-/* --- Spreading ----------------------------------------------------------------------------- */
-
-static wide_money piece_floor(const struct cart *cart, const struct cart_offer *offer,
-                              const struct cart_piece *piece)
-{
-    const wide_money floor = cart_offer_floor(offer, &cart->lines[piece->line].unit);
-    return floor > piece->floor ? floor : piece->floor;
-}
-
-/* What the piece could bear of the offer's discount. */
-static int64_t piece_room(const struct cart *cart, const struct cart_offer *offer,
-                          const struct cart_piece *piece)
-{
-    const struct cart_share *share = piece_share(piece, offer->id);
-    if (share == NULL && offer->marks[piece->line] != CART_MARK_QUALIFIES) {
-        return 0;
-    }
-    const int64_t least =
-        cart_least(cart, piece_floor(cart, offer, piece), piece->quantity);
-    return (piece->total > least ? piece->total - least : 0) +
-           (share != NULL ? share->amount : 0);
-}
-
-static void offer_spread(struct cart *cart, const struct cart_offer *offer)
-{
-    int64_t amount = 0, room = 0, room_so_far = 0, given = 0;
-    bool earned_by_others = false;
-    for (uint32_t i = 0; i < cart->piece_count; i++) {
-        const struct cart_share *share = piece_share(&cart->pieces[i], offer->id);
-        const int64_t own = piece_room(cart, offer, &cart->pieces[i]);
-        amount += share != NULL ? share->amount : 0;
-        room += own;
-        earned_by_others = earned_by_others || (share == NULL && own > 0);
-    }
-    for (uint32_t i = 0; earned_by_others && amount > 0 && i < cart->piece_count; i++) {
-        struct cart_piece *piece = &cart->pieces[i];
-        struct cart_share *share = piece_share(piece, offer->id);
-        room_so_far += piece_room(cart, offer, piece);
-        const int64_t own = money_share(amount, room_so_far, room) - given;
-        given += own;
-        if (share != NULL) {
-            piece->total += share->amount - own;
-            share->amount = own;
-        } else if (own > 0) {
-            piece_discount(cart, piece,
-                           (struct cart_share){.id = offer->id, .amount = own},
-                           piece_floor(cart, offer, piece));
-        }
-    }
-}
-
-void cart_spread(struct cart *cart, const struct cart_offer *offers, uint32_t offer_count)
-{
-    for (uint32_t i = 0; i < offer_count; i++) {
-        const struct cart_terms *terms = offers[i].terms;
-        if (cart_terms_need_whole_cart(terms) && terms->get == 0 &&
-            cart_uses(cart, offers[i].id)) {
-            qsort(cart->pieces, cart->piece_count, sizeof *cart->pieces, piece_key_order);
-            offer_spread(cart, &offers[i]);
-            qsort(cart->pieces, cart->piece_count, sizeof *cart->pieces, piece_order);
-        }
-    }
-}
-
-bool cart_is_spread(const struct cart *cart, uint32_t id)
-{
-    for (uint32_t i = 0; i < cart->piece_count; i++) {
-        const struct cart_share *share = piece_share(&cart->pieces[i], id);
-        if (share != NULL && share->counted == 0) {
-            return true;
-        }
-    }
-    return false;
 }

@@ -99,11 +99,6 @@ bool cart_fits(const struct cart_line *lines, uint32_t line_count);
 struct cart cart_total(const struct cart_line *lines, uint32_t line_count,
                        const struct cart_offer *offers, uint32_t offer_count,
                        struct arena *arena);
-/* Spreads the discounts that have a threshold over the lines that reached it. The cart's total stays. */
-void cart_spread(struct cart *cart, const struct cart_offer *offers,
-                 uint32_t offer_count);
-/* Whether units that only qualify have a share of this promotion. */
-bool cart_is_spread(const struct cart *cart, uint32_t id);
 /* Whether a totalled cart, with its discounts, has the subtotal and the units that the offer asks for. */
 bool cart_reaches(const struct cart *cart, const struct cart_offer *offer);
 

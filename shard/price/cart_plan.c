@@ -21,8 +21,12 @@ static void part_measure_room(const struct cart *cart, const struct cart_offer *
 {
     const struct cart_piece *piece = &cart->pieces[part->piece];
     const struct unit_price *unit = &cart->lines[piece->line].unit;
+    const struct discount *discount = &offer->terms->discount;
     bool stacks = offer->terms->stacking == CART_STACK;
-    part->floor = cart_offer_floor(offer, unit);
+    /* A qualifying unit without a cost may not go below its price. */
+    part->floor = discount->floor_is_cost && unit->cost < 0
+                      ? unit->list
+                      : discount_floor(discount, unit);
     part->floor = stacks && piece->floor > part->floor ? piece->floor : part->floor;
     part->base = money_share(stacks ? piece->total : piece->subtotal, part->units,
                              piece->quantity);

@@ -40,15 +40,6 @@ static inline int64_t cart_least(const struct cart *cart, wide_money floor, int6
                                               cart->minor_unit);
 }
 
-/* A qualifying unit without a cost may not go below its price. */
-static inline wide_money cart_offer_floor(const struct cart_offer *offer,
-                                          const struct unit_price *unit)
-{
-    const struct discount *discount = &offer->terms->discount;
-    return discount->floor_is_cost && unit->cost < 0 ? unit->list
-                                                     : discount_floor(discount, unit);
-}
-
 /* Sets the amounts of a part from its units. */
 void cart_plan_measure_part(const struct cart *cart, const struct cart_offer *offer,
                             struct plan_part *part);

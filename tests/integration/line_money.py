@@ -87,6 +87,7 @@ def a_gift_has_its_share_of_the_total(cluster):
     sell(cluster, "TV", 400)
     apply(cluster, promotions=[{"name": "gift", "percent": "100", "items": "sku_id = M",
                                 "qualifying_items": "sku_id = TV", "min_quantity": 1}])
+    assert [amount(each.totals.total) for each in quote(cluster, ["TV", "M"], totals=True).prices] == [400, 0]
     order = buy(cluster, "gus", ["TV", "M"])
     assert (amount(cluster.CancelHold(hold_id=order, lines=lines(["TV"])).refund), spend(cluster, "gus")) == (320, 80)
     apply(cluster)

@@ -131,9 +131,6 @@ static void run_total(struct price_run *run)
         }
     }
     run->cart = cart_total(run->cart_lines, run->line_count, offers, count, arena);
-    if (run->level_4) {
-        cart_spread(&run->cart, offers, count);
-    }
 }
 
 void price_run_choose(struct price_run *run)

@@ -45,8 +45,7 @@ struct price_run {
     struct visit *visit;
     struct promotion_set withheld; /* from this actor or order */
     struct promotion_set in_order; /* the order that gets the lines has a use of these */
-    bool
-        level_4; /* of a quote: discounts are spread, and those of `in_order` need no targeting */
+    bool level_4;    /* of a quote: the promotions of `in_order` need no targeting */
     bool order_only; /* it has a price that only this order may get */
     const struct price_code *codes;
     uint32_t code_count;

@@ -13,7 +13,7 @@ static int64_t line_least(const struct price_line *line, int64_t units)
 
 /* Whether the line counts towards a threshold or a group that the cart has reached. */
 static bool line_earns(const struct price_run *run, const struct promotion_set *used,
-                       const struct promotion_set *spread, uint32_t line)
+                       uint32_t line)
 {
     for (uint32_t i = 0;
          run->cart_lines != NULL && (i = promotion_set_next(used, i)) < PROMOTIONS_MAX;
@@ -21,8 +21,7 @@ static bool line_earns(const struct price_run *run, const struct promotion_set *
         const struct cart_terms *terms = &run->document->promotions->all[i].terms;
         /* A free unit's discount is allocated to the others, so it cannot be left out either. */
         unsigned marks =
-            CART_MARK_QUALIFIES |
-            (terms->get > 0 || promotion_set_has(spread, i) ? CART_MARK_DISCOUNTED : 0);
+            CART_MARK_QUALIFIES | (terms->get > 0 ? CART_MARK_DISCOUNTED : 0);
         if (cart_terms_need_whole_cart(terms) && (run->marks[i][line] & marks) != 0) {
             return true;
         }
@@ -58,10 +57,6 @@ void quote_bind_lines(struct quote *quote)
     const struct promotion_set used = price_run_used(run);
     bool reads_expiry = run->document != NULL &&
                         (run->document->facts_used >> FACT_PRICE_EXPIRY & 1) != 0;
-    struct promotion_set spread = {0};
-    for (uint32_t i = 0; (i = promotion_set_next(&used, i)) < PROMOTIONS_MAX; i++) {
-        promotion_set_put(&spread, i, cart_is_spread(&run->cart, i));
-    }
     for (uint32_t i = 0; i < run->line_count; i++) {
         struct price_line *line = &run->lines[i];
         bool expires = reads_expiry && line->item.expire_ms != 0 &&
@@ -69,7 +64,7 @@ void quote_bind_lines(struct quote *quote)
         line->terms = (struct price_terms){
             .tier_units = line->tier > 1 ? line_least(line, line->tier) : 0,
             .cart_units =
-                line_earns(run, &used, &spread, i) ? line_least(line, line->quantity) : 0,
+                line_earns(run, &used, i) ? line_least(line, line->quantity) : 0,
             .expire_by_ms = expires ? line->item.expire_ms : 0};
     }
 }

@@ -68,7 +68,7 @@ struct reporting {
     struct sale_row *sale;
     struct inventory_hold order;
     struct order_details details;
-    bool changed; /* the order has, since it was committed */
+    bool changed; /* its lines may have other amounts than its quote */
     bool first;   /* nothing has been reported */
     uint64_t version;
     int64_t now_ms;
@@ -295,7 +295,8 @@ void sale_follow_details(struct inventory *inventory, struct sale_row *sale, boo
     const struct hold_row *hold = sale->hold;
     const size_t size = sale->lines.size;
     struct reporting reporting = {.sale = sale,
-                                  .changed = order_details_head(hold->details).valued,
+                                  .changed = order_details_head(hold->details).valued ||
+                                             prices_need_whole_cart(hold->prices),
                                   .first = true,
                                   .version = sale_version(inventory, sale),
                                   .now_ms = inventory->log_ms};

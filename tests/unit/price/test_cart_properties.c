@@ -3,7 +3,6 @@
 #include "shard/base/rng.h"
 #include "shard/inventory/prices.h"
 #include "shard/price/cart.h"
-#include "shard/price/cart_plan.h"
 #include "tests/lib/test.h"
 
 #define CENT INT64_C(10000000)
@@ -203,30 +202,6 @@ static int64_t scene_cost(struct scene *scene, const struct cart_offer *offers,
         total += cart.pieces[i].total;
     }
     return total;
-}
-
-static void check_spread(struct scene *scene)
-{
-    int64_t total = 0;
-    cart_spread(&scene->cart, scene->offers, scene->offer_count);
-    for (uint32_t i = 0; i < scene->cart.piece_count; i++) {
-        const struct cart_piece *piece = &scene->cart.pieces[i];
-        total += piece->subtotal;
-        for (uint32_t k = 0; k < piece->share_count; k++) {
-            const wide_money floor = cart_offer_floor(&scene->offers[piece->shares[k].id],
-                                                      &scene->lines[piece->line].unit);
-            CHECK(piece->shares[k].amount == 0 ||
-                  (piece->shares[k].amount > 0 &&
-                   (wide_money)piece->total * CENT >= floor * piece->quantity));
-            total -= piece->shares[k].amount;
-        }
-    }
-    CHECK(total == scene_cost(scene, scene->offers, scene->offer_count));
-}
-
-TEST(cart_properties, spreading_keeps_the_total_and_the_floors)
-{
-    for_scenes(check_spread);
 }
 
 static void check_code(struct scene *scene)
