@@ -226,7 +226,7 @@ static bool node_legacy_names(const struct node *node)
 
 static void node_render_build(const struct node *node, struct buffer *out)
 {
-    char labels[2 * BUILD_TEXT_BYTES + sizeof "version=\"\",commit=\"\""];
+    char labels[(size_t)2 * BUILD_TEXT_BYTES + sizeof "version=\"\",commit=\"\""];
     snprintf(labels, sizeof labels, "version=\"%s\",commit=\"%s\"", build_info()->version,
              build_info()->commit);
     exposition_family(out, "souk_build_info", METRIC_KIND_GAUGE,

@@ -21,7 +21,7 @@ fill() {
   souk location put main
   for sku in S{1..4}; do souk sku put "$sku" --price "${sku#S}0.00 EUR" --cost '4.00 EUR' && souk stock set "$sku" main 5; done
   record 1 ada 7 && record 2 ben 7 && record 3 ben 9
-  order=$(held S3:2 --owner cleo --quote "$(souk price quote S3:2 --market fi --totals --for-hold -o json | jq -r .quote_token)")
+  order=$(held S3:2 --owner cleo --quote "$(souk price quote S3:2 --market 'fi' --totals --for-hold -o json | jq -r .quote_token)")
   souk hold commit "$order" --customer cleo
   souk hold edit "$order" remove S3:1 add S4:1 --even
 }

@@ -5,6 +5,7 @@
 
 #include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/kit.h"
 
 enum {
     LINE_ORDER_MARK =

@@ -304,8 +304,8 @@ RECORD_TEST(numbers_that_were_just_bound_survive_splits)
 {
     shop_set(shop, "A@L1", 100);
     for (int turn = 0; turn < 2; turn++) {
-        for (char number = '0'; number < '0' + 64; number++) {
-            (void)shop_record(shop, (char[]){number, '\0'}, 1, "A:1");
+        for (int number = '0'; number < '0' + 64; number++) {
+            (void)shop_record(shop, (char[]){(char)number, '\0'}, 1, "A:1");
         }
         for (unsigned sku = 0; turn == 0 && sku < 3; sku++) {
             (void)shards_split(&shop->shards, shop->skus[sku]);
