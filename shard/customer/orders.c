@@ -288,7 +288,7 @@ static void order_store_moved(struct customer_shard *shard, struct order_row *ro
             line.value.flags = (uint8_t)((line.value.flags & ~SALE_MOVED) | SALE_DATED);
             line.at_ms = 0;
             line.action = SALE_BOUGHT;
-            if (keeps_none) { /* but was not refunded in full */
+            if (keeps_none) {
                 order_store_line(shard, row, buyer, &line, ++*number);
                 line.action = SALE_CANCELLED;
             }

@@ -237,6 +237,13 @@ def the_events_of_a_copied_order_count_once(cluster):
     assert spend(cluster, "copy") == 49
 
 
+def a_fee_counts_after_a_refunded_order_has_moved(cluster):
+    for version, (profile, refund) in enumerate((("one", 20), ("two", 20), ("two", 15)), 1):
+        state(cluster, "late-fee", version, [line("S0", cancelled=1, total=euros(20), refund=euros(refund))],
+              buyer={"customer_id": "fee", "profile_id": profile})
+    assert spend(cluster, "fee") == 5
+
+
 def main():
     cluster = Cluster(given())
     stock_up(cluster)
@@ -254,6 +261,7 @@ def main():
     run(a_fee_is_not_refunded_by_the_next_return, cluster)
     run(a_later_version_corrects_the_lot, cluster)
     run(the_events_of_a_copied_order_count_once, cluster)
+    run(a_fee_counts_after_a_refunded_order_has_moved, cluster)
     run(versions_arrive_in_any_order_during_a_split, cluster)
 
 

@@ -353,7 +353,9 @@ static void sale_add_moved(struct sale_row *sale, const struct sale_sku *sku,
         line.price = money_sum_per(&total, kept > 0 ? kept : 1);
         line_state(&line, kept, total.nanos);
     }
-    sale_add_line(sale, line, kept > 0 ? kept : total.nanos > 0);
+    /* Also if it was refunded in full, because a later fee needs a purchase to stay with. */
+    sale_add_line(sale, line,
+                  kept > 0 ? kept : total.nanos > 0 || sku->units[SALE_BOUGHT] > 0);
 }
 
 void sale_rename(struct inventory *inventory, struct sale_row *sale, struct slice buyer,
