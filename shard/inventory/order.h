@@ -350,6 +350,10 @@ void order_record_apply(struct inventory *inventory, const struct order_step *st
 bool order_record_fits(struct order_step *step, const struct hold_row *hold);
 void order_bind(struct inventory *inventory, const struct inventory_order_bind *command,
                 struct arena *arena, struct inventory_outcome *out);
+void order_bind_recorded(struct inventory *inventory, struct inventory_hold_id id);
+/* Whether that happened within the idempotency window. */
+bool order_recorded_recently(const struct inventory *inventory,
+                             struct inventory_hold_id id);
 /* Leaves a value in the idempotency window, under requests_tombstone_id(id, mark). */
 void order_mark(struct inventory *inventory, struct inventory_hold_id id, uint64_t mark,
                 struct slice value);

@@ -126,8 +126,8 @@ struct inventory_hold_id order_key(struct slice source, struct slice number,
 
 struct order_binding {
     struct inventory_hold_id hold_id; /* {0, 0}: the number is new */
-    bool
-        before_ledger; /* the ledger of that time is deleted, and an ended order with it */
+    bool recorded;                    /* the key is the id of a recorded hold */
+    bool before_ledger;               /* and that has ended and left the ledger */
 };
 /* Reads the store. */
 MUST_USE enum status order_key_find(const struct inventory *inventory,

@@ -6,7 +6,8 @@
 
 /* clang-format off */
 QUERY_CODEC(order_key, OrderKey, inventory_hold_id, (NUMBER, anchor) (NUMBER, unique))
-QUERY_CODEC(order_binding, OrderBinding, order_binding, (HOLD_ID, hold, hold_id) (NUMBER, before_ledger))
+QUERY_CODEC(order_binding, OrderBinding, order_binding, (HOLD_ID, hold, hold_id) (NUMBER, before_ledger)
+    (NUMBER, recorded))
 /* clang-format on */
 
 enum status serve_order_key(struct query_context *context,

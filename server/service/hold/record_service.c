@@ -27,6 +27,7 @@ struct recording {
     int64_t read_ms;
     unsigned rounds;
     struct shard_request *key_read, *order_read;
+    struct shard_request *own_key_read; /* of the hold's id; it may be key_read too */
     /* The SKUs of the lines, and then the parts of their kits. */
     struct slice *sku_ids;
     uint64_t *sku_keys;
@@ -125,6 +126,15 @@ static void record_take_skus(struct recording *recording,
 
 /* --- Rounds ---------------------------------------------------------------------------------- */
 
+static struct shard_request *record_read_key(struct recording *recording,
+                                             const struct inventory_hold_id *key)
+{
+    struct shard_request *part =
+        scatter_add(&recording->scatter, to_key(SHARD_MAP_SKU, key->anchor));
+    SHARD_QUERY(part, ORDER_KEY, key);
+    return part;
+}
+
 static void record_read(struct recording *recording, struct inventory_hold_id id)
 {
     struct scatter *scatter = &recording->scatter;
@@ -138,12 +148,11 @@ static void record_read(struct recording *recording, struct inventory_hold_id id
     recording->read_ms = service_now().wall_ms;
     recording->order_read = scatter_add(scatter, to_key(SHARD_MAP_SKU, id.anchor));
     recording->order_read->query = INVENTORY_READ(ORDER, .hold_id = id);
-    recording->key_read = NULL;
-    if (!id_given(recording->binding.hold_id)) {
-        recording->key_read =
-            scatter_add(scatter, to_key(SHARD_MAP_SKU, recording->key.anchor));
-        SHARD_QUERY(recording->key_read, ORDER_KEY, &recording->key);
-    }
+    recording->own_key_read = record_read_key(recording, &recording->id);
+    recording->key_read = id_given(recording->binding.hold_id) ? NULL
+                          : id_equal(id, recording->key)
+                              ? recording->own_key_read
+                              : record_read_key(recording, &recording->key);
     if (recording->skus_read < recording->sku_count) {
         (void)scatter_group(
             scatter, SHARD_MAP_SKU, recording->sku_keys + recording->skus_read,
@@ -453,12 +462,15 @@ static void record_state(struct recording *recording, const struct inventory_hol
 {
     const bool current = order != NULL && order_is_current(order, &recording->stated);
     const bool compares = recording->request->compare_only;
+    const struct order_binding *own = recording->own_key_read->response;
     struct problem problem;
     recording->complete = recording->stated;
     recording->complete.read_ms = recording->read_ms;
     recording->complete.prices = recording->spare_prices;
     recording->ignored = current;
-    if (order == NULL && recording->binding.before_ledger) {
+    if (order == NULL && own->recorded && !own->before_ledger) {
+        record_read(recording, recording->id); /* it came or went between the two reads */
+    } else if (order == NULL && own->recorded) {
         EDGE_FAIL(&recording->edge, STATUS_ALREADY_EXISTS, "order_number",
                   "order_number: this order has ended and left the ledger's retention, "
                   "so it cannot change; book returned units with AdjustStock");
@@ -517,7 +529,7 @@ static void record_got(struct scatter *scatter)
         }
         if (part == recording->key_read) {
             recording->binding = *(const struct order_binding *)part->response;
-        } else if (part != recording->order_read) {
+        } else if (part != recording->order_read && part != recording->own_key_read) {
             record_take_skus(recording, &part->answer.inventory);
         }
     }

@@ -2,6 +2,8 @@
 /*
  * Binds an order's number to its hold, for good. The rows are only on disk, and apply never reads the disk. So
  * the handler looks for a row first, and the idempotency window has the bindings that were made since.
+ *
+ * A recorded hold also binds its own id. That row outlasts the ledger, so no version creates the order a second time.
  */
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/state/rows.h"
@@ -12,6 +14,7 @@ static const uint64_t ORDER_KEY_MARK =
 struct stored_binding {
     struct inventory_hold_id hold_id;
     int64_t bound_ms;
+    bool recorded;
 };
 
 static void binding_wire(struct wire *wire, struct stored_binding *binding)
@@ -19,6 +22,9 @@ static void binding_wire(struct wire *wire, struct stored_binding *binding)
     row_version_wire(wire);
     hold_id_wire(wire, &binding->hold_id);
     wire_quantity(wire, &binding->bound_ms);
+    if (wire_has_tail(wire, binding->recorded)) {
+        wire_bool(wire, &binding->recorded);
+    }
 }
 
 struct inventory_hold_id order_key(struct slice source, struct slice number,
@@ -68,24 +74,54 @@ enum status order_key_find(const struct inventory *inventory,
                            struct inventory_hold_id key, struct order_binding *out)
 {
     struct stored_binding binding = {0};
-    struct feed_block first = {.found = false};
     if (!state_owns(inventory, key.anchor)) {
         return STATUS_EPOCH_CHANGED;
     }
-    const bool recent = binding_recent(inventory, key, &binding);
-    TRY(recent ? STATUS_OK : binding_stored(inventory, key, &binding));
-    *out = (struct order_binding){.hold_id = binding.hold_id};
-    if (!recent && binding.bound_ms != 0 && inventory->retention.ledger_floor > 0) {
-        TRY(feed_first(inventory, inventory->retention.ledger_floor, &first));
-        out->before_ledger = !first.found || binding.bound_ms < first.log_ms;
+    TRY(binding_recent(inventory, key, &binding)
+            ? STATUS_OK
+            : binding_stored(inventory, key, &binding));
+    *out =
+        (struct order_binding){.hold_id = binding.hold_id, .recorded = binding.recorded};
+    if (!binding.recorded || state_hold_find(inventory, key) != NULL) {
+        return STATUS_OK;
     }
-    return STATUS_OK;
+    struct inventory_hold_event last;
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    const enum status status = order_last_ended(inventory, key, &arena, &last);
+    arena_close(&arena);
+    out->before_ledger = status == STATUS_NOT_FOUND;
+    return out->before_ledger ? STATUS_OK : status;
+}
+
+static void binding_put(struct inventory *inventory, struct inventory_hold_id id,
+                        struct stored_binding binding)
+{
+    struct buffer key = {0}, value = {0};
+    binding_key(id, &key);
+    binding_wire(WIRE_WRITER(&value), &binding);
+    store_batch_put(&inventory->staged, buffer_slice(&key), buffer_slice(&value));
+    order_mark(inventory, id, ORDER_KEY_MARK, buffer_slice(&value));
+    buffer_close(&key);
+    buffer_close(&value);
+}
+
+void order_bind_recorded(struct inventory *inventory, struct inventory_hold_id id)
+{
+    binding_put(inventory, id, (struct stored_binding){id, inventory->log_ms, true});
+}
+
+bool order_recorded_recently(const struct inventory *inventory,
+                             struct inventory_hold_id id)
+{
+    struct stored_binding binding = {0};
+    return binding_recent(inventory, id, &binding) && binding.recorded;
 }
 
 void order_bind(struct inventory *inventory, const struct inventory_order_bind *command,
                 struct arena *arena, struct inventory_outcome *out)
 {
-    struct stored_binding binding = {command->hold_id, inventory->log_ms};
+    struct stored_binding binding = {command->hold_id, inventory->log_ms, false};
     (void)arena;
     if (!state_owns(inventory, command->key.anchor)) {
         outcome_refuse(out, STATUS_EPOCH_CHANGED, INVENTORY_FIELD_NONE);
@@ -96,13 +132,7 @@ void order_bind(struct inventory *inventory, const struct inventory_order_bind *
     } else if (command->read_ms <= inventory->floor_ms) {
         outcome_refuse(out, STATUS_REQUEST_ID_EXPIRED, INVENTORY_FIELD_NONE);
     } else {
-        struct buffer key = {0}, value = {0};
-        binding_key(command->key, &key);
-        binding_wire(WIRE_WRITER(&value), &binding);
-        store_batch_put(&inventory->staged, buffer_slice(&key), buffer_slice(&value));
-        order_mark(inventory, command->key, ORDER_KEY_MARK, buffer_slice(&value));
-        buffer_close(&key);
-        buffer_close(&value);
+        binding_put(inventory, command->key, binding);
     }
 }
 

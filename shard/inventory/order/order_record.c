@@ -9,7 +9,6 @@ enum {
     RECORD_ITEMS_PER_LINE = 8,
 };
 
-static const uint64_t RECORD_MARK = 0x7265636f72646564U; /* apart from other tombstones */
 static const uint64_t RESTORE_MARK = 0x726573746f726564U; /* has the last replay_step */
 
 /* --- The difference -------------------------------------------------------------------------- */
@@ -163,9 +162,7 @@ static struct hold_row *record_open(struct inventory *inventory,
     if (command->copy.size > 0) {
         return order_revive(inventory, command, arena, out);
     }
-    if (statement->absent &&
-        requests_find(inventory, requests_tombstone_id(command->hold_id, RECORD_MARK)) ==
-            NULL) {
+    if (statement->absent && !order_recorded_recently(inventory, command->hold_id)) {
         return record_empty_hold(inventory, command->hold_id, statement);
     }
     outcome_refuse(out, STATUS_ETAG_MISMATCH,
@@ -425,9 +422,9 @@ void order_record_apply(struct inventory *inventory, const struct order_step *st
     enum status status = order_statement_decode(step->statement, &arena, &after);
     ASSERT(status == STATUS_OK); /* order_record_fits has checked a loaded one */
     (void)order_details_load(hold->details, hold->line_count, &arena, &details);
-    if (!was_order) {
-        details.one_purchase = true;
-        order_mark(inventory, hold->id, RECORD_MARK, slice_of(NULL, 0));
+    details.one_purchase = details.one_purchase || !was_order;
+    if (!details.recorded) {
+        order_bind_recorded(inventory, hold->id);
     }
     if (after.restored) {
         uint8_t replay_step[sizeof after.replay_step];

@@ -197,7 +197,7 @@ static bool choose_delivery(struct trade_choice *choice, const struct outbox_ord
     struct order_statement statement = version_of(trade, order, version);
     const struct inventory_hold_id key =
         order_key(statement.source, statement.number, SIM_HASH_SEED);
-    struct order_binding binding;
+    struct order_binding binding, own;
     struct problem problem;
     if (!binding_read(trade, key, arena, &binding)) {
         return false;
@@ -210,8 +210,10 @@ static bool choose_delivery(struct trade_choice *choice, const struct outbox_ord
         return true;
     }
     const struct inventory_answer *found = order_read(trade, binding.hold_id, arena);
-    if (found == NULL || (found->hold_count == 0 &&
-                          (found->status != STATUS_NOT_FOUND || binding.before_ledger))) {
+    if (found == NULL ||
+        (found->hold_count == 0 &&
+         (found->status != STATUS_NOT_FOUND ||
+          !binding_read(trade, binding.hold_id, arena, &own) || own.recorded))) {
         return false;
     }
     enum status status =

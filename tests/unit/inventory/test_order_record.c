@@ -128,6 +128,28 @@ RECORD_TEST(an_old_version_is_ignored_after_the_order_has_left_memory)
     EXPECT_LEVEL("A@L1", "8/0/0");
 }
 
+RECORD_TEST(the_shard_of_an_adopted_hold_knows_it_after_its_ledger)
+{
+    struct inventory_command tick;
+    struct order_binding binding;
+    shop_set(shop, "A@L1", 9);
+    const struct inventory_hold_id id = shop_hold(shop, "A:2");
+    struct world *world = shop_world(shop, 'A');
+    EXPECT_OK(shop_record_as(shop, shop_statement(shop, "1", 2, "A:2 s2"), id));
+    forget_everything(shop);
+    EXPECT_OK(order_key_find(world->inventory, id, &binding));
+    EXPECT(binding.recorded && !binding.before_ledger);
+    inventory_allow(world->inventory,
+                    &(struct inventory_allowance){.request_bytes = UINT64_MAX,
+                                                  .ledger_retention_ms = 1});
+    for (int i = 0;
+         i < 100 && inventory_tick_wanted(world->inventory, world->now_ms, &tick); i++) {
+        EXPECT_OK(world_apply(world, tick)->status);
+    }
+    EXPECT_OK(order_key_find(world->inventory, id, &binding));
+    EXPECT(binding.recorded && binding.before_ledger);
+}
+
 RECORD_TEST(overwriting_repairs_a_call_that_the_shop_rolled_back)
 {
     shop_set(shop, "A@L1", 9);
