@@ -6,43 +6,14 @@
 #include "server/service/call/service_private.h"
 #include "server/service/convert/order_convert.h"
 #include "server/service/hold/hold_change.h"
+#include "server/service/hold/recording.h"
 #include "shard/inventory/kit.h"
 #include "shard/query/orders.h"
 #include "shard/replica/command.h"
 
 enum {
     RECORD_ROUNDS_MAX = 32,
-    RECORD_MOVES_MAX = 64,
     RECORD_LINES_ON_LOOP_MAX = 200,
-};
-
-struct recording {
-    struct edge edge;
-    struct scatter scatter;
-    const Souk__V1__RecordOrderRequest *request; /* NULL for GetOrder */
-    struct order_statement stated;
-    struct inventory_hold_id key;
-    struct inventory_hold_id id; /* the hold that is read */
-    struct order_binding binding;
-    int64_t read_ms;
-    unsigned rounds;
-    struct shard_request *key_read, *order_read;
-    struct shard_request *own_key_read; /* of the hold's id; it may be key_read too */
-    /* The SKUs of the lines, and then the parts of their kits. */
-    struct slice *sku_ids;
-    uint64_t *sku_keys;
-    const struct inventory_sku **skus;
-    uint32_t sku_count, skus_read;
-    struct order_statement complete;
-    struct hold_run run;
-    struct slice spare_prices; /* of a hold that the order could not adopt */
-    bool ignored;              /* the version is, though the order may get those prices */
-    bool other_buyer;
-    /* Once it is recorded. */
-    struct inventory_hold recorded;
-    struct replica_stamp stamp;
-    uint32_t short_line;
-    unsigned moves;
 };
 
 static void record_got(struct scatter *scatter);
@@ -162,8 +133,8 @@ static void record_read(struct recording *recording, struct inventory_hold_id id
 }
 
 /* The version makes the command idempotent, so any new request id will do. */
-static void record_propose(struct recording *recording, struct inventory_command command,
-                           void (*finish)(struct hold_run *run))
+void record_propose(struct recording *recording, struct inventory_command command,
+                    void (*finish)(struct hold_run *run))
 {
     struct edge *edge = &recording->edge;
     struct problem problem;
@@ -194,8 +165,8 @@ static bool record_run_failed(struct hold_run *run)
     return run->status != STATUS_OK;
 }
 
-static void record_reply(struct recording *recording, const struct inventory_hold *order,
-                         bool ignored, const struct replica_stamp *stamp)
+void record_reply(struct recording *recording, const struct inventory_hold *order,
+                  bool ignored, const struct replica_stamp *stamp)
 {
     Souk__V1__RecordOrderResponse response = SOUK__V1__RECORD_ORDER_RESPONSE__INIT;
     struct reply reply = {.arena = recording->scatter.arena};
@@ -223,83 +194,6 @@ static void record_reply(struct recording *recording, const struct inventory_hol
     edge_reply_stamped(&recording->edge, &reply, &response.base, stamp, 1, false);
 }
 
-/* A line without a location was put at one. What is missing there moves to others, as far as they can be asked. */
-static void record_fill_short(struct recording *recording);
-
-static void record_moved(struct hold_run *run)
-{
-    struct recording *recording = run->user;
-    if (run->status == STATUS_OK && run->outcome.inventory.status == STATUS_OK) {
-        recording->recorded = run->outcome.inventory.hold;
-        recording->stamp = run->call.stamp;
-    } else {
-        recording->short_line++;
-    }
-    record_fill_short(recording);
-}
-
-static void record_got_stock(struct scatter *scatter)
-{
-    struct recording *recording = CONTAINER_OF(scatter, struct recording, scatter);
-    const struct inventory_hold_line *line =
-        &recording->recorded.lines[recording->short_line];
-    const struct inventory_availability *stock =
-        scatter->parts[0]->answer.inventory.availabilities;
-    if (scatter->parts[0]->status != STATUS_OK || stock->best_available <= 0) {
-        recording->short_line++;
-        record_fill_short(recording);
-        return;
-    }
-    const struct inventory_order_item item = {
-        .action = ORDER_MOVE,
-        .sku_id = line->sku_id,
-        .location_id = line->location_id,
-        .quantity = line->backordered < stock->best_available ? line->backordered
-                                                              : stock->best_available};
-    const struct inventory_order move = {
-        .hold_id = recording->id,
-        .items = arena_copy(scatter->arena, &item, sizeof item),
-        .item_count = 1,
-        .lines_max = INVENTORY_HOLD_LINES_MAX,
-        .prepare_ms = recording->edge.service->settings->hold_prepare_ms};
-    record_propose(
-        recording,
-        (struct inventory_command){.kind = INVENTORY_ORDER_CHANGE, .order = move},
-        record_moved);
-}
-
-static bool record_may_move(const struct order_statement *statement,
-                            const struct inventory_hold_line *line)
-{
-    bool may = line->backordered > 0 && line->kit_role != KIT_ROLE_KIT;
-    for (uint32_t i = 0; may && i < statement->line_count; i++) {
-        may = !slice_equal(statement->lines[i].sku_id, line->sku_id) ||
-              !slice_equal(statement->lines[i].location_id, line->location_id);
-    }
-    return may;
-}
-
-static void record_fill_short(struct recording *recording)
-{
-    const struct inventory_hold *order = &recording->recorded;
-    while (recording->short_line < order->line_count &&
-           !record_may_move(&recording->complete, &order->lines[recording->short_line])) {
-        recording->short_line++;
-    }
-    if (recording->short_line == order->line_count || recording->ignored ||
-        recording->run.pending_count > 0 || ++recording->moves > RECORD_MOVES_MAX) {
-        record_reply(recording, order, recording->ignored, &recording->stamp);
-        return;
-    }
-    const struct slice *sku_id = &order->lines[recording->short_line].sku_id;
-    scatter_add(
-        &recording->scatter,
-        to_key(SHARD_MAP_SKU, hash64(*sku_id, recording->edge.service->map->hash_seed)))
-        ->query = INVENTORY_READ(AVAILABILITY, .brief = true, .sku_ids = sku_id,
-                                 .sku_count = 1, .demand.channel = order->channel);
-    scatter_run(&recording->scatter, record_got_stock);
-}
-
 static void record_decided(struct hold_run *run)
 {
     struct recording *recording = run->user;
@@ -313,7 +207,9 @@ static void record_decided(struct hold_run *run)
     }
     if (outcome->status == STATUS_OK) {
         recording->ignored = recording->ignored || outcome->superseded;
-        record_moved(run);
+        recording->recorded = outcome->hold;
+        recording->stamp = run->call.stamp;
+        record_fill_short(recording);
     } else if (outcome->status == STATUS_ETAG_MISMATCH ||
                outcome->status == STATUS_STOCK_CONTENDED) {
         record_read(recording, recording->id);
