@@ -208,6 +208,10 @@ def a_line_without_a_location_takes_stock_from_several(cluster):
     stated = [line("SPREAD", 7, total=euros(10))]
     assert state(cluster, "spread", 1, stated).backordered == 1
     assert not state(cluster, "spread", 1, stated, {"compare_only": True}).differences
+    # This leaves the order as a call does that fails before its last move.
+    cluster.UpsertLocation(location={"location_id": "d"})
+    cluster.SetStock(sku_id="SPREAD", location_id="d", on_hand=1)
+    assert state(cluster, "spread", 1, stated).backordered == 0
 
 
 def a_fee_is_not_refunded_by_the_next_return(cluster):

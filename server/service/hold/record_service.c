@@ -165,6 +165,16 @@ static bool record_run_failed(struct hold_run *run)
     return run->status != STATUS_OK;
 }
 
+static int64_t record_backordered(const struct inventory_hold *order)
+{
+    int64_t units = 0;
+    for (uint32_t i = 0; i < order->line_count; i++) {
+        units +=
+            order->lines[i].kit_role < KIT_ROLE_PART ? order->lines[i].backordered : 0;
+    }
+    return units;
+}
+
 void record_reply(struct recording *recording, const struct inventory_hold *order,
                   bool ignored, const struct replica_stamp *stamp)
 {
@@ -177,11 +187,7 @@ void record_reply(struct recording *recording, const struct inventory_hold *orde
                                  : SOUK__V1__RECORD_OUTCOME__RECORD_OUTCOME_CREATED;
     if (order != NULL && hold_state_sold(order->state)) {
         response.order = reply_hold(&reply, order);
-        for (uint32_t i = 0; i < order->line_count; i++) {
-            response.backordered += order->lines[i].kit_role < KIT_ROLE_PART
-                                        ? order->lines[i].backordered
-                                        : 0;
-        }
+        response.backordered = record_backordered(order);
     }
     if (existed && recording->request->compare_only) {
         struct order_plan plan;
@@ -358,6 +364,10 @@ static void record_state(struct recording *recording, const struct inventory_hol
 {
     const bool current = order != NULL && order_is_current(order, &recording->stated);
     const bool compares = recording->request->compare_only;
+    /* The first call of this version may have failed before it had moved the missing units. */
+    const bool resumes =
+        current && !compares && record_backordered(order) > 0 &&
+        order_details_head(order->details).version == recording->stated.version;
     const struct order_binding *own = recording->own_key_read->response;
     struct problem problem;
     recording->complete = recording->stated;
@@ -370,7 +380,7 @@ static void record_state(struct recording *recording, const struct inventory_hol
         EDGE_FAIL(&recording->edge, STATUS_ALREADY_EXISTS, "order_number",
                   "order_number: this order has ended and left the ledger's retention, "
                   "so it cannot change; book returned units with AdjustStock");
-    } else if ((compares || !current) &&
+    } else if ((compares || !current || resumes) &&
                order_statement_complete(&recording->complete, order, record_sku,
                                         recording, recording->scatter.arena,
                                         &problem) != STATUS_OK) {
@@ -384,6 +394,10 @@ static void record_state(struct recording *recording, const struct inventory_hol
         recording->complete.restored = false;
         recording->complete.prices = recording->spare_prices;
         record_apply(recording);
+    } else if (resumes) {
+        recording->recorded = *order;
+        recording->stamp = recording->order_read->call.stamp;
+        record_fill_short(recording);
     } else if (compares || current) {
         /* Without details, the answer does not say whether it has a buyer. */
         recording->other_buyer =

@@ -67,7 +67,8 @@ void record_fill_short(struct recording *recording)
            !record_may_move(&recording->complete, &order->lines[recording->short_line])) {
         recording->short_line++;
     }
-    if (recording->short_line == order->line_count || recording->ignored ||
+    if (recording->short_line == order->line_count ||
+        order_details_head(order->details).version != recording->stated.version ||
         recording->run.pending_count > 0 || ++recording->moves > RECORD_MOVES_MAX) {
         record_reply(recording, order, recording->ignored, &recording->stamp);
         return;
