@@ -248,6 +248,14 @@ def a_fee_counts_after_a_refunded_order_has_moved(cluster):
     assert spend(cluster, "fee") == 5
 
 
+def an_adopted_hold_is_found_by_its_order_number(cluster):
+    held = cluster.CreateHold(lines=lines(["S0"]), reference="cart-7").hold.hold_id
+    for shipped in 0, 1:
+        state(cluster, "A-7", 1 + shipped, [line("S0", shipped=shipped)], hold_id=held)
+        for reference in "A-7", "cart-7":
+            assert [each.hold_id for each in pages(cluster.nodes[0].SearchOrders, "orders", reference=reference)] == [held]
+
+
 def main():
     cluster = Cluster(given())
     stock_up(cluster)
@@ -266,6 +274,7 @@ def main():
     run(a_later_version_corrects_the_lot, cluster)
     run(the_events_of_a_copied_order_count_once, cluster)
     run(a_fee_counts_after_a_refunded_order_has_moved, cluster)
+    run(an_adopted_hold_is_found_by_its_order_number, cluster)
     run(versions_arrive_in_any_order_during_a_split, cluster)
 
 

@@ -83,13 +83,17 @@ static uint64_t *order_terms(const struct inventory *inventory,
                              const struct hold_row *hold,
                              uint64_t block[ORDER_TERMS_ON_STACK], uint32_t *out_count)
 {
-    size_t most = 2 * (size_t)hold->line_count + 3;
+    size_t most = 2 * (size_t)hold->line_count + 4;
+    const struct slice number = order_details_head(hold->details).number;
     uint64_t *terms =
         most > ORDER_TERMS_ON_STACK ? memory_alloc(most * sizeof *terms) : block;
     struct slice last = {0};
     bool ready = hold->state == HOLD_STATE_COMMITTED;
     uint32_t count = 0;
     terms[count++] = term_of_all(inventory, "all");
+    if (number.size > 0 && !slice_equal(number, hold->reference)) {
+        terms[count++] = ledger_term(inventory, LEDGER_TERM_ORDER_REFERENCE, number);
+    }
     if (hold->reference.size > 0) {
         terms[count++] =
             ledger_term(inventory, LEDGER_TERM_ORDER_REFERENCE, hold->reference);

@@ -83,7 +83,9 @@ static bool search_matches(const struct inventory_query *query,
            (!query->ready || (open && !waits)) &&
            search_in_period(query, hold->create_ms) &&
            (query->wanted.reference.size == 0 ||
-            slice_equal(hold->reference, query->wanted.reference));
+            slice_equal(hold->reference, query->wanted.reference) ||
+            slice_equal(order_details_head(hold->details).number,
+                        query->wanted.reference));
 }
 
 static void search_add(struct search *search, const struct inventory_hold *hold)
