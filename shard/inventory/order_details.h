@@ -55,6 +55,7 @@ struct order_details {
     struct slice source;
     struct slice number;
     uint64_t version;
+    int64_t end_ms;       /* as recorded, for callers; 0: the hold's own */
     struct slice context; /* of its first quote; only RPC handlers read it */
     char currency[4];     /* empty: no line is priced */
     int64_t minor_unit;   /* in nanos */

@@ -45,6 +45,7 @@ struct stated_line {
     struct inventory_money list;
     struct inventory_money cost;
     uint16_t kit_role; /* a caller marks only parts */
+    uint32_t id;       /* 0: the order's own */
     uint32_t asked;    /* the caller's line */
 };
 
@@ -54,8 +55,9 @@ struct order_statement {
     uint64_t version;
     struct slice reference; /* of a new hold, as is the next */
     struct slice channel;
-    int64_t order_ms; /* 0: not said, as with the next */
+    int64_t order_ms; /* 0: not said, as with the next two */
     int64_t update_ms;
+    int64_t end_ms;
     int64_t read_ms; /* when the order and its SKUs were read; not stored */
     char currency[4];
     int64_t minor_unit;

@@ -90,7 +90,7 @@ def skus_keep_their_tracking_and_stock():
     check_equal("catalog", "sku_id stock_tracking lot_tracking")
     check_equal("kits", "sku_id parts")
     check_equal("stock", "sku_id on_hand committed", lambda row: row["available"] != "0")
-    check_equal("orders", "order_number sku_id location_id granted shipped total refund")
+    check_equal("orders", "order_number sku_id location_id granted shipped total refund end_time")
     for sku in (sku for sku in CHANGES if sku.endswith("lots")):
         assert COPY.ListLots(sku_id=sku).lots == SHOP.ListLots(sku_id=sku).lots, sku
     souk_text(COPY, "stock", "audit")

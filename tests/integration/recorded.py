@@ -256,6 +256,17 @@ def an_adopted_hold_is_found_by_its_order_number(cluster):
             assert [each.hold_id for each in pages(cluster.nodes[0].SearchOrders, "orders", reference=reference)] == [held]
 
 
+def an_order_keeps_its_end_and_its_line_ids(cluster):
+    placed, left, closed = ago(9 * DAY), ago(8 * DAY), ago(7 * DAY)
+    stated = [line("S0", shipped=1, ship_time=left, line_id=2), line("S0", cancelled=1, line_id=1)]
+    order = state(cluster, "ended", 1, stated, order_time=placed).order
+    assert (order.end_time.seconds, [each.line_id for each in order.lines]) == (left["seconds"], [2, 1])
+    assert state(cluster, "ended", 2, stated, end_time=closed).order.end_time.seconds == closed["seconds"]
+    assert refusal(state, cluster=cluster, number="ended", version=3, stated=[line("S0")], end_time=closed) == "INVALID_ARGUMENT"
+    assert not cluster.UndoShipment(hold_id=order.hold_id).hold.HasField("end_time")
+    assert cluster.FulfilHold(hold_id=order.hold_id).hold.end_time.seconds > ago(DAY)["seconds"]
+
+
 def main():
     cluster = Cluster(given())
     stock_up(cluster)
@@ -275,6 +286,7 @@ def main():
     run(the_events_of_a_copied_order_count_once, cluster)
     run(a_fee_counts_after_a_refunded_order_has_moved, cluster)
     run(an_adopted_hold_is_found_by_its_order_number, cluster)
+    run(an_order_keeps_its_end_and_its_line_ids, cluster)
     run(versions_arrive_in_any_order_during_a_split, cluster)
 
 

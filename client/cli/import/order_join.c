@@ -106,6 +106,9 @@ static const char *join_head(struct order_row *head, const struct order_row *row
     if (own->update_ms > all->update_ms) {
         all->update_ms = own->update_ms;
     }
+    if (own->end_ms > all->end_ms) {
+        all->end_ms = own->end_ms;
+    }
     if (!join_number(&all->version, own->version)) {
         return "version";
     }
@@ -122,6 +125,7 @@ static void join_write_head(const struct order_row *head, struct buffer *json)
     order_json_number(json, "version", head->facts.version);
     order_json_time(json, "order_time", head->facts.order_ms);
     order_json_time(json, "update_time", head->facts.update_ms);
+    order_json_time(json, "end_time", head->facts.end_ms);
     if (head->texts[actor][0] != '\0') {
         order_json_member(json, "buyer", "{");
         order_json_text(json, order_schema.fields[actor].name, head->texts[actor]);

@@ -29,7 +29,7 @@ const struct schema order_schema = {.kind = "orders", .fields = {
     ORDER_FIELD("session_id", "buyer.session_id"), ORDER_FIELD("answer_id", "buyer.answer_id"),
     ORDER_FIELD("version", "revision"),
     ORDER_FIELD("order_time", "create_time|order_date|invoice_date|purchase_date|placed_at|" SCHEMA_TIME "|time"),
-    ORDER_FIELD("update_time", "updated_at|modified_at"), ORDER_FIELD("lines", NULL),
+    ORDER_FIELD("update_time", "updated_at|modified_at"), ORDER_FIELD("end_time", NULL), ORDER_FIELD("lines", NULL),
     ORDER_FIELD("location_id", SCHEMA_LOCATION),
     {"sku_id", SCHEMA_REQUIRED, SCHEMA_SKU},
     {"quantity", SCHEMA_REQUIRED, "qty|quantity_ordered|qty_ordered|units|menge|anzahl"},
@@ -134,7 +134,8 @@ static bool order_read_head(struct row *row, struct order_row *out)
     }
     return order_read_version(row, &out->facts.version) &&
            row_time(row, "order_time", &out->facts.order_ms) &&
-           row_time(row, "update_time", &out->facts.update_ms);
+           row_time(row, "update_time", &out->facts.update_ms) &&
+           row_time(row, "end_time", &out->facts.end_ms);
 }
 
 /* --- A whole order ---------------------------------------------------------------------- */
@@ -397,6 +398,7 @@ static bool order_read_line(const struct order_defaults *defaults, struct row *r
     order_json_text(&json, "reference", reference);
     order_json_text(&json, "sku_id", sku_id);
     order_json_text(&json, "kit_sku_id", kit_sku_id);
+    order_json_number(&json, "line_id", facts->line_id);
     order_json_number(&json, "quantity", counts.quantity);
     order_json_number(&json, "shipped", counts.shipped);
     order_json_number(&json, "cancelled", counts.cancelled);

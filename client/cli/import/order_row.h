@@ -34,6 +34,7 @@ struct order_row {
         int64_t version;
         int64_t order_ms;
         int64_t update_ms;
+        int64_t end_ms;
         int64_t line_count;
         uint64_t sku_hash;
         uint64_t line_hash; /* of the SKU and the line's reference */

@@ -83,6 +83,12 @@ static enum status order_take_stated(const Souk__V1__OrderLine *line,
     STATED_COUNTS(TAKE_COUNT)
 #undef TAKE_COUNT
     out->exchanged = line->exchanged;
+    out->id = line->line_id;
+    REJECT_IF(out->id > order->line_count, "line_id",
+              "is above the number of lines; put the shop's own id into reference");
+    REJECT_IF(order->end_ms != 0 &&
+                  (wide_money)line->shipped + line->cancelled < line->quantity,
+              "quantity", "has open units, although the order has an end_time");
     out->priced = line->total != NULL;
     out->has_refund = line->refund != NULL;
     REJECT_IF(out->has_refund && !out->priced, "refund", "needs the line's total");
@@ -140,6 +146,7 @@ enum status intake_order(const struct service *service,
             : STATUS_OK);
     TRY(order_take_time("order_time", order->order_time, &out->order_ms, problem));
     TRY(order_take_time("update_time", order->update_time, &out->update_ms, problem));
+    TRY(order_take_time("end_time", order->end_time, &out->end_ms, problem));
     TRY(intake_buyer(service, order->buyer, arena, &out->buyer, problem));
     TRY(check_count("lines", order->n_lines, 1, ORDER_LINES_MAX, problem));
     out->line_count = (uint32_t)order->n_lines;

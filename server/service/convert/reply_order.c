@@ -117,6 +117,10 @@ void reply_hold_details(struct reply *reply, const struct inventory_hold *hold,
     message->source = reply_text(reply, details.source);
     message->order_number = reply_text(reply, details.number);
     message->version = details.version;
+    if (details.end_ms != 0 && hold->end_ms != 0) {
+        message->end_time = reply_time(
+            reply, details.end_ms > hold->create_ms ? details.end_ms : hold->create_ms);
+    }
     for (uint32_t i = 0; i < hold->line_count; i++) {
         message->lines[i]->reference = reply_text(reply, details.lines[i].reference);
         if (sold) {

@@ -9,7 +9,8 @@ enum {
     DETAILS_VALUED = 2,
     DETAILS_CONTEXT = 4,
     DETAILS_ONE_PURCHASE = 8,
-    DETAILS_FLAGS = 15,
+    DETAILS_END = 16,
+    DETAILS_FLAGS = 31,
     LINE_NAMED = 1,
     LINE_COST = 2,
     LINE_PRICED = 4,
@@ -25,10 +26,12 @@ enum {
 
 static void details_head_wire(struct wire *wire, struct order_details *details)
 {
-    unsigned flags = WIRE_FLAGS(
-        wire, VARINT, wire_bit(details->context.size > 0, DETAILS_CONTEXT),
-        {DETAILS_RECORDED, &details->recorded}, {DETAILS_VALUED, &details->valued},
-        {DETAILS_ONE_PURCHASE, &details->one_purchase});
+    unsigned flags = WIRE_FLAGS(wire, VARINT,
+                                wire_bit(details->context.size > 0, DETAILS_CONTEXT) |
+                                    wire_bit(details->end_ms != 0, DETAILS_END),
+                                {DETAILS_RECORDED, &details->recorded},
+                                {DETAILS_VALUED, &details->valued},
+                                {DETAILS_ONE_PURCHASE, &details->one_purchase});
     wire_require(wire, flags <= DETAILS_FLAGS);
     if (details->recorded) {
         wire_slice(wire, &details->source);
@@ -38,6 +41,9 @@ static void details_head_wire(struct wire *wire, struct order_details *details)
     if (details->valued) {
         wire_string(wire, details->currency, sizeof details->currency);
         WIRE_BOUNDED(wire, details->minor_unit, MONEY_NANOS);
+    }
+    if (flags & DETAILS_END) {
+        wire_quantity(wire, &details->end_ms);
     }
     if (flags & DETAILS_CONTEXT) {
         wire_slice(wire, &details->context);

@@ -341,7 +341,7 @@ static void record_details(struct order_details *details,
             }
         }
         details->lines[i] = (struct line_details){
-            .id = id,
+            .id = line->id != 0 ? line->id : id,
             .reference = line->reference,
             .list = line->list,
             .cost = line->cost,
@@ -389,6 +389,28 @@ static void record_restore_details(struct order_details *details,
             has->replaces_return = had->replaces_return;
         }
     }
+}
+
+/* 0 if units are open. `had_ms` is what the order says so far. */
+static int64_t record_end_time(const struct hold_row *hold,
+                               const struct order_statement *after, int64_t had_ms)
+{
+    int64_t shipped_ms = 0;
+    for (uint32_t i = 0; i < after->line_count; i++) {
+        const struct stated_line *line = &after->lines[i];
+        if (hold_line_open(&hold->lines[i]) > 0) {
+            return 0;
+        }
+        if (line->units[STATED_SHIPPED] > 0 && line->ship_ms > shipped_ms) {
+            shipped_ms = line->ship_ms;
+        }
+    }
+    if (after->end_ms != 0 || shipped_ms != 0) {
+        return after->end_ms != 0 ? after->end_ms : shipped_ms;
+    }
+    return hold->end_ms != 0       ? had_ms
+           : after->update_ms != 0 ? after->update_ms
+                                   : after->order_ms;
 }
 
 /* An ended order stays as it ended if only its returns or its money change. */
@@ -447,6 +469,7 @@ void order_record_apply(struct inventory *inventory, const struct order_step *st
     edit_price_restate(inventory, step);
     record_details(&details, &after, &arena);
     record_restore_details(&details, &after, &arena);
+    details.end_ms = record_end_time(hold, &after, details.end_ms);
     hold_details_store(inventory, hold, &details, &arena);
     if (after.order_ms != 0 &&
         after.order_ms <= (hold->end_ms != 0 ? hold->end_ms : inventory->log_ms)) {

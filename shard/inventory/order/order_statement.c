@@ -14,7 +14,9 @@ enum {
     STATEMENT_STOCK_INCLUDED = 2,
     STATEMENT_ABSENT = 4,
     STATEMENT_RESTORED = 8,
-    STATEMENT_FLAGS = 15,
+    STATEMENT_END = 16,
+    STATEMENT_LINE_IDS = 32,
+    STATEMENT_FLAGS = 63,
 };
 
 struct stated_fault {
@@ -136,11 +138,14 @@ static void stated_line_wire(struct wire *wire, struct stated_line *line)
 
 static void statement_wire(struct wire *wire, struct order_statement *statement)
 {
-    unsigned flags =
-        WIRE_FLAGS(wire, VARINT, 0, {STATEMENT_OVERWRITE, &statement->overwrite},
-                   {STATEMENT_STOCK_INCLUDED, &statement->stock_included},
-                   {STATEMENT_ABSENT, &statement->absent},
-                   {STATEMENT_RESTORED, &statement->restored});
+    unsigned flags = wire_bit(statement->end_ms != 0, STATEMENT_END);
+    for (uint32_t i = 0; i < statement->line_count; i++) {
+        flags |= wire_bit(statement->lines[i].id != 0, STATEMENT_LINE_IDS);
+    }
+    flags = WIRE_FLAGS(wire, VARINT, flags, {STATEMENT_OVERWRITE, &statement->overwrite},
+                       {STATEMENT_STOCK_INCLUDED, &statement->stock_included},
+                       {STATEMENT_ABSENT, &statement->absent},
+                       {STATEMENT_RESTORED, &statement->restored});
     wire_require(wire, flags <= STATEMENT_FLAGS);
     wire_slice(wire, &statement->source);
     wire_slice(wire, &statement->number);
@@ -149,6 +154,9 @@ static void statement_wire(struct wire *wire, struct order_statement *statement)
     wire_slice(wire, &statement->channel);
     wire_quantity(wire, &statement->order_ms);
     wire_quantity(wire, &statement->update_ms);
+    if (flags & STATEMENT_END) {
+        wire_quantity(wire, &statement->end_ms);
+    }
     wire_string(wire, statement->currency, sizeof statement->currency);
     WIRE_BOUNDED(wire, statement->minor_unit, MONEY_NANOS);
     wire_slice(wire, &statement->buyer);
@@ -170,6 +178,9 @@ static void statement_wire(struct wire *wire, struct order_statement *statement)
         wire_require(wire,
                      role < KIT_ROLE_PART ||
                          (kit < i && statement->lines[kit].kit_role == KIT_ROLE_KIT));
+        if (flags & STATEMENT_LINE_IDS) {
+            WIRE_BOUNDED(wire, statement->lines[i].id, statement->line_count);
+        }
     }
 }
 

@@ -290,6 +290,7 @@ static void step_apply(struct inventory *inventory, const struct order_step *ste
     }
     if (step_reopens(step)) {
         order_reopen(inventory, hold);
+        details.end_ms = 0;
     }
     step_append_lines(inventory, step);
     order_items_apply(inventory, step);

@@ -104,9 +104,9 @@ TEST(order_rows, a_version_may_be_a_time_and_a_whole_order_gets_none)
 
 TEST(order_rows, an_export_gives_the_granted_units_of_its_later_rows)
 {
-    EXPECT(
-        joined_has(EXPORT_HEAD "h,0,1,A,5,2,,1,,9\nh,0,1,A,5,2,2,1,,9\n",
-                   "{'hold_id':'h','lines':[{'sku_id':'A','quantity':2,'shipped':2}]}"));
+    EXPECT(joined_has(
+        EXPORT_HEAD "h,0,1,A,5,2,,1,,9\nh,0,1,A,5,2,2,1,,9\n",
+        "{'hold_id':'h','lines':[{'sku_id':'A','line_id':1,'quantity':2,'shipped':2}]}"));
 }
 
 TEST(order_rows, an_exported_part_stays_with_its_own_kit)
@@ -114,5 +114,6 @@ TEST(order_rows, an_exported_part_stays_with_its_own_kit)
     EXPECT(joined_has(
         EXPORT_HEAD
         "h,0,4,K,1,1,,1,,\nh,1,4,K,2,2,,2,,\nh,2,4,P,3,3,,3,1,\nh,3,4,P,6,6,,4,2,\n",
-        "'P','quantity':3},{'sku_id':'K','quantity':2},{'sku_id':'P','quantity':6}]"));
+        "'P','line_id':3,'quantity':3},{'sku_id':'K','line_id':2,'quantity':2},{'sku_id':"
+        "'P','line_id':4,'quantity':6}]"));
 }
