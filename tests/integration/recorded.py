@@ -267,6 +267,15 @@ def an_order_keeps_its_end_and_its_line_ids(cluster):
     assert cluster.FulfilHold(hold_id=order.hold_id).hold.end_time.seconds > ago(DAY)["seconds"]
 
 
+def a_later_version_corrects_a_serial_number(cluster):
+    cluster.UpsertSku(sku={"sku_id": "PHONE", "lot_tracking": "LOT_TRACKING_SERIALS"})
+    cluster.AdjustStock(adjustment={"sku_id": "PHONE", "location_id": "a", "quantity": 3, "serials": ["p1", "p2", "p3"]})
+    for version, (sent, left) in enumerate((("p2", "p3"), ("p3", "p2")), 1):
+        state(cluster, "phones", version, [line("PHONE", 2, shipped=2, serials=["p1", sent])])
+        found = str(cluster.ListLots(sku_id="PHONE", serials=True).lots)
+        assert left in found and sent not in found and "p1" not in found, found
+
+
 def main():
     cluster = Cluster(given())
     stock_up(cluster)
@@ -287,6 +296,7 @@ def main():
     run(a_fee_counts_after_a_refunded_order_has_moved, cluster)
     run(an_adopted_hold_is_found_by_its_order_number, cluster)
     run(an_order_keeps_its_end_and_its_line_ids, cluster)
+    run(a_later_version_corrects_a_serial_number, cluster)
     run(versions_arrive_in_any_order_during_a_split, cluster)
 
 
