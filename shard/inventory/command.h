@@ -521,6 +521,7 @@ struct inventory_hold_message {
     /* Level 3. ACK, ORDER_REPLY: of the SKU, for the purchase of a buyer. */
     struct inventory_money list_price;
     struct inventory_money cost; /* level 4; likewise */
+    struct slice other_costs;    /* level 4; as in struct sku_prices */
     /* Level 3. ORDER_REPLY to the PREPARE of a merge: the donor's, as in struct sale_report. */
     struct slice buyer;
     int64_t named_ms;

@@ -318,12 +318,14 @@ bool order_peer_link(struct inventory *inventory, struct order_step *step);
 struct sku_prices {
     struct inventory_money list;
     struct inventory_money cost;
+    struct slice other_costs; /* in other currencies; encoded */
 };
 /* Its cost in this currency, or else in its own. */
 struct inventory_money sku_cost_in(const struct inventory_sku *sku, const char *currency,
                                    int64_t at_ms);
-/* Without currencies if the SKU is not on this shard. */
-struct sku_prices sku_prices_of(const struct inventory *inventory, uint64_t sku_hash);
+/* Without currencies if the SKU is not on this shard, and without costs if `arena` is NULL. */
+struct sku_prices sku_prices_of(const struct inventory *inventory, uint64_t sku_hash,
+                                struct arena *arena);
 /* order_details_of, for a row. */
 void hold_details_open(const struct hold_row *hold, struct arena *arena,
                        struct order_details *out);

@@ -81,7 +81,7 @@ void sale_revive(struct inventory *inventory, struct hold_row *hold, uint8_t buc
 /* Takes the list price that the shard of a line has sent. */
 void sale_hear(struct inventory *inventory, const struct inventory_hold_message *message);
 /* Adds that price to a reply to the hold's shard. */
-void sale_tell_price(const struct inventory *inventory,
+void sale_tell_price(const struct inventory *inventory, struct arena *arena,
                      struct inventory_hold_message *message);
 /* Brings the sales of the holds that have changed up to date. */
 void sales_follow(struct inventory *inventory);

@@ -131,6 +131,23 @@ def a_kit_comes_back_whole(cluster):
     assert refunds == [48, 80, 32], refunds
 
 
+def a_market_has_its_own_cost_of_the_day(cluster):
+    def offer(sku, cost):
+        crowns = [{"price_list": "se", "price": {"currency": "SEK", "units": 1000}, "cost": {"currency": "SEK", "units": cost}}]
+        sell(cluster, sku, 100, cost=euros(60), list_prices=crowns)
+
+    apply(cluster, price_lists=[{"name": "se", "currency": "SEK", "markets": ["se"]}])
+    skus = [f"SKI{number}" for number in range(6)]
+    for sku in skus:
+        offer(sku, 600)
+    order = buy(cluster, "sven", skus, context={"market": "se", "currency": "SEK"})
+    for sku in skus:
+        offer(sku, 1100)
+    [row] = cluster.GetReport(start_time=ago(3600), end_time=ago(-60), margin=True, currency="SEK").rows
+    assert amount(row.margin) == 6 * 400, row
+    assert {amount(each.sale.unit_list_price) for each in cluster.GetHold(hold_id=order).hold.lines} == {1000}
+
+
 def main():
     cluster = Cluster(given())
     sell(cluster, "M", 100)
@@ -145,6 +162,7 @@ def main():
     run(the_margin_has_the_cost_of_the_day, cluster)
     run(resent_units_keep_the_value_of_their_sku, cluster)
     run(a_kit_comes_back_whole, cluster)
+    run(a_market_has_its_own_cost_of_the_day, cluster)
     run(reordered_lines_with_references_get_the_first_hold, cluster)
 
 

@@ -185,7 +185,7 @@ static void parcel_reply(const struct inventory *inventory,
         backorder_report(part, arena, message);
     }
     if (kind == INVENTORY_HOLD_ACK || kind == INVENTORY_ORDER_REPLY) {
-        sale_tell_price(inventory, message);
+        sale_tell_price(inventory, arena, message);
     }
     if (step != NULL && message->phase == ORDER_PHASE_PREPARE) {
         message->items = step->items;

@@ -188,22 +188,69 @@ struct inventory_money sku_cost_in(const struct inventory_sku *sku, const char *
     return money_given(&cost) ? cost : sku->cost;
 }
 
-struct sku_prices sku_prices_of(const struct inventory *inventory, uint64_t sku_hash)
+static struct inventory_money sku_prices_cost(const struct sku_prices *prices,
+                                              const char *currency)
+{
+    struct wire *wire = WIRE_READER(prices->other_costs, NULL);
+    while (wire_ok(wire) && wire_unread(wire).size > 0) {
+        struct inventory_money cost = {0};
+        money_wire(wire, &cost);
+        if (wire_ok(wire) && currency_equal(cost.currency, currency)) {
+            return cost;
+        }
+    }
+    return prices->cost;
+}
+
+/* The SKU's costs in the other currencies of its price lists, one after the other. */
+static struct slice sku_other_costs(const struct inventory_sku *sku, int64_t at_ms,
+                                    struct arena *arena)
+{
+    struct buffer costs = {0};
+    struct price_entry entry;
+    for (struct slice rest = sku->list_prices; price_entry_next(&rest, &entry);) {
+        struct inventory_money cost =
+            sku_prices_cost(&(struct sku_prices){.other_costs = buffer_slice(&costs)},
+                            entry.price.currency);
+        if (money_given(&cost) ||
+            currency_equal(entry.price.currency, sku->price.currency) ||
+            !(money_given(&entry.cost) ||
+              currency_equal(entry.price.currency, sku->cost.currency))) {
+            continue;
+        }
+        cost = price_cost_at(&sku->cost, sku->list_prices, entry.price.currency, at_ms);
+        if (money_given(&cost)) {
+            money_wire(WIRE_WRITER(&costs), &cost);
+        }
+    }
+    const struct slice copy =
+        costs.size > 0 ? arena_slice(arena, buffer_slice(&costs)) : slice_of(NULL, 0);
+    buffer_close(&costs);
+    return copy;
+}
+
+struct sku_prices sku_prices_of(const struct inventory *inventory, uint64_t sku_hash,
+                                struct arena *arena)
 {
     const struct table_node *node = table_find_hash(&inventory->skus, sku_hash);
-    struct inventory_sku sku = {0};
+    struct sku_prices prices = {0};
     if (node != NULL) {
         const struct sku_row *row = CONTAINER_OF(node, const struct sku_row, node);
         uint8_t block[DETAILS_BLOCK_BYTES];
-        struct arena arena;
-        arena_init(&arena, block, sizeof block, 0);
+        struct inventory_sku sku = {0};
+        struct arena scratch;
+        arena_init(&scratch, block, sizeof block, 0);
         enum status status =
-            rows_sku_decode(slice_of(row->document, row->document_size), &arena, &sku);
+            rows_sku_decode(slice_of(row->document, row->document_size), &scratch, &sku);
         ASSERT(status == STATUS_OK); /* it was checked when it was loaded */
-        sku.cost = sku_cost_in(&sku, sku.price.currency, inventory->log_ms);
-        arena_close(&arena);
+        prices.list = sku.price;
+        if (arena != NULL) {
+            prices.cost = sku_cost_in(&sku, sku.price.currency, inventory->log_ms);
+            prices.other_costs = sku_other_costs(&sku, inventory->log_ms, arena);
+        }
+        arena_close(&scratch);
     }
-    return (struct sku_prices){sku.price, sku.cost};
+    return prices;
 }
 
 static bool money_fill(struct inventory_money *money, const struct inventory_money *from)
@@ -211,6 +258,38 @@ static bool money_fill(struct inventory_money *money, const struct inventory_mon
     const bool fills = !money_given(money) && money_given(from);
     *money = fills ? *from : *money;
     return fills;
+}
+
+/* The list price in the newest quote of the line's SKU, or of its kit's. No currency: there is none. */
+static struct inventory_money line_quoted_list(const struct hold_row *hold,
+                                               const struct hold_line_row *line)
+{
+    struct inventory_money list = {0};
+    struct price_reader reader;
+    struct price_item item;
+    line = line->kit_role >= KIT_ROLE_PART ? &hold->lines[line->kit_role - KIT_ROLE_PART]
+                                           : line;
+    for (prices_open(&reader, hold->prices);
+         prices_next_of(&reader, PRICE_LINE, &item);) {
+        list = slice_equal(item.sku_id, line->sku->node.id) ? item.list : list;
+    }
+    return list;
+}
+
+/* A line's cost is in the currency that it was sold in, if the SKU has one. */
+static bool line_note_prices(struct line_details *line, const struct hold_row *hold,
+                             const struct hold_line_row *row,
+                             const struct sku_prices *prices)
+{
+    const struct inventory_money quoted =
+        hold->prices.size > 0 ? line_quoted_list(hold, row) : prices->list;
+    const struct inventory_money cost = sku_prices_cost(prices, quoted.currency);
+    const bool listed =
+        money_fill(&line->list, money_given(&quoted) && (!line->added || line->priced) &&
+                                        row->kit_role < KIT_ROLE_PART
+                                    ? &quoted
+                                    : &prices->list);
+    return money_fill(&line->cost, &cost) || listed;
 }
 
 /* Gives the lines from `first` on the prices of a participant's message or, without one, those of this shard. */
@@ -231,10 +310,10 @@ static void details_note(struct inventory *inventory, struct hold_row *hold,
         struct line_details *line = &details.lines[i];
         if (message != NULL ? row->sku->node.hash == message->sku_hash : !row->remote) {
             const struct sku_prices prices =
-                message != NULL ? (struct sku_prices){message->list_price, message->cost}
-                                : sku_prices_of(inventory, row->sku->node.hash);
-            changed |= money_fill(&line->list, &prices.list);
-            changed |= money_fill(&line->cost, &prices.cost);
+                message != NULL ? (struct sku_prices){message->list_price, message->cost,
+                                                      message->other_costs}
+                                : sku_prices_of(inventory, row->sku->node.hash, &arena);
+            changed |= line_note_prices(line, hold, row, &prices);
         }
         if (line->reference.size == 0 && details.lines[row->origin].reference.size > 0) {
             line->reference =
@@ -261,7 +340,8 @@ void hold_details_hear(struct inventory *inventory, struct hold_row *hold,
                        const struct inventory_hold_message *message)
 {
     if (state_level_4(inventory) && hold_state_sold(hold->state) &&
-        (money_given(&message->list_price) || money_given(&message->cost))) {
+        (money_given(&message->list_price) || money_given(&message->cost) ||
+         message->other_costs.size > 0)) {
         details_note(inventory, hold, 0, message);
     }
 }

@@ -94,13 +94,15 @@ struct sale_price sale_price_of(const struct inventory_money *money)
     return price;
 }
 
-void sale_tell_price(const struct inventory *inventory,
+void sale_tell_price(const struct inventory *inventory, struct arena *arena,
                      struct inventory_hold_message *message)
 {
     if (state_level_3(inventory)) {
-        const struct sku_prices prices = sku_prices_of(inventory, message->sku_hash);
+        const struct sku_prices prices = sku_prices_of(
+            inventory, message->sku_hash, state_level_4(inventory) ? arena : NULL);
         message->list_price = prices.list;
-        message->cost = state_level_4(inventory) ? prices.cost : message->cost;
+        message->cost = prices.cost;
+        message->other_costs = prices.other_costs;
     }
 }
 
@@ -358,9 +360,9 @@ static void sale_follow(struct inventory *inventory, struct sale_row *sale)
                   sale_has_new_units(sale);
     for (uint32_t i = 0; priced && i < hold->line_count; i++) {
         uint64_t sku_hash = hold->lines[i].sku->node.hash;
-        const struct inventory_money list = hold->lines[i].remote
-                                                ? (struct inventory_money){0}
-                                                : sku_prices_of(inventory, sku_hash).list;
+        const struct inventory_money list =
+            hold->lines[i].remote ? (struct inventory_money){0}
+                                  : sku_prices_of(inventory, sku_hash, NULL).list;
         if (list.currency[0] != '\0') {
             sale_set_list_price(sale, sku_hash, &list);
         }
