@@ -98,6 +98,8 @@ struct slice order_details_pack(const struct order_details *details, struct aren
 void order_details_of(const struct inventory_hold *hold, struct arena *arena,
                       struct order_details *out);
 
+struct value_piece line_pieces_sum(const struct line_details *line);
+
 struct line_money {
     bool priced;
     int64_t paid;
@@ -143,6 +145,11 @@ struct inventory_money order_money_follow(struct order_details *details,
                                           const struct inventory_hold *after,
                                           const struct order_change *change,
                                           struct arena *arena);
+
+/* order_spread.c. For the lines from `first` on, which have just got the values of this quote. */
+void order_spread_discounts(struct order_details *details,
+                            const struct inventory_hold *hold, uint32_t first,
+                            struct slice prices, struct arena *arena);
 
 /* order.c. What cancelling and returning these items would refund, or how they would be refused. */
 struct inventory_outcome;

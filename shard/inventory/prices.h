@@ -15,7 +15,7 @@
  * or a line without totals, is followed by the uses of its promotions.
  *
  *     line:  bytes sku_id, varint quantity, money list, money offered, bytes promotion, bytes price_list,
- *            varint minor_unit, [price_units below], [price_units most], [price_terms]
+ *            varint minor_unit, [price_units below], [price_units most], [price_terms], [bytes earns]
  *     piece: varint quantity, varint subtotal
  *     use:   bytes promotion, bytes code, varint code_id, counted, amount, and the four limits
  */
@@ -70,6 +70,8 @@ struct price_terms {
     int64_t tier_units;   /* unless none is sold, at least so many */
     int64_t cart_units;   /* at least so many, while a use for the whole cart has units */
     int64_t expire_by_ms; /* its units expire no later */
+    /* Level 4, if the quote uses several promotions for the whole cart: the price_earns_tag of each that the line counts towards. */
+    struct slice earns;
 };
 
 /* A record, with the members of the line and the piece that it follows. */
@@ -141,6 +143,13 @@ bool prices_cover(struct slice prices, const struct inventory_hold_line *lines,
                   uint32_t line_count);
 /* Whether fewer units might not earn these prices. `prices` may be empty. */
 bool prices_need_whole_cart(struct slice prices);
+
+/* Stored as be64. */
+static inline uint64_t price_earns_tag(struct slice promotion)
+{
+    return hash64(promotion, 0);
+}
+
 /* The first line that has totals. False: there is none. `prices` may be empty. */
 bool prices_find_totals(struct slice prices, struct price_item *out_line);
 

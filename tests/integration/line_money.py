@@ -148,6 +148,15 @@ def a_market_has_its_own_cost_of_the_day(cluster):
     assert {amount(each.sale.unit_list_price) for each in cluster.GetHold(hold_id=order).hold.lines} == {1000}
 
 
+def each_gift_is_borne_by_the_lines_that_earned_it(cluster):
+    apply(cluster, promotions=[{"name": f"gift-{number}", "percent": "100", "items": f"sku_id = {gift}",
+                                "qualifying_items": f"sku_id = {bought}", "min_quantity": 1}
+                               for number, (bought, gift) in enumerate((("TV", "M"), ("CHAIR", "MAT")))])
+    order = cluster.GetHold(hold_id=buy(cluster, "two", ["TV", "M", "CHAIR", "MAT", "L"])).hold
+    assert [amount(each.sale.total) for each in order.lines] == [320, 80, 22.5, 7.5, 100], order.lines
+    apply(cluster)
+
+
 def main():
     cluster = Cluster(given())
     sell(cluster, "M", 100)
@@ -163,6 +172,7 @@ def main():
     run(resent_units_keep_the_value_of_their_sku, cluster)
     run(a_kit_comes_back_whole, cluster)
     run(a_market_has_its_own_cost_of_the_day, cluster)
+    run(each_gift_is_borne_by_the_lines_that_earned_it, cluster)
     run(reordered_lines_with_references_get_the_first_hold, cluster)
 
 

@@ -29,7 +29,7 @@ int64_t money_part_weight(int64_t units, const struct inventory_money *list)
 
 /* --- Pieces --------------------------------------------------------------------------------- */
 
-static struct value_piece pieces_sum(const struct line_details *line)
+struct value_piece line_pieces_sum(const struct line_details *line)
 {
     wide units = 0, value = 0;
     for (uint32_t i = 0; i < line->piece_count; i++) {
@@ -71,7 +71,8 @@ static int64_t pieces_take(struct line_details *line, int64_t units)
 static void money_add(struct line_money *sum, const struct line_details *line)
 {
     sum->priced = sum->priced || line->priced;
-    sum->paid = level_clip((wide)sum->paid + pieces_sum(line).value + line->refunded);
+    sum->paid =
+        level_clip((wide)sum->paid + line_pieces_sum(line).value + line->refunded);
     sum->refunded = level_clip((wide)sum->refunded + line->refunded);
 }
 
@@ -128,7 +129,7 @@ static void deal_piece(const struct dealing *dealing, const struct price_piece *
         }
         const int64_t has = price_line_kept(hold, i);
         const int64_t keeps =
-            fewer(level_clip(kept.weight), has - pieces_sum(line).units);
+            fewer(level_clip(kept.weight), has - line_pieces_sum(line).units);
         const int64_t gives_up =
             fewer(level_clip(refund.weight),
                   hold->lines[i].granted - has - dealing->given_up[i]);
@@ -189,101 +190,6 @@ bool order_line_quoted_by(const struct inventory_hold *hold,
            slice_equal(hold->lines[own->quoted_as - 1].sku_id, quoted->sku_id);
 }
 
-/* --- Discounts that other lines have earned --------------------------------------------------- */
-
-/* Whether one promotion has a threshold, and it is no "buy and get", which the quote has spread already. */
-static bool prices_have_one_threshold(struct slice prices)
-{
-    struct price_reader reader;
-    struct price_item use;
-    struct slice name = {0};
-    for (prices_open(&reader, prices); prices_next_of(&reader, PRICE_USE, &use);) {
-        name = use.whole_cart && name.size == 0 ? use.promotion : name;
-        if (use.whole_cart &&
-            (use.counted < use.quantity || !slice_equal(use.promotion, name))) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* What thresholds have taken off the sold units of the line that was just read. */
-static int64_t line_threshold_discount(struct price_reader *reader,
-                                       struct price_units all)
-{
-    struct price_piece piece;
-    int64_t discount = 0;
-    while (prices_next_piece(reader, &piece)) {
-        const int64_t units = price_item_units(&piece.item, all).sold;
-        for (uint32_t i = 0; i < piece.use_count; i++) {
-            discount += piece.uses[i].whole_cart
-                            ? price_piece_value(&piece, i, units) -
-                                  price_piece_value(&piece, i + 1, units)
-                            : 0;
-        }
-    }
-    return discount;
-}
-
-/* Undoes the discounts of gifts. Marks their lines and those that qualified, and returns what they must bear. */
-static struct money_split spread_gather(struct dealing dealing, struct slice prices,
-                                        int64_t *undone, bool *bears)
-{
-    const bool one_threshold = prices_have_one_threshold(prices);
-    struct inventory_hold quoted = *dealing.hold;
-    struct money_split spread = {0};
-    struct price_reader reader;
-    struct price_item line;
-    bool earned_by_others = false;
-    quoted.lines += dealing.first;
-    quoted.line_count -= dealing.first;
-    for (prices_open(&reader, prices); prices_next_of(&reader, PRICE_LINE, &line);) {
-        const struct price_units all = price_units_of(&quoted, line.sku_id);
-        const int64_t discount = one_threshold || line.terms.cart_units == 0
-                                     ? line_threshold_discount(&reader, all)
-                                     : 0;
-        struct money_split own = {discount, price_item_units(&line, all).sold};
-        earned_by_others =
-            earned_by_others || (discount == 0 && line.terms.cart_units > 0);
-        for (uint32_t i = dealing.first;
-             (discount > 0 || line.terms.cart_units > 0) && i < dealing.hold->line_count;
-             i++) {
-            const struct value_piece has = pieces_sum(&dealing.details->lines[i]);
-            if (!bears[i] && slice_equal(dealing.hold->lines[i].sku_id, line.sku_id)) {
-                bears[i] = true;
-                undone[i] =
-                    money_split_take(&own, fewer(has.units, level_clip(own.weight)));
-                spread.amount += undone[i];
-                spread.weight += (wide)has.value + undone[i];
-            }
-        }
-    }
-    return earned_by_others ? spread : (struct money_split){0};
-}
-
-/* After deal_quote. The quote shows a gift as free, but it bears its share once it is sold. */
-static void deal_spread(struct dealing dealing, struct slice prices)
-{
-    if (!prices_need_whole_cart(prices)) {
-        return;
-    }
-    const uint32_t count = dealing.hold->line_count;
-    int64_t *undone = arena_zalloc(dealing.arena, (count + 1) * sizeof *undone);
-    bool *bears = arena_zalloc(dealing.arena, count + 1);
-    struct money_split spread = spread_gather(dealing, prices, undone, bears);
-    const bool spreads = spread.amount > 0;
-    for (uint32_t i = dealing.first; spreads && i < count; i++) {
-        struct line_details *line = &dealing.details->lines[i];
-        struct value_piece whole = pieces_sum(line);
-        if (bears[i] && line->piece_count > 0) {
-            whole.value += undone[i];
-            whole.value -= money_split_take(&spread, whole.value);
-            line->pieces[0] = whole;
-            line->piece_count = 1;
-        }
-    }
-}
-
 /* --- Kits ------------------------------------------------------------------------------------ */
 
 /* Returns the weight of every line in the kit's value, which is 0 unless it is one of its parts. */
@@ -317,7 +223,7 @@ static void kit_share_value(const struct inventory_hold *hold,
 {
     struct line_details *whole = &details->lines[kit];
     const int64_t *weights = kit_weights(hold, details, kit, arena);
-    int64_t kits = pieces_sum(whole).units;
+    int64_t kits = line_pieces_sum(whole).units;
     wide weight = 0;
     for (uint32_t i = kit + 1; i < hold->line_count; i++) {
         weight += weights[i];
@@ -328,7 +234,8 @@ static void kit_share_value(const struct inventory_hold *hold,
         for (uint32_t i = kit + 1; i < hold->line_count; i++) {
             struct line_details *part = &details->lines[i];
             if (weights[i] > 0) {
-                const int64_t left = price_line_kept(hold, i) - pieces_sum(part).units;
+                const int64_t left =
+                    price_line_kept(hold, i) - line_pieces_sum(part).units;
                 struct value_piece share = {money_share(left, piece.units, kits),
                                             money_split_take(&split, weights[i])};
                 /* A piece without units would never be refunded. */
@@ -353,7 +260,7 @@ void order_details_of(const struct inventory_hold *hold, struct arena *arena,
         const struct dealing dealing = {.hold = hold, .details = out, .arena = arena};
         deal_quote(dealing, hold->prices);
         if (out->one_purchase) { /* older orders keep their totals */
-            deal_spread(dealing, hold->prices);
+            order_spread_discounts(out, hold, 0, hold->prices, arena);
         }
     }
     /* A kit's value is shared as late as possible, when the shards of its parts have reported their prices. */
@@ -580,7 +487,7 @@ struct inventory_money order_money_follow(struct order_details *details,
     const struct dealing dealing = {
         .hold = after, .details = details, .first = first, .arena = arena};
     deal_quote(dealing, change->prices);
-    deal_spread(dealing, change->prices);
+    order_spread_discounts(details, after, first, change->prices, arena);
     return outflow.count > 0 && !outflow.unpriced ? order_amount(details, outflow.value)
                                                   : (struct inventory_money){0};
 }

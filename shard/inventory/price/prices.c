@@ -12,7 +12,8 @@ enum {
     RECORD_PERSONALIZED = 0x08,
     RECORD_BELOW = 0x10,
     RECORD_MOST = 0x20,
-    RECORD_TERMS = 0x40,     /* of a line */
+    RECORD_TERMS = 0x40, /* of a line */
+    RECORD_EARNS = 0x80,
     RECORD_PER_ORDER = 0x40, /* of a use */
     RECORD_WHOLE_CART = 0x80,
 };
@@ -81,10 +82,10 @@ WIRE_INLINE void price_line_wire(struct wire *wire, struct price_item *item)
 {
     struct price_terms *terms = &item->terms;
     bool bound = (terms->tier_units | terms->cart_units | terms->expire_by_ms) != 0;
-    bool above = item->below.sold > 0;
+    bool above = item->below.sold > 0, earns = terms->earns.size > 0;
     WIRE_FLAGS(wire, BYTE, PRICE_LINE, {RECORD_PERSONALIZED, &item->personalized},
                {RECORD_BELOW, &above}, {RECORD_MOST, &item->covered},
-               {RECORD_TERMS, &bound});
+               {RECORD_TERMS, &bound}, {RECORD_EARNS, &earns});
     unit_price_wire(wire, item);
     wire_slice(wire, &item->price_list);
     wire_clipped(wire, &item->minor_unit);
@@ -98,6 +99,9 @@ WIRE_INLINE void price_line_wire(struct wire *wire, struct price_item *item)
         wire_clipped(wire, &terms->tier_units);
         wire_clipped(wire, &terms->cart_units);
         wire_clipped(wire, &terms->expire_by_ms);
+    }
+    if (earns) {
+        wire_slice(wire, &terms->earns);
     }
 }
 

@@ -37,7 +37,7 @@
     X(kit, 0x901d990695316c2e, 0x669cda09991ce306)                                       \
     X(price_entries, 0x7f6dc9865e252084, 0x1d3528b4328d9ccc)                             \
     X(price_scope, 0x9ded63bf733d975d, 0xbd2d2a0f3fd14215)                               \
-    X(prices, 0x93e102ce75dd3bb5, 0x9c5827f9e173dc3e)                                    \
+    X(prices, 0x93e102ce75dd3bb5, 0xcdb38918c3b8c529)                                    \
     X(page_token, 0x8a337e4979a12088, 0x0b9d349f513c5e1a)                                \
     X(store, 0x5e95d4355ab325aa, 0xc3f45f0794a5d60e)                                     \
     X(profile, 0x019b15fabf799620, 0x4c2e9f2b85e2cbf0)                                   \
