@@ -24,11 +24,11 @@ enum journal_kind {
     JOURNAL_MOVEMENT =
         3, /* this body and the next are those of shard/inventory/stock/stock_journal.c */
     JOURNAL_SOURCE = 4,
-    JOURNAL_ERASURE = 5,
+    JOURNAL_ERASURE = 5, /* at the time `number` */
     /* `number` has the purposes, and the body is the actor's id, which the RPC handler encrypts. */
     JOURNAL_WITHDRAWAL = 6,
     JOURNAL_VISITOR_WITHDRAWAL = 7,
-    JOURNAL_PROFILE_DELETION = 8, /* of the sub-profile `other` */
+    JOURNAL_PROFILE_DELETION = 8, /* of the sub-profile `other`, at `number` */
     JOURNAL_UNLINK = 9,           /* of the visitor `other` */
 };
 

@@ -567,7 +567,9 @@ void customer_apply(struct customer_shard *shard, const struct customer_command 
         out->status = STATUS_REQUEST_ID_REQUIRED;
         return;
     }
+    shard->erased_ms = command->erased_ms < shard->log_ms ? command->erased_ms : 0;
     request_apply(shard, command, anchor, arena, out);
+    shard->erased_ms = 0;
     request_note_followups(shard, command, out);
 }
 

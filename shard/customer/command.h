@@ -166,6 +166,7 @@ struct customer_triggers {
 struct customer_command {
     enum customer_command_kind kind;
     struct customer_identity identity;
+    int64_t erased_ms; /* level 4: when an erasure that is replayed took place; else 0 */
     union {
         struct customer_record record;
         struct customer_upsert upsert;

@@ -213,6 +213,7 @@ struct customer_shard {
     uint64_t withdrawal_index; /* replay.h; no part of the state */
     uint32_t feature_level;
     int64_t log_ms;
+    int64_t erased_ms; /* of the command that is being applied */
     /* UUIDv7 event ids at or below this time are refused: they may have been forgotten. */
     int64_t event_floor_ms;
     int64_t request_floor_ms;

@@ -212,6 +212,17 @@ static int id_compare(const void *left, const void *right)
     return memcmp(left, right, ID_BYTES);
 }
 
+int64_t erased_time(const struct customer_shard *shard)
+{
+    return shard->erased_ms > 0 ? shard->erased_ms : shard->log_ms;
+}
+
+int64_t erased_orders_time(const struct customer_shard *shard, struct hash128 actor)
+{
+    const struct marker *marker = marker_find(shard->markers, marker_hash(actor));
+    return marker != NULL ? marker->value.orders_ms : 0;
+}
+
 void erased_mark(struct customer_shard *shard, struct hash128 actor)
 {
     const struct customer_row *row = customer_find(shard, actor);
@@ -219,7 +230,7 @@ void erased_mark(struct customer_shard *shard, struct hash128 actor)
     struct marker *earlier = marker_find(shard->markers, hash);
     struct buffer ids = {0};
     int64_t orders_ms = orders_erase(shard, actor, &ids);
-    struct marker_value value = {.erased_ms = shard->log_ms, .orders_ms = orders_ms};
+    struct marker_value value = {.erased_ms = erased_time(shard), .orders_ms = orders_ms};
     struct hash128 id;
     if (earlier != NULL) {
         buffer_append_slice(&ids, earlier->value.ids);

@@ -23,6 +23,10 @@ struct store_batch;
 struct erased *erased_new(void);
 void erased_free(struct erased *erased);
 
+/* When the erasure that is being applied took place. */
+int64_t erased_time(const struct customer_shard *shard);
+/* The actor's orders from before this time are erased; 0: none are. */
+int64_t erased_orders_time(const struct customer_shard *shard, struct hash128 actor);
 /* Deletes the actor's orders too. Call it before the actor's event ids are forgotten. */
 void erased_mark(struct customer_shard *shard, struct hash128 actor);
 static inline uint64_t erased_hold_hash(struct hash128 hold_id)

@@ -61,7 +61,7 @@ void orders_detach(struct customer_shard *shard, struct hash128 profile,
 int64_t orders_erase(struct customer_shard *shard, struct hash128 actor,
                      struct buffer *holds)
 {
-    int64_t after_ms = shard->log_ms;
+    int64_t after_ms = erased_time(shard);
     orders_fetch(shard->orders, actor, NULL, NULL);
     for (const struct order_actor *owner;
          (owner = order_actor_find(shard->orders, actor)) != NULL;) {

@@ -107,6 +107,10 @@ static enum status profile_delete(struct customer_shard *shard,
         }
     }
     if (index == persona.profile_count) {
+        if (command->profile_id.size == 0 && shard->feature_level >= FEATURE_LEVEL_4 &&
+            command->other.high == command->actor.high) {
+            erased_mark(shard, command->other); /* its orders may be replayed later */
+        }
         return STATUS_NOT_FOUND;
     }
     const struct hash128 profile =
@@ -114,11 +118,13 @@ static enum status profile_delete(struct customer_shard *shard,
     array_remove(persona.profiles, sizeof persona.profiles[0], &persona.profile_count,
                  index);
     persona_put(shard, command->actor, &persona);
-    privacy_feed_add(shard, (struct journal_change){.kind = JOURNAL_PROFILE_DELETION,
-                                                    .id = command->actor,
-                                                    .other = profile});
     orders_detach(shard, profile, command->actor);
     persona_erase(shard, profile, command->actor, (struct hash128){0}, &out->erased);
+    privacy_feed_add(shard, (struct journal_change){
+                                .kind = JOURNAL_PROFILE_DELETION,
+                                .id = command->actor,
+                                .other = profile,
+                                .number = (uint64_t)erased_orders_time(shard, profile)});
     persona_note_erased(shard, out);
     return STATUS_OK;
 }
@@ -384,6 +390,9 @@ void persona_erase(struct customer_shard *shard, struct hash128 actor, struct ha
     if (persona_same(actor, by) ||
         actor.high != by.high) { /* else it is a deleted sub-profile */
         privacy_feed_add(shard,
-                         (struct journal_change){.kind = JOURNAL_ERASURE, .id = actor});
+                         (struct journal_change){
+                             .kind = JOURNAL_ERASURE,
+                             .id = actor,
+                             .number = (uint64_t)erased_orders_time(shard, actor)});
     }
 }

@@ -70,6 +70,7 @@ struct order_statement {
     struct slice prices; /* for an order that has none, or is restored */
     /* An order from the journal also brings what its checkout gave it. */
     bool restored;
+    bool buyer_current; /* no erasure so far concerns this order */
     bool allow_backorder;
     bool allow_preorder;
     uint64_t replay_step; /* orders its states, which may all have one version */

@@ -80,6 +80,7 @@ CODEC_FRAMED(command, customer_command, CustomerCommand, struct customer_command
     (KIND, kind)
     (NUMBER, anchor, identity.anchor)
     (OPTIONAL, identity, identity, command_identity, in->identity.kind != CUSTOMER_IDENTITY_NONE)
+    (NUMBER, erased_ms)
     (CASE, CUSTOMER_RECORD, MESSAGE, record, record, event_record)
     (CASE, CUSTOMER_UPSERT, MESSAGE, upsert, upsert, customer_upsert)
     (CASE, CUSTOMER_REQUEST_SEAL, FLAT, request_seal, request_seal)

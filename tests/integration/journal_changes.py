@@ -40,6 +40,21 @@ def ship():
     souk(SHOP, "backup", "journal", VAULT, "--once")
 
 
+def buy_after_an_erasure():
+    buyers = [{"customer_id": "bob"}, {"visitor_id": "bobs-phone"}, {"customer_id": "ann", "profile_id": "child-again"}]
+    SHOP.LinkIdentity(customer_id="bob", visitor_id="bobs-phone")
+    for number, buyer in enumerate(buyers):
+        record(f"erased-{number}", "TEA", buyer=buyer)
+        record(f"erased-waiting-{number}", "AWAITED", buyer=buyer)
+    ship()
+    SHOP.EraseCustomer(customer_id="bob")
+    SHOP.DeleteSubProfile(customer_id="ann", profile_id="child-again")
+    for number, buyer in enumerate(buyers):
+        record(f"again-{number}", "TEA", 3, buyer=buyer)
+    record("again-waiting", "AWAITED", 3, buyer=buyers[0])
+    ship()
+
+
 def trade():
     SHOP.UpsertLocation(location={"location_id": "a"})
     for sku, units in ("TEA", 1000), ("RARE", 4):
@@ -76,6 +91,7 @@ def trade():
     ship()
     SHOP.DeleteSubProfile(customer_id="ann", profile_id="child-late")
     ship()
+    buy_after_an_erasure()
 
 
 def check_equal(kind, columns, keep=lambda row: True):

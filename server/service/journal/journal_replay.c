@@ -121,9 +121,11 @@ static enum status replay_fill_stock(struct shard_request *part, void *user)
 static struct customer_command privacy_command(const struct journal_change *change,
                                                struct slice id)
 {
-    const uint8_t purposes = (uint8_t)change->number;
+    const bool deletes = change->kind == JOURNAL_PROFILE_DELETION;
+    const uint8_t purposes = deletes ? 0 : (uint8_t)change->number;
     if (change->kind == JOURNAL_ERASURE) {
         return (struct customer_command){.kind = CUSTOMER_ERASE,
+                                         .erased_ms = (int64_t)change->number,
                                          .erase.customer = change->id};
     }
     if (change->kind == JOURNAL_WITHDRAWAL) {
@@ -131,17 +133,17 @@ static struct customer_command privacy_command(const struct journal_change *chan
             .kind = CUSTOMER_UPSERT,
             .upsert = customer_withdrawal(change->id, id, purposes)};
     }
-    return (struct customer_command){
-        .kind = CUSTOMER_PERSONA,
-        .persona = {.op = change->kind == JOURNAL_UNLINK ? PERSONA_UNLINK
-                          : change->kind == JOURNAL_PROFILE_DELETION
-                              ? PERSONA_PROFILE_DELETE
-                              : PERSONA_CONSENT,
-                    .actor = change->id,
-                    .other = change->other,
-                    .withdrawn = purposes,
-                    .purposes = purposes,
-                    .actor_id = id}};
+    return (struct customer_command){.kind = CUSTOMER_PERSONA,
+                                     .erased_ms = deletes ? (int64_t)change->number : 0,
+                                     .persona = {.op = change->kind == JOURNAL_UNLINK
+                                                           ? PERSONA_UNLINK
+                                                       : deletes ? PERSONA_PROFILE_DELETE
+                                                                 : PERSONA_CONSENT,
+                                                 .actor = change->id,
+                                                 .other = change->other,
+                                                 .withdrawn = purposes,
+                                                 .purposes = purposes,
+                                                 .actor_id = id}};
 }
 
 static enum status replay_fill_privacy(struct shard_request *part, void *user)
@@ -273,6 +275,8 @@ static void orders_prepare(struct journal_replay *replay, uint32_t i)
             journal_buyer_seal(service, &replay->page.changes[i], order->statement.buyer,
                                replay->scatter.arena);
         order->statement.absent = absent;
+        /* Its buyer was read after the erasures that precede it, unless it was set aside to wait for stock. */
+        order->statement.buyer_current = replay->page.changes[i].number == 0;
         order->statement.replay_step = replay->request->step;
         command = (struct inventory_command){
             .kind = INVENTORY_ORDER_RECORD,

@@ -16,7 +16,8 @@ enum {
     STATEMENT_RESTORED = 8,
     STATEMENT_END = 16,
     STATEMENT_LINE_IDS = 32,
-    STATEMENT_FLAGS = 63,
+    STATEMENT_BUYER_CURRENT = 64,
+    STATEMENT_FLAGS = 127,
 };
 
 struct stated_fault {
@@ -145,7 +146,8 @@ static void statement_wire(struct wire *wire, struct order_statement *statement)
     flags = WIRE_FLAGS(wire, VARINT, flags, {STATEMENT_OVERWRITE, &statement->overwrite},
                        {STATEMENT_STOCK_INCLUDED, &statement->stock_included},
                        {STATEMENT_ABSENT, &statement->absent},
-                       {STATEMENT_RESTORED, &statement->restored});
+                       {STATEMENT_RESTORED, &statement->restored},
+                       {STATEMENT_BUYER_CURRENT, &statement->buyer_current});
     wire_require(wire, flags <= STATEMENT_FLAGS);
     wire_slice(wire, &statement->source);
     wire_slice(wire, &statement->number);

@@ -52,6 +52,9 @@ void sale_name_stated(struct inventory *inventory, struct hold_row *hold,
     const int64_t update_ms =
         statement->update_ms != 0 ? statement->update_ms : hold->create_ms;
     hold->sale->named_ms = update_ms < hold->create_ms ? update_ms : hold->create_ms;
+    if (statement->buyer_current) {
+        hold->sale->named_ms = inventory->log_ms;
+    }
 }
 
 void sale_tell_buyer(const struct inventory *inventory, struct inventory_hold_id donor,
