@@ -67,6 +67,9 @@ void level_history_set_deficit(struct inventory *inventory, struct level_row *le
 bool level_history_rewind(struct slice bytes, int64_t now_ms, struct buffer *out);
 /* NULL: the bytes are no history. */
 struct level_history *level_history_load(struct slice bytes);
+/* Does nothing if the bytes are no history. */
+void level_history_replace(struct inventory *inventory, struct level_row *level,
+                           struct slice bytes);
 size_t level_history_memory(const struct level_history *history);
 
 #endif

@@ -55,6 +55,18 @@ def buy_after_an_erasure():
     ship()
 
 
+def adjust_as_of(node, sku, quantity, age_s):
+    adjustment = {"sku_id": sku, "location_id": "a", "quantity": quantity, "occurred_time": {"seconds": int(time.time()) - age_s}}
+    return node.AdjustStock(adjustment=adjustment).level.on_hand
+
+
+def count_and_overdraw():
+    for sku in "COUNTED", "OWED":
+        sell(sku)
+    SHOP.SetStock(sku_id="COUNTED", location_id="a", on_hand=10, occurred_time={"seconds": int(time.time()) - 3600})
+    adjust_as_of(SHOP, "OWED", -3, 60)
+
+
 def trade():
     SHOP.UpsertLocation(location={"location_id": "a"})
     for sku, units in ("TEA", 1000), ("RARE", 4):
@@ -91,6 +103,7 @@ def trade():
     ship()
     SHOP.DeleteSubProfile(customer_id="ann", profile_id="child-late")
     ship()
+    count_and_overdraw()
     buy_after_an_erasure()
 
 
@@ -133,9 +146,15 @@ def orders_keep_their_units_and_their_turn():
             node.AdjustStock(adjustment={"sku_id": "RARE", "location_id": "a", "quantity": 4})
 
 
+def late_facts_meet_the_same_counts_and_deficits():
+    for node in NODES:
+        assert (adjust_as_of(node, "COUNTED", -2, 7200), adjust_as_of(node, "OWED", 5, 0)) == (10, 2)
+
+
 if COPY is SHOP:
     trade()
 else:
     run(skus_keep_their_tracking_and_stock)
     run(purchases_stay_with_their_sub_profiles)
     run(orders_keep_their_units_and_their_turn)
+    run(late_facts_meet_the_same_counts_and_deficits)

@@ -188,6 +188,19 @@ struct level_history *level_history_load(struct slice bytes)
     return history;
 }
 
+void level_history_replace(struct inventory *inventory, struct level_row *level,
+                           struct slice bytes)
+{
+    struct level_history *history = level_history_load(bytes);
+    if (history != NULL) {
+        inventory->row_bytes += level_history_memory(history);
+        inventory->row_bytes -= level_history_memory(level->history);
+        free(level->history);
+        level->history = history;
+        state_changed(&inventory->dirty_levels, &level->dirty);
+    }
+}
+
 static void records_read(const struct level_history *history, struct records *out)
 {
     struct record_reader from;

@@ -6,11 +6,14 @@
 
 enum {
     BUCKET_UNCHANGED = -1,
+    JOURNAL_PAGE_BYTES = 256 << 10, /* a page ends after so many */
 };
 
 struct journaled_level {
     struct slice location_id;
     int64_t buckets[STOCK_BUCKET_HELD]; /* after the movement, or BUCKET_UNCHANGED */
+    int64_t deltas[STOCK_BUCKET_HELD];
+    struct slice history; /* of the level, if this is its last such movement */
 };
 
 struct journaled_movement {
@@ -42,6 +45,10 @@ static void journaled_movement_wire(struct wire *wire,
     wire_slice(wire, &change->trace.lot);
     wire_slice(wire, &change->trace.serials);
     wire_quantity(wire, &change->expire_ms);
+    for (uint32_t i = 0; i < movement->level_count && wire_has_tail(wire, true); i++) {
+        WIRE_EACH(wire, movement->levels[i].deltas, STOCK_BUCKET_HELD, wire_i64);
+        wire_slice(wire, &movement->levels[i].history);
+    }
     const struct slice serials = change->trace.serials;
     wire_require(wire, movement->level_count > 0 && change->reason <= STOCK_REASON_LAST &&
                            !slice_equal(movement->levels[0].location_id,
@@ -60,24 +67,39 @@ static void journaled_source_wire(struct wire *wire, struct source_lane *lane)
 
 /* --- Reading --------------------------------------------------------------------------------- */
 
-static void journaled_add_level(struct journaled_movement *movement,
+/* The history has the level's deficits and the times of its counts, which the ledger lacks. */
+static void journaled_add_level(const struct sku_row *sku,
+                                struct journaled_movement *movement,
                                 struct slice location_id, const int64_t *before,
                                 const int64_t *after)
 {
+    const struct level_row *row =
+        sku != NULL && location_id.size > 0 ? state_level_find(sku, location_id) : NULL;
+    const enum stock_reason reason = movement->change.reason;
     struct journaled_level level = {.location_id = location_id};
-    bool changed = false;
+    bool changed = false, current = row != NULL && row->history != NULL;
     for (unsigned i = 1; i < STOCK_BUCKET_HELD; i++) {
         level.buckets[i] = before[i] != after[i] ? after[i] : BUCKET_UNCHANGED;
+        level.deltas[i] = after[i] - before[i];
         changed = changed || before[i] != after[i];
+        current = current && row->buckets[i] == after[i];
     }
-    if (changed) {
+    if (current) {
+        level.history = slice_of(row->history->bytes, row->history->size);
+    }
+    /* These may have changed only a deficit. */
+    const bool owes = reason == STOCK_REASON_FULFIL
+                          ? after[STOCK_BUCKET_ON_HAND] == 0
+                          : reason < STOCK_REASON_HOLD || reason >= STOCK_REASON_MOVE;
+    if (changed || (owes && row != NULL)) {
         movement->levels[movement->level_count++] = level;
     }
 }
 
-static void journal_add_movement(const struct inventory *inventory,
-                                 const struct inventory_movement *from,
-                                 struct arena *arena, struct journal_page *page)
+/* Returns the bytes that it adds. */
+static size_t journal_add_movement(const struct inventory *inventory,
+                                   const struct inventory_movement *from,
+                                   struct arena *arena, struct journal_page *page)
 {
     struct journaled_movement movement = {
         .sku_id = from->sku_id,
@@ -88,10 +110,12 @@ static void journal_add_movement(const struct inventory *inventory,
             .occurred_ms = from->occurred_ms > 0 ? from->occurred_ms : from->log_ms,
             .trace = from->trace,
             .expire_ms = lots_expiry_of(inventory, from->sku_id, from->trace.lot)}};
-    journaled_add_level(&movement, from->location_id, from->before, from->after);
-    journaled_add_level(&movement, from->to.location_id, from->to.before, from->to.after);
+    const struct sku_row *sku = state_sku_find(inventory, from->sku_id);
+    journaled_add_level(sku, &movement, from->location_id, from->before, from->after);
+    journaled_add_level(sku, &movement, from->to.location_id, from->to.before,
+                        from->to.after);
     if (movement.level_count == 0) {
-        return;
+        return 0;
     }
     struct buffer body = {0};
     journaled_movement_wire(WIRE_WRITER(&body), &movement);
@@ -103,6 +127,7 @@ static void journal_add_movement(const struct inventory *inventory,
                                 .id.high = state_hash(inventory, from->sku_id),
                                 .body = arena_slice(arena, buffer_slice(&body))};
     buffer_close(&body);
+    return page->changes[page->change_count - 1].body.size;
 }
 
 /* With these positions, updates that a warehouse sends again after a restore are duplicates. */
@@ -136,14 +161,18 @@ enum status stock_journal_read(const struct inventory *inventory, struct arena *
     struct inventory_answer feed = {0};
     TRY(read_feed(inventory, &query, arena, &feed));
     const size_t most = feed.movement_count + inventory->sources.lanes.count + 1;
-    page->next_index = feed.next.index;
-    page->next_sub = feed.next.sub;
     page->last_hash = inventory->options.range.end - 1;
     page->changes = arena_alloc(arena, most * sizeof *page->changes);
     page->sku_ids = arena_alloc(arena, most * sizeof *page->sku_ids);
-    for (uint32_t i = 0; i < feed.movement_count; i++) {
-        journal_add_movement(inventory, &feed.movements[i], arena, page);
+    for (size_t i = 0, bytes = 0; i < feed.movement_count; i++) {
+        if (bytes >= JOURNAL_PAGE_BYTES) {
+            feed.next = feed.movements[i].position;
+            break;
+        }
+        bytes += journal_add_movement(inventory, &feed.movements[i], arena, page);
     }
+    page->next_index = feed.next.index;
+    page->next_sub = feed.next.sub;
     if (feed.next.index == 0) {
         journal_add_sources(inventory, arena, page);
     }
@@ -262,6 +291,10 @@ static void replay_movement(struct inventory *inventory, struct replayed_change 
         level_write_pair(inventory, &writes[0], &writes[1], &change);
     } else {
         level_write(inventory, writes[0].level, writes[0].buckets, &change);
+    }
+    for (uint32_t side = 0; side < movement->level_count; side++) {
+        level_history_replace(inventory, writes[side].level,
+                              movement->levels[side].history);
     }
 }
 
