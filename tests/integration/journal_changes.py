@@ -93,6 +93,7 @@ def trade():
     for number in range(8):
         record(f"rare-{number}", "RARE", 2)
     record("rare-0", "RARE", 2, version=2)
+    ship()
     record("held", "RARE", hold_id=cart)
 
     record("own", "TEA", buyer={"customer_id": "ann"})

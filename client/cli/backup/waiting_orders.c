@@ -7,53 +7,23 @@
 #include <string.h>
 
 #include "client/cli/core/field.h"
-#include "shard/base/base64.h"
-#include "shard/base/journal_page.h"
 #include "shard/base/memory.h"
 
-static json_t *waiting_page(struct journal_change *changes, uint32_t count,
-                            struct arena *arena)
+bool waiting_orders_take(json_t *waiting, struct journal_change *change)
 {
-    const struct journal_page page = {
-        .feed = JOURNAL_ORDERS, .changes = changes, .change_count = count};
-    const struct slice bytes = journal_page_pack(&page, arena);
-    char *text = arena_alloc(arena, (bytes.size / 3 + 1) * 4);
-    return json_stringn(text, base64_encode(bytes, BASE64_JSON, text));
-}
-
-json_t *waiting_orders_take(json_t *waiting, json_t *page)
-{
-    const struct slice text = slice_of(json_string_value(page), json_string_length(page));
-    struct journal_page decoded;
-    struct arena arena;
-    size_t size;
-    arena_init(&arena, NULL, 0, 0);
-    uint8_t *bytes = arena_alloc(&arena, text.size + 1);
-    if (!base64_decode(text, BASE64_JSON, bytes, &size) ||
-        journal_page_decode(slice_of(bytes, size), &arena, &decoded) != STATUS_OK) {
-        arena_close(&arena);
-        return json_incref(page);
+    if (change->kind != JOURNAL_ORDER) {
+        return false;
     }
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < decoded.change_count; i++) {
-        struct journal_change *change = &decoded.changes[i];
-        char id[2 * sizeof change->id + 1];
-        (void)snprintf(id, sizeof id, "%016" PRIx64 "%016" PRIx64, change->id.high,
-                       change->id.low);
-        json_object_del(waiting, id);
-        if (change->kind == JOURNAL_ORDER && change->number != 0) {
-            json_object_set_new(
-                waiting, id,
-                json_pack("{s:o, s:o}", "rank",
-                          json_sprintf("%016" PRIx64 "%s", change->number, id), "page",
-                          waiting_page(change, 1, &arena)));
-        } else {
-            decoded.changes[kept++] = *change;
-        }
+    const struct hold_text id = page_text_hold(change->id);
+    json_object_del(waiting, id.text);
+    if (change->number != 0) {
+        json_object_set_new(
+            waiting, id.text,
+            json_pack("{s:o, s:o}", "rank",
+                      json_sprintf("%016" PRIx64 "%s", change->number, id.text), "page",
+                      page_text_encode(JOURNAL_ORDERS, change, 1)));
     }
-    json_t *rest = waiting_page(decoded.changes, kept, &arena);
-    arena_close(&arena);
-    return rest;
+    return change->number != 0;
 }
 
 static int waiting_compare(const void *left, const void *right)

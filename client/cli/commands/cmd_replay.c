@@ -36,6 +36,7 @@ struct replayer {
     int64_t retry_ms;
     bool reported;   /* else a failure is cli->error */
     json_t *applied; /* the positions up to which the cluster has everything */
+    json_t *waiting; /* waiting_orders.h */
     json_t *revoked_keys;
     json_t *trackings; /* the latest of each SKU */
     json_t *shown;
@@ -100,6 +101,23 @@ static bool positions_reach(const json_t *ends, const json_t *positions)
         }
     }
     return reached;
+}
+
+static bool positions_include(const json_t *ends, const char *feed,
+                              const struct journal_change *change)
+{
+    for (size_t i = 0; i < json_array_size(ends); i++) {
+        const json_t *end = json_array_get(ends, i);
+        const uint64_t index = field_unsigned(end, "log_index");
+        if (field_is(end, "feed", feed) &&
+            change->id.high >= field_unsigned(end, "first_hash") &&
+            change->id.high <= field_unsigned(end, "last_hash") &&
+            (change->index != index ? change->index < index
+                                    : change->sub < field_number(end, "log_sub"))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Keeps the furthest position of each feed and range. */
@@ -270,11 +288,45 @@ static bool replay_page(struct replayer *replayer, json_t *page, const char *cou
     return ok;
 }
 
+/* Returns what is due of the page now. A malformed one is left for the cluster to reject. */
+static json_t *replay_sift(struct replayer *replayer, const char *feed, json_t *text)
+{
+    struct journal_page page;
+    struct arena arena;
+    uint32_t kept = 0;
+    arena_init(&arena, NULL, 0, 0);
+    const bool valid = page_text_decode(text, &arena, &page);
+    for (uint32_t i = 0; valid && i < page.change_count; i++) {
+        struct journal_change *change = &page.changes[i];
+        if (positions_include(replayer->applied, feed, change)) {
+            continue;
+        }
+        if (!waiting_orders_take(replayer->waiting, change)) {
+            page.changes[kept++] = *change;
+        }
+    }
+    json_t *due =
+        valid ? page_text_encode(page.feed, page.changes, kept) : json_incref(text);
+    arena_close(&arena);
+    return due;
+}
+
+/* After the last segment, whose steps they continue. Takes the reference to `pages`. */
+static bool replay_deferred(struct replayer *replayer, json_t *pages, const char *counter)
+{
+    bool ok = true;
+    json_array_clear(replayer->applied);
+    for (size_t i = 0; ok && i < json_array_size(pages); i++) {
+        ok = replay_page(replayer, json_array_get(pages, i), counter);
+    }
+    json_decref(pages);
+    return ok;
+}
+
 static bool replay_records(struct replayer *replayer, struct segment *segment,
                            const struct replay_pass *pass)
 {
     bool ok = true;
-    json_t *waiting = json_object();
     segment_rewind(segment);
     for (json_t *record; ok && (record = segment_next(segment)) != NULL;
          json_decref(record)) {
@@ -283,19 +335,11 @@ static bool replay_records(struct replayer *replayer, struct segment *segment,
             ok = (strcmp(pass->record, "sku") == 0 ? replay_sku
                                                    : replay_location)(replayer, value);
         } else if (value != NULL && field_is(record, "feed", pass->feed)) {
-            json_t *page = field_is(record, "feed", "JOURNAL_FEED_ORDERS")
-                               ? waiting_orders_take(waiting, value)
-                               : json_incref(value);
+            json_t *page = replay_sift(replayer, pass->feed, value);
             ok = replay_page(replayer, page, pass->counter);
             json_decref(page);
         }
     }
-    json_t *pages = waiting_orders_pages(waiting);
-    for (size_t i = 0; ok && feof(segment->file) && i < json_array_size(pages); i++) {
-        ok = replay_page(replayer, json_array_get(pages, i), pass->counter);
-    }
-    json_decref(pages);
-    json_decref(waiting);
     return ok &&
            (feof(segment->file) ||
             replay_gap(replayer,
@@ -411,7 +455,10 @@ static bool replay_all(struct replayer *replayer, const json_t *state)
     }
     free(list.names);
     output_time(replayer->shown, "complete_time", replayer->complete_ms);
-    return ok && replay_trackings(replayer) && replay_keys(replayer) &&
+    return ok &&
+           replay_deferred(replayer, waiting_orders_pages(replayer->waiting),
+                           "order_changes") &&
+           replay_trackings(replayer) && replay_keys(replayer) &&
            replay_call(replayer, "BackupService/RecordJournal",
                        json_pack("{s:b, s:s}", "replayed", true, "timeline",
                                  field_text(state, "cluster_id")),
@@ -435,6 +482,7 @@ enum command_exit cli_backup_replay(struct cli *cli)
     }
     const bool pending = field_flag(json_object_get(state, "journal"), "replay_pending");
     replayer.revoked_keys = json_object();
+    replayer.waiting = json_object();
     replayer.trackings = json_object();
     replayer.shown = json_pack("{s:b, s:i, s:[], s:i}", "replayed", pending, "segments",
                                0, "gaps", "revoked_keys", 0);
@@ -448,6 +496,7 @@ enum command_exit cli_backup_replay(struct cli *cli)
     if (ok) {
         output_object(&cli->output, json_incref(replayer.shown));
     }
+    json_decref(replayer.waiting);
     json_decref(replayer.trackings);
     json_decref(replayer.shown);
     json_decref(replayer.revoked_keys);
