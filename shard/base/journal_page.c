@@ -11,7 +11,7 @@ static void journal_change_wire(struct wire *wire, struct journal_change *change
 {
     WIRE_BYTE(wire, change->kind);
     wire_require_known(wire,
-                       change->kind >= JOURNAL_ORDER && change->kind <= JOURNAL_UNLINK);
+                       change->kind >= JOURNAL_ORDER && change->kind <= JOURNAL_REVERSAL);
     wire_u64(wire, &change->index);
     wire_u32(wire, &change->sub);
     wire_hash(wire, &change->id);
@@ -20,6 +20,13 @@ static void journal_change_wire(struct wire *wire, struct journal_change *change
     }
     wire_u64(wire, &change->number);
     wire_slice(wire, &change->body);
+}
+
+static void journal_tally_wire(struct wire *wire, struct journal_tally *tally)
+{
+    wire_fixed(wire, &tally->sku_hash);
+    wire_i64(wire, &tally->shipped);
+    wire_i64(wire, &tally->returned);
 }
 
 static void journal_page_wire(struct wire *wire, struct journal_page *page)
@@ -35,6 +42,15 @@ static void journal_page_wire(struct wire *wire, struct journal_page *page)
     wire_bool(wire, &page->needs_renewal);
     WIRE_LIST(wire, page->changes, page->change_count, journal_change_wire);
     WIRE_LIST(wire, page->sku_ids, page->sku_count, wire_slice);
+    for (uint32_t i = 0; page->feed != JOURNAL_PRIVACY && i < page->change_count &&
+                         wire_has_tail(wire, true);
+         i++) {
+        struct journal_change *change = &page->changes[i];
+        WIRE_LIST(wire, change->tallies, change->tally_count, journal_tally_wire);
+        if (change->kind == JOURNAL_MOVEMENT && change->tally_count > 0) {
+            wire_hash(wire, &change->other);
+        }
+    }
 }
 
 struct slice journal_page_pack(const struct journal_page *page, struct arena *arena)

@@ -30,6 +30,14 @@ enum journal_kind {
     JOURNAL_VISITOR_WITHDRAWAL = 7,
     JOURNAL_PROFILE_DELETION = 8, /* of the sub-profile `other`, at `number` */
     JOURNAL_UNLINK = 9,           /* of the visitor `other` */
+    JOURNAL_REVERSAL = 10, /* of a movement, whose body it has; only a replay makes one */
+};
+
+/* The units of a SKU that an order has shipped and got back, or what a movement adds to those. */
+struct journal_tally {
+    uint64_t sku_hash;
+    int64_t shipped;
+    int64_t returned;
 };
 
 struct journal_change {
@@ -40,6 +48,9 @@ struct journal_change {
     struct hash128 other;
     uint64_t number;
     struct slice body;
+    /* If a movement has one, `other` is its hold and `number` its log time. */
+    struct journal_tally *tallies;
+    uint32_t tally_count;
 };
 
 /* A request for a page has only the feed and the position. */

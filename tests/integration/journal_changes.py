@@ -2,6 +2,7 @@
 """The cases of journal_changes.sh. With one node it trades; with two it replays onto the second and compares them."""
 import base64
 import csv
+import ctypes
 import json
 import time
 
@@ -67,6 +68,38 @@ def count_and_overdraw():
     adjust_as_of(SHOP, "OWED", -3, 60)
 
 
+def drop_the_last_orders():
+    """Leaves the newest file as if its orders had changed just after their feed was read."""
+    checksum, path = ctypes.CDLL("libxxhash.so.0").XXH3_64bits_withSeed, max(VAULT.glob("journal/*.journal"))
+    checksum.restype, checksum.argtypes = ctypes.c_uint64, [ctypes.c_char_p, ctypes.c_size_t, ctypes.c_uint64]
+    seed, kept = 0, b""
+    for line in path.read_bytes().splitlines():
+        record = json.loads(line[17:])
+        if record.get("feed") != "JOURNAL_FEED_ORDERS":
+            text = json.dumps({**record, "complete_ms": 1} if "complete_ms" in record else record).encode()
+            seed = checksum(text, len(text), seed)
+            kept += b"%016x %s\n" % (seed, text)
+    path.write_bytes(kept)
+
+
+def ship_and_return(node):
+    for sku in "LAST-plain", "LAST-lots":
+        hold_id = node.GetOrder(source="shop", order_number=sku).order.hold_id
+        node.FulfilHold(hold_id=hold_id, lines=[{"sku_id": sku, "quantity": 3}])
+        node.ReturnHold(hold_id=hold_id, lines=[{"sku_id": sku, "quantity": 1, "damaged": True}])
+
+
+def ship_at_the_last_moment():
+    for mode in "plain", "lots":
+        sell(f"LAST-{mode}", mode)
+        receive(f"LAST-{mode}", 9, mode)
+        record(f"LAST-{mode}", f"LAST-{mode}", 5, shipped=1)
+    ship()
+    ship_and_return(SHOP)
+    ship()
+    drop_the_last_orders()
+
+
 def trade():
     SHOP.UpsertLocation(location={"location_id": "a"})
     for sku, units in ("TEA", 1000), ("RARE", 4):
@@ -106,6 +139,7 @@ def trade():
     ship()
     count_and_overdraw()
     buy_after_an_erasure()
+    ship_at_the_last_moment()
 
 
 def check_equal(kind, columns, keep=lambda row: True):
@@ -117,11 +151,12 @@ def check_equal(kind, columns, keep=lambda row: True):
 
 def skus_keep_their_tracking_and_stock():
     assert souk(COPY, "backup", "replay", VAULT, "--accept-gaps")["gaps"] == []
+    ship_and_return(COPY)
     check_equal("catalog", "sku_id stock_tracking lot_tracking")
     check_equal("kits", "sku_id parts")
-    check_equal("stock", "sku_id on_hand committed", lambda row: row["available"] != "0")
+    check_equal("stock", "sku_id on_hand damaged committed", lambda row: row["available"] != "0")
     check_equal("orders", "order_number sku_id location_id granted shipped total refund end_time")
-    for sku in (sku for sku in CHANGES if sku.endswith("lots")):
+    for sku in (sku for sku in [*CHANGES, "LAST-lots"] if sku.endswith("lots")):
         assert COPY.ListLots(sku_id=sku).lots == SHOP.ListLots(sku_id=sku).lots, sku
     souk_text(COPY, "stock", "audit")
 

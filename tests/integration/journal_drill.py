@@ -265,14 +265,12 @@ def the_node_dies_during_the_replay():
 
 
 def check_loaded_stock(state):
-    """A shipment from after the journal's time may be deducted without its order, but never the reverse."""
     shipped, committed = collections.Counter(), collections.Counter()
     for hold_id in state["started"]:
         hold = None if refusal(NODE.GetHold, hold_id=hold_id) else NODE.GetHold(hold_id=hold_id).hold
         for line in hold.lines if hold and hold.state != HOLD_STATE_HELD else ():
             shipped[line.sku_id] += line.shipped
             committed[line.sku_id] += line.granted - line.shipped
-    safe = {each[0] for each in state["safe"]}
     for level in NODE.BatchGetStockLevels(sku_ids=SKUS).levels:
         deducted, page = collections.Counter(), None
         while page is None or page.next_page_token:
@@ -280,9 +278,8 @@ def check_loaded_stock(state):
             for movement in page.movements:
                 deducted[movement.hold_id] += movement.before.on_hand - movement.after.on_hand
         assert deducted.pop("") == -STOCK and set(deducted.values()) <= {0, 2}, deducted
-        recent = sum(units for hold_id, units in deducted.items() if hold_id not in safe)
         assert level.committed == committed[level.sku_id], level
-        assert 0 <= STOCK - shipped[level.sku_id] - level.on_hand <= recent, level
+        assert level.on_hand == STOCK - shipped[level.sku_id], level
 
 
 def everything_from_before_the_journals_time_is_back():

@@ -5,6 +5,7 @@
 
 #include "client/cli/backup/segment.h"
 #include "client/cli/backup/transfer.h"
+#include "client/cli/backup/unmatched_movements.h"
 #include "client/cli/backup/waiting_orders.h"
 #include "client/cli/core/field.h"
 #include "client/cli/core/progress.h"
@@ -34,9 +35,10 @@ struct replayer {
     struct cli *cli;
     struct location location;
     int64_t retry_ms;
-    bool reported;   /* else a failure is cli->error */
-    json_t *applied; /* the positions up to which the cluster has everything */
-    json_t *waiting; /* waiting_orders.h */
+    bool reported;     /* else a failure is cli->error */
+    json_t *applied;   /* the positions up to which the cluster has everything */
+    json_t *waiting;   /* waiting_orders.h */
+    json_t *unmatched; /* unmatched_movements.h */
     json_t *revoked_keys;
     json_t *trackings; /* the latest of each SKU */
     json_t *shown;
@@ -298,10 +300,11 @@ static json_t *replay_sift(struct replayer *replayer, const char *feed, json_t *
     const bool valid = page_text_decode(text, &arena, &page);
     for (uint32_t i = 0; valid && i < page.change_count; i++) {
         struct journal_change *change = &page.changes[i];
-        if (positions_include(replayer->applied, feed, change)) {
-            continue;
+        const bool applied = positions_include(replayer->applied, feed, change);
+        if (!applied || change->kind == JOURNAL_ORDER) {
+            unmatched_movements_follow(replayer->unmatched, change);
         }
-        if (!waiting_orders_take(replayer->waiting, change)) {
+        if (!applied && !waiting_orders_take(replayer->waiting, change)) {
             page.changes[kept++] = *change;
         }
     }
@@ -375,6 +378,7 @@ static bool replay_segment(struct replayer *replayer, const struct segment_name 
     if (field_number(summary, "complete_ms") > replayer->complete_ms) {
         replayer->complete_ms = field_number(summary, "complete_ms");
     }
+    unmatched_movements_expire(replayer->unmatched, replayer->complete_ms);
     replay_count(replayer, "segments", 1);
     return ok;
 }
@@ -456,6 +460,8 @@ static bool replay_all(struct replayer *replayer, const json_t *state)
     free(list.names);
     output_time(replayer->shown, "complete_time", replayer->complete_ms);
     return ok &&
+           replay_deferred(replayer, unmatched_movements_pages(replayer->unmatched),
+                           "movements") &&
            replay_deferred(replayer, waiting_orders_pages(replayer->waiting),
                            "order_changes") &&
            replay_trackings(replayer) && replay_keys(replayer) &&
@@ -483,6 +489,7 @@ enum command_exit cli_backup_replay(struct cli *cli)
     const bool pending = field_flag(json_object_get(state, "journal"), "replay_pending");
     replayer.revoked_keys = json_object();
     replayer.waiting = json_object();
+    replayer.unmatched = json_object();
     replayer.trackings = json_object();
     replayer.shown = json_pack("{s:b, s:i, s:[], s:i}", "replayed", pending, "segments",
                                0, "gaps", "revoked_keys", 0);
@@ -497,6 +504,7 @@ enum command_exit cli_backup_replay(struct cli *cli)
         output_object(&cli->output, json_incref(replayer.shown));
     }
     json_decref(replayer.waiting);
+    json_decref(replayer.unmatched);
     json_decref(replayer.trackings);
     json_decref(replayer.shown);
     json_decref(replayer.revoked_keys);

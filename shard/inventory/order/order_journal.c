@@ -52,6 +52,22 @@ static uint64_t journal_rank(const struct inventory_hold *hold)
     return waits ? (served ? 0 : UINT64_MAX / 2) + (uint64_t)hold->create_ms : 0;
 }
 
+static void journal_tally_order(const struct inventory *inventory,
+                                const struct inventory_hold *hold, struct arena *arena,
+                                struct journal_change *change)
+{
+    change->tallies =
+        arena_alloc(arena, (hold->line_count + 1) * sizeof *change->tallies);
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        const struct inventory_hold_line *line = &hold->lines[i];
+        if (inventory_line_shipped(line) > 0) {
+            change->tallies[change->tally_count++] =
+                (struct journal_tally){state_hash(inventory, line->sku_id),
+                                       inventory_line_shipped(line), line->returned};
+        }
+    }
+}
+
 enum status order_journal_read(const struct inventory *inventory, struct arena *arena,
                                struct journal_page *page)
 {
@@ -92,6 +108,8 @@ enum status order_journal_read(const struct inventory *inventory, struct arena *
             .id = {hold->hold_id.anchor, hold->hold_id.unique},
             .number = sold ? journal_rank(hold) : (uint64_t)hold->create_ms,
             .body = sold ? journal_statement(event, arena) : slice_of(NULL, 0)};
+        journal_tally_order(inventory, hold, arena,
+                            &page->changes[page->change_count - 1]);
         for (uint32_t i = hold->line_count;
              sold && i-- > 0;) { /* parts before their kit */
             page->sku_ids[page->sku_count++] = hold->lines[i].sku_id;

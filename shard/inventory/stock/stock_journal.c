@@ -96,6 +96,27 @@ static void journaled_add_level(const struct sku_row *sku,
     }
 }
 
+static void journal_tally_movement(const struct inventory_movement *movement,
+                                   struct arena *arena, struct journal_change *change)
+{
+    const int64_t *before = movement->before, *after = movement->after;
+    struct journal_tally tally = {.sku_hash = change->id.high};
+    if (movement->reason == STOCK_REASON_FULFIL ||
+        movement->reason == STOCK_REASON_UNSHIP) {
+        tally.shipped = before[STOCK_BUCKET_COMMITTED] - after[STOCK_BUCKET_COMMITTED];
+    } else {
+        tally.returned = after[STOCK_BUCKET_ON_HAND] - before[STOCK_BUCKET_ON_HAND];
+    }
+    if (order_id_given(movement->hold_id) &&
+        (tally.shipped != 0 || tally.returned != 0)) {
+        change->other =
+            (struct hash128){movement->hold_id.anchor, movement->hold_id.unique};
+        change->number = (uint64_t)movement->log_ms;
+        change->tallies = arena_copy(arena, &tally, sizeof tally);
+        change->tally_count = 1;
+    }
+}
+
 /* Returns the bytes that it adds. */
 static size_t journal_add_movement(const struct inventory *inventory,
                                    const struct inventory_movement *from,
@@ -120,14 +141,15 @@ static size_t journal_add_movement(const struct inventory *inventory,
     struct buffer body = {0};
     journaled_movement_wire(WIRE_WRITER(&body), &movement);
     page->sku_ids[page->sku_count++] = from->sku_id;
-    page->changes[page->change_count++] =
-        (struct journal_change){.kind = JOURNAL_MOVEMENT,
-                                .index = from->position.index,
-                                .sub = from->position.sub,
-                                .id.high = state_hash(inventory, from->sku_id),
-                                .body = arena_slice(arena, buffer_slice(&body))};
+    struct journal_change *change = &page->changes[page->change_count++];
+    *change = (struct journal_change){.kind = JOURNAL_MOVEMENT,
+                                      .index = from->position.index,
+                                      .sub = from->position.sub,
+                                      .id.high = state_hash(inventory, from->sku_id),
+                                      .body = arena_slice(arena, buffer_slice(&body))};
     buffer_close(&body);
-    return page->changes[page->change_count - 1].body.size;
+    journal_tally_movement(from, arena, change);
+    return change->body.size;
 }
 
 /* With these positions, updates that a warehouse sends again after a restore are duplicates. */
@@ -184,7 +206,7 @@ enum status stock_journal_read(const struct inventory *inventory, struct arena *
 struct slice stock_journal_sku(const struct journal_change *change)
 {
     struct journaled_movement movement = {0};
-    if (change->kind == JOURNAL_MOVEMENT) {
+    if (change->kind != JOURNAL_SOURCE) {
         journaled_movement_wire(WIRE_READER(change->body, NULL), &movement);
     }
     return movement.sku_id;
@@ -298,6 +320,29 @@ static void replay_movement(struct inventory *inventory, struct replayed_change 
     }
 }
 
+/* It is dated as the movement was, so a later count stays as it is. */
+static void replay_reversal(struct inventory *inventory, struct replayed_change *replayed)
+{
+    const struct journaled_level *moved = replayed->movement.levels;
+    struct level_change change = replayed->movement.change;
+    struct level_row *level = replayed->targets[0].level;
+    int64_t buckets[STOCK_BUCKET_COUNT];
+    if (level == NULL) {
+        return;
+    }
+    change.reason = change.reason == STOCK_REASON_FULFIL ? STOCK_REASON_UNSHIP
+                                                         : STOCK_REASON_CORRECTION;
+    change.keeps_allotments = true;
+    change.shipped_from = moved->location_id;
+    memcpy(buckets, level->buckets, sizeof buckets);
+    for (unsigned i = 1; i < STOCK_BUCKET_HELD; i++) {
+        buckets[i] = level_clip((wide)buckets[i] - moved->deltas[i]);
+    }
+    inventory->apply.cover = COVER_ANY_VALUE;
+    level_write(inventory, level, buckets, &change);
+    inventory->apply.cover = COVER_DATED;
+}
+
 void stock_replay(struct inventory *inventory,
                   const struct inventory_stock_replay *command, struct arena *arena,
                   struct inventory_outcome *out)
@@ -321,6 +366,8 @@ void stock_replay(struct inventory *inventory,
     for (uint32_t i = 0; i < page.change_count; i++) {
         if (changes[i].valid && page.changes[i].kind == JOURNAL_SOURCE) {
             replay_source(inventory, &changes[i].source);
+        } else if (changes[i].valid && page.changes[i].kind == JOURNAL_REVERSAL) {
+            replay_reversal(inventory, &changes[i]);
         } else if (changes[i].valid) {
             replay_movement(inventory, &changes[i]);
         }
