@@ -157,7 +157,8 @@ def skus_keep_their_tracking_and_stock():
     check_equal("stock", "sku_id on_hand damaged committed", lambda row: row["available"] != "0")
     check_equal("orders", "order_number sku_id location_id granted shipped total refund end_time")
     for sku in (sku for sku in [*CHANGES, "LAST-lots"] if sku.endswith("lots")):
-        assert COPY.ListLots(sku_id=sku).lots == SHOP.ListLots(sku_id=sku).lots, sku
+        was, found = (node.ListLots(sku_id=sku).lots for node in NODES)
+        assert found == was, (found, was)
     souk_text(COPY, "stock", "audit")
 
 

@@ -241,10 +241,13 @@ void lots_follow(struct inventory *inventory, struct level_row *level,
                  const struct level_change *change)
 {
     bool ships = change->reason == STOCK_REASON_FULFIL && order_id_given(change->hold_id);
-    if (!ships && to == NULL && change->included[0] == 0 && change->repaid == 0 &&
-        change->swap == NULL &&
-        memcmp(movement->before, movement->after, LOT_CONDITIONS_END * sizeof(int64_t)) ==
-            0) {
+    /* The stock includes it, and so do the lots: a replay has applied its movement already. */
+    const bool settled =
+        inventory->apply.cover == COVER_ALWAYS && !inventory_trace_given(&change->trace);
+    if (settled || (!ships && to == NULL && change->included[0] == 0 &&
+                    change->repaid == 0 && change->swap == NULL &&
+                    memcmp(movement->before, movement->after,
+                           LOT_CONDITIONS_END * sizeof(int64_t)) == 0)) {
         level_note(inventory, level->sku, movement);
         return;
     }

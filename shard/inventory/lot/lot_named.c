@@ -102,7 +102,8 @@ void lots_widen(struct inventory *inventory, const struct level_row *level,
                         : level_clip((wide)level->buckets[STOCK_BUCKET_ON_HAND] -
                                      buckets[STOCK_BUCKET_ON_HAND]);
     if (!inventory_trace_given(&change->trace) ||
-        inventory->apply.kind == INVENTORY_STOCK_MOVE || units <= 0) {
+        inventory->apply.kind == INVENTORY_STOCK_MOVE ||
+        inventory->apply.kind == INVENTORY_STOCK_REPLAY || units <= 0) {
         return;
     }
     named_units(inventory, level, change, units, named);
