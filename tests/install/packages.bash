@@ -7,6 +7,7 @@ cd /tmp
 as_service=(setpriv --reuid souk --regid souk --clear-groups --no-new-privs)
 unit=/usr/lib/systemd/system/souk.service
 backup=/usr/lib/systemd/system/souk-backup.service
+journal=/usr/lib/systemd/system/souk-journal.service
 
 dpkg --path-include='/usr/share/*' --install ./*.deb # a slim system leaves out documentation
 [[ $(dpkg-query -W -f '${Depends}' souk-server) == *librocksdb* ]]
@@ -27,7 +28,7 @@ man souk-load | grep > /dev/null -- --rate
 [ -s /usr/share/souk/tour/shop/index.html ]
 echo "ok - the manual, the man pages and the demo's shop are installed"
 
-systemd-analyze verify "$unit" "$backup" "${backup%.*}.timer" > verify.txt 2>&1
+systemd-analyze verify "$unit" "$backup" "$journal" "${backup%.*}.timer" > verify.txt 2>&1
 if grep souk verify.txt; then false; fi
 systemd-analyze security --offline=true --threshold=15 "$unit" > security.txt
 echo "ok - $(tail -n 1 security.txt)"
@@ -51,11 +52,19 @@ souk cert client /etc/souk/tls shop --role storefront > /dev/null
 # What systemd does for the backup unit: its directory, its credential, its environment, its command.
 install -d -o souk -m 700 /var/lib/souk-backup credentials
 install -o souk -m 400 "$(sed -n 's/^LoadCredential=admin.key://p' "$backup")" credentials/admin.key
-sed -n -e 's|%d|/tmp/credentials|' -e 's/^Environment=//p' -e 's/^EnvironmentFile=\//. \//p' -e 's/^ExecStart=//p' \
-    "$backup" > backup.sh
+script_of() {
+    sed -n -e 's|%d|/tmp/credentials|' -e 's/^Environment=//p' -e 's/^EnvironmentFile=\//. \//p' \
+        -e 's/^ExecStartPre=//p' -e 's/^ExecStart=/exec /p' "$1"
+}
+script_of "$backup" > backup.sh
 "${as_service[@]}" sh -ea backup.sh | grep 'recorded *yes' > /dev/null
 souk backup verify /var/lib/souk-backup > /dev/null
 echo "ok - the backup timer is disabled, and its command backs up as the service user"
+script_of "$journal" > journal.sh
+"${as_service[@]}" sh -ea journal.sh > journal.log 2>&1 &
+timeout 60 sh -c 'until ls /var/lib/souk-backup/journal/*.journal; do sleep 0.2; done' > /dev/null 2>&1
+kill $!
+echo "ok - the commands of the journal's unit store a journal as the service user"
 (
     set -a
     # shellcheck source=/dev/null

@@ -7,7 +7,7 @@
 # ci: never, because it takes longer than a slice may
 # The Helm chart on a real API server, scheduler and controllers. The test stands in for the
 # kubelet and runs each pod's command as a local process.
-#     kubernetes.sh BUILD [scale|upgrade|bad_image|at_once|eviction|readers|volumes|restore]...
+#     kubernetes.sh BUILD [scale|upgrade|bad_image|at_once|eviction|readers|volumes|restore|journal]...
 # shellcheck source=deploy/kubernetes.bash
 . "$(dirname "$0")/deploy/kubernetes.bash"
 on_kubernetes helm_cases.py "$@"

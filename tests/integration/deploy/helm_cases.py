@@ -277,5 +277,32 @@ def restore():
     print("ok - uninstalling keeps volumes and certificates, and an install restores too")
 
 
+def journal():
+    def shipped():
+        return site.souk("call", "RecordJournal").get("journal", {}).get("shipTime", "")
+
+    def await_round():
+        now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 1))
+        until("a round of the journal", lambda: shipped() > now)
+
+    if stages and "restore" not in stages:
+        site.start_object_store()
+    site.load.process.kill()
+    count, reader_count = voters(), len(site.nodes()) - voters()
+    shell(f"{UPGRADE} --set backup.journal=true && {WAIT}")
+    until("the journal's backup", lambda: any("changes stored" in log.read_text() for log in site.folder.glob("souk-journal-*.log")))
+    site.souk("location", "put", "dock")
+    site.souk("sku", "put", "JOURNALED")
+    site.souk("stock", "set", "JOURNALED", "dock", "7")
+    await_round()
+    name = max(word for log in site.folder.glob("souk-journal-*.log") for word in log.read_text().split() if word.endswith(".souk"))
+    shell(manual("restore.generation=1", {"NAME": name, "generation=1": "generation=3"}))
+    site.await_pods(count, reader_count, "souk-r3")
+    await_round()
+    level = site.souk("call", "GetStockLevel", '{"skuId": "JOURNALED", "locationId": "dock"}')["level"]
+    assert level["onHand"] == "7", level
+    print("ok - the journal's pod replays what followed the backup, and ships again")
+
+
 install()
-run_stages([scale, upgrade, bad_image, at_once, eviction, readers, volumes, restore], stages)
+run_stages([scale, upgrade, bad_image, at_once, eviction, readers, volumes, restore, journal], stages)
