@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Orders that another system states. */
+#include "shard/inventory/journal.h"
 #include "tests/unit/customer/golden.h"
 #include "tests/unit/inventory/price_shop.h"
 #include "tests/unit/inventory/shop_record.h"
@@ -320,6 +321,29 @@ RECORD_TEST(statements_reports_and_rows_keep_their_bytes)
                   buffer_slice(&bytes));
     buffer_close(&bytes);
     buffer_close(&buyer);
+}
+
+RECORD_TEST(pages_of_the_journal_keep_their_bytes)
+{
+    struct arena *arena = &shop->shards.arena;
+    struct buffer bytes = {0};
+    shop_set(shop, "A@L1", 3);
+    EXPECT_OK(shop_record_as(shop, shop_statement(shop, "1", 1, "A:2@L1 s2 r1 =2000"),
+                             shop_hold(shop, "A:2")));
+    for (enum journal_feed feed = JOURNAL_ORDERS; feed <= JOURNAL_STOCK; feed++) {
+        struct journal_page page = {.feed = feed, .next_index = 1}, decoded;
+        EXPECT_OK((feed == JOURNAL_ORDERS ? order_journal_read : stock_journal_read)(
+            shop_world(shop, 'A')->inventory, arena, &page));
+        const struct slice packed = journal_page_pack(&page, arena);
+        EXPECT_OK(journal_page_decode(packed, arena, &decoded));
+        EXPECT_EQ(decoded.change_count, feed == JOURNAL_ORDERS ? 1 : 3);
+        EXPECT_EQ(decoded.changes[decoded.change_count - 1].tallies->returned, 1);
+        encode_bytes(&bytes, packed);
+    }
+    golden_expect(shop->shards.count == 1 ? "golden/inventory/journal_pages.bin"
+                                          : "golden/inventory/journal_pages_shards.bin",
+                  buffer_slice(&bytes));
+    buffer_close(&bytes);
 }
 
 RECORD_TEST(numbers_that_were_just_bound_survive_splits)
