@@ -32,12 +32,10 @@ unsigned balance_pick(struct balance *balance, uint64_t now_us)
 unsigned balance_pick_preferring(struct balance *balance, unsigned preferred,
                                  uint64_t now_us)
 {
-    unsigned best = balance_pick(balance, now_us);
-    uint64_t most = 2 * (uint64_t)balance->addresses[best].open + BALANCE_PREFERRED_SLACK;
-    return preferred < balance->count &&
-                   balance_rank(&balance->addresses[preferred], now_us) <= most
-               ? preferred
-               : best;
+    bool usable = preferred < balance->count &&
+                  now_us >= balance->addresses[preferred].avoid_until_us &&
+                  !balance_is_full(&balance->addresses[preferred], now_us);
+    return usable ? preferred : balance_pick(balance, now_us);
 }
 
 bool balance_begin(struct balance *balance, unsigned address, uint64_t now_us)

@@ -26,7 +26,6 @@ enum {
     BALANCE_AVOID_US = 10 * 1000 * 1000,
     BALANCE_LIMIT_MIN = 16, /* so many may always be open */
     BALANCE_CROWD = 512,    /* attempts open at one address */
-    BALANCE_PREFERRED_SLACK = 16,
     BALANCE_ANSWERS_PER_STEP = 16,
     BALANCE_LIMIT_US = 5 * 1000 * 1000, /* a limit holds so long after the last refusal */
 };
@@ -51,8 +50,7 @@ struct balance {
 };
 
 unsigned balance_pick(struct balance *balance, uint64_t now_us);
-/* `preferred`, unless it is avoided, full, or has twice as many attempts open as the best one and
- * BALANCE_PREFERRED_SLACK more: a hot shard's requests are still decoded by all nodes. */
+/* `preferred`, unless it is unavailable or overloaded. Any other node would only forward to it. */
 unsigned balance_pick_preferring(struct balance *balance, unsigned preferred,
                                  uint64_t now_us);
 /* True: the attempt is open until balance_end. False: it is not to be sent. */

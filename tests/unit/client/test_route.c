@@ -54,15 +54,18 @@ TEST(route, a_refresh_takes_both_enough_writes_and_enough_time)
     EXPECT_EQ(refreshes, 3);
 }
 
-TEST(route, a_leader_is_passed_over_when_it_is_down_or_far_busier)
+TEST(route, a_leader_is_passed_over_when_it_is_down_or_overloaded)
 {
     struct balance balance = {.count = 3};
     for (int i = 0; i < 100; i++) {
         unsigned address = balance_pick_preferring(&balance, 1, 1);
-        EXPECT(address == 1 || i > BALANCE_PREFERRED_SLACK);
+        EXPECT_EQ(address, 1);
         EXPECT(balance_begin(&balance, address, 1));
     }
-    EXPECT(balance.addresses[1].open > 50 && balance.addresses[0].open > 15);
+    balance_end(&balance, 1, BALANCE_OVERLOADED, 1);
+    EXPECT(balance_pick_preferring(&balance, 1, 1) != 1);
+    EXPECT_EQ(balance_pick_preferring(&balance, 1, 1 + BALANCE_LIMIT_US), 1);
+    EXPECT(balance_begin(&balance, 2, 1));
     EXPECT_EQ(balance_pick_preferring(&balance, 2, 1), 2);
     balance_end(&balance, 2, BALANCE_UNAVAILABLE, 1);
     EXPECT_EQ(balance_pick_preferring(&balance, 2, 1), 0);
