@@ -238,6 +238,9 @@ void host_dispatch(struct shard_host *host, struct moment now, struct shard_call
     }
     host_harvest(host, shard);
     host_follow(host, shard);
+    if (call->kind == SHARD_CALL_PROPOSE && replica_defers(shard->replica)) {
+        host_reckon_tick(shard, host, now);
+    }
     if (call->kind == SHARD_CALL_READ && call->query->kind == REPLICA_QUERY_MESSAGE) {
         host_note_dirty(host, shard, now); /* a backup wants its state written */
     }

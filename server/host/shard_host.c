@@ -31,6 +31,8 @@ struct shard_host *host_new(const struct settings *settings)
     map_init(&host->by_id);
     heap_init(&host->ticks, host_tick_less);
     list_init(&host->active);
+    list_init(&host->gathering);
+    list_init(&host->committing);
     list_init(&host->dirty);
     list_init(&host->flushing);
     list_init(&host->talking);
@@ -93,6 +95,35 @@ static void host_activate(struct shard_host *host, struct host_shard *shard)
     }
 }
 
+/*
+ * The shards that a loop leads share their commit rounds, and with them every member's syncs and
+ * frames. The entries of one turn open a round, and small entries of other shards wait for its
+ * end. No shard joins later, so a round lasts at most REPLICA_GATHER_US.
+ */
+static void host_leave_round(struct shard_host *host, struct host_shard *shard)
+{
+    list_remove(&shard->committing);
+    while (list_empty(&host->committing) && !list_empty(&host->gathering)) {
+        host_activate(
+            host, LIST_ENTRY(list_pop(&host->gathering), struct host_shard, gathering));
+    }
+}
+
+static void host_schedule(struct shard_host *host, struct host_shard *shard)
+{
+    if (!list_empty(&shard->committing) && !replica_awaits_commit(shard->replica)) {
+        host_leave_round(host, shard);
+    }
+    if (!replica_ready(shard->replica)) {
+        return;
+    }
+    if (list_empty(&host->committing) || !replica_can_gather(shard->replica)) {
+        host_activate(host, shard);
+    } else if (list_empty(&shard->gathering)) {
+        list_append(&host->gathering, &shard->gathering);
+    }
+}
+
 void host_note_dirty(struct shard_host *host, struct host_shard *shard, struct moment now)
 {
     host->state_urgent = host->state_urgent || replica_state_urgent(shard->replica);
@@ -116,9 +147,7 @@ void host_follow(struct shard_host *host, struct host_shard *shard)
     host->quiet_count -= shard->quiet;
     shard->quiet = replica_is_quiet(shard->replica);
     host->quiet_count += shard->quiet;
-    if (replica_ready(shard->replica)) {
-        host_activate(host, shard);
-    }
+    host_schedule(host, shard);
     if (replica_has_message(shard->replica) && list_empty(&shard->talking)) {
         list_append(&host->talking, &shard->talking);
     }
@@ -141,8 +170,8 @@ bool host_take_moved(struct shard_host *host)
     return moved;
 }
 
-static void host_reckon_tick(struct host_shard *shard, struct shard_host *host,
-                             struct moment now)
+void host_reckon_tick(struct host_shard *shard, struct shard_host *host,
+                      struct moment now)
 {
     shard->next_tick_us = replica_next_tick_us(shard->replica, now);
     heap_update(&host->ticks, &shard->tick);
@@ -166,6 +195,8 @@ enum status host_add(struct shard_host *host, struct replica **replica)
     shard->replica = *replica;
     *replica = NULL;
     list_init(&shard->active);
+    list_init(&shard->gathering);
+    list_init(&shard->committing);
     list_init(&shard->dirty);
     list_init(&shard->flushing);
     list_init(&shard->talking);
@@ -222,6 +253,8 @@ void host_retire(struct shard_host *host, uint64_t shard_id)
     map_remove(&host->by_id, &shard->node);
     heap_remove(&host->ticks, &shard->tick);
     list_remove(&shard->active);
+    list_remove(&shard->gathering);
+    host_leave_round(host, shard);
     list_remove(&shard->dirty);
     list_remove(&shard->talking);
     list_remove(&shard->telling);
@@ -337,11 +370,16 @@ bool host_turn(struct shard_host *host, struct moment now, struct log_batch *bat
     made->applied = 0;
     struct list again; /* has more than one entry's worth: goes on next turn */
     list_init(&again);
+    const bool opens_round = list_empty(&host->committing);
     while (!list_empty(&host->active) &&
            log_batch_bytes(batch) < HOST_LOG_BATCH_BYTES_MAX) {
         struct host_shard *shard =
             LIST_ENTRY(list_pop(&host->active), struct host_shard, active);
         host_collect(shard, now, batch, made);
+        if (opens_round && list_empty(&shard->committing) &&
+            replica_awaits_commit(shard->replica)) {
+            list_append(&host->committing, &shard->committing);
+        }
         host_harvest(host, shard);
         if (replica_ready(shard->replica)) {
             list_append(&again, &shard->active);

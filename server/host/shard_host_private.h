@@ -14,15 +14,17 @@ enum {
 
 /* One replica of this host. */
 struct host_shard {
-    struct map_node node;  /* by shard id */
-    struct heap_node tick; /* by next_tick_us */
-    struct list active;    /* in host->active while it may have something to collect */
-    struct list dirty;     /* in host->dirty while its state has changed */
-    struct list flushing;  /* in host->flushing while its state is on its way */
-    struct list talking;   /* in host->talking while it may have messages */
-    struct list telling;   /* in host->telling while it may have parcels */
-    struct list counting;  /* may have news of degrees */
-    struct list retired;   /* in host->retired once it takes part in nothing */
+    struct map_node node;   /* by shard id */
+    struct heap_node tick;  /* by next_tick_us */
+    struct list active;     /* in host->active while it may have something to collect */
+    struct list gathering;  /* in host->gathering while its entry waits for the round */
+    struct list committing; /* in host->committing while the round waits for its entry */
+    struct list dirty;      /* in host->dirty while its state has changed */
+    struct list flushing;   /* in host->flushing while its state is on its way */
+    struct list talking;    /* in host->talking while it may have messages */
+    struct list telling;    /* in host->telling while it may have parcels */
+    struct list counting;   /* may have news of degrees */
+    struct list retired;    /* in host->retired once it takes part in nothing */
     struct replica *replica;
     uint64_t next_tick_us;
     uint64_t state_index;  /* of the batch on its way */
@@ -88,6 +90,8 @@ struct shard_host {
     struct map by_id;
     struct heap ticks;
     struct list active;
+    struct list gathering;
+    struct list committing; /* the commit round; empty: none is open */
     struct list dirty;
     struct list flushing;
     struct list talking;
@@ -136,6 +140,9 @@ void host_quiet_tick(struct shard_host *host, struct moment now);
 uint64_t host_quiet_due_us(const struct shard_host *host);
 /* When what is in `dirty` is to go to the store. */
 uint64_t host_state_due_us(const struct shard_host *host);
+/* Asks the replica when it needs its next tick. */
+void host_reckon_tick(struct host_shard *shard, struct shard_host *host,
+                      struct moment now);
 /* After a step of the replica's Raft core. */
 void host_stepped(struct shard_host *host, struct host_shard *shard, struct moment now);
 

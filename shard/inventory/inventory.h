@@ -142,6 +142,9 @@ bool inventory_is_reply(uint32_t kind);
 /* Notes a reply that the leader has admitted to its log. True: a query may have to wait no longer. */
 bool inventory_receive(struct inventory *inventory,
                        const struct inventory_command *command);
+/* Whether nothing waits for a received reply to be applied, so that it needs no entry of its own. */
+bool inventory_reply_can_wait(const struct inventory *inventory,
+                              const struct inventory_command *command);
 /* Whether the query should wait for other shards, until its deadline: an OUTCOME that is not known
  * yet, or a read of a hold whose decision is not in the log. `since_index` was applied when it began
  * to wait, so that later holds cannot keep it waiting for ever. */

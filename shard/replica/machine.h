@@ -35,6 +35,12 @@ struct machine_pace {
     uint64_t added_bytes; /* so far, by all commands that count against that */
 };
 
+/* What a leader makes of a command before it is in the log. */
+struct machine_receipt {
+    bool ends_wait; /* a query may have to wait no longer */
+    bool can_wait;  /* it needs no entry of its own */
+};
+
 struct machine_ops {
     void (*free)(struct machine *machine);
     /* From the store, whose state is that of this log index. */
@@ -84,8 +90,9 @@ struct machine_ops {
                         struct arena *scratch, struct replica_parcel *out_parcel);
     uint64_t (*parcel_due_us)(const struct machine *machine, struct moment now,
                               int64_t bounded_ms);
-    /* The leader has admitted this command. True: a query may have to wait no longer. May be NULL. */
-    bool (*receive)(struct machine *machine, struct slice command, struct arena *scratch);
+    /* The leader has admitted this command. May be NULL. */
+    struct machine_receipt (*receive)(struct machine *machine, struct slice command,
+                                      struct arena *scratch);
     /* Does the query wait for what other shards decide, and is that not known yet? It began to wait
      * when `since_index` was applied. */
     bool (*query_waits)(const struct machine *machine, const struct replica_query *query,

@@ -365,14 +365,19 @@ static bool sku_query_waits(const struct machine *machine,
                                  since_index);
 }
 
-static bool sku_receive(struct machine *machine, struct slice bytes,
-                        struct arena *scratch)
+static struct machine_receipt sku_receive(struct machine *machine, struct slice bytes,
+                                          struct arena *scratch)
 {
+    struct inventory *inventory = sku_of(machine)->inventory;
     struct command_peek peek;
     struct inventory_command command;
-    return command_peek(bytes, &peek) == STATUS_OK && inventory_is_reply(peek.kind) &&
-           command_decode_sku(bytes, scratch, &command) == STATUS_OK &&
-           inventory_receive(sku_of(machine)->inventory, &command);
+    bool received = command_peek(bytes, &peek) == STATUS_OK &&
+                    inventory_is_reply(peek.kind) &&
+                    command_decode_sku(bytes, scratch, &command) == STATUS_OK &&
+                    inventory_receive(inventory, &command);
+    return (struct machine_receipt){
+        .ends_wait = received,
+        .can_wait = received && inventory_reply_can_wait(inventory, &command)};
 }
 
 static void sku_read(const struct machine *machine, struct replica_read *read,

@@ -59,6 +59,9 @@ enum {
     /* In a group, fewer bytes of proposals wait for the entry before them, at most so long. */
     REPLICA_GATHER_BYTES = 16 << 10,
     REPLICA_GATHER_US = 5000,
+    /* A reply that nothing waits for joins the next entry, or gets its own after this long. That
+     * is half of the time after which its message would be sent again. */
+    REPLICA_DEFER_US = 100 * 1000,
     /* Changed bytes above which a replay writes its state to the store by itself, so that
      * what the first flush has to write stays small however long the log is. */
     REPLICA_REPLAY_DIRTY_BYTES_MAX = 8 << 20,
@@ -282,6 +285,13 @@ MUST_USE bool replica_take_parcel(struct replica *replica, struct moment now,
 bool replica_ready(const struct replica *replica);
 /* Bytes of commands that wait to be collected. */
 size_t replica_waiting_bytes(const struct replica *replica);
+/* Whether proposals wait for a tick. replica_propose can make this true. */
+bool replica_defers(const struct replica *replica);
+/* Whether it has one entry in flight, which is at most REPLICA_GATHER_US old and holds back its
+ * next one. It asks for a tick at the end of that time. */
+bool replica_awaits_commit(const struct replica *replica);
+/* Whether a replica that is ready has nothing to collect but a small new entry for its group. */
+bool replica_can_gather(const struct replica *replica);
 /*
  * Puts what waits into the batch: of proposals at most one entry, limited by
  * log_entry_max_bytes and by what the machine applies at once; the rest waits for the next

@@ -44,11 +44,23 @@ bool replica_gathers(const struct replica *replica)
            replica->waiting_bytes < REPLICA_GATHER_BYTES;
 }
 
+bool replica_awaits_commit(const struct replica *replica)
+{
+    return replica->entry_count == 1 && replica_gathers(replica);
+}
+
+bool replica_defers(const struct replica *replica)
+{
+    return replica->deferred_until_us != 0 && replica->waiting_bytes > 0 &&
+           replica->freeze.wanted == 0;
+}
+
 /* Is there something for an entry, and may there be one more? */
 static bool replica_entry_ready(const struct replica *replica)
 {
-    bool waits = replica->next_append != &replica->proposals || replica->tick_due ||
-                 !list_empty(&replica->untold_reads);
+    bool waits =
+        (replica->next_append != &replica->proposals && !replica_defers(replica)) ||
+        replica->tick_due || !list_empty(&replica->untold_reads);
     return waits && replica->role == RAFT_LEADER &&
            replica->backup.paused_until_us == 0 && !replica_gathers(replica) &&
            !replica_freeze_blocks(replica) &&
@@ -65,6 +77,13 @@ static bool replica_install_ready(const struct replica *replica)
            (drained || replica->install.stage != INSTALL_SETTLED);
 }
 
+static bool replica_has_urgent_work(const struct replica *replica)
+{
+    return replica->write.sequence != 0 || replica->forget_replica_id != 0 ||
+           replica->level_wanted != 0 || !list_empty(&replica->asking_reads) ||
+           replica_freeze_ready(replica);
+}
+
 bool replica_ready(const struct replica *replica)
 {
     if (replica->failed != STATUS_OK ||
@@ -74,9 +93,14 @@ bool replica_ready(const struct replica *replica)
     if (install_freezes(&replica->install)) {
         return replica->write.sequence != 0 || replica_install_ready(replica);
     }
-    return replica->write.sequence != 0 || replica->forget_replica_id != 0 ||
-           replica->level_wanted != 0 || !list_empty(&replica->asking_reads) ||
-           replica_entry_ready(replica) || replica_freeze_ready(replica);
+    return replica_has_urgent_work(replica) || replica_entry_ready(replica);
+}
+
+bool replica_can_gather(const struct replica *replica)
+{
+    return replica->role == RAFT_LEADER && !replica->lone && replica->entry_count == 0 &&
+           replica->waiting_bytes < REPLICA_GATHER_BYTES &&
+           !replica_has_urgent_work(replica);
 }
 
 size_t replica_waiting_bytes(const struct replica *replica)

@@ -90,26 +90,44 @@ void replica_enqueue(struct replica *replica, struct replica_proposal *proposal)
     for (size_t i = 0; i < proposal->command_count; i++) {
         replica->waiting_bytes += proposal->commands[i].size;
     }
+    replica->deferred_until_us = 0;
     list_append(&replica->proposals, &proposal->link);
     if (replica->next_append == &replica->proposals) {
         replica->next_append = &proposal->link;
     }
 }
 
-/* Replies of other shards can end a wait before they are committed. */
-static void replica_receive_replies(struct replica *replica, struct moment now,
+/* Replies of other shards can end a wait before they are committed. Returns true if the whole
+ * proposal can wait for the next entry. */
+static bool replica_receive_replies(struct replica *replica, struct moment now,
                                     const struct replica_proposal *proposal)
 {
     struct machine *machine = replica->machine;
-    bool awaited = false;
+    bool awaited = false, can_wait = machine->ops->receive != NULL;
     for (size_t i = 0; machine->ops->receive != NULL && i < proposal->command_count;
          i++) {
-        awaited |=
+        const struct machine_receipt receipt =
             machine->ops->receive(machine, proposal->commands[i], &replica->scratch);
+        awaited |= receipt.ends_wait;
+        can_wait &= receipt.can_wait;
         arena_reset(&replica->scratch);
     }
     if (awaited) {
         replica_serve_outcomes(replica, now);
+    }
+    return can_wait;
+}
+
+static void replica_accept(struct replica *replica, struct moment now,
+                           struct replica_proposal *proposal)
+{
+    const uint64_t until_us = replica->waiting_bytes == 0
+                                  ? now.monotonic_us + REPLICA_DEFER_US
+                                  : replica->deferred_until_us;
+    replica_enqueue(replica, proposal);
+    if (replica_receive_replies(replica, now, proposal) &&
+        replica->waiting_bytes < REPLICA_GATHER_BYTES) {
+        replica->deferred_until_us = until_us;
     }
 }
 
@@ -129,8 +147,7 @@ enum status replica_propose(struct replica *replica, struct moment now,
         status = replica_pace_add(replica, now, proposal);
     } else if (status == STATUS_OK) {
         replica_pace_before(replica, now, proposal);
-        replica_enqueue(replica, proposal);
-        replica_receive_replies(replica, now, proposal);
+        replica_accept(replica, now, proposal);
     }
     replica->proposal_count += status == STATUS_OK;
     return status;

@@ -153,6 +153,8 @@ struct replica {
     size_t entry_first;
     size_t entry_count;
     uint64_t gather_until_us; /* 0: the next entry waits for none of them */
+    /* Until then, the waiting proposals only join an entry that something else needs; or 0. */
+    uint64_t deferred_until_us;
 
     /* The applied state. */
     uint64_t applied_index;

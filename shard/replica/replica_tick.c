@@ -140,6 +140,9 @@ void replica_tick(struct replica *replica, struct moment now)
     if (replica->gather_until_us <= now.monotonic_us) {
         replica->gather_until_us = 0;
     }
+    if (replica->deferred_until_us <= now.monotonic_us) {
+        replica->deferred_until_us = 0;
+    }
     if (replica_install_only(replica)) {
         return;
     }
@@ -201,6 +204,9 @@ uint64_t replica_next_tick_us(const struct replica *replica, struct moment now)
     }
     if (replica_gathers(replica) && replica->gather_until_us < next_us) {
         next_us = replica->gather_until_us;
+    }
+    if (replica_defers(replica) && replica->deferred_until_us < next_us) {
+        next_us = replica->deferred_until_us;
     }
     if (replica->backup.paused_until_us != 0 &&
         replica->backup.paused_until_us < next_us) {

@@ -62,6 +62,19 @@ bool inventory_receive(struct inventory *inventory,
                                                  : receive_ack(hold, share, reply));
 }
 
+/* After a change of buyer, applying the acknowledgement sends the remaining lines. */
+bool inventory_reply_can_wait(const struct inventory *inventory,
+                              const struct inventory_command *command)
+{
+    if (command->kind != INVENTORY_SALE_ACK) {
+        return false;
+    }
+    const struct hold_row *hold =
+        state_hold_find(inventory, command->hold_message.hold_id);
+    return hold != NULL && sale_pending(hold) && hold->sale->next_version == 0 &&
+           !sale_awaited(inventory, hold);
+}
+
 /* A merge has one more phase, and an edit with a quote more to tell its promotions. */
 static bool step_received(const struct order_step *step)
 {

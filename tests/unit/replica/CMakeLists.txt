@@ -7,7 +7,7 @@ target_link_libraries(souk_test_shards PUBLIC souk_host souk_replica souk_test_s
 
 souk_test(test_replica_command SOURCES test_command.c test_hold_messages.c sample_command.c LINKS souk_replica)
 souk_test(test_replica_cluster SOURCES test_cluster.c test_cluster_install.c
-                                      test_cluster_chance.c test_cluster_quiet.c LINKS souk_test_shards)
+                                      test_cluster_chance.c test_cluster_quiet.c test_cluster_rounds.c LINKS souk_test_shards)
 souk_test(test_replica_install SOURCES test_install.c test_peer.c LINKS souk_test_shards)
 souk_test(test_replica
   SOURCES test_allowance.c test_change_feed.c test_entry.c test_erase.c test_log_time.c test_reads.c test_replica.c test_restart.c
