@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Three nodes in three zones: each holds every shard and leads a third of them.
+# Three nodes in three zones: each holds every shard and, unless writes are heavy, one leads them all.
 #     souk apply -f deploy/cluster-3.yaml --wait
 # docs/scaling.md describes every field.
 apiVersion: souk.dev/v1

@@ -33,7 +33,13 @@ def apply(souk: Souk, manifest: pathlib.Path) -> list[dict[str, Any]]:
                     limit_s=2 * APPLY_LIMIT_S)
     nodes: list[dict[str, Any]] = done["manifests"][0]["placement"]["nodes"]
     serving = [node for node in nodes if node["state"] == "serving"]
-    for key in "sku_replicas", "customer_replicas", "sku_leaders", "customer_leaders":
+    even = ["sku_replicas", "customer_replicas"]
+    if len(serving) > len(ZONES):
+        even += ["sku_leaders", "customer_leaders"]
+    else:
+        check(sum(node["sku_leaders"] + node["customer_leaders"] > 0 for node in serving) == 1,
+              f"every node has every shard, but several lead: {json.dumps(nodes)}")
+    for key in even:
         # Each zone holds one copy of every shard, so replicas are even only within a zone.
         for zone in ZONES:
             counts = [node[key] for node in serving if "leaders" in key or node["zone"] == zone]

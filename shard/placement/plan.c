@@ -374,12 +374,7 @@ static bool plan_voters(struct plan *plan)
             return true;
         }
     }
-    for (unsigned table = 0; table < PLAN_TABLES && !plan->waiting; table++) {
-        if (plan_balance_leaders(plan, table)) {
-            return true;
-        }
-    }
-    return false;
+    return !plan->waiting && plan_place_leaders(plan);
 }
 
 struct plan_step plan_next(const struct directory *directory,

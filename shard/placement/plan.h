@@ -8,7 +8,8 @@
  *     relocate   drain nodes, spread over zones, remove surplus replicas
  *     retire     remove a dropped node once it is empty
  *     room       move replicas off a node that is nearly full, or small and filling up
- *     balance    even out replicas per node, then preferred leaders, for each table
+ *     balance    even out replicas per node, then preferred leaders, for each table; while every
+ *                voter holds every shard and writes are moderate, one node leads them all
  *     readers    give each group of readers every shard once
  *
  * A shard has one move at a time, and a node receives one replica at a time. While a listed
@@ -24,6 +25,10 @@
 enum {
     PLAN_TABLES = 2,      /* SKU, customer */
     PLAN_DOWN_MS = 10000, /* a node silent for so long is no target for a repair */
+    /* Commands per second of all shards, below which one node takes over every leadership, and
+     * above which it shares them again. */
+    PLAN_COLOCATE_WRITES_PER_S = 15000,
+    PLAN_SPREAD_WRITES_PER_S = 30000,
 };
 
 /* What the directory's leader has observed. */

@@ -210,7 +210,7 @@ bool plan_balance_readers(struct plan *plan, unsigned table, node_set group)
            plan_move(plan, balance.shard, balance.from, balance.to, PLAN_READER);
 }
 
-bool plan_balance_leaders(struct plan *plan, unsigned table)
+static bool plan_balance_leaders(struct plan *plan, unsigned table)
 {
     struct balance balance;
     balance_init(&balance, plan, PLAN_LEADERS, table);
@@ -229,4 +229,46 @@ bool plan_balance_leaders(struct plan *plan, unsigned table)
     return balance_choose(&balance) &&
            plan_take(plan, true, PLAN_BALANCE, DIRECTORY_ACTION_PREFER, balance.shard,
                      balance.to);
+}
+
+/*
+ * The node that is to lead every shard, or NO_NODE. Where all voters apply all writes anyway,
+ * spread leaders only add messages between nodes to each cart. The node that leads most is chosen,
+ * so each step confirms the choice.
+ */
+static unsigned plan_sole_leader(const struct plan *plan)
+{
+    const node_set serving = plan->topology.serving;
+    struct plan_load led = {0};
+    node_set leaders = 0;
+    uint64_t writes_per_s = 0;
+    for (size_t i = 0; i < plan->shard_count; i++) {
+        const struct plan_shard *shard = &plan->shards[i];
+        if (shard->size.shard_id == 0 || (serving & ~shard->holders) != 0) {
+            return NO_NODE;
+        }
+        writes_per_s += shard->size.writes_per_s;
+        leaders |= shard->leader;
+        NODE_SET_FOREACH (node, shard->leader) {
+            led.of[shard->table][node]++;
+        }
+    }
+    const uint64_t limit = node_set_count(leaders) == 1 ? PLAN_SPREAD_WRITES_PER_S
+                                                        : PLAN_COLOCATE_WRITES_PER_S;
+    return writes_per_s < limit ? plan_pick(&led, 0, serving, true) : NO_NODE;
+}
+
+bool plan_place_leaders(struct plan *plan)
+{
+    const unsigned node = plan_sole_leader(plan);
+    if (node == NO_NODE) {
+        return plan_balance_leaders(plan, 0) || plan_balance_leaders(plan, 1);
+    }
+    for (size_t i = 0; i < plan->shard_count; i++) {
+        if (plan->shards[i].leader != node_bit(node)) {
+            return plan_take(plan, true, PLAN_BALANCE, DIRECTORY_ACTION_PREFER,
+                             &plan->shards[i], node);
+        }
+    }
+    return false;
 }

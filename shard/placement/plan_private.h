@@ -94,7 +94,7 @@ bool plan_relieve(struct plan *plan, const struct plan_shard *shard);
 /* Fills `cost`, `load` and `alike` from the shards. */
 void plan_weigh(struct plan *plan);
 bool plan_balance_replicas(struct plan *plan, unsigned table);
-bool plan_balance_leaders(struct plan *plan, unsigned table);
+bool plan_place_leaders(struct plan *plan);
 bool plan_balance_readers(struct plan *plan, unsigned table, node_set group);
 
 /* plan_readers.c */

@@ -62,8 +62,8 @@ await "shard 1 to move to node 3" 30 voters_are 1 3
 echo "ok - removing every old replica right after adding a new one completes"
 
 exits 0 'reached after' apply -f "$example" --wait --timeout 60s
-cluster_is 1 'sorted(n["sku_leaders"] for n in c["nodes"]) == [1, 1, 2] and (
-  all(len(s["replicas"]) == 3 for s in c["shards"]))' > /dev/null || fail "not balanced"
+cluster_is 1 'sorted(n["sku_leaders"] for n in c["nodes"]) == [0, 0, 4] and (
+  all(len(s["replicas"]) == 3 for s in c["shards"]))' > /dev/null || fail "not repaired, or the leaders are spread"
 exits 0 'Cluster unchanged (generation 1): 0 steps' apply -f - < "$example"
 exits 0 '"differs": false' diff -f "$example" -o json
 echo "ok - a manifest repairs and balances, and applying it again changes nothing"

@@ -195,7 +195,10 @@ def a_group_takes_over_from_a_dead_reader_and_roles_can_change():
     done = reach(VOTERS | READERS, "deadAfter: 10s")
     check(replicas(done["r2"]) == 8, f"{done}")
     done = reach({**VOTERS, "n3": "role: reader", "r1": ""})
-    check(sorted(done) == ["n1", "n2", "n3", "r1"] and done["r1"]["sku_leaders"] > 0, f"{done}")
+    check(sorted(done) == ["n1", "n2", "n3", "r1"], f"{done}")
+    roles = {replica["role"] for shard in souk.ask("status")["shards"] if shard["table"] == "sku"
+             for replica in shard["replicas"] if replica["node_id"] == done["r1"]["node_id"]}
+    check(roles == {"voter"} and done["n3"]["sku_leaders"] == 0, f"{roles}, {done}")
     reach(VOTERS)
     stop_all([nodes.pop(name) for name in READERS])
 

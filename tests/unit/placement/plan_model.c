@@ -211,10 +211,15 @@ unsigned count_on(const struct model *model, unsigned table, unsigned node, bool
 /* Nodes in zones of equal size are interchangeable; with unequal zones, those of one zone. */
 static void expect_balanced(const struct model *model, const struct topology *topology)
 {
+    const struct directory *directory = &model->directory;
+    const bool one_leads = directory->sizes.count == model->shard_count &&
+                           topology->node_count == directory->spec.replication_factor;
     bool equal_zones = true;
     for (unsigned i = 0; i < topology->node_count; i++) {
         equal_zones &=
             node_set_count(topology->zone[i]) == node_set_count(topology->zone[0]);
+        const unsigned led = count_on(model, 0, i, true) + count_on(model, 1, i, true);
+        EXPECT(!one_leads || led == 0 || led == model->shard_count);
     }
     for (unsigned table = 0; table < PLAN_TABLES; table++) {
         for (unsigned i = 0; i < topology->node_count; i++) {
@@ -222,8 +227,9 @@ static void expect_balanced(const struct model *model, const struct topology *to
                 EXPECT((!equal_zones && !node_set_has(topology->zone[i], k)) ||
                        count_on(model, table, i, false) <=
                            count_on(model, table, k, false) + 1);
-                EXPECT(!equal_zones || count_on(model, table, i, true) <=
-                                           count_on(model, table, k, true) + 1);
+                EXPECT(one_leads || !equal_zones ||
+                       count_on(model, table, i, true) <=
+                           count_on(model, table, k, true) + 1);
             }
         }
     }

@@ -272,3 +272,32 @@ TEST(plan_sizes, sixty_four_nodes_get_even_shares)
     EXPECT_EQ(model->groups[model->shard_count].member_count, DIRECTORY_NODES_MAX);
     model_free(model);
 }
+
+static unsigned leading_nodes_at(struct model *model, uint64_t writes_per_s)
+{
+    unsigned count = 0;
+    for (uint64_t id = 1; id <= model->sku_shards; id++) {
+        model_set_size(model, id, 100, writes_per_s / model->sku_shards);
+    }
+    (void)model_settle(model);
+    for (unsigned node = 0; node < model->directory.node_count; node++) {
+        count += count_on(model, 0, node, true) + count_on(model, 1, node, true) > 0;
+    }
+    return count;
+}
+
+TEST(plan_sizes, one_node_leads_while_all_hold_everything_and_writes_are_moderate)
+{
+    const uint64_t between = (PLAN_COLOCATE_WRITES_PER_S + PLAN_SPREAD_WRITES_PER_S) / 2;
+    struct model *model = model_sized(100000, 100, 1);
+    EXPECT_EQ(leading_nodes_at(model, 0), 1);
+    EXPECT_EQ(leading_nodes_at(model, between), 1);
+    EXPECT_EQ(leading_nodes_at(model, PLAN_SPREAD_WRITES_PER_S), 3);
+    EXPECT_EQ(leading_nodes_at(model, between), 3);
+    EXPECT_EQ(leading_nodes_at(model, 800), 1);
+    model_apply(model, 3, "----");
+    EXPECT_EQ(leading_nodes_at(model, 800), 4);
+    model_apply(model, 3, " ---");
+    EXPECT_EQ(leading_nodes_at(model, 800), 1);
+    model_free(model);
+}
