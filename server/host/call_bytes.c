@@ -134,6 +134,16 @@ void wire_query(struct wire *wire, struct replica_query *query)
     }
 }
 
+/* The last part of a read, after any read index. */
+static void wire_query_tail(struct wire *wire, struct replica_query *query)
+{
+    if (query->kind == REPLICA_QUERY_DIGEST &&
+        wire_has_tail(wire, query->digest_part.bits > 0)) {
+        WIRE_BOUNDED(wire, query->digest_part.bits, DIGEST_PART_BITS_MAX);
+        WIRE_BOUNDED(wire, query->digest_part.index, (1u << query->digest_part.bits) - 1);
+    }
+}
+
 /* A subscriber confirms an index without a status, which travels as zeros. */
 static void wire_status_of(struct wire *wire, struct replica_answer *answer)
 {
@@ -277,6 +287,7 @@ void call_encode_request(const struct shard_call *call, uint64_t now_us,
         if (call_has_index(call)) {
             wire_read_index(&wire, &at);
         }
+        wire_query_tail(&wire, &query);
         break;
     }
     case SHARD_CALL_TRANSFER:
@@ -310,7 +321,8 @@ static enum status decode_commands(struct wire *wire, struct shard_call *call)
     return STATUS_OK;
 }
 
-static enum status decode_query(struct wire *wire, struct shard_call *call)
+static enum status decode_query(struct wire *wire, struct shard_call *call,
+                                bool has_index)
 {
     struct replica_query *query = arena_zalloc(wire->arena, sizeof *query);
     struct replica_answer *answer = arena_zalloc(wire->arena, sizeof *answer);
@@ -319,6 +331,10 @@ static enum status decode_query(struct wire *wire, struct shard_call *call)
     }
     wire_query(wire, query);
     shard_call_init_read(call, call->shard_id, query, answer);
+    if (has_index) {
+        wire_read_index(wire, &call->travel.read_index);
+    }
+    wire_query_tail(wire, query);
     return STATUS_OK;
 }
 
@@ -328,10 +344,9 @@ static enum status decode_body(struct wire *wire, uint64_t kind, struct shard_ca
     case SHARD_CALL_PROPOSE:
         return decode_commands(wire, call);
     case SHARD_CALL_READ:
-        return decode_query(wire, call);
+        return decode_query(wire, call, false);
     case KIND_READ_AT:
-        TRY(decode_query(wire, call));
-        wire_read_index(wire, &call->travel.read_index);
+        TRY(decode_query(wire, call, true));
         return call_has_index(call) ? STATUS_OK : STATUS_CHECKSUM;
     case SHARD_CALL_TRANSFER:
         shard_call_init_transfer(call, call->shard_id, read_varint(wire->in));

@@ -23,6 +23,7 @@
 #define SOUK_SHARD_CUSTOMER_CUSTOMER_H
 
 #include "shard/base/arena.h"
+#include "shard/base/digest_part.h"
 #include "shard/customer/command.h"
 #include "shard/customer/session.h"
 
@@ -359,6 +360,9 @@ int64_t customer_log_ms(const struct customer_shard *shard);
 /* A hash over the whole state; equal on replicas that applied the same entries, whatever
  * they flushed. Walks everything: for tests, snapshots and audits. */
 uint64_t customer_digest(const struct customer_shard *shard);
+/* The sum of all parts is that digest. */
+uint64_t customer_digest_part(const struct customer_shard *shard,
+                              struct digest_part part);
 
 /* --- Flush ---------------------------------------------------------------------------
  */

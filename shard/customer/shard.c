@@ -518,14 +518,9 @@ static uint64_t digest_cache(const struct row_cache *cache)
 }
 
 /* Sums, so that the order of the maps does not matter. */
-uint64_t customer_digest(const struct customer_shard *shard)
+static uint64_t digest_undivided(const struct customer_shard *shard)
 {
     uint64_t digest = event_ids_digest(&shard->ids);
-    for (struct map_node *node = map_next(&shard->customers, NULL); node != NULL;
-         node = map_next(&shard->customers, node)) {
-        const struct customer_row *row = CONTAINER_OF(node, struct customer_row, node);
-        digest += customer_row_empty(row) ? 0 : digest_customer(row);
-    }
     if (shard->trimmed.ids_before_ms != 0) {
         digest += hash64(slice_of(&shard->trimmed, sizeof shard->trimmed), 0);
     }
@@ -535,11 +530,27 @@ uint64_t customer_digest(const struct customer_shard *shard)
     digest += outbox_digest(shard->outbox);
     digest += orders_digest(shard->orders) + erased_digest(shard->markers);
     digest += privacy_feed_digest(shard->privacy);
-    for (struct map_node *node = map_next(&shard->requests, NULL); node != NULL;
-         node = map_next(&shard->requests, node)) {
-        digest += digest_request(CONTAINER_OF(node, struct request_row, node));
-    }
     digest += hash_mix((uint64_t)shard->log_ms);
     digest += hash_mix((uint64_t)shard->event_floor_ms + 1);
     return digest + hash_mix((uint64_t)shard->request_floor_ms + 2);
+}
+
+uint64_t customer_digest_part(const struct customer_shard *shard, struct digest_part part)
+{
+    uint64_t digest = part.index == 0 ? digest_undivided(shard) : 0;
+    for (struct map_node *node = digest_part_next(part, &shard->customers, NULL);
+         node != NULL; node = digest_part_next(part, &shard->customers, node)) {
+        const struct customer_row *row = CONTAINER_OF(node, struct customer_row, node);
+        digest += customer_row_empty(row) ? 0 : digest_customer(row);
+    }
+    for (struct map_node *node = digest_part_next(part, &shard->requests, NULL);
+         node != NULL; node = digest_part_next(part, &shard->requests, node)) {
+        digest += digest_request(CONTAINER_OF(node, struct request_row, node));
+    }
+    return digest;
+}
+
+uint64_t customer_digest(const struct customer_shard *shard)
+{
+    return customer_digest_part(shard, DIGEST_WHOLE);
 }

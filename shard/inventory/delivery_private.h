@@ -3,6 +3,7 @@
 #ifndef SOUK_SHARD_INVENTORY_DELIVERY_PRIVATE_H
 #define SOUK_SHARD_INVENTORY_DELIVERY_PRIVATE_H
 
+#include "shard/base/digest_part.h"
 #include "shard/base/encode.h"
 #include "shard/base/list.h"
 #include "shard/inventory/allot.h"
@@ -72,7 +73,7 @@ void delivery_store(struct inventory *inventory, struct level_row *level,
 /* After the row's level. */
 MUST_USE enum status delivery_load(struct inventory *inventory,
                                    const struct key_state *key, struct slice value);
-uint64_t deliveries_digest(const struct inventory *inventory);
+uint64_t deliveries_digest(const struct inventory *inventory, struct digest_part part);
 
 /* --- delivery_change.c --------------------------------------------------------------------- */
 void delivery_put(struct inventory *inventory,

@@ -19,6 +19,7 @@
 #define SOUK_SHARD_INVENTORY_INVENTORY_H
 
 #include "shard/base/arena.h"
+#include "shard/base/digest_part.h"
 #include "shard/base/sale.h"
 #include "shard/inventory/command.h"
 #include "shard/inventory/outcome.h"
@@ -164,6 +165,9 @@ int64_t inventory_request_floor_ms(const struct inventory *inventory);
 /* A hash over the whole state; equal on replicas that applied the same entries, whatever
  * they flushed. Walks everything: for tests, snapshots and audits. */
 uint64_t inventory_digest(const struct inventory *inventory);
+/* The sum of all parts is that digest. */
+uint64_t inventory_digest_part(const struct inventory *inventory,
+                               struct digest_part part);
 
 struct inventory_audit_report {
     uint64_t movements;

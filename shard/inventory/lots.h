@@ -13,6 +13,7 @@
 #define SOUK_SHARD_INVENTORY_LOTS_H
 
 #include "shard/base/buffer.h"
+#include "shard/base/digest_part.h"
 #include "shard/base/heap.h"
 #include "shard/base/list.h"
 #include "shard/inventory/allot.h"
@@ -58,7 +59,7 @@ void lots_collect(struct inventory *inventory, struct store_batch *batch);
 /* `sku` is the last one that was loaded, with its levels; NULL if none was. */
 MUST_USE enum status lots_load(struct inventory *inventory, struct sku_row *sku,
                                const struct key_state *key, struct slice value);
-uint64_t lots_digest(const struct inventory *inventory);
+uint64_t lots_digest(const struct inventory *inventory, struct digest_part part);
 
 /* --- lot_follow.c, lot_named.c: writes of a level --------------------------------------------- */
 /* Named units that leave on_hand while they are set apart leave that bucket too. */

@@ -6,6 +6,7 @@
 #ifndef SOUK_SHARD_INVENTORY_REFUSALS_H
 #define SOUK_SHARD_INVENTORY_REFUSALS_H
 
+#include "shard/base/digest_part.h"
 #include "shard/base/heap.h"
 #include "shard/inventory/command.h"
 #include "shard/inventory/outcome.h"
@@ -48,6 +49,6 @@ void refusals_count_part(struct inventory *inventory,
 void refusals_forget_sku(struct inventory *inventory, struct slice sku_id);
 MUST_USE enum status refusal_load(struct inventory *inventory,
                                   const struct key_state *key, struct slice value);
-uint64_t refusals_digest(const struct inventory *inventory);
+uint64_t refusals_digest(const struct inventory *inventory, struct digest_part part);
 
 #endif

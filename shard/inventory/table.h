@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "shard/base/digest_part.h"
 #include "shard/base/slice.h"
 
 struct table_node {
@@ -41,5 +42,8 @@ void table_remove(struct table *table, struct table_node *node);
 struct table_node *table_seek(const struct table *table, uint64_t hash, struct slice id);
 /* The node after this one; the first for NULL. */
 struct table_node *table_next(const struct table *table, const struct table_node *node);
+/* As table_next, within a part. A table is divided into equal ranges of hashes. */
+struct table_node *table_part_next(struct digest_part part, const struct table *table,
+                                   const struct table_node *node);
 
 #endif

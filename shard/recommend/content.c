@@ -278,21 +278,24 @@ uint64_t content_memory_bytes(const struct content_index *index)
            index->postings * (sizeof(uint64_t) + 5 * sizeof(uint32_t) / 2);
 }
 
-uint64_t content_digest(const struct content_index *index)
+uint64_t content_digest_part(const struct content_index *index, struct digest_part part)
 {
-    uint64_t digest = index->postings;
-    for (size_t i = 0; i < index->number_count; i++) {
-        struct content_sku *sku = index->skus[i];
-        if (sku == NULL) {
-            continue;
-        }
+    uint64_t digest = part.index == 0 ? index->postings : 0;
+    struct map_node *node = NULL;
+    while ((node = digest_part_next(part, &index->sku_index, node)) != NULL) {
+        struct content_sku *sku = CONTAINER_OF(node, struct content_sku, node);
         uint64_t chain = hash_mix(sku->node.hash);
         for (uint32_t n = 0; n < sku->token_count; n++) {
             const struct content_token *token = content_token_find(index, sku->tokens[n]);
-            ASSERT(content_token_numbers(token)[sku_places(sku)[n]] == i);
+            ASSERT(index->skus[content_token_numbers(token)[sku_places(sku)[n]]] == sku);
             chain = hash_mix(chain ^ sku->tokens[n]);
         }
         digest += chain;
     }
     return digest;
+}
+
+uint64_t content_digest(const struct content_index *index)
+{
+    return content_digest_part(index, DIGEST_WHOLE);
 }

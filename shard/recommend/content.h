@@ -18,6 +18,7 @@
 #ifndef SOUK_SHARD_RECOMMEND_CONTENT_H
 #define SOUK_SHARD_RECOMMEND_CONTENT_H
 
+#include "shard/base/digest_part.h"
 #include "shard/recommend/rank.h"
 
 struct content_index;
@@ -64,6 +65,8 @@ uint64_t content_count(const struct content_index *index); /* SKUs */
 uint64_t content_memory_bytes(const struct content_index *index);
 /* A hash over content; equal for equal SKUs. For tests and audits. */
 uint64_t content_digest(const struct content_index *index);
+/* The sum of all parts is that digest. */
+uint64_t content_digest_part(const struct content_index *index, struct digest_part part);
 
 struct slicing;
 

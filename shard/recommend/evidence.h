@@ -27,6 +27,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "shard/base/digest_part.h"
 #include "shard/base/epoch.h"
 #include "shard/base/hash.h"
 #include "shard/base/status.h"
@@ -127,5 +128,7 @@ bool evidence_places_changed(const struct evidence *evidence);
 
 /* A hash over content; equal for equal sets of sessions. For tests and audits. */
 uint64_t evidence_digest(const struct evidence *evidence);
+/* The sum of all parts is that digest. */
+uint64_t evidence_digest_part(const struct evidence *evidence, struct digest_part part);
 
 #endif

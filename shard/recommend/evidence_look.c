@@ -122,31 +122,43 @@ static uint64_t list_digest(const struct evidence *evidence,
     return digest;
 }
 
-uint64_t evidence_digest(const struct evidence *evidence)
+static uint64_t session_digest(const struct evidence *evidence, uint32_t session)
 {
+    struct session_record *record = session_pool_at(&evidence->pool, session);
+    const struct session_place *places = session_places(record);
+    uint64_t items = is_listed(evidence, record, session);
+    for (uint32_t i = 0; i < record->item_count; i++) {
+        items += hash_mix(item_index_at(&evidence->items, record->items[i])->sku_hash);
+    }
+    for (uint32_t i = 0; i < record->place_count; i++) {
+        items +=
+            hash_mix(session_place_hash(&places[i]) ^
+                     hash_mix(item_index_at(&evidence->items, places[i].item)->sku_hash));
+    }
+    return hash_mix(record->session_hash ^
+                    hash_mix((uint64_t)record->end_ms ^ hash_mix(items)));
+}
+
+uint64_t evidence_digest_part(const struct evidence *evidence, struct digest_part part)
+{
+    const struct session_index *index = &evidence->index;
     uint64_t digest = 0;
-    struct session_walk walk = {0};
-    uint32_t session;
-    while ((session = evidence_walk(evidence, &walk)) != SESSION_NONE) {
-        struct session_record *record = session_pool_at(&evidence->pool, session);
-        const struct session_place *places = session_places(record);
-        uint64_t items = is_listed(evidence, record, session);
-        for (uint32_t i = 0; i < record->item_count; i++) {
-            items +=
-                hash_mix(item_index_at(&evidence->items, record->items[i])->sku_hash);
+    /* The low bits of the same hash choose a session's chain and its part. */
+    for (size_t head = part.index & (index->head_count - 1); head < index->head_count;
+         head += (size_t)1 << part.bits) {
+        for (uint32_t session = index->heads[head]; session != SESSION_NONE;) {
+            const struct session_record *record =
+                session_pool_at(&evidence->pool, session);
+            if (digest_part_has(part, hash_mix(record->session_hash))) {
+                digest += session_digest(evidence, session);
+            }
+            session = record->next;
         }
-        for (uint32_t i = 0; i < record->place_count; i++) {
-            items += hash_mix(
-                session_place_hash(&places[i]) ^
-                hash_mix(item_index_at(&evidence->items, places[i].item)->sku_hash));
-        }
-        digest += hash_mix(record->session_hash ^
-                           hash_mix((uint64_t)record->end_ms ^ hash_mix(items)));
     }
     uint32_t count = item_index_count(&evidence->items);
     for (uint32_t i = 0; i < count; i++) {
         const struct evidence_item *item = item_index_at(&evidence->items, i);
-        if (item->degree == 0) {
+        if (!digest_part_has(part, item->sku_hash) || item->degree == 0) {
             continue; /* an item that once was is like one that never was */
         }
         digest += hash_mix(item->sku_hash ^ hash_mix((uint64_t)item->degree));
@@ -155,4 +167,9 @@ uint64_t evidence_digest(const struct evidence *evidence)
         }
     }
     return digest;
+}
+
+uint64_t evidence_digest(const struct evidence *evidence)
+{
+    return evidence_digest_part(evidence, DIGEST_WHOLE);
 }

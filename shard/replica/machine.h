@@ -112,7 +112,7 @@ struct machine_ops {
     void (*collect)(struct machine *machine, struct store_batch *batch);
     void (*flushed)(struct machine *machine, uint64_t index);
     uint64_t (*dirty_bytes)(const struct machine *machine);
-    uint64_t (*digest)(const struct machine *machine);
+    uint64_t (*digest)(const struct machine *machine, struct digest_part part);
     /* The counters of its kind, and of evidence. */
     void (*counters)(const struct machine *machine, struct replica_status *out_status);
 };

@@ -486,12 +486,14 @@ static uint64_t customer_machine_dirty_bytes(const struct machine *machine)
     return customer_dirty_bytes(customer_of_const(machine)->shard);
 }
 
-static uint64_t customer_machine_digest(const struct machine *machine)
+static uint64_t customer_machine_digest(const struct machine *machine,
+                                        struct digest_part part)
 {
     const struct machine_customer *customer = customer_of_const(machine);
-    uint64_t digest = customer_digest(customer->shard);
-    digest = hash_mix(digest) ^ evidence_digest(customer->indexes.evidence);
-    return hash_mix(digest) ^ histories_digest(customer->indexes.histories);
+    uint64_t digest = customer_digest_part(customer->shard, part);
+    digest = hash_mix(digest) ^ evidence_digest_part(customer->indexes.evidence, part);
+    return hash_mix(digest) ^
+           (part.index == 0 ? histories_digest(customer->indexes.histories) : 0);
 }
 
 static void customer_machine_counters(const struct machine *machine,

@@ -355,8 +355,12 @@ static uint64_t directory_machine_dirty_bytes(const struct machine *machine)
                : 0;
 }
 
-static uint64_t directory_machine_digest(const struct machine *machine)
+static uint64_t directory_machine_digest(const struct machine *machine,
+                                         struct digest_part part)
 {
+    if (part.index > 0) {
+        return 0;
+    }
     const struct machine_directory *directory = directory_of_const(machine);
     uint64_t digest = directory_digest(&directory->directory);
     for (uint64_t i = 0; i < CLUSTER_LIMIT_COUNT; i++) {

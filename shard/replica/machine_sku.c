@@ -450,12 +450,12 @@ static uint64_t sku_dirty_bytes(const struct machine *machine)
 }
 
 /* Words are left out: earlier releases have none, and they depend on the versions of two libraries. */
-static uint64_t sku_digest(const struct machine *machine)
+static uint64_t sku_digest(const struct machine *machine, struct digest_part part)
 {
     const struct machine_sku *sku = sku_of_const(machine);
-    uint64_t digest = inventory_digest(sku->inventory);
-    digest = hash_mix(digest) ^ content_digest(sku->tokens.indexes.attributes);
-    return hash_mix(digest) ^ arrivals_digest(sku->arrivals);
+    uint64_t digest = inventory_digest_part(sku->inventory, part);
+    digest = hash_mix(digest) ^ content_digest_part(sku->tokens.indexes.attributes, part);
+    return hash_mix(digest) ^ (part.index == 0 ? arrivals_digest(sku->arrivals) : 0);
 }
 
 static void sku_counters(const struct machine *machine, struct replica_status *out_status)

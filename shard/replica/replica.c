@@ -447,7 +447,12 @@ uint64_t replica_applied_index(const struct replica *replica)
 
 uint64_t replica_digest(const struct replica *replica)
 {
-    return replica->machine->ops->digest(replica->machine);
+    return replica_digest_part(replica, DIGEST_WHOLE);
+}
+
+uint64_t replica_digest_part(const struct replica *replica, struct digest_part part)
+{
+    return replica->machine->ops->digest(replica->machine, part);
 }
 
 bool replica_take_degrees(struct replica *replica, enum recommend_degrees kind,

@@ -404,6 +404,7 @@ bool replica_leads(const struct replica *replica);
 uint64_t replica_applied_index(const struct replica *replica);
 /* A hash over the whole applied state; equal for equal logs, whatever was flushed. */
 uint64_t replica_digest(const struct replica *replica);
+uint64_t replica_digest_part(const struct replica *replica, struct digest_part part);
 /* Proposals and reads inside: 0 when nobody waits. */
 size_t replica_busy(const struct replica *replica);
 

@@ -10,6 +10,7 @@
 /* It covers the indexes in memory, so it reads the machine itself, which must stand still. */
 struct digest_job {
     struct read_job job;
+    struct digest_part part;
     uint64_t *out_digest;
 };
 
@@ -19,7 +20,7 @@ static enum status digest_run(struct read_job *job, struct arena *arena,
     struct digest_job *work = CONTAINER_OF(job, struct digest_job, job);
     (void)arena;
     (void)out_response;
-    *work->out_digest = job->machine->ops->digest(job->machine);
+    *work->out_digest = job->machine->ops->digest(job->machine, work->part);
     return STATUS_OK;
 }
 
@@ -33,12 +34,13 @@ static void digest_serve(struct replica *replica, struct replica_read *read)
 {
     static const struct read_job callbacks = {.run = digest_run, .close = digest_close};
     if (!read->may_defer) {
-        read->answer->digest = replica_digest(replica);
+        read->answer->digest = replica_digest_part(replica, read->query->digest_part);
         return;
     }
     struct digest_job *work = read_job_new(sizeof *work, &callbacks,
                                            &(struct read_result){.arena = read->arena});
     work->job.machine = replica->machine;
+    work->part = read->query->digest_part;
     work->out_digest = &read->answer->digest;
     replica->machine->digests++;
     atomic_fetch_add(&replica->machine->readers, 1);

@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "shard/base/arena.h"
+#include "shard/base/digest_part.h"
 #include "shard/base/list.h"
 #include "shard/base/slice.h"
 #include "shard/base/slicing.h"
@@ -74,7 +75,7 @@ enum replica_query_kind {
      * the newest asks again. */
     REPLICA_QUERY_DIRECTORY = 32,
     /* A hash over the state at one index, from whichever replica is asked: it waits until
-     * that index is applied. NOT_FOUND: it has passed. Walks the whole state, in a job if it may;
+     * that index is applied. NOT_FOUND: it has passed. Walks one part of the state, in a job if it may;
      * the replica applies nothing meanwhile. */
     REPLICA_QUERY_DIGEST = 33,
     /* As STATUS at_leader, after a quorum's word: who belongs to the group, for sure. */
@@ -156,7 +157,10 @@ struct replica_query {
         struct replica_tokens_query tokens;
         const struct together_query *together; /* TOGETHER */
         struct replica_message_query message;  /* MESSAGE */
-        uint64_t digest_index;                 /* DIGEST */
+        struct {                               /* DIGEST */
+            uint64_t digest_index;
+            struct digest_part digest_part; /* the whole, below feature level 4 */
+        };
     };
 };
 

@@ -518,15 +518,27 @@ void judge_broken(struct sim_history *history, const struct sim_node *node)
     judge_node(history, node, HISTORY_BROKEN);
 }
 
+/* Of the whole state, in one to four parts as `souk shard verify` takes them. */
+static uint64_t judge_digest(const struct replica *replica, uint64_t index)
+{
+    uint64_t sum = 0;
+    for (struct digest_part part = {.bits = (uint32_t)(index % 3)};
+         part.index >> part.bits == 0; part.index++) {
+        sum += replica_digest_part(replica, part);
+    }
+    return sum;
+}
+
 void judge_state(struct sim_history *history, const struct sim_node *node,
                  const struct replica *replica, const struct replica_status *status)
 {
-    struct history_event event = {.type = HISTORY_DIGEST,
-                                  .replica = {.node = node->id,
-                                              .replica = status->replica_id,
-                                              .shard = status->shard_id,
-                                              .index = status->applied_index,
-                                              .hash = replica_digest(replica)}};
+    struct history_event event = {
+        .type = HISTORY_DIGEST,
+        .replica = {.node = node->id,
+                    .replica = status->replica_id,
+                    .shard = status->shard_id,
+                    .index = status->applied_index,
+                    .hash = judge_digest(replica, status->applied_index)}};
     judge_event(history, &event);
 }
 

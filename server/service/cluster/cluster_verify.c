@@ -4,34 +4,51 @@
  * little ahead of the log, so that all can answer at the very same one, while the shard
  * works; and in case it rests, the log is led there by entries that change nothing. When an
  * index was passed before a replica was asked, it is asked for a later one.
+ *
+ * A replica applies nothing while it hashes. So a large shard is hashed in parts, each at its own
+ * index, and writes go on between them.
  */
 #include "server/service/call/edge.h"
 #include "server/service/call/service_private.h"
 #include "server/service/cluster/cluster_spec.h"
 #include "server/service/convert/reply.h"
+#include "shard/base/feature_level.h"
 #include "shard/replica/command.h"
 
 enum {
-    VERIFY_AHEAD_FIRST = 16, /* entries; times 8 with each round */
-    VERIFY_ROUNDS_MAX = 4,
+    VERIFY_AHEAD_FIRST = 16, /* entries; times 8 with each miss */
+    VERIFY_MISSES_MAX = 4,   /* in a row */
+    VERIFY_PART_BYTES = 2 << 20,
+    VERIFY_ROUND_PARTS = 32,
 };
 
 struct verify {
     struct edge edge;
-    struct scatter scatter; /* a part for each member, then the ticks */
+    struct scatter scatter; /* a request for each member and part, then the ticks */
     uint64_t shard_id;
-    uint64_t index;
-    unsigned round;
-    struct raft_members members;
+    uint64_t index; /* of the round's last part */
+    unsigned misses;
+    struct digest_part next;     /* the round's first part */
+    struct raft_members members; /* as of the first part */
+    struct verify_result {
+        enum status status; /* after a failure, the member is not asked again */
+        uint64_t digest;    /* the sum of its parts */
+    } results[RAFT_MEMBERS_MAX];
 };
 
 static void verify_begin(struct verify *verify);
+
+static uint32_t verify_round_parts(const struct verify *verify)
+{
+    uint32_t left = (1u << verify->next.bits) - verify->next.index;
+    return left < VERIFY_ROUND_PARTS ? left : VERIFY_ROUND_PARTS;
+}
 
 /* --- The end ------------------------------------------------------------------------- */
 
 static void verify_reply(struct verify *verify)
 {
-    struct shard_request *const *parts = verify->scatter.parts;
+    const struct verify_result *results = verify->results;
     struct reply reply = {.arena = verify->edge.arena};
     Souk__V1__VerifyShardResponse response = SOUK__V1__VERIFY_SHARD_RESPONSE__INIT;
     response.log_index = verify->index;
@@ -42,13 +59,13 @@ static void verify_reply(struct verify *verify)
         souk__v1__replica_digest__init(digest);
         digest->replica_id = verify->members.member[i].replica_id;
         digest->node_id = verify->members.member[i].node_id;
-        if (parts[i]->status == STATUS_OK) {
-            digest->digest = parts[i]->answer.digest;
+        if (results[i].status == STATUS_OK) {
+            digest->digest = results[i].digest;
         } else {
-            digest->reason = reply_string(&reply, status_name(parts[i]->status));
+            digest->reason = reply_string(&reply, status_name(results[i].status));
         }
-        response.agree = response.agree && parts[i]->status == STATUS_OK &&
-                         digest->digest == parts[0]->answer.digest;
+        response.agree = response.agree && results[i].status == STATUS_OK &&
+                         digest->digest == results[0].digest;
     }
     edge_reply(&verify->edge, &reply, &response.base);
 }
@@ -57,10 +74,25 @@ static void verify_ended(struct scatter *scatter)
 {
     struct verify *verify = CONTAINER_OF(scatter, struct verify, scatter);
     bool passed = false;
-    for (uint32_t i = 0; i < verify->members.count; i++) {
+    for (unsigned i = 0; i + 1 < scatter->part_count; i++) {
         passed = passed || scatter->parts[i]->status == STATUS_NOT_FOUND;
     }
-    if (passed && ++verify->round < VERIFY_ROUNDS_MAX) {
+    if (passed && ++verify->misses < VERIFY_MISSES_MAX) {
+        verify_begin(verify);
+        return;
+    }
+    for (unsigned i = 0; i + 1 < scatter->part_count; i++) {
+        const struct shard_request *request = scatter->parts[i];
+        struct verify_result *result = request->user;
+        if (request->status == STATUS_OK) {
+            result->digest += request->answer.digest;
+        } else {
+            result->status = request->status;
+        }
+    }
+    verify->misses = 0;
+    verify->next.index += verify_round_parts(verify);
+    if (verify_round_parts(verify) > 0) {
         verify_begin(verify);
     } else {
         verify_reply(verify);
@@ -92,24 +124,55 @@ static enum status verify_encode_tick(struct shard_request *tick, enum replica_k
     return STATUS_INVALID;
 }
 
+static uint32_t verify_part_bits(const struct replica_status *status)
+{
+    if (status->kind == REPLICA_DIRECTORY || status->feature_level < FEATURE_LEVEL_4) {
+        return 0;
+    }
+    const uint64_t bytes = status->kind == REPLICA_SKU ? status->inventory.memory_bytes
+                                                       : status->customer.memory_bytes;
+    uint32_t bits = 0;
+    while (bits < DIGEST_PART_BITS_MAX && bytes >> bits > VERIFY_PART_BYTES) {
+        bits++;
+    }
+    return bits;
+}
+
+static void verify_ask_members(struct verify *verify, struct digest_part part)
+{
+    for (uint32_t i = 0; i < verify->members.count; i++) {
+        if (verify->results[i].status != STATUS_OK) {
+            continue;
+        }
+        struct shard_request *request =
+            scatter_add(&verify->scatter,
+                        to_replica(verify->shard_id, verify->members.member[i].node_id));
+        request->user = &verify->results[i];
+        request->query = (struct replica_query){.kind = REPLICA_QUERY_DIGEST,
+                                                .digest_index = verify->index,
+                                                .digest_part = part};
+    }
+}
+
 static void verify_known(struct scatter *scatter)
 {
     struct verify *verify = CONTAINER_OF(scatter, struct verify, scatter);
     const struct replica_status *status = scatter->parts[0]->answer.replica;
     uint64_t ahead = VERIFY_AHEAD_FIRST;
-    for (unsigned i = 0; i < verify->round; i++) {
+    for (unsigned i = 0; i < verify->misses; i++) {
         ahead *= 8;
     }
     if (edge_failed(&verify->edge, scatter_status(scatter))) {
         return;
     }
-    verify->members = status->members;
-    verify->index = status->last_index + ahead;
-    for (uint32_t i = 0; i < verify->members.count; i++) {
-        scatter_add(scatter,
-                    to_replica(verify->shard_id, verify->members.member[i].node_id))
-            ->query = (struct replica_query){.kind = REPLICA_QUERY_DIGEST,
-                                             .digest_index = verify->index};
+    if (verify->next.index == 0) {
+        verify->members = status->members;
+        verify->next.bits = verify_part_bits(status);
+    }
+    for (uint32_t i = 0; i < verify_round_parts(verify); i++) {
+        verify->index = status->last_index + ahead + i;
+        verify_ask_members(
+            verify, (struct digest_part){verify->next.bits, verify->next.index + i});
     }
     struct shard_request *tick = scatter_add(scatter, to_shard(verify->shard_id));
     tick->status = verify_encode_tick(tick, status->kind);
@@ -119,6 +182,7 @@ static void verify_known(struct scatter *scatter)
 
 static void verify_begin(struct verify *verify)
 {
+    scatter_reset(&verify->scatter);
     scatter_add(&verify->scatter, to_shard(verify->shard_id))->query =
         (struct replica_query){.kind = REPLICA_QUERY_STATUS, .at_leader = true};
     scatter_run(&verify->scatter, verify_known);

@@ -288,13 +288,13 @@ enum status delivery_load(struct inventory *inventory, const struct key_state *k
     return STATUS_OK;
 }
 
-uint64_t deliveries_digest(const struct inventory *inventory)
+uint64_t deliveries_digest(const struct inventory *inventory, struct digest_part part)
 {
     const struct table *skus = &inventory->deliveries.skus;
     struct buffer bytes = {0};
     uint64_t sum = 0;
-    for (const struct table_node *node = table_next(skus, NULL); node != NULL;
-         node = table_next(skus, node)) {
+    for (const struct table_node *node = table_part_next(part, skus, NULL); node != NULL;
+         node = table_part_next(part, skus, node)) {
         const struct delivery_sku *sku =
             CONTAINER_OF(node, const struct delivery_sku, node);
         for (size_t i = 0; i < sku->count; i++) {

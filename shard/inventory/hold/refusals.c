@@ -167,13 +167,13 @@ enum status refusal_load(struct inventory *inventory, const struct key_state *ke
     return STATUS_OK;
 }
 
-uint64_t refusals_digest(const struct inventory *inventory)
+uint64_t refusals_digest(const struct inventory *inventory, struct digest_part part)
 {
     const struct table *rows = &inventory->refusals.rows;
     struct buffer bytes = {0};
     uint64_t sum = 0;
-    for (const struct table_node *node = table_next(rows, NULL); node != NULL;
-         node = table_next(rows, node)) {
+    for (const struct table_node *node = table_part_next(part, rows, NULL); node != NULL;
+         node = table_part_next(part, rows, node)) {
         const struct refusal_row *row =
             CONTAINER_OF(node, const struct refusal_row, node);
         (void)row_key(&bytes, row);

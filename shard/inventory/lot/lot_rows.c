@@ -147,13 +147,13 @@ static uint64_t digest_take(struct buffer *row, uint64_t seed, struct slice id)
     return hash;
 }
 
-uint64_t lots_digest(const struct inventory *inventory)
+uint64_t lots_digest(const struct inventory *inventory, struct digest_part part)
 {
     const struct table *books = &inventory->lots.books;
     struct buffer row = {0};
     uint64_t sum = 0;
-    for (const struct table_node *at = table_next(books, NULL); at != NULL;
-         at = table_next(books, at)) {
+    for (const struct table_node *at = table_part_next(part, books, NULL); at != NULL;
+         at = table_part_next(part, books, at)) {
         const struct lot_book *book = CONTAINER_OF(at, const struct lot_book, node);
         for (const struct table_node *node = NULL;
              (node = table_next(&book->places, node)) != NULL;) {

@@ -148,3 +148,23 @@ struct table_node *table_next(const struct table *table, const struct table_node
     }
     return table_first_from(table, table_bucket(table, node->hash) + 1);
 }
+
+static uint64_t table_part_of(const struct table *table, const struct table_node *node,
+                              uint32_t bits)
+{
+    return bits > 0 ? ((node->hash - table->base) << table->shift) >> (64 - bits) : 0;
+}
+
+struct table_node *table_part_next(struct digest_part part, const struct table *table,
+                                   const struct table_node *node)
+{
+    struct table_node *next =
+        node != NULL
+            ? table_next(table, node)
+            : table_first_from(table, (size_t)part.index << table->bits >> part.bits);
+    while (next != NULL && table_part_of(table, next, part.bits) < part.index) {
+        next = table_next(table, next);
+    }
+    return next != NULL && table_part_of(table, next, part.bits) == part.index ? next
+                                                                               : NULL;
+}

@@ -160,6 +160,12 @@ void world_reload(struct world *world)
     world_restart(world);
     EXPECT(customer_digest(world->shard) == digest);
     EXPECT(evidence_digest(world->evidence) == evidence);
+    for (struct digest_part part = {.bits = 5}; part.index >> part.bits == 0;
+         part.index++) {
+        digest -= customer_digest_part(world->shard, part);
+        evidence -= evidence_digest_part(world->evidence, part);
+    }
+    EXPECT(digest == 0 && evidence == 0);
     EXPECT(histories_digest(world->histories) == histories);
 }
 

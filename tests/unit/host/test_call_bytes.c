@@ -567,3 +567,24 @@ TEST(call_bytes, a_large_answer_from_another_node_needs_room_in_working_memory)
     EXPECT_EQ(answer.response.size, sizeof page);
     world_close(&world);
 }
+
+TEST(call_bytes, a_part_of_a_digest_follows_the_bytes_of_a_whole_one)
+{
+    struct replica_query query = {.kind = REPLICA_QUERY_DIGEST, .digest_index = 9};
+    struct replica_answer answer;
+    struct buffer whole = {0}, part = {0};
+    struct world world;
+    world_open(&world);
+    shard_call_init_read(&world.call, 5, &query, &answer);
+    call_encode_request(&world.call, 0, &whole);
+    query.digest_part = (struct digest_part){.bits = 3, .index = 7};
+    call_encode_request(&world.call, 0, &part);
+    buffer_append(&whole, "\x03\x07", 2);
+    EXPECT(slice_equal(buffer_slice(&whole), buffer_slice(&part)));
+    go(&world);
+    EXPECT_EQ(world.served.query->digest_part.bits, 3);
+    EXPECT_EQ(world.served.query->digest_part.index, 7);
+    buffer_close(&whole);
+    buffer_close(&part);
+    world_close(&world);
+}

@@ -162,6 +162,11 @@ void world_crash(struct world *world)
         inventory_entry_end(world->inventory);
     }
     EXPECT(inventory_digest(world->inventory) == digest);
+    for (struct digest_part part = {.bits = 5}; part.index >> part.bits == 0;
+         part.index++) {
+        digest -= inventory_digest_part(world->inventory, part);
+    }
+    EXPECT_EQ(digest, 0);
 }
 
 void world_reload(struct world *world)

@@ -347,6 +347,13 @@ TEST(content, incremental_equals_a_rebuild_and_changes_add_up_to_the_whole)
             }
         }
         EXPECT(content_digest(fresh) == content_digest(index));
+        uint64_t sum = 0;
+        for (struct digest_part part = {.bits = 3}; part.index >> part.bits == 0;
+             part.index++) {
+            EXPECT(content_digest_part(fresh, part) == content_digest_part(index, part));
+            sum += content_digest_part(index, part);
+        }
+        EXPECT(sum == content_digest(index));
         EXPECT_EQ(content_count(fresh), content_count(index));
         for (uint64_t token = CONTENT_TOKEN_SKUS; token <= VOCABULARY; token++) {
             EXPECT_EQ(degree_table_items(table, token), degree_table_items(whole, token));
