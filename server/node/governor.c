@@ -491,8 +491,7 @@ struct governor *governor_start(const struct governor_options *options)
     struct governor *governor = memory_zalloc(sizeof *governor);
     governor->options = *options;
     governor->share.budget_bytes = options->budget_bytes;
-    governor->share.request_max_bytes =
-        (uint64_t)options->settings->request_id_memory_max_bytes;
+    governor->share.request_max_bytes = settings_request_id_bytes(options->settings);
     governor->start.run = governor_begin;
     governor->timer.fire = governor_fire;
     governor->timer.lazy = true;

@@ -72,7 +72,7 @@
     N(proposal_queue_max_bytes, 16777216, 65536, 1073741824, "bytes", "Size of the proposal queue of each shard loop; when it is full, writes fail with OVERLOADED") \
     N(apply_queue_max_bytes, 67108864, 1048576, 1073741824, "bytes", "Size of the queue of state writes waiting for RocksDB; when it is full, writes fail with OVERLOADED") \
     N(memory_budget_bytes,  0, 0, 281474976710656, "bytes",         "Memory that this node may use, at least 256 MiB; it sizes caches, request ids and recommendation evidence. 0: the cgroup's limit, or else the machine's memory") \
-    N(request_id_memory_max_bytes, 1073741824, 1048576, 68719476736, "bytes", "Most memory per shard for the idempotency window, about 130 bytes per write. The window is 24 hours, or shorter if this or its share of the memory budget fills. Change it online with souk limit set") \
+    N(request_id_memory_max_bytes, 1073741824, 1048576, 68719476736, "bytes", "Most memory per shard for the idempotency window, about 130 bytes per write. The window is 24 hours, or shorter if this or its share of the memory budget fills. At the default, only that share applies. Change it online with souk limit set") \
     N(flush_interval_ms,   2000, 1, 60000,  "ms",                   "Longest time before an applied change is written to RocksDB; the Raft log already holds it durably") \
     N(persist_interval_ms,  30000, 1, 3600000, "ms",               "Longest time before RocksDB's memtable is flushed to disk; bounds how much of the log a restart replays") \
     N(log_segment_bytes,    67108864, 1048576, 1073741824, "bytes", "Size of one log segment file") \
@@ -164,6 +164,14 @@ void settings_init(struct settings *settings); /* the defaults */
 static inline unsigned settings_loop_count(const struct settings *settings)
 {
     return settings->shard_loops > 0 ? (unsigned)settings->shard_loops : 1;
+}
+
+/* request_id_memory_max_bytes, whose default leaves the limit to the memory budget. The number
+ * itself must stay, because nodes compare it in their handshake. */
+static inline uint64_t settings_request_id_bytes(const struct settings *settings)
+{
+    const uint64_t bytes = (uint64_t)settings->request_id_memory_max_bytes;
+    return bytes == UINT64_C(1) << 30 ? UINT64_C(64) << 30 : bytes;
 }
 
 unsigned setting_count(void);

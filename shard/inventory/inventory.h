@@ -35,7 +35,8 @@ enum {
     INVENTORY_REQUEST_KEEP_LEAST_MS = 10 * 60 * 1000,
     INVENTORY_REQUEST_KEEP_AIM_MS = 24 * 60 * 60 * 1000,
     /* An ended hold stays readable for this long, if fewer than that many ended since. From
-     * level 2 on that count does not apply to expired holds. */
+     * level 2 on that count does not apply to expired holds, and from level 4 on only the
+     * allowance limits them all. */
     INVENTORY_ENDED_KEEP_MS = 24 * 60 * 60 * 1000,
     INVENTORY_ENDED_KEEP_MAX = 200000,
     /* Due holds that an entry expires beside those on the SKUs it touches. */

@@ -629,9 +629,8 @@ struct machine *machine_customer_new(const struct replica_options *options)
     customer->step_bytes =
         customer->step_bytes < STEP_BYTES_MAX ? customer->step_bytes : STEP_BYTES_MAX;
     customer->facts = facts_cache_new();
-    customer->allowance =
-        allowances_least(&(const struct allowances){0}, 0,
-                         (uint64_t)options->settings->request_id_memory_max_bytes);
+    customer->allowance = allowances_least(&(const struct allowances){0}, 0,
+                                           settings_request_id_bytes(options->settings));
     struct customer_range range = {
         .first = options->range.start,
         .last = options->range.end - 1, /* an end of 0 is 2^64 */

@@ -528,8 +528,7 @@ struct machine *machine_sku_new(const struct replica_options *options)
         .range = options->range,
         .hash_seed = options->hash_seed,
         .store = options->store,
-        .request_memory_max_bytes =
-            (uint64_t)options->settings->request_id_memory_max_bytes,
+        .request_memory_max_bytes = settings_request_id_bytes(options->settings),
         .sink = {.context = sku, .sku_put = sku_told_put, .sku_remove = sku_told_remove},
     };
     sku_tokens_init(&sku->tokens);

@@ -16,9 +16,9 @@ void replica_set_pressure(struct replica *replica, struct replica_pressure press
 void replica_pass_allowance(struct replica *replica, struct moment now)
 {
     if (replica->machine->ops->allow != NULL) {
-        struct shard_allowance least = allowances_least(
-            &replica->allowances, now.monotonic_us,
-            (uint64_t)replica->options.settings->request_id_memory_max_bytes);
+        struct shard_allowance least =
+            allowances_least(&replica->allowances, now.monotonic_us,
+                             settings_request_id_bytes(replica->options.settings));
         least.rebuild_bytes = replica->pressure.disk_full ? 0 : least.rebuild_bytes;
         if (least.rebuild_bytes > 0) {
             allowances_confirm(&replica->allowances, now.monotonic_us,

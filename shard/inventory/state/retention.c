@@ -68,7 +68,8 @@ static struct hold_row *hold_overdue(const struct inventory *inventory)
                    : NULL;
     }
     if (ended != NULL &&
-        (inventory->end_sequence - ended->end_sequence >= INVENTORY_ENDED_KEEP_MAX ||
+        ((!state_level_4(inventory) &&
+          inventory->end_sequence - ended->end_sequence >= INVENTORY_ENDED_KEEP_MAX) ||
          hold_aged(inventory, ended))) {
         return ended;
     }

@@ -88,7 +88,11 @@ TEST(retention, an_expired_hold_stays_a_day_however_many_end_after_it)
                              released = hold_released(&world);
     uint32_t many = test_rounds(INVENTORY_ENDED_KEEP_MAX);
     bool has_room = many < INVENTORY_ENDED_KEEP_MAX;
+    world.feature_level = FEATURE_LEVEL_4; /* only the allowance limits their number */
     release_many(&world, many);
+    EXPECT(kept(&world, released));
+    world.feature_level = FEATURE_LEVEL_2;
+    world_tick(&world);
     EXPECT_EQ(kept(&world, released), has_room);
     world.now_ms += INVENTORY_ENDED_KEEP_MS - 10;
     world_tick(&world);
