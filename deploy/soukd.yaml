@@ -105,6 +105,9 @@ shard_loops: 0
 # Number of SKU shards; applies when a data directory is created (1..1024)
 sku_shards: 4
 
+# Memory of catalogue, levels and open holds above which a SKU shard is split, unless the manifest has shards.maxBytes; at least 16 MiB. 0: never; -1: 256 MiB if the store was created with one SKU shard, else never (-1..70368744177664 bytes)
+sku_shard_max_bytes: -1
+
 # Number of customer shards; applies when a data directory is created. If virtual_buckets is below 64, this must divide it (1..64)
 customer_shards: 1
 
@@ -168,7 +171,7 @@ apply_queue_max_bytes: 67108864
 # Memory that this node may use, at least 256 MiB; it sizes caches, request ids and recommendation evidence. 0: the cgroup's limit, or else the machine's memory (0..281474976710656 bytes)
 memory_budget_bytes: 0
 
-# Most memory per shard for the idempotency window, about 130 bytes per write. The window is 24 hours, or shorter if this or its share of the memory budget fills. Change it online with souk limit set (1048576..68719476736 bytes)
+# Most memory per shard for the idempotency window, about 130 bytes per write. The window is 24 hours, or shorter if this or its share of the memory budget fills. At the default, only that share applies. Change it online with souk limit set (1048576..68719476736 bytes)
 request_id_memory_max_bytes: 1073741824
 
 # Longest time before an applied change is written to RocksDB; the Raft log already holds it durably (1..60000 ms)

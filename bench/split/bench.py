@@ -62,7 +62,7 @@ def measure(context: Any, node: tuple[Any, int], shard: int, rows: int,
 def split_levels(context: Any, size: int, seconds: float, locations: int) -> Sample:
     levels = size if seconds > 1 else size // SMOKE_SHARE
     node = context.node(context.folder / f"node-{len(context.processes)}",
-                        ["--sku-shards", "1", "--customer-shards", "2"])
+                        ["--sku-shards", "1", "--sku-shard-max-bytes", "0", "--customer-shards", "2"])
     for location in range(locations):  # the seed makes each a new import
         context.run_json([context.build / "bin" / "souk-load", "--address", f"127.0.0.1:{node[1]}", "--setup",
                           "--location", f"shop-{location}", "--keys", levels // locations,

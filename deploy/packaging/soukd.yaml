@@ -4,6 +4,9 @@ port: 7400
 peer_port: 7401
 admin_port: 7402
 
+# A new store starts with one SKU shard, which splits as it grows. An existing one keeps its shards.
+sku_shards: 1
+
 # The package created these on its first install. See "Debian packages" in the manual.
 tls_certificate: /etc/souk/tls/node.pem
 tls_key: /etc/souk/tls/node.key

@@ -9,6 +9,7 @@ enum {
     DRIVER_IDLE_US = 100 * 1000,
     DRIVER_BUSY_US = 5 * 1000, /* the parent may be frozen */
     DRIVER_CALL_US = 1000 * 1000,
+    DRIVER_MEASURE_US = 1000 * 1000, /* between one shard and the next */
     /* Between splits for the spec, so that the range serves again before its next pause. */
     DRIVER_REST_US = 1000 * 1000,
     DRIVER_ABORTED_REST_US = 30 * 1000 * 1000,
@@ -29,6 +30,7 @@ void split_driver_close(struct split_driver *driver)
         arena_close(&driver->calls[i].arena);
     }
     layout_close(&driver->seed);
+    sizes_close(&driver->measured);
 }
 
 /* --- Calls ----------------------------------------------------------------------------- */
@@ -95,7 +97,37 @@ static void driver_ask_replicas(struct split_driver *driver, uint64_t now_us,
     }
 }
 
+/* Asks this node's replica of the next SKU shard. Without a spec, every node has every shard. */
+static void driver_ask_size(struct split_driver *driver, uint64_t now_us,
+                            const struct layout *layout)
+{
+    struct split_driver_call *pending = &driver->calls[0];
+    const struct layout_shard *shard;
+    do {
+        shard = &layout->shards[driver->measure_turn++ % layout->shard_count];
+    } while (shard->table != LAYOUT_SKU || shard->retired_by != 0);
+    driver->round = SPLIT_ROUND_MEASURE;
+    driver->measure_us = now_us + DRIVER_MEASURE_US;
+    driver->query = (struct replica_query){.kind = REPLICA_QUERY_STATUS};
+    arena_reset(&pending->arena);
+    shard_call_init_read(&pending->call, shard->shard_id, &driver->query,
+                         &pending->answer);
+    pending->call.at_node = driver->node_id;
+    driver_send(driver, now_us);
+}
+
 /* --- Rounds ---------------------------------------------------------------------------- */
+
+static void driver_read_size(struct split_driver *driver)
+{
+    const struct split_driver_call *pending = &driver->calls[0];
+    if (pending->call.status == STATUS_OK) {
+        sizes_set(&driver->measured,
+                  &(struct shard_size){.shard_id = pending->call.shard_id,
+                                       .fixed_bytes =
+                                           pending->answer.replica->usage.fixed_bytes});
+    }
+}
 
 static void driver_read_survey(struct split_driver *driver)
 {
@@ -155,6 +187,10 @@ static void driver_end_round(struct split_driver *driver, uint64_t now_us,
                              enum split_round round, const struct layout *layout)
 {
     struct freeze_state state;
+    if (round == SPLIT_ROUND_MEASURE) {
+        driver_read_size(driver);
+        return;
+    }
     if (round == SPLIT_ROUND_THAW) {
         if (driver_state(&driver->calls[0], &state) && !state.frozen &&
             state.operation >= layout->operation) {
@@ -172,13 +208,21 @@ static void driver_end_round(struct split_driver *driver, uint64_t now_us,
     }
 }
 
-/* The shard to split for the spec; 0: none. */
+static const struct layout *driver_layout(const struct split_driver *driver,
+                                          const struct directory *directory)
+{
+    return directory->layout.revision > 0 ? &directory->layout : &driver->seed;
+}
+
+/* The shard to split next; 0: none. */
 static uint64_t driver_wanted(const struct split_driver *driver,
                               const struct directory *directory)
 {
-    return split_wanted(
-        directory, directory->layout.revision > 0 ? &directory->layout : &driver->seed,
-        driver->buckets);
+    const struct layout *layout = driver_layout(driver, directory);
+    const uint64_t shard_id = split_wanted(directory, layout, driver->buckets);
+    return shard_id != 0 ? shard_id
+                         : split_outgrown(directory, layout, &driver->measured,
+                                          driver->sku_max_bytes);
 }
 
 static void driver_begin_round(struct split_driver *driver, uint64_t now_us,
@@ -201,6 +245,9 @@ static void driver_begin_round(struct split_driver *driver, uint64_t now_us,
         driver_ask_leader(driver, now_us, true);
     } else if (driver->shard_id != 0) {
         driver_ask_replicas(driver, now_us, directory);
+    } else if (directory->generation == 0 && driver->sku_max_bytes != 0 &&
+               now_us >= driver->measure_us) {
+        driver_ask_size(driver, now_us, driver_layout(driver, directory));
     }
 }
 

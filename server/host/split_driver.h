@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs splits (shard/placement/split.h) while this node leads the directory: it begins those
- * that the spec asks for, and takes any running one to its end. It remembers nothing that the
+ * that the spec or the size limit asks for, and takes any running one to its end. It remembers nothing that the
  * next leader would need. server/node/splitter.c drives it from a timer, the simulator from
  * events. Pure; belongs to the thread of the directory's replica.
  */
@@ -17,6 +17,7 @@ enum split_round {
     SPLIT_ROUND_NONE,
     SPLIT_ROUND_SURVEY,
     SPLIT_ROUND_THAW,
+    SPLIT_ROUND_MEASURE,
 };
 
 struct split_driver_call {
@@ -29,6 +30,11 @@ struct split_driver_call {
 struct split_driver {
     struct layout
         seed; /* the store's shards before its first split; the caller fills it */
+    uint64_t
+        sku_max_bytes; /* the setting sku_shard_max_bytes, or 0; the caller fills it */
+    struct sizes measured; /* of this node's replicas, while there is no spec */
+    size_t measure_turn;
+    uint64_t measure_us;
     uint32_t buckets;
     uint64_t node_id;
     struct split_driver_call calls[DIRECTORY_NODES_MAX];

@@ -20,6 +20,7 @@
 #include "shard/base/memory.h"
 #include "shard/base/rng.h"
 #include "shard/inventory/words.h"
+#include "shard/placement/split.h"
 #include "shard/recommend/placement.h"
 #include "shard/replica/replica_split.h"
 #include "shard/storage/folder.h"
@@ -38,14 +39,15 @@ static void node_random(void *out, size_t size)
 
 /* --- Storage ----------------------------------------------------------------------- */
 
-/* A number that nobody chose is no contradiction to the folder's. */
+/* A number that nobody chose is no contradiction to the folder's, and neither is the one SKU
+ * shard that the chart and the packages start with. */
 static void node_check_shards(const struct settings *settings,
                               const struct folder_identity *identity)
 {
     struct settings standard;
     settings_init(&standard);
     if ((settings->sku_shards != identity->sku_shards &&
-         settings->sku_shards != standard.sku_shards) ||
+         settings->sku_shards != standard.sku_shards && settings->sku_shards != 1) ||
         (settings->customer_shards != identity->customer_shards &&
          settings->customer_shards != standard.customer_shards)) {
         log_event(LOG_WARN, "the data folder keeps the shards it was made with",
@@ -120,6 +122,13 @@ enum status node_open_folder(struct node *node, struct problem *problem)
         return problem_set(problem, STATUS_INVALID, "dir",
                            "no data folder; name one with --dir DIR");
     }
+    if (settings->sku_shard_max_bytes > 0 &&
+        settings->sku_shard_max_bytes < SPEC_SHARD_BYTES_MIN) {
+        return problem_set(
+            problem, STATUS_INVALID, "sku_shard_max_bytes",
+            "sku_shard_max_bytes must be at least %d (16 MiB), or 0 for no limit",
+            SPEC_SHARD_BYTES_MIN);
+    }
     TRY(node_check_buckets(settings, settings->customer_shards, problem));
     TRY(word_language_check("query_language", settings->query_language, problem));
     placement_table_init(&node->placements);
@@ -158,6 +167,10 @@ static enum status node_find_shards(struct node *node, struct directory *out_kno
         TRY(node_check_buckets(&node->settings, identity->customer_shards, problem));
         shard_layout_even(&out_known->layout, identity->sku_shards,
                           identity->customer_shards);
+    }
+    if (node->settings.sku_shard_max_bytes < 0) {
+        node->settings.sku_shard_max_bytes = (int64_t)split_default_max_bytes(
+            &out_known->layout, identity->first_feature_level);
     }
     shard_map_init(&node->map, 1, identity->hash_seed);
     node->map.virtual_buckets = (uint32_t)node->settings.virtual_buckets;

@@ -70,13 +70,14 @@ static void splitter_run(struct runtime_task *task, struct moment now)
 }
 
 struct splitter *splitter_start(struct runtime *runtime, const struct shard_map *map,
-                                uint64_t node_id)
+                                uint64_t node_id, uint64_t sku_max_bytes)
 {
     struct splitter *splitter = memory_zalloc(sizeof *splitter);
     splitter->runtime = runtime;
     splitter->start.run = splitter_run;
     splitter->timer.fire = splitter_tick;
     split_driver_init(&splitter->driver, node_id, map->virtual_buckets);
+    splitter->driver.sku_max_bytes = sku_max_bytes;
     shard_layout_of_map(map, &splitter->driver.seed);
     bool found = runtime_loop_of(runtime, DIRECTORY_SHARD_ID, &splitter->loop);
     ASSERT(found);

@@ -14,7 +14,7 @@ struct splitter;
 
 /* `map` is the one the node started with. */
 struct splitter *splitter_start(struct runtime *runtime, const struct shard_map *map,
-                                uint64_t node_id);
+                                uint64_t node_id, uint64_t sku_max_bytes);
 void splitter_free(struct splitter *splitter); /* NULL is fine */
 
 #endif

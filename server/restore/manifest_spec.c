@@ -7,8 +7,20 @@
 
 #include "client/cli/manifest/manifest_cluster.h"
 #include "proto/json/message_json.h"
+#include "server/coordinator/shard_layout.h"
 #include "server/service/cluster/cluster_spec.h"
+#include "shard/base/feature_level.h"
 #include "shard/base/memory.h"
+#include "shard/placement/split.h"
+
+static bool restored_skus_split(const struct shard_map *map)
+{
+    struct layout layout = {0};
+    shard_layout_of_map(map, &layout);
+    const bool splits = split_default_max_bytes(&layout, FEATURE_LEVEL_NEWEST) != 0;
+    layout_close(&layout);
+    return splits;
+}
 
 static enum status manifest_convert(const struct manifest *manifest,
                                     const struct shard_map *map, struct spec *out_spec,
@@ -27,8 +39,9 @@ static enum status manifest_convert(const struct manifest *manifest,
         message_json_read(&souk__v1__apply_cluster_spec_request__descriptor,
                           slice_from_string(text), &arena, &message, problem);
     if (status == STATUS_OK) {
-        status = cluster_take_spec(
-            map, ((Souk__V1__ApplyClusterSpecRequest *)message)->spec, out_spec, problem);
+        status = cluster_take_spec(map, restored_skus_split(map),
+                                   ((Souk__V1__ApplyClusterSpecRequest *)message)->spec,
+                                   out_spec, problem);
     }
     arena_close(&arena);
     free(text);

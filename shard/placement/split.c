@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "shard/base/feature_level.h"
+
 /* --- The directory's commands ---------------------------------------------------------- */
 
 static enum status split_check_parent(const struct layout *layout, uint64_t shard_id)
@@ -165,19 +167,18 @@ static uint64_t split_width(const struct layout_shard *shard)
  * budget leaves. Hashing spreads the catalogue evenly, so what exceeds twice the density of another
  * shard belongs to a few hot SKUs.
  */
-static uint64_t split_divisible(const struct directory *directory,
+static uint64_t split_divisible(const struct sizes *sizes, uint64_t max_bytes,
                                 const struct layout *layout,
                                 const struct layout_shard *shard)
 {
-    const struct shard_size *size = sizes_find(&directory->sizes, shard->shard_id);
+    const struct shard_size *size = sizes_find(sizes, shard->shard_id);
     if (size == NULL || shard->table != LAYOUT_SKU) {
         return size != NULL ? size->memory_bytes : 0;
     }
     uint64_t bytes = size->fixed_bytes;
-    for (size_t i = 0; i < layout->shard_count && bytes > directory->spec.shard_max_bytes;
-         i++) {
+    for (size_t i = 0; i < layout->shard_count && bytes > max_bytes; i++) {
         const struct layout_shard *other = &layout->shards[i];
-        size = sizes_find(&directory->sizes, other->shard_id);
+        size = sizes_find(sizes, other->shard_id);
         if (size != NULL && other->table == LAYOUT_SKU && other->retired_by == 0) {
             uint64_t even =
                 2 * size->fixed_bytes * split_width(shard) / split_width(other);
@@ -187,23 +188,44 @@ static uint64_t split_divisible(const struct directory *directory,
     return bytes;
 }
 
-/* The largest shard above the spec's limit that can be split; 0: none. */
-static uint64_t split_oversized(const struct directory *directory,
+/* The largest shard above the limit that can be split; 0: none. */
+static uint64_t split_oversized(const struct sizes *sizes, uint64_t max_bytes,
                                 const struct layout *layout, uint32_t buckets)
 {
-    uint64_t shard_id = 0, largest = directory->spec.shard_max_bytes;
-    for (size_t i = 0; directory->spec.shard_max_bytes != 0 && i < directory->sizes.count;
-         i++) {
-        const struct shard_size *size = &directory->sizes.shards[i];
-        const struct layout_shard *shard = layout_find(layout, size->shard_id);
-        const uint64_t bytes =
-            shard != NULL ? split_divisible(directory, layout, shard) : 0;
+    uint64_t shard_id = 0, largest = max_bytes;
+    for (size_t i = 0; max_bytes != 0 && i < sizes->count; i++) {
+        const struct layout_shard *shard = layout_find(layout, sizes->shards[i].shard_id);
+        const uint64_t bytes = shard != NULL && shard->retired_by == 0
+                                   ? split_divisible(sizes, max_bytes, layout, shard)
+                                   : 0;
         if (bytes > largest && layout_cut(shard, buckets) != 0) {
-            shard_id = size->shard_id;
+            shard_id = shard->shard_id;
             largest = bytes;
         }
     }
     return shard_id;
+}
+
+/* SKU shards are numbered first, and a restore keeps the ids. */
+uint64_t split_default_max_bytes(const struct layout *layout,
+                                 uint32_t first_feature_level)
+{
+    const struct layout_shard *second = layout_find(layout, 2);
+    return first_feature_level >= FEATURE_LEVEL_4 && second != NULL &&
+                   second->table == LAYOUT_CUSTOMER
+               ? SPLIT_SKU_BYTES_DEFAULT
+               : 0;
+}
+
+uint64_t split_outgrown(const struct directory *directory, const struct layout *layout,
+                        const struct sizes *measured, uint64_t max_bytes)
+{
+    const uint32_t buckets = 1; /* which leaves no cut in a customer shard */
+    if (directory->spec.paused || directory->spec.shard_max_bytes != 0) {
+        return 0;
+    }
+    return split_oversized(directory->generation > 0 ? &directory->sizes : measured,
+                           max_bytes, layout, buckets);
 }
 
 uint64_t split_wanted(const struct directory *directory, const struct layout *layout,
@@ -219,7 +241,9 @@ uint64_t split_wanted(const struct directory *directory, const struct layout *la
             return widest->shard_id;
         }
     }
-    return spec->paused ? 0 : split_oversized(directory, layout, buckets);
+    return spec->paused ? 0
+                        : split_oversized(&directory->sizes, spec->shard_max_bytes,
+                                          layout, buckets);
 }
 
 /* Into how many shards the limit divides one, if each half has half of its bytes. */
@@ -229,7 +253,8 @@ static uint32_t split_pieces(const struct directory *directory,
 {
     const uint64_t most_bytes = directory->spec.shard_max_bytes;
     const uint64_t bytes =
-        most_bytes != 0 ? split_divisible(directory, layout, shard) : 0;
+        most_bytes != 0 ? split_divisible(&directory->sizes, most_bytes, layout, shard)
+                        : 0;
     struct layout_shard piece = *shard;
     uint32_t pieces = 1;
     while (bytes / pieces > most_bytes && layout_cut(&piece, buckets) != 0) {

@@ -54,7 +54,20 @@ MUST_USE enum status split_apply(struct directory *directory,
 uint64_t split_wanted(const struct directory *directory, const struct layout *layout,
                       uint32_t buckets);
 
-/* How many splits that takes in all by the present sizes, a running one included. */
+enum {
+    SPLIT_SKU_BYTES_DEFAULT = 256 << 20,
+};
+
+/* What the setting sku_shard_max_bytes is by default. Only a store that began with one SKU shard,
+ * at feature level 4 or above, has a limit; the others keep their shards. */
+uint64_t split_default_max_bytes(const struct layout *layout,
+                                 uint32_t first_feature_level);
+/* The SKU shard to split for that setting; 0: none. The directory records sizes only with a spec,
+ * so without one `measured` has them. */
+uint64_t split_outgrown(const struct directory *directory, const struct layout *layout,
+                        const struct sizes *measured, uint64_t max_bytes);
+
+/* How many splits the spec takes in all by the present sizes, a running one included. */
 uint32_t split_count_left(const struct directory *directory, const struct layout *layout,
                           uint32_t buckets);
 

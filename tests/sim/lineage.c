@@ -11,6 +11,7 @@
 
 enum {
     CUSTOMER_SPLIT_ONE_IN = 6,
+    SIZE_LIMIT_ONE_IN = 2,
 };
 
 bool lineage_splits(const struct sim_world *world)
@@ -95,6 +96,10 @@ bool lineage_strike(struct sim_world *world, const struct sim_fault *fault)
         return false;
     }
     lineage->wishes++;
+    if (lineage->wishes == 1 && (fault->detail >> 17) % SIZE_LIMIT_ONE_IN == 0) {
+        lineage->limits_size = true;
+        return true;
+    }
     if ((fault->detail >> 16 & 1) != 0 || lineage->asked_id != 0) {
         lineage->wanted[table] = lineage_wanted(world, table) + 1;
         return true;
@@ -104,6 +109,16 @@ bool lineage_strike(struct sim_world *world, const struct sim_fault *fault)
                         : fault->detail;
     lineage->asked_id = world_owner(world->map, table, hash);
     return true;
+}
+
+/* Any shard exceeds this limit, so it is lifted with the first split of a SKU shard. */
+uint64_t lineage_sku_max_bytes(const struct sim_world *world,
+                               const struct replica *directory)
+{
+    return world->lineage.limits_size && world->phase == SIM_PHASE_FAULTS &&
+           directory != NULL &&
+           layout_count(&replica_directory(directory)->layout, LAYOUT_SKU) <=
+               shard_map_count(&world->lineage.first, SHARD_MAP_SKU);
 }
 
 /* As `souk shard split`, repeated until it succeeds. It does not wait for healthy replicas. */

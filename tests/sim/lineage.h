@@ -24,7 +24,8 @@ struct sim_lineage {
     struct shard_map first;
     const struct shard_map *maps[SIM_SPLITS_MAX + 1]; /* after so many splits */
     unsigned splits;
-    unsigned wishes; /* each leads to one split at most */
+    unsigned wishes;  /* each leads to one split at most */
+    bool limits_size; /* the first wish was for a split by size */
     uint32_t
         wanted[SHARD_MAP_TABLES]; /* shards, by the manifest; 0: as many as there are */
     uint64_t asked_id;            /* the shard that the operator asks to split */
@@ -46,5 +47,8 @@ uint32_t lineage_wanted(const struct sim_world *world, enum shard_map_table tabl
 bool lineage_order(const struct group *directory);
 /* Is no split due or under way, and has every node followed the last one? */
 bool lineage_rests(struct sim_world *world);
+/* The setting sku_shard_max_bytes of a node with this replica of the directory, which may be NULL. */
+uint64_t lineage_sku_max_bytes(const struct sim_world *world,
+                               const struct replica *directory);
 
 #endif

@@ -47,7 +47,12 @@ void node_split_answered(const struct node_call *call)
 {
     struct split_driver_call *pending = call->driven;
     pending->call.status = call->call.status;
-    if (call->call.status == STATUS_OK && call->call.kind == SHARD_CALL_READ) {
+    const bool was_read =
+        call->call.status == STATUS_OK && call->call.kind == SHARD_CALL_READ;
+    if (was_read && call->call.query->kind == REPLICA_QUERY_STATUS) {
+        pending->answer.replica = arena_copy(&pending->arena, pending->answer.replica,
+                                             sizeof *pending->answer.replica);
+    } else if (was_read) {
         pending->answer.response = arena_slice(&pending->arena, pending->answer.response);
     }
     call->node->split.open--;
@@ -58,11 +63,13 @@ void node_split_drive(struct sim_node *node)
     struct split_driver *driver = node->split.driver;
     const struct replica *replica = host_replica(node->host, DIRECTORY_SHARD_ID);
     if (node->split.open == 0) {
+        driver->sku_max_bytes = lineage_sku_max_bytes(node->world, replica);
         split_driver_step(driver, replica, node_now(node).monotonic_us);
         for (size_t i = 0; i < driver->call_count; i++) {
             split_send(node, &driver->calls[i]);
         }
-        if (driver->call_count > 0 && driver->round != SPLIT_ROUND_SURVEY) {
+        if (driver->call_count > 0 && driver->round != SPLIT_ROUND_SURVEY &&
+            driver->round != SPLIT_ROUND_MEASURE) {
             struct sim_world *world = node->world;
             aim_splits(&world->nodes[rng_below(&node->rng, world->node_count)]);
         }

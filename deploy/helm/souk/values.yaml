@@ -32,8 +32,9 @@ minReadySeconds: 20
 # must share, such as session_gap_s, cannot be rolled out; see docs/kubernetes.md.
 settings:
   log_format: json
-  # The counts of a new cluster. Change `shards` later, not these.
-  sku_shards: 12
+  # The counts of a new cluster; an existing one keeps its own. Change `shards` later, not these.
+  # One SKU shard makes checkouts cheapest, and splits as it grows. See docs/scaling.md.
+  sku_shards: 1
   customer_shards: 4
   # The Service balances connections, not requests.
   connection_age_max_s: 1800

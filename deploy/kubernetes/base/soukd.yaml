@@ -12,4 +12,4 @@ customer_shards: 4
 listen: 0.0.0.0
 log_format: json
 peer_listen: 0.0.0.0
-sku_shards: 12
+sku_shards: 1

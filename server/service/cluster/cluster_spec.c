@@ -70,13 +70,12 @@ static enum status spec_take_node(const Souk__V1__NodeSpec *in, size_t index,
 }
 
 /* With a limit of size, the cluster may have split beyond the manifest's count. */
-static uint32_t spec_take_count(const Souk__V1__ShardCounts *shards, bool given,
-                                uint32_t count, uint32_t present)
+static uint32_t spec_take_count(bool splits, bool given, uint32_t count, uint32_t present)
 {
-    return given && (shards->max_bytes == 0 || count > present) ? count : present;
+    return given && (!splits || count > present) ? count : present;
 }
 
-enum status cluster_take_spec(const struct shard_map *map,
+enum status cluster_take_spec(const struct shard_map *map, bool skus_split,
                               const Souk__V1__ClusterSpec *in, struct spec *out,
                               struct problem *problem)
 {
@@ -97,11 +96,12 @@ enum status cluster_take_spec(const struct shard_map *map,
     *out = (struct spec){
         .replication_factor =
             in->_replication_factor_case ? in->replication_factor : SPEC_FACTOR_DEFAULT,
-        .sku_shards = spec_take_count(shards, shards->_sku_case != 0, shards->sku,
-                                      shard_map_count(map, SHARD_MAP_SKU)),
+        .sku_shards =
+            spec_take_count(skus_split || shards->max_bytes != 0, shards->_sku_case != 0,
+                            shards->sku, shard_map_count(map, SHARD_MAP_SKU)),
         .customer_shards =
-            spec_take_count(shards, shards->_customer_case != 0, shards->customer,
-                            shard_map_count(map, SHARD_MAP_CUSTOMER)),
+            spec_take_count(shards->max_bytes != 0, shards->_customer_case != 0,
+                            shards->customer, shard_map_count(map, SHARD_MAP_CUSTOMER)),
         .shard_max_bytes = shards->max_bytes,
         .dead_after_ms = (uint64_t)dead_after_ms,
         .paused = in->paused,
@@ -348,7 +348,8 @@ RPC_INTAKE(ApplyClusterSpec, spec_apply, apply)
     apply->request = request;
     apply->reply.arena = edge->arena;
     souk__v1__apply_cluster_spec_response__init(&apply->response);
-    TRY(cluster_take_spec(service->map, request->spec, &apply->spec, problem));
+    TRY(cluster_take_spec(service->map, service->settings->sku_shard_max_bytes > 0,
+                          request->spec, &apply->spec, problem));
     if (spec_needs_level_3(&apply->spec) != NULL) {
         TRY(service_require_level(service, FEATURE_LEVEL_3,
                                   spec_needs_level_3(&apply->spec), problem));

@@ -9,8 +9,9 @@
 #include "shard/placement/directory.h"
 
 struct shard_map;
-/* Validates a spec and fills in its defaults, for a cluster with these shards. */
-MUST_USE enum status cluster_take_spec(const struct shard_map *map,
+/* Validates a spec and fills in its defaults, for a cluster with these shards.
+ * `skus_split`: its SKU shards split by size, whatever the spec says. */
+MUST_USE enum status cluster_take_spec(const struct shard_map *map, bool skus_split,
                                        const Souk__V1__ClusterSpec *in, struct spec *out,
                                        struct problem *problem);
 /* NULL when the directory has no spec. */

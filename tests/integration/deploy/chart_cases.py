@@ -103,7 +103,7 @@ def bad_values_are_refused():
         "backup.location=s3://bucket": "location",
         "settings.slow_cal_ms=5": "no such setting",
         "settings.port=1": "the chart sets it",
-        "shards.sku=4": "cannot be merged",
+        "settings.sku_shards=12,shards.sku=4": "cannot be merged",
         "zones={a,b}": "an entry for each voter",
         "restore.backup=latest": "needs new volumes",
         "tls.issuerRef.name=ca": "needs tls.source=cert-manager",

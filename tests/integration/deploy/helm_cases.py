@@ -38,7 +38,8 @@ def watch_readiness_at_deletion():
 def install():
     tag = "0.2" if not stages or "upgrade" in stages else "0.4"
     site.create_namespace()
-    shell(manual("helm install", {"image.tag=0.4": f"image.tag={tag},minReadySeconds=1"}))
+    values = f"image.tag={tag},minReadySeconds=1,settings.sku_shards=12"  # the count of earlier charts
+    shell(manual("helm install", {"image.tag=0.4": values}))
     site.await_pods(3)
     assert sorted(node["zone"] for node in site.members().values()) == ["a", "b", "c"]
     assert "ca.crl" not in site.secret("souk-server-tls")
@@ -79,7 +80,7 @@ def upgrade():
     verdict = site.souk("cluster", "can-stop", "souk-1", code=3)
     assert verdict["obstacles"] and not verdict["can_stop"]
     assert site.souk("cluster", "can-stop", "souk-0", "--wait=1m")["can_stop"]
-    upgrading = site.start(manual("--set image.tag=0.4\n"))
+    upgrading = site.start(manual("--set image.tag=0.4\n", {"=0.4": "=0.4,settings.sku_shards=1"}))
     site.await_controller("0.4", "not ready: souk-0")
     time.sleep(15)
     assert upgrading.poll() is None and not stops
@@ -94,6 +95,7 @@ def upgrade():
     assert site.souk("status")["feature_level"] == 2
     shell(manual("featureLevel=4"))
     assert site.souk("status")["feature_level"] == 4
+    assert sum(shard["table"] == "sku" for shard in site.souk("status")["shards"]) == 12
     site.check_writes()
     print("ok - it then restarts one pod at a time, and finalizes only when told to")
 

@@ -70,6 +70,7 @@ def install():
     apply()
     time.sleep(6)
     assert site.kubelet.pods == before
+    assert sum(shard["table"] == "sku" for shard in site.souk("status")["shards"]) == 12
     site.check_writes()
     print("ok - the overlay upgrades what 0.2 installed, and applying it again changes nothing")
 

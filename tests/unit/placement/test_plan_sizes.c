@@ -2,6 +2,7 @@
 /* Placement by bytes and load, and clusters of many nodes. */
 #include <string.h>
 
+#include "shard/base/feature_level.h"
 #include "shard/placement/split.h"
 #include "tests/lib/test.h"
 #include "tests/unit/placement/plan_model.h"
@@ -299,5 +300,51 @@ TEST(plan_sizes, one_node_leads_while_all_hold_everything_and_writes_are_moderat
     EXPECT_EQ(leading_nodes_at(model, 800), 4);
     model_apply(model, 3, " ---");
     EXPECT_EQ(leading_nodes_at(model, 800), 1);
+    model_free(model);
+}
+
+TEST(plan_sizes, only_a_new_store_of_one_sku_shard_has_a_size_limit_by_default)
+{
+    for (uint64_t skus = 1; skus <= 12; skus++) {
+        struct layout layout = {0};
+        for (uint64_t id = 1; id <= skus + 4; id++) {
+            layout_add(&layout, &(struct layout_shard){
+                                    .shard_id = id,
+                                    .table = id > skus ? LAYOUT_CUSTOMER : LAYOUT_SKU});
+        }
+        EXPECT_EQ(split_default_max_bytes(&layout, FEATURE_LEVEL_4),
+                  skus == 1 ? SPLIT_SKU_BYTES_DEFAULT : 0);
+        EXPECT_EQ(split_default_max_bytes(&layout, FEATURE_LEVEL_3), 0);
+        layout_close(&layout);
+    }
+}
+
+TEST(plan_sizes, the_setting_splits_only_sku_shards_and_yields_to_the_manifest)
+{
+    const uint64_t limit = 256 << 20;
+    struct model *model = model_new(1, 1, 1);
+    struct directory *directory = &model->directory;
+    struct layout layout = {0};
+    struct sizes measured = {0};
+    layout_add(&layout, &(struct layout_shard){.shard_id = 1, .table = LAYOUT_SKU});
+    layout_add(&layout, &(struct layout_shard){.shard_id = 2, .table = LAYOUT_CUSTOMER});
+    sizes_set(&measured, &(struct shard_size){.shard_id = 1, .fixed_bytes = limit + 1});
+    EXPECT_EQ(split_outgrown(directory, &layout, &measured, limit), 1);
+    EXPECT_EQ(split_outgrown(directory, &layout, &measured, limit + 1), 0);
+    EXPECT_EQ(split_outgrown(directory, &layout, &measured, 0), 0);
+    model_apply(model, 3, "---");
+    model_set_capacity(model, 0, 100000, 0);
+    model_set_size(model, 1, 500, 0);
+    model_set_size(model, 2, 5000, 0);
+    EXPECT_EQ(split_outgrown(directory, &layout, &measured, limit), 0);
+    model_set_size(model, 1, 600, 0);
+    EXPECT_EQ(split_outgrown(directory, &layout, &measured, limit), 1);
+    directory->spec.paused = true;
+    EXPECT_EQ(split_outgrown(directory, &layout, &measured, limit), 0);
+    directory->spec.paused = false;
+    directory->spec.shard_max_bytes = 4 * limit;
+    EXPECT_EQ(split_outgrown(directory, &layout, &measured, limit), 0);
+    sizes_close(&measured);
+    layout_close(&layout);
     model_free(model);
 }
