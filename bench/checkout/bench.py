@@ -1,75 +1,54 @@
 # SPDX-License-Identifier: Apache-2.0
 """Whole checkouts on three nodes, beside PostgreSQL with quorum commit; see the README."""
 import argparse
-import collections
+import functools
 import os
 import pathlib
-import sys
-from typing import Any
+from collections.abc import Callable
 
 import carts
 from lib import Case, Peer, Sample, Unavailable
 from lib.context import Context
 from postgres_shop import PostgresShop
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
-import souk_cluster
+from souk_shop import PROCESSES, SHOPPERS, SoukShop
 
 TITLE = "hold, commit and fulfil real carts on three nodes, and a flash sale, beside PostgreSQL"
-POSTGRES = "PostgreSQL 15, ANY 1 of 2"
 DATA = "online_retail/online_retail.csv.xz"
-CLIENTS = 64
-# PostgreSQL waits for row locks, so it may be faster with fewer connections.
-FEW_CLIENTS = 8
+SKU_SHARDS = (1, 4, 12)
+# Carts wait for each other's row locks, so PostgreSQL is faster with fewer connections than shoppers.
+CONNECTIONS = (8, 32)
 SMALL_LINES_MAX = 5
 FLASH_CARTS, TRIAL_CARTS = 3000, 150
-GROUPS = ("invoices", "small", "flash")
+GROUPS = ("invoices", "small", "alone", "flash")
+# Against PostgreSQL with a ledger, by group and SKU shards.
+TARGETS = {("small", 1): "ratio >= 2 and cpu_ratio <= 0.4",
+           ("invoices", 1): "ratio >= 3",
+           ("small", 12): "cpu_ratio <= 0.769",
+           ("invoices", 12): "cpu_ratio <= 0.769",
+           ("alone", 1): "cpu_ratio <= 1.5 and commands <= 15 and syncs <= 12 and frames <= 17"}
 SHOPS: list[PostgresShop] = []
 
 
 def arguments(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--only", choices=GROUPS, action="append", help="this case alone")
+    parser.add_argument("--only", choices=GROUPS, action="append", help="this workload alone")
+    parser.add_argument("--sku-shards", type=int, action="append", help=f"instead of {SKU_SHARDS}")
 
 
-class SoukShop:
-    def __init__(self, context: Context, keys: int) -> None:
-        self.context = context
-        self.cluster: Any = souk_cluster.Cluster(context, keys)
-
-    def load(self, seconds: float, *options: object) -> list[dict[str, Any]]:
-        seen: list[dict[str, Any]] = self.cluster.on_all(
-            "souk-load", seconds, "--mix", "checkout", "--channels", 1, "--clients",
-            lambda place: len(range(place, CLIENTS, souk_cluster.NODES)), *options, everywhere=True)
-        return seen
-
-    def checkouts(self, file: pathlib.Path, seconds: float) -> Sample:
-        def run(seconds: float) -> Sample:
-            seen = self.load(seconds, "--carts", file)
-            if reasons := [one["reasons"] for one in seen if one["reasons"]]:
-                raise Unavailable(f"checkouts failed: {reasons}")
-            sample: Sample = souk_cluster.total(seen, "ops_per_s")
-            return sample
-        sample: Sample = self.cluster.by_stage(run)(seconds)
-        return sample
-
-    def flash_sale(self, files: list[pathlib.Path], key: int, units: int) -> Sample:
-        """Fails unless exactly `units` carts are sold, and all others are refused for lack of stock."""
-        sku = f"sku-{key:06}"
-        self.cluster.ask("stock", "set", sku, "load", units)
-        before = self.cluster.counted()
-        seen = self.load(1, "--once", "--carts", lambda place: files[place])
-        server_retries = (self.cluster.counted() - before)["souk_hold_retries_total"]
-        sold, refused = (sum(one[name] for one in seen) for name in ("ops", "failed"))
-        reasons: collections.Counter[str] = sum((collections.Counter(one["reasons"]) for one in seen), collections.Counter())
-        level = self.cluster.ask("stock", "get", sku, "load")
-        left = [level[bucket] for bucket in ("on_hand", "held", "committed")]
-        if sold != units or any(left) or set(reasons) != {"INSUFFICIENT_STOCK"}:
-            raise Unavailable(f"sold {sold} of {units} units, leaving {left}; refusals: {dict(reasons)}")
-        count = sold + refused
-        cpu_s = sum(one["client_cpu_s"] + one["server_cpu_s"] for one in seen)
-        return Sample(count / max(one["seconds"] for one in seen), cpu_s * 1e6 / count,
-                      extra={"sold": sold, "refused": refused, "server_retries": server_retries,
-                             "client_retries": sum(one["retries"] for one in seen)})
+def compare(group: str, title: str, ours: dict[int, Callable[[float], Sample]],
+            theirs: Callable[[int, bool, float], Sample]) -> list[Case]:
+    """A case for each number of shards. PostgreSQL runs beside the first, and the others use its figures."""
+    cases: list[Case] = []
+    for shards, run in ours.items():
+        peers = []
+        for ledger in (True, False):
+            for connections in (1,) if group == "alone" else CONNECTIONS:
+                name = f"PostgreSQL 15, {'ledger' if ledger else 'no ledger'}, pool of {connections}"
+                target = TARGETS.get((group, shards), "") if ledger else ""
+                peers.append(Peer(name, bar=target, of=cases[0].name, of_peer=name) if cases else
+                             Peer(name, functools.partial(theirs, connections, ledger), target))
+        cases.append(Case(f"{title}, {shards} SKU shard{'s' if shards > 1 else ''}",
+                          "cart/s" if group == "flash" else "checkout/s", run, peers))
+    return cases
 
 
 def start(context: Context) -> list[Case]:
@@ -80,34 +59,33 @@ def start(context: Context) -> list[Case]:
     invoices = carts.synthetic(TRIAL_CARTS, TRIAL_CARTS) if trial else carts.online_retail(path)
     small = carts.shortened(invoices, SMALL_LINES_MAX)
     hot = carts.key_count(invoices)
-    ours, theirs = SoukShop(context, hot + 1), PostgresShop(context, hot + 1)
+    shops = {shards: SoukShop(context, hot, shards)
+             for shards in context.options.sku_shards or (SKU_SHARDS[1:2] if trial else SKU_SHARDS)}
+    theirs = PostgresShop(context, hot + 1)
     SHOPS.append(theirs)
-    names = {CLIENTS: POSTGRES, FEW_CLIENTS: f"{POSTGRES}, {FEW_CLIENTS} connections"}
 
-    def checkout_case(name: str, chosen: list[carts.Cart]) -> Case:
-        file = carts.write(chosen, context.folder / f"{name}.txt")
+    def checkout_cases(group: str, title: str, chosen: list[carts.Cart], shoppers: int) -> list[Case]:
+        file = carts.write(chosen, context.folder / f"{group}.txt")
         lines = sum(len(cart.lines) for cart in chosen) / len(chosen)
+        return compare(group, f"{title}, {lines:.1f} lines",
+                       {shards: functools.partial(shop.checkouts, file, shoppers) for shards, shop in shops.items()},
+                       functools.partial(theirs.checkouts, file))
 
-        def peer(clients: int) -> Peer:
-            return Peer(names[clients], lambda seconds: theirs.checkouts(file, clients, seconds), "ratio >= 2")
-        return Case(f"{name}, {lines:.1f} lines", "checkout/s", lambda seconds: ours.checkouts(file, seconds),
-                    [peer(clients) for clients in names])
-
-    def flash_case() -> Case:
+    def flash_cases() -> list[Case]:
         chosen = carts.with_item(small[:FLASH_CARTS], hot)
         units = len(chosen) // 3
         whole = carts.write(chosen, context.folder / "flash.txt")
-        shares = [carts.write(chosen[place::souk_cluster.NODES], context.folder / f"flash-{place}.txt")
-                  for place in range(souk_cluster.NODES)]
+        shares = [carts.write(chosen[place::PROCESSES], context.folder / f"flash-{place}.txt")
+                  for place in range(PROCESSES)]
+        return compare("flash", f"flash sale, {units} units",
+                       {shards: functools.partial(shop.flash_sale, shares, hot, units) for shards, shop in shops.items()},
+                       functools.partial(theirs.flash_sale, whole, (hot, units)))
 
-        def peer(clients: int) -> Peer:
-            return Peer(names[clients], lambda _: theirs.flash_sale(whole, clients, hot, units))
-        return Case(f"flash sale, {units} units", "cart/s", lambda _: ours.flash_sale(shares, hot, units),
-                    [peer(clients) for clients in names])
-
-    cases = {"invoices": checkout_case("invoices", invoices), "small": checkout_case("small carts", small),
-             "flash": flash_case()}
-    return [cases[name] for name in context.options.only or GROUPS]
+    cases = {"invoices": checkout_cases("invoices", "invoices", invoices, SHOPPERS),
+             "small": checkout_cases("small", "small carts", small, SHOPPERS),
+             "alone": checkout_cases("alone", "one shopper", small, 1),
+             "flash": flash_cases()}
+    return [case for name in context.options.only or GROUPS for case in cases[name]]
 
 
 def stop(_context: Context) -> None:

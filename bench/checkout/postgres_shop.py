@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Checkouts in PostgreSQL with two standbys and quorum commit. It keeps no ledger."""
+"""Checkouts in PostgreSQL with two standbys and quorum commit, with or without a ledger."""
 import pathlib
 from typing import Any
 
@@ -9,8 +9,10 @@ from lib.context import Context
 STANDBYS = 2
 UNITS = 1_000_000_000
 
-# Levels are locked in SKU order, so that carts never deadlock. A repeated step changes nothing.
+# Each line is one guarded UPDATE, in SKU order, so that carts never deadlock. A repeated step changes nothing.
 SCHEMA = """
+DROP SCHEMA public CASCADE;
+CREATE SCHEMA public;
 CREATE TABLE levels (sku int PRIMARY KEY, on_hand bigint NOT NULL, held bigint NOT NULL DEFAULT 0,
                      committed bigint NOT NULL DEFAULT 0) WITH (fillfactor = 50);
 CREATE TABLE holds (id uuid PRIMARY KEY, buyer text NOT NULL, state text NOT NULL, skus int[] NOT NULL,
@@ -18,50 +20,67 @@ CREATE TABLE holds (id uuid PRIMARY KEY, buyer text NOT NULL, state text NOT NUL
 CREATE TABLE purchases (buyer text NOT NULL, hold uuid NOT NULL, sku int NOT NULL, quantity bigint NOT NULL,
                         time timestamptz NOT NULL);
 CREATE INDEX ON purchases (buyer);
-CREATE FUNCTION move(skus int[], quantities bigint[], to_hand int, to_held int, to_committed int)
-RETURNS void LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET enable_seqscan = off AS $$
-BEGIN
-    UPDATE levels SET on_hand = on_hand + to_hand * line.units, held = held + to_held * line.units,
-                      committed = committed + to_committed * line.units
-    FROM unnest(skus, quantities) AS line(id, units) WHERE sku = line.id;
-END $$;
-CREATE FUNCTION hold(hold_id uuid, who text, ids int[], units bigint[]) RETURNS boolean
-LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET enable_seqscan = off AS $$
-DECLARE earlier text; fits boolean;
-BEGIN
-    SELECT state INTO earlier FROM holds WHERE id = hold_id;
-    IF FOUND THEN RETURN earlier <> 'refused'; END IF;
-    SELECT bool_and(enough) INTO fits FROM (
-        SELECT on_hand - held - committed >= line.wanted AS enough
-        FROM levels JOIN unnest(ids, units) AS line(id, wanted) ON sku = line.id
-        ORDER BY sku FOR NO KEY UPDATE OF levels) AS locked;
-    IF fits THEN PERFORM move(ids, units, 0, 1, 0); END IF;
-    INSERT INTO holds VALUES (hold_id, who, CASE WHEN fits THEN 'held' ELSE 'refused' END, ids, units,
-                              now() + interval '15 minutes');
-    RETURN fits;
-END $$;
-CREATE FUNCTION commit_hold(hold_id uuid) RETURNS boolean
-LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET enable_seqscan = off AS $$
+{ledger}
+CREATE FUNCTION hold(hold_id uuid, who text, ids int[], units bigint[]) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE cart holds;
 BEGIN
-    UPDATE holds SET state = 'committed' WHERE id = hold_id AND state = 'held' AND expire_time > now()
+    INSERT INTO holds SELECT hold_id, who, 'held', array_agg(id), array_agg(wanted), now() + interval '15 minutes'
+    FROM (SELECT * FROM unnest(ids, units) AS line(id, wanted) ORDER BY id) AS sorted
+    ON CONFLICT DO NOTHING RETURNING * INTO cart;
+    IF NOT FOUND THEN RETURN (SELECT state <> 'refused' FROM holds WHERE id = hold_id); END IF;
+    FOR i IN 1..cardinality(cart.skus) LOOP
+        UPDATE levels SET held = held + cart.quantities[i]
+        WHERE sku = cart.skus[i] AND on_hand - held - committed >= cart.quantities[i];
+        IF NOT FOUND THEN
+            FOR k IN 1..i - 1 LOOP
+                UPDATE levels SET held = held - cart.quantities[k] WHERE sku = cart.skus[k];
+            END LOOP;
+            UPDATE holds SET state = 'refused' WHERE id = hold_id;
+            RETURN false;
+        END IF;
+    END LOOP;
+    {record}
+    RETURN true;
+END $$;
+CREATE FUNCTION commit_hold(hold_id uuid) RETURNS boolean LANGUAGE plpgsql AS $$
+DECLARE cart holds;
+BEGIN
+    -- IS TRUE keeps the planner from choosing the expiry index over the primary key.
+    UPDATE holds SET state = 'committed' WHERE id = hold_id AND (state = 'held' AND expire_time > now()) IS TRUE
     RETURNING * INTO cart;
     IF NOT FOUND THEN RETURN EXISTS (SELECT FROM holds WHERE id = hold_id AND state = 'committed'); END IF;
     INSERT INTO purchases SELECT cart.buyer, hold_id, line.*, now() FROM unnest(cart.skus, cart.quantities) AS line;
-    PERFORM FROM levels WHERE sku = ANY(cart.skus) ORDER BY sku FOR NO KEY UPDATE;
-    PERFORM move(cart.skus, cart.quantities, 0, -1, 1);
+    {record}
+    FOR i IN 1..cardinality(cart.skus) LOOP
+        UPDATE levels SET held = held - cart.quantities[i], committed = committed + cart.quantities[i]
+        WHERE sku = cart.skus[i];
+    END LOOP;
     RETURN true;
 END $$;
-CREATE FUNCTION fulfil_hold(hold_id uuid) RETURNS boolean
-LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET enable_seqscan = off AS $$
+CREATE FUNCTION fulfil_hold(hold_id uuid) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE cart holds;
 BEGIN
     UPDATE holds SET state = 'fulfilled' WHERE id = hold_id AND state = 'committed' RETURNING * INTO cart;
     IF NOT FOUND THEN RETURN EXISTS (SELECT FROM holds WHERE id = hold_id AND state = 'fulfilled'); END IF;
-    PERFORM FROM levels WHERE sku = ANY(cart.skus) ORDER BY sku FOR NO KEY UPDATE;
-    PERFORM move(cart.skus, cart.quantities, -1, 0, -1);
+    {record}
+    FOR i IN 1..cardinality(cart.skus) LOOP
+        UPDATE levels SET on_hand = on_hand - cart.quantities[i], committed = committed - cart.quantities[i]
+        WHERE sku = cart.skus[i];
+    END LOOP;
     RETURN true;
 END $$;
+"""
+# What Souk keeps too: a movement for each line and step that can be listed by SKU, and the holds by expiry.
+LEDGER = """
+CREATE TABLE movements (sku int NOT NULL, quantity bigint NOT NULL, hold uuid NOT NULL, kind text NOT NULL,
+                        time timestamptz NOT NULL);
+CREATE INDEX ON movements (sku, time);
+CREATE INDEX ON holds (expire_time) WHERE state = 'held';
+"""
+RECORD = "INSERT INTO movements SELECT line.*, hold_id, cart.state, now() FROM unnest(cart.skus, cart.quantities) AS line;"
+PLANNER = """
+ALTER DATABASE postgres SET plan_cache_mode = force_generic_plan;
+ALTER DATABASE postgres SET enable_seqscan = off;
 """
 
 
@@ -74,14 +93,15 @@ class PostgresShop:
         self.server: Any = None
         self.runs = 0
 
-    def reset(self) -> None:
+    def reset(self, ledger: bool) -> None:
         if not self.program.exists():
             raise Unavailable("peer_checkout is not built (package libpq-dev)")
         try:
-            self.server = self.server or postgres.Postgres(self.context.folder, SCHEMA, STANDBYS)
+            self.server = self.server or postgres.Postgres(self.context.folder, PLANNER, STANDBYS)
         except postgres.Missing as error:
             raise Unavailable(str(error)) from error
-        self.server.sql(f"TRUNCATE levels, holds, purchases; INSERT INTO levels SELECT g, {UNITS} FROM "
+        self.server.sql(SCHEMA.format(ledger=LEDGER if ledger else "", record=RECORD if ledger else ""))
+        self.server.sql(f"INSERT INTO levels SELECT g, {UNITS} FROM "
                         f"generate_series(0, {self.keys} - 1) g; VACUUM ANALYZE levels; CHECKPOINT;")
 
     def play(self, carts: pathlib.Path, clients: int, seconds: float) -> tuple[Sample, int, int]:
@@ -94,15 +114,18 @@ class PostgresShop:
         spent_s = self.context.cpu_s(self.server.pids()) - before + client_s
         return Sample(count / seen["seconds"], spent_s * 1e6 / count), seen["sold"], seen["refused"]
 
-    def checkouts(self, carts: pathlib.Path, clients: int, seconds: float) -> Sample:
-        self.reset()
+    def checkouts(self, carts: pathlib.Path, clients: int, ledger: bool, seconds: float) -> Sample:
+        self.reset(ledger)
         sample, _, refused = self.play(carts, clients, seconds)
         if refused:
             raise Unavailable(f"PostgreSQL refused {refused} carts")
         return sample
 
-    def flash_sale(self, carts: pathlib.Path, clients: int, key: int, units: int) -> Sample:
-        self.reset()
+    def flash_sale(self, carts: pathlib.Path, sale: tuple[int, int], clients: int, ledger: bool,
+                   _seconds: float) -> Sample:
+        """`sale` is the scarce SKU's key and its units."""
+        key, units = sale
+        self.reset(ledger)
         self.server.sql(f"UPDATE levels SET on_hand = {units} WHERE sku = {key}")
         sample, sold, _ = self.play(carts, clients, 0)
         if sold != units:

@@ -38,7 +38,7 @@ class Cluster:
         for _ in range(1, NODES):
             self.add("--join", joined)
         self.wait_until("every node has every shard", self.is_whole)
-        self.spread_leaders()
+        self.place_leaders()
         if keys:
             self.context.run_json([self.bin / "souk-load", "--address", self.addresses[0], "--setup",
                                    "--keys", keys, "--seconds", "0.1", "--warmup", "0"], timeout_s=300)
@@ -78,7 +78,7 @@ class Cluster:
                    all(replica["role"] == "voter" and replica["active"] and replica["lag"] == 0
                        for replica in shard["replicas"]) for shard in status["shards"])
 
-    def spread_leaders(self):
+    def place_leaders(self):
         status = self.ask("status")
         nodes = [node["node_id"] for node in status["nodes"]]
         wanted = {}
@@ -94,10 +94,10 @@ class Cluster:
             self.ask("shard", "transfer", shard_id, node_id)
         self.wait_until("each node leads its shards", is_spread)
 
-    def on_all(self, program, seconds, *arguments, everywhere=False):
+    def on_all(self, program, seconds, *arguments, everywhere=False, most=None):
         """The program once for each node, all at the same time: what each of them printed. Each
         counts its own CPU time and that of its node, so that together they count everything.
-        `everywhere`: each is given all addresses, not only its node's."""
+        `everywhere`: each is given all addresses, not only its node's. `most` limits their number."""
         self.runs += 1
         nodes = len(self.addresses)
 
@@ -111,7 +111,7 @@ class Cluster:
                                                       for argument in arguments)],
                                          timeout_s=seconds + 120)[0]
         with concurrent.futures.ThreadPoolExecutor(nodes) as pool:
-            return list(pool.map(one, range(nodes)))
+            return list(pool.map(one, range(nodes)[:most]))
 
     def counted(self):
         """The metrics of all nodes, summed."""
