@@ -456,15 +456,20 @@ bool host_take_message(struct shard_host *host, struct host_message *out_message
     return host_reads_take_message(&host->reads, out_message);
 }
 
-bool host_take_parcel(struct shard_host *host, struct moment now,
+bool host_take_parcel(struct shard_host *host, struct moment now, uint32_t cluster_level,
                       struct host_parcel *out_parcel)
 {
     while (!list_empty(&host->telling)) {
         struct host_shard *shard =
             LIST_ENTRY(host->telling.next, struct host_shard, telling);
-        if (replica_take_parcel(shard->replica, now, &out_parcel->parcel)) {
-            host_reckon_tick(shard, host, now);
+        if (replica_take_parcel(shard->replica, now, cluster_level,
+                                &out_parcel->parcel)) {
+            shard->sent_parcel = true;
             return true;
+        }
+        if (shard->sent_parcel) {
+            shard->sent_parcel = false;
+            host_reckon_tick(shard, host, now);
         }
         list_remove(&shard->telling);
     }

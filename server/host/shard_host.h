@@ -115,7 +115,7 @@ struct host_parcel {
     struct replica_parcel parcel; /* valid until the next call to the host */
 };
 MUST_USE bool host_take_parcel(struct shard_host *host, struct moment now,
-                               struct host_parcel *out_parcel);
+                               uint32_t cluster_level, struct host_parcel *out_parcel);
 
 /* As replica_change_members, replica_transfer; EPOCH_CHANGED when the shard is not here. */
 MUST_USE enum status host_change_members(struct shard_host *host, struct moment now,

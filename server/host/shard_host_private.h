@@ -31,6 +31,7 @@ struct host_shard {
     uint64_t seen_index;   /* applied, and */
     bool seen_leading;     /* its role, for host->moved */
     bool quiet;            /* counted in host->quiet_count */
+    bool sent_parcel;      /* since next_tick_us was reckoned for its parcels */
     bool degrees_held;     /* host_hold_degrees */
     unsigned batches;      /* log batches on their way that hold something of it */
     struct replica **heir; /* of host_retire_into; else NULL */

@@ -8,6 +8,7 @@
 #include "shard/base/encode.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/memory.h"
+#include "shard/replica/envelope.h"
 
 enum {
     /* Behind it the parcel is told again, so that none is on its way twice for long. */
@@ -115,11 +116,29 @@ static void batch_submit(struct runtime *runtime, struct moment now, uint64_t sh
 struct open_batch {
     uint64_t shard_id;
     struct buffer message;
+    struct buffer
+        last; /* a command that is not in the message yet, because the next may join it */
 };
+
+static void open_batch_add(struct open_batch *open, struct slice command)
+{
+    if (envelope_join(&open->last, command)) {
+        return;
+    }
+    if (open->message.size == 0) {
+        encode_u8(&open->message, CARRY_MESSAGE);
+    } else {
+        encode_bytes(&open->message, buffer_slice(&open->last));
+    }
+    buffer_clear(&open->last);
+    buffer_append_slice(&open->last, command);
+}
 
 static void open_batch_submit(struct loop *loop, struct moment now,
                               struct open_batch *open)
 {
+    encode_bytes(&open->message, buffer_slice(&open->last));
+    buffer_close(&open->last);
     batch_submit(loop->runtime, now, open->shard_id, buffer_slice(&open->message), false);
     buffer_close(&open->message);
 }
@@ -129,7 +148,8 @@ void carry_submit(struct loop *loop, struct moment now)
     struct open_batch batches[CARRY_OPEN_MAX];
     size_t count = 0;
     struct host_parcel taken;
-    while (host_take_parcel(loop->host, now, &taken)) {
+    const uint32_t level = runtime_cluster_level(loop->runtime);
+    while (host_take_parcel(loop->host, now, level, &taken)) {
         uint64_t shard_id = 0;
         size_t at = 0;
         if (!runtime_owner(loop->runtime, taken.parcel.kind, taken.parcel.hash,
@@ -143,15 +163,13 @@ void carry_submit(struct loop *loop, struct moment now)
             at = shard_id % CARRY_OPEN_MAX;
             open_batch_submit(loop, now, &batches[at]);
         } else if (at == count) {
-            buffer_init(&batches[count++].message);
-        } else if (batches[at].message.size >= CARRY_BATCH_BYTES) {
+            batches[count++] = (struct open_batch){0};
+        } else if (batches[at].message.size + batches[at].last.size >=
+                   CARRY_BATCH_BYTES) {
             open_batch_submit(loop, now, &batches[at]);
         }
         batches[at].shard_id = shard_id;
-        if (batches[at].message.size == 0) {
-            encode_u8(&batches[at].message, CARRY_MESSAGE);
-        }
-        encode_bytes(&batches[at].message, taken.parcel.command);
+        open_batch_add(&batches[at], taken.parcel.command);
     }
     for (size_t i = 0; i < count; i++) {
         open_batch_submit(loop, now, &batches[i]);

@@ -197,6 +197,7 @@ CODEC(hold_message_shortage, HoldMessageShortage, struct inventory_shortage,
 CODEC(redemption_recall, RedemptionRecall, struct inventory_recall,
     (ENUM, step) (NUMBER, key) (NUMBER, archive) (NUMBER, create_ms) (BYTES, prices))
 
+/* envelope.c lists the fields of these messages and their items too. */
 CODEC(hold_message, HoldMessage, struct inventory_hold_message,
     (MESSAGE, hold_id, hold_id, command_hold_id)
     (MESSAGE, request_id, request_id, hash128)

@@ -5,6 +5,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
 #include "shard/replica/codec.h"
+#include "shard/replica/envelope.h"
 
 enum {
     WIRE_VARINT = 0,
@@ -119,6 +120,9 @@ static bool peek_identity(struct slice identity, struct hash128 *out_id)
 
 enum status command_peek(struct slice bytes, struct command_peek *out_peek)
 {
+    if (command_is_envelope(bytes)) {
+        return envelope_peek(bytes, out_peek);
+    }
     struct command_peek peek = {.bytes = bytes};
     struct reader reader;
     reader_init(&reader, bytes);

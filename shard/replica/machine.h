@@ -123,6 +123,7 @@ struct machine {
         failure; /* an entry was not applied whole, so the state is neither read nor stored */
     _Atomic(uint32_t) readers; /* searches and digests on other threads */
     uint32_t digests;          /* of those; meanwhile nothing is applied or flushed */
+    bool sends_envelopes;      /* set before each take_parcel */
 };
 
 /* Serves a MESSAGE read from the state that the machine has put into the context. */

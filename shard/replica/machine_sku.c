@@ -9,6 +9,7 @@
 #include "shard/base/memory.h"
 #include "shard/inventory/admission.h"
 #include "shard/inventory/retention.h"
+#include "shard/replica/envelope.h"
 #include "shard/replica/machine.h"
 #include "shard/replica/sku_tokens.h"
 
@@ -20,6 +21,7 @@ struct machine_sku {
     uint64_t index; /* of the newest entry begun, or loaded */
     bool memory_full;
     bool spares_holds;
+    struct buffer envelope; /* of the last parcel */
     /* Names of the next TICK. */
     uint64_t sku_hashes[INVENTORY_TICK_NAMES_MAX];
     struct inventory_hold_id holds[INVENTORY_TICK_NAMES_MAX];
@@ -111,6 +113,7 @@ static void sku_free(struct machine *machine)
     inventory_free(sku->inventory);
     sku_tokens_close(&sku->tokens);
     arrivals_free(sku->arrivals);
+    buffer_close(&sku->envelope);
     free(sku);
 }
 
@@ -127,11 +130,33 @@ static void sku_entry_begin(struct machine *machine,
     inventory_entry_begin(sku_of(machine)->inventory, position);
 }
 
+/* Nobody reads the outcomes of messages, so the last one stands for all. */
+static void sku_apply_envelope(struct inventory *inventory, struct slice bytes,
+                               struct arena *decode, struct inventory_outcome *out)
+{
+    struct envelope_reader envelope;
+    struct inventory_command command;
+    enum status status = STATUS_INVALID;
+    envelope_open(&envelope, bytes);
+    while (envelope_next(&envelope, decode, &command)) {
+        inventory_apply(inventory, &command, decode, out);
+        status = out->status;
+        arena_reset(decode);
+    }
+    *out = (struct inventory_outcome){.status = envelope.reader.failed ? STATUS_INVALID
+                                                                       : status};
+}
+
 static enum status sku_apply(struct machine *machine, struct slice bytes,
                              struct arena *decode, struct arena *answers,
                              struct replica_outcome *out)
 {
     out->kind = REPLICA_SKU;
+    if (command_is_envelope(bytes)) {
+        sku_apply_envelope(sku_of(machine)->inventory, bytes, decode, &out->inventory);
+        out->status = out->inventory.status;
+        return STATUS_OK;
+    }
     struct inventory_command command;
     enum status status = command_decode_sku(bytes, decode, &command);
     if (status == STATUS_VERSION) {
@@ -342,8 +367,12 @@ static bool sku_take_parcel(struct machine *machine, struct moment now,
         return order_take_report(sku_of(machine)->inventory, now.monotonic_us, scratch,
                                  out_parcel);
     }
-    enum status status = command_encode_sku(&command, scratch, &out_parcel->command);
-    ASSERT(status == STATUS_OK); /* our own, into an arena without a limit */
+    if (machine->sends_envelopes && envelope_make(&command, &sku_of(machine)->envelope)) {
+        out_parcel->command = buffer_slice(&sku_of(machine)->envelope);
+    } else {
+        enum status status = command_encode_sku(&command, scratch, &out_parcel->command);
+        ASSERT(status == STATUS_OK); /* our own, into an arena without a limit */
+    }
     out_parcel->kind = REPLICA_SKU;
     out_parcel->hash = command.identity.anchor;
     return true;
@@ -365,12 +394,30 @@ static bool sku_query_waits(const struct machine *machine,
                                  since_index);
 }
 
+static bool sku_receive_envelope(struct inventory *inventory, struct slice bytes,
+                                 struct arena *scratch)
+{
+    struct envelope_reader envelope;
+    struct inventory_command command;
+    bool received = false;
+    envelope_open(&envelope, bytes);
+    while (inventory_is_reply(envelope.kind) &&
+           envelope_next(&envelope, scratch, &command)) {
+        received |= inventory_receive(inventory, &command);
+    }
+    return received;
+}
+
 static struct machine_receipt sku_receive(struct machine *machine, struct slice bytes,
                                           struct arena *scratch)
 {
     struct inventory *inventory = sku_of(machine)->inventory;
     struct command_peek peek;
     struct inventory_command command;
+    if (command_is_envelope(bytes)) {
+        return (struct machine_receipt){
+            .ends_wait = sku_receive_envelope(inventory, bytes, scratch)};
+    }
     bool received = command_peek(bytes, &peek) == STATUS_OK &&
                     inventory_is_reply(peek.kind) &&
                     command_decode_sku(bytes, scratch, &command) == STATUS_OK &&

@@ -278,7 +278,9 @@ struct replica_parcel {
     uint64_t hash;          /* the key that it goes to */
     struct slice command;   /* valid until the next call to the replica */
 };
+/* `cluster_level` is a feature level that every shard has reached. */
 MUST_USE bool replica_take_parcel(struct replica *replica, struct moment now,
+                                  uint32_t cluster_level,
                                   struct replica_parcel *out_parcel);
 
 /* Is there something for replica_collect? */

@@ -166,12 +166,13 @@ static bool replica_tells(const struct replica *replica)
 }
 
 bool replica_take_parcel(struct replica *replica, struct moment now,
-                         struct replica_parcel *out_parcel)
+                         uint32_t cluster_level, struct replica_parcel *out_parcel)
 {
     if (!replica_tells(replica)) {
         return false;
     }
     arena_reset(&replica->scratch);
+    replica->machine->sends_envelopes = cluster_level >= FEATURE_LEVEL_4;
     replica->machine->ops->set_leads(replica->machine, true);
     if (replica->machine->ops->raise_level != NULL) {
         replica->machine->ops->raise_level(replica->machine, replica->feature_level);

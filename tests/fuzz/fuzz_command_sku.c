@@ -5,8 +5,24 @@
  */
 #include "shard/base/assert.h"
 #include "shard/replica/command.h"
+#include "shard/replica/envelope.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+/* Each message of an envelope is one that a command of its own could carry. */
+static void fuzz_envelope(struct slice bytes, struct arena *arena)
+{
+    struct envelope_reader envelope;
+    struct inventory_command command, again;
+    envelope_open(&envelope, bytes);
+    while (envelope_next(&envelope, arena, &command)) {
+        struct slice plain;
+        enum status status = command_encode_sku(&command, arena, &plain);
+        ASSERT(status == STATUS_OK);
+        status = command_decode_sku(plain, arena, &again);
+        ASSERT(status == STATUS_OK && again.kind == command.kind);
+    }
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -36,6 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         ASSERT(peek.has_anchor ? peek.anchor == command.identity.anchor
                                : command.identity.anchor == 0);
     }
+    fuzz_envelope(bytes, &arena);
     arena_close(&arena);
     return 0;
 }

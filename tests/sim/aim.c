@@ -6,6 +6,7 @@
 #include "shard/base/assert.h"
 #include "shard/raft/message.h"
 #include "shard/replica/command.h"
+#include "shard/replica/envelope.h"
 #include "shard/replica/peer.h"
 #include "tests/sim/judge.h"
 #include "tests/sim/world.h"
@@ -199,7 +200,10 @@ bool aim_delays(struct sim_world *world, struct slice command, struct slice *out
         return false;
     }
     arena_init(&arena, NULL, 0, 0);
-    if (command_decode_sku(command, &arena, &decoded) == STATUS_OK &&
+    struct envelope_reader envelope; /* is judged by its first message */
+    envelope_open(&envelope, command);
+    if ((envelope_next(&envelope, &arena, &decoded) ||
+         command_decode_sku(command, &arena, &decoded) == STATUS_OK) &&
         decoded.kind == INVENTORY_HOLD_VOTE) {
         const struct inventory_hold_message *vote = &decoded.hold_message;
         uint64_t key = hash_mix(vote->hold_id.unique ^ vote->sku_hash);

@@ -4,8 +4,10 @@
 
 #include "server/host/host_reads.h"
 #include "shard/base/assert.h"
+#include "shard/base/feature_level.h"
 #include "shard/base/memory.h"
 #include "shard/replica/command.h"
+#include "shard/replica/envelope.h"
 #include "tests/sim/archive.h"
 #include "tests/sim/reconciler.h"
 #include "tests/sim/world.h"
@@ -399,12 +401,35 @@ void node_send_parcel(struct sim_node *node, const struct host_parcel *parcel)
     node_post_parcel(node, to, 0, shard_id, parcel->parcel.command);
 }
 
+static uint64_t node_parcel_owner(const struct sim_node *node,
+                                  const struct host_parcel *taken)
+{
+    return world_owner(node->split.map, (enum shard_map_table)taken->parcel.kind,
+                       taken->parcel.hash);
+}
+
+/* Some nodes send no envelopes, as if they had not learnt of feature level 4 yet. */
 void node_carry(struct sim_node *node)
 {
-    struct host_parcel parcel;
-    while (host_take_parcel(node->host, node_now(node), &parcel)) {
-        node_send_parcel(node, &parcel);
+    const uint32_t level = (node->world->options.seed + node->id) % 4 == 0
+                               ? FEATURE_LEVEL_3
+                               : FEATURE_LEVEL_4;
+    struct host_parcel next;
+    struct buffer command = {0};
+    bool more = host_take_parcel(node->host, node_now(node), level, &next);
+    while (more) {
+        struct host_parcel joined = next;
+        buffer_clear(&command);
+        buffer_append_slice(&command, next.parcel.command);
+        do {
+            more = host_take_parcel(node->host, node_now(node), level, &next);
+        } while (more &&
+                 node_parcel_owner(node, &next) == node_parcel_owner(node, &joined) &&
+                 envelope_join(&command, next.parcel.command));
+        joined.parcel.command = buffer_slice(&command);
+        node_send_parcel(node, &joined);
     }
+    buffer_close(&command);
 }
 
 static void node_take_peer(struct sim_node *node, const struct sim_packet *packet)

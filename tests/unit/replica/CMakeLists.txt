@@ -5,7 +5,7 @@ add_library(souk_test_shards STATIC ${CMAKE_SOURCE_DIR}/tests/lib/shard_world.c
 target_link_libraries(souk_test_shards PUBLIC souk_host souk_replica souk_test_storage
                                        PRIVATE souk_warnings)
 
-souk_test(test_replica_command SOURCES test_command.c test_hold_messages.c sample_command.c LINKS souk_replica)
+souk_test(test_replica_command SOURCES test_command.c test_envelope.c test_hold_messages.c sample_command.c LINKS souk_replica souk_proto)
 souk_test(test_replica_cluster SOURCES test_cluster.c test_cluster_install.c
                                       test_cluster_chance.c test_cluster_quiet.c test_cluster_rounds.c LINKS souk_test_shards)
 souk_test(test_replica_install SOURCES test_install.c test_peer.c LINKS souk_test_shards)
