@@ -55,7 +55,7 @@ uint64_t split_wanted(const struct directory *directory, const struct layout *la
                       uint32_t buckets);
 
 enum {
-    SPLIT_SKU_BYTES_DEFAULT = 256 << 20,
+    SPLIT_SKU_BYTES_DEFAULT = 128 << 20,
 };
 
 /* What the setting sku_shard_max_bytes is by default. Only a store that began with one SKU shard,
