@@ -261,10 +261,10 @@ walk_then_window: 3
 # Walk: most recent items of a customer's history that are used as seeds (1..64 items)
 walk_seeds: 20
 
-# Walk: history items that one personalized answer may read, approximately; beyond it fewer customers are sampled and older seeds are dropped. 0 removes the limit (0..1000000000 items)
+# Walk: history items that one personalized answer may read for seeds without a neighbour list, approximately; beyond it fewer customers are sampled and older seeds are dropped. 0 removes the limit (0..1000000000 items)
 walk_budget: 40000
 
-# Size of each customer shard's cache of walk results; an entry is invalidated when its inputs change (0..17179869184 bytes)
+# Size of the node's cache of neighbour lists; 0: the node uses no lists (0..17179869184 bytes)
 walk_kept_max_bytes: 67108864
 
 # Walk: weight of each seed item relative to the next newer one (1..100 %)

@@ -18,10 +18,11 @@ WIRE_KNOWS(customer_outcome, 152);
 WIRE_KNOWS(customer_counters, 56);
 WIRE_KNOWS(evidence_counters, 40);
 WIRE_KNOWS(replica_customer_query, 64);
-WIRE_KNOWS(recommend_customer_search, 208);
-WIRE_KNOWS(recommend_sku_search, 544); /* slicing does not travel */
-WIRE_KNOWS(recommend_customer_found, 2192);
-WIRE_KNOWS(recommend_sku_found, 168);
+WIRE_KNOWS(recommend_customer_search, 224);
+WIRE_KNOWS(recommend_sku_search, 560); /* slicing does not travel */
+WIRE_KNOWS(recommend_customer_found, 2208);
+WIRE_KNOWS(recommend_sku_found, 184);
+WIRE_KNOWS(list_report, 32);
 WIRE_KNOWS(recommend_tokens, 16);
 WIRE_KNOWS(together_pair, 24);
 WIRE_KNOWS(together_query, 48);
@@ -197,6 +198,28 @@ static bool has_source(uint32_t sources, enum recommend_source source)
     return (sources & 1u << source) != 0;
 }
 
+static void wire_list_check(struct wire *wire, uint32_t sources, struct list_check *check)
+{
+    if ((sources & LIST_CHECK_BIT) != 0) {
+        WIRE_LIST(wire, check->keys, check->count, wire_fixed);
+    }
+}
+
+static void wire_list_report(struct wire *wire, struct list_report *report)
+{
+    wire_u64(wire, &report->shard_id);
+    wire_u64(wire, &report->applied_index);
+    WIRE_LIST(wire, report->valid_from, report->count, wire_u64);
+}
+
+static void wire_list_reports(struct wire *wire, uint32_t sources,
+                              struct list_reports *reports)
+{
+    if ((sources & LIST_CHECK_BIT) != 0) {
+        WIRE_LIST(wire, reports->shards, reports->count, wire_list_report);
+    }
+}
+
 static void wire_customer_search(struct wire *wire,
                                  struct recommend_customer_search *search)
 {
@@ -211,6 +234,7 @@ static void wire_customer_search(struct wire *wire,
     if (has_source(search->sources, RECOMMEND_SOURCE_WALK_THEN)) {
         WIRE_OWN(wire, &search->walk_then, walk_query_encode, walk_query_decode);
     }
+    wire_list_check(wire, search->sources, &search->check);
 }
 
 static void wire_sku_search(struct wire *wire, struct recommend_sku_search *search)
@@ -224,6 +248,7 @@ static void wire_sku_search(struct wire *wire, struct recommend_sku_search *sear
         WIRE_OWN(wire, &search->words, content_query_encode, content_query_decode);
         wire_i64(wire, &search->words.from_ms);
     }
+    wire_list_check(wire, search->sources, &search->check);
 }
 
 void wire_together(struct wire *wire, struct replica_query *query)
@@ -275,6 +300,7 @@ static void wire_customer_found(struct wire *wire, struct recommend_customer_fou
     if (has_source(found->sources, RECOMMEND_SOURCE_WALK_THEN)) {
         WIRE_OWN(wire, &found->walk_then, walk_partial_encode, walk_partial_decode);
     }
+    wire_list_reports(wire, found->sources, &found->reports);
 }
 
 static void wire_sku_found(struct wire *wire, struct recommend_sku_found *found)
@@ -290,6 +316,7 @@ static void wire_sku_found(struct wire *wire, struct recommend_sku_found *found)
     if (has_source(found->sources, RECOMMEND_SOURCE_WORDS)) {
         WIRE_OWN(wire, &found->words, recommend_partial_encode, recommend_partial_decode);
     }
+    wire_list_reports(wire, found->sources, &found->reports);
 }
 
 static void wire_tokens(struct wire *wire, struct recommend_tokens *tokens)

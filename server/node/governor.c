@@ -26,6 +26,7 @@
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
 #include "shard/base/working_memory.h"
+#include "shard/recommend/list_cache.h"
 
 enum {
     GOVERNOR_INTERVAL_US = 1000 * 1000,
@@ -327,7 +328,10 @@ static void governor_divide(struct governor *governor)
     }
     uint64_t count_bytes = runtime_degrees_bytes(governor->options.runtime);
     metric_gauge_set(METRIC_MEMORY_ITEM_COUNTS, (int64_t)count_bytes);
-    total->fixed_bytes += count_bytes + runtime_copies_bytes(governor->options.runtime);
+    uint64_t list_bytes = list_cache_bytes(runtime_lists(governor->options.runtime));
+    metric_gauge_set(METRIC_MEMORY_LISTS, (int64_t)list_bytes);
+    total->fixed_bytes +=
+        count_bytes + list_bytes + runtime_copies_bytes(governor->options.runtime);
     metric_gauge_set(METRIC_MEMORY_FIXED, (int64_t)total->fixed_bytes);
     metric_gauge_set(METRIC_MEMORY_EVIDENCE, (int64_t)total->evidence_bytes);
     metric_gauge_set(METRIC_MEMORY_REQUESTS, (int64_t)total->request_bytes);
@@ -371,6 +375,8 @@ static void governor_limits_read(struct shard_call *call)
                                        &governor->share.limits) == STATUS_OK;
     if (known) {
         const struct settings *settings = governor->options.settings;
+        list_cache_set_max_age(runtime_lists(governor->options.runtime),
+                               values[CLUSTER_LIMIT_LIST_MAX_AGE] * 1000 * 1000);
         governor->share.sessions = (struct customer_limits){
             .gap_ms = (uint32_t)settings->session_gap_s * 1000,
             .items_max = (uint32_t)settings->session_items_max,

@@ -97,8 +97,7 @@ enum status memory_budget_find(struct settings *settings, struct problem *proble
     }
     uint64_t part = budget.bytes / SHARE_CACHE_PARTS;
     settings_init(&standard);
-    budget_lower(&settings->walk_kept_max_bytes, standard.walk_kept_max_bytes,
-                 part / (uint64_t)settings->customer_shards);
+    budget_lower(&settings->walk_kept_max_bytes, standard.walk_kept_max_bytes, part);
     budget_lower(&settings->answers_kept_max_bytes, standard.answers_kept_max_bytes,
                  part);
     budget_lower(&settings->apply_queue_max_bytes, standard.apply_queue_max_bytes, part);

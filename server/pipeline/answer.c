@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "shard/recommend/blend.h"
+
 /* --- Order and scores ------------------------------------------------------------------ */
 
 /* A deferred variant scores no higher than the item before it. */
@@ -132,6 +134,21 @@ static void answer_mark_left_out(struct shortlist *list, const struct degree_tab
     }
 }
 
+static enum status answer_build_reasons(struct shortlist *list,
+                                        const struct stage_env *env)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        struct recommend_ranked_item *item = NULL;
+        if (list->items[i].item->unexplained != NULL) {
+            TRY(STAGE_NEW(env, item, 1));
+            recommend_item_copy(item, list->items[i].item);
+            blend_explain(item);
+            list->items[i].item = item;
+        }
+    }
+    return STATUS_OK;
+}
+
 static enum status answer_list_seeds(struct stage_answer *self,
                                      const struct stage_env *env)
 {
@@ -185,9 +202,11 @@ static enum status answer_start(void *stage, struct stage_env *env)
     TRY(answer_list_seeds(self, env));
     TRY(shortlist_init(&list, &self->selection->list, env));
     TRY(answer_fill(self, env, &list));
+    TRY(answer_build_reasons(&list, env));
     answer_mark_left_out(&list, env->tables->degrees[RECOMMEND_DEGREES_CUSTOMERS]);
     if (self->pins->list.count > 0) {
         TRY(answer_place_pins(self->pins, &list, env->arena));
+        TRY(answer_build_reasons(&list, env));
     }
     if (self->targeting->reorders || self->targeting->has_pins) {
         answer_sort_scores(&list);

@@ -71,7 +71,15 @@ struct recommend_ask {
     /* ELIGIBLE, and CATALOGUE from feature level 2. The flow keeps nothing of the reply. */
     const struct eligibility_query *eligibility;
     bool scans; /* a slice of a long scan: the caller limits how many run at once */
+    bool
+        fills_walks; /* SEARCH for all votes of some seeds, which the flow cuts to lists */
 };
+
+/* Whether the reply's memory may be freed as soon as the flow has taken it. */
+static inline bool recommend_ask_is_transient(const struct recommend_ask *ask)
+{
+    return ask->eligibility != NULL || ask->fills_walks;
+}
 
 /* Members of other kinds are ignored. Lists are in the order of the request. */
 struct recommend_reply {

@@ -3,7 +3,7 @@
 
 /* In percent. Up to the first tier a phase ends at its share of the whole time, if it has one.
  * Otherwise it gets its share of the time that is left. A round of CONTEXT gets the longer
- * of the two, so that `fallback` has time after a timeout. */
+ * of the two, so that `fallback` has time after a timeout. So does a further round of SEARCH. */
 static const struct {
     uint8_t of_whole;
     uint8_t of_rest;
@@ -41,7 +41,8 @@ static uint64_t round_end(const struct budget *budget, enum recommend_phase phas
     }
     uint64_t whole_us = share_of_whole(budget, shares[phase].of_whole);
     uint64_t rest_us = share_of_rest(budget, shares[phase].of_rest);
-    if (phase == RECOMMEND_CONTEXT) {
+    if (phase == RECOMMEND_CONTEXT ||
+        (phase == RECOMMEND_SEARCH && first_tier && budget->phases[phase].rounds > 0)) {
         return whole_us > rest_us ? whole_us : rest_us;
     }
     return first_tier && shares[phase].of_whole > 0 ? whole_us : rest_us;

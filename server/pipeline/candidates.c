@@ -78,6 +78,11 @@ static bool given_remain(const struct stage_candidates *self)
     return self->count < self->given.count;
 }
 
+bool candidates_need_live_search(const struct stage_candidates *candidates)
+{
+    return given_remain(candidates) && candidates->search->wanted.sources != 0;
+}
+
 /* As the placement would show them: tier by tier, the short lists and then the long ones. */
 static enum status given_by_tier(struct stage_candidates *self, struct sources_input in)
 {
@@ -88,6 +93,9 @@ static enum status given_by_tier(struct stage_candidates *self, struct sources_i
             .sources = tier_sources(in.env->plan->placement, tier, tier + 1) &
                        self->search->sources};
         TRY(candidates_blend(self, &in));
+        if (candidates_need_live_search(self)) {
+            break;
+        }
         in.tier.widened = true;
         if (self->sources.truncated && given_remain(self)) {
             TRY(candidates_blend(self, &in));
@@ -128,6 +136,9 @@ static enum status given_queue(struct stage_candidates *self,
         TRY(hash_index_add(&self->given, plan->given[i], i, arena));
     }
     TRY(given_by_tier(self, *in));
+    if (candidates_need_live_search(self)) {
+        return STATUS_OK;
+    }
     if (given_remain(self)) {
         TRY(given_by_any_source(self, *in));
     }
@@ -147,7 +158,7 @@ struct sources_input candidates_input(const struct stage_candidates *self,
                                .history = self->history,
                                .seeds = self->seeds,
                                .search = self->search,
-                               .scores = self->merge->scores,
+                               .scores = self->lists->scores,
                                .matches = &self->matches->pool,
                                .given = &self->given,
                                .tier = *self->tier,

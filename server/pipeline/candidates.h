@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Appends the tier's blended list to the queue of candidates, each SKU once. What a later tier or a
  * longer list adds comes after the earlier candidates and scores no higher. Given items are queued
- * in one go, in the order that the tiers would have found them. */
+ * before any is checked, in the order that the tiers would have found them. */
 #ifndef SOUK_SERVER_PIPELINE_CANDIDATES_H
 #define SOUK_SERVER_PIPELINE_CANDIDATES_H
 
@@ -19,7 +19,7 @@ struct stage_candidates {
     const struct stage_seeds *seeds;
     const struct stage_exclusions *exclusions;
     const struct stage_search *search;
-    const struct stage_merge *merge;
+    const struct stage_lists *lists;
     const struct stage_matches *matches;
 
     struct candidate *queue;
@@ -33,6 +33,8 @@ struct stage_candidates {
 /* What the current tier's sources rank, without an arena. */
 struct sources_input candidates_input(const struct stage_candidates *self,
                                       const struct stage_env *env);
+/* Whether neighbour lists have left some of the given items unranked. */
+bool candidates_need_live_search(const struct stage_candidates *candidates);
 /* Whether the SKU is neither queued nor excluded. */
 bool candidates_is_new(const struct stage_candidates *candidates, uint64_t sku_hash);
 /* Queues a SKU that no source has ranked. A SKU is queued only once. */

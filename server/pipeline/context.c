@@ -105,11 +105,17 @@ static struct recommend_ask *context_ask(struct stage_env *env,
 }
 
 /* Every placement reads the actor's context, because it lists what was dismissed. */
-static void context_ask_actor(struct stage_env *env)
+static void context_ask_actor(struct stage_context *self, struct stage_env *env)
 {
     const struct recommend_plan *plan = env->plan;
     uint32_t facts = context_facts_wanted(plan);
-    context_ask(env, NULL)->actions = actions_wanted(env);
+    const enum recommend_actions actions = actions_wanted(env);
+    if (plan->page != NULL && plan->page->reads.context != NULL &&
+        actions == RECOMMEND_ACTIONS_NONE && !self->owner_asked) {
+        self->customer = plan->page->reads.context;
+    } else {
+        context_ask(env, NULL)->actions = actions;
+    }
     if (facts != 0) {
         struct recommend_ask *ask = context_ask(env, NULL);
         ask->facts_wants = facts | FACTS_LINKED;
@@ -135,7 +141,7 @@ static enum status context_start(void *stage, struct stage_env *env)
         TRY(stage_round_open(env, ACTOR_ASKS_MAX));
     }
     if (personal) {
-        context_ask_actor(env);
+        context_ask_actor(self, env);
     }
     return STATUS_OK;
 }
@@ -148,7 +154,7 @@ static enum status owner_ask(struct stage_context *self, struct stage_env *env)
     self->facts = NULL;
     self->impressions = (struct impression_list){0};
     TRY(stage_round_open(env, ACTOR_ASKS_MAX));
-    context_ask_actor(env);
+    context_ask_actor(self, env);
     return STATUS_OK;
 }
 

@@ -170,6 +170,19 @@ static void flow_note_cut_short(struct recommend_flow *flow)
     }
 }
 
+/* A seed whose list was not built in time is missing from every shard of its table. */
+static void flow_note_unbuilt(struct recommend_flow *flow)
+{
+    const struct coverage_range partial = {.outcome = COVERAGE_PARTIAL};
+    for (enum shard_map_table table = SHARD_MAP_SKU; table < SHARD_MAP_TABLES; table++) {
+        for (unsigned i = 0;
+             flow->lists.unbuilt[table] && i < shard_map_count(flow->plan.map, table);
+             i++) {
+            coverage_note(&flow->coverage, table, i, &partial);
+        }
+    }
+}
+
 /* Gaps in the actor's context are recorded last, so that their shards were still searched. */
 static enum status flow_check_coverage(struct recommend_flow *flow)
 {
@@ -183,6 +196,7 @@ static enum status flow_check_coverage(struct recommend_flow *flow)
     if (flow->cut_short) {
         flow_note_cut_short(flow);
     }
+    flow_note_unbuilt(flow);
     if (flow->seeds.degraded) {
         flow_note_customers(
             flow,
@@ -227,7 +241,8 @@ uint32_t recommend_flow_work_done(const struct recommend_flow *flow)
         CANDIDATES_PER_UNIT = 64,
     };
     const struct recommend_phase_report *phases = flow->budget.phases;
-    return phases[RECOMMEND_SEARCH].rounds *
+    /* Lists are built for all later requests too, so their rounds are not charged to this one. */
+    return (phases[RECOMMEND_SEARCH].rounds - flow->lists.rounds) *
                (ROUND + flow->seeds.count / SEEDS_PER_UNIT) +
            (phases[RECOMMEND_ELIGIBLE].rounds + phases[RECOMMEND_CATALOGUE].rounds) *
                ROUND +
@@ -264,6 +279,7 @@ static enum status flow_step(struct recommend_flow *flow)
         flow->call = STAGE_CALL_START;
     }
     flow->env.late = budget_spent(&flow->budget);
+    flow->env.now_us = flow->budget.now_us;
     flow->env.scan_spent = budget_scan_spent(&flow->budget);
     if (row->ops->costly != NULL && flow->tables.offloads &&
         row->ops->costly(flow_stage(flow), &flow->env)) {
@@ -335,7 +351,8 @@ const struct recommend_ask *recommend_flow_next_alike(struct recommend_flow *flo
     for (*out_count = first != NULL; flow->asks_sent < flow->asks_stamped; ++*out_count) {
         const struct recommend_ask *ask = &flow->env.round.asks[flow->asks_sent];
         if (first == NULL || ask->kind != first->kind || ask->table != first->table ||
-            ask->brief != first->brief || ask->scans != first->scans) {
+            ask->brief != first->brief || ask->scans != first->scans ||
+            ask->sku_search != first->sku_search) {
             break;
         }
         flow->asks_sent++;
@@ -431,7 +448,7 @@ bool recommend_flow_at_least(const struct recommend_flow *flow,
     return reason->kind == RECOMMEND_REASON_BUY_AGAIN ||
                    reason->kind == RECOMMEND_REASON_RECENTLY_VIEWED
                ? flow->history.actions_truncated
-               : search_sampled(&flow->search, reason);
+               : search_sampled(&flow->search, flow->lists.seeds_sampled, reason);
 }
 
 struct slice recommend_flow_sku_id(const struct recommend_flow *flow, uint64_t sku_hash)

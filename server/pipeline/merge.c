@@ -94,7 +94,9 @@ static enum status merge_start(void *stage, struct stage_env *env)
     struct stage_env sums = *env;
     struct arena *arena = sums.arena =
         search->result_count > 1 ? arena_child(env->arena, 0) : env->arena;
-    if ((sources & SOURCE_BIT(NEIGHBOURS)) != 0) {
+    if ((sources & ~search->customer.sources & SOURCE_BIT(NEIGHBOURS)) != 0) {
+        out->neighbours = env->plan->page->reads.neighbours;
+    } else if ((sources & SOURCE_BIT(NEIGHBOURS)) != 0) {
         TRY(recommend_merge(parts.neighbours, parts.neighbours_count, arena,
                             &out->neighbours));
     }

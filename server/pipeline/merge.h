@@ -13,6 +13,12 @@ struct merged_scores {
     struct recommend_partial content;
     struct recommend_partial words;
     struct arrivals_list arrivals;
+
+    /* Set by the stage `lists`. */
+    uint32_t older_seeds; /* whose votes follow those of `walk`, for the ranker alone */
+    uint32_t
+        nearest_max; /* of a seed's votes, so many are known to be its best; 0: all */
+    bool lists_truncated; /* a live search would find more */
 };
 
 struct stage_merge {

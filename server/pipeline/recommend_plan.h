@@ -52,6 +52,12 @@ struct recommend_walk_options {
     uint32_t
         budget; /* history items that a personal answer's walk reads, about; 0: any */
 };
+struct recommend_list_options {
+    int64_t max_age_us; /* of a neighbour list; 0: the request uses none */
+    int64_t
+        as_of_us; /* monotonic; searches see the writes that were acknowledged by then */
+    bool current; /* the walks must see those writes too, so they use no cached list */
+};
 /* As in struct personal_buy_again_options. */
 struct recommend_buy_again_options {
     uint32_t kinds;
@@ -89,11 +95,20 @@ enum recommend_diversity {
 
 struct content_slot;
 
+/* What earlier parts of a page have read, so that later ones need not. */
+struct recommend_page_reads {
+    const struct customer_context
+        *context;            /* NULL: not read, or the actor has a persona */
+    uint64_t neighbours_key; /* a hash of the query that found `neighbours`; 0: none */
+    struct recommend_partial neighbours;
+};
+
 /* What a flow knows of the page that it is a part of. */
 struct recommend_page_part {
     const uint64_t *skus;     /* that earlier parts show */
     const uint64_t *products; /* beside them: the term of each one's product, or 0 */
     uint32_t shown_count;
+    struct recommend_page_reads reads;
     /* If there are any, the flow ranks nothing. Their featured SKUs are the given items. */
     const struct content_slot *const *slots;
     uint32_t slot_count;
@@ -161,6 +176,7 @@ struct recommend_plan {
 
     struct recommend_neighbours_options neighbours;
     struct recommend_walk_options walk;
+    struct recommend_list_options lists;
     struct recommend_buy_again_options buy_again;
     uint32_t recently_viewed_kinds;
     uint32_t content_reach; /* 1 .. CONTENT_TOKEN_REACH_MAX */

@@ -171,12 +171,12 @@ static enum status rerank_order(const struct reranking *self,
     for (; count < pool->rows.count; count++) {
         double odds =
             exp((double)(scores[order[count]] - scores[order[0]]) / FOREST_UNIT);
-        items[count] = *self->items[order[count]];
+        recommend_item_copy(&items[count], self->items[order[count]]);
         items[count].score = (BLEND_TIERS - 1 + odds) / BLEND_TIERS;
     }
     for (uint32_t i = head; i < blend->item_count; i++) {
         if (!hash_index_find(&pool->index, blend->items[i].sku_hash, NULL)) {
-            items[count] = blend->items[i];
+            recommend_item_copy(&items[count], &blend->items[i]);
             items[count].score = fmin(items[count].score, items[count - 1].score);
             count++;
         }

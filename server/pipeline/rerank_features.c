@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "shard/recommend/blend.h"
+#include "shard/recommend/walk_list.h"
 
 #define DAY_MS (24.0 * 60 * 60 * 1000)
 
@@ -31,6 +32,9 @@ void item_counts_extend(struct item_counts *counts, const struct stage_env *env,
                         const struct rerank_pool *pool)
 {
     const struct degree_table *table = env->tables->degrees[RECOMMEND_DEGREES_SESSIONS];
+    for (uint32_t row = counts->count; row < pool->rows.count; row++) {
+        degree_table_prefetch(table, pool->hashes[row]);
+    }
     for (; counts->count < pool->rows.count; counts->count++) {
         counts->rows[counts->count] =
             degree_table_row(table, 0, pool->hashes[counts->count]);
@@ -178,22 +182,19 @@ static void set_relative(struct rerank_pool *pool, enum feature feature,
     }
 }
 
-/* The walk's list ends before most of the popular candidates, so these features read its votes. A
- * vote's mean weight tells how long its customers' histories are, and affinity discounts long ones
- * more than the walk does. Trees learn a product slowly, so those with the trend are given. */
-static void vote_features(const struct walk_partial *walk, const double *trends,
+/* The walk's list ends before most of the popular candidates, so these features read its votes. Trees
+ * learn a product slowly, so those with the trend are given. */
+static void vote_features(const struct merged_scores *scores, const double *trends,
                           struct rerank_pool *pool)
 {
-    const double unit = ldexp(1, -WALK_WEIGHT_BITS);
     double sums[FOREST_ROWS_MAX] = {0}, affinities[FOREST_ROWS_MAX] = {0};
-    for (uint32_t seed = 0; seed < walk->seed_count; seed++) {
-        for (uint32_t row = 0; row < pool->rows.count; row++) {
-            const struct walk_vote *vote =
-                walk_votes_find(&walk->seeds[seed], pool->hashes[row]);
-            if (vote != NULL) {
-                double sum = (double)vote->sum * unit, mean = sum / vote->evidence;
-                sums[row] += sum;
-                affinities[row] += sum * mean * mean * mean;
+    for (uint32_t seed = 0; seed < scores->walk.seed_count + scores->older_seeds;
+         seed++) {
+        const struct walk_votes *votes = &scores->walk.seeds[seed];
+        for (uint32_t i = 0, row; i < votes->count; i++) {
+            if (hash_index_find(&pool->index, votes->votes[i].sku_hash, &row)) {
+                sums[row] += walk_vote_weight(&votes->votes[i]);
+                affinities[row] += walk_vote_affinity(&votes->votes[i]);
             }
         }
     }
@@ -343,6 +344,6 @@ void rerank_features(const struct sources_input *in, const struct sources_lists 
     click_features(in->seeds, pool);
     if (pool->task != RANKER_SESSION) {
         history_features(in->history, in->env->plan->buy_again.basket_ms, pool);
-        vote_features(&in->scores->walk, trends, pool);
+        vote_features(in->scores, trends, pool);
     }
 }

@@ -79,6 +79,28 @@ static enum status queue_if_new(struct recommend_flow *flow, uint64_t sku_hash)
                : STATUS_OK;
 }
 
+/* New candidates score no higher than the last one, in the order that the rules gave its batch. */
+static enum status retrieve(struct recommend_flow *flow, enum stage_id from)
+{
+    const struct stage_candidates *candidates = &flow->candidates;
+    const struct stage_verdicts *verdicts = &flow->verdicts;
+    flow->tier.score_max = 1.0;
+    if (queued_count(flow) > 0) {
+        flow->tier.score_max = candidates->queue[candidates->count - 1].item->score;
+    } else if (verdicts->count > 0) {
+        flow->tier.score_max =
+            verdicts->items[verdicts->count - 1].read->candidate.item->score;
+    }
+    return go_to(flow, from);
+}
+
+/* Repeats the tier's search, because the request needs more than its neighbour lists hold. */
+static enum status retrieve_live(struct recommend_flow *flow)
+{
+    flow->tier.live = true;
+    return retrieve(flow, STAGE_search);
+}
+
 /* --- Eligible SKUs --------------------------------------------------------------------- */
 
 /* It opens no round, so it needs no turn of the loop. */
@@ -157,6 +179,14 @@ static enum status restrict_to_eligible(struct recommend_flow *flow)
 
 /* --- Fetching for rules ------------------------------------------------------------------ */
 
+static enum status begin_fetch(struct recommend_flow *flow)
+{
+    flow->fetch_waits = false;
+    budget_begin_scan(&flow->budget, false);
+    TRY(update_pushdown(flow));
+    return go_to(flow, STAGE_fetch);
+}
+
 static enum status fetch_or_select(struct recommend_flow *flow)
 {
     bool due = false;
@@ -166,9 +196,8 @@ static enum status fetch_or_select(struct recommend_flow *flow)
     if (!due) {
         return go_to(flow, STAGE_selection);
     }
-    budget_begin_scan(&flow->budget, false);
-    TRY(update_pushdown(flow));
-    return go_to(flow, STAGE_fetch);
+    flow->fetch_waits = flow->lists.scores != NULL && flow->lists.scores->lists_truncated;
+    return flow->fetch_waits ? retrieve_live(flow) : begin_fetch(flow);
 }
 
 static enum status check_fetched(struct recommend_flow *flow)
@@ -179,21 +208,6 @@ static enum status check_fetched(struct recommend_flow *flow)
 }
 
 /* --- Tiers ----------------------------------------------------------------------------- */
-
-/* New candidates score no higher than the last one, in the order that the rules gave its batch. */
-static enum status retrieve(struct recommend_flow *flow, enum stage_id from)
-{
-    const struct stage_candidates *candidates = &flow->candidates;
-    const struct stage_verdicts *verdicts = &flow->verdicts;
-    flow->tier.score_max = 1.0;
-    if (queued_count(flow) > 0) {
-        flow->tier.score_max = candidates->queue[candidates->count - 1].item->score;
-    } else if (verdicts->count > 0) {
-        flow->tier.score_max =
-            verdicts->items[verdicts->count - 1].read->candidate.item->score;
-    }
-    return go_to(flow, from);
-}
 
 static uint32_t usable_sources(const struct recommend_flow *flow, uint32_t first,
                                uint32_t end)
@@ -245,6 +259,9 @@ static enum status widen_tier(struct recommend_flow *flow)
         tier->widened = true;
     } else {
         TRY(restrict_to_eligible(flow));
+    }
+    if (flow->search.wanted.sources != 0) {
+        return retrieve_live(flow);
     }
     tier->content_only = flow->candidates.sources.content_truncated;
     return retrieve(flow, tier->content_only ? STAGE_search : STAGE_candidates);
@@ -352,6 +369,9 @@ static enum status next_for_placement(struct recommend_flow *flow)
 static enum status next_for_given(struct recommend_flow *flow)
 {
     bool late = budget_spent(&flow->budget);
+    if (candidates_need_live_search(&flow->candidates)) {
+        return retrieve_live(flow);
+    }
     if (flow->stock.batch_count == 0) {
         return check_batch(flow, UINT32_MAX);
     }
@@ -378,6 +398,9 @@ enum status schedule_next(struct recommend_flow *flow)
 {
     if (flow->stage < STAGE_tokens) {
         return next_after_preparation(flow);
+    }
+    if (flow->fetch_waits) {
+        return begin_fetch(flow);
     }
     if (flow->stage == STAGE_slots) {
         return go_to(flow, STAGE_answer);

@@ -13,6 +13,9 @@
  *   5. The catalogue.
  *   6. If the answer is still empty, the SKUs that only the placement excludes.
  *
+ * A tier that used neighbour lists is searched again without them before steps 1 to 3 rank anything,
+ * and before candidates are fetched for a rule.
+ *
  * Given items are searched in all tiers at once and checked in one batch.
  */
 #ifndef SOUK_SERVER_PIPELINE_SCHEDULE_H

@@ -69,6 +69,29 @@ static struct hash128 asker_in_evidence(const struct stage_search *self,
                                  : context_actor(plan);
 }
 
+/* The parts of a page have one session, so they send one query, with the column that the ranker needs. */
+static bool search_shares_session(const struct stage_search *self,
+                                  const struct recommend_plan *plan)
+{
+    return plan->page != NULL && self->history->clicks.count > 0;
+}
+
+static void search_reuse_neighbours(struct stage_search *self,
+                                    const struct recommend_plan *plan)
+{
+    struct buffer bytes = {0};
+    if ((self->customer.sources & SOURCE_BIT(NEIGHBOURS)) == 0 ||
+        !search_shares_session(self, plan)) {
+        return;
+    }
+    recommend_query_encode(&self->customer.neighbours, &bytes);
+    self->neighbours_key = hash64(buffer_slice(&bytes), plan->map->hash_seed) | 1;
+    buffer_close(&bytes);
+    if (self->neighbours_key == plan->page->reads.neighbours_key) {
+        self->customer.sources &= ~SOURCE_BIT(NEIGHBOURS);
+    }
+}
+
 static void query_neighbours(struct stage_search *self, const struct stage_env *env)
 {
     const struct recommend_plan *plan = env->plan;
@@ -89,8 +112,8 @@ static void query_neighbours(struct stage_search *self, const struct stage_env *
             plan->has_actor && (!self->history->read || asker_is_linked(self)),
         .customer = asker_in_evidence(self, plan),
         .positional = options->positional,
-        .directed =
-            options->positional && plan->ranker != NULL && plan->placement->learned,
+        .directed = options->positional && plan->ranker != NULL &&
+                    (plan->placement->learned || search_shares_session(self, plan)),
     };
     if ((self->sources & SOURCE_BIT(NEIGHBOURS)) == 0) {
         return;
@@ -119,23 +142,23 @@ static uint32_t walk_sample(struct stage_search *self, const struct stage_env *e
     uint32_t per_bucket = (seeds->walk_customers + buckets - 1) / buckets;
     uint64_t sampled = 0;
     bool fits = true;
-    for (uint32_t i = 0; i < seeds->count; i++) {
+    for (uint32_t i = 0; i < seeds->walk_count; i++) {
         int64_t customers = degree_table_items(
             env->tables->degrees[RECOMMEND_DEGREES_CUSTOMERS], seeds->hashes[i]);
         fits = fits && customers <= sample;
         sampled |= (uint64_t)(customers > per_bucket) << i;
     }
-    self->seeds_sampled = fits ? 0 : sampled;
+    self->live_sampled = fits ? 0 : sampled;
     return fits ? sample * buckets : seeds->walk_customers;
 }
 
 static void query_walks(struct stage_search *self, const struct stage_env *env)
 {
     const struct recommend_plan *plan = env->plan;
-    bool walks = (self->sources & (SOURCE_BIT(WALK) | SOURCE_BIT(WALK_THEN))) != 0;
+    bool walks = (self->sources & SOURCES_BY_WALKS) != 0;
     self->customer.walk = (struct walk_query){
         .seeds = self->seeds->hashes,
-        .seed_count = self->seeds->count,
+        .seed_count = self->seeds->walk_count,
         .customers = walks ? walk_sample(self, env) : self->seeds->walk_customers,
         .power_quarters = plan->walk.power_quarters,
         .bucket_count = plan->bucket_count,
@@ -149,8 +172,8 @@ static void query_walks(struct stage_search *self, const struct stage_env *env)
 /* --- Requests -------------------------------------------------------------------------- */
 
 /* Requests get copies of the queries: a late shard may still read them during the next tier. */
-static enum status search_ask_customers(const struct stage_search *self,
-                                        struct stage_env *env)
+enum status search_ask_customers(const struct recommend_customer_search *search,
+                                 struct stage_env *env)
 {
     const struct recommend_plan *plan = env->plan;
     unsigned shards = shard_map_count(plan->map, SHARD_MAP_CUSTOMER);
@@ -162,7 +185,7 @@ static enum status search_ask_customers(const struct stage_search *self,
             shard_map_range(plan->map, SHARD_MAP_CUSTOMER, i);
         if (!stage_shard_failed(env, SHARD_MAP_CUSTOMER, i)) {
             struct recommend_customer_search *query = &queries[i];
-            *query = self->customer;
+            *query = *search;
             query->neighbours.buckets = query->walk.buckets = query->walk_then.buckets =
                 evidence_bucket_mask(range->start, range->end - 1, plan->bucket_count);
             stage_ask(env, RECOMMEND_SEARCH, SHARD_MAP_CUSTOMER, i)->customer_search =
@@ -172,15 +195,30 @@ static enum status search_ask_customers(const struct stage_search *self,
     return STATUS_OK;
 }
 
-static enum status search_ask_skus(const struct stage_search *self, struct stage_env *env)
+enum status search_ask_skus(const struct recommend_sku_search *search,
+                            struct stage_env *env)
 {
     const struct recommend_sku_search *query =
-        arena_copy(env->arena, &self->sku, sizeof *query);
+        arena_copy(env->arena, search, sizeof *query);
     TRY(stage_allocated(query));
     for (unsigned i = 0; i < shard_map_count(env->plan->map, SHARD_MAP_SKU); i++) {
         if (!stage_shard_failed(env, SHARD_MAP_SKU, i)) {
             stage_ask(env, RECOMMEND_SEARCH, SHARD_MAP_SKU, i)->sku_search = query;
         }
+    }
+    return STATUS_OK;
+}
+
+static enum status search_choose_lists(struct stage_search *self,
+                                       const struct stage_env *env)
+{
+    if (stage_uses_lists(env->plan) && !self->tier->widened && !self->tier->live &&
+        (self->sources & (SOURCES_BY_WALKS | SOURCES_BY_TOKENS)) != 0) {
+        TRY(lists_choose(self->seeds, env, &self->customer, &self->sku, &self->wanted));
+    }
+    if ((self->wanted.sources & SOURCES_BY_WALKS) == 0 &&
+        (self->customer.sources & SOURCES_BY_WALKS) != 0) {
+        self->seeds_sampled |= self->live_sampled;
     }
     return STATUS_OK;
 }
@@ -191,6 +229,8 @@ static enum status search_start(void *stage, struct stage_env *env)
     const struct tier *tier = self->tier;
     const struct shard_map *map = env->plan->map;
     self->result_count = 0;
+    self->wanted = (struct wanted_lists){0};
+    self->customer.check = self->sku.check = (struct list_check){0};
     self->sources = tier->sources;
     if ((self->sources & SOURCE_BIT(CONTENT)) != 0) {
         query_content(self, env);
@@ -220,15 +260,15 @@ static enum status search_start(void *stage, struct stage_env *env)
     if (self->customer.sources != 0) {
         query_neighbours(self, env);
         query_walks(self, env);
-        TRY(search_ask_customers(self, env));
+        search_reuse_neighbours(self, env->plan);
     }
-    return self->sku.sources != 0 ? search_ask_skus(self, env) : STATUS_OK;
+    TRY(search_choose_lists(self, env));
+    TRY(self->customer.sources != 0 ? search_ask_customers(&self->customer, env)
+                                    : STATUS_OK);
+    return self->sku.sources != 0 ? search_ask_skus(&self->sku, env) : STATUS_OK;
 }
 
 /* --- Replies --------------------------------------------------------------------------- */
-
-/* These functions return the sources whose results have the query's shape, since others would spoil
- * the sums. */
 
 static bool walk_usable(const struct walk_partial *found, const struct walk_query *query)
 {
@@ -236,7 +276,7 @@ static bool walk_usable(const struct walk_partial *found, const struct walk_quer
            found->bucket_count == query->bucket_count;
 }
 
-static uint32_t customer_usable(const struct recommend_customer_found *found,
+uint32_t search_customer_usable(const struct recommend_customer_found *found,
                                 const struct recommend_customer_search *query)
 {
     uint32_t sources = found->sources & query->sources;
@@ -259,7 +299,7 @@ static uint32_t customer_usable(const struct recommend_customer_found *found,
     return sources;
 }
 
-static uint32_t sku_usable(const struct recommend_sku_found *found,
+uint32_t search_sku_usable(const struct recommend_sku_found *found,
                            const struct recommend_sku_search *query)
 {
     uint32_t sources = found->sources & query->sources;
@@ -287,9 +327,9 @@ static const struct search_result *search_keep(struct stage_search *self, bool c
     }
     *result = (struct search_result){.customer = reply->customer, .sku = reply->sku};
     if (customers && result->customer != NULL) {
-        result->sources = customer_usable(result->customer, &self->customer);
+        result->sources = search_customer_usable(result->customer, &self->customer);
     } else if (!customers && result->sku != NULL) {
-        result->sources = sku_usable(result->sku, &self->sku);
+        result->sources = search_sku_usable(result->sku, &self->sku);
     }
     self->result_count++;
     return result;
@@ -323,14 +363,15 @@ static enum status search_reply(void *stage, struct stage_env *env,
 
 const struct stage_ops stage_search_ops = {.start = search_start, .reply = search_reply};
 
-bool search_sampled(const struct stage_search *search,
+bool search_sampled(const struct stage_search *search, uint64_t lists_sampled,
                     const struct recommend_reason *reason)
 {
     if (reason->kind != RECOMMEND_REASON_ALSO_BOUGHT &&
         reason->kind != RECOMMEND_REASON_THEN_BOUGHT) {
         return reason->kind == RECOMMEND_REASON_NEIGHBOURS && search->neighbours_sampled;
     }
-    for (uint64_t left = search->seeds_sampled; left != 0; left &= left - 1) {
+    for (uint64_t left = search->seeds_sampled | lists_sampled; left != 0;
+         left &= left - 1) {
         if (search->seeds->hashes[__builtin_ctzll(left)] == reason->related_sku_hash) {
             return true;
         }

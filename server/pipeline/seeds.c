@@ -8,6 +8,9 @@
 enum {
     SEED_WEIGHT = 1000,
     HISTORY_SEEDS_MIN = 3, /* kept whatever they cost */
+    /* A SKU is rarely bought if it has fewer customers, or if its walk reads fewer items. */
+    LISTED_CUSTOMERS_MIN = 8,
+    LISTED_READS_MIN = 500,
 };
 
 uint32_t seeds_count_from(const struct stage_seeds *seeds,
@@ -41,12 +44,20 @@ static void seed_add(struct stage_seeds *self, uint64_t sku_hash,
     }
 }
 
+static double seeds_history_length(struct stage_seeds *self,
+                                   const struct degree_table *degrees)
+{
+    self->history_length =
+        self->history_length > 0 ? self->history_length : habit_length(degrees);
+    return self->history_length;
+}
+
 /* The number of histories that walks from the seeds visit. */
 static double seeds_visits(const struct stage_seeds *self,
                            const struct degree_table *degrees)
 {
     int64_t visits = 0;
-    for (uint32_t i = 0; i < self->count; i++) {
+    for (uint32_t i = 0; i < self->walk_count; i++) {
         int64_t degree = degree_table_items(degrees, self->hashes[i]);
         visits += degree < self->walk_customers ? degree : self->walk_customers;
     }
@@ -54,14 +65,14 @@ static double seeds_visits(const struct stage_seeds *self,
 }
 
 /* Where histories are long, fewer customers are visited per seed. If one per bucket is still too
- * many, the oldest seeds are dropped. Halving keeps the sample sizes few, for the cache of walks. */
+ * many, the oldest seeds are dropped. */
 static void seeds_fit_budget(struct stage_seeds *self, const struct stage_env *env)
 {
     const struct recommend_plan *plan = env->plan;
     const struct degree_table *degrees =
         env->tables->degrees[RECOMMEND_DEGREES_CUSTOMERS];
     uint32_t history = seeds_count_from(self, RECOMMEND_SEED_HISTORY);
-    double visits_max = plan->walk.budget / habit_length(degrees);
+    double visits_max = plan->walk.budget / seeds_history_length(self, degrees);
     if (plan->placement->adaptive && self->history->action_count > 0) {
         visits_max *= adapt_walk_budget(habit_share(degrees, HABIT_REPEATS));
     }
@@ -71,7 +82,51 @@ static void seeds_fit_budget(struct stage_seeds *self, const struct stage_env *e
     }
     for (; history > HISTORY_SEEDS_MIN && seeds_visits(self, degrees) > visits_max;
          history--) {
-        self->count--;
+        self->walk_count--;
+    }
+}
+
+int64_t seeds_listed_from(double history_length)
+{
+    int64_t least = (int64_t)(LISTED_READS_MIN / history_length);
+    return least > LISTED_CUSTOMERS_MIN ? least : LISTED_CUSTOMERS_MIN;
+}
+
+/* Seeds that are too old to weigh in the walks still tell the ranker what the customer likes. */
+static void seeds_add_older(struct stage_seeds *self, const struct recommend_plan *plan)
+{
+    const uint32_t count = self->count;
+    const uint32_t limit = stage_min(2 * plan->walk.seeds_max, RECOMMEND_FLOW_SEEDS_MAX);
+    if (!stage_ranks_by_lists(plan) || plan->lists.current) {
+        return;
+    }
+    for (uint32_t i = self->history->action_count; self->count < limit && i-- > 0;) {
+        seed_add(self, self->history->actions[i].sku_hash, RECOMMEND_SEED_HISTORY, limit);
+    }
+    self->older_count = self->count - count;
+    self->count = count;
+}
+
+/* A rare seed that the walk without lists would drop is kept while the budget lasts. */
+static void seeds_choose_listed(struct stage_seeds *self, const struct stage_env *env)
+{
+    const struct degree_table *degrees =
+        env->tables->degrees[RECOMMEND_DEGREES_CUSTOMERS];
+    if (degree_table_count(degrees, 0) == 0) {
+        return;
+    }
+    const int64_t least = seeds_listed_from(seeds_history_length(self, degrees));
+    const uint32_t budget = env->plan->walk.budget;
+    double visits_left = budget / self->history_length;
+    seeds_add_older(self, env->plan);
+    for (uint32_t i = 0; i < self->count + self->older_count; i++) {
+        const int64_t degree = degree_table_items(degrees, self->hashes[i]);
+        if (degree >= least) {
+            self->listed |= UINT64_C(1) << i;
+        } else if (i < self->walk_count || budget == 0 || (double)degree <= visits_left) {
+            self->rare |= UINT64_C(1) << i;
+            visits_left -= (double)degree;
+        }
     }
 }
 
@@ -110,11 +165,17 @@ static enum status seeds_start(void *stage, struct stage_env *env)
          self->count < limit && i-- > 0;) {
         seed_add(self, history->actions[i].sku_hash, RECOMMEND_SEED_HISTORY, limit);
     }
+    self->walk_count = self->count;
     self->walk_customers = plan->walk.customers;
     if (plan->walk.budget > 0 && self->count > 1 &&
         (blend || self->origins[0] == RECOMMEND_SEED_HISTORY)) {
         seeds_fit_budget(self, env);
     }
+    if (stage_uses_lists(plan) && (!plan->lists.current || stage_ranks_by_lists(plan)) &&
+        self->count > 0 && !plan->degraded) {
+        seeds_choose_listed(self, env);
+    }
+    self->count = self->listed != 0 ? self->count : self->walk_count;
     seeds_choose_clicks(self, plan->neighbours.clicks_max);
     const bool present[] = {[RECOMMEND_NEEDS_NOTHING] = true,
                             [RECOMMEND_NEEDS_CLICKS] = self->click_count > 0,

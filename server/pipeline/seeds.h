@@ -25,11 +25,22 @@ struct stage_seeds {
     uint64_t clicks[RECOMMEND_CLICKS_MAX];
     uint32_t click_count;
     enum recommend_seed_origin click_origin;
-    uint32_t walk_customers; /* that a walk visits per seed, within the budget */
-    uint32_t sources;        /* the set of sources that have the input they need */
-    bool degraded;           /* the plan is, and the placement has lost a source by it */
+    /* Within the budget, a walk without lists starts from so many seeds and visits so many customers
+     * of each. */
+    uint32_t walk_count;
+    uint32_t walk_customers;
+    /* Bit i: seed i has a neighbour list, or is rarely bought and walked beside the lists. */
+    uint64_t listed;
+    uint64_t rare;
+    double history_length; /* habit_length; set if any seed is listed */
+    uint32_t
+        older_count;  /* further items of the history in `hashes`, for the ranker alone */
+    uint32_t sources; /* the set of sources that have the input they need */
+    bool degraded;    /* the plan is, and the placement has lost a source by it */
 };
 
+/* The number of customers from which a SKU has neighbour lists for the walks. */
+int64_t seeds_listed_from(double history_length);
 uint32_t seeds_count_from(const struct stage_seeds *seeds,
                           enum recommend_seed_origin origin);
 /* One weight per seed. Each origin starts at the full weight and decays. */

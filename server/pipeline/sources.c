@@ -49,23 +49,25 @@ static enum status rank_walk(const struct sources_input *in, bool then,
                              const struct recommend_rank_options *options,
                              struct recommend_ranked *out)
 {
-    const struct recommend_customer_search *search = &in->search->customer;
     const struct walk_partial *scores = then ? &in->scores->walk_then : &in->scores->walk;
     const struct recommend_walk_options *from = &in->env->plan->walk;
+    const struct walk_query query = {.seeds = in->seeds->hashes,
+                                     .seed_count = scores->seed_count};
+    const uint32_t known = in->scores->nearest_max;
     uint32_t weights[RECOMMEND_FLOW_SEEDS_MAX];
     seeds_weigh(in->seeds, then ? from->then_decay_percent : from->decay_percent,
                 weights);
-    const struct walk_rank_options walk = {.rank = *options,
-                                           .nearest = from->nearest,
-                                           .power_hundredths = from->power_hundredths,
-                                           .seed_weights = weights,
-                                           .kind = then ? RECOMMEND_REASON_THEN_BOUGHT
-                                                        : RECOMMEND_REASON_ALSO_BOUGHT};
+    const struct walk_rank_options walk = {
+        .rank = *options,
+        .nearest = known > 0 ? stage_min(known, from->nearest) : from->nearest,
+        .power_hundredths = from->power_hundredths,
+        .seed_weights = weights,
+        .kind = then ? RECOMMEND_REASON_THEN_BOUGHT : RECOMMEND_REASON_ALSO_BOUGHT};
     if (scores->bucket_count == 0) {
         return STATUS_OK; /* no shard replied */
     }
-    return walk_rank(scores, then ? &search->walk_then : &search->walk,
-                     degrees(in, RECOMMEND_DEGREES_CUSTOMERS), &walk, in->arena, out);
+    return walk_rank(scores, &query, degrees(in, RECOMMEND_DEGREES_CUSTOMERS), &walk,
+                     in->arena, out);
 }
 
 /* Each shard sent its best SKUs, excluded ones included. Cutting the union before excluding makes
@@ -89,7 +91,7 @@ static enum status rank_content(const struct sources_input *in, bool words,
     }
     for (uint32_t i = 0; i < out->item_count && kept < options->count; i++) {
         if (!hash_list_has_sorted(in->excluded, out->items[i].sku_hash)) {
-            out->items[kept++] = out->items[i];
+            recommend_item_copy(&out->items[kept++], &out->items[i]);
         }
     }
     out->item_count = kept;
@@ -357,11 +359,14 @@ enum status sources_blend(const struct sources_input *in, struct sources_output 
         .excluded = in->excluded.hashes,
         .excluded_count = in->excluded.count,
         .excluded_sorted = true};
-    const struct recommend_rank_options blend = {.count = options.count};
+    /* Only shown items need their reasons, but lists in scratch memory do not last until then. */
+    const struct recommend_rank_options blend = {
+        .count = options.count, .defers_reasons = in->arena == in->env->arena};
     size_t count = 0;
     *out_lists = (struct sources_lists){0};
     out->content_truncated = can_rank_within(plan) && tokens_truncated(in);
-    out->truncated = out->content_truncated;
+    out->truncated =
+        out->content_truncated || (in->scores != NULL && in->scores->lists_truncated);
     for (uint32_t i = 0; i < plan->placement->source_count; i++) {
         const struct placement_source *source = &plan->placement->sources[i];
         struct recommend_source_report *report = &out->reports[i];

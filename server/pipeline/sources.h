@@ -4,6 +4,7 @@
 #ifndef SOUK_SERVER_PIPELINE_SOURCES_H
 #define SOUK_SERVER_PIPELINE_SOURCES_H
 
+#include "server/pipeline/lists.h"
 #include "server/pipeline/matches.h"
 
 /* One per source of the placement, in its order. */

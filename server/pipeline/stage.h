@@ -14,6 +14,7 @@ struct recommend_tables {
     struct degree_table *degrees[RECOMMEND_DEGREES_KINDS];
     struct trending *trending;
     struct rule_cache *rule_cache; /* may be NULL */
+    struct list_cache *lists;      /* may be NULL if the plan uses no lists */
     uint64_t lacking;              /* bit i: they do not follow customer shard i */
     bool offloads;                 /* the caller handles pauses */
 };
@@ -34,6 +35,7 @@ struct stage_env {
     const struct coverage *coverage;
     struct arena *arena;
     int64_t wall_ms;
+    uint64_t now_us; /* monotonic */
     bool late;       /* the request's deadline has passed */
     bool scan_spent; /* the current scan has used up its time or its slices */
 
@@ -61,6 +63,23 @@ struct stage_ops {
 static inline bool stage_pushes_down(const struct recommend_plan *plan)
 {
     return plan->feature_level >= FEATURE_LEVEL_2;
+}
+
+/* Where there are neighbour lists, the models of for-you have learned from them, and would rank the
+ * votes of a live walk worse. */
+static inline bool stage_ranks_by_lists(const struct recommend_plan *plan)
+{
+    return plan->ranker != NULL && plan->placement->learned &&
+           plan->placement->base != PLACEMENT_SESSION;
+}
+
+/* Given items, the matches of a query and long responses mostly need more than neighbour lists hold. */
+static inline bool stage_uses_lists(const struct recommend_plan *plan)
+{
+    const uint32_t count_max = 50;
+    return plan->lists.max_age_us > 0 && plan->query.size == 0 &&
+           (plan->placement->adaptive ||
+            (plan->given_count == 0 && plan->count <= count_max));
 }
 
 static inline bool stage_fills_slots(const struct recommend_plan *plan)

@@ -40,9 +40,10 @@ enum stage_group {
     X(search,      RETRIEVE,  SEARCH,    IN(tier) IN(history) IN(seeds) IN(exclusions) \
                                          IN(tokens)) \
     X(merge,       RETRIEVE,  MERGE,     IN(tier) IN(search)) \
+    X(lists,       RETRIEVE,  SEARCH,    IN(search) IN(merge)) \
     X(matches,     RETRIEVE,  LOOKUP,    IN(tier) IN(history) IN(preferences) IN(merge)) \
     X(candidates,  RETRIEVE,  MERGE,     IN(tier) IN(history) IN(seeds) IN(exclusions) \
-                                         IN(search) IN(merge) IN(matches)) \
+                                         IN(search) IN(lists) IN(matches)) \
     X(stock,       CHECK,     RANK,      IN(batch) IN(targeting) IN(references) \
                                          IN(candidates)) \
     X(products,    CHECK,     LOOKUP,    IN(exclusions) IN(stock)) \
@@ -110,6 +111,7 @@ struct recommend_flow {
     struct tier tier;
     struct candidate_batch batch;
     bool exclusions_relaxed; /* what only the placement excludes has been queued */
+    bool fetch_waits;        /* for the search that is being repeated without lists */
     bool cut_short;          /* the time, the batches or the scan ran out */
     enum stage_id stage;
     enum stage_call call;

@@ -135,7 +135,6 @@ static void stock_prefetch(const struct stage_stock *self,
         }
         if (item->candidate.item != NULL) {
             memory_prefetch(item->candidate.item);
-            memory_prefetch(&item->candidate.item->reason_count);
         }
     }
 }

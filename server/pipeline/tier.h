@@ -10,6 +10,7 @@
 /* The sources that shards compute. The others use the home loop's tables. */
 #define SOURCES_OF_CUSTOMER_SHARDS                                                       \
     (SOURCE_BIT(NEIGHBOURS) | SOURCE_BIT(WALK) | SOURCE_BIT(WALK_THEN))
+#define SOURCES_BY_WALKS      (SOURCE_BIT(WALK) | SOURCE_BIT(WALK_THEN))
 #define SOURCES_BY_TOKENS     (SOURCE_BIT(CONTENT) | SOURCE_BIT(WORDS))
 #define SOURCES_OF_SKU_SHARDS (SOURCES_BY_TOKENS | SOURCE_BIT(ARRIVALS))
 #define SOURCES_OF_SHARDS     (SOURCES_OF_CUSTOMER_SHARDS | SOURCES_OF_SKU_SHARDS)
@@ -30,6 +31,7 @@ struct tier {
     enum tier_depth depth;
     bool widened;      /* sources return their long lists */
     bool content_only; /* the search repeats CONTENT and WORDS at the new depth */
+    bool live;         /* the search is repeated without neighbour lists */
     bool scan;         /* the eligible stage scans instead of probing */
 
     /* At TIER_WITHIN. */

@@ -25,6 +25,12 @@ static double scarcity(int64_t sessions)
     return 1 / (1 + ratio * ratio);
 }
 
+uint32_t words_reach(const struct recommend_plan *plan)
+{
+    return stage_min(plan->content_reach,
+                     plan->placement->adaptive ? ADAPTIVE_REACH : SEED_REACH);
+}
+
 void words_query(const struct stage_tokens *tokens, const struct stage_env *env,
                  uint32_t count, struct content_query *out_query)
 {
@@ -33,14 +39,14 @@ void words_query(const struct stage_tokens *tokens, const struct stage_env *env,
     bool adaptive = plan->placement->adaptive;
     bool beside_behaviour = (tokens->tier->sources & SOURCES_OF_CUSTOMER_SHARDS) != 0;
     uint32_t weights[RECOMMEND_FLOW_SEEDS_MAX];
-    *out_query = (struct content_query){
-        .count = adaptive ? ADAPTIVE_COUNT : count,
-        .reach = stage_min(plan->content_reach, adaptive ? ADAPTIVE_REACH : SEED_REACH),
-        .bucket_count = SHARD_MAP_VIRTUAL_BUCKETS,
-        .buckets = UINT64_MAX,
-        .from_ms = adaptive && plan->arrivals.days > 0
-                       ? env->wall_ms - plan->arrivals.days * DAY_MS
-                       : 0};
+    *out_query = (struct content_query){.count = adaptive ? ADAPTIVE_COUNT : count,
+                                        .reach = words_reach(plan),
+                                        .bucket_count = SHARD_MAP_VIRTUAL_BUCKETS,
+                                        .buckets = UINT64_MAX,
+                                        .from_ms = adaptive && plan->arrivals.days > 0
+                                                       ? env->wall_ms -
+                                                             plan->arrivals.days * DAY_MS
+                                                       : 0};
     seeds_weigh(tokens->seeds, plan->walk.decay_percent, weights);
     for (uint32_t i = 0; i < tokens->count; i++) {
         const struct recommend_tokens *words = &tokens->words_of_seed[i];

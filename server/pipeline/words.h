@@ -9,6 +9,8 @@
 
 #include "server/pipeline/tokens.h"
 
+/* The reach of a query, before content_query_bound. */
+uint32_t words_reach(const struct recommend_plan *plan);
 /* `count` SKUs are wanted. The query has no seeds if there is nothing to search for. */
 void words_query(const struct stage_tokens *tokens, const struct stage_env *env,
                  uint32_t count, struct content_query *out_query);

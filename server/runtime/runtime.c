@@ -162,7 +162,7 @@ enum status runtime_start(const struct runtime_options *options, struct problem 
         runtime->loops[i].network = options->network;
         runtime->loops[i].node_id = options->node_id;
     }
-    runtime_degrees_init(runtime);
+    runtime_degrees_init(runtime, options->settings);
     enum status status = runtime_open_all(runtime, options, problem);
     if (status != STATUS_OK) {
         runtime_free(runtime);

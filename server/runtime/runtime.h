@@ -281,6 +281,8 @@ struct degree_table *runtime_degrees(struct runtime *runtime, unsigned loop,
                                      enum recommend_degrees kind);
 /* Their memory. Any thread. */
 uint64_t runtime_degrees_bytes(struct runtime *runtime);
+/* The node's neighbour lists. Any thread. */
+struct list_cache *runtime_lists(struct runtime *runtime);
 /* What rises in a loop's tables; as runtime_degrees. */
 struct trending *runtime_trending(struct runtime *runtime, unsigned loop);
 

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The item counts that the loops of a node share. */
+/* The item counts and neighbour lists that the loops of a node share. */
 #include <stdlib.h>
 
 #include "server/runtime/barrier.h"
 #include "server/runtime/runtime_private.h"
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/recommend/list_cache.h"
 
 /* No loop reads a table across two tasks, so a barrier outlasts every reader. */
 struct retired_block {
@@ -36,8 +37,16 @@ static void degrees_lock(struct degree_threads *threads, bool held)
     (held ? pthread_mutex_lock : pthread_mutex_unlock)(&runtime->degree_lock);
 }
 
-void runtime_degrees_init(struct runtime *runtime)
+static void lists_lock(void *mutex, bool held)
 {
+    (held ? pthread_mutex_lock : pthread_mutex_unlock)(mutex);
+}
+
+void runtime_degrees_init(struct runtime *runtime, const struct settings *settings)
+{
+    pthread_mutex_init(&runtime->list_lock, NULL);
+    runtime->lists = list_cache_new((uint64_t)settings->walk_kept_max_bytes, lists_lock,
+                                    &runtime->list_lock);
     runtime->degree_threads = (struct degree_threads){degrees_lock, degrees_retire};
     pthread_mutex_init(&runtime->degree_lock, NULL);
     for (unsigned i = 1; i < runtime->loop_count; i++) {
@@ -65,6 +74,8 @@ void runtime_degrees_start(struct runtime *runtime)
 void runtime_degrees_close(struct runtime *runtime)
 {
     pthread_mutex_destroy(&runtime->degree_lock);
+    list_cache_free(runtime->lists);
+    pthread_mutex_destroy(&runtime->list_lock);
 }
 
 void runtime_publish_degrees(struct runtime *runtime, struct loop *from,
@@ -91,6 +102,11 @@ uint64_t runtime_degrees_bytes(struct runtime *runtime)
             degree_table_bytes(runtime_degrees(runtime, 0, (enum recommend_degrees)kind));
     }
     return bytes;
+}
+
+struct list_cache *runtime_lists(struct runtime *runtime)
+{
+    return runtime->lists;
 }
 
 struct trending *runtime_trending(struct runtime *runtime, unsigned loop)

@@ -70,6 +70,8 @@ struct runtime {
     _Atomic(size_t) tasks_pending;
     struct degree_threads degree_threads;
     pthread_mutex_t degree_lock;
+    struct list_cache *lists;
+    pthread_mutex_t list_lock;
 };
 
 /* NULL: there is no such shard. */
@@ -84,7 +86,7 @@ void runtime_split_free(struct runtime *runtime);
 uint64_t runtime_trust_us(const struct runtime_place *place);
 void runtime_note_standing(struct runtime_place *place, struct moment now);
 /* After the loops were made; after their replicas were opened, before any thread runs; at the end. */
-void runtime_degrees_init(struct runtime *runtime);
+void runtime_degrees_init(struct runtime *runtime, const struct settings *settings);
 void runtime_degrees_start(struct runtime *runtime);
 void runtime_degrees_close(struct runtime *runtime);
 /* Empties the shard's vectors in the tables. */

@@ -57,6 +57,7 @@ struct service {
     struct last_backup *last_backup;
     struct price_sampler *price_sampler;
     struct location_repair *location_repair;
+    struct list_refresher *list_refresher;
     struct code_limiter *code_limiter;
     struct shard_call_desk desk;
     struct hedge *hedges; /* one for each loop, which owns it */

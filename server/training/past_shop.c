@@ -10,7 +10,6 @@
 
 enum {
     ADVANCE_EVENTS = 20000,
-    WALK_CACHE_BYTES = 4 << 20,
     REQUEST_BYTES_MAX = 64 << 20,
     SHARD_ID = 1,
 };
@@ -73,7 +72,7 @@ struct past_shop *past_shop_new(const struct sample *sample,
     shop_plan(shop, plan);
     shop->told = memory_zalloc((sample->actor_count + 1) * sizeof *shop->told);
     shop->listed = memory_zalloc((sample->skus.capacity + 1) * sizeof *shop->listed);
-    shop->replay.sink = customer_indexes_init(&shop->indexes, settings, WALK_CACHE_BYTES);
+    shop->replay.sink = customer_indexes_init(&shop->indexes, settings);
     shop->replay.rules = *rules;
     shop->content.attributes = content_new();
     shop->content.words = content_new_beside(shop->content.attributes);
@@ -81,6 +80,8 @@ struct past_shop *past_shop_new(const struct sample *sample,
         shop->tables.degrees[kind] = degree_table_new();
     }
     shop->tables.trending = trending_new();
+    shop->tables.lists =
+        list_cache_new((uint64_t)settings->walk_kept_max_bytes, NULL, NULL);
     arena_init(&shop->arena, NULL, 0, REQUEST_BYTES_MAX);
     return shop;
 }
@@ -89,6 +90,7 @@ void past_shop_free(struct past_shop *shop)
 {
     arena_close(&shop->arena);
     session_cut_close(&shop->cut);
+    list_cache_free(shop->tables.lists);
     trending_free(shop->tables.trending);
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
         degree_table_free(shop->tables.degrees[kind]);
@@ -148,6 +150,7 @@ static void shop_list(struct past_shop *shop, const struct session_event *event)
 
 bool past_shop_advance(struct past_shop *shop, int64_t before_ms, size_t *actor)
 {
+    content_set_index(shop->content.attributes, shop->version + 1);
     for (uint32_t work = 0; *actor < shop->sample->actor_count && work < ADVANCE_EVENTS;
          ++*actor) {
         const struct replay_actor *one = &shop->sample->actors[*actor];
@@ -239,14 +242,23 @@ static enum status reply_search(struct past_shop *shop, const struct recommend_a
 {
     struct recommend_customer_found *customers;
     struct recommend_sku_found *skus;
+    struct list_origin origin = {.shard_id = ask->table, .applied_index = shop->version};
+    reply->applied_index = shop->version;
     if (ask->table == SHARD_MAP_CUSTOMER) {
         TRY(STAGE_NEW_ZEROED(&shop->flow.env, customers, 1));
         reply->customer = customers;
+        origin.histories = shop->indexes.histories;
+        customers->sources = LIST_CHECK_BIT;
+        TRY(list_check_serve(&origin, &ask->customer_search->check, &shop->arena,
+                             &customers->reports));
         return customer_indexes_search(&shop->indexes, ask->customer_search, UINT64_MAX,
                                        shop->version, &shop->arena, customers);
     }
     TRY(STAGE_NEW_ZEROED(&shop->flow.env, skus, 1));
     reply->sku = skus;
+    origin.content = shop->content.attributes;
+    skus->sources = LIST_CHECK_BIT;
+    TRY(list_check_serve(&origin, &ask->sku_search->check, &shop->arena, &skus->reports));
     return recommend_search_tokens(&shop->content,
                                    shop->tables.degrees[RECOMMEND_DEGREES_TOKENS],
                                    ask->sku_search, NULL, &shop->arena, skus);

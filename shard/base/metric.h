@@ -34,6 +34,7 @@
     X(MEMORY_EVIDENCE,      GAUGE,     "souk_memory_evidence_bytes",      "Memory of recommendation evidence and event ids, in bytes") \
     X(MEMORY_EVIDENCE_SHARE, GAUGE,    "souk_memory_evidence_share_percent", "How much of its share of the budget the evidence of this node's fullest voting replica takes; at 100 all replicas of that shard evict. 0 without a voting replica of a customer shard") \
     X(MEMORY_ITEM_COUNTS,   GAUGE,     "souk_memory_item_counts_bytes",   "The part of souk_memory_fixed_bytes that is the item counts of all shards, in bytes") \
+    X(MEMORY_LISTS,         GAUGE,     "souk_memory_neighbour_lists_bytes", "The part of souk_memory_fixed_bytes that is cached neighbour lists, in bytes") \
     X(MEMORY_REQUESTS,      GAUGE,     "souk_memory_request_ids_bytes",   "Memory of the idempotency window, in bytes") \
     X(MEMORY_ENDED,         GAUGE,     "souk_memory_ended_holds_bytes",   "Memory of holds that have ended, in bytes") \
     X(MEMORY_WORKING,       GAUGE,     "souk_memory_working_bytes",       "Working memory of the requests in flight, in bytes") \
@@ -119,6 +120,10 @@
     X(RECOMMEND_SEARCH,     HISTOGRAM, "souk_recommend_search_us",         "Time a recommendation spent searching all shards for candidates") \
     X(RECOMMEND_RANK,       HISTOGRAM, "souk_recommend_rank_us",           "Time a recommendation spent merging candidates and checking stock") \
     X(RECOMMEND_DEGRADED,   COUNTER,   "souk_recommendations_degraded_total", "Recommendations that got popular items, because the node was overloaded or a page had reached its work limit") \
+    X(LIST_HITS,            COUNTER,   "souk_neighbour_list_hits_total",   "Neighbour lists that recommendations took from the cache") \
+    X(LIST_MISSES,          COUNTER,   "souk_neighbour_list_misses_total", "Neighbour lists that recommendations had to build") \
+    X(LIST_INVALIDATIONS,   COUNTER,   "souk_neighbour_list_invalidations_total", "Neighbour list misses caused by withdrawn evidence, a changed SKU or a reloaded replica") \
+    X(LIST_REFRESHES,       COUNTER,   "souk_neighbour_list_refreshes_total", "Neighbour lists built in the background") \
     X(RECOMMEND_PARTIAL,    COUNTER,   "souk_recommendations_partial_total", "Recommendations served with coverage below 1") \
     X(READ_ROUNDS,          COUNTER,   "souk_read_rounds_total",           "ReadIndex rounds begun for follower reads; one round serves all waiting requests") \
     X(READS_FALLEN_BACK,    COUNTER,   "souk_reads_fallen_back_total",     "Follower reads sent to the leader because a replica lagged, no majority responded or a hold had to expire") \

@@ -16,6 +16,7 @@
     X(stock_unchecked,   "a recommendation shows items without asking for their stock") \
     X(clicks_ignored,    "the recorded session of who asks is not looked at")           \
     X(erase_incomplete,  "sessions that end stay evidence")                             \
+    X(list_outlives_erasure, "neighbour lists keep evidence that was erased or withdrawn") \
     X(lost_after_kill,   "the log is not synced and the segment tail is dropped at start") \
     X(fsync_skipped,     "the log is written and not synced")                           \
     X(requests_unloaded, "request ids are not remembered across a restart")             \

@@ -103,8 +103,8 @@
     N(walk_power_hundredths, 15, 0, 100,    "hundredths",           "Walk: exponent that discounts popular items, in hundredths (100b)") \
     N(walk_then_window,     3, 1, 8,        "steps",                "Walk: baskets or single events after a seed item within which another item counts as bought next") \
     N(walk_seeds,           20, 1, 64,      "items",                "Walk: most recent items of a customer's history that are used as seeds") \
-    N(walk_budget,          40000, 0, 1000000000, "items",          "Walk: history items that one personalized answer may read, approximately; beyond it fewer customers are sampled and older seeds are dropped. 0 removes the limit") \
-    N(walk_kept_max_bytes,  67108864, 0, 17179869184, "bytes",      "Size of each customer shard's cache of walk results; an entry is invalidated when its inputs change") \
+    N(walk_budget,          40000, 0, 1000000000, "items",          "Walk: history items that one personalized answer may read for seeds without a neighbour list, approximately; beyond it fewer customers are sampled and older seeds are dropped. 0 removes the limit") \
+    N(walk_kept_max_bytes,  67108864, 0, 17179869184, "bytes",      "Size of the node's cache of neighbour lists; 0: the node uses no lists") \
     N(walk_seed_decay_percent, 80, 1, 100, "%",                    "Walk: weight of each seed item relative to the next newer one") \
     N(walk_then_seed_decay_percent, 60, 1, 100, "%",               "Bought-together walk and attribute similarity: weight of each seed item relative to the next newer one") \
     N(buy_again_basket_hours, 24, 1, 8760,  "hours",                "Buy again: purchases within one period of this length form one basket") \

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/recommend/blend.h"
 
-#include <stdlib.h>
-
+#include "shard/recommend/best.h"
 #include "shard/recommend/shared.h"
 
 /* One item of one list. */
@@ -11,29 +10,18 @@ struct blended {
     const struct recommend_ranked_item *item;
     double value; /* weight * q */
     uint32_t tier;
-    uint32_t list;
+    const struct blended *next; /* of the same item and tier, in a later list */
 };
 
-/* One item of the answer: a run of `blended` of one tier. */
+/* One item of the answer: a chain of `blended` of one tier. */
 struct blend_row {
     uint64_t sku_hash;
     double sum;
     uint32_t tier;
-    uint32_t first;
     uint32_t count;
+    const struct blended *first;
+    struct blended *last;
 };
-
-static int blended_compare(const void *left, const void *right)
-{
-    const struct blended *a = left, *b = right;
-    if (a->sku_hash != b->sku_hash) {
-        return a->sku_hash < b->sku_hash ? -1 : 1;
-    }
-    if (a->tier != b->tier) {
-        return a->tier < b->tier ? -1 : 1;
-    }
-    return a->list < b->list ? -1 : a->list > b->list;
-}
 
 static int row_compare(const void *left, const void *right)
 {
@@ -68,8 +56,7 @@ static uint32_t blend_collect(const struct blend_list *lists, size_t list_count,
                     .sku_hash = item->sku_hash,
                     .item = item,
                     .value = lists[l].weight * blend_scaled(item->score, highest),
-                    .tier = lists[l].tier,
-                    .list = (uint32_t)l};
+                    .tier = lists[l].tier};
             }
         }
     }
@@ -77,53 +64,74 @@ static uint32_t blend_collect(const struct blend_list *lists, size_t list_count,
 }
 
 /* Only what stands in the item's lowest tier counts. */
-static uint32_t blend_fold(const struct blended *all, uint32_t count,
-                           struct blend_row *rows)
+static void blend_fold(struct blended *all, uint32_t count, struct sku_numbers *numbers,
+                       struct blend_row *rows)
 {
-    uint32_t row_count = 0;
     for (uint32_t i = 0; i < count; i++) {
-        struct blend_row *row = row_count > 0 ? &rows[row_count - 1] : NULL;
-        if (row == NULL || row->sku_hash != all[i].sku_hash) {
-            rows[row_count++] = (struct blend_row){.sku_hash = all[i].sku_hash,
-                                                   .sum = all[i].value,
-                                                   .tier = all[i].tier,
-                                                   .first = i,
-                                                   .count = 1};
+        const uint32_t known = numbers->count;
+        struct blend_row *row = &rows[sku_number(numbers, all[i].sku_hash)];
+        if (numbers->count > known || all[i].tier < row->tier) {
+            *row = (struct blend_row){.sku_hash = all[i].sku_hash,
+                                      .sum = all[i].value,
+                                      .tier = all[i].tier,
+                                      .first = &all[i],
+                                      .last = &all[i],
+                                      .count = 1};
         } else if (all[i].tier == row->tier) {
+            row->last->next = &all[i];
+            row->last = &all[i];
             row->sum += all[i].value;
             row->count++;
         }
     }
-    if (row_count > 0) {
-        qsort(rows, row_count, sizeof *rows, row_compare);
-    }
-    return row_count;
 }
 
-static void blend_explain(const struct blend_row *row, const struct blended *all,
-                          struct recommend_ranked_item *out)
+/* Writes the best `wanted` rows in order. `*count` is that of `all` before, and of the rows after. */
+static enum status blend_several(struct blended *all, uint32_t *count, uint32_t wanted,
+                                 struct arena *arena, struct blend_row *out)
 {
-    struct recommend_reason reasons[BLEND_LISTS_MAX * RECOMMEND_REASONS_MAX];
-    uint32_t count = 0;
-    double total = 0;
-    for (uint32_t i = row->first; i < row->first + row->count; i++) {
-        /* Where nothing weighs anything, all lists weigh the same. */
-        double share = row->sum > 0 ? all[i].value / row->sum : 1.0 / (double)row->count;
-        for (uint32_t r = 0; r < all[i].item->reason_count; r++) {
-            reasons[count] = all[i].item->reasons[r];
-            reasons[count++].weight *= share;
+    struct blend_row *rows = arena_alloc(arena, *count * sizeof *rows);
+    struct best_item *scored = arena_alloc(arena, *count * sizeof *scored);
+    struct best_item *best = arena_alloc(arena, (wanted + BEST_SPARE) * sizeof *best);
+    struct sku_numbers numbers;
+    if (rows == NULL || scored == NULL || best == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    TRY(sku_numbers_init(&numbers, *count, arena));
+    blend_fold(all, *count, &numbers, rows);
+    *count = 0;
+    for (uint32_t tier = 0; *count < wanted && *count < numbers.count; tier++) {
+        uint32_t found = 0;
+        for (uint32_t i = 0; i < numbers.count; i++) {
+            if (rows[i].tier == tier) {
+                scored[found++] = (struct best_item){rows[i].sum, rows[i].sku_hash, i};
+            }
+        }
+        found = best_select(scored, found, best, wanted - *count);
+        for (uint32_t i = 0; i < found; i++) {
+            out[(*count)++] = rows[best[i].row];
         }
     }
-    shared_reasons_sort(reasons, count);
-    out->reason_count = count < RECOMMEND_REASONS_MAX ? count : RECOMMEND_REASONS_MAX;
-    for (uint32_t r = 0; r < out->reason_count; r++) {
-        total += reasons[r].weight;
+    return STATUS_OK;
+}
+
+void blend_explain(struct recommend_ranked_item *item)
+{
+    const struct blend_row *row = item->unexplained;
+    if (row == NULL) {
+        return;
     }
-    for (uint32_t r = 0; r < out->reason_count; r++) {
-        out->reasons[r] = reasons[r];
-        out->reasons[r].weight =
-            total > 0 ? reasons[r].weight / total : 1.0 / (double)out->reason_count;
+    for (const struct blended *each = row->first; each != NULL; each = each->next) {
+        /* Where nothing weighs anything, all lists weigh the same. */
+        double share = row->sum > 0 ? each->value / row->sum : 1.0 / (double)row->count;
+        for (uint32_t r = 0; r < each->item->reason_count; r++) {
+            struct recommend_reason reason = each->item->reasons[r];
+            reason.weight *= share;
+            shared_reason_add(item, &reason);
+        }
     }
+    shared_reasons_normalize(item);
+    item->unexplained = NULL;
 }
 
 static enum status blend_check(const struct blend_list *lists, size_t list_count,
@@ -143,7 +151,7 @@ static enum status blend_check(const struct blend_list *lists, size_t list_count
     return STATUS_OK;
 }
 
-static enum status blend_answer(const struct blended *all, const struct blend_row *rows,
+static enum status blend_answer(bool defers_reasons, const struct blend_row *rows,
                                 uint32_t row_count, const double *weights,
                                 struct arena *arena, struct recommend_ranked *out_ranked)
 {
@@ -158,7 +166,10 @@ static enum status blend_answer(const struct blended *all, const struct blend_ro
         shared_item_init(item, rows[i].sku_hash,
                          ((double)(BLEND_TIERS - 1 - rows[i].tier) + part) / BLEND_TIERS,
                          rows[i].tier);
-        blend_explain(&rows[i], all, item);
+        item->unexplained = &rows[i];
+        if (!defers_reasons) {
+            blend_explain(item);
+        }
     }
     *out_ranked = ranked;
     return STATUS_OK;
@@ -173,7 +184,7 @@ static uint32_t blend_alone(const struct blended *all, uint32_t count,
         const struct blend_row row = {.sku_hash = all[i].sku_hash,
                                       .sum = all[i].value,
                                       .tier = all[i].tier,
-                                      .first = i,
+                                      .first = &all[i],
                                       .count = 1};
         uint32_t place = i;
         for (; place > 0 && row_compare(&row, &rows[place - 1]) < 0; place--) {
@@ -204,11 +215,9 @@ enum status recommend_blend(const struct blend_list *lists, size_t list_count,
     if (list_count == 1) {
         count = blend_alone(all, count, rows);
     } else {
-        if (count > 0) {
-            qsort(all, count, sizeof *all, blended_compare);
-        }
-        count = blend_fold(all, count, rows);
+        TRY(blend_several(all, &count, options->count, arena, rows));
     }
-    return blend_answer(all, rows, count < options->count ? count : options->count,
-                        weights, arena, out_ranked);
+    return blend_answer(options->defers_reasons, rows,
+                        count < options->count ? count : options->count, weights, arena,
+                        out_ranked);
 }

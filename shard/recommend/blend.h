@@ -38,6 +38,9 @@ MUST_USE enum status recommend_blend(const struct blend_list *lists, size_t list
                                      struct arena *arena,
                                      struct recommend_ranked *out_ranked);
 
+/* Builds the reasons of an unexplained item. The blend's lists and arena must still be valid. */
+void blend_explain(struct recommend_ranked_item *item);
+
 /* A blended item's score within the band of its tier, 0 to 1. */
 static inline double blend_relevance(const struct recommend_ranked_item *item)
 {

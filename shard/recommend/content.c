@@ -10,6 +10,7 @@
 
 enum {
     TOKEN_SEED = 4,
+    TOKEN_CHANGE_SLOTS = 4096,
 };
 
 uint64_t content_token(struct slice name, struct slice value)
@@ -53,6 +54,29 @@ static void degree_note(struct content_index *index, uint64_t token, int64_t cha
         degree_log_note(&(index->first != NULL ? index->first : index)->degree_log, token,
                         0, change);
     }
+}
+
+static void sku_note_change(struct content_index *index, const struct content_sku *sku)
+{
+    struct content_index *first = index->first != NULL ? index->first : index;
+    for (uint32_t i = 0; first->log_index != 0 && i < sku->token_count; i++) {
+        if (first->change_indexes == NULL) {
+            first->change_indexes = memory_zalloc(TOKEN_CHANGE_SLOTS * sizeof(uint64_t));
+        }
+        first->change_indexes[sku->tokens[i] % TOKEN_CHANGE_SLOTS] = first->log_index;
+    }
+}
+
+void content_set_index(struct content_index *first, uint64_t log_index)
+{
+    first->log_index = log_index;
+}
+
+uint64_t content_valid_from(const struct content_index *first, uint64_t token)
+{
+    return first->change_indexes != NULL
+               ? first->change_indexes[token % TOKEN_CHANGE_SLOTS]
+               : 0;
 }
 
 static uint32_t *sku_places(struct content_sku *sku)
@@ -117,6 +141,7 @@ void content_remove(struct content_index *index, uint64_t sku_hash)
     for (uint32_t i = 0; i < sku->token_count; i++) {
         token_take(index, sku->tokens[i], sku_places(sku)[i]);
     }
+    sku_note_change(index, sku);
     index->skus[sku->number] = NULL;
     MEMORY_APPEND(index->free_numbers, index->free_count, index->free_capacity,
                   sku->number);
@@ -174,6 +199,7 @@ void content_put(struct content_index *index, uint64_t sku_hash, const uint64_t 
         index->dates_ms[sku->number] = 0;
     }
     map_insert(&index->sku_index, &sku->node, sku_hash);
+    sku_note_change(index, sku);
     degree_note(index, CONTENT_TOKEN_SKUS, 1);
     for (uint32_t i = 0; i < kept; i++) {
         token_add(index, sku, i);
@@ -186,6 +212,9 @@ void content_date(struct content_index *index, uint64_t sku_hash, int64_t arriva
     ASSERT(sku != NULL);
     if (index->dates_ms == NULL) {
         index->dates_ms = memory_zalloc(index->number_capacity * sizeof(int64_t));
+    }
+    if (index->dates_ms[sku->number] != arrival_ms) {
+        sku_note_change(index, sku);
     }
     index->dates_ms[sku->number] = arrival_ms;
 }
@@ -258,6 +287,7 @@ void content_free(struct content_index *index)
     degree_log_close(&index->degree_log);
     free((void *)index->skus);
     free(index->dates_ms);
+    free(index->change_indexes);
     free(index->free_numbers);
     free(index);
 }
@@ -273,6 +303,7 @@ uint64_t content_memory_bytes(const struct content_index *index)
            index->number_capacity *
                (sizeof(void *) + (index->dates_ms != NULL ? sizeof(int64_t) : 0)) +
            index->free_capacity * sizeof *index->free_numbers +
+           (index->change_indexes != NULL ? TOKEN_CHANGE_SLOTS * sizeof(uint64_t) : 0) +
            index->token_index.count *
                (sizeof(struct content_token) + 3 * sizeof(void *)) +
            index->postings * (sizeof(uint64_t) + 5 * sizeof(uint32_t) / 2);

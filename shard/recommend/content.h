@@ -56,6 +56,11 @@ void content_remove(struct content_index *index, uint64_t sku_hash);
 const uint64_t *content_tokens(const struct content_index *index, uint64_t sku_hash,
                                uint32_t *out_count);
 
+/* Sets the log index of the changes that follow, also in the indexes beside this one. */
+void content_set_index(struct content_index *first, uint64_t log_index);
+/* No SKU that has or had the token has changed after this log index, in any of these indexes. */
+uint64_t content_valid_from(const struct content_index *first, uint64_t token);
+
 void content_take_degrees(struct content_index *index, uint64_t version,
                           struct degree_delta *out_delta);
 void content_take_all_degrees(struct content_index *index, uint64_t version,

@@ -48,6 +48,9 @@ struct content_index {
     struct degree_log degree_log;
     struct content_index *first; /* whose log is used instead; or NULL */
     uint64_t postings;
+    uint64_t log_index;
+    uint64_t *
+        change_indexes; /* by the low bits of a token; NULL until an entry changes a SKU */
 };
 
 struct content_sku *content_sku_find(const struct content_index *index,

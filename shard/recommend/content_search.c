@@ -80,6 +80,7 @@ static int held_token_compare(const void *left, const void *right)
 void content_query_bound(struct content_query *query, const struct degree_table *degrees)
 {
     struct held_token tokens[CONTENT_SEEDS_MAX * CONTENT_TOKENS_MAX];
+    int64_t total = 0;
     size_t count = 0;
     for (uint32_t s = 0; s < query->seed_count; s++) {
         for (uint32_t i = 0; i < query->seeds[s].token_count; i++) {
@@ -87,8 +88,12 @@ void content_query_bound(struct content_query *query, const struct degree_table 
             int64_t skus = degree_table_items(degrees, token);
             if (skus > 1 && skus <= query->reach) { /* more than the seed itself */
                 tokens[count++] = (struct held_token){skus, token};
+                total += skus;
             }
         }
+    }
+    if (total <= query->reach) {
+        return;
     }
     qsort(tokens, count, sizeof *tokens, held_token_compare);
     int64_t candidates = 0;
@@ -544,8 +549,10 @@ enum status content_rank(const struct recommend_partial *merged,
         options->count > RECOMMEND_COUNT_MAX) {
         return STATUS_INVALID;
     }
-    struct best_item *best = arena_alloc(arena, options->count * sizeof *best);
-    if (best == NULL) {
+    struct best_item *best =
+        arena_alloc(arena, (options->count + BEST_SPARE) * sizeof *best);
+    struct best_item *scored = arena_alloc(arena, merged->item_count * sizeof *scored);
+    if (best == NULL || scored == NULL) {
         return STATUS_TOO_LARGE;
     }
     for (uint32_t s = 0; s < query->seed_count; s++) {
@@ -561,19 +568,18 @@ enum status content_rank(const struct recommend_partial *merged,
             }
         }
         if (!shared_excluded(options, item.sku_hash)) {
-            item.score = ldexp((double)sum, -CONTENT_SIM_BITS) / (double)weights;
-            count = best_add(best, count, options->count, &item);
+            item.score = (double)sum / (1 << CONTENT_SIM_BITS) / (double)weights;
+            scored[count++] = item;
         }
     }
-    best_sort(best, count);
+    count = best_select(scored, count, best, options->count);
     struct recommend_ranked ranked = {.item_count = count};
-    ranked.items = arena_zalloc(arena, count * sizeof *ranked.items);
+    ranked.items = arena_alloc(arena, count * sizeof *ranked.items);
     if (ranked.items == NULL) {
         return STATUS_TOO_LARGE;
     }
     for (uint32_t i = 0; i < count; i++) {
-        ranked.items[i].sku_hash = best[i].sku_hash;
-        ranked.items[i].score = best[i].score;
+        shared_item_init(&ranked.items[i], best[i].sku_hash, best[i].score, 0);
         content_explain(merged, best[i].row, query, &ranked.items[i]);
     }
     *out_ranked = ranked;

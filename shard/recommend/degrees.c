@@ -429,11 +429,6 @@ double degree_table_log_of(const struct degree_table *table, int64_t sessions)
                                 : log((double)sessions);
 }
 
-double degree_table_log(const struct degree_table *table, uint64_t sku_hash)
-{
-    return degree_table_log_of(table, degree_table_items(table, sku_hash));
-}
-
 void degree_table_prefetch(const struct degree_table *table, uint64_t sku_hash)
 {
     const struct degree_rows *rows = table->counts->everywhere.rows;

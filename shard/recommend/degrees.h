@@ -103,7 +103,6 @@ int64_t degree_table_items_at(const struct degree_table *table, uint64_t place,
 void degree_table_items_many(const struct degree_table *table, const uint64_t *sku_hashes,
                              uint32_t count, int64_t *out_items);
 /* ln(max(1, n_i)) */
-double degree_table_log(const struct degree_table *table, uint64_t sku_hash);
 double degree_table_log_of(const struct degree_table *table, int64_t sessions);
 /* A look-up of this item comes soon. */
 void degree_table_prefetch(const struct degree_table *table, uint64_t sku_hash);

@@ -4,10 +4,10 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/base/mutant.h"
 #include "shard/base/sorted.h"
 #include "shard/recommend/evidence.h"
 #include "shard/recommend/histories_private.h"
-#include "shard/recommend/walk_kept.h"
 
 enum {
     LIST_CAPACITY_MIN = 2,
@@ -115,13 +115,10 @@ static uint32_t item_find_or_add(struct histories *histories, uint64_t sku_hash)
                    histories->item_count + 1, sizeof *histories->items);
     memory_reserve((void **)&histories->sku_hashes, &histories->hash_capacity,
                    histories->item_count + 1, sizeof *histories->sku_hashes);
-    memory_reserve((void **)&histories->changes, &histories->change_capacity,
-                   histories->item_count + 1, sizeof *histories->changes);
     struct history_item *item = memory_zalloc(sizeof *item);
     item->sku_hash = sku_hash;
     item->number = (uint32_t)histories->item_count;
     histories->sku_hashes[histories->item_count] = sku_hash;
-    histories->changes[histories->item_count] = 0;
     histories->items[histories->item_count++] = item;
     map_insert(&histories->item_index, &item->node, hash_mix(sku_hash));
     return item->number;
@@ -387,12 +384,12 @@ static void customer_append(struct histories *histories, struct history_customer
     held_add(histories, row, &held);
 }
 
-/* Whatever was found by way of this customer holds no more. */
+/* Called before the customer may lose actions. */
 static void customer_note(struct histories *histories,
                           const struct history_customer *customer)
 {
     for (uint32_t i = 0; i < customer->held_count; i++) {
-        histories->changes[customer->items[i]]++;
+        histories->items[customer->items[i]]->rewrite_index = histories->log_index;
     }
 }
 
@@ -413,7 +410,6 @@ static void customer_extend(struct histories *histories, struct history_customer
             before_ms = actions[i].at_ms;
         }
     }
-    customer_note(histories, row);
 }
 
 /* Any change: prepared whole, compared with what is there. */
@@ -435,7 +431,6 @@ static void customer_replace(struct histories *histories, struct history_custome
     memcpy(row->steps, histories->step, step_count * sizeof *row->steps);
     row->step_count = step_count;
     histories->steps += step_count;
-    customer_note(histories, row);
 }
 
 void histories_habit_move(struct histories *histories, enum habit habit, uint32_t from,
@@ -448,6 +443,7 @@ static void customer_remove(struct histories *histories, struct history_customer
 {
     histories_habit_move(histories, HABIT_LENGTH, habit_length_bin(row->held_count), 0);
     customer_note(histories, row);
+    histories_note_withdrawal(histories);
     customer_change(histories, row, 0);
     histories->steps -= row->step_count;
     map_remove(&histories->customers, &row->node);
@@ -480,6 +476,27 @@ void histories_put(struct histories *histories, struct hash128 customer,
     histories_habit_move(histories, HABIT_LENGTH, bin, habit_length_bin(row->held_count));
     row->told = scan.told;
     row->told_count = scan.counted;
+}
+
+void histories_set_index(struct histories *histories, uint64_t log_index)
+{
+    histories->log_index = log_index;
+}
+
+void histories_note_withdrawal(struct histories *histories)
+{
+    histories->withdrawal_index =
+        MUTANT(list_outlives_erasure) ? 0 : histories->log_index;
+}
+
+/* A return, or a history that outgrows its limit, invalidates no list by itself. But the customer then
+ * no longer holds every item whose list counts them, so any later withdrawal may concern the item. */
+uint64_t histories_valid_from(const struct histories *histories, uint64_t sku_hash)
+{
+    const struct history_item *item = histories_item_find(histories, sku_hash);
+    const uint64_t rewritten = item != NULL ? item->rewrite_index : 0;
+    return rewritten < histories->withdrawal_index ? rewritten
+                                                   : histories->withdrawal_index;
 }
 
 /* --- Degrees ------------------------------------------------------------------------- */
@@ -529,7 +546,6 @@ struct histories *histories_new(const struct histories_options *options)
     }
     ASSERT(histories->options.bucket_count <= EVIDENCE_BUCKETS_MAX);
     ASSERT(__builtin_popcount(histories->options.bucket_count) == 1);
-    histories->kept = walk_kept_new(histories->options.kept_max_bytes);
     map_init(&histories->customers);
     map_init(&histories->item_index);
     map_init(&histories->left_out);
@@ -557,13 +573,11 @@ void histories_free(struct histories *histories)
         free(item);
     }
     histories_left_out_free(histories);
-    walk_kept_free(histories->kept);
     map_close(&histories->customers);
     map_close(&histories->item_index);
     degree_log_close(&histories->degree_log);
     free(histories->items);
     free(histories->sku_hashes);
-    free(histories->changes);
     free(histories->held);
     free(histories->step);
     free(histories);
@@ -578,12 +592,11 @@ struct histories_counters histories_counters(const struct histories *histories)
         .memory_bytes =
             histories->customers.count *
                 (sizeof(struct history_customer) + sizeof(struct map_node *)) +
-            histories->item_count * (sizeof(struct history_item) + 4 * sizeof(void *)) +
+            histories->item_count * (sizeof(struct history_item) + 3 * sizeof(void *)) +
             histories->postings * (sizeof(int64_t) + sizeof(uint32_t)) +
             histories->steps * sizeof(uint32_t) + histories->list_bytes +
             histories->left_out_items * sizeof(uint64_t) +
-            histories->degree_log.capacity * sizeof(struct degree_change) +
-            walk_kept_bytes(histories->kept),
+            histories->degree_log.capacity * sizeof(struct degree_change),
     };
 }
 

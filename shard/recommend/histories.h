@@ -9,8 +9,7 @@
  * of evidence.h and added in a degree_table of their own; an action's period is that of
  * the customer's newest action with the item.
  *
- * Owner: the loop that owns the shard; searches (walk.h) run on the same thread. What they
- * find is kept (walk_kept.h) until the holders of the item they began at change.
+ * Owner: the loop that owns the shard; searches (walk.h) run on the same thread.
  */
 #ifndef SOUK_SHARD_RECOMMEND_HISTORIES_H
 #define SOUK_SHARD_RECOMMEND_HISTORIES_H
@@ -35,7 +34,6 @@ enum {
 struct histories_options {
     uint32_t bucket_count; /* V: a power of two up to EVIDENCE_BUCKETS_MAX; 0: default */
     uint32_t kinds;        /* bit k: actions of kind k count; HISTORIES_KINDS_ALL */
-    uint64_t kept_max_bytes; /* what walks found, until it changes; 0: nothing is kept */
 };
 
 /* As struct customer_action; repeated here because parts do not include each other. */
@@ -67,6 +65,13 @@ void histories_left_out(struct histories *histories, struct hash128 customer,
 /* Moves one actor between two bins of a habit (habits.h). HABIT_LENGTH is counted here. */
 void histories_habit_move(struct histories *histories, enum habit habit, uint32_t from,
                           uint32_t to);
+
+/* Sets the log index of the changes that follow. */
+void histories_set_index(struct histories *histories, uint64_t log_index);
+/* Notes that the current entry may erase or withdraw evidence. Forgetting a customer implies it. */
+void histories_note_withdrawal(struct histories *histories);
+/* A walk from the item before this log index may have counted evidence that has been withdrawn since. */
+uint64_t histories_valid_from(const struct histories *histories, uint64_t sku_hash);
 
 struct histories_counters {
     uint64_t customers;

@@ -61,21 +61,22 @@ struct history_item {
     uint64_t buckets;           /* bit b: there is a list for bucket b */
     struct history_list *lists; /* one per set bit, by bucket */
     int64_t degree;
+    uint64_t
+        rewrite_index; /* when a history with it last changed other than by growing */
     uint32_t number;
 };
 
 struct histories {
     struct histories_options options;
-    struct walk_kept *kept; /* changes nothing that is said: searches write to it */
+    uint64_t log_index;
+    uint64_t withdrawal_index; /* of the last entry that may have withdrawn evidence */
     struct map customers;
     struct map item_index;
     struct history_item **items; /* by number; they stay once seen */
     uint64_t *sku_hashes;        /* theirs */
-    uint64_t *changes;           /* how often anything of a customer with it changed */
     size_t item_count;
     size_t item_capacity;
     size_t hash_capacity;
-    size_t change_capacity;
     struct degree_log degree_log;
     struct habits habits;
     uint64_t items_live;

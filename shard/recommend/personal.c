@@ -2,7 +2,6 @@
 #include "shard/recommend/personal.h"
 
 #include <math.h>
-#include <stdlib.h>
 
 #include "shard/recommend/best.h"
 #include "shard/recommend/shared.h"
@@ -36,16 +35,6 @@ static bool personal_counts(uint32_t kinds, const struct histories_action *actio
 static int64_t floor_div(int64_t value, int64_t by)
 {
     return value / by - (value % by < 0);
-}
-
-/* One row per action that counts: by item, then newest first. */
-static int item_compare(const void *left, const void *right)
-{
-    const struct personal_item *a = left, *b = right;
-    if (a->sku_hash != b->sku_hash) {
-        return a->sku_hash < b->sku_hash ? -1 : 1;
-    }
-    return a->place > b->place ? -1 : a->place < b->place;
 }
 
 /* The weights of baskets by their place from the newest. */
@@ -95,16 +84,13 @@ static uint32_t history_rows(const struct personal_history *history, uint32_t ki
 
 /* Folds the rows of each item into one; `weights` may be NULL. */
 static uint32_t rows_fold(struct personal_item *rows, uint32_t count,
-                          const uint64_t *weights)
+                          const uint64_t *weights, struct sku_numbers *numbers)
 {
     uint32_t kept = 0;
-    if (count > 0) {
-        qsort(rows, count, sizeof *rows, item_compare);
-    }
     for (uint32_t i = 0; i < count; i++) {
         uint64_t weight = weights ? weights[rows[i].basket] : 0;
-        struct personal_item *item = kept > 0 ? &rows[kept - 1] : NULL;
-        if (item == NULL || item->sku_hash != rows[i].sku_hash) {
+        struct personal_item *item = &rows[sku_number(numbers, rows[i].sku_hash)];
+        if (numbers->count > kept) {
             rows[kept] = rows[i];
             rows[kept++].weight = weight;
             continue;
@@ -186,11 +172,11 @@ static enum status personal_answer(const struct personal_item *items,
     best_sort(best, count);
     for (uint32_t i = 0; i < count; i++) {
         const struct personal_item *item = &items[best[i].row];
-        ranked.items[i] = (struct recommend_ranked_item){
-            .sku_hash = item->sku_hash,
-            .score = best[i].score,
-            .reasons = {{.kind = kind, .evidence_count = item->actions, .weight = 1.0}},
-            .reason_count = 1};
+        shared_item_init(&ranked.items[i], item->sku_hash, best[i].score, 0);
+        shared_reason_add(&ranked.items[i],
+                          &(struct recommend_reason){.kind = kind,
+                                                     .evidence_count = item->actions,
+                                                     .weight = 1.0});
     }
     *out_ranked = ranked;
     return STATUS_OK;
@@ -221,7 +207,9 @@ enum status personal_buy_again(const struct personal_history *history,
     if (weights == NULL) {
         return STATUS_TOO_LARGE;
     }
-    count = rows_fold(rows, count, weights);
+    struct sku_numbers numbers;
+    TRY(sku_numbers_init(&numbers, count, arena));
+    count = rows_fold(rows, count, weights, &numbers);
     uint64_t popularity_max =
         rows_popularity(rows, count, options->popular, history->now_ms);
     for (uint32_t i = 0; i < count; i++) {
@@ -253,7 +241,9 @@ enum status personal_recently_viewed(const struct personal_history *history,
         return STATUS_TOO_LARGE;
     }
     uint32_t count = history_rows(history, kinds, 1, rows, &baskets);
-    count = rows_fold(rows, count, NULL);
+    struct sku_numbers numbers;
+    TRY(sku_numbers_init(&numbers, count, arena));
+    count = rows_fold(rows, count, NULL, &numbers);
     for (uint32_t i = 0; i < count; i++) {
         struct best_item item = {ldexp((double)rows[i].place + 1.0, -10),
                                  rows[i].sku_hash, i};

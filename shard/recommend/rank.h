@@ -9,6 +9,8 @@
 #ifndef SOUK_SHARD_RECOMMEND_RANK_H
 #define SOUK_SHARD_RECOMMEND_RANK_H
 
+#include <string.h>
+
 #include "shard/recommend/degrees.h"
 #include "shard/recommend/search.h"
 
@@ -54,10 +56,21 @@ struct recommend_reason {
 struct recommend_ranked_item {
     uint64_t sku_hash;
     double score;
-    struct recommend_reason reasons[RECOMMEND_REASONS_MAX]; /* weight descending */
     uint32_t reason_count;
     uint32_t tier; /* of a blended list; 0 in others */
+    const struct blend_row
+        *unexplained; /* if not NULL, blend_explain builds the reasons */
+    struct recommend_reason reasons[RECOMMEND_REASONS_MAX]; /* weight descending */
 };
+
+/* Skips the unused reasons, which are most of the struct. */
+static inline void recommend_item_copy(struct recommend_ranked_item *to,
+                                       const struct recommend_ranked_item *from)
+{
+    memmove(to, from,
+            offsetof(struct recommend_ranked_item, reasons) +
+                from->reason_count * sizeof *from->reasons);
+}
 
 struct recommend_ranked {
     struct recommend_ranked_item *items; /* in the arena */
@@ -80,6 +93,7 @@ struct recommend_rank_options {
     bool excluded_sorted;     /* they are ascending */
     bool exclude_current;     /* not the newest click */
     bool exclude_seen;        /* none of the query's distinct items */
+    bool defers_reasons;      /* recommend_blend leaves its items unexplained */
     /* recommend_rank: what the query's items before the newest gain, as a part of the best
      * score, with reason RECENTLY_VIEWED. */
     double revisit_boost;

@@ -2,13 +2,6 @@
 #include "shard/recommend/shared.h"
 
 #include <math.h>
-#include <stdlib.h>
-
-#include "shard/base/sorted.h"
-
-enum {
-    SHARED_REASONS_FEW = 16,
-};
 
 uint32_t shared_read_small(struct reader *reader, uint32_t max)
 {
@@ -49,14 +42,28 @@ bool sku_set_has(const struct sku_set *set, uint64_t sku_hash)
     return *first == sku_hash;
 }
 
+enum status sku_numbers_init(struct sku_numbers *numbers, size_t count_max,
+                             struct arena *arena)
+{
+    const unsigned shift = (unsigned)__builtin_clzll(2 * count_max + 1);
+    *numbers = (struct sku_numbers){
+        .hashes = arena_alloc(arena, count_max * sizeof *numbers->hashes),
+        .slots =
+            arena_zalloc(arena, ((UINT64_MAX >> shift) + 1) * sizeof *numbers->slots),
+        .shift = shift};
+    return numbers->hashes != NULL && numbers->slots != NULL ? STATUS_OK
+                                                             : STATUS_TOO_LARGE;
+}
+
 bool shared_excluded(const struct recommend_rank_options *options, uint64_t sku_hash)
 {
     if (!sku_set_has(options->within, sku_hash)) {
         return true;
     }
     if (options->excluded_sorted && options->excluded_count > 0) {
-        return bsearch(&sku_hash, options->excluded, options->excluded_count,
-                       sizeof *options->excluded, compare_u64) != NULL;
+        return sku_set_has(
+            &(struct sku_set){options->excluded, (uint32_t)options->excluded_count},
+            sku_hash);
     }
     for (size_t i = 0; i < options->excluded_count; i++) {
         if (options->excluded[i] == sku_hash) {
@@ -81,10 +88,6 @@ static int reason_compare(const void *left, const void *right)
 /* Most items have a handful, and often in order. */
 void shared_reasons_sort(struct recommend_reason *reasons, uint32_t count)
 {
-    if (count > SHARED_REASONS_FEW) {
-        qsort(reasons, count, sizeof *reasons, reason_compare);
-        return;
-    }
     for (uint32_t i = 1; i < count; i++) {
         struct recommend_reason moved = reasons[i];
         uint32_t place = i;
@@ -92,5 +95,32 @@ void shared_reasons_sort(struct recommend_reason *reasons, uint32_t count)
             reasons[place] = reasons[place - 1];
         }
         reasons[place] = moved;
+    }
+}
+
+void shared_reason_add(struct recommend_ranked_item *item,
+                       const struct recommend_reason *reason)
+{
+    uint32_t place = item->reason_count;
+    if (place < RECOMMEND_REASONS_MAX) {
+        item->reason_count++;
+    } else if (reason_compare(reason, &item->reasons[--place]) >= 0) {
+        return;
+    }
+    for (; place > 0 && reason_compare(reason, &item->reasons[place - 1]) < 0; place--) {
+        item->reasons[place] = item->reasons[place - 1];
+    }
+    item->reasons[place] = *reason;
+}
+
+void shared_reasons_normalize(struct recommend_ranked_item *item)
+{
+    double total = 0;
+    for (uint32_t i = 0; i < item->reason_count; i++) {
+        total += item->reasons[i].weight;
+    }
+    for (uint32_t i = 0; i < item->reason_count; i++) {
+        item->reasons[i].weight =
+            total > 0 ? item->reasons[i].weight / total : 1.0 / item->reason_count;
     }
 }

@@ -84,6 +84,7 @@ recommend_customer_found_merge(const struct recommend_customer_found *const *fou
 {
     const struct recommend_partial *neighbours[EVIDENCE_BUCKETS_MAX];
     const struct walk_partial *walk[EVIDENCE_BUCKETS_MAX], *then[EVIDENCE_BUCKETS_MAX];
+    struct list_reports reports[EVIDENCE_BUCKETS_MAX];
     if (count > EVIDENCE_BUCKETS_MAX) {
         return STATUS_INVALID;
     }
@@ -91,6 +92,7 @@ recommend_customer_found_merge(const struct recommend_customer_found *const *fou
         neighbours[i] = &found[i]->neighbours;
         walk[i] = &found[i]->walk;
         then[i] = &found[i]->walk_then;
+        reports[i] = found[i]->reports;
     }
     if (HAS(sources, NEIGHBOURS)) {
         TRY(recommend_merge(neighbours, count, arena, &out->neighbours));
@@ -100,6 +102,9 @@ recommend_customer_found_merge(const struct recommend_customer_found *const *fou
     }
     if (HAS(sources, WALK_THEN)) {
         TRY(walk_merge(then, count, arena, &out->walk_then));
+    }
+    if ((sources & LIST_CHECK_BIT) != 0) {
+        TRY(list_reports_merge(reports, count, arena, &out->reports));
     }
     out->sources |= sources;
     return STATUS_OK;
@@ -178,6 +183,16 @@ enum status recommend_sku_found_merge(const struct recommend_sku_found *const *f
             lists[i] = found[i]->arrivals;
         }
         TRY(arrivals_merge(lists, count, search->arrivals_pool, arena, &out->arrivals));
+    }
+    if ((search->sources & LIST_CHECK_BIT) != 0) {
+        struct list_reports *reports = arena_alloc(arena, count * sizeof *reports);
+        if (reports == NULL) {
+            return STATUS_TOO_LARGE;
+        }
+        for (size_t i = 0; i < count; i++) {
+            reports[i] = found[i]->reports;
+        }
+        TRY(list_reports_merge(reports, count, arena, &out->reports));
     }
     out->sources = search->sources;
     return STATUS_OK;

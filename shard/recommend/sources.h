@@ -11,6 +11,7 @@
 
 #include "shard/recommend/arrivals.h"
 #include "shard/recommend/content.h"
+#include "shard/recommend/list_check.h"
 #include "shard/recommend/placement.h"
 #include "shard/recommend/search.h"
 #include "shard/recommend/walk.h"
@@ -22,6 +23,7 @@ struct recommend_customer_search {
     struct recommend_query neighbours;
     struct walk_query walk;
     struct walk_query walk_then; /* window > 0 */
+    struct list_check check;     /* with LIST_CHECK_BIT */
 };
 /* `sources` are those of the question that could be searched here; members of others are
  * unset. */
@@ -30,6 +32,7 @@ struct recommend_customer_found {
     struct recommend_partial neighbours;
     struct walk_partial walk;
     struct walk_partial walk_then;
+    struct list_reports reports;
 };
 
 /* Of a SKU shard; out of CONTENT, WORDS and ARRIVALS. The first two are missing in what is found
@@ -39,12 +42,14 @@ struct recommend_sku_search {
     struct content_query content;
     struct content_query words; /* level 3 */
     uint32_t arrivals_pool;     /* 1 .. ARRIVALS_POOL_MAX */
+    struct list_check check;    /* with LIST_CHECK_BIT */
 };
 struct recommend_sku_found {
     uint32_t sources;
     struct recommend_partial content;
     struct recommend_partial words;
     struct arrivals_list arrivals;
+    struct list_reports reports;
 };
 
 /* The token indexes of a SKU shard. */

@@ -303,15 +303,16 @@ enum status trending_rank(struct trending *trending, const struct trending_query
     for (size_t i = 0; i < list->count && ranked.item_count < options->count; i++) {
         const struct trending_item *item = &list->items[i];
         if (!shared_excluded(options, item->sku_hash)) {
-            ranked.items[ranked.item_count++] = (struct recommend_ranked_item){
-                .sku_hash = item->sku_hash,
-                .score = (double)item->score / (double)list->items[0].score,
-                .reasons = {{.kind = query->popular ? RECOMMEND_REASON_POPULAR
-                                                    : RECOMMEND_REASON_TRENDING,
-                             .evidence_count = (uint64_t)item->sessions,
-                             .place = item->place,
-                             .weight = 1.0}},
-                .reason_count = 1};
+            struct recommend_ranked_item *out = &ranked.items[ranked.item_count++];
+            const struct recommend_reason reason = {
+                .kind =
+                    query->popular ? RECOMMEND_REASON_POPULAR : RECOMMEND_REASON_TRENDING,
+                .evidence_count = (uint64_t)item->sessions,
+                .place = item->place,
+                .weight = 1.0};
+            shared_item_init(out, item->sku_hash,
+                             (double)item->score / (double)list->items[0].score, 0);
+            shared_reason_add(out, &reason);
         }
     }
     *out_ranked = ranked;

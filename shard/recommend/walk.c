@@ -7,11 +7,9 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
-#include "shard/base/sorted.h"
 #include "shard/recommend/evidence.h"
 #include "shard/recommend/histories_private.h"
 #include "shard/recommend/shared.h"
-#include "shard/recommend/walk_kept.h"
 
 enum {
     TABLE_SIZE_MIN = 64,
@@ -109,6 +107,7 @@ struct walk {
     bool direct; /* the table has a slot for every item: no hashing */
     struct walk_row *rows;
     uint32_t row_count;
+    struct walk_row *dense; /* by item; NULL until a seed needs it */
     uint32_t *seen; /* directed: by row, the visit that counted it last, and how near */
     uint32_t visit;
     const int64_t *weights; /* by |H_u| */
@@ -202,12 +201,30 @@ static void walk_near(struct walk *walk, uint32_t row, uint32_t distance, int64_
     }
 }
 
+/* Once the window has passed, skips to the next moment that has the seed. */
+static bool walk_next_moment(struct history_follow *follow, uint32_t window)
+{
+    const uint32_t *steps = follow->customer->steps;
+    const uint32_t count = follow->customer->step_count;
+    if (follow->since > window) {
+        uint32_t at = follow->end;
+        while (at < count && history_step_item(steps[at]) != follow->seed) {
+            at++;
+        }
+        while (at < count && (steps[at] & HISTORY_STEP_WITH) != 0) {
+            at--;
+        }
+        follow->first = follow->end = at;
+    }
+    return history_follow_next(follow);
+}
+
 /* What was taken in one moment with the seed is as near as what came next. */
 static void walk_follow(struct walk *walk, const struct history_customer *customer,
                         uint32_t seed, int64_t weight)
 {
     struct history_follow follow = history_follow_from(customer, seed);
-    while (history_follow_next(&follow)) {
+    while (walk_next_moment(&follow, walk->query->window)) {
         uint32_t distance = follow.since > 0 ? follow.since : 1;
         for (uint32_t i = follow.first; distance <= walk->query->window && i < follow.end;
              i++) {
@@ -329,10 +346,32 @@ static void walk_prefetch(const struct walk *walk, uint32_t place)
     }
 }
 
-static bool customer_holds(const struct history_customer *customer, uint32_t item)
+/* When the visited customers hold more than there are items, a row per item is cheaper than a table. */
+static enum status walk_hold_dense(struct walk *walk, uint32_t seed)
 {
-    uint32_t low = LOWER_BOUND(i, customer->held_count, customer->items[i] < item);
-    return low < customer->held_count && customer->items[low] == item;
+    const size_t size = walk->histories->item_count * sizeof *walk->dense;
+    if (walk->dense == NULL && (walk->dense = arena_alloc(walk->arena, size)) == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    struct walk_row *dense = memset(walk->dense, 0, size);
+    for (uint32_t i = 0; i < walk->visited_count; i++) {
+        const uint32_t *items = walk->visited[i]->items;
+        const uint32_t count = walk->visited[i]->held_count;
+        const int64_t weight = walk->weights[count];
+        walk_prefetch(walk, i + PREFETCH_HELD_AHEAD);
+        for (uint32_t n = 0; n < count; n++) {
+            struct walk_row *row = &dense[items[n]];
+            row->sum += weight;
+            row->evidence++;
+        }
+    }
+    for (uint32_t item = 0; item < walk->histories->item_count; item++) {
+        if (dense[item].evidence > 0 && item != seed) {
+            walk->rows[walk->row_count++] =
+                (struct walk_row){dense[item].sum, item, dense[item].evidence};
+        }
+    }
+    return STATUS_OK;
 }
 
 static enum status walk_from(struct walk *walk, const struct history_item *seed,
@@ -342,6 +381,10 @@ static enum status walk_from(struct walk *walk, const struct history_item *seed,
     uint64_t held = walk_held(walk);
     TRY(walk_reserve(
         walk, held < walk->histories->item_count ? held : walk->histories->item_count));
+    if (walk->query->window == 0 && held >= walk->histories->item_count) {
+        TRY(walk_hold_dense(walk, seed->number));
+        return walk_unpack(walk, out);
+    }
     walk->visit = 0;
     for (uint32_t i = 0; i < walk->visited_count; i++) {
         const struct history_customer *customer = walk->visited[i];
@@ -357,34 +400,11 @@ static enum status walk_from(struct walk *walk, const struct history_item *seed,
     return walk_unpack(walk, out);
 }
 
-/* Who is left out of a walk that would have visited them has one of their own. */
 static enum status walk_seed(struct walk *walk, uint64_t sku_hash, struct walk_votes *out)
 {
-    const struct histories *histories = walk->histories;
-    const struct walk_query *query = walk->query;
-    const struct history_item *seed = histories_item_find(histories, sku_hash);
+    const struct history_item *seed = histories_item_find(walk->histories, sku_hash);
     *out = (struct walk_votes){0};
-    if (seed == NULL || seed->degree == 0) {
-        return STATUS_OK;
-    }
-    if (walk->excluded != NULL && customer_holds(walk->excluded, seed->number)) {
-        return walk_from(walk, seed, out);
-    }
-    const struct walk_kept_key key = {.item = seed->number,
-                                      .customers = query->customers,
-                                      .power_quarters = query->power_quarters,
-                                      .window = query->window,
-                                      .buckets = query->buckets,
-                                      .changes = histories->changes[seed->number]};
-    const struct walk_votes *kept = walk_kept_find(histories->kept, &key);
-    if (kept == NULL) {
-        TRY(walk_from(walk, seed, out));
-        walk_kept_put(histories->kept, &key, out);
-        return STATUS_OK;
-    }
-    out->count = kept->count;
-    out->votes = arena_copy(walk->arena, kept->votes, kept->count * sizeof *out->votes);
-    return out->votes != NULL ? STATUS_OK : STATUS_TOO_LARGE;
+    return seed != NULL && seed->degree > 0 ? walk_from(walk, seed, out) : STATUS_OK;
 }
 
 enum status walk_search(const struct histories *histories, const struct walk_query *query,

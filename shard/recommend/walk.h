@@ -62,9 +62,6 @@ struct walk_votes {
     struct walk_vote *votes; /* by sku_hash; the seed itself is not among them */
     uint32_t count;
 };
-/* NULL if the item has no vote. */
-const struct walk_vote *walk_votes_find(const struct walk_votes *votes,
-                                        uint64_t sku_hash);
 /* What a set of buckets says, seed by seed. A function of content: equal bytes. */
 struct walk_partial {
     uint64_t version; /* applied index of the shard; the caller sets it */

@@ -18,15 +18,6 @@ enum {
     VOTE_BYTES_MIN = 10, /* an item, a sum, an evidence */
 };
 
-const struct walk_vote *walk_votes_find(const struct walk_votes *votes, uint64_t sku_hash)
-{
-    const struct walk_vote *at = votes->votes;
-    for (uint32_t left = votes->count; left > 1; left -= left / 2) {
-        at = at[left / 2].sku_hash <= sku_hash ? at + left / 2 : at;
-    }
-    return votes->count > 0 && at->sku_hash == sku_hash ? at : NULL;
-}
-
 void walk_query_encode(const struct walk_query *query, struct buffer *out)
 {
     encode_u8(out, WALK_QUERY_VERSION);

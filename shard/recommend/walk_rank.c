@@ -1,39 +1,29 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The coordinator's half of the walk: normalise, cut to the nearest, add over seeds. */
-#include <math.h>
-
-#include "shard/base/hash.h"
 #include "shard/recommend/best.h"
 #include "shard/recommend/shared.h"
-#include "shard/recommend/walk.h"
+#include "shard/recommend/walk_list.h"
 
 #define GIVEN_NONE UINT32_MAX
 
 enum {
     WALK_VOTES_AHEAD = 8, /* whose degrees are fetched */
-    DEGREES_FEW = 256,    /* held by fewer customers: nearly all items of most stores */
-    GIVEN_TABLE_MIN = 64,
 };
 
 /* What one seed gives one item. */
 struct given {
-    double part; /* the vote's sum, until its degrees have been looked up */
+    double part; /* without the item's own discount */
     uint32_t seed;
     uint32_t evidence;
     uint32_t next; /* of the same item, from a later seed; or GIVEN_NONE */
-    bool scored;
 };
 
-/* An item, and what it was given. */
+/* What an item was given, added up in the order of the seeds so that every coordinator rounds alike. */
 struct given_item {
-    uint64_t sku_hash;
-    double most; /* no less than all its parts, about */
+    double sum;
     uint32_t first;
     uint32_t last;
 };
-
-/* More than rounding can add to a bound, and far less than would matter. */
-static const double bound_slack = 1.0 + 1e-9;
 
 static bool walk_rank_excludes(const struct walk_rank_options *options,
                                const struct walk_query *query, uint64_t sku_hash)
@@ -55,282 +45,129 @@ static bool walk_rank_excludes(const struct walk_rank_options *options,
     return false;
 }
 
-/* (n_s n_j)^-b of one seed. Few degrees occur, and a power costs more than all else that is
- * done with a vote. */
-struct seed_powers {
-    double power;
-    double seed_log;
-    double few[DEGREES_FEW]; /* by n_j; 0: not needed so far */
-};
-
-static double seed_power(struct seed_powers *powers, const struct degree_table *degrees,
-                         uint64_t sku_hash)
-{
-    int64_t held = degree_table_items(degrees, sku_hash);
-    bool few = held >= 0 && held < DEGREES_FEW;
-    if (few && powers->few[held] > 0) {
-        return powers->few[held];
-    }
-    double power =
-        exp(-powers->power * (powers->seed_log + degree_table_log_of(degrees, held)));
-    if (few) {
-        powers->few[held] = power;
-    }
-    return power;
-}
-
-/* The N nearest of one seed that found more, in no order; `scored` has room for all. */
-static void seed_nearest(const struct walk_votes *votes, uint64_t seed_hash,
-                         const struct degree_table *degrees,
-                         const struct walk_rank_options *options,
-                         struct best_item *scored, struct best_item *best)
-{
-    const double unit = ldexp(1, -WALK_WEIGHT_BITS);
-    struct seed_powers powers = {.power = (double)options->power_hundredths / 100.0,
-                                 .seed_log = degree_table_log(degrees, seed_hash)};
-    for (uint32_t i = 0; i < votes->count; i++) {
-        const struct walk_vote *vote = &votes->votes[i];
-        if (i + WALK_VOTES_AHEAD < votes->count) {
-            degree_table_prefetch(degrees, vote[WALK_VOTES_AHEAD].sku_hash);
-        }
-        double power = sku_set_has(options->rank.within, vote->sku_hash)
-                           ? seed_power(&powers, degrees, vote->sku_hash)
-                           : 0.0;
-        scored[i] = (struct best_item){.score = (double)vote->sum * unit * power,
-                                       .sku_hash = vote->sku_hash,
-                                       .row = i};
-    }
-    best_pick(scored, votes->count, best, options->nearest);
-}
-
 /* The heaviest seeds; their parts of what is named add up to 1. */
 static void item_explain(const struct given *given, uint32_t first,
                          const struct walk_query *query,
                          const struct walk_rank_options *options,
                          struct recommend_ranked_item *out)
 {
-    struct recommend_reason reasons[WALK_SEEDS_MAX];
-    uint32_t given_count = 0;
-    double total = 0;
     for (uint32_t at = first; at != GIVEN_NONE; at = given[at].next) {
-        reasons[given_count++] =
-            (struct recommend_reason){.kind = options->kind,
-                                      .related_sku_hash = query->seeds[given[at].seed],
-                                      .evidence_count = given[at].evidence,
-                                      .weight = given[at].part};
+        const struct recommend_reason reason = {.kind = options->kind,
+                                                .related_sku_hash =
+                                                    query->seeds[given[at].seed],
+                                                .evidence_count = given[at].evidence,
+                                                .weight = given[at].part};
+        shared_reason_add(out, &reason);
     }
-    shared_reasons_sort(reasons, given_count);
-    out->reason_count =
-        given_count < RECOMMEND_REASONS_MAX ? given_count : RECOMMEND_REASONS_MAX;
-    for (uint32_t i = 0; i < out->reason_count; i++) {
-        total += reasons[i].weight;
-    }
-    for (uint32_t i = 0; i < out->reason_count; i++) {
-        out->reasons[i] = reasons[i];
-        out->reasons[i].weight =
-            total > 0 ? reasons[i].weight / total : 1.0 / out->reason_count;
-    }
+    shared_reasons_normalize(out);
 }
 
 struct walk_ranking {
     const struct walk_query *query;
     const struct walk_rank_options *options;
     const struct degree_table *degrees;
-    double power;
-    double seed_logs[WALK_SEEDS_MAX];
+    struct walk_discounts discounts;
     struct given *given;
     uint32_t given_count;
-    struct given_item *items;
-    uint32_t item_count;
-    uint32_t *table; /* item + 1 by hash, 0 free */
-    uint64_t table_mask;
+    struct sku_numbers numbers;
+    struct given_item *items; /* by number */
+    struct best_item *scored; /* for the votes of one seed, and then for all items */
+    struct best_item *best;
     double weight_total;
 };
 
-static struct given_item *ranking_item(struct walk_ranking *ranking, uint64_t sku_hash)
+static double ranking_discount(struct walk_ranking *ranking, uint64_t sku_hash)
 {
-    uint64_t place = hash_mix(sku_hash) & ranking->table_mask;
-    while (ranking->table[place] != 0) {
-        struct given_item *item = &ranking->items[ranking->table[place] - 1];
-        if (item->sku_hash == sku_hash) {
-            return item;
-        }
-        place = (place + 1) & ranking->table_mask;
-    }
-    ranking->table[place] = ranking->item_count + 1;
-    ranking->items[ranking->item_count] =
-        (struct given_item){.sku_hash = sku_hash, .first = GIVEN_NONE};
-    return &ranking->items[ranking->item_count++];
-}
-
-static void ranking_add(struct walk_ranking *ranking, uint64_t sku_hash,
-                        const struct given *given, double most)
-{
-    struct given_item *item = ranking_item(ranking, sku_hash);
-    uint32_t place = ranking->given_count++;
-    ranking->given[place] = *given;
-    if (item->first == GIVEN_NONE) {
-        item->first = place;
-    } else {
-        ranking->given[item->last].next = place;
-    }
-    item->last = place;
-    item->most += most;
-}
-
-static uint32_t seed_weight(const struct walk_rank_options *options, uint32_t seed)
-{
-    return options->seed_weights == NULL ? 1 : options->seed_weights[seed];
+    return walk_discount(&ranking->discounts,
+                         degree_table_items(ranking->degrees, sku_hash));
 }
 
 static enum status ranking_reserve(struct walk_ranking *ranking,
                                    const struct walk_partial *merged, struct arena *arena)
 {
-    uint64_t room = 0, size = GIVEN_TABLE_MIN;
+    const size_t nearest = ranking->options->nearest;
+    size_t room = 0, longest = 0;
     for (uint32_t s = 0; s < merged->seed_count; s++) {
-        uint32_t count = merged->seeds[s].count, most = ranking->options->nearest;
-        room += count < most ? count : most;
+        size_t count = merged->seeds[s].count;
+        room += count < nearest ? count : nearest;
+        longest = count > longest ? count : longest;
     }
-    while (size < room * 2) {
-        size *= 2;
-    }
-    ranking->table_mask = size - 1;
-    ranking->given = arena_alloc(arena, (size_t)room * sizeof *ranking->given);
-    ranking->items = arena_alloc(arena, (size_t)room * sizeof *ranking->items);
-    ranking->table = arena_zalloc(arena, (size_t)size * sizeof *ranking->table);
-    return ranking->given == NULL || ranking->items == NULL || ranking->table == NULL
-               ? STATUS_TOO_LARGE
-               : STATUS_OK;
-}
-
-/* The seed speaks for all it found: what its votes are worth can wait. */
-static void ranking_give_all(struct walk_ranking *ranking, const struct walk_votes *votes,
-                             uint32_t seed)
-{
-    const double unit = ldexp(1, -WALK_WEIGHT_BITS);
-    /* No logarithm of a degree is below 0. */
-    double most = exp(-ranking->power * ranking->seed_logs[seed]) *
-                  (double)seed_weight(ranking->options, seed);
-    for (uint32_t i = 0; i < votes->count; i++) {
-        double sum = (double)votes->votes[i].sum * unit;
-        ranking_add(ranking, votes->votes[i].sku_hash,
-                    &(struct given){.part = sum,
-                                    .seed = seed,
-                                    .evidence = votes->votes[i].evidence,
-                                    .next = GIVEN_NONE},
-                    sum * most);
-    }
-}
-
-static void ranking_give_nearest(struct walk_ranking *ranking,
-                                 const struct walk_votes *votes, uint32_t seed,
-                                 struct best_item *scored, struct best_item *best)
-{
-    double weight = (double)seed_weight(ranking->options, seed);
-    seed_nearest(votes, ranking->query->seeds[seed], ranking->degrees, ranking->options,
-                 scored, best);
-    for (uint32_t i = 0; i < ranking->options->nearest; i++) {
-        double part = best[i].score * weight;
-        ranking_add(ranking, best[i].sku_hash,
-                    &(struct given){.part = part,
-                                    .seed = seed,
-                                    .evidence = votes->votes[best[i].row].evidence,
-                                    .next = GIVEN_NONE,
-                                    .scored = true},
-                    part);
-    }
-}
-
-static enum status ranking_give(struct walk_ranking *ranking,
-                                const struct walk_partial *merged, struct arena *arena)
-{
-    const struct walk_rank_options *options = ranking->options;
-    uint32_t longest = 0;
-    for (uint32_t s = 0; s < merged->seed_count; s++) {
-        longest = merged->seeds[s].count > longest ? merged->seeds[s].count : longest;
-    }
-    struct best_item *best = arena_alloc(arena, options->nearest * sizeof *best);
-    struct best_item *scored = arena_alloc(arena, longest * sizeof *scored);
-    if (best == NULL || scored == NULL) {
+    const size_t kept =
+        (longest > nearest ? nearest : 0) + ranking->options->rank.count + BEST_SPARE;
+    ranking->given = arena_alloc(arena, room * sizeof *ranking->given);
+    ranking->items = arena_alloc(arena, room * sizeof *ranking->items);
+    ranking->scored =
+        arena_alloc(arena, (room > longest ? room : longest) * sizeof *ranking->scored);
+    ranking->best = arena_alloc(arena, kept * sizeof *ranking->best);
+    if (ranking->given == NULL || ranking->items == NULL || ranking->scored == NULL ||
+        ranking->best == NULL) {
         return STATUS_TOO_LARGE;
     }
-    TRY(ranking_reserve(ranking, merged, arena));
-    for (uint32_t s = 0; s < merged->seed_count; s++) {
-        const struct walk_votes *votes = &merged->seeds[s];
-        ranking->weight_total += (double)seed_weight(options, s);
-        ranking->seed_logs[s] =
-            degree_table_log(ranking->degrees, ranking->query->seeds[s]);
-        if (votes->count > options->nearest) {
-            ranking_give_nearest(ranking, votes, s, scored, best);
+    return sku_numbers_init(&ranking->numbers, room, arena);
+}
+
+/* Puts the N nearest of a seed that found more into `best`, in no order. */
+static void ranking_pick_nearest(struct walk_ranking *ranking,
+                                 const struct walk_votes *votes)
+{
+    for (uint32_t i = 0; i < votes->count; i++) {
+        const struct walk_vote *vote = &votes->votes[i];
+        if (i + WALK_VOTES_AHEAD < votes->count) {
+            degree_table_prefetch(ranking->degrees, vote[WALK_VOTES_AHEAD].sku_hash);
+        }
+        double discount = sku_set_has(ranking->options->rank.within, vote->sku_hash)
+                              ? ranking_discount(ranking, vote->sku_hash)
+                              : 0.0;
+        ranking->scored[i] =
+            (struct best_item){walk_vote_weight(vote) * discount, vote->sku_hash, i};
+    }
+    best_pick(ranking->scored, votes->count, ranking->best, ranking->options->nearest);
+}
+
+static void ranking_give(struct walk_ranking *ranking, const struct walk_votes *votes,
+                         uint32_t seed)
+{
+    const struct walk_rank_options *options = ranking->options;
+    const bool cuts = votes->count > options->nearest;
+    const double weight = options->seed_weights == NULL ? 1 : options->seed_weights[seed];
+    const double factor = weight * ranking_discount(ranking, ranking->query->seeds[seed]);
+    ranking->weight_total += weight;
+    if (cuts) {
+        ranking_pick_nearest(ranking, votes);
+    }
+    for (uint32_t i = 0; i < (cuts ? options->nearest : votes->count); i++) {
+        const struct walk_vote *vote = &votes->votes[cuts ? ranking->best[i].row : i];
+        const uint32_t known = ranking->numbers.count, place = ranking->given_count++;
+        const double part = walk_vote_weight(vote) * factor;
+        struct given_item *item =
+            &ranking->items[sku_number(&ranking->numbers, vote->sku_hash)];
+        ranking->given[place] = (struct given){part, seed, vote->evidence, GIVEN_NONE};
+        if (ranking->numbers.count > known) {
+            degree_table_prefetch(ranking->degrees, vote->sku_hash);
+            *item = (struct given_item){part, place, place};
         } else {
-            ranking_give_all(ranking, votes, s);
+            ranking->given[item->last].next = place;
+            item->last = place;
+            item->sum += part;
         }
     }
-    return STATUS_OK;
 }
 
-/* Added up in the order of the seeds, so that every coordinator rounds alike. */
-static double ranking_score(struct walk_ranking *ranking, const struct given_item *item)
+/* Puts the best items into `best`, in order. */
+static uint32_t ranking_best(struct walk_ranking *ranking)
 {
-    double item_log = degree_table_log(ranking->degrees, item->sku_hash);
-    double weight = ranking->weight_total > 0 ? ranking->weight_total : 1.0;
-    double sum = 0;
-    for (uint32_t at = item->first; at != GIVEN_NONE; at = ranking->given[at].next) {
-        struct given *given = &ranking->given[at];
-        if (!given->scored) {
-            double log_both = ranking->seed_logs[given->seed] + item_log;
-            given->part = given->part * exp(-ranking->power * log_both) *
-                          (double)seed_weight(ranking->options, given->seed);
-            given->scored = true;
-        }
-        sum += given->part;
-    }
-    return sum / weight;
-}
-
-static bool ranking_excludes(const struct walk_ranking *ranking,
-                             const struct given_item *item)
-{
-    return walk_rank_excludes(ranking->options, ranking->query, item->sku_hash);
-}
-
-/* Scored now, and not again. */
-static uint32_t ranking_take(struct walk_ranking *ranking, uint32_t row,
-                             struct best_item *best, uint32_t count)
-{
-    struct given_item *item = &ranking->items[row];
-    const struct best_item scored = {
-        .score = ranking_score(ranking, item), .sku_hash = item->sku_hash, .row = row};
-    item->most = -1;
-    return best_add(best, count, ranking->options->rank.count, &scored);
-}
-
-/* Degrees lie all over memory, and few items can be among the best: those that may be worth
- * most are scored first, then what could still be better than the least of them. */
-static uint32_t ranking_best(struct walk_ranking *ranking, struct best_item *likely,
-                             struct best_item *best)
-{
-    double weight = ranking->weight_total > 0 ? ranking->weight_total : 1.0;
-    uint32_t most = ranking->options->rank.count, likely_count = 0, count = 0;
-    for (uint32_t i = 0; i < ranking->item_count; i++) {
-        const struct best_item item = {.score = ranking->items[i].most, .row = i};
-        if ((likely_count < most || item.score > likely[0].score) &&
-            !ranking_excludes(ranking, &ranking->items[i])) {
-            likely_count = best_add(likely, likely_count, most, &item);
+    const double weight = ranking->weight_total > 0 ? ranking->weight_total : 1.0;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < ranking->numbers.count; i++) {
+        const uint64_t sku_hash = ranking->numbers.hashes[i];
+        if (!walk_rank_excludes(ranking->options, ranking->query, sku_hash)) {
+            double score =
+                ranking->items[i].sum * ranking_discount(ranking, sku_hash) / weight;
+            ranking->scored[count++] = (struct best_item){score, sku_hash, i};
         }
     }
-    for (uint32_t i = 0; i < likely_count; i++) {
-        count = ranking_take(ranking, likely[i].row, best, count);
-    }
-    for (uint32_t i = 0; i < ranking->item_count && count == most; i++) {
-        const struct given_item *item = &ranking->items[i];
-        if (item->most >= 0 && item->most * bound_slack / weight >= best[0].score &&
-            !ranking_excludes(ranking, item)) {
-            count = ranking_take(ranking, i, best, count);
-        }
-    }
-    best_sort(best, count);
-    return count;
+    return best_select(ranking->scored, count, ranking->best,
+                       ranking->options->rank.count);
 }
 
 enum status walk_rank(const struct walk_partial *merged, const struct walk_query *query,
@@ -341,7 +178,8 @@ enum status walk_rank(const struct walk_partial *merged, const struct walk_query
     struct walk_ranking ranking = {.query = query,
                                    .options = options,
                                    .degrees = degrees,
-                                   .power = (double)options->power_hundredths / 100.0};
+                                   .discounts.power =
+                                       (double)options->power_hundredths / 100.0};
     struct recommend_ranked ranked = {0};
     if (merged->seed_count != query->seed_count || options->nearest < 1 ||
         options->nearest > WALK_NEAREST_MAX || options->rank.count < 1 ||
@@ -349,21 +187,19 @@ enum status walk_rank(const struct walk_partial *merged, const struct walk_query
         options->power_hundredths > WALK_POWER_HUNDREDTHS_MAX) {
         return STATUS_INVALID;
     }
-    TRY(ranking_give(&ranking, merged, arena));
-    struct best_item *best = arena_alloc(arena, options->rank.count * sizeof *best);
-    struct best_item *likely = arena_alloc(arena, options->rank.count * sizeof *likely);
-    if (best == NULL || likely == NULL) {
-        return STATUS_TOO_LARGE;
+    TRY(ranking_reserve(&ranking, merged, arena));
+    for (uint32_t s = 0; s < merged->seed_count; s++) {
+        ranking_give(&ranking, &merged->seeds[s], s);
     }
-    ranked.item_count = ranking_best(&ranking, likely, best);
+    const struct best_item *best = ranking.best;
+    ranked.item_count = ranking_best(&ranking);
     ranked.items = arena_alloc(arena, ranked.item_count * sizeof *ranked.items);
     if (ranked.items == NULL) {
         return STATUS_TOO_LARGE;
     }
     for (uint32_t i = 0; i < ranked.item_count; i++) {
         struct recommend_ranked_item *item = &ranked.items[i];
-        *item = (struct recommend_ranked_item){.sku_hash = best[i].sku_hash,
-                                               .score = best[i].score};
+        shared_item_init(item, best[i].sku_hash, best[i].score, 0);
         item_explain(ranking.given, ranking.items[best[i].row].first, query, options,
                      item);
     }

@@ -2,6 +2,7 @@
 #include "shard/replica/cluster_limits.h"
 
 #include "shard/base/encode.h"
+#include "shard/base/feature_level.h"
 #include "shard/query/message.h"
 #include "shard/replica/codec.h"
 
@@ -28,6 +29,14 @@ const char *cluster_limit_name(enum cluster_limit limit)
 const char *cluster_limit_help(enum cluster_limit limit)
 {
     return cluster_limit_rows[limit].help;
+}
+
+uint32_t cluster_limit_level(enum cluster_limit limit)
+{
+    if (limit >= CLUSTER_LIMIT_LIST_MAX_AGE) {
+        return FEATURE_LEVEL_4;
+    }
+    return limit == CLUSTER_LIMIT_CONSENT_OPT_IN ? FEATURE_LEVEL_3 : FEATURE_LEVEL_2;
 }
 
 static bool cluster_limit_valid(uint32_t limit, int64_t value)

@@ -23,7 +23,8 @@
     X(SESSION_GAP,       "session_gap_s",      1, 86400, "Inactivity that ends a session; 0: the node setting of this name") \
     X(SESSION_ITEMS,     "session_items_max",  1, 10000, "Longer sessions are not evidence; 0: the node setting of this name") \
     X(BUCKET_SESSIONS,   "bucket_sessions_max", 1, 100000000, "Newest sessions per bucket that are evidence; 0: the node setting of this name") \
-    X(CONSENT_OPT_IN,    "consent_opt_in",     1, 1, "1: personalization and evidence need consent to be granted; 0: until it is withdrawn")
+    X(CONSENT_OPT_IN,    "consent_opt_in",     1, 1, "1: personalization and evidence need consent to be granted; 0: until it is withdrawn") \
+    X(LIST_MAX_AGE,      "neighbour_list_max_age_s", 1, 86400, "Greatest age of the cached neighbours of a SKU; 0: compute them for every request")
 /* clang-format on */
 
 enum cluster_limit {
@@ -34,7 +35,8 @@ enum cluster_limit {
 };
 
 enum {
-    CLUSTER_LIMITS_COMMAND_KIND = 30, /* among the commands of the metadata group */
+    CLUSTER_LIMITS_COMMAND_KIND = 30,    /* among the commands of the metadata group */
+    CLUSTER_LIMITS_NEW_LIST_AGE_S = 600, /* what a new store begins with */
 };
 
 struct cluster_limits {
@@ -43,6 +45,8 @@ struct cluster_limits {
 
 const char *cluster_limit_name(enum cluster_limit limit);
 const char *cluster_limit_help(enum cluster_limit limit);
+/* The feature level from which it can be set. */
+uint32_t cluster_limit_level(enum cluster_limit limit);
 
 /* The log command that sets one. INVALID with what is allowed; TOO_LARGE. */
 MUST_USE enum status cluster_limits_command(struct slice name, int64_t value,

@@ -105,8 +105,7 @@ static uint32_t walk_kinds(const struct settings *settings)
 }
 
 struct customer_sink customer_indexes_init(struct customer_indexes *indexes,
-                                           const struct settings *settings,
-                                           uint64_t kept_max_bytes)
+                                           const struct settings *settings)
 {
     uint32_t bucket_count = (uint32_t)settings->virtual_buckets;
     *indexes = (struct customer_indexes){
@@ -117,7 +116,6 @@ struct customer_sink customer_indexes_init(struct customer_indexes *indexes,
         .histories = histories_new(&(const struct histories_options){
             .bucket_count = bucket_count,
             .kinds = walk_kinds(settings),
-            .kept_max_bytes = kept_max_bytes,
         })};
     return (struct customer_sink){
         .context = indexes,

@@ -20,10 +20,9 @@ struct customer_indexes {
     size_t place_capacity;
 };
 
-/* `kept_max_bytes` bounds the cache of walks. Returns the sink that feeds them. */
+/* Returns the sink that feeds them. */
 struct customer_sink customer_indexes_init(struct customer_indexes *indexes,
-                                           const struct settings *settings,
-                                           uint64_t kept_max_bytes);
+                                           const struct settings *settings);
 void customer_indexes_close(struct customer_indexes *indexes);
 
 /* Only `buckets` are searched: nobody here can speak for the others. `out` is zeroed. */

@@ -20,6 +20,7 @@ struct machine_customer {
     uint64_t buckets;          /* virtual buckets that the range holds */
     uint64_t index;            /* of the newest entry begun, or loaded */
     uint64_t loaded_index;
+    uint64_t shard_id;
     struct shard_allowance allowance;
     uint64_t trimmed_from_bytes; /* of evidence, when the last trim was planned */
     size_t step_bytes;           /* of one eviction or step of a rebuild */
@@ -83,6 +84,7 @@ static void customer_machine_begin(struct machine *machine,
 {
     customer_machine_forget_failure(customer_of(machine));
     customer_of(machine)->index = position->index;
+    histories_set_index(customer_of(machine)->indexes.histories, position->index);
     customer_of(machine)->capped = position->feature_level < FEATURE_LEVEL_2;
     customer_set_feature_level(customer_of(machine)->shard, position->feature_level);
     customer_entry_begin(customer_of(machine)->shard, position->index, position->log_ms);
@@ -117,6 +119,13 @@ static enum replica_erased customer_machine_take_erased(struct machine *machine,
     return REPLICA_ERASED_ONE;
 }
 
+/* It names the harmless kinds, so that a new kind counts as a withdrawal. */
+static bool customer_may_withdraw(enum customer_command_kind kind)
+{
+    return kind != CUSTOMER_RECORD && kind != CUSTOMER_SALE && kind != CUSTOMER_TICK &&
+           kind != CUSTOMER_TRIGGERS;
+}
+
 static enum status customer_machine_apply(struct machine *machine, struct slice bytes,
                                           struct arena *decode, struct arena *answers,
                                           struct replica_outcome *out)
@@ -128,6 +137,9 @@ static enum status customer_machine_apply(struct machine *machine, struct slice 
         return status;
     }
     if (status == STATUS_OK) {
+        if (customer_may_withdraw(command.kind)) {
+            histories_note_withdrawal(customer_of(machine)->indexes.histories);
+        }
         customer_apply(customer_of(machine)->shard, &command, answers, &out->customer);
         TRY(customer_take_failure(customer_of(machine)->shard));
     } else {
@@ -394,6 +406,27 @@ static enum status customer_machine_together(const struct machine_customer *cust
     return STATUS_OK;
 }
 
+static enum status customer_machine_search(const struct machine_customer *customer,
+                                           struct replica_read *read)
+{
+    const struct recommend_customer_search *search = read->query->customer_search;
+    struct recommend_customer_found *found = arena_zalloc(read->arena, sizeof *found);
+    read->answer->customer_found = found;
+    if (found == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    if ((search->sources & LIST_CHECK_BIT) != 0) {
+        const struct list_origin origin = {.shard_id = customer->shard_id,
+                                           .loaded_index = customer->loaded_index,
+                                           .applied_index = customer->index,
+                                           .histories = customer->indexes.histories};
+        TRY(list_check_serve(&origin, &search->check, read->arena, &found->reports));
+        found->sources |= LIST_CHECK_BIT;
+    }
+    return customer_indexes_search(&customer->indexes, search, customer->buckets,
+                                   customer->index, read->arena, found);
+}
+
 static void customer_machine_read(const struct machine *machine,
                                   struct replica_read *read, int64_t bounded_ms)
 {
@@ -402,7 +435,6 @@ static void customer_machine_read(const struct machine *machine,
     const struct replica_customer_query *about = &query->customer;
     struct replica_answer *out = read->answer;
     struct arena *arena = read->arena;
-    struct recommend_customer_found *found;
     customer_machine_forget_failure(customer);
     customer_evict_idle(customer->shard);
     switch (query->kind) {
@@ -428,13 +460,7 @@ static void customer_machine_read(const struct machine *machine,
             arena, &out->events);
         break;
     case REPLICA_QUERY_SEARCH:
-        found = arena_zalloc(arena, sizeof *found);
-        out->customer_found = found;
-        out->status = found == NULL
-                          ? STATUS_TOO_LARGE
-                          : customer_indexes_search(
-                                &customer->indexes, query->customer_search,
-                                customer->buckets, customer->index, arena, found);
+        out->status = customer_machine_search(customer, read);
         break;
     case REPLICA_QUERY_TOGETHER:
         out->status = customer_machine_together(customer, read);
@@ -508,8 +534,7 @@ static void customer_machine_counters(const struct machine *machine,
     out_status->customer.memory_bytes += out_status->evidence_bytes;
     const struct customer_usage usage = customer_usage(customer->shard);
     uint64_t index_bytes = customer_machine_index_bytes(customer);
-    uint64_t
-        lasting_bytes = /* of items, the walk cache, and blocks that wait for reuse */
+    uint64_t lasting_bytes = /* of items, and blocks that wait for reuse */
         out_status->evidence_bytes > index_bytes
             ? out_status->evidence_bytes - index_bytes
             : 0;
@@ -624,6 +649,7 @@ struct machine *machine_customer_new(const struct replica_options *options)
     struct machine_customer *customer = memory_zalloc(sizeof *customer);
     uint32_t bucket_count = (uint32_t)options->settings->virtual_buckets;
     customer->machine.ops = &customer_ops;
+    customer->shard_id = options->shard_id;
     customer->capped = true;
     customer->step_bytes = (size_t)options->settings->log_entry_max_bytes / 2;
     customer->step_bytes =
@@ -647,8 +673,7 @@ struct machine *machine_customer_new(const struct replica_options *options)
         .sessions_max = (uint32_t)options->settings->bucket_sessions_max,
     };
     const struct customer_sink sink =
-        customer_indexes_init(&customer->indexes, options->settings,
-                              (uint64_t)options->settings->walk_kept_max_bytes);
+        customer_indexes_init(&customer->indexes, options->settings);
     customer->shard = customer_new(&shard, &sink);
     return &customer->machine;
 }

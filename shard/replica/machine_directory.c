@@ -22,6 +22,7 @@ struct machine_directory {
     uint32_t feature_level; /* at the entry being applied */
     bool dirty;
     struct cluster_limits limits;
+    uint32_t first_feature_level;
     bool limits_dirty;
     struct document_row documents[DOCUMENTS];
     struct token_keys token_keys;
@@ -175,7 +176,12 @@ static enum status directory_machine_load(struct machine *machine, uint64_t inde
 {
     struct machine_directory *directory = directory_of(machine);
     struct buffer key, value;
-    (void)index;
+    /* The state before the first entry. An upgraded or restored store keeps the limits that it had. */
+    if (index == 0 && directory->first_feature_level >= FEATURE_LEVEL_4) {
+        directory->limits.values[CLUSTER_LIMIT_LIST_MAX_AGE] =
+            CLUSTER_LIMITS_NEW_LIST_AGE_S;
+        directory->limits_dirty = true;
+    }
     TRY(directory_limits_load(directory));
     TRY(directory_token_keys_load(directory));
     for (unsigned i = 0; i < DOCUMENTS; i++) {
@@ -403,6 +409,7 @@ struct machine *machine_directory_new(const struct replica_options *options)
     struct machine_directory *directory = memory_zalloc(sizeof *directory);
     directory->machine.ops = &directory_ops;
     directory->store = options->store;
+    directory->first_feature_level = options->first_feature_level;
     directory_init(&directory->directory);
     for (unsigned i = 0; i < DOCUMENTS; i++) {
         directory->documents[i].document = i;

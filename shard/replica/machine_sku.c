@@ -19,6 +19,8 @@ struct machine_sku {
     struct sku_tokens tokens;
     struct arrivals *arrivals;
     uint64_t index; /* of the newest entry begun, or loaded */
+    uint64_t loaded_index;
+    uint64_t shard_id;
     bool memory_full;
     bool spares_holds;
     struct buffer envelope; /* of the last parcel */
@@ -87,6 +89,14 @@ static enum status sku_search(const struct machine_sku *sku, struct replica_read
                                     replica_read_slicing(read), arena, out));
         out->content.version = out->words.version = sku->index;
     }
+    if ((search->sources & LIST_CHECK_BIT) != 0 && !read->slicing.more) {
+        const struct list_origin origin = {.shard_id = sku->shard_id,
+                                           .loaded_index = sku->loaded_index,
+                                           .applied_index = sku->index,
+                                           .content = sku->tokens.indexes.attributes};
+        TRY(list_check_serve(&origin, &search->check, arena, &out->reports));
+        out->sources |= LIST_CHECK_BIT;
+    }
     if (search->sources & 1u << RECOMMEND_SOURCE_ARRIVALS && !read->slicing.more) {
         TRY(arrivals_newest(sku->arrivals, search->arrivals_pool, arena, &out->arrivals));
         out->sources |= 1u << RECOMMEND_SOURCE_ARRIVALS;
@@ -119,7 +129,7 @@ static void sku_free(struct machine *machine)
 
 static enum status sku_load(struct machine *machine, uint64_t index)
 {
-    sku_of(machine)->index = index;
+    sku_of(machine)->index = sku_of(machine)->loaded_index = index;
     return inventory_load(sku_of(machine)->inventory);
 }
 
@@ -127,6 +137,7 @@ static void sku_entry_begin(struct machine *machine,
                             const struct apply_position *position)
 {
     sku_of(machine)->index = position->index;
+    content_set_index(sku_of(machine)->tokens.indexes.attributes, position->index);
     inventory_entry_begin(sku_of(machine)->inventory, position);
 }
 
@@ -578,6 +589,7 @@ struct machine *machine_sku_new(const struct replica_options *options)
         .request_memory_max_bytes = settings_request_id_bytes(options->settings),
         .sink = {.context = sku, .sku_put = sku_told_put, .sku_remove = sku_told_remove},
     };
+    sku->shard_id = options->shard_id;
     sku_tokens_init(&sku->tokens);
     sku->arrivals = arrivals_new();
     sku->inventory = inventory_new(&inventory);

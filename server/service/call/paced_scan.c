@@ -78,7 +78,9 @@ void paced_scan_end(struct paced_scan *scan, enum status status)
     pause_us = pause_us < kind->pause_min_us ? kind->pause_min_us : pause_us;
     scan->due_us =
         now_us + (pause_us < kind->pause_max_us ? pause_us : kind->pause_max_us);
-    kind->end(scan, status);
+    if (kind->end != NULL) {
+        kind->end(scan, status);
+    }
     arena_reset(&scan->arena);
     atomic_store(&scan->busy, false);
 }

@@ -23,7 +23,7 @@ struct paced_scan_kind {
     bool (*begin)(struct paced_scan *scan, struct moment now);
     /* Starts a page, with an empty arena and a new deadline. */
     void (*page)(struct paced_scan *scan);
-    void (*end)(struct paced_scan *scan, enum status status);
+    void (*end)(struct paced_scan *scan, enum status status); /* may be NULL */
 };
 
 struct paced_scan {

@@ -75,9 +75,8 @@ RPC_INTAKE(SetLimit, limit_call, limit)
     TRY(cluster_limits_command(slice_from_string(request->name), request->value,
                                edge->arena, problem, &limit->limit,
                                shard_request_commands(&limit->request, 1)));
-    if (limit->limit == CLUSTER_LIMIT_CONSENT_OPT_IN) {
-        TRY(service_require_level(service, FEATURE_LEVEL_3, request->name, problem));
-    }
+    TRY(service_require_level(service, cluster_limit_level(limit->limit), request->name,
+                              problem));
     limit->value = request->value;
     shard_request_send(&limit->request, limit_was_set);
     return STATUS_OK;

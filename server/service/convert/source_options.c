@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/convert/source_options.h"
 
+#include "server/runtime/runtime.h"
 #include "server/service/service_state.h"
 #include "shard/base/feature_level.h"
+#include "shard/recommend/list_cache.h"
 #include "shard/recommend/personal.h"
 
 static uint32_t recommend_decay(int64_t percent)
@@ -35,6 +37,7 @@ void source_options_set(struct recommend_plan *plan, const struct service *servi
     plan->buy_again.across_decay = recommend_decay(settings->buy_again_across_percent);
     plan->buy_again.due_percent = (uint32_t)settings->buy_again_due_percent;
     plan->buy_again.popular_percent = (uint32_t)settings->buy_again_popular_percent;
+    plan->lists.max_age_us = list_cache_max_age_us(runtime_lists(service->runtime));
     plan->content_reach = (uint32_t)settings->content_reach;
     plan->arrivals.days = (uint32_t)settings->arrivals_days;
     plan->arrivals.explored_percent = (uint32_t)settings->arrivals_explored_percent;

@@ -20,6 +20,7 @@ enum {
     /* A run takes up to half of what is left of the memory budget, within these bounds. */
     RUN_BYTES_MIN = TRAINING_EXAMPLE_BYTES_MIN / 3 * 5,
     RUN_BYTES_MAX = 1 << 30,
+    RUN_LIST_PARTS = 32, /* one of them holds the replay's neighbour lists */
     PROGRESS_MS = 3000,
     FAILURE_REST_MS =
         15 * 1000, /* counts as the run's length, so that it is not retried at once */
@@ -110,11 +111,14 @@ static enum status run_train(struct run *run)
     bytes = bytes < RUN_BYTES_MAX ? bytes : RUN_BYTES_MAX;
     metric_gauge_set(METRIC_MEMORY_TRAINING, (int64_t)bytes);
     sample_init(&sample);
-    enum status status = run_read(run, bytes / 5 * 2, &sample);
     recommend_plan_init(&plan, service->map);
     source_options_set(&plan, service);
+    const uint64_t list_bytes = plan.lists.max_age_us > 0 ? bytes / RUN_LIST_PARTS : 0;
+    struct settings settings = *service->settings;
+    settings.walk_kept_max_bytes = (int64_t)list_bytes;
+    enum status status = run_read(run, bytes / 5 * 2 - list_bytes, &sample);
     const struct training_options options = {.rules = run->options.survey->rules,
-                                             .settings = service->settings,
+                                             .settings = &settings,
                                              .plan = &plan,
                                              .placements = service->options.placements,
                                              .current = &run->current.ranker,

@@ -323,7 +323,7 @@ static void bundle_take_replies(struct recommend_bundle *bundle, struct moment n
     for (uint32_t i = 0; i < bundle->multi.part_count; i++) {
         bundle_send_alone(run, bundle_part(bundle->multi.parts[i])->ask, now);
     }
-    if (ask->eligibility != NULL) {
+    if (recommend_ask_is_transient(ask)) {
         arena_reset(&bundle->arena); /* the flow keeps nothing of these replies */
     }
 }

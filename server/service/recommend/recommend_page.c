@@ -2,6 +2,7 @@
 #include "server/service/recommend/recommend_page.h"
 
 #include "proto/souk/v1/content.pb-c.h"
+#include "server/pipeline/page_reads.h"
 #include "server/service/call/service_private.h"
 #include "server/service/explain/answer_memory.h"
 #include "server/service/merchandising/holder.h"
@@ -102,6 +103,18 @@ static void page_send(void *user)
 
 static void page_run_next(struct page_call *call);
 
+static void page_pass_reads(struct page_call *call, const struct recommend_run *run)
+{
+    struct recommend_page_reads *reads = &call->parts[call->next].page.reads;
+    uint32_t sources = 0;
+    for (uint32_t i = call->next; i < call->part_count; i++) {
+        sources |= tier_sources(call->parts[i].run.plan.placement, 0, 1);
+    }
+    *reads = run->plan.page->reads;
+    page_reads_keep(reads, &run->flow, (sources & SOURCE_BIT(NEIGHBOURS)) != 0,
+                    run->edge.arena);
+}
+
 static void part_finish(struct recommend_run *run)
 {
     struct page_call *call = CONTAINER_OF(run, struct page_part, run)->call;
@@ -123,6 +136,7 @@ static void part_finish(struct recommend_run *run)
         edge_fail_memory(&run->edge);
         merchandising_unpin(document);
     } else if (call->next < call->part_count) {
+        page_pass_reads(call, run);
         page_run_next(call);
     } else {
         edge_trailers(&run->edge, call->stamps, call->stamp_count, false);

@@ -48,7 +48,7 @@ static void recommend_question_recycle(struct recommend_question *question)
 {
     struct recommend_run *run = question->run;
     struct recommend_question **link = &run->questions;
-    if (question->ask->eligibility == NULL || question->hedged ||
+    if (!recommend_ask_is_transient(question->ask) || question->hedged ||
         question->late != NULL) {
         return;
     }
@@ -441,6 +441,9 @@ static void recommend_run_finish(struct recommend_run *run, struct moment now)
                flow->status == STATUS_OK && flow->seeds.degraded);
     recommend_run_note_stages(run);
     metric_add(METRIC_RECOMMENDATIONS, 1);
+    metric_add(METRIC_LIST_HITS, flow->lists.hits);
+    metric_add(METRIC_LIST_MISSES, flow->lists.misses);
+    metric_add(METRIC_LIST_INVALIDATIONS, flow->lists.invalidations);
     metric_observe_us(METRIC_RECOMMEND_LATENCY,
                       now.monotonic_us - (run->admission.queued ? run->edge.fresh.since_us
                                                                 : flow->budget.start_us));
@@ -543,20 +546,29 @@ static uint64_t recommend_shards_lacking(const struct service *service)
     return lacking;
 }
 
+struct recommend_tables recommend_loop_tables(const struct service *service,
+                                              unsigned loop)
+{
+    struct recommend_tables tables = {
+        .trending = runtime_trending(service->runtime, loop),
+        .rule_cache = merchandising_rule_cache(service->merchandising, loop),
+        .lists = runtime_lists(service->runtime),
+        .lacking = recommend_shards_lacking(service)};
+    for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
+        tables.degrees[kind] =
+            runtime_degrees(service->runtime, loop, (enum recommend_degrees)kind);
+    }
+    return tables;
+}
+
 void recommend_run_begin(struct recommend_run *run, enum status admitted,
                          struct moment now)
 {
-    struct runtime *runtime = run->edge.service->runtime;
-    struct recommend_tables tables = {.trending = runtime_trending(runtime, run->home),
-                                      .lacking =
-                                          recommend_shards_lacking(run->edge.service),
-                                      .offloads = true};
-    tables.rule_cache =
-        merchandising_rule_cache(run->edge.service->merchandising, run->home);
-    for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
-        tables.degrees[kind] =
-            runtime_degrees(runtime, run->home, (enum recommend_degrees)kind);
-    }
+    struct recommend_tables tables = recommend_loop_tables(run->edge.service, run->home);
+    tables.offloads = true;
+    run->plan.lists.as_of_us =
+        (int64_t)run->edge.fresh.since_us - (int64_t)run->edge.fresh.staleness_us;
+    run->plan.lists.current = run->wants_fresh || run->edge.seen != NULL;
     if (run->edge.rpc != NULL) {
         run->edge.arena->limit_bytes +=
             (size_t)RECOMMEND_SHARD_BYTES *

@@ -30,6 +30,9 @@ struct recommend_question {
 #define RECOMMEND_LOOK_US          20000
 #define RECOMMEND_ANSWER_BYTES_MAX (32 << 20) /* of one call */
 
+/* For use on that loop only. */
+struct recommend_tables recommend_loop_tables(const struct service *service,
+                                              unsigned loop);
 /* Starts the flow. With another status than OK, the run ends at once. */
 void recommend_run_begin(struct recommend_run *run, enum status admitted,
                          struct moment now);

@@ -25,6 +25,7 @@
 #include "server/service/price/codes.h"
 #include "server/service/price/sampler.h"
 #include "server/service/ranker/ranker_holder.h"
+#include "server/service/recommend/list_refresher.h"
 #include "server/service/recommend/recommend_admission.h"
 #include "server/service/token.h"
 #include "server/service/trigger/trigger_scanner.h"
@@ -92,6 +93,7 @@ struct service *service_new(const struct service_options *options)
     service->last_backup = last_backup_start(service->runtime);
     service->code_limiter = code_limiter_new();
     service->price_sampler = price_sampler_start(service);
+    service->list_refresher = list_refresher_start(service);
     service->location_repair = location_repair_start(service);
     return service;
 }
@@ -135,6 +137,7 @@ void service_free(struct service *service)
         ranker_holder_free(service->ranker);
         last_backup_free(service->last_backup);
         price_sampler_free(service->price_sampler);
+        list_refresher_free(service->list_refresher);
         location_repair_free(service->location_repair);
         code_limiter_free(service->code_limiter);
         merchandising_holder_free(service->merchandising);

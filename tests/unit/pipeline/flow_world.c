@@ -139,7 +139,7 @@ static void world_add_person(struct world *world, struct world_person *person,
                          habit_share_bin((uint32_t)(person->session_hash % 3), 8));
 }
 
-static void world_publish(struct world *world, const struct world_options *options)
+void world_publish(struct world *world, const struct world_options *options)
 {
     struct degree_table **degrees = world->tables.degrees;
     struct degree_delta delta;
@@ -174,6 +174,7 @@ void world_init(struct world *world, const struct world_options *options)
         world->tables.degrees[i] = degree_table_new();
     }
     world->tables.trending = trending_new();
+    world->applied_index = 7;
     world->now = (struct moment){.monotonic_us = 5000000, .wall_ms = WORLD_NOW_MS};
     for (unsigned i = 0; i < options->customer_shards; i++) {
         world->evidence[i] = evidence_new(&(struct evidence_options){0});
@@ -283,6 +284,19 @@ static bool has(uint32_t sources, enum recommend_source source)
     return (sources >> source & 1) != 0;
 }
 
+static void answer_check(struct world *world, const struct recommend_ask *ask,
+                         const struct list_check *check, struct list_reports *out)
+{
+    const struct list_origin origin = {
+        .shard_id = shard_map_range(&world->map, ask->table, ask->shard)->shard_id,
+        .loaded_index = world->loaded_index,
+        .applied_index = world->applied_index,
+        .histories =
+            ask->table == SHARD_MAP_CUSTOMER ? world->histories[ask->shard] : NULL,
+        .content = world->content[ask->shard]};
+    EXPECT_OK(list_check_serve(&origin, check, &world->arena, out));
+}
+
 static void answer_customers(struct world *world, const struct recommend_ask *ask,
                              struct recommend_reply *reply)
 {
@@ -304,6 +318,7 @@ static void answer_customers(struct world *world, const struct recommend_ask *as
         EXPECT_OK(walk_search(world->histories[ask->shard], &search->walk_then,
                               &world->arena, &found->walk_then));
     }
+    answer_check(world, ask, &search->check, &found->reports);
     reply->customer = found;
 }
 
@@ -322,6 +337,7 @@ static void answer_skus(struct world *world, const struct recommend_ask *ask,
         EXPECT_OK(arrivals_newest(world->arrivals[ask->shard], search->arrivals_pool,
                                   &world->arena, &found->arrivals));
     }
+    answer_check(world, ask, &search->check, &found->reports);
     reply->sku = found;
 }
 
@@ -523,7 +539,8 @@ static void answer_lookup(struct world *world, const struct recommend_ask *ask,
 void world_answer(struct world *world, struct recommend_flow *flow,
                   const struct recommend_ask *ask)
 {
-    struct recommend_reply reply = {.status = STATUS_OK, .applied_index = 7};
+    struct recommend_reply reply = {.status = STATUS_OK,
+                                    .applied_index = world->applied_index};
     switch (ask->kind) {
     case RECOMMEND_CONTEXT:
         reply.context = &world->context;

@@ -90,6 +90,8 @@ struct world {
     struct impression_list impressions;
     const struct facts *facts;
     struct moment now;
+    uint64_t applied_index; /* of every shard */
+    uint64_t loaded_index;
     unsigned asks[RECOMMEND_PHASES];
     struct {
         const struct recommend_ask *ask;
@@ -99,6 +101,8 @@ struct world {
 };
 
 void world_init(struct world *world, const struct world_options *options);
+/* Adds what has changed in the shards to the degrees. */
+void world_publish(struct world *world, const struct world_options *options);
 void world_close(struct world *world);
 /* The first `count` of a few places, WORLD_PLACES of which somebody named. */
 void world_places(struct recommend_plan *plan, uint32_t first, uint32_t count);

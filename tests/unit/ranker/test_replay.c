@@ -59,7 +59,7 @@ TEST(replay, in_any_steps_it_builds_the_indexes_of_the_shard)
         world_fill(&world, &rng);
         settings_init(&settings);
         strcpy(settings.walk_kinds, "all");
-        replay->sink = customer_indexes_init(&indexes, &settings, 0);
+        replay->sink = customer_indexes_init(&indexes, &settings);
         replay->rules = customer_replay_summary(world.shard).rules;
         EXPECT_EQ(read_actors(&world, UINT64_MAX, &world.arena, actors), PEOPLE);
         for (const struct replay_actor *actor = actors; actor < actors + PEOPLE;

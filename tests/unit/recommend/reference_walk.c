@@ -129,13 +129,14 @@ static int by_score(const void *left, const void *right)
     return a->item < b->item ? -1 : 1;
 }
 
-static double log_degree(const customer *all, int count, uint64_t item)
+static double discount(const customer *all, int count,
+                       const struct walk_reference_query *query, uint64_t item)
 {
     int degree = 0;
     for (int i = 0; i < count; i++) {
         degree += holds(&all[i], item);
     }
-    return degree > 1 ? log((double)degree) : 0.0;
+    return degree > 1 ? pow(degree, -(query->power_hundredths / 100.0)) : 1.0;
 }
 
 static void vote_add(const customer *who, uint64_t seed,
@@ -164,10 +165,8 @@ static int seed_votes(const customer *all, int count,
             }
         }
         if (vote.evidence > 0) {
-            double both =
-                log_degree(all, count, seed) + log_degree(all, count, vote.item);
-            vote.score = (double)vote.sum / 0x1p40 *
-                         exp(-((double)query->power_hundredths / 100.0) * both);
+            vote.score =
+                (double)vote.sum / 0x1p40 * discount(all, count, query, vote.item);
             out[votes++] = vote;
         }
     }
@@ -227,14 +226,18 @@ void walk_reference_make(const struct walk_reference_customer *customers,
         struct vote votes[WALK_REFERENCE_ITEMS_MAX];
         int count = seed_votes(customers, customer_count, query, query->seeds[s],
                                catalogue, catalogue_count, votes);
+        double factor = query->seed_weights[s] *
+                        discount(customers, customer_count, query, query->seeds[s]);
         total += (double)query->seed_weights[s];
         for (int i = 0; i < count; i++) {
             struct walk_reference_item *item = answer_item(out, votes[i].item);
-            item->score += votes[i].score * (double)query->seed_weights[s];
+            item->score += (double)votes[i].sum / 0x1p40 * factor;
             item->evidence[s] = votes[i].evidence;
         }
     }
     for (int i = 0; i < out->item_count; i++) {
+        out->items[i].score *=
+            discount(customers, customer_count, query, out->items[i].item);
         out->items[i].score /= total > 0 ? total : 1.0;
     }
     if (out->item_count > 0) {

@@ -73,7 +73,8 @@ TEST(best, a_ranking_of_many_rows_follows_the_formula)
     }
     world_publish(&world);
     for (uint32_t i = 0; i < ROWS; i++) {
-        double log_held = degree_table_log(world.degrees, hashes[i] = i + 1);
+        double log_held = degree_table_log_of(
+            world.degrees, degree_table_items(world.degrees, hashes[i] = i + 1));
         parts[i] = i < 100 ? 1000000 : (int64_t)(hash_mix(i) % 10000);
         expected[i] = (struct best_item){
             .sku_hash = hashes[i],

@@ -355,21 +355,6 @@ TEST(walk, a_sum_that_leaves_64_bits_is_refused_and_a_hedged_answer_counts_once)
     arena_close(&arena);
 }
 
-TEST(walk, a_vote_is_found_by_its_item_in_a_list_of_any_length)
-{
-    struct walk_vote all[9];
-    for (uint32_t count = 0; count <= 9; count++) {
-        const struct walk_votes votes = {count > 0 ? all : NULL, count};
-        for (uint32_t i = 0; i < count; i++) {
-            all[i] = (struct walk_vote){.sku_hash = 2 * i + 1};
-        }
-        for (uint64_t item = 0; item <= 20; item++) {
-            bool voted = item % 2 == 1 && item / 2 < count;
-            EXPECT(walk_votes_find(&votes, item) == (voted ? &all[item / 2] : NULL));
-        }
-    }
-}
-
 TEST(walk, refuses_a_query_out_of_bounds)
 {
     const uint64_t seeds[] = {1, 2, 1};
@@ -496,69 +481,6 @@ TEST(histories, that_grow_at_their_end_equal_those_put_at_once)
             histories_free(fresh);
         }
         histories_free(grown);
-    }
-}
-
-/* What a search says, as bytes. */
-static void search_bytes(const struct histories *histories,
-                         const struct walk_query *query, struct buffer *out)
-{
-    struct walk_partial partial;
-    struct arena arena;
-    arena_init(&arena, NULL, 0, 0);
-    buffer_clear(out);
-    EXPECT_OK(walk_search(histories, query, &arena, &partial));
-    walk_partial_encode(&partial, out);
-    arena_close(&arena);
-}
-
-TEST(walk, what_it_found_is_kept_no_longer_than_it_holds)
-{
-    enum {
-        SIDES = 3
-    };
-    static struct histories_action actions[8][400];
-    const uint64_t seeds[] = {3, 7};
-    for (uint64_t seed = 1; seed <= 40; seed++) {
-        /* Nothing is kept, a few walks are, all are. */
-        const uint64_t limits[SIDES] = {0, 1000, 1 << 20};
-        struct histories *sides[SIDES];
-        struct buffer said[SIDES];
-        struct rng rng;
-        uint32_t counts[8] = {0};
-        for (int s = 0; s < SIDES; s++) {
-            sides[s] = histories_new(&(const struct histories_options){
-                .bucket_count = 4, .kept_max_bytes = limits[s]});
-            buffer_init(&said[s]);
-        }
-        rng_init(&rng, seed);
-        for (int step = 0; step < 300; step++) {
-            uint64_t c = rng_below(&rng, 8), asker = rng_below(&rng, 8);
-            const struct walk_query query = {
-                .seeds = seeds,
-                .seed_count = 2,
-                .customers = 4 + (uint32_t)rng_below(&rng, 2) * 96,
-                .power_quarters = (uint32_t)rng_below(&rng, 2),
-                .window = (uint32_t)rng_below(&rng, 2) * 3,
-                .bucket_count = 4,
-                .buckets = rng_below(&rng, 2) ? 15 : 3,
-                .exclude_customer = rng_below(&rng, 3) == 0,
-                .customer = {asker << 61, asker}};
-            counts[c] = actions_change(&rng, actions[c], counts[c]);
-            counts[c] = rng_below(&rng, 40) == 0 || counts[c] > 390 ? 0 : counts[c];
-            for (int s = 0; s < SIDES; s++) {
-                if (step % 3 == 0) {
-                    histories_put(sides[s], (struct hash128){c << 61, c}, actions[c],
-                                  counts[c]);
-                }
-                search_bytes(sides[s], &query, &said[s]);
-                EXPECT(slice_equal(buffer_slice(&said[s]), buffer_slice(&said[0])));
-            }
-        }
-        for (int s = 0; s < SIDES; s++) {
-            histories_free(sides[s]);
-            buffer_close(&said[s]);
-        }
     }
 }
 
