@@ -250,6 +250,8 @@ static enum status node_open(struct sim_node *node)
         return STATUS_OK;
     }
     node->host = host_new(&world->settings);
+    node->lists =
+        list_cache_new((uint64_t)world->settings.walk_kept_max_bytes, NULL, NULL);
     for (unsigned place = 0; place < world->shard_count; place++) {
         TRY(node_discard(node, place));
         if (node_seat(node, place)) {
@@ -266,6 +268,8 @@ static void node_forget(struct sim_node *node)
     node->up = false;
     node->epoch++;
     host_free(node->host);
+    list_cache_free(node->lists);
+    node->lists = NULL;
     node->host = NULL;
     log_store_close(node->log);
     node->log = NULL;

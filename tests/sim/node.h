@@ -22,6 +22,7 @@
 #include "tests/sim/event.h"
 #include "tests/sim/network.h"
 #include "tests/sim/node_split.h"
+#include "tests/sim/regulars.h"
 
 enum {
     SIM_SHARDS_MAX = 18,
@@ -73,6 +74,7 @@ enum sim_death {
 struct sim_world;
 
 struct sim_node {
+    struct list_cache *lists;
     struct sim_world *world;
     unsigned id;
     bool up;
@@ -224,6 +226,8 @@ struct node_flow {
     struct recommend_flow flow;
     struct node_call *kept; /* whose answers the flow may still read */
     uint64_t session[1];
+    bool probes; /* no client has asked */
+    struct regulars_probe probe;
     uint64_t due_us; /* world time of the tick that is planned */
 };
 
@@ -245,6 +249,7 @@ void node_call_unref(struct node_call *call);
 /* A reply that needs no call. */
 void node_reply(struct sim_node *node, uint32_t to, uint64_t attempt,
                 const struct sim_result *result);
+/* Without a packet, it starts a probe of regulars.c. */
 void node_flow_start(struct sim_node *node, const struct sim_packet *packet);
 void node_flow_tick(struct node_flow *flow);
 void node_flow_answer(struct node_flow *flow, const struct recommend_ask *ask,

@@ -127,7 +127,11 @@ static void flow_pump(struct node_flow *flow)
         network_send(&world->network, world->now_us, packet);
     }
     if (recommend_flow_done(&flow->flow)) {
-        flow_reply(flow);
+        if (flow->probes) {
+            regulars_check(world, &flow->probe, &flow->flow);
+        } else {
+            flow_reply(flow);
+        }
         flow_end(flow);
         return;
     }
@@ -145,28 +149,43 @@ static bool flow_lives(const struct node_flow *flow)
     return flow->linked && flow->node->up && flow->epoch == flow->node->epoch;
 }
 
+static void flow_plan_request(struct node_flow *flow, const struct sim_packet *packet,
+                              struct recommend_plan *plan)
+{
+    const enum placement_name names[] = {PLACEMENT_SESSION, PLACEMENT_FOR_YOU,
+                                         PLACEMENT_ALSO_BOUGHT};
+    flow->from = packet->from;
+    flow->attempt = packet->attempt;
+    plan->placement = placement_at(names[rng_below(&flow->node->rng, 3)]);
+    plan->feature_level =
+        packet->request.sku % 4 == 0 ? FEATURE_LEVEL_1 : FEATURE_LEVEL_2;
+    plan->has_actor = true;
+    plan->actor = world_customer(packet->request.customer);
+    flow->session[0] = flow->node->world->sku_hashes[packet->request.sku];
+    plan->session_items = flow->session;
+    plan->session_item_count = 1;
+    plan->count = SIM_ITEMS_MAX;
+}
+
 void node_flow_start(struct sim_node *node, const struct sim_packet *packet)
 {
     struct sim_world *world = node->world;
     struct node_flow *flow = flow_take(node);
     struct moment now = node_now(node);
     struct recommend_plan plan;
-    const enum placement_name names[] = {PLACEMENT_SESSION, PLACEMENT_FOR_YOU,
-                                         PLACEMENT_ALSO_BOUGHT};
-    flow->from = packet->from;
-    flow->attempt = packet->attempt;
     recommend_plan_init(&plan, node->split.map);
-    plan.placement = placement_at(names[rng_below(&node->rng, 3)]);
-    plan.feature_level = packet->request.sku % 4 == 0 ? FEATURE_LEVEL_1 : FEATURE_LEVEL_2;
-    plan.has_actor = true;
-    plan.actor = world_customer(packet->request.customer);
-    flow->session[0] = world->sku_hashes[packet->request.sku];
-    plan.session_items = flow->session;
-    plan.session_item_count = 1;
-    plan.count = SIM_ITEMS_MAX;
+    flow->probes = packet == NULL;
+    if (packet == NULL) {
+        regulars_plan(world, &flow->probe, &plan);
+    } else {
+        flow_plan_request(flow, packet, &plan);
+    }
+    plan.lists = (struct recommend_list_options){
+        .max_age_us = regulars_list_age_us(world), .as_of_us = (int64_t)now.monotonic_us};
     plan.stock = RECOMMEND_STOCK_VERIFIED;
     plan.soft_us = plan.grace_us = now.monotonic_us + FLOW_SOFT_US;
-    struct recommend_tables tables = {.trending = host_trending(node->host)};
+    struct recommend_tables tables = {.trending = host_trending(node->host),
+                                      .lists = node->lists};
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
         tables.degrees[kind] = host_degrees(node->host, (enum recommend_degrees)kind);
     }

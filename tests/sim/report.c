@@ -74,6 +74,7 @@ void report_add(struct sim_report *report, const struct sim_world *world)
     to->copied += from->copied;
     to->triggers += from->triggers;
     to->recalled += from->recalled;
+    to->list_probes += from->list_probes;
 #define TRADE_TOTAL_ADD(name) to->trade.name += from->trade.name;
     TRADE_TOTAL_TABLE(TRADE_TOTAL_ADD)
 #undef TRADE_TOTAL_ADD
@@ -184,6 +185,7 @@ void report_json(const struct sim_report *report, double seconds, FILE *file)
             "},\"people\":{\"orders\":%" PRIu64 ",\"copied_events\":%" PRIu64
             ",\"triggers\":%" PRIu64 ",\"histories_under_eviction\":%" PRIu64,
             counts->orders, counts->copied, counts->triggers, counts->recalled);
+    fprintf(file, ",\"probes_of_cached_lists\":%" PRIu64, counts->list_probes);
     fputs("},\"traders\":{", file);
     write_trade(&counts->trade, "\"", "\":", ",", file);
     fprintf(file, "},\"movements_trimmed\":%" PRIu64, counts->trimmed);

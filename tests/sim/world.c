@@ -605,6 +605,7 @@ static void world_event(struct sim_world *world, const struct sim_event *event)
         members_tick(world);
         people_tick(world);
         crowd_tick(world);
+        regulars_tick(world);
         break;
     case SIM_EVENT_ERASURE:
         crowd_erase(world, event->target);

@@ -110,6 +110,7 @@ struct sim_counts {
         quiet; /* ticks of a conductor, under faults, at which a SKU replica was quiet */
     uint64_t orders, copied, triggers; /* that people_check.c has found right */
     uint64_t recalled;                 /* histories that crowd.c has */
+    uint64_t list_probes; /* of regulars.c, with a cached list and a guest to be found */
     struct trade_totals trade;
     uint64_t boots;
     uint64_t tries;     /* of operations */
@@ -131,6 +132,7 @@ struct sim_world {
     struct sim_lineage lineage;
     struct sim_archive archive;
     struct sim_people people;
+    struct sim_regulars regulars;
     struct trade *trade; /* NULL: the run has no traders */
     struct sim_shard shards[SIM_SHARDS_MAX];
     struct {
