@@ -141,6 +141,7 @@ if level_rises; then
   await_settled 1 "1, 2, 3" 1000
   restart_as "$new" 3
 fi
+! souk_at 1 limit set neighbour_list_max_age_s 60 2> /dev/null || fail "lists were enabled before finalizing"
 finalize() { souk_at 2 cluster finalize > /dev/null || fail "cluster finalize"; }
 [ "$from" = 0.1 ] || earlier_quote=$(quote 1)
 while_shopping final finalize
@@ -177,3 +178,6 @@ await_settled 1 "1, 2, 3, 4"
 await "the new node to reach level $new_level" 10 level_is 5 "$new_level"
 await "the new node to have the secret" 10 holds_at 5 "$(quote 1)"
 echo "ok - a finalized cluster accepts a node of this release"
+souk_at 5 limit list | grep -Eq '^neighbour_list_max_age_s +0 ' || fail "the upgrade enabled neighbour lists"
+souk_at 5 limit set neighbour_list_max_age_s 60 > /dev/null || fail "neighbour lists cannot be enabled"
+echo "ok - an upgraded store has no neighbour lists until its operator enables them"
