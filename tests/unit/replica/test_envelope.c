@@ -9,6 +9,7 @@
 #include "tests/lib/test.h"
 
 /* Sets every field that the schema has, so that one which envelopes lack fails the tests. */
+/* NOLINTNEXTLINE(misc-no-recursion): the schema is three messages deep at most */
 static void *filled(const ProtobufCMessageDescriptor *type, struct arena *arena)
 {
     void *message = arena_alloc(arena, type->sizeof_message);
