@@ -9,6 +9,7 @@ import math
 from lib import Case, Peer, Unavailable, no_op
 
 import also_bought
+import defaults
 import filters
 import serenade
 import session_files
@@ -45,7 +46,7 @@ SHORT_PAIRS = 50_000
 SHORT_CUSTOMERS = (1_000, 5_000)
 
 GROUPS = ("unary", "batch", "open", "events", "sold-out", "also-bought", "curve", "filters",
-          "search", "shards")
+          "search", "shards", "defaults")
 
 STATE = {}
 
@@ -172,6 +173,8 @@ def start(context):
         cases += shard_cases(context, sessions)
     if "also-bought" in wanted:
         cases += also_bought_cases(context, sessions)
+    if "defaults" in wanted:
+        cases += defaults.cases(context, sessions, CLIENTS, is_short(context))
     if "curve" in wanted:
         cases += curve(context)
     if "search" in wanted:

@@ -39,8 +39,8 @@ level = "info"
 training_data_path = "{training}"
 
 [model]
-m_most_recent_sessions = 500
-neighborhood_size_k = 100
+m_most_recent_sessions = {candidates}
+neighborhood_size_k = {neighbours}
 max_items_in_session = 9
 num_items_to_recommend = 20
 idf_weighting = 1
@@ -91,7 +91,8 @@ def find(context):
 class Serenade:
     """Started at its first run, so that what is missing costs only its own rows."""
 
-    def __init__(self, context, sessions, queries):
+    def __init__(self, context, sessions, queries, candidates=500, neighbours=100):
+        self.model = {"candidates": candidates, "neighbours": neighbours}
         self.context = context
         self.sessions = sessions
         self.queries = queries
@@ -111,7 +112,7 @@ class Serenade:
                 raise
 
     def launch(self, program):
-        folder = self.context.folder / "serenade"
+        folder = self.context.folder / f"serenade-{self.model['candidates']}"
         folder.mkdir()
         training = folder / "train.txt"
         with open(training, "w", encoding="ascii") as out:
@@ -120,7 +121,7 @@ class Serenade:
                 out.writelines(f"{number}\t{item}\t{TIME_FIRST + number}\n" for item in items)
         self.port = self.context.port()
         config = folder / "serenade.toml"
-        config.write_text(CONFIG.format(port=self.port, workers=WORKERS, training=training))
+        config.write_text(CONFIG.format(port=self.port, workers=WORKERS, training=training, **self.model))
         # It keeps the evolving sessions in ./sessions.db.
         self.process = self.context.spawn([program, config], cwd=folder)
         for _ in range(START_S * 20):

@@ -14,6 +14,7 @@ END = "2026-01-01"  # of the made-up times of the evidence
 CHANNELS = 1  # connections, as the no-op has
 OPEN_CLIENTS = 256  # calls under way at most in an open loop
 SOLD_OUT_OF = 100
+SERENADE_SETTINGS = ("--neighbours_candidates", 500, "--neighbours_kept", 100)
 
 
 def sold_out(sessions, percent):
@@ -29,7 +30,7 @@ def sold_out(sessions, percent):
 
 class Node:
     def __init__(self, context, name, sessions, customer_shards=1, sold_out_percent=0,
-                 kind="view", sku_shards=4):
+                 kind="view", sku_shards=4, settings=SERENADE_SETTINGS):
         self.context = context
         self.sessions = sessions
         self.bin = context.build / "bin"
@@ -40,8 +41,8 @@ class Node:
         folder = context.folder / f"souk-{name}"
         folder.mkdir()
         self.process = context.spawn(
-            [self.bin / "soukd", "--dir", folder, "--port", "0", "--neighbours_candidates", 500,
-             "--neighbours_kept", 100, "--customer_shards", customer_shards,
+            [self.bin / "soukd", "--dir", folder, "--port", "0", *settings,
+             "--customer_shards", customer_shards,
              "--sku_shards", sku_shards])
         self.address = f"127.0.0.1:{self.port_of(folder / 'ports.json')}"
         started = time.monotonic()
