@@ -200,6 +200,8 @@ class Quality:
         seen, _ = self.context.run_json(
             [*souk, "import", self.set.kind, self.work.train, *self.work.options,
              "--rejects", self.folder / "rejects.csv"], timeout_s=IMPORT_S)
+        if (self.given.placement or self.set.placement) == "for-you":
+            self.measure(process, address)  # builds the neighbour lists, so that both rankings find them
         found = hand_set = self.measure(process, address)
         if self.learns():
             before_s = self.context.cpu_s([process.pid])
