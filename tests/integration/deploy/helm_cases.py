@@ -292,7 +292,7 @@ def journal():
     site.load.process.kill()
     count, reader_count = voters(), len(site.nodes()) - voters()
     shell(f"{UPGRADE} --set backup.journal=true && {WAIT}")
-    until("the journal's backup", lambda: any("changes stored" in log.read_text() for log in site.folder.glob("souk-journal-*.log")))
+    until("the journal's backup", lambda: any(".souk\n" in log.read_text() for log in site.folder.glob("souk-journal-*.log")))
     site.souk("location", "put", "dock")
     site.souk("sku", "put", "JOURNALED")
     site.souk("stock", "set", "JOURNALED", "dock", "7")
