@@ -94,8 +94,10 @@ static void put_terms(FILE *out)
     struct shop *shop = shop_open_at(SHOP_SKUS, FEATURE_LEVEL_3);
     struct shards *shards = &shop->shards;
     fill(shop);
-    struct inventory_command hold =
-        bound_hold(shop, "A:1 B:3", (struct price_terms){2, 3, soon.expire_by_ms});
+    struct inventory_command hold = bound_hold(
+        shop, "A:1 B:3",
+        (struct price_terms){
+            .tier_units = 2, .cart_units = 3, .expire_by_ms = soon.expire_by_ms});
     put_hex(out, hold.hold_create.prices, '\n');
     EXPECT(shards_apply(shards, &hold)->pending);
     shards_pull(shards);
