@@ -31,6 +31,7 @@
 #ifndef SOUK_SHARD_INVENTORY_REDEMPTION_H
 #define SOUK_SHARD_INVENTORY_REDEMPTION_H
 
+#include "shard/base/digest_part.h"
 #include "shard/inventory/hold.h"
 #include "shard/inventory/prices.h"
 
@@ -121,7 +122,7 @@ void redemptions_forget_old(struct inventory *inventory);
 /* A ROW_REDEMPTION or a ROW_REDEMPTION_COUNT. */
 MUST_USE enum status redemption_load(struct inventory *inventory,
                                      const struct key_state *key, struct slice value);
-uint64_t redemptions_digest(const struct inventory *inventory);
+uint64_t redemptions_digest(const struct inventory *inventory, struct digest_part part);
 
 /* --- redemption_archive.c: rows that are only in the store --------------------------------- */
 /* Takes a row that is in no table. */

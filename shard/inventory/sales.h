@@ -14,6 +14,7 @@
 #ifndef SOUK_SHARD_INVENTORY_SALES_H
 #define SOUK_SHARD_INVENTORY_SALES_H
 
+#include "shard/base/digest_part.h"
 #include "shard/base/sale.h"
 #include "shard/inventory/hold.h"
 #include "shard/inventory/money.h"
@@ -139,7 +140,7 @@ MUST_USE enum status sale_load(struct inventory *inventory, const struct key_sta
 /* After the holds are loaded. */
 void sales_link(struct inventory *inventory);
 MUST_USE enum status sale_rewind(struct slice value, int64_t now_ms, struct buffer *out);
-uint64_t sales_digest(const struct inventory *inventory);
+uint64_t sales_digest(const struct inventory *inventory, struct digest_part part);
 /* A new leader does not know what the one before it has sent. */
 void sales_send_all(struct sales *sales);
 uint64_t sales_due_us(const struct sales *sales);

@@ -257,13 +257,13 @@ enum status sale_rewind(struct slice value, int64_t now_ms, struct buffer *out)
     return status;
 }
 
-uint64_t sales_digest(const struct inventory *inventory)
+uint64_t sales_digest(const struct inventory *inventory, struct digest_part part)
 {
     const struct map *rows = &inventory->sales.rows;
     struct buffer bytes = {0};
     uint64_t sum = 0;
-    for (const struct map_node *node = map_next(rows, NULL); node != NULL;
-         node = map_next(rows, node)) {
+    for (const struct map_node *node = digest_part_next(part, rows, NULL); node != NULL;
+         node = digest_part_next(part, rows, node)) {
         const struct sale_row *sale = CONTAINER_OF(node, const struct sale_row, node);
         sale_key(&bytes, sale->id);
         sale_encode(&bytes, sale);

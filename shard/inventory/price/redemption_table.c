@@ -587,13 +587,13 @@ enum status redemption_load(struct inventory *inventory, const struct key_state 
     return STATUS_OK;
 }
 
-uint64_t redemptions_digest(const struct inventory *inventory)
+uint64_t redemptions_digest(const struct inventory *inventory, struct digest_part part)
 {
     const struct map *rows = &inventory->redemptions.rows;
     struct buffer bytes = {0};
     uint64_t sum = 0;
-    for (const struct map_node *node = map_next(rows, NULL); node != NULL;
-         node = map_next(rows, node)) {
+    for (const struct map_node *node = digest_part_next(part, rows, NULL); node != NULL;
+         node = digest_part_next(part, rows, node)) {
         const struct redemption_row *row =
             CONTAINER_OF(node, const struct redemption_row, node);
         row_key(&bytes, &row->view.id);
@@ -602,8 +602,8 @@ uint64_t redemptions_digest(const struct inventory *inventory)
     }
     for (unsigned i = 0; i < REDEMPTION_INDEXES; i++) {
         const struct map *groups = &inventory->redemptions.groups[i];
-        for (const struct map_node *node = map_next(groups, NULL); node != NULL;
-             node = map_next(groups, node)) {
+        for (const struct map_node *node = digest_part_next(part, groups, NULL);
+             node != NULL; node = digest_part_next(part, groups, node)) {
             const struct redemption_group *group =
                 CONTAINER_OF(node, const struct redemption_group, node);
             buffer_clear(&bytes);

@@ -147,8 +147,6 @@ static uint64_t digest_undivided(const struct inventory *inventory, struct buffe
 {
     struct stored_shard stored;
     uint64_t sum = import_lanes_digest(&inventory->lanes);
-    sum += redemptions_digest(inventory);
-    sum += sales_digest(inventory);
     sum += inventory->retention.ledger_floor * hash_mix(ROW_LEDGER_FLOOR);
     if (inventory->heritage.restored || inventory->heritage.scoped) {
         heritage_encode(row, &inventory->heritage);
@@ -173,6 +171,8 @@ uint64_t inventory_digest_part(const struct inventory *inventory, struct digest_
     sum += refusals_digest(inventory, part);
     sum += deliveries_digest(inventory, part);
     sum += lots_digest(inventory, part);
+    sum += redemptions_digest(inventory, part);
+    sum += sales_digest(inventory, part);
     buffer_close(&row);
     return sum;
 }
