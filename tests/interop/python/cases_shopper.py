@@ -107,7 +107,7 @@ def test_every_session_and_customer_counts_until_a_cut_off_is_met(world):
                 continue
             for placement, kind in kinds.items():
                 fields = {"session_items": [a]} if placement == "session" else {"seeds": [a]}
-                answer = ask(server, placement=placement, exclude_seen=True, **fields)
+                answer = ask(server, placement=placement, exclude_seen=True, read={"strong": True}, **fields)
                 found, = reasons(answer, b, kind)
                 exact = people <= 200
                 same((placement, people, found.at_least), (placement, people, not exact))
