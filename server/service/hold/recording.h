@@ -3,6 +3,7 @@
 #ifndef SOUK_SERVER_SERVICE_HOLD_RECORDING_H
 #define SOUK_SERVER_SERVICE_HOLD_RECORDING_H
 
+#include "proto/souk/v1/order.pb-c.h"
 #include "server/service/call/service_private.h"
 #include "server/service/hold/hold_run.h"
 #include "shard/inventory/order_statement.h"
