@@ -193,14 +193,20 @@ void event_ids_erase(struct event_ids *ids, uint64_t *head)
     *head = 0;
 }
 
-uint64_t event_ids_digest(const struct event_ids *ids)
+/* An id is in the run of used index places that begins at its home, so a part reads only those. */
+uint64_t event_ids_digest(const struct event_ids *ids, struct digest_part part)
 {
+    const size_t mask = index_mask(ids);
     uint64_t digest = 0;
-    for (size_t i = 0; i < ids->count; i++) {
-        const struct event_id_entry *entry = ring_at(ids, ids->first + i);
-        if (entry->before != BEFORE_HOLE) {
-            digest += hash_mix(entry->id.high ^ hash_mix(entry->id.low) ^
-                               hash_mix((uint64_t)entry_log_ms(ids, entry)));
+    for (size_t home = part.index & mask; ids->capacity > 0 && home <= mask;
+         home += (size_t)1 << part.bits) {
+        for (size_t place = home; ids->index[place] != 0; place = (place + 1) & mask) {
+            const struct event_id_entry *entry = &ids->ring[ids->index[place] - 1];
+            if (index_home(ids, entry->id) == home &&
+                digest_part_has(part, entry->id.low)) {
+                digest += hash_mix(entry->id.high ^ hash_mix(entry->id.low) ^
+                                   hash_mix((uint64_t)entry_log_ms(ids, entry)));
+            }
         }
     }
     return digest;

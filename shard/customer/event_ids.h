@@ -17,6 +17,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "shard/base/digest_part.h"
 #include "shard/base/hash.h"
 
 struct event_ids {
@@ -50,7 +51,7 @@ bool event_ids_next(const struct event_ids *ids, uint64_t *next, struct hash128 
 /* Forgets the ids of one customer, whose head becomes 0. */
 void event_ids_erase(struct event_ids *ids, uint64_t *head);
 /* A hash over the content, whatever the order within one log time. */
-uint64_t event_ids_digest(const struct event_ids *ids);
+uint64_t event_ids_digest(const struct event_ids *ids, struct digest_part part);
 
 /* Whether the next id would make the ring grow while half of it is holes: then it is
  * packed first, and every head is told where its chain went. */

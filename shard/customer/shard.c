@@ -520,7 +520,7 @@ static uint64_t digest_cache(const struct row_cache *cache)
 /* Sums, so that the order of the maps does not matter. */
 static uint64_t digest_undivided(const struct customer_shard *shard)
 {
-    uint64_t digest = event_ids_digest(&shard->ids);
+    uint64_t digest = 0;
     if (shard->trimmed.ids_before_ms != 0) {
         digest += hash64(slice_of(&shard->trimmed, sizeof shard->trimmed), 0);
     }
@@ -538,6 +538,7 @@ static uint64_t digest_undivided(const struct customer_shard *shard)
 uint64_t customer_digest_part(const struct customer_shard *shard, struct digest_part part)
 {
     uint64_t digest = part.index == 0 ? digest_undivided(shard) : 0;
+    digest += event_ids_digest(&shard->ids, part);
     for (struct map_node *node = digest_part_next(part, &shard->customers, NULL);
          node != NULL; node = digest_part_next(part, &shard->customers, node)) {
         const struct customer_row *row = CONTAINER_OF(node, struct customer_row, node);

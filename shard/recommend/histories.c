@@ -617,15 +617,15 @@ static uint64_t customer_digest(const struct histories *histories,
     return hash_mix(digest ^ held);
 }
 
-uint64_t histories_digest(const struct histories *histories)
+uint64_t histories_digest_part(const struct histories *histories, struct digest_part part)
 {
-    uint64_t digest = histories_left_out_digest(histories);
-    struct history_customer *customer = NULL;
-    while ((customer = customer_next(histories, customer)) != NULL) {
-        digest += customer_digest(histories, customer);
+    uint64_t digest = histories_left_out_digest(histories, part);
+    struct map_node *node = NULL;
+    while ((node = digest_part_next(part, &histories->customers, node)) != NULL) {
+        digest += customer_digest(histories, customer_of(node));
     }
-    for (size_t i = 0; i < histories->item_count; i++) {
-        const struct history_item *item = histories->items[i];
+    while ((node = digest_part_next(part, &histories->item_index, node)) != NULL) {
+        const struct history_item *item = (const void *)node;
         for (uint32_t b = 0; b < histories->options.bucket_count; b++) {
             const struct history_list *list = histories_item_list(item, b);
             uint64_t chain = item->sku_hash + b;
@@ -637,4 +637,9 @@ uint64_t histories_digest(const struct histories *histories)
         }
     }
     return digest;
+}
+
+uint64_t histories_digest(const struct histories *histories)
+{
+    return histories_digest_part(histories, DIGEST_WHOLE);
 }

@@ -17,6 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "shard/base/digest_part.h"
 #include "shard/base/hash.h"
 #include "shard/recommend/degrees.h"
 #include "shard/recommend/habits.h"
@@ -93,5 +94,8 @@ bool histories_degrees_changed(const struct histories *histories);
 
 /* A hash over content; equal for equal histories. For tests and audits. */
 uint64_t histories_digest(const struct histories *histories);
+/* The parts add up to histories_digest. */
+uint64_t histories_digest_part(const struct histories *histories,
+                               struct digest_part part);
 
 #endif

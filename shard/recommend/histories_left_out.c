@@ -82,11 +82,13 @@ void histories_left_out_note_all(struct histories *histories)
     }
 }
 
-uint64_t histories_left_out_digest(const struct histories *histories)
+uint64_t histories_left_out_digest(const struct histories *histories,
+                                   struct digest_part part)
 {
     uint64_t digest = 0;
-    struct history_left_out *left = NULL;
-    while ((left = left_out_next(histories, left)) != NULL) {
+    struct map_node *node = NULL;
+    while ((node = digest_part_next(part, &histories->left_out, node)) != NULL) {
+        const struct history_left_out *left = left_out_of(node);
         for (uint32_t i = 0; i < left->count; i++) {
             digest +=
                 hash_mix(hash_mix(left->id.high ^ left->sku_hashes[i]) ^ left->id.low);

@@ -162,7 +162,8 @@ static inline bool history_follow_next(struct history_follow *follow)
 
 /* Notes all of it in the degrees. */
 void histories_left_out_note_all(struct histories *histories);
-uint64_t histories_left_out_digest(const struct histories *histories);
+uint64_t histories_left_out_digest(const struct histories *histories,
+                                   struct digest_part part);
 void histories_left_out_free(struct histories *histories);
 
 #endif

@@ -518,8 +518,7 @@ static uint64_t customer_machine_digest(const struct machine *machine,
     const struct machine_customer *customer = customer_of_const(machine);
     uint64_t digest = customer_digest_part(customer->shard, part);
     digest = hash_mix(digest) ^ evidence_digest_part(customer->indexes.evidence, part);
-    return hash_mix(digest) ^
-           (part.index == 0 ? histories_digest(customer->indexes.histories) : 0);
+    return hash_mix(digest) ^ histories_digest_part(customer->indexes.histories, part);
 }
 
 static void customer_machine_counters(const struct machine *machine,

@@ -164,9 +164,9 @@ void world_reload(struct world *world)
          part.index++) {
         digest -= customer_digest_part(world->shard, part);
         evidence -= evidence_digest_part(world->evidence, part);
+        histories -= histories_digest_part(world->histories, part);
     }
-    EXPECT(digest == 0 && evidence == 0);
-    EXPECT(histories_digest(world->histories) == histories);
+    EXPECT(digest == 0 && evidence == 0 && histories == 0);
 }
 
 struct customer_event event_make(struct arena *arena, uint64_t customer,
