@@ -375,6 +375,10 @@ static void governor_limits_read(struct shard_call *call)
                                        &governor->share.limits) == STATUS_OK;
     if (known) {
         const struct settings *settings = governor->options.settings;
+        int64_t now_ms = system_clock_cluster_now().wall_ms;
+        for (enum cluster_limit i = 0; i < CLUSTER_LIMIT_COUNT; i++) {
+            values[i] = cluster_limit_at(&governor->share.limits, i, now_ms);
+        }
         list_cache_set_max_age(runtime_lists(governor->options.runtime),
                                values[CLUSTER_LIMIT_LIST_MAX_AGE] * 1000 * 1000);
         governor->share.sessions = (struct customer_limits){

@@ -18,6 +18,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
 #include "shard/base/log.h"
+#include "shard/replica/cluster_limits.h"
 #include "shard/replica/replica_split.h"
 #include "shard/replica/token_keys.h"
 #include "shard/storage/meta_row.h"
@@ -330,6 +331,32 @@ static enum status staging_write_member(const struct staging *staging,
                                slice_from_string(digest));
 }
 
+/* Otherwise a mistaken retention would at once delete what the restore is meant to bring back. */
+static enum status staging_delay_retention(const struct staging *staging,
+                                           const struct backup_header *header,
+                                           int64_t now_ms, struct store_batch *batch)
+{
+    struct buffer key = {0}, value = {0};
+    struct cluster_limits limits;
+    cluster_limits_row_key(&key);
+    enum status status = store_get(staging->store, NULL, buffer_slice(&key), &value);
+    if (status == STATUS_OK) {
+        status = cluster_limits_decode(buffer_slice(&value), &limits);
+    }
+    if (status == STATUS_OK) {
+        cluster_limits_restart_delays(&limits, header->created_ms, now_ms);
+        buffer_clear(&value);
+        cluster_limits_encode(&limits, &value);
+        store_batch_put(batch, buffer_slice(&key), buffer_slice(&value));
+    }
+    buffer_close(&key);
+    buffer_close(&value);
+    return status == STATUS_OK || status == STATUS_NOT_FOUND
+               ? STATUS_OK
+               : problem_set(staging->problem, status, "",
+                             "the cluster limits cannot be read; restore another backup");
+}
+
 enum status staging_seal(struct staging *staging, const struct backup_header *header)
 {
     int64_t now_ms =
@@ -359,7 +386,8 @@ enum status staging_seal(struct staging *staging, const struct backup_header *he
     store_batch_init(&batch);
     staging_put_layout(staging, header, &batch);
     batch.flush = true;
-    enum status status = staging_write(staging, &batch);
+    enum status status = staging_delay_retention(staging, header, now_ms, &batch);
+    status = status == STATUS_OK ? staging_write(staging, &batch) : status;
     store_batch_close(&batch);
     return status;
 }

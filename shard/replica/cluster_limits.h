@@ -37,10 +37,16 @@ enum cluster_limit {
 enum {
     CLUSTER_LIMITS_COMMAND_KIND = 30,    /* among the commands of the metadata group */
     CLUSTER_LIMITS_NEW_LIST_AGE_S = 600, /* what a new store begins with */
+    CLUSTER_LIMITS_DELAY_MS =
+        86400000, /* of a shortened retention, so that a mistake can be undone */
 };
 
 struct cluster_limits {
     int64_t values[CLUSTER_LIMIT_COUNT];
+    struct cluster_limit_delay {
+        int64_t until_ms; /* 0: the value has applied from the start */
+        int64_t previous; /* what applies until then */
+    } delays[CLUSTER_LIMIT_COUNT];
 };
 
 const char *cluster_limit_name(enum cluster_limit limit);
@@ -48,15 +54,25 @@ const char *cluster_limit_help(enum cluster_limit limit);
 /* The feature level from which it can be set. */
 uint32_t cluster_limit_level(enum cluster_limit limit);
 
-/* The log command that sets one. INVALID with what is allowed; TOO_LARGE. */
+/* The value that applies at this time. */
+int64_t cluster_limit_at(const struct cluster_limits *limits, enum cluster_limit limit,
+                         int64_t now_ms);
+/* For a restore: starts the delays again that had not ended when the backup was made. */
+void cluster_limits_restart_delays(struct cluster_limits *limits, int64_t backup_ms,
+                                   int64_t now_ms);
+
+/* The log command that sets one. Unless `delay_from_ms` is 0, a shortened retention is delayed from
+ * that time (level 4). INVALID with what is allowed; TOO_LARGE. */
 MUST_USE enum status cluster_limits_command(struct slice name, int64_t value,
-                                            struct arena *arena, struct problem *problem,
+                                            int64_t delay_from_ms, struct arena *arena,
+                                            struct problem *problem,
                                             enum cluster_limit *out_limit,
                                             struct slice *out_command);
 /* Applies the payload of that command. INVALID changes nothing. */
 MUST_USE enum status cluster_limits_apply(struct cluster_limits *limits,
                                           struct slice payload, struct arena *arena);
 
+void cluster_limits_row_key(struct buffer *key);
 /* The stored row, and the response of REPLICA_METHOD_LIMITS. */
 void cluster_limits_encode(const struct cluster_limits *limits, struct buffer *out);
 /* CHECKSUM, VERSION. */

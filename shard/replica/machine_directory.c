@@ -12,7 +12,6 @@
 
 enum {
     DIRECTORY_ROW_KIND = 1, /* of table 'd', under the hash 0 */
-    DIRECTORY_ROW_LIMITS = 30,
 };
 
 struct machine_directory {
@@ -45,16 +44,10 @@ void replica_membership_key(struct buffer *key)
                                               .kind = DIRECTORY_ROW_KIND});
 }
 
-static void directory_limits_key(struct buffer *key)
-{
-    key_append_state(key, &(struct key_state){.table = KEY_TABLE_DIRECTORY,
-                                              .kind = DIRECTORY_ROW_LIMITS});
-}
-
 static enum status directory_limits_load(struct machine_directory *directory)
 {
     struct buffer key = {0}, value = {0};
-    directory_limits_key(&key);
+    cluster_limits_row_key(&key);
     enum status status = store_get(directory->store, NULL, buffer_slice(&key), &value);
     if (status == STATUS_OK) {
         status = cluster_limits_decode(buffer_slice(&value), &directory->limits);
@@ -72,7 +65,7 @@ static void directory_limits_collect(struct machine_directory *directory,
         return;
     }
     directory->limits_dirty = false;
-    directory_limits_key(&key);
+    cluster_limits_row_key(&key);
     cluster_limits_encode(&directory->limits, &value);
     store_batch_put(batch, buffer_slice(&key), buffer_slice(&value));
     buffer_close(&key);

@@ -115,7 +115,7 @@ def evidence_fits_the_smallest_node():
 def retention_deletes():
     assert leader.ListMovements(sku_id="S0").movements
     for name in ("event_retention_s", "ledger_retention_s"):
-        assert souk("limit", "set", name, "2s").returncode == 0
+        assert souk("limit", "set", name, "2s", "--now").returncode == 0
     eventually("movements past their retention are deleted",
                lambda: not leader.ListMovements(sku_id="S0").movements)
     eventually("events past their retention are deleted",

@@ -6,5 +6,6 @@
 #include "client/cli/core/binding.h"
 
 binding_reader bind_limit_value;
+enum command_exit cli_limit_set(struct cli *cli);
 
 #endif

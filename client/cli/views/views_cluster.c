@@ -232,7 +232,9 @@ const struct view node_activity_view = {
 };
 
 const struct view limit_view = {
-    VIEW_FIELDS({"name", view_always}, {"value", view_always}, {"description", view_always}),
+    VIEW_FIELDS({"name", view_always}, {"value", view_always}, {"description", view_always},
+                {"effective_time", view_time}, {"previous_value", view_value}),
     VIEW_COLUMNS({"NAME", "name"}, {"VALUE", "value", true}, {"DESCRIPTION", "description"}),
+    VIEW_RARE_COLUMNS({"FROM", "effective_time"}, {"UNTIL THEN", "previous_value", true}),
 };
 /* clang-format on */

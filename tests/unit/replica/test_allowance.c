@@ -65,9 +65,9 @@ TEST(cluster_limits, the_command_and_the_row_are_the_golden_ones)
     struct slice bytes, name = slice_from_string("event_retention_s");
     enum cluster_limit limit;
     arena_init(&arena, NULL, 0, 0);
-    EXPECT_STATUS(cluster_limits_command(name, -1, &arena, &problem, &limit, &bytes),
+    EXPECT_STATUS(cluster_limits_command(name, -1, 0, &arena, &problem, &limit, &bytes),
                   STATUS_INVALID);
-    EXPECT_OK(cluster_limits_command(name, 60, &arena, &problem, &limit, &bytes));
+    EXPECT_OK(cluster_limits_command(name, 60, 0, &arena, &problem, &limit, &bytes));
     EXPECT(slice_equal(bytes, slice_of(command, sizeof command)));
     EXPECT_OK(command_peek(bytes, &peek));
     EXPECT_EQ(peek.kind, CLUSTER_LIMITS_COMMAND_KIND);
@@ -79,6 +79,77 @@ TEST(cluster_limits, the_command_and_the_row_are_the_golden_ones)
     EXPECT_STATUS(cluster_limits_decode(slice_of(row, 2), &back), STATUS_CHECKSUM);
     EXPECT_STATUS(cluster_limits_decode(slice_of(later, sizeof later), &back),
                   STATUS_VERSION);
+    buffer_close(&stored);
+    arena_close(&arena);
+}
+
+#define DAYS(count)        ((count)*INT64_C(86400000))
+#define RETENTION_AT(time) cluster_limit_at(&limits, CLUSTER_LIMIT_LEDGER_RETENTION, time)
+
+/* The result passes through the stored row. */
+static void set_retention(struct cluster_limits *limits, int64_t value, int64_t from_ms)
+{
+    struct command_peek peek;
+    struct problem problem;
+    struct buffer stored = {0};
+    struct arena arena;
+    struct slice bytes;
+    enum cluster_limit limit;
+    arena_init(&arena, NULL, 0, 0);
+    EXPECT_OK(cluster_limits_command(slice_from_string("ledger_retention_s"), value,
+                                     from_ms, &arena, &problem, &limit, &bytes));
+    EXPECT_OK(command_peek(bytes, &peek));
+    EXPECT_OK(cluster_limits_apply(limits, peek.payload, &arena));
+    cluster_limits_encode(limits, &stored);
+    EXPECT_OK(cluster_limits_decode(buffer_slice(&stored), limits));
+    buffer_close(&stored);
+    arena_close(&arena);
+}
+
+TEST(cluster_limits, only_a_shortened_retention_waits_a_day)
+{
+    struct cluster_limits limits = {0};
+    set_retention(&limits, 700, DAYS(1));
+    set_retention(&limits, 700, DAYS(2) - 1);
+    EXPECT_EQ(RETENTION_AT(DAYS(2) - 1), 0);
+    EXPECT_EQ(RETENTION_AT(DAYS(2)), 700);
+    /* A correction that is longer than the mistake is still shorter than what applies. */
+    set_retention(&limits, 7, DAYS(3));
+    set_retention(&limits, 70, DAYS(3) + 1);
+    EXPECT_EQ(RETENTION_AT(DAYS(4)), 700);
+    EXPECT_EQ(RETENTION_AT(DAYS(4) + 1), 70);
+    set_retention(&limits, 900, DAYS(3) + 2);
+    EXPECT_EQ(RETENTION_AT(DAYS(3) + 2), 900);
+    EXPECT_EQ(RETENTION_AT(DAYS(9)), 900);
+    set_retention(&limits, 7, DAYS(9));
+    set_retention(&limits, 7, 0);
+    EXPECT_EQ(RETENTION_AT(DAYS(9)), 7);
+    set_retention(&limits, 0, DAYS(9));
+    EXPECT_EQ(RETENTION_AT(DAYS(9)), 0);
+}
+
+TEST(cluster_limits, a_restore_restarts_only_a_delay_that_was_running)
+{
+    struct cluster_limits limits = {0};
+    set_retention(&limits, 7, DAYS(1));
+    cluster_limits_restart_delays(&limits, DAYS(2), DAYS(5));
+    EXPECT_EQ(RETENTION_AT(DAYS(5)), 7);
+    cluster_limits_restart_delays(&limits, DAYS(2) - 1, DAYS(5));
+    EXPECT_EQ(RETENTION_AT(DAYS(6) - 1), 0);
+    EXPECT_EQ(RETENTION_AT(DAYS(6)), 7);
+}
+
+TEST(cluster_limits, a_delay_has_golden_bytes)
+{
+    static const uint8_t payload[] = {8, 2, 16, 7, 24, 1};
+    static const uint8_t row[] = {2, 2, 14, 0x82, 0xf0, 0xb2, 0x52, 120};
+    struct cluster_limits limits = {.values[CLUSTER_LIMIT_LEDGER_RETENTION] = 60};
+    struct buffer stored = {0};
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    EXPECT_OK(cluster_limits_apply(&limits, slice_of(payload, sizeof payload), &arena));
+    cluster_limits_encode(&limits, &stored);
+    EXPECT_SLICE(buffer_slice(&stored), slice_of(row, sizeof row));
     buffer_close(&stored);
     arena_close(&arena);
 }

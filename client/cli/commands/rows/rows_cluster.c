@@ -80,10 +80,14 @@ static const struct command rows[] = {
      RPC("LimitService/ListLimits", "limits", &limit_view, "limits")},
     {"limit set", "NAME VALUE", 2, 2, "change a cluster-wide limit without a restart",
      "It takes effect on every node within seconds; 0 restores the default. A retention also accepts\n"
-     "a duration. Setting or shortening one deletes older data, which cannot be undone.\n",
+     "a duration. Setting or shortening one deletes older data for good. So the command says what would be\n"
+     "deleted and asks at a terminal, and the deletion waits a day. Until then, set the old value to cancel it.\n",
      "  souk limit set event_retention_s 400d\n  souk limit set request_id_memory_max_bytes 4294967296\n",
-     {{NULL, NULL, NULL}},
-     RPC("LimitService/SetLimit", "limit", &limit_view, .arguments = {{"name"}, {"value", bind_limit_value}}, .strict_text = true)},
+     {{"now", NULL, "apply a shortened retention at once", BIND("now", bind_switch)},
+      {"yes", NULL, "do not ask for confirmation"},
+      {"dry-run", NULL, "show what a retention would delete, and change nothing"}},
+     RPC_WITH(cli_limit_set, "LimitService/SetLimit", "limit", &limit_view, .arguments = {{"name"}, {"value", bind_limit_value}},
+              .strict_text = true)},
     {"cluster", "", 0, 0, "create and manage a cluster", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"cluster init", "", 0, 0, "turn a standalone node into a cluster that others can join",
      "Data and clients are unaffected. Nodes with an empty data directory can then join at the address\n"
