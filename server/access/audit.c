@@ -3,19 +3,22 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "proto/souk/v1/price.pb-c.h"
 #include "shard/base/log.h"
 
 enum {
-    AUDIT_FIELDS_MAX = 18,
+    AUDIT_FIELDS_MAX = 22,
 };
 
 struct audit_fields {
     struct log_field at[AUDIT_FIELDS_MAX];
     size_t count;
+    char price[48];
 };
 
 static int audit_open(const char *path)
@@ -99,6 +102,29 @@ static void audit_revoked_key(struct audit_fields *fields,
     }
 }
 
+static void audit_struck_price(struct audit_fields *fields,
+                               const ProtobufCMessage *request)
+{
+    const Souk__V1__StrikePriceRequest *strike = (const void *)request;
+    if (request == NULL ||
+        request->descriptor != &souk__v1__strike_price_request__descriptor ||
+        strike->price == NULL) {
+        return;
+    }
+    int decimals = 9, fraction = strike->price->nanos;
+    for (; decimals > 2 && fraction % 10 == 0; decimals--) {
+        fraction /= 10;
+    }
+    (void)snprintf(fields->price, sizeof fields->price, "%lld.%0*d %.3s",
+                   (long long)strike->price->units, decimals, fraction,
+                   strike->price->currency);
+    audit_text(fields, "price", fields->price);
+    audit_number(fields, "at_unix_s",
+                 strike->at_time != NULL ? (uint64_t)strike->at_time->seconds : 0);
+    audit_text(fields, "sku_id", strike->sku_id);
+    audit_text(fields, "reason", strike->reason);
+}
+
 static bool audit_append(const char *path, const struct audit_fields *fields)
 {
     char line[LOG_LINE_BYTES_MAX];
@@ -139,6 +165,7 @@ void audit_write(const char *path, const struct audit_record *record)
     audit_text(&fields, "why", record->why);
     audit_text(&fields, "request_id", record->request_id);
     audit_source(&fields, record->request);
+    audit_struck_price(&fields, record->request);
     if (path[0] == '\0') {
         log_write(LOG_INFO, "audit", fields.at, fields.count);
     } else if (!audit_append(path, &fields)) {

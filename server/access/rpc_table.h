@@ -104,6 +104,7 @@
         UNARY(Price, ListRedemptions, list_redemptions, OPERATOR, LEVEL(2)) \
         UNARY(Price, IssueCodes, issue_codes, OPERATOR, LEVEL(3)) \
         UNARY(Price, GetPriceHistory, get_price_history, RULE_STOREFRONT | RULE_ANALYST, LEVEL(3)) \
+        UNARY(Price, StrikePrice, strike_price, OPERATOR, LEVEL(4)) \
     SERVICE(Outcome, outcome) \
         UNARY(Outcome, GetOutcome, get_outcome, RULE_STOREFRONT | RULE_WAREHOUSE, ANY_LEVEL) \
     SERVICE(Customer, customer) \

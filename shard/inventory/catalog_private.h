@@ -12,6 +12,9 @@ void catalog_sku_upsert(struct inventory *inventory,
 void catalog_price_sample(struct inventory *inventory,
                           const struct inventory_price_sample *command,
                           struct arena *arena, struct inventory_outcome *out);
+void catalog_price_strike(struct inventory *inventory,
+                          const struct inventory_price_strike *command,
+                          struct arena *arena, struct inventory_outcome *out);
 void catalog_sku_delete(struct inventory *inventory,
                         const struct inventory_sku_delete *command,
                         struct inventory_outcome *out);

@@ -211,6 +211,13 @@ struct inventory_price_sample {
     struct slice entries;
 };
 
+/* Level 4. A mistaken price that leaves the SKU's history. */
+struct inventory_price_strike {
+    struct slice sku_id;
+    struct inventory_money price;
+    int64_t at_ms; /* a time at which it applied; 0: any */
+};
+
 /* Level 3. How many of a level's units are in a lot, or which one has a serial number. */
 struct inventory_lot_label {
     struct slice sku_id;
@@ -678,6 +685,7 @@ struct inventory_command {
         struct inventory_delivery_change delivery_change; /* all five */
         struct inventory_lot_label lot_label;
         struct inventory_price_sample price_sample;
+        struct inventory_price_strike price_strike;
         struct inventory_count_start count_start;
         struct inventory_count_submit count_submit;
         struct inventory_count_close count_close;

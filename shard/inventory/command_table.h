@@ -92,6 +92,9 @@
     /* Level 3. What the price sampler has seen. */ \
     X(INVENTORY_PRICE_SAMPLE, 130, price_sample, price_sample, NONE, ID(sku_id), \
       check_price_sample, command_put_nothing, catalog_price_sample) \
+    /* Level 4. */ \
+    X(INVENTORY_PRICE_STRIKE, 131, price_strike, price_strike, CLIENT, ID(sku_id), \
+      check_price_strike, command_put_price_strike, catalog_price_strike) \
     /* A hold over several shards. The coordinating shard sends PREPARE and STATE; the \
      * shards of its lines send VOTE, ACK and QUESTION. */ \
     X(INVENTORY_HOLD_PREPARE, 60, hold_message, hold_prepare, MESSAGE, GIVEN, \

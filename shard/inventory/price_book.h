@@ -120,6 +120,10 @@ bool price_book_write(struct inventory_sku *sku, struct slice written, bool merg
 /* Adds the prices that `before` has and `sku` no longer has to the history of `sku`. */
 void price_book_remember(struct inventory_sku *sku, const struct inventory_sku *before,
                          int64_t now_ms, struct arena *arena);
+/* Removes the ended prices of this amount that applied at `at_ms`, or with 0 at any time. A price that one
+ * of them replaced lasts that much longer. Returns false if there was none. */
+bool price_book_strike(struct inventory_sku *sku, const struct inventory_money *price,
+                       int64_t at_ms, int64_t now_ms, struct arena *arena);
 /* A sample has all present offers of the SKU, and its days of cover. Whether it has any news. */
 bool price_sample_differs(const struct inventory_sku *sku, struct slice sample);
 void price_sample_take(struct inventory_sku *sku, struct slice sample, int64_t now_ms,

@@ -94,6 +94,9 @@ void refusal_names_of_command(const struct inventory_command *command, uint32_t 
         out->prefix = "sku.";
         out->sku_id = command->sku_upsert.sku.sku_id;
         return;
+    case INVENTORY_PRICE_STRIKE:
+        out->sku_id = command->price_strike.sku_id;
+        return;
     case INVENTORY_SKU_DELETE:
         out->sku_id = command->sku_delete.sku_id;
         return;

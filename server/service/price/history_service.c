@@ -1,14 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* GetPriceHistory. */
+/* GetPriceHistory and StrikePrice. */
 #include "proto/souk/v1/price.grpc-c.h"
 #include "server/service/call/handler.h"
 #include "server/service/call/scatter.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/intake.h"
+#include "server/service/convert/intake_price.h"
 #include "server/service/convert/reply.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/merchandising/request_context.h"
 #include "shard/merchandising/price_lists.h"
+
+enum {
+    STRIKE_REASON_BYTES_MAX = 256,
+};
 
 struct history_call {
     struct edge edge;
@@ -81,5 +86,40 @@ RPC_INTAKE(GetPriceHistory, history_call, call)
         to_key(SHARD_MAP_SKU, key_hash(call->sku_id, service->map->hash_seed)));
     part->query = INVENTORY_READ(SKU, .sku_ids = &call->sku_id, .sku_count = 1);
     scatter_run(&call->scatter, history_got_sku);
+    return STATUS_OK;
+}
+
+RPC_REPLY(strike_done, StrikePrice, strike_price)
+{
+    /* The response has only the stamp. */
+}
+
+static void strike_refused(struct edge_one *one)
+{
+    if (one->outcome->inventory.field != INVENTORY_FIELD_LIST_PRICES) {
+        edge_refuse(one);
+        return;
+    }
+    EDGE_FAIL(&one->edge, STATUS_NOT_FOUND, "price",
+              "price: the SKU has no such past price; correct a present price first, and "
+              "see souk price history");
+}
+
+RPC_INTAKE(StrikePrice, edge_one, one)
+{
+    struct inventory_command command = {.kind = INVENTORY_PRICE_STRIKE};
+    struct inventory_price_strike *strike = &command.price_strike;
+    struct slice reason;
+    TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
+    TRY(check_id("sku_id", request->sku_id, &strike->sku_id, problem));
+    TRY(intake_money("price", request->price, &strike->price, problem));
+    REJECT_IF(!money_given(&strike->price), "price", "is required, with its currency");
+    TRY(check_time("at_time", request->at_time, &strike->at_ms, problem));
+    REJECT_IF(request->at_time != NULL && strike->at_ms <= 0, "at_time",
+              "must be after 1970");
+    TRY(check_text("reason", request->reason, STRIKE_REASON_BYTES_MAX, &reason, problem));
+    REJECT_IF(reason.size == 0, "reason", "is required for the audit log");
+    one->refused = strike_refused;
+    edge_propose_sku(one, &command, strike_done);
     return STATUS_OK;
 }

@@ -351,6 +351,34 @@ void catalog_price_sample(struct inventory *inventory,
     }
 }
 
+void catalog_price_strike(struct inventory *inventory,
+                          const struct inventory_price_strike *command,
+                          struct arena *arena, struct inventory_outcome *out)
+{
+    struct sku_row *row;
+    struct inventory_sku sku;
+    if (!catalog_sku_place(inventory, command->sku_id,
+                           state_hash(inventory, command->sku_id), &row, out)) {
+        return;
+    }
+    if (row == NULL) {
+        outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_SKU_ID);
+        return;
+    }
+    out->status = view_sku(row, arena, &sku);
+    if (out->status != STATUS_OK) {
+        return;
+    }
+    if (!price_book_strike(&sku, &command->price, command->at_ms, inventory->log_ms,
+                           arena)) {
+        outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_LIST_PRICES);
+        return;
+    }
+    sku.etag = state_etag_mint(inventory);
+    sku.update_ms = inventory->log_ms;
+    catalog_sku_store(inventory, row, &sku);
+}
+
 void catalog_sku_delete(struct inventory *inventory,
                         const struct inventory_sku_delete *command,
                         struct inventory_outcome *out)

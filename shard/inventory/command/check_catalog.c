@@ -165,6 +165,15 @@ bool check_price_sample(const struct inventory_price_sample *command,
             check_refuse(fault, INVENTORY_FIELD_OTHER, "entries", "malformed"));
 }
 
+bool check_price_strike(const struct inventory_price_strike *command,
+                        struct check_fault *fault)
+{
+    return check_level_4(true, "price", fault) &&
+           ((money_given(&command->price) && check_money(&command->price)) ||
+            check_refuse(fault, INVENTORY_FIELD_OTHER, "price",
+                         "needs an amount and its currency"));
+}
+
 /* How the SKU's stock is counted. */
 static bool check_sku_stocking(const struct inventory_sku_upsert *command,
                                struct check_fault *fault)

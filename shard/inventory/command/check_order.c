@@ -46,7 +46,7 @@ bool check_level_2(bool used, const char *path, struct check_fault *fault)
            check_refuse(fault, INVENTORY_FIELD_OTHER, path, "needs feature level 2");
 }
 
-static bool check_level_4(bool used, const char *path, struct check_fault *fault)
+bool check_level_4(bool used, const char *path, struct check_fault *fault)
 {
     return !used || fault->feature_level >= FEATURE_LEVEL_4 ||
            check_refuse(fault, INVENTORY_FIELD_OTHER, path, "needs feature level 4");

@@ -42,6 +42,8 @@ bool check_delivery_all(const struct inventory_delivery_change *command,
 /* `arrives`: the units may get their lot with this change. */
 bool check_expiry(int64_t expire_ms, struct slice lot, bool arrives,
                   struct check_fault *fault);
+bool check_price_strike(const struct inventory_price_strike *command,
+                        struct check_fault *fault);
 bool check_price_sample(const struct inventory_price_sample *command,
                         struct check_fault *fault);
 bool check_lot_label(const struct inventory_lot_label *command,
@@ -57,5 +59,6 @@ bool check_product(const struct inventory_product_upsert *command,
 bool check_product_id(struct slice product_id, struct check_fault *fault);
 
 bool check_level_3(const char *path, struct check_fault *fault);
+bool check_level_4(bool used, const char *path, struct check_fault *fault);
 
 #endif

@@ -219,6 +219,16 @@ static void command_put_sku_delete(struct buffer *out,
     encode_le64(out, command->etag);
 }
 
+static void command_put_price_strike(struct buffer *out,
+                                     const struct inventory_price_strike *command)
+{
+    encode_bytes(out, command->sku_id);
+    encode_bytes(out, slice_of(command->price.currency, 3));
+    encode_zigzag(out, command->price.units);
+    encode_zigzag(out, command->price.nanos);
+    encode_zigzag(out, command->at_ms);
+}
+
 static void command_put_product_delete(struct buffer *out,
                                        const struct inventory_product_delete *command)
 {

@@ -198,6 +198,44 @@ void price_book_remember(struct inventory_sku *sku, const struct inventory_sku *
     sku->price_history = history_encode(history, now_ms, arena);
 }
 
+static bool entry_is_struck(const struct price_entry *entry,
+                            const struct inventory_money *price, int64_t at_ms,
+                            int64_t now_ms)
+{
+    return entry->kind != PRICE_KIND_COMPETITOR && entry->quantity == 1 &&
+           money_equal(&entry->price, price) && entry->end_ms != 0 &&
+           entry->end_ms <= now_ms &&
+           (at_ms == 0 || (entry_began_ms(entry) <= at_ms && at_ms < entry->end_ms));
+}
+
+bool price_book_strike(struct inventory_sku *sku, const struct inventory_money *price,
+                       int64_t at_ms, int64_t now_ms, struct arena *arena)
+{
+    const struct entries history = entries_of(sku->price_history, 0, arena);
+    const struct entries listed = entries_of(sku->list_prices, 0, arena);
+    struct price_entry *kept = NULL;
+    bool found = false;
+    for (size_t i = 0; i < history.count; i++) {
+        struct price_entry *entry = &history.all[i];
+        entry->removes = entry_is_struck(entry, price, at_ms, now_ms);
+        found = found || entry->removes;
+        if (!entry->removes) {
+            kept = entry;
+        } else if (kept != NULL && price_entry_compare(kept, entry) == 0 &&
+                   kept->end_ms != 0 && kept->end_ms == entry->since_ms) {
+            kept->end_ms = entry->end_ms;
+        }
+    }
+    /* A dated price stays among the list prices after its end. */
+    for (size_t i = 0; i < listed.count; i++) {
+        listed.all[i].removes = entry_is_struck(&listed.all[i], price, at_ms, now_ms);
+        found = found || listed.all[i].removes;
+    }
+    sku->price_history = history_encode(history, now_ms, arena);
+    sku->list_prices = entries_encode(listed, arena);
+    return found;
+}
+
 /* --- Samples ------------------------------------------------------------------------------- */
 
 static bool entry_is_sampled(const struct price_entry *entry)

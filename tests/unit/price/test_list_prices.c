@@ -284,3 +284,43 @@ TEST(price_history, a_full_history_never_reports_too_high_a_lowest_price)
     }
     shop_close(&shop);
 }
+
+static bool shop_strike(struct shop *shop, int64_t units, int64_t at_ms, int64_t now_ms)
+{
+    return price_book_strike(&shop->sku, &(struct inventory_money){"EUR", units, 0},
+                             at_ms, now_ms, &shop->arena);
+}
+
+TEST(price_history, a_struck_price_gives_way_to_the_one_before_it)
+{
+    struct shop shop;
+    shop_open(&shop);
+    WRITE(&shop, DAY(5), ENTRY("", "EUR", 80, .quantity = 1));
+    WRITE(&shop, DAY(10), ENTRY("", "EUR", 0, .quantity = 1));
+    EXPECT(!shop_strike(&shop, 0, 0, DAY(11)));
+    WRITE(&shop, DAY(12), ENTRY("", "EUR", 80, .quantity = 1));
+    expect_history(&shop, (struct request){.day = 13}, 0, 0);
+    EXPECT(shop_strike(&shop, 0, 0, DAY(13)));
+    expect_history(&shop, (struct request){.day = 13}, 80, 100);
+    EXPECT(!shop_strike(&shop, 0, 0, DAY(13)));
+    shop_close(&shop);
+}
+
+TEST(price_history, a_strike_finds_every_kind_of_price_and_spares_other_times)
+{
+    struct shop shop;
+    shop_open(&shop);
+    shop_reprice(&shop, DAY(2), 10);
+    shop_reprice(&shop, DAY(3), 100);
+    shop_sample(&shop, DAY(4), 10);
+    shop_sample(&shop, DAY(5), 0);
+    WRITE(&shop, DAY(6), ENTRY("", "EUR", 10, .quantity = 1, .end_ms = DAY(7)));
+    shop_reprice(&shop, DAY(8), 90);
+    for (int64_t day = 2; day <= 6; day += 2) {
+        expect_history(&shop, (struct request){.day = 9}, 10, 10);
+        EXPECT(!shop_strike(&shop, 10, DAY(day + 1), DAY(9)));
+        EXPECT(shop_strike(&shop, 10, DAY(day), DAY(9)));
+    }
+    expect_history(&shop, (struct request){.day = 9}, 90, 100);
+    shop_close(&shop);
+}

@@ -60,6 +60,15 @@ static const struct command rows[] = {
      {PRICE_LIST_OPTIONS, {"channel", "CHANNEL", "sales channel, which selects price lists", BIND("context.channel")}},
      RPC("PriceService/GetPriceHistory", NULL, &price_history_view, .arguments = {{"sku_id"}}, .strict_text = true,
          .show = price_show_history)},
+    {"price strike", "SKU PRICE", 2, 2, "remove a mistaken past price from a SKU's history",
+     "Correct the price first. PRICE is an amount with its currency, as souk price history shows it.\n"
+     "The price before it takes its place. This cannot be undone, and the audit log records it.\n",
+     "  souk price strike MUG-RED '0.89 EUR' --reason 'typo for 8.90'\n",
+     {{"reason", "TEXT", "why, for the audit log; required", BIND("reason")},
+      {"at", "TIME", "only where it applied at this time, in UTC (wherever it has ended)", BIND("at_time", bind_time)},
+      OPTION_REQUEST_ID},
+     RPC("PriceService/StrikePrice", NULL, &deleted_view, .arguments = {{"sku_id"}, {"price", bind_money}}, .echo = "struck",
+         .strict_text = true)},
     {"price codes", "PROMOTION", 1, 1, "issue single-use codes",
      "The promotion needs a code_prefix. Codes are not stored, so keep the output. The same command with\n"
      "the same --batch gives the same codes. -o csv and -o jsonl print them as they arrive.\n",
