@@ -245,6 +245,8 @@ static void event_apply_import(struct customer_shard *shard,
     }
     if (!import_lanes_settle(&shard->lanes, &line, out->status == STATUS_OK)) {
         out->status = STATUS_QUANTITY_LIMIT;
+    } else if (out->status == STATUS_QUANTITY_LIMIT) {
+        out->expected_line = event->line;
     }
 }
 

@@ -198,13 +198,28 @@ static bool import_take_segment(struct import_message *message)
 /* --- Outcomes ---------------------------------------------------------------------- */
 
 /* Refusals that would come again for every row, or that a later try may cure: the stream
- * ends, and what follows is sent again on a new one. QUANTITY_LIMIT is of the shard's lanes
- * alone: no row that an import may hold is refused so. */
+ * ends, and what follows is sent again on a new one. */
 static bool import_status_ends(enum status status)
 {
     return status_retry(status) == STATUS_RETRY_SAME || status == STATUS_SEQUENCE_GAP ||
            status == STATUS_TOO_LARGE || status == STATUS_INTERNAL ||
            status == STATUS_QUANTITY_LIMIT;
+}
+
+bool import_memory_full(const struct inventory_outcome *outcome)
+{
+    return outcome->status == STATUS_QUANTITY_LIMIT &&
+           outcome->field == INVENTORY_FIELD_OTHER;
+}
+
+/* The stream continues after this row. */
+static void import_reject_row(struct import_message *message, uint32_t row,
+                              const struct problem *problem)
+{
+    message->refused[row] = arena_copy(message->arena, problem, sizeof *problem);
+    if (message->refused[row] == NULL) {
+        message->failed = STATUS_TOO_LARGE;
+    }
 }
 
 static void import_refuse(struct import_message *message, uint32_t row,
@@ -215,10 +230,7 @@ static void import_refuse(struct import_message *message, uint32_t row,
             message->failed == STATUS_OK ? problem->status : message->failed;
         return;
     }
-    message->refused[row] = arena_copy(message->arena, problem, sizeof *problem);
-    if (message->refused[row] == NULL) {
-        message->failed = STATUS_TOO_LARGE;
-    }
+    import_reject_row(message, row, problem);
 }
 
 static void import_count_row(struct import_message *message, uint32_t row,
@@ -232,6 +244,20 @@ static void import_count_row(struct import_message *message, uint32_t row,
         message->duplicates++;
     } else {
         message->applied++;
+    }
+}
+
+static void import_count_event(struct import_message *message, uint32_t row,
+                               const struct customer_event_outcome *outcome)
+{
+    struct problem problem;
+    if (outcome->status == STATUS_QUANTITY_LIMIT &&
+        outcome->expected_line >= message->batch->rows[row]->line) {
+        problem_set(&problem, outcome->status, "profile_id",
+                    "profile_id: a customer can have 16 sub-profiles; delete one first");
+        import_reject_row(message, row, &problem);
+    } else {
+        import_count_row(message, row, outcome->status, outcome->duplicate);
     }
 }
 
@@ -259,7 +285,12 @@ static void import_count_command(struct import_message *message,
             refusal_names_of_row(message->batch->rows[command->rows[0]], &names);
             refusal_of_outcome(&outcome->inventory, &names, &problem);
             import_name_holder(&outcome->inventory, &problem);
-            import_refuse(message, command->rows[0], &problem);
+            if (outcome->status == STATUS_QUANTITY_LIMIT &&
+                !import_memory_full(&outcome->inventory)) {
+                import_reject_row(message, command->rows[0], &problem);
+            } else {
+                import_refuse(message, command->rows[0], &problem);
+            }
             return;
         }
         import_count_row(message, command->rows[0], STATUS_OK,
@@ -292,8 +323,7 @@ static void import_count_command(struct import_message *message,
         return;
     }
     for (uint32_t i = 0; i < command->row_count; i++) {
-        import_count_row(message, command->rows[i], outcome->customer.events[i].status,
-                         outcome->customer.events[i].duplicate);
+        import_count_event(message, command->rows[i], &outcome->customer.events[i]);
     }
 }
 

@@ -85,4 +85,7 @@ void import_message_run(struct import_message *message,
 void import_message_ack(const struct import_message *message, struct reply *reply,
                         Souk__V1__ImportAck *ack);
 
+/* Whether QUANTITY_LIMIT is that of the shard's memory of imports, and no fault of the row. */
+bool import_memory_full(const struct inventory_outcome *outcome);
+
 #endif
