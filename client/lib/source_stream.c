@@ -77,6 +77,7 @@ static void source_opened(struct source_stream *stream,
                           const Souk__V1__StockStreamOpened *opened)
 {
     stream->stopping = false;
+    atomic_store(&stream->takes_ids, opened->update_ids);
     if (opened->allow_gaps != stream->open.allow_gaps ||
         opened->manual_checkpoints != stream->open.manual_checkpoints) {
         window_refuse(&stream->window, STATUS_UPGRADE_PENDING,
@@ -271,4 +272,18 @@ enum souk_code source_stream_barrier(struct source_stream *stream,
     enum souk_code code =
         source_push(stream, request, (struct source_sent){0, true}, out_error);
     return code == SOUK_OK ? window_drain(&stream->window, out_error) : code;
+}
+
+bool source_stream_set_ids(struct source_stream *stream, const uint64_t *update_ids)
+{
+    const bool taken = atomic_load(&stream->takes_ids);
+    stream->update_ids = taken ? update_ids : NULL;
+    return taken;
+}
+
+uint64_t *source_stream_take_ids(struct source_stream *stream)
+{
+    const uint64_t *update_ids = stream->update_ids;
+    stream->update_ids = NULL;
+    return (uint64_t *)(uintptr_t)update_ids;
 }

@@ -152,6 +152,8 @@ static enum souk_code catalog_send(struct souk_catalog_stream *stream,
     uint64_t marks[SOUK_BATCH_MAX], all = 0;
     struct arena arena;
     void **pointers;
+    batch.update_ids = source_stream_take_ids(&stream->source);
+    batch.n_update_ids = batch.update_ids != NULL ? update_count : 0;
     enum souk_code code =
         source_stream_check(&stream->source, sequences, update_count, out_error);
     if (code != SOUK_OK) {
@@ -199,6 +201,12 @@ enum souk_code souk_catalog_stream_send_prices(
 {
     return catalog_send(stream, encode_price, updates, sequences, update_count,
                         out_error);
+}
+
+bool souk_catalog_stream_set_ids(struct souk_catalog_stream *stream,
+                                 const uint64_t *update_ids)
+{
+    return source_stream_set_ids(&stream->source, update_ids);
 }
 
 enum souk_code souk_catalog_stream_skip(struct souk_catalog_stream *stream,

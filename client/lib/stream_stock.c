@@ -94,6 +94,8 @@ static enum souk_code stock_send(struct souk_stock_stream *stream,
     uint64_t marks[SOUK_BATCH_MAX], all = 0;
     struct arena arena;
     void **pointers;
+    batch.update_ids = source_stream_take_ids(&stream->source);
+    batch.n_update_ids = batch.update_ids != NULL ? update_count : 0;
     enum souk_code code =
         source_stream_check(&stream->source, sequences, update_count, out_error);
     if (code != SOUK_OK) {
@@ -144,6 +146,12 @@ enum souk_code souk_stock_stream_send_numbered(
     const uint64_t *sequences, size_t update_count, struct souk_error *out_error)
 {
     return stock_send(stream, NULL, updates, sequences, update_count, out_error);
+}
+
+bool souk_stock_stream_set_ids(struct souk_stock_stream *stream,
+                               const uint64_t *update_ids)
+{
+    return source_stream_set_ids(&stream->source, update_ids);
 }
 
 enum souk_code souk_stock_stream_skip(struct souk_stock_stream *stream,

@@ -51,6 +51,9 @@ struct inventory_identity {
      * see import_lane.h. */
     uint32_t imports_max;
     uint32_t imports_refused_max;
+    /* Level 4, with IMPORT: the sender's id of a catalogue update, or 0. A batch of stock updates
+     * has one of its items' ids here, so that it is admitted like a request. */
+    uint64_t update_id;
 };
 
 struct inventory_sku_upsert {
@@ -600,7 +603,8 @@ struct inventory_source_item {
     struct slice reference;
     int64_t occurred_ms; /* 0: not said */
     struct inventory_trace trace;
-    int64_t expire_ms; /* as of an adjustment */
+    int64_t expire_ms;  /* as of an adjustment */
+    uint64_t update_id; /* level 4; 0: none */
 };
 
 /*

@@ -236,7 +236,7 @@ CODEC(source_through, SourceThrough, struct inventory_source_through,
 
 CODEC(source_delete, SourceDelete, struct inventory_source_delete, (HALVES, id, id))
 
-CODEC(command_source_item, CommandSourceItem, struct inventory_source_item,
+CODEC(command_source_item, CommandSourceItem, struct inventory_source_item, (NUMBER, update_id)
     (BYTES, sku_id) (BYTES, location_id) (NUMBER, absolute) (ENUM, bucket) (NUMBER, quantity)
     (ENUM, reason) (BYTES, reference) (NUMBER, occurred_ms) (NUMBER, expire_ms) TRACE_ROWS)
 /* clang-format on */
@@ -286,7 +286,7 @@ CODEC(tick, Tick, struct inventory_tick,
 CODEC(request_seal, RequestSeal, uint8_t, )
 
 CODEC(command_identity, CommandIdentity, struct inventory_identity,
-    IDENTITY_ROWS(INVENTORY_IDENTITY_IMPORT) (NUMBER, scope))
+    IDENTITY_ROWS(INVENTORY_IDENTITY_IMPORT) (NUMBER, scope) (NUMBER, update_id))
 
 #define PAYLOAD_ROW(kind, number, payload, field, ...) (CASE, kind, MESSAGE, field, payload, payload)
 

@@ -17,9 +17,11 @@ enum {
     FIELD_IDENTITY_KIND = 1, /* of CommandIdentity */
     FIELD_IDENTITY_ID = 2,
     FIELD_IDENTITY_SCOPE = 10,
+    FIELD_IDENTITY_UPDATE_ID = 11,
     FIELD_HASH_HIGH = 1, /* of Hash128 */
     FIELD_HASH_LOW = 2,
     FIELD_EVENTS = 1, /* of EventRecord */
+    FIELD_ITEMS = 9,  /* of SourceUpdate */
 };
 
 enum status command_pack(const ProtobufCMessage *message, struct arena *arena,
@@ -149,27 +151,50 @@ enum status command_peek(struct slice bytes, struct command_peek *out_peek)
     return STATUS_CHECKSUM;
 }
 
-uint64_t command_peek_scope(const struct command_peek *peek)
+static uint64_t peek_fixed(struct slice message, uint64_t number)
 {
     struct reader reader;
     struct wire_field field;
-    reader_init(&reader, peek->identity);
+    reader_init(&reader, message);
     while (wire_next(&reader, &field)) {
-        if (field.number == FIELD_IDENTITY_SCOPE) {
+        if (field.number == number) {
             return field.fixed;
         }
     }
     return 0;
 }
 
-uint32_t command_peek_events(struct slice payload)
+uint64_t command_peek_scope(const struct command_peek *peek)
+{
+    return peek_fixed(peek->identity, FIELD_IDENTITY_SCOPE);
+}
+
+bool command_peek_has_update_id(const struct command_peek *peek)
+{
+    return peek_fixed(peek->identity, FIELD_IDENTITY_UPDATE_ID) != 0;
+}
+
+static uint32_t peek_count(struct slice payload, uint64_t number)
 {
     uint32_t count = 0;
     struct reader reader;
     reader_init(&reader, payload);
     struct wire_field field;
     while (wire_next(&reader, &field)) {
-        count += field.number == FIELD_EVENTS;
+        count += field.number == number;
     }
     return count;
+}
+
+uint32_t command_peek_events(struct slice payload)
+{
+    return peek_count(payload, FIELD_EVENTS);
+}
+
+uint32_t command_peek_window_records(struct slice bytes)
+{
+    struct command_peek peek;
+    return command_peek(bytes, &peek) == STATUS_OK && peek.kind == INVENTORY_SOURCE_UPDATE
+               ? peek_count(peek.payload, FIELD_ITEMS)
+               : 1;
 }

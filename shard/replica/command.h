@@ -65,6 +65,9 @@ struct command_peek {
 MUST_USE enum status command_peek(struct slice bytes, struct command_peek *out_peek);
 /* inventory_identity.scope */
 uint64_t command_peek_scope(const struct command_peek *peek);
+bool command_peek_has_update_id(const struct command_peek *peek);
+/* The most records that a SKU shard's command adds to the idempotency window. */
+uint32_t command_peek_window_records(struct slice bytes);
 /* Events in the payload of a CUSTOMER_RECORD. */
 uint32_t command_peek_events(struct slice payload);
 

@@ -262,7 +262,7 @@ static enum status sku_admit(const struct machine *machine,
         !inventory_request_decided(sku->inventory, peek->request_id)) {
         return STATUS_MEMORY_FULL;
     }
-    if (!peek->has_request ||
+    if (!(peek->has_request || command_peek_has_update_id(peek)) ||
         inventory_command_is_message((enum inventory_command_kind)peek->kind)) {
         return STATUS_OK;
     }

@@ -2,6 +2,7 @@
 #include "shard/replica/replica_pace.h"
 
 #include "shard/base/metric.h"
+#include "shard/replica/command.h"
 #include "shard/replica/replica_private.h"
 
 enum {
@@ -69,14 +70,15 @@ static void pace_refill(struct pace_queue *queue, struct machine_pace pace,
 static enum status pace_admit(const struct replica *replica, struct pace_queue *queue,
                               struct replica_proposal *proposal)
 {
-    const uint32_t bytes = replica_kind(replica) == REPLICA_SKU
-                               ? PACE_SKU_RECORD_BYTES
-                               : PACE_CUSTOMER_RECORD_BYTES;
     for (; proposal->admitted_count < proposal->command_count;
          proposal->admitted_count++) {
-        enum status status =
-            replica_admit_command(replica, proposal->commands[proposal->admitted_count]);
+        const struct slice command = proposal->commands[proposal->admitted_count];
+        enum status status = replica_admit_command(replica, command);
         if (status == STATUS_REQUEST_MEMORY_FULL && queue->credit > 0) {
+            const uint32_t bytes =
+                replica_kind(replica) == REPLICA_SKU
+                    ? PACE_SKU_RECORD_BYTES * command_peek_window_records(command)
+                    : PACE_CUSTOMER_RECORD_BYTES;
             queue->credit -= (int64_t)bytes * 1000;
             queue->prepaid_bytes += bytes;
             metric_add(METRIC_COMMANDS_PACED, 1);

@@ -108,6 +108,10 @@ SOUK_API enum souk_code souk_stock_stream_send_numbered(
 SOUK_API enum souk_code souk_stock_stream_skip(struct souk_stock_stream *stream,
                                                uint64_t through_sequence,
                                                struct souk_error *out_error);
+/* Gives each update of the next send an id, as StockUpdateBatch.update_ids does. The array must last
+ * until that send returns. Returns false, and sends no ids, if the cluster does not accept them yet. */
+SOUK_API bool souk_stock_stream_set_ids(struct souk_stock_stream *stream,
+                                        const uint64_t *update_ids);
 /* Waits until all that was sent is acknowledged. */
 SOUK_API enum souk_code souk_stock_stream_drain(struct souk_stock_stream *stream,
                                                 struct souk_error *out_error);

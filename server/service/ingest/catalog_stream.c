@@ -12,6 +12,7 @@
 #include "server/service/convert/check.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/refusal.h"
+#include "server/service/ingest/import_message.h"
 #include "server/service/ingest/import_names.h"
 #include "server/service/ingest/source_names.h"
 #include "server/service/ingest/source_run.h"
@@ -70,6 +71,8 @@ static enum status catalog_cut_update(struct catalog_cut *cut, size_t place,
     if (status == STATUS_OK) {
         command->identity.anchor =
             inventory_command_anchor(command, service->map->hash_seed);
+        command->identity.update_id =
+            cut->batch->n_update_ids > 0 ? cut->batch->update_ids[place] : 0;
         cut->sequences[cut->count] = sequence;
         cut->shards[cut->count++] =
             shard_map_find(service->map, SHARD_MAP_SKU, command->identity.anchor);
@@ -106,6 +109,7 @@ static enum status catalog_cut_piece(void *context, const struct fan_group *grou
         command->identity = (struct inventory_identity){
             .kind = INVENTORY_IDENTITY_IMPORT,
             .anchor = command->identity.anchor,
+            .update_id = command->identity.update_id,
             .fingerprint = inventory_command_fingerprint(command),
             .import_id = cut->import_id,
             .line = sequences[i],
@@ -170,10 +174,10 @@ static enum status catalog_take(struct source_intake *intake,
 /* --- What became of it ------------------------------------------------------------------- */
 
 /* Not decided: the whole piece is asked again, and what was decided of it is known then. */
-static bool catalog_undecided(enum status status)
+static bool catalog_undecided(const struct inventory_outcome *outcome)
 {
-    return status == STATUS_SEQUENCE_GAP || status == STATUS_QUANTITY_LIMIT ||
-           status_retry(status) == STATUS_RETRY_SAME;
+    return outcome->status == STATUS_SEQUENCE_GAP || import_memory_full(outcome) ||
+           status_retry(outcome->status) == STATUS_RETRY_SAME;
 }
 
 static void catalog_collect(struct source_piece *piece)
@@ -185,7 +189,7 @@ static void catalog_collect(struct source_piece *piece)
     for (uint32_t i = 0; i < piece->command_count && status == STATUS_OK && !told.stopped;
          i++) {
         const struct inventory_outcome *outcome = &piece->outcomes[i].inventory;
-        if (catalog_undecided(outcome->status)) {
+        if (catalog_undecided(outcome)) {
             status = outcome->status;
         } else if (outcome->status == STATUS_OK) {
             told.duplicates += outcome->duplicate;

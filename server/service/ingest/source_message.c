@@ -113,7 +113,7 @@ struct source_cut {
 };
 
 static void source_cut_update(struct source_cut *cut, const Souk__V1__StockUpdate *update,
-                              uint64_t sequence)
+                              uint64_t sequence, uint64_t update_id)
 {
     const struct shard_map *map = cut->intake->service->map;
     struct inventory_source_item *item = &cut->items[cut->count];
@@ -126,6 +126,7 @@ static void source_cut_update(struct source_cut *cut, const Souk__V1__StockUpdat
         key.size = key.size < INVENTORY_ID_BYTES_MAX ? key.size : INVENTORY_ID_BYTES_MAX;
     }
     item->sequence = sequence;
+    item->update_id = update_id;
     cut->shards[cut->count++] =
         shard_map_find(map, SHARD_MAP_SKU, key_hash(key, map->hash_seed));
 }
@@ -160,6 +161,10 @@ static enum status source_cut_piece(void *context, const struct fan_group *group
     }
     for (unsigned i = 0; i < group->count; i++) {
         items[i] = cut->items[group->items[i]];
+        if (items[i].update_id != 0) {
+            command.identity.kind = INVENTORY_IDENTITY_IMPORT;
+            command.identity.update_id = items[i].update_id;
+        }
     }
     intake->chains[group->shard] = items[group->count - 1].sequence;
     if (batch->marks != NULL) {
@@ -261,6 +266,12 @@ enum status source_message_number(struct source_intake *intake,
                : source_check_first(intake, given.first, given.count, problem));
     REJECT_IF(given.mark_count != 0 && given.mark_count != given.count, "batch.marks",
               "one for each update, or none");
+    if (given.id_count > 0) {
+        REJECT_IF(given.id_count != given.count, "batch.update_ids",
+                  "one for each update, or none");
+        TRY(service_require_level(intake->service, FEATURE_LEVEL_4, "batch.update_ids",
+                                  problem));
+    }
     batch->marks = given.mark_count > 0 ? given.marks : NULL;
     batch->sequences = listed ? given.sequences : NULL;
     batch->sequence_count = (uint32_t)given.sequence_count;
@@ -286,7 +297,8 @@ enum status source_message_take(struct source_intake *intake,
     if (cut.items != NULL && cut.shards != NULL) {
         for (size_t i = message->batch.duplicates; i < updates->n_updates; i++) {
             source_cut_update(&cut, updates->updates[i],
-                              source_batch_sequence(&message->batch, i));
+                              source_batch_sequence(&message->batch, i),
+                              updates->n_update_ids > 0 ? updates->update_ids[i] : 0);
         }
         if (source_cut_pieces(&cut) == STATUS_OK) {
             return STATUS_OK;

@@ -95,11 +95,12 @@ struct source_numbering {
     size_t sequence_count;
     const uint64_t *marks;
     size_t mark_count;
+    size_t id_count;
 };
 #define SOURCE_NUMBERING(batch)                                                          \
     ((struct source_numbering){(batch)->n_updates, (batch)->first_sequence,              \
                                (batch)->sequences, (batch)->n_sequences, (batch)->marks, \
-                               (batch)->n_marks})
+                               (batch)->n_marks, (batch)->n_update_ids})
 
 /* Sets the sequences, marks and duplicates of message->batch, if it follows what came before. The
  * duplicates are its first updates. SEQUENCE_GAP, INVALID. */

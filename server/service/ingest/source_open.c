@@ -22,6 +22,7 @@ static void source_opened(struct source_run *run, struct moment now)
     opened.cluster_id = run->service->cluster_id;
     opened.allow_gaps = run->intake.allow_gaps;
     opened.manual_checkpoints = run->flow.options.manual_checkpoints;
+    opened.update_ids = service_cluster_level(run->service) >= FEATURE_LEVEL_4;
     opened.mark = run->mark;
     opened.marked_sequence = run->marked;
     response.message_case = SOUK__V1__STREAM_STOCK_UPDATES_RESPONSE__MESSAGE_OPENED;

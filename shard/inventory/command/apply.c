@@ -5,6 +5,7 @@
 #include "shard/inventory/journal.h"
 #include "shard/inventory/line_order.h"
 #include "shard/inventory/state/rows.h"
+#include "shard/inventory/update_id.h"
 
 enum {
     APPLY_LANE_BYTES_ABOUT = 48, /* of a lane's row, for dirty_bytes */
@@ -376,7 +377,16 @@ static void apply_import(struct inventory *inventory,
         break;
     }
     inventory->apply.request_id = identity->import_id;
-    apply_decide(inventory, command, arena, out);
+    const struct update_id id = {identity->update_id, identity->anchor,
+                                 slice_from_string("")};
+    if (update_id_known(inventory, id)) {
+        out->duplicate = true;
+    } else {
+        apply_decide(inventory, command, arena, out);
+        if (out->status == STATUS_OK) {
+            update_id_remember(inventory, id);
+        }
+    }
     if (!apply_decided(out)) {
         return;
     }

@@ -8,6 +8,7 @@
 #include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/state/rows.h"
+#include "shard/inventory/update_id.h"
 
 enum {
     SOURCE_ITEM_BYTES = 1024, /* scratch of one item's outcome */
@@ -388,12 +389,23 @@ static bool source_next(struct source_apply *apply,
 {
     struct inventory_source_outcome *counts = &apply->out->source;
     struct inventory_outcome outcome;
+    const struct update_id id = {
+        item->update_id,
+        item->update_id != 0 ? state_hash(apply->inventory, item->sku_id) : 0,
+        item->location_id};
+    if (update_id_known(apply->inventory, id)) {
+        counts->duplicates++;
+        return source_lane_settle(apply->lane, item->sequence, NULL);
+    }
     apply->inventory->apply.request_id =
         inventory_source_request(&apply->update->source, item->sequence);
     source_item(apply->inventory, apply->update, item, &apply->scratch, &outcome);
     arena_reset(&apply->scratch);
     if (outcome.status != STATUS_OK && !source_missing(apply, &outcome)) {
         return source_refused(apply, item, &outcome);
+    }
+    if (outcome.status == STATUS_OK) {
+        update_id_remember(apply->inventory, id);
     }
     counts->superseded += outcome.status == STATUS_OK && outcome.superseded;
     counts->skipped += outcome.status != STATUS_OK;

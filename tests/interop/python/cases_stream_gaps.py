@@ -67,3 +67,16 @@ def test_failures_are_reported_again_until_a_barrier(world):
             stream.close()
         same(kind(server, source).opened().last, 9)
     same(server.level(sku).on_hand, 1)
+
+
+def test_an_update_id_counts_once_across_sources(world):
+    server = world.shared
+    sku = server.sku(world.name(), 0)
+    for kind, update in [(Stream, delta(sku, 1)), (Catalog, put(world.name()))]:
+        for expected in [(3, 1), (2, 2)]:
+            stream = kind(server, world.name("log"), allow_gaps=True).opened()
+            send_numbered(stream, [1, 2, 3, 4], [update] * 4, update_ids=[7, 0, 7, 0])
+            ack = stream.acked(4)
+            same((ack.applied, ack.duplicates), expected)
+            stream.close()
+    same(server.level(sku).on_hand, 5)

@@ -119,6 +119,28 @@ TEST(source, what_comes_again_is_told_and_does_nothing)
     world_close(&world);
 }
 
+TEST(source, an_update_id_counts_once_for_each_level_unless_it_was_rejected)
+{
+    struct inventory_source_item items[] = {delta(1, "A", -50), delta(2, "A", 5),
+                                            delta(3, "B", 7), delta(4, "A", 5)};
+    for (size_t i = 0; i < 4; i++) {
+        items[i].update_id = 77;
+    }
+    for (uint32_t level = FEATURE_LEVEL_3; level <= FEATURE_LEVEL_4; level++) {
+        struct world world;
+        open_world(&world);
+        world.feature_level = level;
+        EXPECT_OK(send(&world, (struct batch){0}, items, 3)->status);
+        EXPECT_EQ(world.last.source.applied, 2);
+        world_reload(&world);
+        EXPECT_OK(send(&world, (struct batch){.prev = 3}, &items[3], 1)->status);
+        EXPECT_EQ(world.last.source.last, 4);
+        EXPECT_EQ(world_bucket(&world, "A", STOCK_BUCKET_ON_HAND),
+                  level == FEATURE_LEVEL_4 ? 15 : 20);
+        world_close(&world);
+    }
+}
+
 TEST(source, an_item_behind_a_missing_one_is_a_gap)
 {
     struct world world;
