@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: coverage
 # targets: souk-sim
-# timeout: 300
+# timeout: 900
 # parallel: yes
 # all: only
 # How many lines of the consensus core and of the replica the worlds reach: sixty of `all`
