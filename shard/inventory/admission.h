@@ -22,7 +22,8 @@ enum priority inventory_command_priority(uint32_t kind);
 MUST_USE enum status inventory_room(const struct inventory *inventory,
                                     enum priority priority, struct hash128 request_id,
                                     uint64_t scope);
-/* Whether a command of PRIORITY_FINISH can move its hold forward, and so needs no room. */
+/* Whether a command of PRIORITY_FINISH can move its hold forward, or a recorded order adopts its
+ * hold. Such a command needs no room. */
 bool inventory_finishes_hold(const struct inventory *inventory,
                              const struct inventory_command *command);
 /* The bytes that paced commands of this priority may add in ten minutes. */

@@ -8,6 +8,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/inventory/admission.h"
+#include "shard/inventory/order.h"
 #include "shard/inventory/retention.h"
 #include "shard/replica/envelope.h"
 #include "shard/replica/machine.h"
@@ -235,6 +236,19 @@ static void sku_allow(struct machine *machine, const struct shard_allowance *all
                         .now_ms = allowance->now_ms});
 }
 
+/* The number of a new order. One that adopts a hold adds almost nothing. */
+static bool sku_begins_order(const struct command_peek *peek)
+{
+    struct inventory_command command;
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    bool begins = peek->kind == INVENTORY_ORDER_BIND &&
+                  command_decode_sku(peek->bytes, &arena, &command) == STATUS_OK &&
+                  order_id_equal(command.order_bind.key, command.order_bind.hold_id);
+    arena_close(&arena);
+    return begins;
+}
+
 static bool sku_finishes_hold(const struct machine_sku *sku, struct slice bytes)
 {
     struct inventory_command command;
@@ -257,7 +271,7 @@ static enum status sku_admit(const struct machine *machine,
     if (disk_full && !sku_frees(peek->kind)) {
         return STATUS_DISK_FULL;
     }
-    if (sku->memory_full && sku_grows(peek->kind) &&
+    if (sku->memory_full && (sku_grows(peek->kind) || sku_begins_order(peek)) &&
         !(sku->spares_holds && priority == PRIORITY_HOLD) &&
         !inventory_request_decided(sku->inventory, peek->request_id)) {
         return STATUS_MEMORY_FULL;
@@ -268,7 +282,9 @@ static enum status sku_admit(const struct machine *machine,
     }
     enum status status = inventory_room(sku->inventory, priority, peek->request_id,
                                         command_peek_scope(peek));
-    return status != STATUS_OK && priority == PRIORITY_FINISH &&
+    return status != STATUS_OK &&
+                   (priority == PRIORITY_FINISH ||
+                    peek->kind == INVENTORY_ORDER_RECORD) &&
                    sku_finishes_hold(sku, peek->bytes)
                ? STATUS_OK
                : status;

@@ -129,8 +129,15 @@ def retention_deletes():
     assert audit.returncode == 0, audit
 
 
+def record_order(number, version=1, shipped=0, **fields):
+    leader.RecordOrder(order={
+        "source": "shop", "order_number": number, "version": version, "update_time": {"seconds": int(time.time())},
+        "lines": [{"reference": "a", "sku_id": "S0", "quantity": 1, "shipped": shipped}], **fields})
+
+
 def growth_is_refused_at_the_budget():
-    hold = leader.CreateHold(lines=[{"sku_id": "S0", "quantity": 1}]).hold
+    hold, paid = (leader.CreateHold(lines=[{"sku_id": "S0", "quantity": 1}]).hold for _ in range(2))
+    record_order("open")
     attributes = [{"name": f"a{place}", "text": "x" * 4000} for place in range(60)]
     wide = []
 
@@ -143,6 +150,10 @@ def growth_is_refused_at_the_budget():
     status = souk("status")
     assert status.returncode == 3 and ": MEMORY_FULL: " in status.stdout, status
     leader.CommitHold(hold_id=hold.hold_id)
+    eventually("an import of orders is refused",
+               lambda: reason(lambda: record_order(f"new-{next(numbers)}", shipped=1)) == "MEMORY_FULL", 10)
+    record_order("paid", hold_id=paid.hold_id)
+    record_order("open", 2, shipped=1)
     adjust()
     print("ok - at a follower's budget growth is refused, and orders go on")
     for sku_id in wide:

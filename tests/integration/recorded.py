@@ -101,6 +101,17 @@ def mistakes_and_comparisons_change_nothing(cluster):
     assert books(cluster, "SAFE") == (5, 0, 2)
 
 
+def a_later_version_swaps_a_variant(cluster):
+    cluster.UpsertProduct(product={"product_id": "TEE", "name": "Tee", "axes": [{"name": "size", "values": ["M", "L"]}]})
+    for made in cluster.GenerateSkus(product_id="TEE", code_template="TEE-{size}").skus:
+        cluster.SetStock(sku_id=made.sku.sku_id, location_id="a", on_hand=2, occurred_time=ago(DAY))
+    assert refusal(state, cluster=cluster, number="tee", version=1, stated=[line("TEE")]) == "NOT_FOUND"
+    for version, sku in enumerate(("TEE-M", "TEE-L"), 1):
+        state(cluster, "tee", version, [line(sku, reference="1", total=euros(20 + version))], buyer={"customer_id": "tess"})
+    assert (books(cluster, "TEE-M"), books(cluster, "TEE-L")) == ((2, 0, 0), (2, 0, 1))
+    until(lambda: spend(cluster, "tess") == 22)
+
+
 def a_count_includes_earlier_shipments(cluster):
     sell(cluster, "COUNTED", 10, 5)
     state(cluster, "before", 1, [line("COUNTED", shipped=1, ship_time=ago(2 * DAY))], order_time=ago(3 * DAY))
@@ -283,6 +294,7 @@ def main():
     run(a_payment_settles_after_its_hold_has_expired, cluster)
     run(a_hold_that_comes_second_is_released, cluster)
     run(mistakes_and_comparisons_change_nothing, cluster)
+    run(a_later_version_swaps_a_variant, cluster)
     run(a_count_includes_earlier_shipments, cluster)
     run(spend_and_report_are_charges_less_refunds, cluster)
     run(an_order_follows_its_buyer_and_its_day, cluster)

@@ -125,9 +125,10 @@ enum status inventory_room(const struct inventory *inventory, enum priority prio
 bool inventory_finishes_hold(const struct inventory *inventory,
                              const struct inventory_command *command)
 {
-    const bool commits = command->kind == INVENTORY_HOLD_COMMIT;
+    const bool records = command->kind == INVENTORY_ORDER_RECORD;
+    const bool commits = records || command->kind == INVENTORY_HOLD_COMMIT;
     const struct hold_row *hold =
-        state_hold_find(inventory, command->kind == INVENTORY_ORDER_CHANGE
+        state_hold_find(inventory, records || command->kind == INVENTORY_ORDER_CHANGE
                                        ? command->order.hold_id
                                        : command->hold_change.hold_id);
     return hold != NULL &&
