@@ -471,7 +471,12 @@ void histories_put(struct histories *histories, struct hash128 customer,
     if (scan.known > 0 && scan.counted <= HISTORIES_ACTIONS_MAX) {
         customer_extend(histories, row, actions, scan.known, action_count);
     } else {
+        const uint32_t held = row->held_count;
         customer_replace(histories, row, actions, action_count);
+        /* Otherwise a list would recommend a returned item to its buyer, on their own evidence. */
+        if (row->held_count < held && scan.counted < row->told_count) {
+            histories_note_withdrawal(histories);
+        }
     }
     histories_habit_move(histories, HABIT_LENGTH, bin, habit_length_bin(row->held_count));
     row->told = scan.told;
@@ -489,7 +494,7 @@ void histories_note_withdrawal(struct histories *histories)
         MUTANT(list_outlives_erasure) ? 0 : histories->log_index;
 }
 
-/* A return, or a history that outgrows its limit, invalidates no list by itself. But the customer then
+/* A history that outgrows its limit invalidates no list by itself. But the customer then
  * no longer holds every item whose list counts them, so any later withdrawal may concern the item. */
 uint64_t histories_valid_from(const struct histories *histories, uint64_t sku_hash)
 {

@@ -10,7 +10,7 @@ NODES, STEP = given(), os.environ["SOUK_STEP"]
 WRITER = NODES[0]
 LIMIT = "neighbour_list_max_age_s"
 STEPS = ("begin", "split", "failover", "restored")
-BEST_SELLERS = (f"{STEP}-{number}" for number in range(12))
+BEST_SELLERS = (f"{STEP}-{number}" for number in range(14))
 
 
 def metric(name):
@@ -25,8 +25,8 @@ def new_sku(**fields):
     return sku
 
 
-def buy(skus, **actor):
-    events = [dict(event_id=uuid.uuid4().hex, kind="EVENT_KIND_PURCHASE", sku_id=sku, **actor) for sku in skus]
+def buy(skus, kind="PURCHASE", **actor):
+    events = [dict(event_id=uuid.uuid4().hex, kind="EVENT_KIND_" + kind, sku_id=sku, **actor) for sku in skus]
     assert WRITER.RecordEvents(events=events).stored == len(skus)
 
 
@@ -44,7 +44,7 @@ def everywhere(seed, sku, **fields):
 def fill_store():
     WRITER.UpsertLocation(location={"location_id": "a"})
     for step in STEPS:
-        skus = [f"{step}-{number}" for number in range(12)]
+        skus = [f"{step}-{number}" for number in range(14)]
         for sku in skus:
             WRITER.UpsertSku(sku={"sku_id": sku})
         WRITER.RecordEvents(events=[event for number in range(70) for event in purchases(f"{step}{number}", skus)])
@@ -87,6 +87,8 @@ def withdrawals_and_stock_count_at_once():
     cases = [(who, end) for who in (customer, visitor, profile) for end in (erase, withdraw)]
     cases += [(visitor, lambda name, _: WRITER.EraseCustomer(visitor_id=name)),
               (profile, lambda name, _: WRITER.DeleteSubProfile(**profile(name))),
+              (customer, lambda name, sku: buy([sku], "CANCEL", customer_id=name)),
+              (customer, lambda name, sku: buy([sku], "RETURN", customer_id=name)),
               (customer, lambda _, sku: WRITER.SetStock(sku_id=sku, location_id="a", on_hand=0))]
     for who, end in cases:
         seed, sku = next(BEST_SELLERS), new_sku()
@@ -107,7 +109,7 @@ def a_new_or_changed_sku_is_similar_at_once():
 
 
 def the_limit_changes_online():
-    until(lambda: metric("souk_neighbour_list_refreshes_total") == 2 * 12 * len(STEPS))  # the best sellers
+    until(lambda: metric("souk_neighbour_list_refreshes_total") == 2 * 14 * len(STEPS))  # the best sellers
     until(lambda: metric("souk_memory_neighbour_lists_bytes") > 0)
     seed, sku, later = next(BEST_SELLERS), new_sku(), new_sku()
     buy([seed, sku], customer_id=seed)

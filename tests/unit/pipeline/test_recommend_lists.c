@@ -203,7 +203,7 @@ TEST(lists, forget_an_erased_person_whose_history_had_lost_the_seed)
     store_open(&store, 2, PLACEMENT_ALSO_BOUGHT, LONE);
     store_put(&store, GUEST, (unsigned[]){LONE, SECRET}, 2);
     EXPECT(store_finds_guest(&store));
-    store_put(&store, GUEST, (unsigned[]){SECRET}, 1);
+    store_put(&store, GUEST, (unsigned[]){SECRET, RARE}, 2);
     EXPECT(store_finds_guest(&store));
     store_put(&store, GUEST, NULL, 0);
     store_put(&store, GUEST + 1, (unsigned[]){LONE}, 1); /* restores the degree */
