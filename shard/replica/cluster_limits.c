@@ -89,9 +89,10 @@ enum status cluster_limits_command(struct slice name, int64_t value,
     }
     const struct cluster_limit_row *row = &cluster_limit_rows[set.limit];
     if (!cluster_limit_valid(set.limit, value)) {
-        return problem_set(problem, STATUS_INVALID, "value",
-                           "%s must be from %lld to %lld, or 0 for the default",
-                           row->name, (long long)row->least, (long long)row->most);
+        return problem_set(
+            problem, STATUS_INVALID, "value",
+            "%s must be from %lld to %lld, or 0, which souk limit list explains",
+            row->name, (long long)row->least, (long long)row->most);
     }
     set.value = value;
     set.delay_from_ms = cluster_limit_is_retention(set.limit) ? delay_from_ms : 0;

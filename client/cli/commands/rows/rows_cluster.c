@@ -75,11 +75,11 @@ static const struct command rows[] = {
 
     {"limit", "", 0, 0, "show and change cluster-wide limits", NULL, NULL, {{NULL, NULL, NULL}}, NULL},
     {"limit list", "", 0, 0, "show the cluster-wide limits and retention",
-     "A value of 0 is the default, which the description explains.\n",
+     "Each description explains what a value of 0 means.\n",
      "  souk limit list\n", {{NULL, NULL, NULL}},
      RPC("LimitService/ListLimits", "limits", &limit_view, "limits")},
     {"limit set", "NAME VALUE", 2, 2, "change a cluster-wide limit without a restart",
-     "It takes effect on every node within seconds; 0 restores the default. A retention also accepts\n"
+     "It takes effect on every node within seconds; 0 clears the limit. A retention also accepts\n"
      "a duration. Setting or shortening one deletes older data for good. So the command says what would be\n"
      "deleted and asks at a terminal, and the deletion waits a day. Until then, set the old value to cancel it.\n",
      "  souk limit set event_retention_s 400d\n  souk limit set request_id_memory_max_bytes 4294967296\n",
