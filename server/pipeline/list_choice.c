@@ -5,8 +5,7 @@
 #include "shard/recommend/walk_list.h"
 
 enum {
-    CHOICE_FEW_SEEDS =
-        4, /* with more, an adaptive placement reads only the heads of the lists */
+    CHOICE_FEW_SEEDS = 4, /* with more, the ranker reads only the heads of the lists */
     CHOICE_DIRECTED_PERCENT_MIN = 4, /* of the first seed's weight */
     CHOICE_CATALOGUE_MIN = 256,      /* a smaller catalogue is searched live */
     CHOICE_TOKEN_LIST = 256,
@@ -61,7 +60,9 @@ static enum status choice_walk(const struct stage_seeds *seeds,
 {
     const struct recommend_plan *plan = env->plan;
     const bool directed = source == RECOMMEND_SOURCE_WALK_THEN;
-    const bool heads = plan->placement->adaptive && seeds->count > CHOICE_FEW_SEEDS;
+    /* The hand-set weights need whole lists to be as accurate as a live walk. */
+    const bool heads = stage_ranks_by_lists(plan) && plan->placement->adaptive &&
+                       seeds->count > CHOICE_FEW_SEEDS;
     const uint32_t head = WALK_LIST_HEAD + (directed ? 0 : WALK_LIST_AFFINE);
     const uint32_t count = seeds->count + (directed ? 0 : seeds->older_count);
     const uint64_t layout = choice_layout(plan->map, SHARD_MAP_CUSTOMER);
