@@ -32,3 +32,13 @@ connector_start() { # ADDRESSES
 on_hand() { souk_at 1 stock get "$1" -o json | jq '[.levels[].on_hand] | add'; }
 has() { [ "$(on_hand "$1")" = "$2" ]; } # SKU UNITS
 values() { kafka consume "$1" | jq -c '.value | fromjson'; }
+
+once() { souk_at 1 kafka "$folder/kafka.yaml" --once -o json "$@" 2>> "$folder/connector.log"; }
+counts() { once "$@" | jq -c '[.topics[] | [.records, .applied, .skipped, .rejected]]'; }
+stops() { # PATTERN [OPTION...]
+  local said
+  if said=$(timeout 60 "$bin/souk" --address "$(address 1)" kafka "$folder/kafka.yaml" "${@:2}" 2>&1); then
+    fail "the connector did not stop for '$1'"
+  fi
+  grep -qE -e "$1" <<< "$said" || fail "not '$1': $said"
+}

@@ -14,15 +14,6 @@ cluster_begin "$1"
 broker_begin
 node_up 1
 souk() { souk_at 1 "$@"; }
-once() { souk kafka "$folder/kafka.yaml" --once -o json "$@" 2>> "$folder/connector.log"; }
-counts() { once "$@" | jq -c '[.topics[] | [.records, .applied, .skipped, .rejected]]'; }
-stops() { # PATTERN [OPTION...]
-  local said
-  if said=$(timeout 60 "$bin/souk" --address "$(address 1)" kafka "$folder/kafka.yaml" "${@:2}" 2>&1); then
-    fail "the connector did not stop for '$1'"
-  fi
-  grep -qE -e "$1" <<< "$said" || fail "not '$1': $said"
-}
 receipt() { printf 'MUG\t{"sku": "MUG", "delta": %d}\n' "$@"; }
 stock_input() { document <<< "inputs: [{topic: stock, kind: stock, set: {location_id: berlin}${1:+, $1}}]"; }
 events() { souk export events - 2> /dev/null | tail -n +2 | wc -l; }
@@ -32,7 +23,8 @@ kafka create catalog:2 stock:1 events:2 dead:1 levels:2 orders:1
 
 # --- Inputs. Stock comes after the catalogue, although it was produced first.
 {
-  receipt 5 && echo commit && receipt 100 && echo abort && receipt 2 -50
+  receipt 5 && echo commit && receipt 100 && echo abort && receipt 2
+  printf 'MUG\t{"sku": "MUG", "delta": 9223372036854775807}\n'
   printf 'x\t%s\n' '{"sku": "NONE", "delta": 1}' 'not JSON' '{"sku": "MUG", "delta": "many"}'
   printf '%s\n' tombstone commit
 } | kafka produce stock transactions
@@ -55,7 +47,7 @@ same "SKUs" "$(souk export catalog - --format jsonl 2> /dev/null | jq -sc 'map([
   paste -sd' ')" '["MILK","lots"] 2'
 same "events" "$(events)" 2
 same "dead letters" "$(kafka consume dead | jq -sc 'map(select(."souk-topic" == "stock") | [."souk-offset", ."souk-reason", .key])')" \
-  '[["5","INSUFFICIENT_STOCK","MUG"],["6","NOT_FOUND","x"],["7","INVALID","x"],["8","INVALID","x"]]'
+  '[["5","QUANTITY_OVERFLOW","MUG"],["6","NOT_FOUND","x"],["7","INVALID","x"],["8","INVALID","x"]]'
 same "the second run" "$(counts)" '[[0,0,0,0],[0,0,0,0],[0,0,0,0]]'
 
 # --- Outputs, a new partition, and a restore under a running connector.
@@ -187,10 +179,11 @@ done
 souk key create --role warehouse --name shop --location berlin -o json 2> /dev/null | jq -r .secret > "$folder/key"
 printf 'B\t{"sku": "B", "location_id": "%s", "delta": 1}\n' berlin hamburg berlin | kafka produce moves
 document <<< 'inputs: [{topic: moves, kind: stock}]'
-stops "PERMISSION_DENIED.* input's locations" --once --api-key-file "$folder/key"
+same "a location that the server refuses" "$(counts --api-key-file "$folder/key")" '[[3,2,0,1]]'
+printf 'B\t{"sku": "B", "location_id": "%s", "delta": 1}\n' berlin hamburg berlin | kafka produce moves
 document <<< 'inputs: [{topic: moves, kind: stock, locations: [paris, berlin]}]'
 same "its locations" "$(counts --api-key-file "$folder/key")" '[[3,2,0,1]]'
-same "a foreign location" "$(kafka consume dead | jq -sc 'map(select(."souk-topic" == "moves") | ."souk-offset")')" '["1"]'
+same "a foreign location" "$(kafka consume dead | jq -sc 'map(select(."souk-topic" == "moves") | ."souk-offset")')" '["1","4"]'
 
 # --- List prices.
 kafka create prices:1

@@ -29,7 +29,6 @@ struct csv_row {
     /* Of a JSON row (json_rows.h). */
     const char *const *names;
     const char *text;
-    size_t nested_count; /* the last columns are members of objects, named "a.b" */
     /* Also of a workbook's (workbook.h). */
     const bool *numeric; /* which fields are typed as numbers; NULL: none */
     const char *fault;   /* why a cell could not be read; else NULL */

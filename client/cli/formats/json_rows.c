@@ -19,7 +19,7 @@ enum {
 struct json_rows {
     struct csv_callbacks callbacks;
     struct line_reader lines;
-    struct arena arena; /* of the row at hand */
+    json_rows_object *object;
     /* Splitting of values: only brackets and strings are followed, jansson parses the rest. */
     bool values;
     bool begun;
@@ -33,7 +33,7 @@ struct json_rows {
 
 static const char json_rows_long[] = "longer than 1 MiB";
 
-static const char *json_rows_field(struct json_rows *rows, const json_t *value)
+const char *json_columns_text(const json_t *value, struct arena *arena)
 {
     const char *kept;
     char number[32], *text;
@@ -43,29 +43,21 @@ static const char *json_rows_field(struct json_rows *rows, const json_t *value)
     if (json_is_integer(value)) {
         snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT,
                  json_integer_value(value));
-        return arena_string(&rows->arena, number);
+        return arena_string(arena, number);
     }
     if (json_is_real(value)) {
         /* A double keeps 15 decimal digits, so 19.99 comes back as it was written. */
         snprintf(number, sizeof number, "%.15g", json_real_value(value));
-        return arena_string(&rows->arena, number);
+        return arena_string(arena, number);
     }
     text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
-    kept = arena_string(&rows->arena, text != NULL ? text : "");
+    kept = arena_string(arena, text != NULL ? text : "");
     free(text);
     return kept;
 }
 
-struct json_columns {
-    const char *names[CSV_FIELDS_MAX];
-    const char *fields[CSV_FIELDS_MAX];
-    bool numeric[CSV_FIELDS_MAX];
-    json_t *values[CSV_FIELDS_MAX];
-    size_t count;
-};
-
 /* `path` is NULL for the row's own object. Inner members beyond the limits are no columns. */
-static void json_rows_members(struct json_rows *rows, json_t *object, const char *path,
+static void json_rows_members(struct arena *arena, json_t *object, const char *path,
                               struct json_columns *columns)
 {
     const char *key;
@@ -79,40 +71,30 @@ static void json_rows_members(struct json_rows *rows, json_t *object, const char
              (size_t)snprintf(name, sizeof name, "%s.%s", path, key) >= sizeof name)) {
             continue;
         }
-        columns->names[at] = path != NULL ? arena_string(&rows->arena, name) : key;
-        columns->fields[at] = json_rows_field(rows, value);
+        columns->names[at] = path != NULL ? arena_string(arena, name) : key;
+        columns->fields[at] = json_columns_text(value, arena);
         columns->numeric[at] = json_is_number(value);
         columns->values[at] = value;
         columns->count++;
     }
 }
 
-static bool json_rows_tell(struct json_rows *rows, uint64_t line, json_t *object,
-                           struct slice text)
+bool json_columns_fill(struct json_columns *columns, json_t *object, json_t *further,
+                       struct arena *arena)
 {
-    struct json_columns columns;
-    struct csv_row row = {.line = line,
-                          .names = columns.names,
-                          .fields = columns.fields,
-                          .numeric = columns.numeric,
-                          .text = (const char *)text.data};
-    bool go_on;
     if (json_object_size(object) > CSV_FIELDS_MAX) {
-        return rows->callbacks.bad(rows->callbacks.context, line,
-                                   "more than 1024 members", text);
+        return false;
     }
-    columns.count = 0;
-    json_rows_members(rows, object, NULL, &columns);
-    for (size_t i = 0; i < columns.count; i++) {
-        if (json_is_object(columns.values[i])) {
-            json_rows_members(rows, columns.values[i], columns.names[i], &columns);
+    columns->count = 0;
+    json_rows_members(arena, object, NULL, columns);
+    json_rows_members(arena, further, NULL, columns);
+    for (size_t i = 0; i < columns->count; i++) {
+        if (json_is_object(columns->values[i])) {
+            json_rows_members(arena, columns->values[i], columns->names[i], columns);
         }
     }
-    row.count = columns.count;
-    row.nested_count = columns.count - json_object_size(object);
-    go_on = rows->callbacks.row(rows->callbacks.context, &row);
-    arena_reset(&rows->arena);
-    return go_on;
+    columns->nested_count = columns->count - json_object_size(object);
+    return true;
 }
 
 bool json_rows_parse(struct json_rows *rows, uint64_t line, struct slice text)
@@ -141,9 +123,10 @@ bool json_rows_parse(struct json_rows *rows, uint64_t line, struct slice text)
         snprintf(reason, sizeof reason, "invalid JSON: %s", error.text);
         utf8_repair(reason);
     }
-    go_on = json_is_object(object)
-                ? json_rows_tell(rows, line, object, text)
-                : rows->callbacks.bad(rows->callbacks.context, line, reason, text);
+    go_on =
+        json_is_object(object)
+            ? rows->object(rows->callbacks.context, line, object, (const char *)text.data)
+            : rows->callbacks.bad(rows->callbacks.context, line, reason, text);
     json_decref(object);
     return go_on;
 }
@@ -207,7 +190,8 @@ static bool json_rows_byte(struct json_rows *rows, uint8_t byte)
     return !closes || json_rows_value_end(rows);
 }
 
-struct json_rows *json_rows_new(const struct csv_callbacks *callbacks, bool values)
+struct json_rows *json_rows_new(const struct csv_callbacks *callbacks,
+                                json_rows_object *object, bool values)
 {
     struct json_rows *rows = memory_zalloc(sizeof *rows);
     const struct line_callbacks lines = {
@@ -215,7 +199,7 @@ struct json_rows *json_rows_new(const struct csv_callbacks *callbacks, bool valu
     rows->callbacks = *callbacks;
     rows->values = values;
     line_reader_init(&rows->lines, &lines);
-    arena_init(&rows->arena, NULL, 0, 0);
+    rows->object = object;
     return rows;
 }
 
@@ -251,7 +235,6 @@ void json_rows_free(struct json_rows *rows)
 {
     if (rows != NULL) {
         line_reader_close(&rows->lines);
-        arena_close(&rows->arena);
         buffer_close(&rows->value);
         free(rows);
     }

@@ -9,6 +9,7 @@
 #include "client/cli/formats/csv_writer.h"
 #include "client/cli/formats/decoder.h"
 #include "client/cli/formats/json_rows.h"
+#include "client/cli/formats/registry_frame.h"
 #include "shard/base/arena.h"
 #include "shard/base/memory.h"
 #include "shard/base/utf8.h"
@@ -21,6 +22,7 @@ enum {
 struct table {
     struct table_callbacks callbacks;
     struct table_shape shape;
+    struct registry_lines frames;
     struct decoder *decoder;
     struct buffer head; /* text that came before the format was known */
     struct csv_reader *csv;
@@ -105,13 +107,19 @@ static bool table_json_row(void *context, const struct csv_row *source)
                             .names = source->names,
                             .cells = table->cells,
                             .count = source->count,
-                            .nested_count = source->nested_count,
                             .numeric = source->numeric,
                             .text = source->text,
                             .raw = &source->text,
                             .raw_count = 1};
     memcpy(table->cells, source->fields, source->count * sizeof table->cells[0]);
     return table_tell(table, &row);
+}
+
+static bool table_json_object(void *context, uint64_t line, json_t *object,
+                              const char *text)
+{
+    const struct table *table = context;
+    return table->callbacks.object(table->callbacks.context, line, object, text);
 }
 
 static bool table_bad(void *context, uint64_t line, const char *reason, struct slice text)
@@ -148,7 +156,7 @@ static void table_open_json(struct table *table, bool values)
 {
     const struct csv_callbacks callbacks = {
         .row = table_json_row, .bad = table_bad, .blank = table_blank, .context = table};
-    table->json = json_rows_new(&callbacks, values);
+    table->json = json_rows_new(&callbacks, table_json_object, values);
     table->shape.json = true;
     table->headed = true;
 }
@@ -392,6 +400,7 @@ struct table *table_new(const char *encoding, const struct table_callbacks *call
 
 enum status table_feed(struct table *table, struct slice piece, struct problem *problem)
 {
+    piece = piece.size > 0 ? registry_lines_feed(&table->frames, piece) : piece;
     return piece.size > 0 ? table_take(table, piece, problem) : STATUS_OK;
 }
 
@@ -405,6 +414,8 @@ void table_feed_object(struct table *table, uint64_t line, struct slice text)
 
 enum status table_finish(struct table *table, struct problem *problem)
 {
+    const struct slice rest = registry_lines_feed(&table->frames, slice_of(NULL, 0));
+    TRY(rest.size > 0 ? table_take(table, rest, problem) : STATUS_OK);
     TRY(table_take(table, slice_of(NULL, 0), problem));
     table->finishing = true;
     return table->csv != NULL ? csv_reader_finish(table->csv)
@@ -457,6 +468,7 @@ void table_free(struct table *table)
     decoder_free(table->decoder);
     csv_reader_free(table->csv);
     json_rows_free(table->json);
+    buffer_close(&table->frames.text);
     buffer_close(&table->head);
     buffer_close(&table->converted);
     arena_close(&table->names_arena);

@@ -8,6 +8,7 @@
 #define SOUK_CLIENT_CLI_TABLE_H
 
 #include "client/cli/formats/csv_reader.h"
+#include "client/cli/formats/json_rows.h"
 #include "client/cli/formats/workbook.h"
 #include "shard/base/buffer.h"
 
@@ -31,9 +32,9 @@ struct table_row {
     const char *const *names; /* of a JSON row; NULL: those of the header */
     const char **cells;       /* a consumer may replace them */
     size_t count;
-    size_t nested_count; /* these two as in struct csv_row */
-    const bool *numeric;
-    const char *text; /* a JSON row, or the first line of a broken row; else NULL */
+    size_t nested_count; /* as in struct json_columns */
+    const bool *numeric; /* as in struct csv_row */
+    const char *text;    /* a JSON row, or the first line of a broken row; else NULL */
     /* The fields as the file has them, for a stream's checksum. None if strict CSV would not
      * accept the row. */
     const char *const *raw;
@@ -54,6 +55,7 @@ struct table_callbacks {
     enum table_verdict (*header)(void *context, const struct table_row *row);
     /* False ends the reading with STATUS_CANCELLED. */
     bool (*row)(void *context, struct table_row *row);
+    json_rows_object *object; /* in place of `row`, for JSON that is not flat */
     void *context;
 };
 

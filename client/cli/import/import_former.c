@@ -58,8 +58,17 @@ void import_former_read(struct file_reader *reader, struct import_rules *rules,
                         const struct souk_event *event, struct import_former *out)
 {
     const struct row *row = &reader->row;
-    if (row->refund || row->item_name != NULL) {
+    if (row->refund || row->item_name != NULL || row->record.listed ||
+        (!row->record.names_event && (row->record.wrapped || row->record.id != NULL))) {
         out->use = IMPORT_FORMER_NONE;
+    } else if (row->record.names_event) {
+        /* An import that did not read the record's id derived one from the event's values. */
+        out->row = *row;
+        out->row.warnings = NULL;
+        row_set(&out->row, "event_id", NULL);
+        out->use = import_record_convert(rules, &out->row, &out->record)
+                       ? IMPORT_FORMER_ASKED
+                       : IMPORT_FORMER_NONE;
     } else if (!row->revised && !row->regrouped) {
         out->use = IMPORT_FORMER_SAME;
     } else {

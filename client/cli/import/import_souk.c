@@ -22,7 +22,8 @@ enum {
 
 /* Options that change what any row means, and those that concern only tolerated rows. */
 static const char import_options_of_all[] =
-    "map|set|ignore|skip|decimal|time-zone|encoding|sheet";
+    TRANSFORM_OPTIONS "|"
+                      "map|set|ignore|skip|decimal|time-zone|encoding|sheet";
 static const char import_options_of_tolerated[] = "replace|date-order|negative|repeated";
 
 /* --- Passes ----------------------------------------------------------------------------- */
@@ -106,7 +107,13 @@ static enum command_exit import_survey(struct import *import)
         return cli_problem(job->cli, "%s: these are the columns of souk import %s",
                            job->path, kind);
     }
-    job->line_shift = import->reader->mapping.location_count > 0 ? IMPORT_PART_BITS : 0;
+    const struct transform_findings found = transform_findings(import->reader->transform);
+    if (found.changes && cli_option(job->cli, "repeated") == NULL) {
+        import->identity.repeated = IMPORT_REPEATED_LAST;
+    }
+    job->line_shift = import->reader->mapping.location_count > 0 || found.expanded
+                          ? IMPORT_PART_BITS
+                          : 0;
     return COMMAND_OK;
 }
 
@@ -115,6 +122,8 @@ static uint64_t import_variant(const struct import *import)
 {
     const struct cli *cli = import->job->cli;
     uint64_t hash = reader_options_hash(cli, import_options_of_all, 0);
+    /* The lines of a file with lists are numbered differently. */
+    hash += transform_findings(import->reader->transform).expanded ? IMPORT_LANES : 0;
     if (import->lane == IMPORT_LANE_STRICT) {
         return hash;
     }

@@ -275,6 +275,7 @@ static bool import_cancelled_row(struct import *import, struct row *row)
         return import_send_row(import, row, NULL);
     }
     record.kind = SOUK_IMPORT_FULL_EVENT;
+    record.line = row->line << job->line_shift | row->part;
     import->lanes |= 1U << IMPORT_LANE_CANCELS;
     import->undone += import->reporting ? hash_mix(record.line) : 0;
     return import->lane == IMPORT_LANE_CANCELS

@@ -76,7 +76,8 @@ struct stream_job {
     /* A batch of them; or all from the first on that the server may lack to the last that it
      * knows a mark of: nothing is sent before these rows are known to be the same. */
     void *updates;
-    size_t update_count, update_capacity;
+    uint64_t *update_ids;
+    size_t update_count, update_capacity, id_capacity;
     struct arena arena; /* of the updates at hand */
     struct problem problem;
     struct progress progress;
@@ -194,6 +195,8 @@ static bool stream_flush(struct stream_job *job)
     for (size_t at = 0, count; at < job->update_count && code == SOUK_OK; at += count) {
         size_t left = job->update_count - at;
         count = left < (size_t)job->batch ? left : (size_t)job->batch;
+        stream_pass_ids(job->kind, job->stream, job->update_ids + at, count,
+                        &job->warnings);
         code = job->kind->send(job->stream,
                                (char *)job->updates + at * job->kind->update_size, NULL,
                                count, &job->cli->error);
@@ -222,7 +225,11 @@ static bool stream_add(struct stream_job *job, const struct row *row)
     stream_texts_add(&job->texts, &job->text);
     pthread_mutex_unlock(&job->mutex);
     memcpy((char *)stream_place(job) + job->kind->mark_at, &job->hash, sizeof job->hash);
-    job->update_count++;
+    void *ids = job->update_ids;
+    memory_reserve(&ids, &job->id_capacity, job->update_count + 1,
+                   sizeof *job->update_ids);
+    job->update_ids = ids;
+    job->update_ids[job->update_count++] = row->record.update_id;
     job->mark = job->hash;
     return (job->update_count < (size_t)job->batch &&
             job->arena.used_bytes < STREAM_MESSAGE_BYTES) ||
@@ -376,6 +383,7 @@ static bool stream_all(struct stream_job *job)
 {
     const struct reader_pass pass = {.row = stream_row,
                                      .header = stream_header,
+                                     .repeats_pass = true,
                                      .context = job,
                                      .arena = &job->arena,
                                      .warnings = &job->warnings};
@@ -707,6 +715,7 @@ static enum command_exit stream_job(struct cli *cli, const struct stream_kind *k
     stream_texts_close(&job->texts);
     buffer_close(&job->text);
     free(job->updates);
+    free(job->update_ids);
     free(job->bad);
     free(job);
     return result;

@@ -25,6 +25,9 @@ static bool sku_convert(struct import_rules *rules, struct row *row, void *out_u
     }
     tracked->kind = record.kind;
     out->sku = record.record.sku;
+    if (row->record.change == ROW_DELETED) {
+        out->sku.etag = "*"; /* retiring creates no SKU */
+    }
     out->update_mask = record.update_mask;
     out->update_mask_count = record.update_mask_count;
     return true;
@@ -43,6 +46,11 @@ static enum souk_code sku_open(const struct stream_start *start, void **out_stre
                                           &stream, out_last, out_error);
     *out_stream = stream;
     return code;
+}
+
+static bool sku_set_ids(void *stream, const uint64_t *update_ids)
+{
+    return souk_catalog_stream_set_ids(stream, update_ids);
 }
 
 static enum souk_code sku_send(void *stream, const void *updates,
@@ -95,8 +103,8 @@ static void sku_describe(struct schema *out_schema, struct import_rules *out_rul
 
 /* SKUs and prices travel on the same kind of stream. */
 #define CATALOG_STREAM_CALLS                                                             \
-    .open = sku_open, .skip = sku_skip, .drain = sku_drain, .barrier = sku_barrier,      \
-    .mark = sku_mark, .status = sku_status, .close = sku_close
+    .open = sku_open, .set_ids = sku_set_ids, .skip = sku_skip, .drain = sku_drain,      \
+    .barrier = sku_barrier, .mark = sku_mark, .status = sku_status, .close = sku_close
 
 const struct stream_kind stream_skus = {
     .update_size = sizeof(struct souk_catalog_tracked_update),

@@ -19,6 +19,11 @@ static enum souk_code stock_open(const struct stream_start *start, void **out_st
     return code;
 }
 
+static bool stock_set_ids(void *stream, const uint64_t *update_ids)
+{
+    return souk_stock_stream_set_ids(stream, update_ids);
+}
+
 static enum souk_code stock_send(void *stream, const void *updates,
                                  const uint64_t *sequences, size_t count,
                                  struct souk_error *out_error)
@@ -70,6 +75,7 @@ const struct stream_kind stream_stock = {
     .describe = stock_describe,
     .convert = stock_convert,
     .open = stock_open,
+    .set_ids = stock_set_ids,
     .send = stock_send,
     .skip = stock_skip,
     .drain = stock_drain,

@@ -19,8 +19,10 @@ enum {
 #define INPUTS                                                                           \
     (KIND(IN_CATALOG) | KIND(IN_STOCK) | KIND(IN_EVENTS) | KIND(IN_PRICES) |             \
      KIND(IN_ORDERS))
-#define HOLDS   (KIND(OUT_ORDERS) | KIND(OUT_HOLDS))
-#define OUTPUTS (KIND(OUT_STOCK) | HOLDS | KIND(OUT_TRIGGERS))
+/* An order is one record, and has a version in place of an id. */
+#define ROW_INPUTS (INPUTS & ~KIND(IN_ORDERS))
+#define HOLDS      (KIND(OUT_ORDERS) | KIND(OUT_HOLDS))
+#define OUTPUTS    (KIND(OUT_STOCK) | HOLDS | KIND(OUT_TRIGGERS))
 
 /* Where the reading is. */
 struct cursor {
@@ -187,6 +189,19 @@ static enum status take_pairs(struct cursor *at, const char *option, json_t *val
     return take_pairs_of(at, option, "", value);
 }
 
+/* Takes {a: b}, or one or more conditions as the command line writes them. */
+static enum status take_conditions(struct cursor *at, const char *option, json_t *value)
+{
+    if (json_array_size(value) == 0) {
+        return json_is_object(value) ? take_pairs(at, option, value)
+                                     : take_text(at, option, value);
+    }
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        TRY(take_text(at, option, json_array_get(value, i)));
+    }
+    return STATUS_OK;
+}
+
 static enum status take_replacements(struct cursor *at, const char *option,
                                      json_t *fields)
 {
@@ -260,6 +275,12 @@ static const struct route_key {
     {"skip",           INPUTS,             take_pairs,        "skip"},
     {"ignore",         INPUTS,             take_list,         "ignore"},
     {"replace",        INPUTS,             take_replacements, "replace"},
+    {"where",          INPUTS,             take_conditions,   "where"},
+    {"unwrap",         INPUTS,             take_text,         "unwrap"},
+    {"expand",         ROW_INPUTS,         take_text,         "expand"},
+    {"recordId",       ROW_INPUTS,         take_text,         "record-id"},
+    {"binaryDecimal",  INPUTS,             take_pairs,        "binary-decimal"},
+    {"negative",       KIND(IN_STOCK),     take_text,         "negative"},
     {"decimal",        INPUTS,             take_text,         "decimal"},
     {"dateOrder",      INPUTS,             take_text,         "date-order"},
     {"changesOnly",    OUTPUTS,            take_switch,       "changes-only"},

@@ -14,6 +14,8 @@ enum {
     ROUND_BYTES = 8 << 20,
     ROUND_US = 500 * 1000,
     ROUND_LINGER_MS = 5,
+    RECALL_RECORDS =
+        2000, /* of stock that are read again at a start, to set the level clock */
     TOPICS_CHECK_US = 10 * 1000 * 1000,
 };
 
@@ -26,6 +28,12 @@ static bool every_partition(struct kafka_consumer *consumer,
         }
     }
     return true;
+}
+
+static bool consumer_witness(struct kafka_consumer *consumer, bool all)
+{
+    return witness_check(&consumer->witness, consumer->partitions,
+                         consumer->partition_count, all);
 }
 
 /* --- Starting -------------------------------------------------------------------------- */
@@ -51,17 +59,23 @@ static bool start_find_first(struct kafka_handle *source,
         facts->committed = one->offset;
     }
     error = error != RD_KAFKA_RESP_ERR_NO_ERROR ? error : one->err;
+    /* With `since`, the connector also works without access to its group. */
+    if (route->since_ms >= 0 && facts->low > 0 &&
+        rd_kafka_committed(source->kafka, list, 2 * KAFKA_REQUEST_MS) ==
+            RD_KAFKA_RESP_ERR_NO_ERROR) {
+        facts->committed = one->offset;
+    }
     rd_kafka_topic_partition_list_destroy(list);
     return kafka_check(source, error, route->topic);
 }
 
-static bool start_find(struct kafka_consumer *consumer,
-                       const struct kafka_partition *partition, int64_t *out_offset)
+static bool start_find(struct kafka_consumer *consumer, struct kafka_partition *partition,
+                       int64_t *out_offset)
 {
     struct kafka_task *task = &consumer->task;
     const char *topic = partition->input->route->topic, *name = partition->source_id;
     struct kafka_start_facts facts = {.position = partition->position,
-                                      .marked = (int64_t)partition->marked,
+                                      .marked = partition->marked,
                                       .committed = -1,
                                       .since = -1,
                                       .skip_deleted =
@@ -85,11 +99,7 @@ static bool start_find(struct kafka_consumer *consumer,
                           "store lacks them",
                           name, facts.committed);
     case KAFKA_START_SHORTER:
-        return kafka_fail(task, true,
-                          "%s: the store has applied it up to offset %" PRId64
-                          ", but it ends at %" PRId64
-                          ". If the topic was created again, raise the input's epoch",
-                          name, facts.position, facts.high);
+        return witness_fail_shorter(partition, facts.high);
     case KAFKA_START_DELETED:
         return kafka_fail(task, true,
                           "%s: Kafka deleted offsets %" PRId64 " to %" PRId64
@@ -99,7 +109,13 @@ static bool start_find(struct kafka_consumer *consumer,
     case KAFKA_START_READ:
         break;
     }
-    if (facts.position > 0 && facts.position < facts.low) {
+    partition->announces = facts.position == 0 && *out_offset == 0;
+    if (facts.position > 0 && partition->input->route->kind == KAFKA_IN_STOCK) {
+        *out_offset = *out_offset - RECALL_RECORDS > facts.low
+                          ? *out_offset - RECALL_RECORDS
+                          : facts.low;
+    }
+    if (facts.position < facts.low && facts.since <= facts.low) {
         kafka_say(task, "%s: skipping the deleted offsets %" PRId64 " to %" PRId64, name,
                   facts.position, facts.low - 1);
     }
@@ -144,11 +160,14 @@ static bool consumer_start(struct kafka_consumer *consumer)
     struct kafka_task *task = &consumer->task;
     rd_kafka_topic_partition_list_t *catalog = rd_kafka_topic_partition_list_new(0);
     consumer->waiting = rd_kafka_topic_partition_list_new(0);
-    bool fine = kafka_open(&consumer->source, task, RD_KAFKA_CONSUMER) &&
-                kafka_open(&consumer->dead_letters, task, RD_KAFKA_PRODUCER) &&
+    bool fine = kafka_open(&consumer->source, task, KAFKA_ROLE_CONSUMER) &&
+                witness_open(&consumer->witness, task) &&
+                kafka_open(&consumer->dead_letters, task, KAFKA_ROLE_DEAD_LETTERS) &&
                 consumer_count_partitions(consumer);
     for (size_t i = 0; fine && i < consumer->input_count; i++) {
         struct kafka_input *input = &consumer->inputs[i];
+        input->cleanup = KAFKA_CLEANUP_NOT_ASKED;
+        level_clock_close(&input->clock);
         input->partitions = &consumer->partitions[consumer->partition_count];
         for (int32_t id = 0; fine && id < input->partition_count; id++) {
             struct kafka_partition *partition =
@@ -160,7 +179,7 @@ static bool consumer_start(struct kafka_consumer *consumer)
                    start_find(consumer, partition, &start->offset);
         }
     }
-    fine = fine && consumer_assign(consumer, catalog);
+    fine = fine && consumer_witness(consumer, true) && consumer_assign(consumer, catalog);
     rd_kafka_topic_partition_list_destroy(catalog);
     return fine;
 }
@@ -180,13 +199,64 @@ static struct kafka_partition *consumer_find(struct kafka_consumer *consumer,
     return NULL;
 }
 
-/* Takes the message. */
-static bool consumer_take(struct kafka_consumer *consumer, rd_kafka_message_t *message)
+/* Whether a record may follow those that were taken from its partition. */
+static bool consumer_follows(struct kafka_consumer *consumer,
+                             struct kafka_partition *partition)
+{
+    partition->active = true;
+    return progress_now_us() - partition->witnessed_us < WITNESS_VALID_US ||
+           consumer_witness(consumer, false);
+}
+
+/* Compaction loses deltas and events, because the record that it keeps does not include them. The end of a
+ * transaction takes one offset too, so a gap of one proves nothing. */
+static bool consumer_accepts_gap(struct kafka_consumer *consumer,
+                                 const struct kafka_partition *partition, int64_t first,
+                                 int64_t offset)
+{
+    struct kafka_input *input = partition->input;
+    if (!partition->additive ||
+        kafka_topic_cleanup(&consumer->source, input->route->topic, &input->cleanup) !=
+            KAFKA_CLEANUP_COMPACT) {
+        return true;
+    }
+    if (first == 0 || offset - first == 1 || consumer->task.run->skip_deleted) {
+        char text[WARNING_BYTES];
+        (void)snprintf(text, sizeof text,
+                       "%.128s is compacted and lacks offsets, so deltas or events may "
+                       "be lost; set its cleanup.policy to delete",
+                       input->route->topic);
+        warnings_add(&input->warnings, 0, text);
+        return true;
+    }
+    return kafka_fail(&consumer->task, true,
+                      "%s: compaction may have removed offsets %" PRId64 " to %" PRId64
+                      " before they were applied. Set the topic's cleanup.policy to "
+                      "delete, and send their changes again",
+                      partition->source_id, first, offset - 1);
+}
+
+/* Takes the message, and adds its rows to those of the round. */
+static bool consumer_take(struct kafka_consumer *consumer, rd_kafka_message_t *message,
+                          size_t *rows)
 {
     struct kafka_partition *partition = consumer_find(consumer, message);
     bool fine = true;
+    ++*rows;
     if (partition != NULL && message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        return kafka_partition_take(partition, message);
+        const size_t before = partition->update_count;
+        const int64_t expected = partition->next, offset = message->offset;
+        if (!consumer_follows(consumer, partition)) {
+            rd_kafka_message_destroy(message);
+            return false;
+        }
+        fine = kafka_partition_take(partition, message) &&
+               (offset <= expected ||
+                consumer_accepts_gap(consumer, partition, expected, offset));
+        *rows += partition->held != NULL            ? ROUND_RECORDS
+                 : partition->update_count > before ? partition->update_count - before - 1
+                                                    : 0;
+        return fine;
     }
     if (partition != NULL && message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
         partition->end = message->offset;
@@ -203,7 +273,7 @@ static bool consumer_read(struct kafka_consumer *consumer)
 {
     uint64_t end_us = progress_now_us() + ROUND_US;
     size_t bytes = 0;
-    for (size_t count = 0; count < ROUND_RECORDS && bytes < ROUND_BYTES; count++) {
+    for (size_t count = 0; count < ROUND_RECORDS && bytes < ROUND_BYTES;) {
         rd_kafka_message_t *message = rd_kafka_consumer_poll(consumer->source.kafka, 0);
         if (message == NULL && progress_now_us() < end_us) {
             /* What is at hand need not wait for the end of the round. */
@@ -217,7 +287,7 @@ static bool consumer_read(struct kafka_consumer *consumer)
             break;
         }
         bytes += message->len + message->key_len;
-        if (!consumer_take(consumer, message)) {
+        if (!consumer_take(consumer, message, &count)) {
             return false;
         }
     }
@@ -234,7 +304,8 @@ static bool consumer_checkpoint(struct kafka_consumer *consumer)
         int64_t before = partition->position;
         fine = kafka_partition_checkpoint(partition);
         kafka_partition_release(partition);
-        if (partition->position != before) {
+        if (partition->position != before || partition->announces) {
+            partition->announces = false;
             rd_kafka_topic_partition_list_add(moved, partition->input->route->topic,
                                               partition->id)
                 ->offset = partition->position;
@@ -249,7 +320,8 @@ static bool consumer_checkpoint(struct kafka_consumer *consumer)
 
 static bool consumer_round(struct kafka_consumer *consumer)
 {
-    bool fine = consumer_read(consumer) &&
+    bool fine = every_partition(consumer, kafka_partition_resume) &&
+                consumer_read(consumer) &&
                 every_partition(consumer, kafka_partition_send) &&
                 every_partition(consumer, kafka_partition_drain);
     for (size_t i = 0; fine && i < consumer->partition_count; i++) {
@@ -257,8 +329,7 @@ static bool consumer_round(struct kafka_consumer *consumer)
                                             &consumer->dead_letters);
     }
     fine = fine &&
-           kafka_flush(&consumer->dead_letters,
-                       consumer->task.run->config.dead_letter_topic) &&
+
            consumer_checkpoint(consumer) &&
            every_partition(consumer, kafka_partition_check);
     for (size_t i = 0; i < consumer->input_count; i++) {
@@ -272,7 +343,8 @@ static bool consumer_round(struct kafka_consumer *consumer)
 
 static bool partition_ended(struct kafka_partition *partition)
 {
-    return partition->end >= 0 && partition->position >= partition->end;
+    return partition->end >= 0 && partition->position >= partition->end &&
+           partition->held == NULL;
 }
 
 static bool catalog_ended(struct kafka_partition *partition)
@@ -333,7 +405,7 @@ static bool consumer_follow(struct kafka_consumer *consumer)
         }
         if (progress_now_us() - checked_us >= TOPICS_CHECK_US) {
             consumer_report(consumer);
-            if (!consumer_check_topics(consumer)) {
+            if (!consumer_check_topics(consumer) || !consumer_witness(consumer, true)) {
                 return false;
             }
             checked_us = progress_now_us();
@@ -346,6 +418,7 @@ static bool consumer_attempt(struct kafka_task *task)
 {
     struct kafka_consumer *consumer = CONTAINER_OF(task, struct kafka_consumer, task);
     bool done = consumer_start(consumer) && consumer_follow(consumer);
+    kafka_close(&consumer->dead_letters); /* first, because its queue points to records */
     for (size_t i = 0; i < consumer->partition_count; i++) {
         kafka_partition_close(&consumer->partitions[i]);
     }
@@ -354,7 +427,7 @@ static bool consumer_attempt(struct kafka_task *task)
     consumer->partition_count = 0;
     rd_kafka_topic_partition_list_destroy(consumer->waiting);
     kafka_close(&consumer->source);
-    kafka_close(&consumer->dead_letters);
+    witness_close(&consumer->witness);
     return done;
 }
 

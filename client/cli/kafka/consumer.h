@@ -3,7 +3,7 @@
 #ifndef SOUK_CLIENT_CLI_KAFKA_CONSUMER_H
 #define SOUK_CLIENT_CLI_KAFKA_CONSUMER_H
 
-#include "client/cli/kafka/partition.h"
+#include "client/cli/kafka/witness.h"
 
 /* Zeroed at first. */
 struct kafka_consumer {
@@ -13,6 +13,7 @@ struct kafka_consumer {
     uint64_t reported_read;
     /* Of one attempt. */
     struct kafka_handle source, dead_letters;
+    struct kafka_witness witness;
     struct kafka_partition *partitions; /* of all inputs */
     size_t partition_count;
     rd_kafka_topic_partition_list_t

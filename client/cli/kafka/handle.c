@@ -39,6 +39,23 @@ static const struct property {
     {"client.id",                  "souk",  "souk",           false},
     {"log_level",                  "0",     "0",              false}, /* errors come by callback */
 };
+
+/* These override the document's properties. */
+static const struct {
+    enum kafka_role role;
+    const char *name;
+    const char *value;
+} role_properties[] = {
+    {KAFKA_ROLE_WITNESS,      "queued.min.messages",       "1"},
+    {KAFKA_ROLE_WITNESS,      "max.partition.fetch.bytes", "16384"},
+    {KAFKA_ROLE_WITNESS,      "fetch.min.bytes",           "1"},
+    {KAFKA_ROLE_WITNESS,      "fetch.wait.max.ms",         "1"},
+    {KAFKA_ROLE_WITNESS,      "fetch.error.backoff.ms",    "10"},
+    {KAFKA_ROLE_WITNESS,      "fetch.queue.backoff.ms",    "10"}, /* from librdkafka 2.2 on */
+    {KAFKA_ROLE_WITNESS,      "enable.auto.offset.store",  "false"},
+    {KAFKA_ROLE_DEAD_LETTERS, "enable.idempotence",        "false"},
+    {KAFKA_ROLE_DEAD_LETTERS, "max.in.flight",             "1"},
+};
 /* clang-format on */
 
 /* --- Properties ------------------------------------------------------------------------ */
@@ -143,19 +160,31 @@ static void handle_error(rd_kafka_t *kafka, int error, const char *reason, void 
     }
 }
 
+bool kafka_is_refusal(rd_kafka_resp_err_t error)
+{
+    return error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE ||
+           error == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE ||
+           error == RD_KAFKA_RESP_ERR_INVALID_RECORD ||
+           error == RD_KAFKA_RESP_ERR_INVALID_MSG;
+}
+
 static void handle_delivered(rd_kafka_t *kafka, const rd_kafka_message_t *message,
                              void *context)
 {
     struct kafka_handle *handle = context;
     (void)kafka;
-    if (handle->undelivered == RD_KAFKA_RESP_ERR_NO_ERROR) {
+    if (message->_private != NULL && kafka_is_refusal(message->err)) {
+        *(rd_kafka_resp_err_t *)message->_private = message->err;
+    } else if (handle->undelivered == RD_KAFKA_RESP_ERR_NO_ERROR) {
         handle->undelivered = message->err;
     }
 }
 
 bool kafka_open(struct kafka_handle *handle, struct kafka_task *task,
-                rd_kafka_type_t type)
+                enum kafka_role role)
 {
+    const rd_kafka_type_t type =
+        role < KAFKA_ROLE_PRODUCER ? RD_KAFKA_CONSUMER : RD_KAFKA_PRODUCER;
     const struct kafka_config *config = &task->run->config;
     rd_kafka_conf_t *conf = rd_kafka_conf_new();
     const char *name;
@@ -163,9 +192,9 @@ bool kafka_open(struct kafka_handle *handle, struct kafka_task *task,
     char why[512];
     *handle = (struct kafka_handle){.task = task};
     (void)rd_kafka_conf_set(conf, "bootstrap.servers", config->brokers, NULL, 0);
-    if (type == RD_KAFKA_CONSUMER) {
+    if (role == KAFKA_ROLE_CONSUMER) {
         (void)rd_kafka_conf_set(conf, "group.id", config->name, NULL, 0);
-    } else {
+    } else if (type == RD_KAFKA_PRODUCER) {
         rd_kafka_conf_set_dr_msg_cb(conf, handle_delivered);
     }
     for (size_t i = 0; i < sizeof defaults / sizeof defaults[0]; i++) {
@@ -178,6 +207,12 @@ bool kafka_open(struct kafka_handle *handle, struct kafka_task *task,
     json_object_foreach(task->run->properties, name, given)
     {
         (void)rd_kafka_conf_set(conf, name, json_string_value(given), NULL, 0);
+    }
+    for (size_t i = 0; i < sizeof role_properties / sizeof role_properties[0]; i++) {
+        if (role_properties[i].role == role) {
+            (void)rd_kafka_conf_set(conf, role_properties[i].name,
+                                    role_properties[i].value, NULL, 0);
+        }
     }
     rd_kafka_conf_set_opaque(conf, handle);
     rd_kafka_conf_set_error_cb(conf, handle_error);
@@ -208,8 +243,7 @@ bool kafka_check(struct kafka_handle *handle, rd_kafka_resp_err_t error,
     bool fatal = error == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED ||
                  error == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED ||
                  error == RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED ||
-                 error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE ||
-                 error == RD_KAFKA_RESP_ERR_INVALID_RECORD;
+                 kafka_is_refusal(error);
     bool explained = !fatal && handle->cause[0] != '\0';
     return kafka_fail(handle->task, fatal, "Kafka, topic %s: %s%s%s%s", topic,
                       rd_kafka_err2str(error), explained ? " (" : "",
@@ -249,6 +283,44 @@ bool kafka_require_topic(struct kafka_handle *consumer, const char *topic, int *
                                          "Kafka has no topic %s; create it", topic));
 }
 
+static enum kafka_cleanup cleanup_described(rd_kafka_event_t *event)
+{
+    size_t count = 0;
+    if (event == NULL || rd_kafka_event_error(event) != RD_KAFKA_RESP_ERR_NO_ERROR) {
+        return KAFKA_CLEANUP_UNKNOWN;
+    }
+    const rd_kafka_ConfigResource_t **topics = rd_kafka_DescribeConfigs_result_resources(
+        rd_kafka_event_DescribeConfigs_result(event), &count);
+    const rd_kafka_ConfigEntry_t **entries =
+        count > 0 ? rd_kafka_ConfigResource_configs(topics[0], &count) : NULL;
+    for (size_t i = 0; i < count; i++) {
+        const char *value = rd_kafka_ConfigEntry_value(entries[i]);
+        if (value != NULL &&
+            strcmp(rd_kafka_ConfigEntry_name(entries[i]), "cleanup.policy") == 0) {
+            return strstr(value, "compact") != NULL ? KAFKA_CLEANUP_COMPACT
+                                                    : KAFKA_CLEANUP_DELETE;
+        }
+    }
+    return KAFKA_CLEANUP_UNKNOWN;
+}
+
+enum kafka_cleanup kafka_topic_cleanup(struct kafka_handle *handle, const char *topic,
+                                       enum kafka_cleanup *known)
+{
+    if (*known == KAFKA_CLEANUP_NOT_ASKED) {
+        rd_kafka_ConfigResource_t *wanted =
+            rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, topic);
+        rd_kafka_queue_t *queue = rd_kafka_queue_new(handle->kafka);
+        rd_kafka_DescribeConfigs(handle->kafka, &wanted, 1, NULL, queue);
+        rd_kafka_event_t *event = rd_kafka_queue_poll(queue, KAFKA_REQUEST_MS);
+        *known = cleanup_described(event);
+        rd_kafka_event_destroy(event);
+        rd_kafka_queue_destroy(queue);
+        rd_kafka_ConfigResource_destroy(wanted);
+    }
+    return *known;
+}
+
 bool kafka_create_compacted(struct kafka_handle *producer, const char *topic)
 {
     rd_kafka_NewTopic_t *wanted = rd_kafka_NewTopic_new(topic, 1, -1, NULL, 0);
@@ -276,16 +348,17 @@ bool kafka_create_compacted(struct kafka_handle *producer, const char *topic)
 
 /* --- Producing ------------------------------------------------------------------------- */
 
-bool kafka_produce(struct kafka_handle *producer, const char *topic, struct slice key,
-                   struct slice value, rd_kafka_headers_t *headers)
+bool kafka_produce(struct kafka_handle *producer, struct kafka_outgoing record)
 {
     rd_kafka_resp_err_t error = producer->undelivered;
     while (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
         error = rd_kafka_producev(
-            producer->kafka, RD_KAFKA_V_TOPIC(topic),
-            RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY), RD_KAFKA_V_KEY(key.data, key.size),
-            RD_KAFKA_V_VALUE((void *)(uintptr_t)value.data, value.size),
-            RD_KAFKA_V_HEADERS(headers), RD_KAFKA_V_END);
+            producer->kafka, RD_KAFKA_V_TOPIC(record.topic),
+            RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY),
+            RD_KAFKA_V_KEY(record.key.data, record.key.size),
+            RD_KAFKA_V_VALUE((void *)(uintptr_t)record.value.data, record.value.size),
+            RD_KAFKA_V_HEADERS(record.headers), RD_KAFKA_V_OPAQUE(record.refusal),
+            RD_KAFKA_V_END);
         if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
             return true;
         }
@@ -294,11 +367,15 @@ bool kafka_produce(struct kafka_handle *producer, const char *topic, struct slic
             error = producer->undelivered;
         }
     }
-    if (headers != NULL) {
-        rd_kafka_headers_destroy(headers);
+    if (record.headers != NULL) {
+        rd_kafka_headers_destroy(record.headers);
+    }
+    if (record.refusal != NULL && kafka_is_refusal(error)) {
+        *record.refusal = error;
+        return true;
     }
     producer->undelivered = error;
-    return kafka_check(producer, error, topic);
+    return kafka_check(producer, error, record.topic);
 }
 
 bool kafka_flush(struct kafka_handle *producer, const char *topic)

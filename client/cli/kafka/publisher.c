@@ -6,11 +6,13 @@
 
 #include "client/cli/core/field.h"
 #include "client/cli/core/progress.h"
+#include "client/cli/kafka/dead_letter.h"
 #include "shard/base/memory.h"
 
 enum {
     SAVE_EVERY_US = 1000 * 1000,
     STATE_SILENCE_MS = 15000,
+    SINGLY_US = 60 * 1000 * 1000,
 };
 
 static const struct {
@@ -70,7 +72,7 @@ static bool state_load(struct kafka_publisher *publisher)
     struct kafka_handle consumer;
     int count = 0;
     buffer_clear(&publisher->start);
-    bool fine = kafka_open(&consumer, &publisher->task, RD_KAFKA_CONSUMER) &&
+    bool fine = kafka_open(&consumer, &publisher->task, KAFKA_ROLE_CONSUMER) &&
                 kafka_require_topic(&consumer, publisher->route->topic, &count) &&
                 kafka_partition_count(&consumer, topic, &count);
     /* A topic that seems to be missing may have a token, so it is read in any case. */
@@ -88,9 +90,11 @@ static bool state_save(struct kafka_publisher *publisher)
         return true;
     }
     if (!kafka_flush(&publisher->producer, publisher->route->topic) ||
-        !kafka_produce(&publisher->producer, topic,
-                       slice_from_string(publisher->state_key),
-                       buffer_slice(&publisher->token), NULL) ||
+        !kafka_produce(
+            &publisher->producer,
+            (struct kafka_outgoing){.topic = topic,
+                                    .key = slice_from_string(publisher->state_key),
+                                    .value = buffer_slice(&publisher->token)}) ||
         !kafka_flush(&publisher->producer, topic)) {
         return false;
     }
@@ -99,6 +103,8 @@ static bool state_save(struct kafka_publisher *publisher)
         kafka_say(task, "publishing changes");
     }
     publisher->saved_us = progress_now_us();
+    publisher->singly =
+        publisher->singly && publisher->saved_us - publisher->refused_us < SINGLY_US;
     kafka_task_works(task);
     return true;
 }
@@ -118,6 +124,30 @@ static bool is_order(const json_t *hold)
            strcmp(state, "cancelled") == 0;
 }
 
+/* Returns whether the topic has the record. One that it refuses becomes a dead letter, if there is a topic for those. */
+static bool publisher_write_singly(struct kafka_publisher *publisher,
+                                   struct kafka_outgoing record)
+{
+    struct kafka_handle *producer = &publisher->producer;
+    producer->refusal = RD_KAFKA_RESP_ERR_NO_ERROR;
+    record.refusal =
+        publisher->task.run->config.dead_letter_topic != NULL ? &producer->refusal : NULL;
+    const bool flushed =
+        kafka_produce(producer, record) && kafka_flush(producer, record.topic);
+    if (!flushed || producer->refusal == RD_KAFKA_RESP_ERR_NO_ERROR) {
+        return flushed;
+    }
+    const struct dead_letter letter = {.topic = record.topic,
+                                       .offset = -1,
+                                       .key = record.key,
+                                       .value = record.value,
+                                       .reason = "NOT_PUBLISHED",
+                                       .why = rd_kafka_err2str(producer->refusal)};
+    kafka_say(&publisher->task, "a record becomes a dead letter: %s", letter.why);
+    (void)dead_letter_deliver(producer, &letter);
+    return false;
+}
+
 static void publisher_row(void *context, const json_t *row)
 {
     struct kafka_publisher *publisher = context;
@@ -127,10 +157,12 @@ static void publisher_row(void *context, const json_t *row)
     }
     buffer_clear(&publisher->text);
     (void)json_dump_callback(row, text_append, &publisher->text, JSON_COMPACT);
-    publisher->written +=
-        kafka_produce(&publisher->producer, route->topic,
-                      slice_from_string(field_text(row, watches[route->kind].key)),
-                      buffer_slice(&publisher->text), NULL);
+    const struct kafka_outgoing record = {
+        .topic = route->topic,
+        .key = slice_from_string(field_text(row, watches[route->kind].key)),
+        .value = buffer_slice(&publisher->text)};
+    publisher->written += publisher->singly ? publisher_write_singly(publisher, record)
+                                            : kafka_produce(&publisher->producer, record);
 }
 
 static bool publisher_goes_on(void *context)
@@ -196,8 +228,14 @@ static bool publisher_attempt(struct kafka_task *task)
     struct kafka_publisher *publisher = CONTAINER_OF(task, struct kafka_publisher, task);
     publisher->saved_us = 0;
     buffer_clear(&publisher->token);
-    bool done = kafka_open(&publisher->producer, task, RD_KAFKA_PRODUCER) &&
+    bool done = kafka_open(&publisher->producer, task, KAFKA_ROLE_PRODUCER) &&
                 state_load(publisher) && publisher_watch(publisher);
+    /* Kafka refuses whole batches, so the next attempt finds out which record is at fault. */
+    if (kafka_is_refusal(publisher->producer.undelivered) && !publisher->singly) {
+        publisher->singly = true;
+        publisher->refused_us = progress_now_us();
+        task->fatal = false;
+    }
     kafka_close(&publisher->producer);
     return done;
 }

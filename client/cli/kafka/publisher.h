@@ -22,7 +22,9 @@ struct kafka_publisher {
     struct buffer start; /* the stored token, as a string; empty: none */
     struct buffer token; /* after the last row; empty: it is saved */
     struct buffer text;
-    uint64_t saved_us; /* 0: not yet */
+    uint64_t saved_us;   /* 0: not yet */
+    bool singly;         /* each record is flushed by itself */
+    uint64_t refused_us; /* since then */
 };
 
 /* False: a usage error has been reported. To be closed in any case. */

@@ -34,6 +34,19 @@ static const char *key_member(const struct kafka_route *route)
     return "sku_id";
 }
 
+static json_t *key_usual_member(json_t *key)
+{
+    const char *name;
+    json_t *value, *found = NULL;
+    json_object_foreach(key, name, value)
+    {
+        if (schema_listed(found == NULL ? "sku_id|sku" : "sku_id", name)) {
+            found = value;
+        }
+    }
+    return found;
+}
+
 const char *kafka_key_sku_id(const struct kafka_route *route, struct slice key,
                              struct arena *arena)
 {
@@ -44,11 +57,11 @@ const char *kafka_key_sku_id(const struct kafka_route *route, struct slice key,
     char number[24], *id = NULL;
     if (root != NULL) {
         /* Kafka Connect's JSON converter may wrap the key with its schema. */
-        const json_t *value = json_object_get(root, "payload");
+        json_t *value = json_object_get(root, "payload");
         value = value != NULL ? value : root;
         if (json_is_object(value)) {
-            const json_t *member = json_object_get(value, key_member(route));
-            value = member != NULL ? member : json_object_get(value, "sku_id");
+            json_t *member = json_object_get(value, key_member(route));
+            value = member != NULL ? member : key_usual_member(value);
         }
         (void)snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT,
                        json_integer_value(value));

@@ -27,8 +27,21 @@ enum kafka_start {
     KAFKA_START_DELETED,     /* it begins after the position */
 };
 
-/* The offset may be below the position, to compare the marked record. */
+/* The offset may be below the position, to read the marked record again. */
 enum kafka_start kafka_start_decide(const struct kafka_start_facts *facts,
                                     int64_t *out_offset);
+
+/*
+ * From its first record with several rows on, a partition is numbered widely: each offset has 1,024
+ * sequences, above 2^52. A stored sequence thus shows which numbering it belongs to.
+ */
+bool kafka_sequence_is_wide(uint64_t sequence);
+uint64_t kafka_sequence_of_row(bool wide, int64_t offset, unsigned item);
+/* The sequence that covers all records below `position`, and the reverse. */
+uint64_t kafka_sequence_of_position(bool wide, int64_t position);
+int64_t kafka_sequence_position(uint64_t sequence);
+/* The reverse of kafka_sequence_of_row. */
+int64_t kafka_sequence_offset(uint64_t sequence);
+unsigned kafka_sequence_item(uint64_t sequence);
 
 #endif

@@ -95,15 +95,6 @@ bool kafka_souk_failed(struct kafka_task *task, const char *what)
             "low, or the source was deleted; run one connector for each name",
             what);
     }
-    if (error->code == SOUK_PERMISSION_DENIED &&
-        strncmp(error->message, "location_id:", strlen("location_id:")) == 0) {
-        return kafka_fail(
-            task, true,
-            "%s: PERMISSION_DENIED: a record names a location that is not this "
-            "warehouse's. List its own as the input's locations, and such "
-            "records become dead letters",
-            what);
-    }
     bool passes = error->code == SOUK_UNAVAILABLE ||
                   error->code == SOUK_DEADLINE_EXCEEDED ||
                   error->code == SOUK_RESOURCE_EXHAUSTED || error->code == SOUK_ABORTED ||

@@ -17,6 +17,9 @@ enum {
     READER_RETURNS_MAX = 16 * 1000 * 1000, /* 8 bytes each */
 };
 
+static bool reader_row(void *context, struct table_row *source,
+                       const struct row_record *record);
+
 struct file_reader *file_reader_new(const struct schema *schema,
                                     const struct reader_options *options)
 {
@@ -25,6 +28,9 @@ struct file_reader *file_reader_new(const struct schema *schema,
     reader->mapping.schema = schema;
     reader->mapping.rules = reader->options.rules;
     reader->mapping.rule_count = options->rule_count;
+    reader->transform =
+        transform_new(&reader->mapping, (struct transform_output){reader_row, reader});
+    reader->mapping.transform = reader->transform;
     reader->notation.stated = options->habits;
     reader->notation.local_time = options->local_time;
     vendor_parents_init(&reader->parents);
@@ -36,6 +42,7 @@ void file_reader_free(struct file_reader *reader)
 {
     if (reader != NULL) {
         table_free(reader->table);
+        transform_free(reader->transform);
         vendor_parents_close(&reader->parents);
         hash_table_close(&reader->returns);
         arena_close(&reader->scratch);
@@ -229,6 +236,8 @@ static bool reader_part(struct file_reader *reader, struct row *row)
     reader_report(reader, row);
     reader_fill(reader, row);
     inference_apply(&reader->mapping, row);
+    transform_apply(reader->transform, row);
+    row->part += row->record.item;
     vendor_check_language(&reader->mapping, row);
     if (row->nulled) {
         row_warn(row,
@@ -282,12 +291,18 @@ static bool reader_data(struct file_reader *reader, struct table_row *source)
     return go_on;
 }
 
-static bool reader_row(void *context, struct table_row *source)
+static bool reader_row(void *context, struct table_row *source,
+                       const struct row_record *record)
 {
     struct file_reader *reader = context;
     struct row *row = &reader->row;
     const char *fault = source->fault;
     reader_start_row(reader, source, 0);
+    row->record = *record;
+    if (record->absent != NULL && fault == NULL) {
+        row_warn(row,
+                 "--where names a column that the record lacks, which counts as blank");
+    }
     if (source->names != NULL && !reader_bind_json(reader, source)) {
         fault = reader->mapping.problem;
     }
@@ -295,23 +310,39 @@ static bool reader_row(void *context, struct table_row *source)
         row->bad = true;
         snprintf(row->message, sizeof row->message, "%s", fault);
     } else if (source->kind != TABLE_DATA) {
-        row->skip = source->kind == TABLE_SUMMARY ? "totals and repeated headers"
-                                                  : READER_SKIP_EMPTY;
+        row->skip = record->skip != NULL            ? record->skip
+                    : source->kind == TABLE_SUMMARY ? "totals and repeated headers"
+                                                    : READER_SKIP_EMPTY;
     } else {
         return reader_data(reader, source);
     }
     return reader->pass.row(reader->pass.context, row);
 }
 
+static bool reader_cells(void *context, struct table_row *source)
+{
+    const struct file_reader *reader = context;
+    return transform_cells(reader->transform, source);
+}
+
+static bool reader_object(void *context, uint64_t line, json_t *object, const char *text)
+{
+    const struct file_reader *reader = context;
+    return transform_object(reader->transform, line, object, text);
+}
+
 /* --- Passes ----------------------------------------------------------------------------- */
 
 void file_reader_begin(struct file_reader *reader, const struct reader_pass *pass)
 {
-    const struct table_callbacks callbacks = {
-        .header = reader_header, .row = reader_row, .context = reader};
+    const struct table_callbacks callbacks = {.header = reader_header,
+                                              .row = reader_cells,
+                                              .object = reader_object,
+                                              .context = reader};
     table_free(reader->table);
     reader->table = table_new(reader->options.encoding, &callbacks);
     reader->pass = *pass;
+    transform_begin(reader->transform, pass->repeats_pass);
     reader->parents_before = reader->parents.map.count;
     reader->returns_before = reader->returns.count;
     reader->names_hash = 0;

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The reader of every command that takes rows from a file: bytes in, rows of a schema out.
- * It joins a table (formats/table.h), a mapping, a vendor's format and a notation, and can
- * make several passes over one file, each knowing what the earlier ones found. Main thread.
+ * It joins a table (formats/table.h), record transforms, a mapping, a vendor's format and a
+ * notation, and can make several passes over one file, each knowing what the earlier ones found.
+ * Main thread.
  */
 #ifndef SOUK_CLIENT_CLI_FILE_READER_H
 #define SOUK_CLIENT_CLI_FILE_READER_H
 
 #include "client/cli/core/text.h"
+#include "client/cli/reader/transform.h"
 #include "client/cli/reader/vendor.h"
 #include "shard/base/hash_table.h"
 
@@ -33,11 +35,13 @@ struct reader_pass {
     /* The rows are history, so a refunded purchase comes as itself and then as its return.
      * Otherwise they are news, and it comes as the return alone. */
     bool history;
+    bool repeats_pass; /* as in transform_begin */
 };
 
 struct file_reader {
     struct reader_options options;
     struct mapping mapping;
+    struct transform *transform;
     struct notation notation;
     struct vendor_parents parents;
     size_t parents_before;     /* this pass */

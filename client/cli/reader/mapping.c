@@ -8,6 +8,7 @@
 #include "client/cli/core/text.h"
 #include "client/cli/reader/inference.h"
 #include "client/cli/reader/secrets.h"
+#include "client/cli/reader/transform.h"
 #include "client/cli/reader/vendor.h"
 #include "shard/base/identifier.h"
 
@@ -343,6 +344,16 @@ static void mapping_ignore_members(struct mapping *mapping)
     }
 }
 
+static void mapping_mark_consulted(struct mapping *mapping)
+{
+    for (size_t i = 0; mapping->transform != NULL && i < mapping->count; i++) {
+        if (mapping->uses[i] == NULL &&
+            transform_consults(mapping->transform, mapping->names[i])) {
+            mapping->uses[i] = "consulted";
+        }
+    }
+}
+
 /* An object is reported either whole or by its members. */
 static void mapping_members(struct mapping *mapping)
 {
@@ -476,9 +487,10 @@ void mapping_warn(const struct mapping *mapping, struct warnings *warnings)
         const struct mapping_rule *rule = &mapping->rules[i];
         if (rule->verb == MAPPING_MAP && mapping_column(mapping, rule->text) < 0) {
             text_show(rule->text, names);
-            snprintf(text, sizeof text,
-                     "--map names '%s', which a row lacks; a path cannot enter a list",
-                     names);
+            snprintf(
+                text, sizeof text,
+                "--map names '%s', which a row lacks; a path into a list needs --expand",
+                names);
             warnings_add(warnings, 0, text);
         }
     }
@@ -536,6 +548,7 @@ enum mapping_result mapping_bind(struct mapping *mapping, const char *const *nam
         result = mapping_attributes(mapping);
     }
     inference_bind(mapping);
+    mapping_mark_consulted(mapping);
     mapping_members(mapping);
     return result;
 }

@@ -47,11 +47,12 @@ extern const char
     mapping_member[]; /* of a JSON object that is used whole, or such an object
                                        whose members are the columns */
 
-/* Zeroed but for the first three members before mapping_bind. */
+/* Zeroed but for the first four members before mapping_bind. */
 struct mapping {
     const struct schema *schema;
     const struct mapping_rule *rules;
     size_t rule_count;
+    const struct transform *transform; /* may be NULL */
 
     const struct vendor *vendor; /* NULL: Souk's own names */
     const char *const *names;    /* of the columns; borrowed */

@@ -135,6 +135,14 @@ struct file_reader *file_reader_open(struct cli *cli, const struct schema *schem
                    "every option may be a rule");
     reader = file_reader_new(schema, &options);
     for (size_t i = 0; i < cli->line.option_count; i++) {
+        const char *form = transform_option(reader->transform, cli->line.options[i].name,
+                                            cli->line.options[i].value);
+        if (form != NULL) {
+            cli_usage(cli, "--%s is %s, not '%s'", cli->line.options[i].name, form,
+                      cli->line.options[i].value);
+            file_reader_free(reader);
+            return NULL;
+        }
         for (unsigned verb = 0; verb < sizeof reader_verbs / sizeof reader_verbs[0];
              verb++) {
             if (strcmp(cli->line.options[i].name, reader_verbs[verb].option) == 0 &&

@@ -23,6 +23,31 @@ enum {
 #define ROW_SPREADSHEET_ERRORS "N/A|REF|VALUE|NAME|DIV/0|NUM|NULL" /* after a '#' */
 #define ROW_SKIP_CANCELLED     "cancelled orders"
 
+/* What a database's change event says about a row. */
+enum row_change {
+    ROW_NO_CHANGE_EVENT,
+    ROW_CURRENT, /* read by a snapshot, or the operation is not stated */
+    ROW_INSERTED,
+    ROW_UPDATED,
+    ROW_DELETED,
+};
+
+/* What transform.h has found out about the record that a row comes from. */
+struct row_record {
+    unsigned item; /* the row's place among those of the record */
+    bool several;  /* the record gives more than one row */
+    bool listed;   /* the row is an item of a list */
+    bool wrapped;
+    enum row_change change;
+    int64_t time_ms; /* of the change; 0: not stated */
+    bool dated;      /* that has become the row's time */
+    const char *id;  /* may be NULL, as may the next two */
+    const char *skip;
+    const char *absent; /* a column of --where that the record lacks */
+    bool names_event;   /* the id has become that of an event without one */
+    uint64_t update_id; /* the id as streams send it; 0: none */
+};
+
 struct row_pair {
     const char *name;
     const char *text;
@@ -33,8 +58,9 @@ struct row {
     const struct schema *schema;
     const struct mapping *mapping;
     struct table_row *source;
+    struct row_record record;
     uint64_t line;
-    unsigned part;    /* of a line that has a row for each of several locations */
+    unsigned part; /* of a line that has a row for each of several locations or items */
     const char *skip; /* why the row is no data; a literal, or NULL */
     bool bad;
     char message[ROW_MESSAGE_BYTES];

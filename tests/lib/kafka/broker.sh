@@ -3,6 +3,7 @@
 # A single Apache Kafka broker for tests and benchmarks.
 #     broker.sh BUILD                        installs what it needs
 #     broker.sh BUILD DIR HOST PORT PORT2    becomes the broker at HOST:PORT, with its data in DIR
+# Lines of DIR/extra.properties override its settings.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 jars=$(cd "$1" && pwd)/kafka
@@ -35,7 +36,10 @@ broker.session.timeout.ms=4000
 broker.heartbeat.interval.ms=500
 log.retention.check.interval.ms=500
 log.initial.task.delay.ms=500
+log.cleaner.backoff.ms=500
+log.cleaner.dedupe.buffer.size=4194304
 EOF
+[ ! -f "$data/extra.properties" ] || cat "$data/extra.properties" >> "$data/server.properties"
 java=(java -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp "$jars/*")
 if [ ! -d "$data/log" ]; then
   "${java[@]}" kafka.tools.StorageTool format -t c291ay10ZXN0LWJyb2tlcg -c "$data/server.properties"

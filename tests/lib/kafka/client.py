@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the tests do with a broker.
 
-    client.py BROKER create TOPIC:PARTITIONS...
+    client.py BROKER create TOPIC:PARTITIONS[:NAME=VALUE]...
     client.py BROKER delete TOPIC
     client.py BROKER grow TOPIC PARTITIONS
     client.py BROKER retain TOPIC MILLISECONDS
@@ -11,7 +11,8 @@
     client.py BROKER consume TOPIC             as JSON Lines
 
 `produce` reads lines of KEY, a tab and VALUE, and a line without a tab is a tombstone. With
-`transactions`, the lines `commit` and `abort` end one.
+`transactions`, the lines `commit` and `abort` end one. An empty KEY is none, and a further tab
+precedes a JSON object of `headers` and `timestamp`.
 """
 import json
 import sys
@@ -45,7 +46,8 @@ def produce(topic, transactions=None):
             getattr(producer, f"{key.decode()}_transaction")(TIMEOUT_S)
             producer.begin_transaction()
         else:
-            producer.produce(topic, value if tab else None, key)
+            value, _, more = value.partition(b"\t")
+            producer.produce(topic, value if tab else None, key or None, **(json.loads(more) if more else {}))
             producer.poll(0)
     if producer.flush(2 * TIMEOUT_S) or failures:
         sys.exit(f"records were not delivered: {failures[:1]}")
@@ -77,7 +79,8 @@ def consume(topic):
 
 COMMANDS = {
     "create": lambda *topics: administer(
-        "create_topics", [NewTopic(name, int(count), 1) for name, count in (t.split(":") for t in topics)]),
+        "create_topics", [NewTopic(name, int(count), 1, config=dict(pair.split("=") for pair in config))
+                          for name, count, *config in (t.split(":") for t in topics)]),
     "delete": lambda topic: administer("delete_topics", [topic]),
     "grow": lambda topic, count: administer("create_partitions", [NewPartitions(topic, int(count))]),
     "retain": lambda topic, ms: administer("alter_configs", [ConfigResource("topic", topic, {"retention.ms": ms})]),

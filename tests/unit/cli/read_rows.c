@@ -64,6 +64,10 @@ const char *read_rows(const struct read_rows *how, struct slice text)
     struct problem problem;
     enum status status;
     arena_init(&arena, NULL, 0, 0);
+    for (size_t i = 0; i < 2 && how->transforms[i][0] != NULL; i++) {
+        EXPECT(transform_option(reader->transform, how->transforms[i][0],
+                                how->transforms[i][1]) == NULL);
+    }
     do {
         memset(told, 0, sizeof told);
         warnings.count = 0;

@@ -11,6 +11,7 @@ typedef void read_rows_show(struct row *row, FILE *out);
 struct read_rows {
     const struct schema *schema;
     struct reader_options options;
+    const char *transforms[2][2]; /* names and values, as transform_option takes them */
     read_rows_show *show; /* NULL: the fields that have a column, with '|' between them */
     size_t step;          /* bytes per piece; 0: all at once */
 };

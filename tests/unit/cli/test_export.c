@@ -185,6 +185,21 @@ static bool seen_row(void *context, const struct csv_row *row)
     return true;
 }
 
+static bool seen_object(void *context, uint64_t line, json_t *object, const char *text)
+{
+    static struct json_columns members;
+    struct arena arena;
+    (void)text;
+    arena_init(&arena, NULL, 0, 0);
+    EXPECT(json_columns_fill(&members, object, NULL, &arena));
+    seen_row(context, &(struct csv_row){.line = line,
+                                        .names = members.names,
+                                        .fields = members.fields,
+                                        .count = members.count});
+    arena_close(&arena);
+    return true;
+}
+
 static bool seen_bad(void *context, uint64_t line, const char *reason, struct slice text)
 {
     (void)text;
@@ -209,7 +224,7 @@ TEST(json_rows, name_their_columns_and_break_alone)
         struct seen seen = {""};
         const struct csv_callbacks callbacks = {
             .row = seen_row, .bad = seen_bad, .blank = seen_blank, .context = &seen};
-        struct json_rows *rows = json_rows_new(&callbacks, false);
+        struct json_rows *rows = json_rows_new(&callbacks, seen_object, false);
         for (size_t at = 0; at < sizeof text - 1; at += step) {
             size_t left = sizeof text - 1 - at;
             EXPECT_OK(

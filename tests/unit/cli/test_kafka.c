@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "client/cli/kafka/config.h"
+#include "client/cli/kafka/level_clock.h"
 #include "client/cli/kafka/record.h"
 #include "client/cli/kafka/start.h"
 #include "tests/lib/test.h"
@@ -106,6 +107,8 @@ TEST(kafka, reading_starts_at_the_position_unless_records_or_the_store_are_not_t
         {{0, 0, 10, 20, -1, -1, false}, KAFKA_START_READ, 10},
         {{0, 0, 10, 20, 18, 15, false}, KAFKA_START_READ, 15},
         {{0, 0, 10, 20, 18, -1, false}, KAFKA_START_OTHER_STORE, 0},
+        {{0, 0, 10, 20, 0, 10, false}, KAFKA_START_DELETED, 0},
+        {{0, 0, 10, 20, 0, 15, false}, KAFKA_START_READ, 15},
         {{14, 13, 10, 20, 18, 19, false}, KAFKA_START_READ, 12},
         {{14, 11, 10, 20, -1, -1, false}, KAFKA_START_READ, 10},
         {{14, 10, 10, 20, -1, -1, false},
@@ -175,4 +178,39 @@ TEST(kafka, different_events_with_one_id_get_ids_that_a_repeat_gets_too)
     EXPECT(strcmp(got[0], got[4]) == 0 && strncmp(got[0], "order~", 6) == 0);
     kafka_event_ids_close(&ids);
     arena_close(&arena);
+}
+
+TEST(kafka, a_sequence_names_its_record_in_both_numberings)
+{
+    EXPECT_EQ(kafka_sequence_of_row(false, 7, 0), 8);
+    EXPECT_EQ(kafka_sequence_offset(8), 7);
+    const uint64_t last = kafka_sequence_of_row(true, 7, 999),
+                   next = kafka_sequence_of_position(true, 8);
+    EXPECT(kafka_sequence_of_position(true, 7) < kafka_sequence_of_row(true, 7, 0) &&
+           last < next);
+    EXPECT_EQ(kafka_sequence_offset(last), 7);
+    EXPECT_EQ(kafka_sequence_item(last), 999);
+    EXPECT_EQ(kafka_sequence_position(last), 7);
+    EXPECT_EQ(kafka_sequence_position(next), 8);
+}
+
+TEST(kafka, times_keep_the_order_of_a_level_unless_a_record_is_late)
+{
+    static const struct {
+        struct level_tick tick;
+        int64_t given_ms;
+    } steps[] = {{{1, 5000, false, false}, 5000}, {{2, 5000, true, false}, 5000},
+                 {{1, 5000, true, false}, 5001},  {{1, 4500, false, false}, 5001},
+                 {{1, 2000, true, false}, 2000},  {{1, 2000, true, true}, 5002}};
+    struct level_clock clock = {0};
+    uint64_t other = 10;
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        EXPECT_EQ(level_clock_date(&clock, steps[i].tick), steps[i].given_ms);
+        for (unsigned k = 0; k < 8000; k++) {
+            (void)level_clock_date(
+                &clock, (struct level_tick){.level = hash_mix(other++), .time_ms = 9000});
+        }
+    }
+    EXPECT(clock.recent.count + clock.older.count <= 2 * 16384);
+    level_clock_close(&clock);
 }

@@ -91,6 +91,11 @@ COMMAND_AREAS(COMMAND_ROWS_DECLARE)
     {"ignore", "COLUMN", "leave out this column, or those of A|B"}, \
     {"replace", "FIELD:OLD=NEW", "replace one value of a field"}, \
     {"skip", "FIELD=VALUE", "skip the rows with this value"}, \
+    {"where", "COLUMN=VALUE", "keep only the rows with this value, or one of A|B; != excludes"}, \
+    {"unwrap", "PATH|none", "read the fields from this object of each JSON record"}, \
+    {"expand", "PATH|none", "make a row of each item of this JSON list"}, \
+    {"record-id", "COLUMN|none", "apply the records with the same value here only once"}, \
+    {"binary-decimal", "COLUMN=SCALE", "read a Debezium decimal that comes without its schema"}, \
     {"time-zone", "ZONE", "zone of times without an offset (UTC)"}, \
     {"sheet", "NAME", "sheet of an .xlsx workbook, by name or number"}, \
     NOTATION_OPTIONS

@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a record's envelope and id mean for the fields of its row. */
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "client/cli/reader/transform_private.h"
+
+enum {
+    TRANSFORM_IDS_MAX = 16 * 1000 * 1000, /* 8 bytes each */
+};
+
+static bool row_is_of(const struct row *row, const char *kind)
+{
+    return strcmp(row->schema->kind, kind) == 0;
+}
+
+/* A SKU with stock or orders cannot be deleted, but any SKU can be retired. */
+static void change_retire(struct row *row)
+{
+    for (size_t i = 0; row->schema->fields[i].name != NULL; i++) {
+        const char *field = row->schema->fields[i].name;
+        if (!schema_listed("sku_id|name|deleted", field) ||
+            row_value(row, field) == NULL) {
+            row->values[i] = NULL;
+        }
+    }
+    row->attribute_count = row->option_count = 0;
+    row_set(row, "state", "retired");
+    row->inferred_state = true;
+}
+
+static void change_delete(struct row *row)
+{
+    static const char *const buckets[] = {"damaged", "quality_control", "incoming"};
+    if (row_is_of(row, "catalog")) {
+        change_retire(row);
+    } else if (row_is_of(row, "prices")) {
+        row_set(row, "remove", "yes");
+    } else if (row_is_of(row, "movements") && schema_find(row->schema, "quantity") >= 0 &&
+               row_value(row, "delta") == NULL &&
+               (row_has_column(row, "quantity") || !row_has_column(row, "delta"))) {
+        row_set(row, "quantity", "0");
+        row_set(row, "time", NULL); /* it is that of the row's last update */
+    } else if (row_is_of(row, "stock") || row_is_of(row, "lots")) {
+        row_set(row, "on_hand", "0");
+        for (size_t i = 0; i < sizeof buckets / sizeof buckets[0]; i++) {
+            row_set(row, buckets[i], row_has_column(row, buckets[i]) ? "0" : NULL);
+        }
+    } else {
+        (void)row_bad(row, "op",
+                      "the row was deleted, which cannot be applied to %s; send a "
+                      "correction, or leave deletions out with --where 'op!=d'",
+                      row->schema->kind);
+    }
+}
+
+/* Base64 such as "EUR5" must not be read as an amount. */
+static void change_check_decimals(struct row *row)
+{
+    static const char *const fields[] = {"price", "cost", "quantity", "delta", "on_hand"};
+    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+        const char *text = row_value(row, fields[i]);
+        if (text != NULL && strlen(text) % 4 == 0 && strpbrk(text, " .,") == NULL &&
+            (isalpha((unsigned char)text[0]) || strpbrk(text, "=/") != NULL)) {
+            (void)row_bad(row, fields[i],
+                          "'%.24s' is a binary decimal, and the record has no schema "
+                          "with its scale; give that with --binary-decimal COLUMN=SCALE",
+                          text);
+        }
+    }
+}
+
+static void change_apply(struct row *row)
+{
+    struct row_record *record = &row->record;
+    char time[24];
+    if (record->change == ROW_DELETED) {
+        change_delete(row);
+    } else if (record->change == ROW_UPDATED && row_value(row, "delta") != NULL) {
+        (void)row_bad(row, "op",
+                      "a movement was updated, and its delta would count twice; send a "
+                      "correction, or leave updates out with --where 'op!=u'");
+    } else if (record->change == ROW_INSERTED && row_is_of(row, "catalog") &&
+               row_value(row, "state") == NULL) {
+        row_set(row, "state", "active"); /* a deletion may have retired it */
+        row->inferred_state = true;
+    }
+    change_check_decimals(row);
+    if (record->time_ms > 0 && row_is_of(row, "movements") &&
+        schema_find(row->schema, "time") >= 0 && row_value(row, "time") == NULL) {
+        (void)snprintf(time, sizeof time, "%" PRId64, record->time_ms);
+        row_set(row, "time", arena_string(row->scratch, time));
+        record->dated = true;
+    }
+}
+
+void transform_clamp_level(const struct transform *transform, struct row *row)
+{
+    const char *field = row_is_of(row, "movements") ? "quantity" : "on_hand";
+    const char *text = row_value(row, field);
+    if (text != NULL && text[0] == '-' && isdigit((unsigned char)text[1]) &&
+        !transform->rejects_negative) {
+        row_warn(row, "negative stock is written as 0");
+        row_set(row, field, "0");
+        row->tolerated = true;
+    }
+}
+
+/* Event ids are stored, so how they are made must never change. */
+static void identify_event(const struct transform *transform, struct row *row)
+{
+    struct row_record *record = &row->record;
+    const char *id = row_value(row, "event_id");
+    record->names_event = record->id != NULL && id == NULL;
+    if (record->names_event || transform->id_column != NULL) {
+        id = record->id;
+        row_set(row, "event_id", id);
+    }
+    if (id != NULL && record->listed) {
+        const size_t size = strlen(id) + sizeof "~4294967295";
+        char *of_item = arena_alloc(row->scratch, size);
+        (void)snprintf(of_item, size, "%s~%u", id, record->item + 1);
+        row_set(row, "event_id", of_item);
+    }
+}
+
+static uint64_t identify_text(uint64_t hash, const char *text)
+{
+    return hash64(slice_from_string(text != NULL ? text : ""), hash);
+}
+
+/* As in the server, an id is compared with those of the same SKU and location. */
+static void identify_update(struct transform *transform, struct row *row)
+{
+    struct row_record *record = &row->record;
+    uint64_t hash = identify_text(record->item, row->schema->kind);
+    hash = identify_text(identify_text(hash, transform->id_column),
+                         row_value(row, "bucket"));
+    record->update_id =
+        identify_text(hash + (record->change == ROW_DELETED), record->id) | 1;
+    if (transform->repeats_pass) {
+        return;
+    }
+    const uint64_t key =
+        identify_text(identify_text(record->update_id, row_value(row, "sku_id")),
+                      row_value(row, "location_id")) |
+        1;
+    if (hash_table_find(&transform->ids, sizeof key, key) != NULL) {
+        row->skip = "repeated record ids";
+    } else if (transform->ids.count < TRANSFORM_IDS_MAX) {
+        hash_table_add(&transform->ids, sizeof key, key);
+    } else {
+        (void)row_bad(row, "file", "too many record ids to remember; split it");
+    }
+}
+
+void transform_apply(struct transform *transform, struct row *row)
+{
+    const struct row_record *record = &row->record;
+    if (record->skip != NULL) {
+        row->skip = record->skip;
+        row->bad = row->ambiguous = row->refunded = false;
+        row->message[0] = '\0';
+        return;
+    }
+    if (row->bad || (row->skip != NULL && !row_is_cancelled(row))) {
+        return;
+    }
+    if (record->change != ROW_NO_CHANGE_EVENT) {
+        change_apply(row);
+    }
+    if (record->change != ROW_NO_CHANGE_EVENT || record->wrapped) {
+        transform_clamp_level(transform, row);
+    }
+    if (record->id == NULL || record->id[0] == '\0') {
+        if (transform->id_column != NULL && record->change != ROW_DELETED) {
+            (void)row_bad(row, "record",
+                          "has no value in '%.64s', which --record-id names",
+                          transform->id_column);
+        } else if (transform->events && record->listed) {
+            identify_event(transform, row);
+        }
+    } else if (transform->events) {
+        identify_event(transform, row);
+    } else {
+        identify_update(transform, row);
+    }
+}

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The state that the files of the record transforms share. */
+#ifndef SOUK_CLIENT_CLI_READER_TRANSFORM_PRIVATE_H
+#define SOUK_CLIENT_CLI_READER_TRANSFORM_PRIVATE_H
+
+#include "client/cli/formats/json_rows.h"
+#include "client/cli/reader/transform.h"
+#include "client/cli/reader/unwrap.h"
+#include "shard/base/hash_table.h"
+
+#define TRANSFORM_SKIP_FILTERED "excluded by --where"
+
+struct transform_filter {
+    const char *column;
+    const char *values; /* "a|b" */
+    bool negated;
+};
+
+struct transform {
+    const struct mapping *mapping;
+    struct transform_output output;
+    bool events; /* the schema is that of events */
+
+    /* The options; a text is NULL if it was not given. */
+    struct arena options;
+    const char *unwrap, *expand, *id_column;
+    bool never_unwraps, never_expands, ignores_ids, rejects_negative;
+    struct transform_filter filters[MAPPING_RULES_MAX];
+    size_t filter_count;
+    json_t *scales; /* of binary decimals, by column */
+
+    struct transform_message message;
+    struct transform_findings findings;
+    bool repeats_pass;
+    struct hash_table ids; /* of this pass */
+    json_t *field_cache;   /* a member's name to the index of its field, or -1 */
+    struct mapping probe;  /* of a record that may need expanding */
+    uint64_t probe_hash;   /* of the names that it is bound to */
+    struct arena arena;    /* of the row at hand */
+    struct json_columns columns;
+};
+
+/* The part of a record that becomes one row. */
+struct record_part {
+    struct unwrapped record;
+    const char *list_name; /* NULL, as is the item, unless a list is expanded */
+    json_t *item;
+};
+
+/* transform_columns.c */
+/* Returns the index of the field that a member's name stands for, or -1. */
+int transform_field_of(struct transform *transform, const char *name);
+/* Finds a column in the item, the fields or an envelope. */
+struct found_member transform_find(const struct record_part *part, const char *path,
+                                   bool envelope_first);
+/* Sets transform->columns. Returns a value that keeps them valid until the caller releases it. */
+json_t *transform_columns(struct transform *transform, const struct record_part *part,
+                          struct table_row *out);
+
+#endif
