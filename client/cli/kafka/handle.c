@@ -46,7 +46,7 @@ static const struct {
     const char *name;
     const char *value;
 } role_properties[] = {
-    {KAFKA_ROLE_WITNESS,      "queued.min.messages",       "1"},
+    {KAFKA_ROLE_WITNESS,      "queued.min.messages",       "3"}, /* librdkafka queues markers too */
     {KAFKA_ROLE_WITNESS,      "max.partition.fetch.bytes", "16384"},
     {KAFKA_ROLE_WITNESS,      "fetch.min.bytes",           "1"},
     {KAFKA_ROLE_WITNESS,      "fetch.wait.max.ms",         "1"},
