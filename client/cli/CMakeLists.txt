@@ -23,7 +23,7 @@ souk_library(souk_cli
   SOURCES ${sources} $<TARGET_OBJECTS:souk_commands>
   PUBLIC souk_client souk_manifest souk_base PkgConfig::JANSSON
   PRIVATE souk_admin souk_backup PkgConfig::YAML PkgConfig::SMARTCOLS PkgConfig::LIBARCHIVE PkgConfig::LIBCRYPTO
-          PkgConfig::EXPAT PkgConfig::RDKAFKA ${CSV_LIBRARY} ${UTF8PROC_LIBRARY})
+          PkgConfig::EXPAT ZLIB::ZLIB PkgConfig::RDKAFKA ${CSV_LIBRARY} ${UTF8PROC_LIBRARY})
 get_target_property(libraries souk_cli LINK_LIBRARIES)
 target_link_libraries(souk_commands PRIVATE ${libraries})
 souk_program(souk SOURCES main.c LINKS souk_cli)

@@ -12,19 +12,61 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/cli/formats/gunzip.h"
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 
-enum {
-    SOURCE_BLOCK_BYTES = 256 * 1024,
-};
-
 struct source {
     int fd;
+    struct gunzip *gunzip;  /* feeds the archive */
+    struct problem failure; /* of `gunzip` */
+    int64_t fed_bytes;
+    int64_t data_bytes; /* the fed bytes without the zeros at their end */
     struct archive *archive;
     bool empty; /* nothing at all in the file: not even an entry for libarchive */
     EVP_MD_CTX *digest;
 };
+
+static la_ssize_t source_feed(struct archive *archive, void *context,
+                              const void **out_data)
+{
+    struct source *source = context;
+    struct slice piece = {0};
+    (void)archive;
+    if (source->failure.status != STATUS_OK ||
+        gunzip_read(source->gunzip, &piece, &source->failure) != STATUS_OK) {
+        return ARCHIVE_FATAL;
+    }
+    size_t data = piece.size;
+    while (data > 0 && piece.data[data - 1] == 0) {
+        data--;
+    }
+    source->data_bytes =
+        data > 0 ? source->fed_bytes + (int64_t)data : source->data_bytes;
+    source->fed_bytes += (int64_t)piece.size;
+    *out_data = piece.data;
+    return (la_ssize_t)piece.size;
+}
+
+static enum status source_failed(const struct source *source, struct problem *problem)
+{
+    const char *why = source->failure.status != STATUS_OK
+                          ? source->failure.message
+                          : archive_error_string(source->archive);
+    if (source->failure.status == STATUS_IO) {
+        return problem_set(problem, STATUS_IO, "", "%s", why);
+    }
+    return problem_set(problem, STATUS_CHECKSUM, "",
+                       "the compressed data is damaged or ends early: %s",
+                       why != NULL ? why : "a part of it cannot be decoded");
+}
+
+/* libarchive takes a further stream whose header is damaged for the end of the file. */
+static bool source_is_complete(const struct source *source)
+{
+    return source->failure.status == STATUS_OK &&
+           archive_filter_bytes(source->archive, -1) >= source->data_bytes;
+}
 
 static enum status source_open_archive(struct source *source, struct problem *problem)
 {
@@ -35,16 +77,15 @@ static enum status source_open_archive(struct source *source, struct problem *pr
     archive_read_support_filter_all(source->archive);
     archive_read_support_format_raw(source->archive);
     archive_read_support_format_empty(source->archive);
-    if (archive_read_open_fd(source->archive, source->fd, SOURCE_BLOCK_BYTES) !=
+    source->gunzip = gunzip_new(source->fd);
+    if (archive_read_open(source->archive, source, NULL, source_feed, NULL) !=
         ARCHIVE_OK) {
-        return problem_set(problem, STATUS_CHECKSUM, "", "%s",
-                           archive_error_string(source->archive));
+        return source_failed(source, problem);
     }
     code = archive_read_next_header(source->archive, &entry);
     source->empty = code == ARCHIVE_EOF;
     if (code != ARCHIVE_OK && code != ARCHIVE_EOF) {
-        return problem_set(problem, STATUS_CHECKSUM, "", "%s",
-                           archive_error_string(source->archive));
+        return source_failed(source, problem);
     }
     return STATUS_OK;
 }
@@ -88,15 +129,12 @@ enum status source_read(struct source *source, struct slice *out_piece,
     int code = source->empty
                    ? ARCHIVE_EOF
                    : archive_read_data_block(source->archive, &data, &size, &offset);
-    if (code == ARCHIVE_EOF) {
+    if (code == ARCHIVE_EOF && source_is_complete(source)) {
         *out_piece = slice_of(NULL, 0);
         return STATUS_OK;
     }
     if (code != ARCHIVE_OK) {
-        const char *why = archive_error_string(source->archive);
-        return problem_set(problem, STATUS_CHECKSUM, "",
-                           "the compressed data is damaged or ends early: %s",
-                           why ? why : "no further reason given");
+        return source_failed(source, problem);
     }
     ASSERT(source->digest == NULL || EVP_DigestUpdate(source->digest, data, size) == 1);
     *out_piece = slice_of(data, size);
@@ -129,6 +167,7 @@ void source_close(struct source *source)
     if (source->archive != NULL) {
         archive_read_free(source->archive);
     }
+    gunzip_free(source->gunzip);
     if (source->fd >= 0) {
         close(source->fd);
     }

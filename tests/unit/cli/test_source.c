@@ -79,6 +79,81 @@ TEST(source, a_compressed_file_that_ends_early_is_refused)
     }
 }
 
+/* Reading must fail with a reason, or give the whole content. */
+static void expect_whole_or_refused(const char *path, const uint8_t *bytes, size_t size,
+                                    const char *whole)
+{
+    char digest[SOURCE_DIGEST_TEXT_BYTES + 1];
+    struct problem problem;
+    uint64_t rows = 0;
+    EXPECT_EQ(unlink(path), 0);
+    FILE *file = fopen(path, "w");
+    EXPECT(file != NULL && fwrite(bytes, 1, size, file) == size && fclose(file) == 0);
+    if (read_file(path, digest, &rows, &problem) == STATUS_OK) {
+        EXPECT_STRING(digest, whole);
+    } else {
+        EXPECT(strstr(problem.message, "damaged") != NULL &&
+               strstr(problem.message, "(null)") == NULL);
+    }
+}
+
+/* The file has two streams. Without its first bytes it is not recognised, and is read as text. */
+static void expect_damage_noticed(const char *program)
+{
+    enum {
+        SIGNATURE_BYTES = 16
+    };
+    char path[512], command[1200], whole[SOURCE_DIGEST_TEXT_BYTES + 1];
+    uint8_t bytes[1024];
+    struct problem problem;
+    uint64_t rows = 0;
+    snprintf(command, sizeof command, "command -v %s > /dev/null", program);
+    if (system(command) != 0) {
+        test_skip("the compressor is not installed");
+    }
+    snprintf(path, sizeof path, "%s/twice", test_folder());
+    snprintf(command, sizeof command,
+             "for i in 1 2; do seq 990 999 | %s -1 -c; done > %s", program, path);
+    EXPECT_EQ(system(command), 0);
+    EXPECT_OK(read_file(path, whole, &rows, &problem));
+    EXPECT_EQ(rows, 20);
+    FILE *file = fopen(path, "r");
+    EXPECT(file != NULL);
+    size_t size = fread(bytes, 1, sizeof bytes, file);
+    fclose(file);
+    for (size_t at = SIGNATURE_BYTES; at < size; at++) {
+        expect_whole_or_refused(path, bytes, at != size / 2 ? at : size, whole);
+        bytes[at] ^= 8;
+        expect_whole_or_refused(path, bytes, size, whole);
+        bytes[at] ^= 8;
+    }
+}
+
+TEST(source, damage_to_gzip_is_noticed)
+{
+    expect_damage_noticed("gzip");
+}
+
+TEST(source, damage_to_xz_is_noticed)
+{
+    expect_damage_noticed("xz");
+}
+
+TEST(source, damage_to_zstd_is_noticed)
+{
+    expect_damage_noticed("zstd");
+}
+
+TEST(source, damage_to_bzip2_is_noticed)
+{
+    expect_damage_noticed("bzip2");
+}
+
+TEST(source, damage_to_lz4_is_noticed)
+{
+    expect_damage_noticed("lz4");
+}
+
 TEST(source, a_file_that_is_not_there_says_so)
 {
     char digest[SOURCE_DIGEST_TEXT_BYTES + 1];
