@@ -109,3 +109,10 @@ done
 refused "it is a file" souk_at 1 backup run "$kept/notes.txt"
 refused "install it" env PATH="$folder/none" "$bin/souk" backup list rclone:s3:bucket
 echo "ok - bad arguments are named"
+
+mkdir "$folder/tools"
+printf '#!/bin/sh\n: > "%s"\n' "$folder/by-rclone" > "$folder/tools/rclone"
+chmod +x "$folder/tools/rclone"
+(umask 022 && PATH="$folder/tools" "$bin/souk" backup list rclone:disk:backups > /dev/null 2>&1) || true
+[ "$(stat -c %a "$folder/by-rclone")" = 600 ] || fail "others can read the files that rclone creates"
+echo "ok - rclone creates private files"

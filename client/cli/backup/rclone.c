@@ -8,6 +8,7 @@
 #include <stdint.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -37,8 +38,11 @@ static int rclone_spawn(struct rclone *rclone, const char *const *words, int end
     posix_spawn_file_actions_addopen(&actions, writes ? STDOUT_FILENO : STDIN_FILENO,
                                      "/dev/null", O_RDWR, 0);
     posix_spawn_file_actions_adddup2(&actions, rclone->log, STDERR_FILENO);
+    /* A backup holds personal data, and rclone creates local files with the mask that it inherits. */
+    mode_t mask = umask(S_IRWXG | S_IRWXO);
     int error = posix_spawnp(&rclone->pid, "rclone", &actions, NULL,
                              (char *const *)(uintptr_t)arguments, environ);
+    (void)umask(mask);
     posix_spawn_file_actions_destroy(&actions);
     return error;
 }
