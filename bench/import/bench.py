@@ -14,8 +14,10 @@ import pathlib
 import random
 import subprocess
 import time
+from collections.abc import Callable
 
 from lib import Case, Peer, Sample, Unavailable
+from lib.context import Context
 
 TITLE = "souk import: rows of the file per second, durable"
 
@@ -24,6 +26,13 @@ ROWS_MAX = 370_000
 STOCK_CODES = 3_900
 CUSTOMERS = 4_300
 SEED = 1
+UPDATE_ROWS_PER_S = 20_000
+LOCATIONS = 10
+# The header and the row of each kind that is compared with the store before it is written.
+UPDATES = {"catalog": ("sku,name,price,currency", "S{key},Item {key},{value}.50,EUR"),
+           "stock": ("sku,location,qty", "S{key},L{location},{value}"),
+           "prices": ("sku,price,currency,min_quantity", "S{key},{value}.25,EUR,5"),
+           "customers": ("customer_id,tier,marketing_consent", "C{key},{value},yes")}
 
 
 def make_up(path, rows):
@@ -110,6 +119,62 @@ class Import:
                              "rejected": seen["rejected"]})
 
 
+class Update:
+    """Files that change every value of a filled store. All clients use one node."""
+
+    def __init__(self, context: Context) -> None:
+        self.context = context
+        self.souk = context.build / "bin" / "souk"
+        self.node = None
+        self.filled = 0
+        self.turn = 0
+
+    def load(self, souk: pathlib.Path, kind: str, lines: list[str], options: tuple = ()) -> Sample:
+        if not os.access("/usr/bin/time", os.X_OK):
+            raise Unavailable("time is not installed")
+        self.node = self.node or self.context.node(self.context.folder / "filled")
+        process, port = self.node
+        path, peak = self.context.folder / "update.csv", self.context.folder / "peak"
+        path.write_text("\n".join(lines) + "\n")
+        server_cpu_s = self.context.cpu_s([process.pid])
+        started = time.monotonic()
+        seen, client_cpu_s = self.context.run_json(
+            ["/usr/bin/time", "-f", "%M", "-o", peak, souk, "--address", f"127.0.0.1:{port}", "-o", "json",
+             "import", kind, path, "--again", self.turn, *options], timeout_s=600)
+        took = time.monotonic() - started
+        cpu_s = client_cpu_s + self.context.cpu_s([process.pid]) - server_cpu_s
+        return Sample(seen["applied"] / took, cpu_s * 1e6 / seen["applied"],
+                      extra={"rows_of_file": seen["rows"], "client_peak_mib": int(peak.read_text()) // 1024})
+
+    def lines(self, kind: str, keys: int, locations: int = 1) -> list[str]:
+        self.turn += 1
+        header, row = UPDATES[kind]
+        return [header, *(row.format(key=key, location=location, value=100 + self.turn)
+                          for key in range(keys) for location in range(locations))]
+
+    def side(self, souk: pathlib.Path, kind: str, locations: int = 1, undo: bool = False) -> Callable[[float], Sample]:
+        def run(seconds: float) -> Sample:
+            keys = int(UPDATE_ROWS_PER_S * seconds)
+            if self.filled < keys:
+                self.filled = keys
+                self.load(self.souk, "locations", ["location_id", *(f"L{i}" for i in range(LOCATIONS))])
+                for other in UPDATES:
+                    self.load(self.souk, other, self.lines(other, keys))
+            undo_file = self.context.folder / "update.undo"
+            undo_file.unlink(missing_ok=True)
+            return self.load(souk, kind, self.lines(kind, keys, locations), ("--undo", undo_file) if undo else ())
+        return run
+
+    def cases(self) -> list[Case]:
+        programs = os.environ.get("SOUK_RELEASED_BIN")
+        earlier = [pathlib.Path(programs) / "souk"] if programs else []
+        return [*(Case(f"{kind} update", "rows/s", self.side(self.souk, kind),
+                       peers=[Peer("earlier release", self.side(souk, kind), bar="ratio >= 0.9") for souk in earlier])
+                  for kind in UPDATES),
+                Case("stock with --undo", "rows/s", self.side(self.souk, "stock", undo=True)),
+                Case("ten times the stock with --undo", "rows/s", self.side(self.souk, "stock", LOCATIONS, undo=True))]
+
+
 def released(context, kind):
     programs = os.environ.get("SOUK_RELEASED_BIN")
     if not programs:
@@ -123,4 +188,5 @@ def start(context):
     return [Case("online retail", "rows/s", Import(context).run, bar="ours >= 50000",
                  peers=released(context, "online-retail")),
             Case("events", "rows/s", Import(context, kind="events").run,
-                 peers=released(context, "events"))]
+                 peers=released(context, "events")),
+            *Update(context).cases()]
