@@ -126,13 +126,13 @@ def a_row_writes_one_price():
                    "CUP;us;13,00;USD;;;;;\nCUP;us;12,50;USD;5;24.12.2030;4,10;;\nCUP;us;13,50;USD;1;;;;\n"
                    "CUP;;11,00;EUR;;;;Mug World;\nCUP;;9,00;GBP;;;;;\nCUP;;;GBP;;;;;yes\n"
                    "NONE;us;1;USD;;;;;\nCUP;us;;USD;;;;;\nCUP;us;7;;;;;;\n")
-    result = souk("import", "prices", path, code=1)
-    assert (result["applied"], result["rejected"]) == (6, 3), result
+    result = souk("import", "prices", path, "--repeated", "last", code=1)
+    assert (result["applied"], result["skipped_rows"], result["rejected"]) == (4, 2, 3), result
     assert prices("CUP") == [
         {"price_list": "us", "price": "13.50", "currency": "USD"},
         {"price_list": "us", "price": "12.50", "currency": "USD", "min_quantity": 5, "start_time": "2030-12-24T00:00:00Z", "cost": "4.10"},
         {"competitor": "Mug World", "price": "11.00", "currency": "EUR"}]
-    assert souk("import", "prices", path, code=1)["applied"] == 0
+    assert souk("import", "prices", path, "--repeated", "last", code=1)["applied"] == 0
     assert "no price list" not in str(result)
     assert "no price list" in str(souk("import", "prices", path, "--set", "price_list=US", "--dry-run", code=1))
     feed = file_of("feed.csv", "sku_id,price,currency,remove\nSCREW,0.055,USD,\nNONE,1,USD,\nSCREW,1,CHF,\nSCREW,,CHF,yes\n")

@@ -6,6 +6,8 @@
 #include "client/cli/core/cli.h"
 #include "client/cli/core/text.h"
 #include "client/cli/import/import_catalog.h"
+#include "client/cli/import/import_merge.h"
+#include "client/cli/import/repeats.h"
 #include "client/cli/reader/reader_cli.h"
 #include "shard/base/arena.h"
 #include "shard/base/memory.h"
@@ -20,6 +22,15 @@ struct count_batch {
     const char *file;         /* where they come from, for what is said of it */
     enum command_exit result; /* of the row that ended the reading */
     struct import_rules rules;
+    /* A file is read whole before any of it is sent. */
+    enum import_repeated repeated;
+    struct hash_table totals; /* of struct count_total */
+    struct arena ids;
+};
+
+struct count_total {
+    uint64_t key;
+    struct souk_counted_line line;
 };
 
 static bool count_send(struct count_batch *batch)
@@ -82,6 +93,42 @@ static enum command_exit count_arguments(struct count_batch *batch)
     return count_send(batch) ? COMMAND_OK : cli_failed(cli);
 }
 
+/* Returns false if the row is bad. */
+static bool count_note(struct count_batch *batch, struct row *row,
+                       struct souk_counted_line line)
+{
+    if (batch->totals.count == REPEATS_MAX) {
+        return row_bad(row, "file", "has more than %d SKUs; split it", REPEATS_MAX);
+    }
+    struct count_total *total =
+        hash_table_add(&batch->totals, sizeof *total, import_key(0, line.sku_id));
+    if (total->line.sku_id == NULL) {
+        total->line.sku_id = arena_string(&batch->ids, line.sku_id);
+    } else if (batch->repeated == IMPORT_REPEATED_REJECT) {
+        return row_bad(row, "sku_id",
+                       "'%.64s' is on an earlier row too; keep one row, or pass "
+                       "--repeated sum or --repeated last",
+                       line.sku_id);
+    }
+    int64_t before = batch->repeated == IMPORT_REPEATED_SUM ? total->line.counted : 0;
+    return !__builtin_add_overflow(before, line.counted, &total->line.counted) ||
+           row_bad(row, "counted", "the sum is too large");
+}
+
+static bool count_send_totals(struct count_batch *batch)
+{
+    const struct count_total *totals = batch->totals.slots;
+    for (size_t i = 0; i < batch->totals.capacity; i++) {
+        if (totals[i].key != 0) {
+            batch->lines[batch->count++] = totals[i].line;
+        }
+        if (batch->count == SOUK_BATCH_MAX && !count_send(batch)) {
+            return false;
+        }
+    }
+    return count_send(batch);
+}
+
 static bool count_row(void *context, struct row *row)
 {
     struct count_batch *batch = context;
@@ -96,19 +143,14 @@ static bool count_row(void *context, struct row *row)
     }
     if (row->bad || !row_id(row, "sku_id", true, &line->sku_id) ||
         (row_value(row, "counted") == NULL && !row_bad(row, "counted", "is missing")) ||
-        !row_number(row, "counted", 0, &line->counted)) {
+        !row_number(row, "counted", 0, &line->counted) ||
+        !count_note(batch, row, *line)) {
         batch->result = cli_problem(
-            batch->cli,
-            "%s: line %llu is not SKU,UNITS: %s; the lines before the last %zu "
-            "are submitted, and may be again",
-            batch->file, (unsigned long long)row->line, row->message, batch->count);
+            batch->cli, "%s: line %llu is not SKU,UNITS: %s; nothing was submitted",
+            batch->file, (unsigned long long)row->line, row->message);
         return false;
     }
-    batch->count++;
-    if (batch->count == SOUK_BATCH_MAX && !count_send(batch)) {
-        batch->result = cli_failed(batch->cli);
-        return false;
-    }
+    arena_reset(&batch->arena);
     return true;
 }
 
@@ -141,7 +183,7 @@ static enum command_exit count_file(struct count_batch *batch)
     if (status != STATUS_OK) {
         return cli_problem(batch->cli, "%s: %s", batch->file, problem.message);
     }
-    return count_send(batch) ? COMMAND_OK : cli_failed(batch->cli);
+    return count_send_totals(batch) ? COMMAND_OK : cli_failed(batch->cli);
 }
 
 enum command_exit cli_stock_count_submit(struct cli *cli)
@@ -158,12 +200,18 @@ enum command_exit cli_stock_count_submit(struct cli *cli)
             cli,
             "--request-id cannot be used with --file, which may take several requests");
     }
-    if (cli_client(cli) == NULL) {
+    enum import_repeated repeated;
+    if (file == NULL && cli_option(cli, "repeated") != NULL) {
+        return cli_usage(cli, "--repeated needs --file");
+    }
+    if (!import_repeated_option(cli, true, &repeated) || cli_client(cli) == NULL) {
         return COMMAND_USAGE;
     }
     batch = memory_zalloc(sizeof *batch);
     batch->cli = cli;
     batch->file = file;
+    batch->repeated = repeated;
+    arena_init(&batch->ids, NULL, 0, 0);
     batch->rules.kind = IMPORT_STOCK;
     arena_init(&batch->arena, NULL, 0, 0);
     result = file != NULL ? count_file(batch) : count_arguments(batch);
@@ -174,6 +222,8 @@ enum command_exit cli_stock_count_submit(struct cli *cli)
         output_object(&cli->output, object);
     }
     arena_close(&batch->arena);
+    arena_close(&batch->ids);
+    hash_table_close(&batch->totals);
     json_decref(batch->rules.units);
     free(batch);
     return result;

@@ -127,6 +127,7 @@ enum command_exit cli_help(struct cli *cli);
 enum command_exit cli_hold_batch(struct cli *cli);
 enum command_exit cli_hold_stream(struct cli *cli);
 enum command_exit cli_import(struct cli *cli);
+enum command_exit cli_import_undo(struct cli *cli);
 enum command_exit cli_kafka(struct cli *cli);
 enum command_exit cli_manual(struct cli *cli);
 enum command_exit cli_sku_stream(struct cli *cli);

@@ -370,3 +370,21 @@ bool text_is_one_of(const char *word, const char *list)
     }
     return false;
 }
+
+bool text_money_shift(struct souk_money *money, int power)
+{
+    const int64_t billion = 1000000000;
+    for (; power > 0; power--) {
+        int64_t nanos = (int64_t)money->nanos * 10;
+        if (__builtin_mul_overflow(money->units, 10, &money->units) ||
+            __builtin_add_overflow(money->units, nanos / billion, &money->units)) {
+            return false;
+        }
+        money->nanos = (int32_t)(nanos % billion);
+    }
+    for (; power < 0 && money->nanos % 10 == 0; power++) {
+        money->nanos = (int32_t)((money->units % 10 * billion + money->nanos) / 10);
+        money->units /= 10;
+    }
+    return power == 0;
+}

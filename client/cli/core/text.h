@@ -39,6 +39,8 @@ bool text_time_ms(const char *text, int64_t *out_time_ms);
 
 /* "2010-12-01T08:26:00Z", with milliseconds when there are some; "" for 0. */
 void text_time_format(int64_t time_ms, char out[TEXT_TIME_BYTES]);
+/* Multiplies an amount by 10^power. Returns false if the result is too large or needs more than nine decimals. */
+bool text_money_shift(struct souk_money *money, int power);
 /* "2.55"; at least two decimals, "" without a currency. */
 void text_money_format(const struct souk_money *money, char out[TEXT_MONEY_BYTES]);
 

@@ -30,8 +30,9 @@ struct csv_row {
     const char *const *names;
     const char *text;
     /* Also of a workbook's (workbook.h). */
-    const bool *numeric; /* which fields are typed as numbers; NULL: none */
-    const char *fault;   /* why a cell could not be read; else NULL */
+    const bool *numeric;        /* which fields are typed as numbers; NULL: none */
+    const char *const *formats; /* the number formats of a workbook's cells; else NULL */
+    const char *fault;          /* why a cell could not be read; else NULL */
 };
 
 /*

@@ -281,7 +281,8 @@ static bool table_csv_row(void *context, const struct csv_row *source)
     struct table_row row = {.line = source->line,
                             .raw = source->fields,
                             .raw_count = source->count,
-                            .numeric = source->numeric};
+                            .numeric = source->numeric,
+                            .formats = source->formats};
     if (!table->headed) {
         table->shape.rejects = table_is_rejects(source);
         table->shape.separator = source->separator;
@@ -294,6 +295,7 @@ static bool table_csv_row(void *context, const struct csv_row *source)
         row.raw += own;
         row.raw_count -= own;
         row.numeric = row.numeric != NULL ? row.numeric + own : NULL;
+        row.formats = row.formats != NULL ? row.formats + own : NULL;
     }
     table_clean(table, &row);
     if (!table->headed) {

@@ -32,9 +32,10 @@ struct table_row {
     const char *const *names; /* of a JSON row; NULL: those of the header */
     const char **cells;       /* a consumer may replace them */
     size_t count;
-    size_t nested_count; /* as in struct json_columns */
-    const bool *numeric; /* as in struct csv_row */
-    const char *text;    /* a JSON row, or the first line of a broken row; else NULL */
+    size_t nested_count;        /* as in struct json_columns */
+    const bool *numeric;        /* as in struct csv_row */
+    const char *const *formats; /* likewise */
+    const char *text; /* a JSON row, or the first line of a broken row; else NULL */
     /* The fields as the file has them, for a stream's checksum. None if strict CSV would not
      * accept the row. */
     const char *const *raw;

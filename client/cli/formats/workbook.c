@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+#include <utf8proc.h>
 
 #include "client/cli/formats/workbook_number.h"
 #include "client/cli/formats/xml_part.h"
@@ -40,23 +41,41 @@ void workbook_text_add(struct workbook_text *text, struct slice more)
     }
 }
 
-/* Writers escape only control characters, and the underscore of a text that looks escaped. */
-const char *workbook_text_take(struct workbook_text *text)
+/* Returns the UTF-16 unit of the escape at the start of `text`, or 0 if there is none. */
+static int32_t workbook_escape(const char *text)
 {
-    char *to;
-    buffer_append(&text->text, "", 1);
-    to = (char *)text->text.data;
-    for (const char *from = to; *from != '\0';) {
-        bool escaped = strncmp(from, "_x00", 4) == 0 &&
-                       strspn(from + 4, "0123456789ABCDEFabcdef") == 2 && from[6] == '_';
-        unsigned long point = escaped ? strtoul(from + 4, NULL, 16) : 0;
-        escaped = point > 0 && point < 0x80;
-        *to++ = (char)(escaped ? (int)point : *from);
-        from += escaped ? WORKBOOK_ESCAPE_BYTES : 1;
+    bool escaped = text[0] == '_' && text[1] == 'x' &&
+                   strspn(text + 2, "0123456789ABCDEFabcdef") == 4 && text[6] == '_';
+    return escaped ? (int32_t)strtol(text + 2, NULL, 16) : 0;
+}
+
+/* Decodes in place: a character is shorter than its escape. */
+static char *workbook_unescape(char *text)
+{
+    char *to = text;
+    for (const char *from = text; *from != '\0';) {
+        int32_t point = workbook_escape(from);
+        if ((point & 0xfc00) == 0xd800 &&
+            (workbook_escape(from + WORKBOOK_ESCAPE_BYTES) & 0xfc00) == 0xdc00) {
+            from += WORKBOOK_ESCAPE_BYTES;
+            point = 0x10000 + ((point & 0x3ff) << 10) + (workbook_escape(from) & 0x3ff);
+        }
+        if (point > 0 && utf8proc_codepoint_valid(point)) {
+            to += utf8proc_encode_char(point, (uint8_t *)to);
+            from += WORKBOOK_ESCAPE_BYTES;
+        } else {
+            *to++ = *from++;
+        }
     }
     *to = '\0';
+    return text;
+}
+
+const char *workbook_text_take(struct workbook_text *text)
+{
+    buffer_append(&text->text, "", 1);
     buffer_clear(&text->text);
-    return (const char *)text->text.data;
+    return workbook_unescape((char *)text->text.data);
 }
 
 /* --- The parts that all sheets share ---------------------------------------------------- */
@@ -83,7 +102,8 @@ static bool workbook_index(void *context, const char *name, const char **attribu
             return false;
         }
         workbook->sheets[workbook->sheet_count++] = (struct workbook_sheet){
-            .name = arena_string(&workbook->arena, xml_attribute(attributes, "name")),
+            .name = workbook_unescape(
+                arena_string(&workbook->arena, xml_attribute(attributes, "name"))),
             .relation = arena_string(&workbook->arena, xml_attribute(attributes, "id")),
             .hidden = state[0] != '\0' && strcmp(state, "visible") != 0};
     }
@@ -126,7 +146,8 @@ static bool workbook_style(void *context, const char *name, const char **attribu
     workbook->in_styles = workbook->in_styles || strcmp(name, "cellXfs") == 0;
     if (workbook->in_formats && strcmp(name, "numFmt") == 0) {
         const struct workbook_format format = {
-            id, arena_string(&workbook->arena, xml_attribute(attributes, "formatCode"))};
+            id, workbook_unescape(arena_string(&workbook->arena,
+                                               xml_attribute(attributes, "formatCode")))};
         buffer_append(&workbook->formats, &format, sizeof format);
     } else if (workbook->in_styles && strcmp(name, "xf") == 0) {
         const char *code = workbook_builtin_format(id);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <time.h>
 
 enum {
@@ -60,29 +61,88 @@ static void workbook_time(double days, bool from_1904, char out[WORKBOOK_NUMBER_
     }
 }
 
-/* A code such as 00042 or 012-345, by a format of zeros and dashes; false for any other. */
+/* The digit positions of a pattern. XML cannot contain these characters. */
+enum {
+    WORKBOOK_PADDED_DIGIT = 1,
+    WORKBOOK_OPTIONAL_DIGIT = 2,
+};
+
+/* Reduces a format's first section to literals and digit positions. Returns their number, or 0 for the
+ * format of an amount. */
+static size_t workbook_pattern(const char *format, char *out)
+{
+    size_t size = 0;
+    bool quoted = false;
+    for (const char *at = format; *at != '\0' && (quoted || *at != ';'); at++) {
+        if (*at == '"') {
+            quoted = !quoted;
+        } else if (quoted) {
+            out[size++] = *at;
+        } else if (*at == '\\' && at[1] != '\0') {
+            out[size++] = *++at;
+        } else if (strchr("_*", *at) != NULL && at[1] != '\0') {
+            at++;
+        } else if (*at == '[' && strchr(at, ']') != NULL &&
+                   strchr("<>=", at[1]) == NULL) {
+            at = strchr(at, ']');
+        } else if (strncasecmp(at, "General", strlen("General")) == 0) {
+            out[size++] = WORKBOOK_PADDED_DIGIT;
+            at += strlen("General") - 1;
+        } else if (strchr(".,%[+", *at) != NULL) {
+            return 0;
+        } else if (strchr("0#?@", *at) != NULL) {
+            out[size++] = *at == '0' ? WORKBOOK_PADDED_DIGIT : WORKBOOK_OPTIONAL_DIGIT;
+        } else {
+            out[size++] = *at;
+        }
+    }
+    return size;
+}
+
+bool workbook_label(const char *value, bool numeric, const char *format,
+                    char out[WORKBOOK_LABEL_BYTES])
+{
+    char pattern[WORKBOOK_LABEL_BYTES];
+    size_t left = strlen(value);
+    if (strlen(format) + left >= sizeof pattern ||
+        (numeric ? strspn(value, "0123456789") != left
+                 : !workbook_format_has(format, "@"))) {
+        return false;
+    }
+    size_t size = workbook_pattern(format, pattern);
+    size_t first = 0;
+    while (first < size && (uint8_t)pattern[first] > WORKBOOK_OPTIONAL_DIGIT) {
+        first++;
+    }
+    /* Positions are filled from the right, and the first one takes all that is left. */
+    char *to = out + WORKBOOK_LABEL_BYTES - 1;
+    *to = '\0';
+    for (size_t i = size; i-- > 0;) {
+        if ((uint8_t)pattern[i] > WORKBOOK_OPTIONAL_DIGIT) {
+            *--to = pattern[i];
+        } else if (left > 0) {
+            size_t taken = i == first ? left : 1;
+            left -= taken;
+            to = memcpy(to - taken, value + left, taken);
+        } else if (pattern[i] == WORKBOOK_PADDED_DIGIT) {
+            *--to = '0';
+        }
+    }
+    memmove(out, to, strlen(to) + 1);
+    return first < size;
+}
+
+/* A format of zeros and dashes, as of 00042 or 012-345, makes a code in any column. */
 static bool workbook_code(const char *format, char text[WORKBOOK_NUMBER_BYTES])
 {
-    char code[WORKBOOK_NUMBER_BYTES];
-    size_t size = 0, zeros = 0, digits = strlen(text);
-    if (format[strspn(format, "0-\\")] != '\0' || strlen(format) >= sizeof code ||
-        strspn(text, "0123456789") != digits) {
+    char code[WORKBOOK_LABEL_BYTES];
+    if (format[strspn(format, "0-\\")] != '\0' ||
+        strchr(format, '0') == strrchr(format, '0') ||
+        !workbook_label(text, true, format, code) ||
+        strlen(code) >= WORKBOOK_NUMBER_BYTES) {
         return false;
     }
-    for (const char *at = format; *at != '\0'; at++) {
-        zeros += *at == '0';
-        code[size] = *at;
-        size += *at != '\\';
-    }
-    code[size] = '\0';
-    if (zeros < digits || zeros < 2) {
-        return false;
-    }
-    while (digits > 0) {
-        size--;
-        code[size] = (char)(code[size] == '0' ? text[--digits] : '-');
-    }
-    memcpy(text, code, sizeof code);
+    memcpy(text, code, strlen(code) + 1);
     return true;
 }
 

@@ -8,6 +8,7 @@
 
 enum {
     WORKBOOK_NUMBER_BYTES = 64,
+    WORKBOOK_LABEL_BYTES = 512,
 };
 
 /* The format code of a built-in id, as far as it matters here. */
@@ -16,5 +17,9 @@ const char *workbook_builtin_format(unsigned long id);
  * shows. True if the text is a plain number with a decimal point. */
 bool workbook_number(const char *value, const char *format, bool from_1904,
                      char out[WORKBOOK_NUMBER_BYTES]);
+/* Writes an id as its format shows it, such as A-00042 for 42 and "A-"00000. Returns false if the format is
+ * not one of digits and literals, or does not apply to the value. */
+bool workbook_label(const char *value, bool numeric, const char *format,
+                    char out[WORKBOOK_LABEL_BYTES]);
 
 #endif

@@ -26,12 +26,14 @@ struct sheet {
     struct {
         char *text;
         uint32_t last_line;
+        const char *format;
     } above[CSV_FIELDS_MAX]; /* what the latest merged cells of each column cover */
     size_t above_count;
     /* The row at hand. */
     uint64_t line;
     const char *fields[CSV_FIELDS_MAX];
     bool numeric[CSV_FIELDS_MAX];
+    const char *formats[CSV_FIELDS_MAX];
     size_t count;
     const char *fault;
     struct arena arena;
@@ -112,6 +114,7 @@ static void sheet_keep(struct sheet *sheet, const char *text, bool numeric)
         copy = arena_zalloc(&sheet->arena, size + 1);
         sheet->fields[sheet->column - 1] = memcpy(copy, text, size);
         sheet->numeric[sheet->column - 1] = numeric;
+        sheet->formats[sheet->column - 1] = sheet->format;
         sheet->count = sheet->column > sheet->count ? sheet->column : sheet->count;
     }
 }
@@ -200,11 +203,13 @@ static void sheet_merges_fill(struct sheet *sheet)
         sheet->above[at].text = memory_string(
             number || strlen(text) > SHEET_MERGED_BYTES_MAX ? WORKBOOK_MERGED : text);
         sheet->above[at].last_line = merge.last_line;
+        sheet->above[at].format = sheet->formats[at];
         sheet->above_count = at < sheet->above_count ? sheet->above_count : at + 1;
     }
     for (size_t i = 0; sheet->count > 0 && i < sheet->above_count; i++) {
         if (sheet->line <= sheet->above[i].last_line && sheet->fields[i][0] == '\0') {
             sheet->column = i + 1;
+            sheet->format = sheet->above[i].format;
             sheet_keep(sheet, sheet->above[i].text, false);
         }
     }
@@ -217,6 +222,7 @@ static bool sheet_row_end(struct sheet *sheet)
     const struct csv_row row = {.line = sheet->line,
                                 .fields = sheet->fields,
                                 .numeric = sheet->numeric,
+                                .formats = sheet->formats,
                                 .count = sheet->count,
                                 .fault = sheet->fault};
     bool go_on = (sheet->count == 0 && sheet->fault == NULL) ||
@@ -271,7 +277,7 @@ enum status workbook_read(struct workbook *workbook, size_t index,
     sheet->workbook = workbook;
     sheet->callbacks = callbacks;
     for (size_t i = 0; i < CSV_FIELDS_MAX; i++) {
-        sheet->fields[i] = "";
+        sheet->fields[i] = sheet->formats[i] = "";
     }
     arena_init(&sheet->arena, NULL, 0, 0);
     status = sheet_merges_read(sheet, workbook->sheets[index].path, problem);

@@ -15,7 +15,6 @@ enum {
     IMPORT_ITEM_BYTES = 512,
     IMPORT_KEY_BYTES = 17,
     IMPORT_STEPS_BYTES = 32,
-    IMPORT_NANOS = 1000 * 1000 * 1000,
 };
 
 /* --- Order lines without a SKU ---------------------------------------------------------- */
@@ -145,20 +144,10 @@ static bool import_conversion(const char *from, const char *to, int *out_power)
 /* False if the result is no whole number, or too large. */
 static bool import_scale(const struct souk_money *amount, int power, int64_t *out_steps)
 {
-    int64_t steps = amount->units, nanos = amount->nanos;
-    for (; power > 0; power--) {
-        nanos *= 10;
-        if (__builtin_mul_overflow(steps, 10, &steps) ||
-            __builtin_add_overflow(steps, nanos / IMPORT_NANOS, &steps)) {
-            return false;
-        }
-        nanos %= IMPORT_NANOS;
-    }
-    for (; power < 0 && steps % 10 == 0; power++) {
-        steps /= 10;
-    }
-    *out_steps = steps;
-    return power == 0 && nanos == 0;
+    struct souk_money steps = *amount;
+    bool whole = text_money_shift(&steps, power) && steps.nanos == 0;
+    *out_steps = steps.units;
+    return whole;
 }
 
 /* The unit of a cell such as "2.5 kg"; NULL if it has none. */
@@ -181,20 +170,88 @@ static const char *import_stated_unit(struct row *row, const char *field)
 /* Whether a unit says more than the bare number. */
 static bool import_unit_matters(const char *unit)
 {
-    return unit != NULL &&
-           !schema_listed(
-               "x|ea|each|pc|pcs|pce|piece|pieces|unit|units|item|items|st|stk|"
-               "st\u00fcck|c62|h87",
-               unit);
+    return unit != NULL && !schema_listed(SCHEMA_EACH "|1", unit);
 }
 
-/* For a SKU that is unknown, or has no unit to convert to. */
-static void import_unit_unmatched(struct row *row, const char *unit)
+/* For a SKU that is unknown, or has no unit to convert to. A bottle or a kilogram is then most likely what the
+ * SKU counts, but a carton may hold any number of it. Returns false if the row is bad. */
+static bool import_unit_unmatched(const struct import_rules *rules, struct row *row,
+                                  const char *unit)
 {
-    if (import_unit_matters(unit)) {
-        row_warn(row, "the catalogue has no such unit for the SKU, so the number is "
-                      "counted as it is");
+    static const char multiples[] =
+        " case| cs | carton| karton| ctn | pallet| palette| pal | plt | dozen| doz | dz "
+        "| gross |"
+        " box| bx |pack|pk | crate| hundred| thousand| pcs | pieces | x | of ";
+    char words[SCHEMA_WORDS_BYTES];
+    if (!import_unit_matters(unit)) {
+        return true;
     }
+    schema_words(unit, words);
+    if (!rules->offline && !rules->unit_unknown &&
+        (schema_mentions(words, multiples) || unit[strspn(unit, "0123456789")] == '\0')) {
+        return row_bad(row, "unit",
+                       "'%.16s' may hold several of the SKU, which has no such unit; "
+                       "convert the row, or --ignore the column if the SKU is one %.16s",
+                       unit, unit);
+    }
+    row_warn(
+        row,
+        "the catalogue has no such unit for the SKU, so the number is counted as it is");
+    return true;
+}
+
+/* The [unit, exponent] of the SKU that the row's numbers count; NULL if it has none. */
+static const json_t *import_sku_unit(const struct import_rules *rules, struct row *row)
+{
+    const char *sku_id =
+        rules->units != NULL
+            ? row_value(row, rules->kind == IMPORT_KITS ? "part" : "sku_id")
+            : NULL;
+    const json_t *sku = sku_id != NULL ? json_object_get(rules->units, sku_id) : NULL;
+    return json_is_array(sku) ? sku : NULL;
+}
+
+/* Finds the power of ten that turns `unit` into the SKU's steps. Returns false if there is none, and marks the
+ * row as bad unless its numbers can stand as they are. */
+static bool import_unit_power(const struct import_rules *rules, struct row *row,
+                              const char *unit, int *out_power)
+{
+    const json_t *sku = import_sku_unit(rules, row);
+    const char *counted = json_string_value(json_array_get(sku, 0));
+    int exponent = (int)json_integer_value(json_array_get(sku, 1));
+    if (counted != NULL && import_conversion(unit, counted, out_power)) {
+        *out_power += exponent;
+        return true;
+    }
+    if (counted != NULL && (exponent > 0 || import_unit(counted) != NULL)) {
+        return row_bad(row, "unit", "'%.16s' cannot be converted to the SKU's '%.16s'",
+                       unit, counted);
+    }
+    (void)import_unit_unmatched(rules, row, unit);
+    return false;
+}
+
+bool import_price_unit(struct import_rules *rules, struct row *row,
+                       struct souk_import_list_price *price)
+{
+    const char *unit = row_value(row, "unit");
+    int power = 0;
+    rules->units_wanted = rules->units_wanted || import_unit_matters(unit);
+    if (!import_unit_matters(unit) || !import_unit_power(rules, row, unit, &power)) {
+        return !row->bad && row_number(row, "min_quantity", 0, &price->min_quantity);
+    }
+    if (!text_money_shift(&price->price, -power) ||
+        !text_money_shift(&price->cost, -power)) {
+        return row_bad(
+            row, "price",
+            "per counted step, it is too large or has more than nine decimals");
+    }
+    if (power != 0) {
+        row_warn(
+            row,
+            "the price is converted from the row's unit to one counted step of the SKU");
+    }
+    return import_quantity(rules, row, "min_quantity", 0, &price->min_quantity);
 }
 
 static bool import_steps(struct row *row, const char *field, const json_t *sku,
@@ -231,41 +288,29 @@ bool import_quantity(struct import_rules *rules, struct row *row, const char *fi
     if (text == NULL) {
         return true;
     }
-    const char *sku_id = rules->units != NULL ? row_value(row, "sku_id") : NULL;
     const char *own = import_own_unit(text);
     const char *unit = import_stated_unit(row, field);
-    const json_t *sku = sku_id != NULL ? json_object_get(rules->units, sku_id) : NULL;
-    const char *counted = json_string_value(json_array_get(sku, 0));
-    int exponent = (int)json_integer_value(json_array_get(sku, 1)), power;
+    const json_t *sku = import_sku_unit(rules, row);
+    int power = 0;
     struct souk_money amount = {.units = 0};
     rules->units_wanted = rules->units_wanted || unit != NULL;
-    if (sku == NULL) {
-        import_unit_unmatched(row, unit);
-        return row_number(row, field, least, out_steps);
-    }
-    if (unit == NULL) {
+    if (unit == NULL && sku != NULL) {
         return import_steps(row, field, sku, least, out_steps);
     }
-    if (!import_conversion(unit, counted, &power)) {
-        if (exponent > 0 || import_unit(counted) != NULL) {
-            return row_bad(row, "unit",
-                           "'%.16s' cannot be converted to the SKU's '%.16s'", unit,
-                           counted);
-        }
-        import_unit_unmatched(row, unit);
-        return row_number(row, field, least, out_steps);
+    if (unit == NULL || !import_unit_power(rules, row, unit, &power)) {
+        return !row->bad && row_number(row, field, least, out_steps);
     }
     if (own != NULL) {
         row_set(row, field, row_trim(row->scratch, slice_of(text, (size_t)(own - text))));
     }
     row->tolerated = true;
-    if (power + exponent == 0) {
+    if (power == 0) {
         return row_number(row, field, least, out_steps);
     }
     if (!row_amount(row, field, &amount)) {
         return false;
     }
-    if (!import_scale(&amount, power + exponent, out_steps) || *out_steps < least) {
+    if (!import_scale(&amount, power, out_steps) || *out_steps < least) {
         return row_unwanted(row, field, "a whole number of the SKU's counted steps");
     }
     char shown[IMPORT_STEPS_BYTES]; /* by a dry run */
@@ -307,11 +352,14 @@ bool import_movement_steps(struct import_rules *rules, struct souk_client *clien
     const char *field = row_value(row, "delta") != NULL     ? "delta"
                         : row_value(row, "counted") != NULL ? "counted"
                                                             : "quantity";
-    const char *unit = import_stated_unit(row, field), *sku_id = row_value(row, "sku_id");
+    bool priced = rules->kind == IMPORT_PRICES;
+    const char *unit = priced ? row_value(row, "unit") : import_stated_unit(row, field);
+    const char *sku_id = row_value(row, "sku_id");
     char number[IMPORT_STEPS_BYTES];
     int64_t steps = 0;
     rules->unit_unknown = false;
-    if (unit == NULL || sku_id == NULL || !identifier_valid(slice_from_string(sku_id))) {
+    if (unit == NULL || (priced && !import_unit_matters(unit)) || sku_id == NULL ||
+        !identifier_valid(slice_from_string(sku_id))) {
         return true;
     }
     if (!import_unit_fetch(rules, client, options, sku_id, error)) {
@@ -319,8 +367,11 @@ bool import_movement_steps(struct import_rules *rules, struct souk_client *clien
     }
     const json_t *sku = json_object_get(rules->units, sku_id);
     rules->unit_unknown = sku == NULL && import_unit_matters(unit);
+    if (priced) {
+        return true;
+    }
     if (!json_is_array(sku)) {
-        import_unit_unmatched(row, unit);
+        (void)import_unit_unmatched(rules, row, unit);
     } else if (import_quantity(rules, row, field, INT64_MIN, &steps)) {
         snprintf(number, sizeof number, "%" PRId64, steps);
         row_set(row, field, arena_string(row->scratch, number));

@@ -17,9 +17,12 @@ bool import_item(struct import_rules *rules, struct row *row);
  * field `unit`. */
 bool import_quantity(struct import_rules *rules, struct row *row, const char *field,
                      int64_t least, int64_t *out_steps);
+/* Reads min_quantity, and converts it and the amounts from the row's unit to counted steps. */
+bool import_price_unit(struct import_rules *rules, struct row *row,
+                       struct souk_import_list_price *price);
 /* For a movement or a count, which has no survey: where it names a unit, rewrites its number as
  * steps, or marks it as bad. Keeps the SKU's unit in rules->units, which the caller frees or
- * clears. False: `error` says why the SKU's unit is not known. */
+ * clears. False: `error` says why the SKU's unit is not known. For a streamed price, it only fetches the unit. */
 bool import_movement_steps(struct import_rules *rules, struct souk_client *client,
                            const struct souk_call_options *options, struct row *row,
                            struct souk_error *error);

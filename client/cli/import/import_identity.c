@@ -68,8 +68,7 @@ static uint64_t identity_of_price(const struct souk_import_list_price *price)
     return identity_number(hash, price->start_time_ms);
 }
 
-/* What the record writes; 0 for an event without an id. */
-static uint64_t identity_key(const struct souk_import_row *row)
+uint64_t import_identity_key(const struct souk_import_row *row)
 {
     const struct souk_event *event = &row->record.event;
     switch ((int)row->kind) {
@@ -133,27 +132,11 @@ static bool identity_has_gtin(const struct souk_import_row *record)
     return identity_is_sku(record) && record->record.sku.gtin_count == 1;
 }
 
-/* Notes whether the rows of a code that have a name are all the same article. */
-static void identity_compare_sku(struct repeat *entry, const struct souk_sku *sku)
-{
-    uint64_t article = identity_text(identity_text(0, sku->name), sku->product_id);
-    for (size_t i = 0; i < sku->option_count; i++) {
-        article += identity_text(0, sku->options[i].text);
-    }
-    entry->count++;
-    if (sku->name != NULL) {
-        if (entry->value != 0 && entry->value != (article | 1)) {
-            entry->differs = true;
-        }
-        entry->value = article | 1;
-    }
-}
-
 bool import_identity_note(struct import_identity *identity,
                           const struct souk_import_row *record)
 {
     const struct souk_event *event = &record->record.event;
-    uint64_t key = identity_key(record);
+    uint64_t key = import_identity_key(record);
     identity->keyed = identity->keyed || key != 0;
     return (key == 0 || repeats_note(&identity->repeats, key)) &&
            (!identity_is_event(record) ||
@@ -182,19 +165,9 @@ static void identity_compare(struct repeat *entry, uint64_t value)
 void import_identity_count(struct import_identity *identity,
                            const struct souk_import_row *record)
 {
-    uint64_t key = identity_key(record);
+    uint64_t key = import_identity_key(record);
     struct repeat *entry = key != 0 ? repeats_find(&identity->repeats, key) : NULL;
-    if (entry != NULL && record->kind == SOUK_IMPORT_STOCK) {
-        entry->count++;
-        entry->value += (uint64_t)record->record.stock.on_hand;
-        if (entry->value > INT64_MAX || record->record.stock.damaged != 0 ||
-            record->record.stock.quality_control != 0 ||
-            record->record.stock.incoming != 0) {
-            entry->differs = true;
-        }
-    } else if (entry != NULL && identity_is_sku(record)) {
-        identity_compare_sku(entry, &record->record.sku);
-    } else if (entry != NULL) {
+    if (entry != NULL) {
         identity_compare(entry, identity_is_event(record)
                                     ? identity_content(&record->record.event)
                                     : 0);
@@ -211,7 +184,7 @@ void import_identity_count(struct import_identity *identity,
 static struct repeat *identity_entry(const struct import_identity *identity,
                                      const struct souk_import_row *record)
 {
-    uint64_t key = identity_key(record);
+    uint64_t key = import_identity_key(record);
     return key != 0 ? repeats_find(&identity->repeats, key) : NULL;
 }
 
@@ -277,30 +250,6 @@ static void identity_settle_event(struct import_identity *identity, struct row *
     event->event_id = arena_string(row->arena, id);
 }
 
-static void identity_settle_level(const struct import_identity *identity, struct row *row,
-                                  const struct repeat *entry,
-                                  struct souk_import_stock *stock)
-{
-    bool sums = identity->repeated == IMPORT_REPEATED_SUM;
-    row->tolerated = true;
-    if (identity->repeated == IMPORT_REPEATED_REJECT) {
-        (void)row_bad(row, "sku_id",
-                      "'%.64s' at '%.64s' is in the file %u times; keep one row, or pass "
-                      "--repeated sum or --repeated last",
-                      stock->sku_id, stock->location_id, (unsigned)entry->count);
-    } else if (sums && entry->differs) {
-        (void)row_bad(
-            row, "on_hand",
-            "--repeated sum adds on_hand alone, up to 2^63 - 1; combine the rows of "
-            "'%.64s' in the file",
-            stock->sku_id);
-    } else if (entry->seen < entry->count) {
-        row->skip = sums ? "added to a later row" : "replaced by a later row";
-    } else if (sums) {
-        stock->on_hand = (int64_t)entry->value;
-    }
-}
-
 /* Shops give all variants one barcode, which then identifies none of them. */
 static void identity_settle_gtin(const struct import_identity *identity, struct row *row,
                                  struct souk_sku *sku)
@@ -336,22 +285,13 @@ enum import_lane import_identity_settle(struct import_identity *identity, struct
     if (identity_is_event(record)) {
         identity_settle_event(identity, row, entry, &record->record.event);
     } else if (entry != NULL && record->kind == SOUK_IMPORT_STOCK) {
-        identity_settle_level(identity, row, entry, &record->record.stock);
-    } else if (entry != NULL && entry->differs && identity_is_sku(record) &&
-               identity->repeated != IMPORT_REPEATED_LAST) {
-        (void)row_bad(
-            row, "sku_id",
-            "'%.64s' is on %u rows that differ in name, product or options; give "
-            "each its own code, or pass --repeated last",
-            record->record.sku.sku_id, (unsigned)entry->count);
+        row->tolerated = true;
     } else if (entry != NULL) {
-        if (entry->seen > 1) {
-            row_warn(row,
-                     record->kind == SOUK_IMPORT_LIST_PRICE
-                         ? "has the SKU, list, currency, min_quantity and start of an "
-                           "earlier row, and replaces its price"
-                         : "has the id of an earlier row, and overwrites its values");
+        if (entry->seen > 1 && record->update_mask_count > 0) {
+            row_warn(row, "has the id of an earlier row, and overwrites its values");
         }
+        /* A run without the option may have rejected the row, which would look applied in the strict lane. */
+        row->tolerated = row->tolerated || identity->overruled;
         /* Lanes are sent one after the other, and the later row must still win. */
         if (entry->lane < import_identity_lane(row)) {
             entry->lane = import_identity_lane(row) & 3U;

@@ -4,8 +4,8 @@
  *
  * An event without an id gets one from its content and from how many equal rows precede it,
  * so a file that has grown or was sorted again brings only its new rows. An id that different
- * events share, such as an order number, is extended in the same way. A stock level that a
- * file names twice has no single value, nor has a code that it gives to two products. A file is read up to three times: every record is
+ * events share, such as an order number, is extended in the same way. Other records that share a
+ * key are left to import_merge.h. A file is read up to three times: every record is
  * noted, then counted if import_identity_counts, then settled.
  */
 #ifndef SOUK_CLIENT_CLI_IMPORT_IDENTITY_H
@@ -15,12 +15,6 @@
 #include "client/cli/reader/row.h"
 #include "client/include/souk/import.h"
 #include "shard/base/identifier.h"
-
-enum import_repeated {
-    IMPORT_REPEATED_REJECT,
-    IMPORT_REPEATED_SUM,
-    IMPORT_REPEATED_LAST,
-};
 
 /* Rows go to the server under one of several import ids. A shard remembers only the last line
  * that it applied of each, so a row that release 0.1 rejected, or that a cluster rejected
@@ -38,11 +32,13 @@ enum import_lane {
 
 struct import_identity {
     struct repeats repeats;
-    enum import_repeated repeated;
-    uint64_t salt; /* of derived event ids: the hash of --again, or 0 */
-    bool keyed;    /* a record with an id of its own was noted */
+    uint64_t salt;  /* of derived event ids: the hash of --again, or 0 */
+    bool overruled; /* --repeated accepts rows that are otherwise rejected */
+    bool keyed;     /* a record with an id of its own was noted */
 };
 
+/* Returns a hash of what the record writes; 0 for an event without an id. */
+uint64_t import_identity_key(const struct souk_import_row *row);
 /* False: too many rows repeat. */
 bool import_identity_note(struct import_identity *identity,
                           const struct souk_import_row *record);
@@ -55,7 +51,7 @@ void import_identity_stand(struct import_identity *identity,
 /* Before settling: whether such an event is the same as this one, as after a failed payment. */
 bool import_identity_stands(const struct import_identity *identity,
                             const struct souk_import_row *record);
-/* Completes the record, or marks the row as bad or skipped. */
+/* Completes the record, and returns its lane. */
 enum import_lane import_identity_settle(struct import_identity *identity, struct row *row,
                                         struct souk_import_row *record);
 /* The id of the first of equal events that have none of their own. */

@@ -138,6 +138,7 @@ bool import_job_init(struct import_job *job, struct cli *cli, const char *path)
     progress_init(&job->progress, stderr, isatty(STDERR_FILENO) == 1);
     pthread_mutex_init(&job->mutex, NULL);
     arena_init(&job->arena, NULL, 0, 0);
+    job->extra = json_object();
     job->start_us = progress_now_us();
     import_job_watch_start(job);
     return true;
@@ -151,6 +152,7 @@ void import_job_close(struct import_job *job)
     arena_close(&job->arena);
     stream_texts_close(&job->texts);
     buffer_close(&job->text);
+    json_decref(job->extra);
     pthread_mutex_destroy(&job->mutex);
 }
 
@@ -183,6 +185,9 @@ static void import_job_acked(void *context, const struct souk_import_ack *ack)
 {
     struct import_job *job = context;
     job->outage_told = NULL;
+    if (job->tentative) {
+        return;
+    }
     pthread_mutex_lock(&job->mutex);
     for (size_t i = 0; i < ack->failure_count; i++) {
         char advice[TEXT_ADVICE_BYTES];
@@ -299,7 +304,7 @@ static bool import_job_flush(struct import_job *job)
 bool import_job_add(struct import_job *job, const struct souk_import_row *row)
 {
     job->rows[job->row_count++] = *row;
-    import_job_pass(job)->rows++;
+    import_job_pass(job)->rows += !job->tentative;
     job->own.rows += job->counting_own;
     if (job->row_count == (size_t)job->batch ||
         job->arena.used_bytes + job->text_bytes > IMPORT_MESSAGE_BYTES_MAX) {
@@ -543,6 +548,7 @@ static json_t *import_job_summary(struct import_job *job)
     output_number(summary, "rows_per_s",
                   seconds > 0 ? (int64_t)((double)all.rows / seconds) : 0);
     json_object_set_new(summary, "passes", import_job_passes(job));
+    json_object_update(summary, job->extra);
     warnings_output(&job->warnings, summary);
     warnings_print(&job->warnings, true);
     import_job_say(job, &all, skipped);

@@ -51,6 +51,7 @@ struct import_job {
     int64_t outage_ms;
     struct file_reader *reader; /* NULL for the data sets that are no tables */
     struct warnings warnings;
+    json_t *extra; /* further members of the summary */
     struct rejects rejects;
     const char *rejects_error; /* why its file cannot be made, NULL */
     struct progress progress;
@@ -76,7 +77,8 @@ struct import_job {
     const char *outage_told; /* callback thread */
     bool continued;          /* import_job_resume follows the next import_job_end */
     bool derived;            /* of the passes that begin now */
-    uint64_t bad;            /* rows of the file that were not even sent */
+    bool tentative; /* the rows are sent once more, so their results do not count */
+    uint64_t bad;   /* rows of the file that were not even sent */
 
     pthread_t watcher; /* waits for Ctrl-C */
     bool watched;

@@ -5,6 +5,7 @@
 
 #include "client/cli/core/cli_rpc.h"
 #include "client/cli/core/field.h"
+#include "client/cli/import/import_catalog.h"
 #include "client/cli/import/import_value.h"
 
 void import_find_price_lists(struct cli *cli, struct import_rules *rules)
@@ -17,6 +18,7 @@ void import_find_price_lists(struct cli *cli, struct import_rules *rules)
             rules->price_lists,
             json_object_get(json_object_get(document, "spec"), "price_lists"));
     }
+    rules->offline = cli->error.code == SOUK_UNAVAILABLE && cli_switch(cli, "dry-run");
     souk_error_clear(&cli->error);
     json_decref(document);
 }
@@ -54,7 +56,7 @@ static bool price_amount(struct import_rules *rules, struct row *row,
     if (row_value(row, "currency") != NULL) {
         return import_price(rules, row, "price", "currency", &out->price);
     }
-    return row_amount(row, "price", &out->price) &&
+    return row_price(row, "price", "", &out->price) &&
            (out->price.currency[0] != '\0' ||
             row_bad(row, "currency",
                     "is missing; add the column, or pass --set currency=CODE"));
@@ -105,9 +107,9 @@ bool import_price_row(struct import_rules *rules, struct row *row,
                  row_id(row, "price_list", false, &price->price_list) &&
                  row_text(row, "competitor", &price->competitor) &&
                  row_flag(row, "remove", &price->remove) &&
-                 row_number(row, "min_quantity", 0, &price->min_quantity) &&
+
                  price_amount(rules, row, price) && price_cost(row, price) &&
-                 price_period(row, price);
+                 import_price_unit(rules, row, price) && price_period(row, price);
     if (valid) {
         price_check_list(rules, row, price);
     }

@@ -28,8 +28,16 @@ enum {
 #define MAY(name) {name, SCHEMA_OPTIONAL, NULL}
 #define SKU_COLUMN_FIELD(name, ...) MAY(name),
 #define UNIT ALSO("unit", SCHEMA_UNIT)
+#define LOT_NAMES "lot_number|batch|batch_number|lot_no|batch_no|lot_code|batch_code|lot_id|batch_id|charge|chargennummer"
+#define SERIAL_NAMES "serial_number|serial_no|seriennummer"
+#define EXPIRY ALSO("expire_time", "expires|expiry|expiry_date|expiration_date|expiration|expire_date|expires_at|expires_on|exp_date|" \
+                    "exp|use_by|use_by_date|best_before|best_before_date|best_by|bbd|bbe|sled|mhd|verfallsdatum|ablaufdatum|dlc")
+#define STOCK_STATUS ALSO("status", "stock_status|inventory_status|lot_status|batch_status|quality_status|qc_status|disposition")
+#define PRICE_IN_CENTS "price_cents|price_in_cents|unit_price_cents"
+#define COST_NAMES "unit_cost|cost_price|cost_per_item|cost_per_unit|item_cost|standard_cost|average_cost|purchase_price|" \
+                  "purchase_cost|buying_price|cost_of_goods|cost_of_goods_sold|cogs|einkaufspreis|ek_preis|cost_cents"
 
-/* Where other columns are attributes, only the id and the name have synonyms: any further one
+/* Where other columns are attributes, only the id, the name and amounts have synonyms: any further one
  * would turn an attribute into a field. Stock has fields that only an export fills. */
 static const struct schema import_schemas[IMPORT_KINDS] = {
     {.kind = "locations", .fields = {
@@ -41,28 +49,35 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         ALSO("category", "category_path"), MAY("axes")}},
     {.kind = "catalog", .attributes = true, .fields = {
         MUST("sku_id", SCHEMA_SKU "|id"), ALSO("name", "title|product_name|item_name"), MAY("state"), MAY("brand"),
-        MAY("category"), MAY("price"), MAY("currency"), MAY("product_id"), MAY("cost"), MAY("cost_currency"),
+        MAY("category"), ALSO("price", PRICE_IN_CENTS), MAY("currency"), MAY("product_id"),
+        ALSO("cost", COST_NAMES), MAY("cost_currency"),
         MAY("unit"), MAY("unit_exponent"), MAY("gtins"), MAY("aliases"), MAY("attributes"), MAY("options"),
         MAY("embedding"), MAY("stock_tracking"), MAY("lot_tracking"), SKU_COLUMNS(SKU_COLUMN_FIELD)}},
-    {.kind = "kits", .fields = {MUST("sku_id", SCHEMA_SKU "|kit"), MUST("parts", "components")}},
+    {.kind = "kits", .fields = {
+        MUST("sku_id", "kit_sku|kit_sku_id|bundle_sku|" SCHEMA_SKU "|kit|kit_id|bundle|parent_sku|parent|assembly"),
+        {"parts", SCHEMA_EITHER, "components"},
+        {"part", SCHEMA_EITHER, "part_sku|part_sku_id|part_id|component_sku|component_id|component|child_sku|child|sku"},
+        ALSO("quantity", "qty|part_quantity|part_qty|component_quantity|component_qty|qty_per|qty_per_kit|quantity_per_kit|menge"), UNIT}},
     {.kind = "identifiers", .fields = {MUST("identifier", "alias|gtin|barcode"), MUST("sku_id", SCHEMA_SKU)}},
     {.kind = "stock", .fields = {
         MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION),
         MUST("on_hand", "quantity_on_hand|qty_on_hand|quantity|qty|stock|stock_quantity"), MAY("reference"),
         MAY("damaged"), MAY("quality_control"), MAY("incoming"), MAY("safety_stock"), MAY("backorder_limit"),
-        MAY("held"), MAY("committed"), MAY("available"), UNIT}},
+        MAY("held"), MAY("committed"), MAY("available"), UNIT, STOCK_STATUS,
+        ALSO("lot", LOT_NAMES), ALSO("serial", SERIAL_NAMES), EXPIRY}},
     {.kind = "allotments", .fields = {
         MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION), MUST("channel", NULL),
         MUST("allotted", NULL), MAY("taken"), MAY("sold")}},
     {.kind = "deliveries", .fields = {
         MUST("reference", "purchase_order|po_number|po"), MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION),
-        MUST("quantity", "qty"), MUST("expected_time", "expected|expected_date|eta"), MAY("received"),
-        MAY("transfer"), MAY("transfer_lot"), UNIT}},
+        MUST("quantity", "qty|quantity_ordered|qty_ordered|ordered_quantity|ordered_qty"), MUST("expected_time", "expected|expected_date|eta"),
+        ALSO("received", "quantity_received|qty_received|received_quantity|received_qty|units_received|qty_delivered|delivered_qty"),
+        MAY("transfer"), MAY("transfer_lot"), UNIT, ALSO("status", "line_status|po_status|order_status|delivery_status")}},
     {.kind = "lots", .fields = {
         MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION),
-        {"lot", SCHEMA_EITHER, "lot_number|batch|batch_number"}, {"serial", SCHEMA_EITHER, "serial_number"},
-        ALSO("expire_time", "expires|expiry|expiry_date|expiration_date"), ALSO("on_hand", "quantity|qty"),
-        MAY("damaged"), MAY("quality_control"), MAY("incoming"), UNIT}},
+        {"lot", SCHEMA_EITHER, LOT_NAMES}, {"serial", SCHEMA_EITHER, SERIAL_NAMES},
+        EXPIRY, ALSO("on_hand", "quantity|qty"),
+        MAY("damaged"), MAY("quality_control"), MAY("incoming"), UNIT, STOCK_STATUS}},
     {.kind = "customers", .attributes = true, .personal = true, .fields = {
         MUST("customer_id", "user_id|id|email"), MAY("personalization_consent"), MAY("evidence_consent"),
         MAY("marketing_consent"), MAY("attributes"), MAY("souk_persona")}},
@@ -79,13 +94,13 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         ALSO("location_id", "store_id"), MAY("answer_id"), MAY("profile_id"), MAY("hold_id")}},
     {.kind = "prices", .fields = {
         MUST("sku_id", SCHEMA_SKU "|id"), ALSO("price_list", "list|price_list_name|price_list_id|price_book|catalog_name|preisliste"),
-        {"price", SCHEMA_EITHER, "unit_price|list_price|tier_price|competitor_price|amount|preis"},
+        {"price", SCHEMA_EITHER, "unit_price|list_price|tier_price|competitor_price|amount|preis|amount_cents|" PRICE_IN_CENTS},
         ALSO("currency", "currency_code|waehrung|währung"),
         ALSO("min_quantity", "minimum_quantity|min_qty|from_quantity|quantity_from|tier_price_qty|quantity|qty|ab_menge"),
         ALSO("start_time", "start|start_date|starts_at|valid_from|effective_from|from|gültig_ab"),
         ALSO("end_time", "end|end_date|ends_at|valid_until|valid_to|effective_to|until|to|gültig_bis"),
-        ALSO("cost", "unit_cost|cost_price"), ALSO("competitor", "competitor_name"),
-        {"remove", SCHEMA_EITHER, "delete|deleted"}}},
+        ALSO("cost", "unit_cost|cost_price|cost_cents"), ALSO("competitor", "competitor_name"),
+        {"remove", SCHEMA_EITHER, "delete|deleted"}, UNIT}},
 };
 /* clang-format on */
 
@@ -101,6 +116,11 @@ enum import_kind import_kind_of(const char *name)
 const struct schema *import_schema(enum import_kind kind)
 {
     return &import_schemas[kind];
+}
+
+uint64_t import_key(uint64_t key, const char *text)
+{
+    return hash64(slice_from_string(text != NULL ? text : ""), key) | 1;
 }
 
 /* --- Masks ------------------------------------------------------------------------------ */
@@ -361,17 +381,38 @@ static bool import_catalog_row(struct import_rules *rules, struct row *row,
     return true;
 }
 
+/* One row of a kit that has a row for each part. */
+static bool import_kit_part(struct import_rules *rules, struct row *row,
+                            struct souk_import_kit *kit)
+{
+    struct souk_kit_part *part = arena_zalloc(row->arena, sizeof *part);
+    kit->parts = part;
+    kit->part_count = 1;
+    return row_id(row, "sku_id", true, &kit->sku_id) &&
+           row_id(row, "part", true, &part->sku_id) &&
+           (row_value(row, "quantity") != NULL ||
+            row_bad(row, "quantity", "is missing; add it, or pass --set quantity=1")) &&
+           import_quantity(rules, row, "quantity", 1, &part->quantity);
+}
+
+bool import_is_kit_part(const struct row *row)
+{
+    return row_has_column(row, "part") && !row_has_column(row, "parts");
+}
+
 static bool import_kit_row(struct import_rules *rules, struct row *row,
                            struct souk_import_row *out)
 {
     struct souk_import_kit *kit = &out->record.kit;
+    out->kind = SOUK_IMPORT_KIT;
+    if (import_is_kit_part(row)) {
+        return import_kit_part(rules, row, kit);
+    }
     const char *text = row_value(row, "parts");
     json_t *object = json_loads(text != NULL ? text : "{}", JSON_REJECT_DUPLICATES, NULL);
     struct souk_kit_part *parts =
         arena_alloc(row->arena, (json_object_size(object) + 1) * sizeof *parts);
     bool valid = json_is_object(object);
-    (void)rules;
-    out->kind = SOUK_IMPORT_KIT;
     kit->parts = parts;
     for (void *at = json_object_iter(object); valid && at != NULL;
          at = json_object_iter_next(object, at)) {
@@ -470,24 +511,94 @@ static bool import_on_hand(struct import_rules *rules, struct row *row,
     return true;
 }
 
+/* Moves a row's units to the bucket that its status names. on_hand includes the other two, but not incoming. */
+static void import_set_aside(const struct row *row, int64_t *on_hand, int64_t *damaged,
+                             int64_t *quality_control, int64_t *incoming)
+{
+    if (row->condition == ROW_DAMAGED) {
+        *damaged = *on_hand;
+        *quality_control = 0;
+    } else if (row->condition == ROW_QUARANTINED) {
+        *quality_control = *on_hand > *damaged ? *on_hand - *damaged : 0;
+    } else if (row->condition == ROW_IN_TRANSIT && *incoming == 0) {
+        *incoming = *on_hand;
+        *on_hand = 0;
+    }
+}
+
+/* A file that uses a status anywhere gives its bucket for all of its levels. */
+static void import_stock_status(struct import_rules *rules, struct row *row,
+                                struct souk_import_stock *stock)
+{
+    import_set_aside(row, &stock->on_hand, &stock->damaged, &stock->quality_control,
+                     &stock->incoming);
+    rules->conditions |= 1U << row->condition;
+    stock->set_damaged |= (rules->conditions & 1U << ROW_DAMAGED) != 0;
+    stock->set_quality_control |= (rules->conditions & 1U << ROW_QUARANTINED) != 0;
+    stock->set_incoming |= (rules->conditions & 1U << ROW_IN_TRANSIT) != 0;
+    if (row->condition != ROW_USUAL) {
+        row_warn(row, "by its status, the units are imported as damaged, quality_control "
+                      "or incoming, and are not for sale");
+    }
+}
+
+bool import_stock_lot(struct import_rules *rules, struct row *row,
+                      const struct souk_import_stock *stock, struct souk_import_lot *out)
+{
+    *out = (struct souk_import_lot){.sku_id = NULL};
+    bool named = row_value(row, "lot") != NULL || row_value(row, "serial") != NULL;
+    if (!named && row_value(row, "expire_time") == NULL) {
+        return true;
+    }
+    rules->lots_wanted = true;
+    if (hash_table_find(&rules->lot_skus, sizeof(uint64_t),
+                        import_key(0, stock->sku_id)) == NULL) {
+        row_warn(row, "the lot, serial number and expiry are left out, because the "
+                      "catalogue has no lot_tracking for the SKU");
+        return true;
+    }
+    if (!named) {
+        return row_bad(row, "lot",
+                       "is missing beside an expiry; name its column with --map "
+                       "lot=COLUMN, or --ignore the expiry");
+    }
+    *out = (struct souk_import_lot){.sku_id = stock->sku_id,
+                                    .location_id = stock->location_id,
+                                    .on_hand = stock->on_hand,
+                                    .damaged = stock->damaged,
+                                    .quality_control = stock->quality_control,
+                                    .incoming = stock->incoming};
+    /* The lot is sent separately, and must not move the level to another import id. */
+    bool tolerated = row->tolerated;
+    bool valid = row_text(row, "lot", &out->lot) &&
+                 row_text(row, "serial", &out->serial) &&
+                 row_expiry(row, &out->expire_time_ms);
+    row->tolerated = tolerated;
+    return valid;
+}
+
 static bool import_stock_row(struct import_rules *rules, struct row *row,
                              struct souk_import_row *out)
 {
     struct souk_import_stock *stock = &out->record.stock;
     out->kind = SOUK_IMPORT_STOCK;
-    return row_id(row, "sku_id", true, &stock->sku_id) &&
-           import_location_id(rules, row, &stock->location_id) &&
-           import_on_hand(rules, row, &stock->on_hand) &&
-           row_text(row, "reference", &stock->reference) &&
-           import_bucket(rules, row, "damaged", &stock->set_damaged, &stock->damaged) &&
-           import_bucket(rules, row, "quality_control", &stock->set_quality_control,
-                         &stock->quality_control) &&
-           import_bucket(rules, row, "incoming", &stock->set_incoming,
-                         &stock->incoming) &&
-           import_bucket(rules, row, "safety_stock", &stock->set_safety_stock,
-                         &stock->safety_stock) &&
-           import_bucket(rules, row, "backorder_limit", &stock->set_backorder_limit,
-                         &stock->backorder_limit);
+    bool valid =
+        row_id(row, "sku_id", true, &stock->sku_id) &&
+        import_location_id(rules, row, &stock->location_id) &&
+        import_on_hand(rules, row, &stock->on_hand) &&
+        row_text(row, "reference", &stock->reference) &&
+        import_bucket(rules, row, "damaged", &stock->set_damaged, &stock->damaged) &&
+        import_bucket(rules, row, "quality_control", &stock->set_quality_control,
+                      &stock->quality_control) &&
+        import_bucket(rules, row, "incoming", &stock->set_incoming, &stock->incoming) &&
+        import_bucket(rules, row, "safety_stock", &stock->set_safety_stock,
+                      &stock->safety_stock) &&
+        import_bucket(rules, row, "backorder_limit", &stock->set_backorder_limit,
+                      &stock->backorder_limit);
+    if (valid) {
+        import_stock_status(rules, row, stock);
+    }
+    return valid;
 }
 
 static bool import_allotment_row(struct import_rules *rules, struct row *row,
@@ -519,11 +630,26 @@ static bool import_allotment_row(struct import_rules *rules, struct row *row,
            row_number(row, "sold", 0, &allotment->sold);
 }
 
+/* Reads only the key, since a draft may have neither a number nor a date. */
+static bool import_ended_delivery(struct import_rules *rules, struct row *row,
+                                  struct souk_import_delivery *record)
+{
+    row->skip = "deliveries that are drafts, cancelled or complete";
+    rules->deliveries_wanted = true;
+    record->reference = row_value(row, "reference");
+    record->sku_id = row_value(row, "sku_id");
+    return row_value(row, "location_id") == NULL ||
+           import_location_id(rules, row, &record->location_id);
+}
+
 static bool import_delivery_row(struct import_rules *rules, struct row *row,
                                 struct souk_import_row *out)
 {
     struct souk_import_delivery *record = &out->record.delivery;
     out->kind = SOUK_IMPORT_DELIVERY;
+    if (row->condition == ROW_NOT_EXPECTED) {
+        return import_ended_delivery(rules, row, record);
+    }
     if (row_value(row, "reference") == NULL) {
         return row_bad(row, "reference", "is missing");
     }
@@ -548,15 +674,18 @@ static bool import_lot_row(struct import_rules *rules, struct row *row,
         }
         record->on_hand = 1;
     }
-    return row_id(row, "sku_id", true, &record->sku_id) &&
-           import_location_id(rules, row, &record->location_id) &&
-           row_text(row, "lot", &record->lot) &&
-           row_text(row, "serial", &record->serial) &&
-           row_time(row, "expire_time", &record->expire_time_ms) &&
-           import_quantity(rules, row, "on_hand", 0, &record->on_hand) &&
-           import_quantity(rules, row, "damaged", 0, &record->damaged) &&
-           import_quantity(rules, row, "quality_control", 0, &record->quality_control) &&
-           import_quantity(rules, row, "incoming", 0, &record->incoming);
+    bool valid =
+        row_id(row, "sku_id", true, &record->sku_id) &&
+        import_location_id(rules, row, &record->location_id) &&
+        row_text(row, "lot", &record->lot) && row_text(row, "serial", &record->serial) &&
+        row_expiry(row, &record->expire_time_ms) &&
+        import_quantity(rules, row, "on_hand", 0, &record->on_hand) &&
+        import_quantity(rules, row, "damaged", 0, &record->damaged) &&
+        import_quantity(rules, row, "quality_control", 0, &record->quality_control) &&
+        import_quantity(rules, row, "incoming", 0, &record->incoming);
+    import_set_aside(row, &record->on_hand, &record->damaged, &record->quality_control,
+                     &record->incoming);
+    return valid;
 }
 
 /* --- Customers -------------------------------------------------------------------------- */

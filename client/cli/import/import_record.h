@@ -5,6 +5,12 @@
 
 #include "client/cli/reader/row.h"
 #include "client/include/souk/souk.h"
+#include "shard/base/hash_table.h"
+
+enum {
+    IMPORT_PART_BITS =
+        10, /* number the rows of one line: its locations, or the items of its list */
+};
 
 enum import_kind {
     IMPORT_LOCATIONS,
@@ -45,6 +51,11 @@ struct import_rules {
     json_t *price_lists; /* of the merchandising document; NULL: not known */
     bool units_wanted;   /* set when a row has named a unit */
     bool unit_unknown;   /* the last movement named one for a SKU that does not exist */
+    bool offline;        /* no server responded to a dry run */
+    unsigned conditions; /* as bits, those of the stock rows so far */
+    bool lots_wanted;    /* set when a stock row has named a lot */
+    struct hash_table lot_skus; /* the import_key of each SKU with a lot_tracking */
+    bool deliveries_wanted; /* set when a row has said that a delivery is not expected */
 };
 
 /* "catalog"; it must be one. */
@@ -53,6 +64,13 @@ const struct schema *import_schema(enum import_kind kind);
 /* False: the row is bad. */
 bool import_record_convert(struct import_rules *rules, struct row *row,
                            struct souk_import_row *out);
+/* Reads the lot of a converted stock row; out->sku_id is NULL if it has none. Returns false if the row is bad. */
+bool import_stock_lot(struct import_rules *rules, struct row *row,
+                      const struct souk_import_stock *stock, struct souk_import_lot *out);
+/* Whether a row of kits has one part instead of all. */
+bool import_is_kit_part(const struct row *row);
+/* Extends the key of a hash_table by a text, which may be NULL. Start with 0. */
+uint64_t import_key(uint64_t key, const char *text);
 /* Adds a location to rules->locations. */
 void import_rules_locate(struct import_rules *rules,
                          const struct souk_location *location);

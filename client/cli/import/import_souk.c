@@ -4,6 +4,7 @@
  * events. The file is surveyed before anything is sent, so that a notation that only later
  * rows reveal applies to all rows, and a file that is ambiguous changes nothing.
  */
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -17,18 +18,18 @@
 
 enum {
     IMPORT_SURVEYS_MAX = 3,
-    IMPORT_PART_BITS = 10, /* CSV_FIELDS_MAX locations in a line */
+    IMPORT_OUTAGE_DEFAULT_MS = 60 * 1000,
 };
 
 /* Options that change what any row means, and those that concern only tolerated rows. */
-static const char import_options_of_all[] =
-    TRANSFORM_OPTIONS "|"
-                      "map|set|ignore|skip|decimal|time-zone|encoding|sheet";
+static const char import_options_of_all[] = TRANSFORM_OPTIONS
+    "|"
+    "map|set|ignore|skip|decimal|time-zone|encoding|sheet|grant-consent";
 static const char import_options_of_tolerated[] = "replace|date-order|negative|repeated";
 
 /* --- Passes ----------------------------------------------------------------------------- */
 
-static enum command_exit import_pass(struct import *import, enum import_phase phase)
+enum command_exit import_pass(struct import *import, enum import_phase phase)
 {
     struct import_job *job = import->job;
     const struct reader_pass pass = {.row = import_row,
@@ -43,7 +44,8 @@ static enum command_exit import_pass(struct import *import, enum import_phase ph
     repeats_rewind(&import->identity.repeats);
     status = file_reader_read(import->reader, job->path, &pass,
                               job->digest[0] == '\0' ? job->digest : NULL, &problem);
-    if (status == STATUS_CANCELLED && phase == IMPORT_SURVEY) {
+    if (status == STATUS_CANCELLED &&
+        (phase == IMPORT_SURVEY || import_merge_full(&import->merge))) {
         return cli_problem(job->cli, "%s: %s", job->path, import->refusal);
     }
     return import_job_read(job, status, phase == IMPORT_SURVEY ? import->rows : 0,
@@ -90,7 +92,13 @@ static enum command_exit import_survey(struct import *import)
                      stat(job->path, &file) == 0 ? (uint64_t)file.st_size : 0);
         import->asks = import->matched = import->personas = import->rows = import->lanes =
             0;
-        import->cancelled = 0;
+        import->cancelled = import->lots = import->grants = 0;
+        import_merge_close(&import->merge);
+        if (schema_listed("stock|prices|catalog",
+                          import_schema(import->rules.kind)->kind)) {
+            difference_free(import->difference);
+            import->difference = difference_new(job->cli, &import->patient);
+        }
         import->refusal[0] = '\0';
         result = import_pass(import, IMPORT_SURVEY);
     } while (result == COMMAND_OK && file_reader_learnt(import->reader) &&
@@ -109,7 +117,7 @@ static enum command_exit import_survey(struct import *import)
     }
     const struct transform_findings found = transform_findings(import->reader->transform);
     if (found.changes && cli_option(job->cli, "repeated") == NULL) {
-        import->identity.repeated = IMPORT_REPEATED_LAST;
+        import->merge.repeated = IMPORT_REPEATED_LAST;
     }
     job->line_shift = import->reader->mapping.location_count > 0 || found.expanded
                           ? IMPORT_PART_BITS
@@ -156,6 +164,31 @@ static enum command_exit import_pass_personas(struct import *import)
     return import_job_end(job) ? import_job_report(job) : import_job_failed(job);
 }
 
+/* The lots of a stock file follow its levels. One lot may need the units that a later one gives up, so all are
+ * sent twice, and only the second result counts. */
+static enum command_exit import_pass_lots(struct import *import)
+{
+    struct import_job *job = import->job;
+    import->lane = IMPORT_LANE_TOLERATED;
+    job->derived = true;
+    for (unsigned round = 0; round < 2; round++) {
+        job->variant = import_variant(import) + round;
+        job->continued = job->tentative = round == 0;
+        if (!(round == 0 ? import_job_begin(job, "stock-lots", import->lots)
+                         : import_job_resume(job))) {
+            return import_job_failed(job);
+        }
+        enum command_exit result = import_pass(import, IMPORT_SEND_LOTS);
+        if (result != COMMAND_OK) {
+            return result;
+        }
+        if (!import_job_end(job)) {
+            return import_job_failed(job);
+        }
+    }
+    return import_job_report(job);
+}
+
 static enum command_exit import_send(struct import *import, const char *kind)
 {
     struct import_job *job = import->job;
@@ -180,6 +213,9 @@ static enum command_exit import_send(struct import *import, const char *kind)
         }
         import->reporting = false;
     }
+    if (import->lots > 0) {
+        return import_pass_lots(import);
+    }
     return import->personas > 0 ? import_pass_personas(import) : import_job_report(job);
 }
 
@@ -194,12 +230,18 @@ static enum command_exit import_understand(struct import *import)
         again = row_has_no_cents(rules->currency);
     }
     if (result == COMMAND_OK &&
-        (rules->items != NULL ||
-         (rules->kind != IMPORT_CATALOG &&
-          schema_find(import_schema(rules->kind), "unit") >= 0))) {
+        (rules->items != NULL || rules->units_wanted ||
+         schema_listed("stock|lots|deliveries", import_schema(rules->kind)->kind))) {
         result = import_find_skus(import);
         again = again || rules->items != NULL ||
                 (rules->units_wanted && rules->units != NULL);
+    }
+    if (result == COMMAND_OK && rules->lots_wanted) {
+        result = import_find_lot_skus(import);
+        again = again || rules->lot_skus.count > 0;
+    }
+    if (result == COMMAND_OK && rules->deliveries_wanted) {
+        result = import_find_deliveries(import);
     }
     if (result == COMMAND_OK && again) {
         result = import_survey(import);
@@ -252,29 +294,41 @@ static enum command_exit import_run(struct import *import, const char *kind)
     }
     if (result == COMMAND_OK) {
         result = import_understand(import);
+        import_consent_stop(import);
     }
     if (result != COMMAND_OK) {
         return result;
     }
-    import->reporting = true;
     if (import->dry_run) {
-        result = import_pass(import, IMPORT_SEND);
-        return result != COMMAND_OK ? result
-                                    : preview_report(&import->preview, job->cli,
-                                                     import->reader, &job->warnings);
+        import->reporting = true;
+        if (!import_consent_list(import)) {
+            (void)import_unanswered(import);
+        }
+        return import_preview(import);
     }
+    import->patient = (struct souk_call_options){
+        .deadline_ms = job->outage_ms > 0 ? job->outage_ms : IMPORT_OUTAGE_DEFAULT_MS,
+        .attempts_max = UINT32_MAX};
     if (!import_feature_level(job->cli->client, job->outage_ms,
-                              &import->rules.feature_level, &job->cli->error)) {
+                              &import->rules.feature_level, &job->cli->error) ||
+        !import_consent_list(import)) {
         return cli_failed(job->cli);
     }
-    return import_send(import, kind);
+    if (import->difference != NULL) {
+        char identity[SOUK_ID_BYTES_MAX + 1];
+        uint64_t options =
+            reader_options_hash(job->cli, import_options_of_all, import->identity.salt);
+        snprintf(identity, sizeof identity, "%s:%016" PRIx64, job->digest,
+                 reader_options_hash(job->cli, import_options_of_tolerated, options));
+        result = import_guard(import, identity);
+    }
+    import->reporting = true;
+    return result == COMMAND_OK ? import_send(import, kind) : result;
 }
 
 enum command_exit import_souk(struct import_job *job, const char *kind)
 {
-    static const char *const negatives[] = {"reject", "zero", NULL}, *const repeats[] = {
-                                                                         "reject", "sum",
-                                                                         "last", NULL};
+    static const char *const negatives[] = {"reject", "zero", NULL};
     struct import import = {
         .job = job,
         .rules = {.kind = import_kind_of(kind),
@@ -284,17 +338,26 @@ enum command_exit import_souk(struct import_job *job, const char *kind)
                                  ? hash64(slice_from_string(job->prefix), 0)
                                  : 0},
         .dry_run = cli_switch(job->cli, "dry-run")};
-    unsigned negative = IMPORT_NEGATIVE_BY_FORMAT, repeated = IMPORT_REPEATED_REJECT;
+    unsigned negative = IMPORT_NEGATIVE_BY_FORMAT;
     enum command_exit result = COMMAND_USAGE;
     import.reader = job->reader;
     if (import_option(job->cli, "negative", negatives, IMPORT_NEGATIVE_REJECT,
                       &negative) &&
-        import_option(job->cli, "repeated", repeats, IMPORT_REPEATED_REJECT, &repeated)) {
+        import_repeated_option(job->cli,
+                               schema_listed("stock|lots|deliveries|kits|catalog", kind),
+                               &import.merge.repeated) &&
+        import_guard_options(job->cli)) {
         import.rules.negative = (enum import_negative)negative;
-        import.identity.repeated = (enum import_repeated)repeated;
+        import.identity.overruled = import.merge.repeated != IMPORT_REPEATED_REJECT;
         result = import_run(&import, kind);
     }
     preview_close(&import.preview);
+    import_merge_close(&import.merge);
+    difference_free(import.difference);
+    hash_table_close(&import.deliveries);
+    hash_table_close(&import.consents.stored);
+    souk_reply_free(import.consents.page);
+    hash_table_close(&import.rules.lot_skus);
     repeats_close(&import.identity.repeats);
     hash_table_close(&import.stored.keys);
     hash_table_close(&import.stored.ids);

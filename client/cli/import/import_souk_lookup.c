@@ -2,6 +2,8 @@
 /* Reads the locations, currency, SKUs and events that an import depends on from the cluster. */
 #include <string.h>
 
+#include "client/cli/core/cli_rpc.h"
+#include "client/cli/core/field.h"
 #include "client/cli/import/import_catalog.h"
 #include "client/cli/import/import_souk_private.h"
 #include "shard/base/feature_level.h"
@@ -10,12 +12,12 @@ enum {
     IMPORT_UNIT_PAGES_MAX = 10, /* of the catalogue, read only to warn of weighed goods */
 };
 
-/* A dry run works without a server. */
-static enum command_exit import_unanswered(struct import *import)
+enum command_exit import_unanswered(struct import *import)
 {
     if (!import->dry_run) {
         return cli_failed(import->job->cli);
     }
+    import->rules.offline = true;
     warnings_add(&import->job->warnings, 0,
                  "no server responded, so its locations and catalogue are not known");
     souk_error_clear(&import->job->cli->error);
@@ -103,6 +105,59 @@ enum command_exit import_find_skus(struct import *import)
              (all || ++pages < IMPORT_UNIT_PAGES_MAX));
     souk_reply_free(reply);
     return COMMAND_OK;
+}
+
+/* Lists `rows` of a paged RPC, and keeps their keys other than 0. */
+static enum command_exit import_find_keys(struct import *import, const char *method,
+                                          const char *rows,
+                                          uint64_t (*key_of)(const json_t *),
+                                          struct hash_table *keys)
+{
+    struct cli_pager pager = {.cli = import->job->cli,
+                              .method = method,
+                              .request = json_pack("{s:i}", "page_size", CLI_PAGE_ROWS)};
+    while (!import->rules.offline && cli_pager_next(&pager)) {
+        const json_t *page = json_object_get(pager.response, rows);
+        for (size_t i = 0; i < json_array_size(page); i++) {
+            uint64_t key = key_of(json_array_get(page, i));
+            if (key != 0) {
+                hash_table_add(keys, sizeof key, key);
+            }
+        }
+    }
+    enum command_exit result =
+        pager.result == COMMAND_OK ? COMMAND_OK : import_unanswered(import);
+    cli_pager_close(&pager);
+    return result;
+}
+
+static uint64_t import_lot_sku_key(const json_t *sku)
+{
+    return field_is(sku, "lot_tracking", "LOT_TRACKING_UNSPECIFIED")
+               ? 0
+               : import_key(0, field_text(sku, "sku_id"));
+}
+
+enum command_exit import_find_lot_skus(struct import *import)
+{
+    return import_find_keys(import, "CatalogService/ListSkus", "skus", import_lot_sku_key,
+                            &import->rules.lot_skus);
+}
+
+static uint64_t import_delivery_key(const json_t *delivery)
+{
+    const struct souk_import_row record = {
+        .kind = SOUK_IMPORT_DELIVERY,
+        .record.delivery = {.sku_id = field_text(delivery, "sku_id"),
+                            .location_id = field_text(delivery, "location_id"),
+                            .reference = field_text(delivery, "reference")}};
+    return import_identity_key(&record);
+}
+
+enum command_exit import_find_deliveries(struct import *import)
+{
+    return import_find_keys(import, "DeliveryService/ListDeliveries", "deliveries",
+                            import_delivery_key, &import->deliveries);
 }
 
 bool import_find_events(struct import *import)

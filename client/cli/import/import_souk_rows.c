@@ -87,6 +87,14 @@ static bool import_count_row(struct import *import, const struct row *row,
            import_ask(import, former, !import_same_actor(&record->record.event, former));
 }
 
+static bool import_too_many_repeats(struct import *import)
+{
+    (void)snprintf(import->refusal, sizeof import->refusal,
+                   "more than %d different rows are repeated; split the file",
+                   REPEATS_MAX);
+    return false;
+}
+
 static bool import_survey_row(struct import *import, const struct row *row,
                               const struct souk_import_row *record)
 {
@@ -103,15 +111,17 @@ static bool import_survey_row(struct import *import, const struct row *row,
     if (row->skip == NULL) {
         import->lanes |= 1U << import_lane_of(import, row, import_identity_lane(row));
     }
+    if (import->difference != NULL && change_concerns(record)) {
+        difference_sample(import->difference, record);
+    }
+    import->lots += import->lot.sku_id != NULL;
+    import_consent_note(import, record);
     import->matched += row->item_name != NULL;
     import->asks += import->former.use == IMPORT_FORMER_ASKED;
     import->vendor = import->vendor || row->mapping->vendor != NULL;
     for (size_t i = import_readings(import, record, readings); i-- > 0;) {
         if (!import_identity_note(&import->identity, readings[i])) {
-            (void)snprintf(import->refusal, sizeof import->refusal,
-                           "more than %d different rows are repeated; split the file",
-                           REPEATS_MAX);
-            return false;
+            return import_too_many_repeats(import);
         }
     }
     return true;
@@ -128,6 +138,23 @@ static uint32_t import_complete_event(struct souk_import_row *record,
         return FEATURE_LEVEL_3;
     }
     return full->profile_id != NULL ? FEATURE_LEVEL_2 : 0;
+}
+
+/* Compares a record with the store, and keeps stored consent. Returns false if the store cannot be read. */
+static bool import_consult_store(struct import *import, struct row *row,
+                                 struct souk_import_row *record)
+{
+    if (record == NULL || row->bad || row->skip != NULL || import->rules.offline) {
+        return true;
+    }
+    if (import->grants > 0 && import_consent_grants(record)) {
+        return import_consent_keep(import, row, record);
+    }
+    return import->difference == NULL ||
+           !(import->dry_run || import->phase == IMPORT_COMPARE) ||
+           !change_concerns(record) ||
+           !import_merge_final(&import->merge, import_identity_key(record), record) ||
+           difference_add(import->difference, record);
 }
 
 static bool import_send_row(struct import *import, struct row *row,
@@ -155,6 +182,9 @@ static bool import_send_row(struct import *import, struct row *row,
     }
     if (import->dry_run) {
         preview_row(&import->preview, row);
+        if (!import_consult_store(import, row, record)) {
+            (void)import_unanswered(import);
+        }
     } else if (row->bad && import->reporting) {
         import_job_reject_row(job, row, reason);
     } else if (row->skip != NULL && import->reporting) {
@@ -163,7 +193,10 @@ static bool import_send_row(struct import *import, struct row *row,
         import->lanes |= 1U << lane;
         record->line = row->line << job->line_shift | row->part;
         if (lane == import->lane) {
-            return import_job_add_row(job, record, row->source);
+            /* In the file of rejected rows, the last of several rows would pass for the whole record. */
+            return import_consult_store(import, row, record) &&
+                   (import->combined ? import_job_add(job, record)
+                                     : import_job_add_row(job, record, row->source));
         }
     }
     return import_job_drop(job);
@@ -283,6 +316,82 @@ static bool import_cancelled_row(struct import *import, struct row *row)
                : import_job_drop(job);
 }
 
+/* Skipping a delivery that has ended would leave it open, if the store has it and no other row replaces it. */
+static void import_check_ended(const struct import *import, struct row *row, uint64_t key)
+{
+    if (hash_table_find(&import->deliveries, sizeof key, key) != NULL &&
+        !repeats_may_have(&import->identity.repeats, key)) {
+        row->skip = NULL;
+        (void)row_bad(row, "status",
+                      "is '%.32s', but the store still expects these units; run souk "
+                      "delivery cancel or souk delivery receive",
+                      row_value(row, "status"));
+    }
+}
+
+/* Relates a converted row, which may be bad, to the other rows of its key. Not for events. */
+static void import_relate(struct import *import, struct row *row,
+                          struct souk_import_row *record)
+{
+    if (!row->bad && record->kind == SOUK_IMPORT_STOCK) {
+        (void)import_stock_lot(&import->rules, row, &record->record.stock, &import->lot);
+    }
+    if (!row->bad && row->skip == NULL && import->phase != IMPORT_COUNT &&
+        import->merge.groups.count == 0) {
+        return;
+    }
+    const struct merge_row item = {row, record,
+                                   import->lot.sku_id != NULL ? &import->lot : NULL,
+                                   import_identity_key(record)};
+    if (item.key == 0) {
+        return;
+    }
+    if (row->skip != NULL) {
+        import_check_ended(import, row, item.key);
+    } else if (row->bad && import->phase == IMPORT_SURVEY) {
+        import_merge_spoil(&import->merge, &item);
+    } else if (!row->bad && import->phase > IMPORT_COUNT) {
+        import->combined = import_merge_settle(&import->merge, &item);
+    } else if (!row->bad && import->phase == IMPORT_COUNT &&
+               repeats_find(&import->identity.repeats, item.key) != NULL) {
+        import_merge_count(&import->merge, &item);
+    }
+}
+
+/* Returns whether the row has given a record. */
+static bool import_convert(struct import *import, struct row *row,
+                           struct souk_import_row *out)
+{
+    bool converted = import_record_convert(&import->rules, row, out) && row->skip == NULL;
+    if (import->rules.kind == IMPORT_EVENTS) {
+        return converted && import_event_ids(row, out);
+    }
+    out->line = row->line << IMPORT_PART_BITS | row->part; /* until it is sent */
+    import_relate(import, row, out);
+    return converted && !row->bad;
+}
+
+/* A row that the reader has found bad may still name the record that it belongs to. */
+static void import_note_unread(struct import *import, const struct row *row)
+{
+    if (import->phase == IMPORT_SURVEY && row->bad && row->filled &&
+        import->rules.kind != IMPORT_EVENTS) {
+        struct row copy = *row;
+        struct souk_import_row record;
+        (void)import_convert(import, &copy, &record);
+    }
+}
+
+static bool import_send_lot(struct import *import, const struct row *row)
+{
+    const struct souk_import_row record = {.line = row->line << import->job->line_shift |
+                                                   row->part,
+                                           .kind = SOUK_IMPORT_LOT,
+                                           .record.lot = import->lot};
+    return !row->bad && import->lot.sku_id != NULL ? import_job_add(import->job, &record)
+                                                   : import_job_drop(import->job);
+}
+
 bool import_row(void *context, struct row *row)
 {
     struct import *import = context;
@@ -297,10 +406,20 @@ bool import_row(void *context, struct row *row)
                  import_personas(row, &personas, &count));
     /* Only the pass of the personas sends and counts such a row. */
     bool personas_only = count > 0 && row_value(row, "customer_id") == NULL;
-    if (good && !personas_only &&
-        import_record_convert(&import->rules, row, &converted) &&
-        (import->rules.kind != IMPORT_EVENTS || import_event_ids(row, &converted))) {
+    import->lot.sku_id = NULL;
+    import->combined = false;
+    import_note_unread(import, row);
+    if (good && !personas_only && import_convert(import, row, &converted)) {
         record = &converted;
+    }
+    if (import_merge_full(&import->merge)) {
+        return import_too_many_repeats(import);
+    }
+    if (import->phase == IMPORT_COMPARE) {
+        return import_consult_store(import, row, record) && import_job_drop(import->job);
+    }
+    if (import->phase == IMPORT_SEND_LOTS) {
+        return import_send_lot(import, row);
     }
     import->former.use = IMPORT_FORMER_SAME;
     if (record != NULL && import->rules.kind == IMPORT_EVENTS) {

@@ -83,8 +83,8 @@ static bool import_sign_fits(const char *price, const char *currency)
     return strstr(price, "\u00a5") == NULL || strstr("CNY JPY", currency) != NULL;
 }
 
-bool import_price(struct import_rules *rules, struct row *row, const char *field,
-                  const char *currency_field, struct souk_money *out_price)
+static bool import_money(struct import_rules *rules, struct row *row, const char *field,
+                         const char *currency_field, struct souk_money *out_price)
 {
     const char *named = row_value(row, currency_field);
     char currency[4] = "";
@@ -113,6 +113,25 @@ bool import_price(struct import_rules *rules, struct row *row, const char *field
                        currency_field, currency);
     }
     memcpy(out_price->currency, currency, 4);
+    return true;
+}
+
+bool import_price(struct import_rules *rules, struct row *row, const char *field,
+                  const char *currency_field, struct souk_money *out_price)
+{
+    if (!import_money(rules, row, field, currency_field, out_price)) {
+        return false;
+    }
+    /* Programs call the smallest unit of any currency a cent. */
+    if (row->computed != 0 &&
+        (row_has_no_cents(out_price->currency) || row_has_mills(out_price->currency)) &&
+        row->mapping->fields[schema_find(row->schema, field)].cents) {
+        row->ambiguous = true;
+        return row_bad(row, field,
+                       "a cent of %s is ambiguous; give the divisor, as in --map "
+                       "%s=COLUMN/1 or COLUMN/100",
+                       out_price->currency, field);
+    }
     return true;
 }
 

@@ -32,13 +32,33 @@ void repeats_close(struct repeats *repeats)
     *repeats = (struct repeats){.filter = NULL};
 }
 
-bool repeats_note(struct repeats *repeats, uint64_t key)
+static uint64_t *repeats_block(const struct repeats *repeats, uint64_t key)
 {
     size_t blocks = repeats->filter_words / REPEATS_BLOCK_WORDS;
-    uint64_t *block = &repeats->filter[hash_mix(key) % blocks * REPEATS_BLOCK_WORDS];
+    return &repeats->filter[hash_mix(key) % blocks * REPEATS_BLOCK_WORDS];
+}
+
+static uint64_t repeats_bit(uint64_t key, unsigned word)
+{
+    return UINT64_C(1) << (key >> (6 * word) & 63);
+}
+
+bool repeats_may_have(const struct repeats *repeats, uint64_t key)
+{
+    const uint64_t *block = repeats_block(repeats, key);
     uint64_t fresh = 0;
     for (unsigned i = 0; i < REPEATS_BLOCK_WORDS; i++) {
-        uint64_t bit = UINT64_C(1) << (key >> (6 * i) & 63);
+        fresh |= ~block[i] & repeats_bit(key, i);
+    }
+    return fresh == 0;
+}
+
+bool repeats_note(struct repeats *repeats, uint64_t key)
+{
+    uint64_t *block = repeats_block(repeats, key);
+    uint64_t fresh = 0;
+    for (unsigned i = 0; i < REPEATS_BLOCK_WORDS; i++) {
+        uint64_t bit = repeats_bit(key, i);
         fresh |= ~block[i] & bit;
         block[i] |= bit;
     }

@@ -38,6 +38,8 @@ void repeats_init(struct repeats *repeats, uint64_t file_bytes);
 void repeats_close(struct repeats *repeats);
 /* `key` is a hash. False: there are REPEATS_MAX entries already. */
 bool repeats_note(struct repeats *repeats, uint64_t key);
+/* False: the key was not noted. */
+bool repeats_may_have(const struct repeats *repeats, uint64_t key);
 /* NULL: the key occurs once at most. */
 struct repeat *repeats_find(const struct repeats *repeats, uint64_t key);
 /* Begins a pass. */

@@ -300,7 +300,8 @@ static void stream_header(void *context, const struct table_row *header)
 /* False: the SKU's unit is not known, and cli->error says why. */
 static bool stream_steps(struct stream_job *job, struct row *row)
 {
-    return job->kind != &stream_stock || row->bad || row->skip != NULL ||
+    return (job->kind != &stream_stock && job->kind != &stream_prices) || row->bad ||
+           row->skip != NULL ||
            import_movement_steps(&job->rules, job->cli->client, &job->asking, row,
                                  &job->cli->error);
 }

@@ -91,7 +91,7 @@ static bool stream_units(struct row *row, bool absolute, struct souk_stock_lot *
         }
     }
     return row_check_text(row, "lot", row_value(row, "lot"), &out->lot) &&
-           row_time(row, "expire_time", &out->expire_time_ms) &&
+           row_expiry(row, &out->expire_time_ms) &&
            import_serials(row, &out->serials, &out->serial_count);
 }
 

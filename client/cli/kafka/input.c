@@ -200,7 +200,8 @@ static bool input_convert_unit(struct kafka_input *input, struct row *row)
     static const struct souk_call_options options = {
         .deadline_ms = KAFKA_ATTEMPT_OUTAGE_MS, .attempts_max = UINT32_MAX};
     struct cli *cli = &input->task->cli;
-    if (input->route->kind != KAFKA_IN_STOCK || row->bad || row->skip != NULL) {
+    if ((input->route->kind != KAFKA_IN_STOCK && input->rules.kind != IMPORT_PRICES) ||
+        row->bad || row->skip != NULL) {
         return true;
     }
     if (!import_movement_steps(&input->rules, cli->client, &options, row, &cli->error)) {

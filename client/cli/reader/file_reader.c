@@ -8,6 +8,7 @@
 
 #include "client/cli/formats/source.h"
 #include "client/cli/reader/inference.h"
+#include "client/cli/reader/meaning.h"
 #include "shard/base/hash.h"
 #include "shard/base/memory.h"
 #include "shard/base/utf8.h"
@@ -35,6 +36,7 @@ struct file_reader *file_reader_new(const struct schema *schema,
     reader->notation.local_time = options->local_time;
     vendor_parents_init(&reader->parents);
     arena_init(&reader->scratch, NULL, 0, 0);
+    arena_init(&reader->labels, NULL, 0, 0);
     return reader;
 }
 
@@ -46,6 +48,7 @@ void file_reader_free(struct file_reader *reader)
         vendor_parents_close(&reader->parents);
         hash_table_close(&reader->returns);
         arena_close(&reader->scratch);
+        arena_close(&reader->labels);
         free(reader);
     }
 }
@@ -128,6 +131,8 @@ static void reader_start_row(struct file_reader *reader, struct table_row *sourc
     row->source = source;
     row->line = source->line;
     row->part = part;
+    row->filled = false;
+    row->condition = ROW_USUAL;
     row->skip = row->item_name = NULL;
     row->bad = row->wide = row->ambiguous = row->nulled = row->inferred_state = false;
     row->refunded = row->refund = row->revised = row->regrouped = false;
@@ -143,6 +148,7 @@ static void reader_fill(struct file_reader *reader, struct row *row)
 {
     const struct mapping *mapping = &reader->mapping;
     mapping_fill(mapping, row);
+    row->filled = true;
     if (mapping->vendor != NULL) {
         row->tolerated = true;
         if (mapping->vendor->adjust != NULL) {
@@ -238,6 +244,7 @@ static bool reader_part(struct file_reader *reader, struct row *row)
     inference_apply(&reader->mapping, row);
     transform_apply(reader->transform, row);
     row->part += row->record.item;
+    meaning_apply(&reader->mapping, row);
     vendor_check_language(&reader->mapping, row);
     if (row->nulled) {
         row_warn(row,
@@ -278,6 +285,10 @@ static bool reader_data(struct file_reader *reader, struct table_row *source)
     /* Rejects are written with commas, whatever the file that they came from had. */
     reader->notation.point_usual =
         shape->json || (shape->separator != ';' && !shape->rejects && !shape->workbook);
+    if (shape->workbook) {
+        arena_reset(&reader->labels);
+        mapping_show_ids(mapping, source, &reader->labels);
+    }
     if (source->western) {
         row_warn(
             row,

@@ -58,6 +58,7 @@ struct file_reader {
     unsigned best; /* the most columns recognised in a line that was no header */
     char problem[ROW_MESSAGE_BYTES + 32];
     struct arena scratch;
+    struct arena labels; /* for the cells of one line of a workbook */
     struct row row;
 };
 

@@ -7,6 +7,7 @@
 
 #include "client/cli/core/text.h"
 #include "client/cli/reader/inference.h"
+#include "client/cli/reader/meaning.h"
 #include "client/cli/reader/secrets.h"
 #include "client/cli/reader/transform.h"
 #include "client/cli/reader/vendor.h"
@@ -169,13 +170,72 @@ static void mapping_feed(struct mapping *mapping, struct mapping_source *source,
     }
 }
 
+/* Parses "A+B", "A/100" or "A+B/100". Returns false if the file lacks one of the columns. */
+static bool mapping_formula(const struct mapping *mapping, const char *text,
+                            struct mapping_source *out)
+{
+    const char *divisor = strrchr(text, '/');
+    const char *one = divisor != NULL ? divisor + 1 + strspn(divisor + 1, " ") : "";
+    size_t zeros = one[0] == '1' ? strspn(one + 1, "0") : 0;
+    bool divides = one[0] == '1' && one[1 + zeros] == '\0' && zeros <= 9;
+    *out =
+        (struct mapping_source){.formula = true, .shift = divides ? (unsigned)zeros : 0};
+    if (!divides && strchr(text, '+') == NULL) {
+        return false;
+    }
+    for (struct slice name; schema_next(&text, '+', &name);) {
+        name.size -= text == NULL && divides ? strlen(divisor) : 0;
+        int column = mapping_find(mapping, name, MAPPING_ALL);
+        if (column < 0 || out->column_count == MAPPING_CHOICES_MAX) {
+            return false;
+        }
+        out->columns[out->column_count++] = column;
+    }
+    return true;
+}
+
+static bool mapping_apply_formula(struct mapping *mapping,
+                                  const struct mapping_rule *rule)
+{
+    struct mapping_source formula;
+    int field = schema_find(mapping->schema, rule->field);
+    if (field < 0 || !mapping_formula(mapping, rule->text, &formula)) {
+        return false;
+    }
+    struct mapping_source *source = &mapping->fields[field];
+    if (!mapping_fed(source)) {
+        for (unsigned i = 0; i < formula.column_count; i++) {
+            mapping_feed(mapping, source, formula.columns[i], rule->field);
+        }
+        *source = formula;
+    }
+    return true;
+}
+
+/* Events are left out, because their ids are derived from their prices. */
+static void mapping_find_cents(struct mapping *mapping, const char *field)
+{
+    int index = schema_find(mapping->schema, field);
+    char words[SCHEMA_WORDS_BYTES];
+    if (index < 0 || strcmp(mapping->schema->kind, "events") == 0) {
+        return;
+    }
+    struct mapping_source *source = &mapping->fields[index];
+    if (source->column_count == 1 && !source->formula) {
+        schema_words(mapping->names[source->columns[0]], words);
+        source->formula = source->cents =
+            schema_mentions(words, "cents | cent |centamount| pence ");
+        source->shift = source->cents ? 2 : 0;
+    }
+}
+
 /* Applies a rule to a field that has no source yet. False if it names no column of the file. */
 static bool mapping_apply(struct mapping *mapping, const struct mapping_rule *rule)
 {
     struct mapping_source *source;
     const char *list = rule->text;
     if (rule->verb == MAPPING_MAP && mapping_column(mapping, list) < 0) {
-        return false;
+        return mapping_apply_formula(mapping, rule);
     }
     source = mapping_source_of(mapping, rule->field);
     if (source == NULL || mapping_fed(source)) {
@@ -330,6 +390,8 @@ static enum mapping_result mapping_fields(struct mapping *mapping)
         result = result == MAPPING_BOUND ? mapping_by_names(mapping) : result;
     }
     mapping_by_synonyms(mapping);
+    mapping_find_cents(mapping, "price");
+    mapping_find_cents(mapping, "cost");
     return result;
 }
 
@@ -485,7 +547,8 @@ void mapping_warn(const struct mapping *mapping, struct warnings *warnings)
     mapping_warn_unit(mapping, warnings);
     for (size_t i = 0; i < mapping->rule_count; i++) {
         const struct mapping_rule *rule = &mapping->rules[i];
-        if (rule->verb == MAPPING_MAP && mapping_column(mapping, rule->text) < 0) {
+        if (rule->verb == MAPPING_MAP && mapping_column(mapping, rule->text) < 0 &&
+            !mapping_formula(mapping, rule->text, &(struct mapping_source){0})) {
             text_show(rule->text, names);
             snprintf(
                 text, sizeof text,
@@ -495,6 +558,11 @@ void mapping_warn(const struct mapping *mapping, struct warnings *warnings)
         }
     }
     for (size_t i = 0; fields[i].name != NULL; i++) {
+        if (mapping->fields[i].cents) {
+            snprintf(text, sizeof text, "%s is read in cents, as its column's name says",
+                     fields[i].name);
+            warnings_add(warnings, 0, text);
+        }
         if (mapping->fields[i].assumed) {
             snprintf(text, sizeof text,
                      "no column for %s, so it is '%s'; change that with --set %s=VALUE",
@@ -550,5 +618,6 @@ enum mapping_result mapping_bind(struct mapping *mapping, const char *const *nam
     inference_bind(mapping);
     mapping_mark_consulted(mapping);
     mapping_members(mapping);
+    meaning_bind(mapping);
     return result;
 }

@@ -10,13 +10,14 @@
 
 enum {
     MAPPING_RULES_MAX = 80,
-    MAPPING_CHOICES_MAX = 4,
+    MAPPING_CHOICES_MAX = 16,
+    MAPPING_MEMO_SLOTS = 256,
     MAPPING_INFERENCES_MAX = 64,
     MAPPING_ALIAS_BYTES = 32,
 };
 
 enum mapping_verb {
-    MAPPING_MAP,     /* text: columns, of which the first that is not blank counts */
+    MAPPING_MAP, /* text: columns, of which the first that is not blank counts, or a formula */
     MAPPING_SET,     /* text: the value of every row */
     MAPPING_DEFAULT, /* text: the value if the file has no column for the field */
     MAPPING_IGNORE,  /* text: columns */
@@ -37,6 +38,9 @@ struct mapping_source {
     int columns[MAPPING_CHOICES_MAX];
     unsigned column_count;
     const char *constant;
+    bool formula; /* the value is the sum of the columns, divided by 10^shift */
+    unsigned shift;
+    bool cents;   /* only the column's name implies that formula */
     bool assumed; /* the constant is a default */
     bool revised; /* release 0.2 did not read the columns, and took the constant */
 };
@@ -69,6 +73,16 @@ struct mapping {
         int unless; /* -1: none */
     } inferences[MAPPING_INFERENCES_MAX];
     size_t inference_count;
+    struct mapping_doubt {
+        const struct meaning *rule;
+        int column;
+    } doubts[CSV_FIELDS_MAX]; /* unused columns that may change what a row means */
+    size_t doubt_count;
+    bool has_status; /* a column or an option gives a status that meaning.c reads */
+    struct mapping_memo {
+        uint64_t hash;
+        size_t verdict;
+    } memos[MAPPING_MEMO_SLOTS];   /* for meaning.c, since names and statuses repeat */
     int date;                      /* the column that completes a time of day; -1: none */
     bool unnamed;                  /* a column has no name */
     int locations[CSV_FIELDS_MAX]; /* columns named after a location */
@@ -96,6 +110,9 @@ int mapping_column(const struct mapping *mapping, const char *list);
 
 /* In mapping_fill.c. Sets the row's values and attributes from its cells. */
 void mapping_fill(const struct mapping *mapping, struct row *row);
+/* Replaces the cells of ids by what their workbook shows. Call it once for each line. */
+void mapping_show_ids(const struct mapping *mapping, struct table_row *source,
+                      struct arena *arena);
 /* Applies --set, --replace and --skip, which override what a vendor's format made of the row. */
 void mapping_override(const struct mapping *mapping, struct row *row);
 

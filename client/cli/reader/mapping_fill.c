@@ -1,10 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A row's cells as the values of its fields, by a mapping that is bound. */
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
+#include "client/cli/core/text.h"
+#include "client/cli/formats/workbook_number.h"
 #include "client/cli/reader/mapping.h"
 #include "client/cli/reader/secrets.h"
+
+enum {
+    MAPPING_NANO_DIGITS = 9,
+};
 
 /* What trackers and data frames write where nobody is known. */
 static bool mapping_is_nobody(const char *cell)
@@ -163,11 +170,93 @@ static void mapping_fill_attributes(const struct mapping *mapping, struct row *r
     }
 }
 
+/* Adds the field's value to `sum`. Returns false if the row is bad. */
+static bool mapping_add(struct row *row, const char *field, bool whole,
+                        struct souk_money *sum)
+{
+    struct souk_money term = {.units = 0};
+    if (!(whole ? row_number(row, field, INT64_MIN, &term.units)
+                : row_price(row, field, "", &term))) {
+        return false;
+    }
+    if (term.currency[0] != '\0') {
+        if (sum->currency[0] != '\0' && strcmp(sum->currency, term.currency) != 0) {
+            return row_bad(row, field, "adds %s to %s", term.currency, sum->currency);
+        }
+        memcpy(sum->currency, term.currency, sizeof sum->currency);
+    }
+    return (text_money_shift(&term, whole ? 0 : MAPPING_NANO_DIGITS) &&
+            !__builtin_add_overflow(sum->units, term.units, &sum->units)) ||
+           row_bad(row, field, "the sum is too large");
+}
+
+/* A blank cell counts as 0, unless all are blank. The sum counts billionths, unless its terms must be whole. */
+static void mapping_compute(const struct mapping *mapping, size_t index, struct row *row)
+{
+    const struct mapping_source *source = &mapping->fields[index];
+    const char *field = mapping->schema->fields[index].name;
+    bool whole =
+        source->shift > 0 || (!mapping_feeds(mapping, "unit") &&
+                              !schema_mentions(field, "price|cost|total|refund"));
+    struct souk_money sum = {.units = 0};
+    bool filled = false;
+    for (unsigned i = 0; i < source->column_count; i++) {
+        const struct mapping_source term = {.columns = {source->columns[i]},
+                                            .column_count = 1};
+        row->values[index] = mapping_value(mapping, &term, field, row);
+        filled = filled || row_value(row, field) != NULL;
+        if (row->bad || !mapping_add(row, field, whole, &sum)) {
+            return;
+        }
+    }
+    if (!filled) {
+        return;
+    }
+    char amount[TEXT_MONEY_BYTES];
+    char text[TEXT_MONEY_BYTES + sizeof sum.currency];
+    (void)text_money_shift(&sum, whole ? -(int)source->shift : -MAPPING_NANO_DIGITS);
+    text_money_format(
+        &(struct souk_money){.currency = "XXX", .units = sum.units, .nanos = sum.nanos},
+        amount);
+    (void)snprintf(text, sizeof text, "%s%s", sum.currency, amount);
+    row->values[index] = arena_string(row->scratch, text);
+    row->computed |= UINT64_C(1) << index;
+}
+
+void mapping_show_ids(const struct mapping *mapping, struct table_row *source,
+                      struct arena *arena)
+{
+    char label[WORKBOOK_LABEL_BYTES];
+    for (size_t i = 0; source->formats != NULL && i < mapping->count; i++) {
+        if (mapping->uses[i] != NULL && source->cells[i][0] != '\0' &&
+            source->formats[i][0] != '\0' &&
+            workbook_label(source->cells[i], source->numeric[i], source->formats[i],
+                           label) &&
+            strcmp(label, source->cells[i]) != 0 &&
+            schema_mentions(mapping->uses[i],
+                            "_id|identifier|aliases|lot|serial|reference|order_number|"
+                            "part|price_list|supplied_by|name|channel")) {
+            source->cells[i] = row_trim(arena, slice_from_string(label));
+        }
+    }
+}
+
 void mapping_fill(const struct mapping *mapping, struct row *row)
 {
     const struct schema_field *fields = mapping->schema->fields;
+    bool formulas = false;
     for (size_t i = 0; fields[i].name != NULL; i++) {
-        row->values[i] = mapping_value(mapping, &mapping->fields[i], fields[i].name, row);
+        const struct mapping_source *source = &mapping->fields[i];
+        row->values[i] = source->column_count > 0
+                             ? mapping_value(mapping, source, fields[i].name, row)
+                             : source->constant;
+        formulas |= source->formula;
+    }
+    row->computed = 0;
+    for (size_t i = 0; formulas && fields[i].name != NULL; i++) {
+        if (mapping->fields[i].formula) {
+            mapping_compute(mapping, i, row);
+        }
     }
     mapping_fill_attributes(mapping, row);
 }

@@ -96,7 +96,12 @@ static unsigned notation_settle(struct notation *notation, char mark)
     }
     notation->doubted = true;
     if (notation->point_usual && mark == '.' && !notation->whole) {
-        return seen == NOTATION_COMMA ? 0 : NOTATION_POINT;
+        /* Beside a price of 45, 1.150 may well be a round price too. */
+        unsigned known = notation->seen | notation->noticed;
+        bool may_group =
+            notation->has_cents && !(known & NOTATION_POINT) &&
+            (notation->euro_sign || (known & (NOTATION_ROUND_PRICES | NOTATION_COMMA)));
+        return seen == NOTATION_COMMA || may_group ? 0 : NOTATION_POINT;
     }
     if (notation->centless && seen == notation_habit_of(mark) &&
         !(notation->seen & NOTATION_FRACTIONS)) {
@@ -161,6 +166,9 @@ static enum notation_result notation_number(struct notation *notation, const cha
         return NOTATION_INVALID;
     }
     notation->noticed |= telling ? habit : 0;
+    if (notation->has_cents && last == NULL && number[0] != '0') {
+        notation->noticed |= NOTATION_ROUND_PRICES;
+    }
     if (telling && notation->centless && last != NULL &&
         habit == notation_habit_of(*last)) {
         notation->noticed |= NOTATION_FRACTIONS;

@@ -18,7 +18,8 @@ enum notation_habit {
     NOTATION_COMMA = 2,
     NOTATION_DAY_FIRST = 4,
     NOTATION_MONTH_FIRST = 8,
-    NOTATION_FRACTIONS = 16, /* prices in a currency without cents have decimals */
+    NOTATION_FRACTIONS = 16,    /* prices in a currency without cents have decimals */
+    NOTATION_ROUND_PRICES = 32, /* some price has no decimals */
 };
 
 /* Zeroed: nothing is known. */
@@ -29,6 +30,8 @@ struct notation {
     bool doubted;     /* this pass met a value that `seen` could settle */
     bool point_usual; /* the kind of file implies a decimal point */
     bool whole;       /* the value at hand rarely has decimals, so no point is implied */
+    bool has_cents;   /* it is a price in a currency with two decimals */
+    bool euro_sign;   /* it has that sign, whose users mostly group with a point */
     bool centless;    /* it is a price in a currency without cents */
     bool grouped;     /* a stated comma made 1299 of "1.299" against `point_usual` */
     bool local_time;  /* a time without an offset is in the zone that TZ names, not UTC */
@@ -48,6 +51,9 @@ enum notation_result notation_amount(struct notation *notation, const char *text
  * time in seconds, milliseconds or microseconds. */
 enum notation_result notation_time(struct notation *notation, const char *text,
                                    int64_t *out_time_ms);
+/* Reads a month such as "03/2040", "2040-03" or "Mar 2040", and returns the time at which it ends. */
+bool notation_month_end(const struct notation *notation, const char *text,
+                        int64_t *out_time_ms);
 /* Ends a pass. True if it has learnt something that a further pass would use. */
 bool notation_learn(struct notation *notation);
 

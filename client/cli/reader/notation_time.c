@@ -251,3 +251,23 @@ enum notation_result notation_time(struct notation *notation, const char *text,
     }
     return time_join(notation, &parts, out_time_ms) ? result : NOTATION_INVALID;
 }
+
+bool notation_month_end(const struct notation *notation, const char *text,
+                        int64_t *out_time_ms)
+{
+    struct time_part first;
+    struct time_part second;
+    if (!time_part(&text, &first) || strspn(text, "-/. ") == 0) {
+        return false;
+    }
+    text += strspn(text, "-/. ");
+    if (!time_part(&text, &second) || *text != '\0' ||
+        (first.digits == 4) == (second.digits == 4)) {
+        return false;
+    }
+    int year = first.digits == 4 ? first.value : second.value;
+    int month = first.digits == 4 ? second.value : first.value;
+    const struct time_parts next = {
+        .year = year + month / TIME_MONTHS, .month = month % TIME_MONTHS + 1, .day = 1};
+    return month >= 1 && month <= TIME_MONTHS && time_join(notation, &next, out_time_ms);
+}

@@ -356,6 +356,9 @@ enum command_exit preview_report(struct preview *preview, struct cli *cli,
             output_text(report, "separator", (char[]){shape->separator, '\0'});
             output_number(report, "header_line", (int64_t)shape->header_line);
         }
+        if (preview->difference != NULL) {
+            json_object_set(report, "difference", preview->difference);
+        }
         warnings_output(warnings, report);
         output_object(&cli->output, report);
     }
@@ -368,6 +371,7 @@ enum command_exit preview_report(struct preview *preview, struct cli *cli,
 void preview_close(struct preview *preview)
 {
     json_decref(preview->columns);
+    json_decref(preview->difference);
     json_decref(preview->sample);
     json_decref(preview->problems);
     json_decref(preview->skipped);

@@ -19,6 +19,7 @@ struct preview {
     uint64_t accepted, rejected;
     json_t *columns, *sample, *problems, *skipped;
     const char *format;
+    json_t *difference; /* from the store; may be NULL */
 };
 
 /* After the row has been converted. */

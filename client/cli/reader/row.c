@@ -200,10 +200,15 @@ static const char row_decimal_question[] = "it may have three decimals or a thou
                                            "separator; say which with --decimal point or "
                                            "--decimal comma";
 
-/* Whether JSON or a workbook has typed the cell as a number. */
+/* Whether JSON, a workbook or a formula has typed the cell as a number. */
 static bool row_is_numeric(const struct row *row, const char *text)
 {
     const struct table_row *source = row->source;
+    for (size_t i = 0; row->computed >> i != 0; i++) {
+        if ((row->computed >> i & 1) != 0 && row->values[i] == text) {
+            return true;
+        }
+    }
     for (size_t i = 0; source != NULL && source->numeric != NULL && i < source->count;
          i++) {
         if (source->cells[i] == text) {
@@ -263,9 +268,14 @@ bool row_has_no_cents(const char *currency)
                currency) != NULL;
 }
 
+bool row_has_mills(const char *currency)
+{
+    return currency[0] != '\0' && strstr("BHD IQD JOD KWD LYD OMR TND", currency) != NULL;
+}
+
 bool row_amount(struct row *row, const char *field, struct souk_money *out)
 {
-    return row_price(row, field, "", out);
+    return row_price(row, field, NULL, out);
 }
 
 bool row_price(struct row *row, const char *field, const char *currency,
@@ -277,9 +287,17 @@ bool row_price(struct row *row, const char *field, const char *currency,
         return true;
     }
     row->tolerated = row->tolerated || !text_money(row_cell(row, field), out);
+    row->notation->has_cents =
+        currency != NULL && !row->former && !row_has_mills(currency);
+    row->notation->euro_sign = strstr(text, "\u20ac") != NULL;
     result = row_notation(row, text, false, out);
+    row->notation->has_cents = false;
+    if (result == NOTATION_AMBIGUOUS && row_has_mills(out->currency)) {
+        result = row_notation(row, text, false, out);
+    }
     if (result == NOTATION_OK &&
-        row_has_no_cents(out->currency[0] != '\0' ? out->currency : currency)) {
+        row_has_no_cents(out->currency[0] != '\0' || currency == NULL ? out->currency
+                                                                      : currency)) {
         row->notation->centless = !row->former;
         result = row_notation(row, text, true, out);
         row->notation->centless = false;
@@ -319,6 +337,16 @@ bool row_time(struct row *row, const char *field, int64_t *out_time_ms)
            row_unwanted(
                row, field,
                "a time like 2025-11-30T08:26:00Z, with any offset, or Unix seconds");
+}
+
+bool row_expiry(struct row *row, int64_t *out_time_ms)
+{
+    const char *text = row_value(row, "expire_time");
+    if (text != NULL && notation_month_end(row->notation, text, out_time_ms)) {
+        row->tolerated = true;
+        return true;
+    }
+    return row_time(row, "expire_time", out_time_ms);
 }
 
 /* --- Words ------------------------------------------------------------------------------ */

@@ -53,6 +53,15 @@ struct row_pair {
     const char *text;
 };
 
+/* What a row's status says about its units. */
+enum row_condition {
+    ROW_USUAL, /* stock that is for sale, or a delivery that is expected */
+    ROW_DAMAGED,
+    ROW_QUARANTINED,
+    ROW_IN_TRANSIT,
+    ROW_NOT_EXPECTED, /* a delivery that is a draft, cancelled or complete */
+};
+
 /* Borrowed until the reader's callback returns. */
 struct row {
     const struct schema *schema;
@@ -63,9 +72,12 @@ struct row {
     unsigned part; /* of a line that has a row for each of several locations or items */
     const char *skip; /* why the row is no data; a literal, or NULL */
     bool bad;
+    bool filled; /* it has values, which a broken line lacks */
     char message[ROW_MESSAGE_BYTES];
 
     const char *values[SCHEMA_FIELDS_MAX]; /* NULL: no column */
+    uint64_t computed; /* as bits, the values that a formula wrote with a decimal point */
+    enum row_condition condition;
     struct row_pair attributes[ROW_ATTRIBUTES_MAX];
     size_t attribute_count;
     struct row_pair options[ROW_OPTIONS_MAX];
@@ -116,6 +128,8 @@ bool row_number(struct row *row, const char *field, int64_t least, int64_t *out_
 bool row_amount(struct row *row, const char *field, struct souk_money *out);
 /* Whether "12.990" in this currency is more likely 12990. */
 bool row_has_no_cents(const char *currency);
+/* Whether the currency has three decimals. */
+bool row_has_mills(const char *currency);
 /* row_amount for a price in `currency`, unless the cell names another. */
 bool row_price(struct row *row, const char *field, const char *currency,
                struct souk_money *out);
@@ -123,6 +137,8 @@ bool row_price(struct row *row, const char *field, const char *currency,
 enum notation_result row_notation(struct row *row, const char *text, bool whole,
                                   struct souk_money *out);
 bool row_time(struct row *row, const char *field, int64_t *out_time_ms);
+/* row_time for the field expire_time, where a month lasts through its last day. */
+bool row_expiry(struct row *row, int64_t *out_time_ms);
 /* `choices` are lists of names, the first of each being Souk's own, and end with NULL. */
 bool row_choice(struct row *row, const char *field, const char *const *choices,
                 unsigned *out_choice);

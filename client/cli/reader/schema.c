@@ -12,6 +12,7 @@ int schema_find(const struct schema *schema, const char *name)
 {
     for (int i = 0; schema->fields[i].name != NULL; i++) {
         if (schema->fields[i].name[0] == name[0] &&
+            schema->fields[i].name[1] == name[1] &&
             strcmp(schema->fields[i].name, name) == 0) {
             return i;
         }
@@ -77,6 +78,36 @@ bool schema_listed(const char *list, const char *text)
 {
     for (struct slice item; schema_next(&list, '|', &item);) {
         if (item.size > 0 && schema_same_name(item, text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void schema_words(const char *name, char out[SCHEMA_WORDS_BYTES])
+{
+    size_t size = 0;
+    bool gap = true;
+    out[size++] = '^';
+    for (const uint8_t *at = (const uint8_t *)name;
+         *at != 0 && size + sizeof " x $" <= SCHEMA_WORDS_BYTES; at++) {
+        bool counts = isalnum(*at) || *at >= 0x80;
+        if (counts && (gap || (isupper(*at) && islower(at[-1])))) {
+            out[size++] = ' ';
+        }
+        if (counts) {
+            out[size++] = (char)tolower(*at);
+        }
+        gap = !counts;
+    }
+    memcpy(out + size, " $", sizeof " $");
+}
+
+bool schema_mentions(const char *words, const char *list)
+{
+    size_t size = strlen(words);
+    for (struct slice item; schema_next(&list, '|', &item);) {
+        if (memmem(words, size, item.data, item.size) != NULL) {
             return true;
         }
     }

@@ -13,14 +13,18 @@
 
 enum {
     SCHEMA_FIELDS_MAX = 44,
+    SCHEMA_WORDS_BYTES = 256,
 };
 
 #define SCHEMA_SKU                                                                       \
     "sku|item_id|stock_code|item_number|article_number|sku_code|product_code"
-#define SCHEMA_LOCATION     "location|warehouse|warehouse_id|store_id"
-#define SCHEMA_TIME         "timestamp|datetime|occurred_time|event_time|created_at|date"
-#define SCHEMA_PURCHASE     "purchase|purchased|buy|order|order_completed|transaction"
-#define SCHEMA_UNIT         "uom|unit_of_measure|einheit"
+#define SCHEMA_LOCATION "location|warehouse|warehouse_id|store_id"
+#define SCHEMA_TIME     "timestamp|datetime|occurred_time|event_time|created_at|date"
+#define SCHEMA_PURCHASE "purchase|purchased|buy|order|order_completed|transaction"
+#define SCHEMA_UNIT     "uom|unit_of_measure|einheit"
+#define SCHEMA_EACH                                                                      \
+    "x|ea|each|pc|pcs|pce|piece|pieces|unit|units|item|items|st|stk|"                    \
+    "st\u00fcck|c62|h87"
 #define SCHEMA_RETURN       "return|refund"
 #define SCHEMA_ORDER_STATUS "financial_status|payment_status|order_status"
 
@@ -55,5 +59,9 @@ bool schema_same_name(struct slice a, const char *b);
 bool schema_next(const char **list, char separator, struct slice *out_item);
 /* Whether a text matches one of a list of names. */
 bool schema_listed(const char *list, const char *text);
+/* Writes the words of a name in lower case: "^ price type $" for "PriceType" or "price_type". */
+void schema_words(const char *name, char out[SCHEMA_WORDS_BYTES]);
+/* Whether such words contain an item of the list. Spaces, ^ and $ anchor an item. */
+bool schema_mentions(const char *words, const char *list);
 
 #endif

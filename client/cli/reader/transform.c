@@ -362,10 +362,10 @@ static bool part_vacates(struct transform *transform, const struct record_part *
     if (!schema_listed("movements|stock|lots|prices|catalog", schema->kind)) {
         return false;
     }
-    const char *key =
-        strcmp(schema->kind, "catalog") == 0
-            ? "sku_id"
-            : "sku_id|location_id|bucket|lot|price_list|currency|min_quantity|start_time";
+    const char *key = strcmp(schema->kind, "catalog") == 0
+                          ? "sku_id"
+                          : "sku_id|location_id|bucket|lot|serial|status|price_list|"
+                            "currency|min_quantity|start_time";
     bool vacates = !part_passes(transform, part, &unused);
     json_object_foreach(old->record.fields, name, value)
     {

@@ -81,7 +81,7 @@ def test_an_ambiguous_file_changes_nothing_until_an_option_settles_it(world):
 
 def test_the_later_row_of_a_sku_wins_whatever_the_form_of_either(world):
     sku = world.name("sku")
-    done, _, _ = bring(world, "catalog", f"sku,name,price,currency\n{sku},A,1,eur\n{sku},A,2,EUR\n")
+    done, _, _ = bring(world, "catalog", f"sku,name,price,currency\n{sku},A,1,eur\n{sku},A,2,EUR\n", "--repeated", "last")
     same((stored(world.shared, sku).price.units, done["warnings"][0]["first_line"]), (2, 3))
 
 

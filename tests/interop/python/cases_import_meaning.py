@@ -46,7 +46,7 @@ def test_an_opt_out_is_honoured_in_any_spelling(world):
     who = world.name("who")
     for columns, cells in (("Newsletter", "nein"), ("Email opt-in", "0.0"), ("Email Marketing Status", "UNSUBSCRIBED"),
                            ("accepts_marketing,Do Not Email", "true,1")):
-        bring(world, "customers", f"customer_id,marketing_consent,{world.name()}\n{who},yes,\n")
+        bring(world, "customers", f"customer_id,marketing_consent,{world.name()}\n{who},yes,\n", "--grant-consent")
         bring(world, "customers", f"customer_id,{columns}\n{who},{cells}\n")
         same(profile(world.shared, who).consent.marketing_granted, False)
     bring(world, "customers", f"customer_id,subscribed,do_not_track\n{who},yes,yes\n")
@@ -346,10 +346,10 @@ def test_batches_and_counts_convert_units_and_other_files_warn(world):
         bring(world, "locations", "location_id\nhall\n", server=server)
         bring(world, "catalog", "sku,name,unit,unit_exponent\nTEA,Tea,kg,3\nPEG,Peg,,\n", server=server)
         file = world.work / world.name("moves")
-        file.write_text("sku,location,delta,unit\nTEA,hall,2,kg\nTEA,hall,-0.25 kg,\nTEA,hall,1,oz\nPEG,hall,3,box\n")
+        file.write_text("sku,location,delta,unit\nTEA,hall,2,kg\nTEA,hall,-0.25 kg,\nTEA,hall,1,oz\nPEG,hall,3,peg\nPEG,hall,3,box\n")
         said = souk(server, "stock", "batch", str(file), code=1)[1]
         same([souk(server, "stock", "get", sku, "hall")[0]["on_hand"] for sku in ("TEA", "PEG")], [1750, 3])
-        assert "counted as it is" in said and "1 refused" in said, said
+        assert "counted as it is" in said and "2 refused" in said, said
         file.write_text("sku,counted,UoM\nTEA,1.5,kg\nPEG,4,pcs\n")
         souk(server, "stock", "count", "start", "C", "hall")
         assert "counted as it is" not in souk(server, "stock", "count", "submit", "C", "--file", str(file))[1]

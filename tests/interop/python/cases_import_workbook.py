@@ -8,10 +8,12 @@ from world import same
 
 RELATION = '<Relationship Id="{}" Type="http://schemas.openxmlformats.org/officeDocument/2006/relationships/{}" Target="{}"/>'
 STYLES = r"""<styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/>
-<numFmt numFmtId="165" formatCode="dd\.mm\.yyyy\ hh:mm"/><numFmt numFmtId="166" formatCode="0.0\ &quot;days&quot;;[Red]0"/></numFmts>
+<numFmt numFmtId="165" formatCode="dd\.mm\.yyyy\ hh:mm"/><numFmt numFmtId="166" formatCode="0.0\ &quot;days&quot;;[Red]0"/>
+<numFmt numFmtId="167" formatCode="&quot;K-&quot;0000"/><numFmt numFmtId="168" formatCode="[Blue]\T\.#\ 00&quot;/b&quot;_)"/>
+<numFmt numFmtId="169" formatCode="&quot;N&quot;@"/></numFmts>
 <cellStyleXfs><xf numFmtId="14"/></cellStyleXfs><cellXfs><xf numFmtId="0"/><xf numFmtId="164"/><xf numFmtId="165"/>
-<xf numFmtId="14"/><xf numFmtId="166"/><xf numFmtId="10"/></cellXfs></styleSheet>"""
-ZEROS, TIME, DATE, DAYS, PERCENT = range(1, 6)
+<xf numFmtId="14"/><xf numFmtId="166"/><xf numFmtId="10"/><xf numFmtId="167"/><xf numFmtId="168"/><xf numFmtId="169"/></cellXfs></styleSheet>"""
+ZEROS, TIME, DATE, DAYS, PERCENT, PREFIX, SPACED, TEXT = range(1, 9)
 
 
 def number(value, style=0):
@@ -138,3 +140,13 @@ def test_a_damaged_workbook_imports_nothing(world):
         _, said = souk(world.shared, "import", "catalog", str(file), code=1)
         assert cause in said, said
     souk(world.shared, "sku", "get", sku, code=1)
+
+
+def test_an_id_is_read_as_shown_and_an_amount_as_stored(world):
+    ids = (number(7, PREFIX), number(123456, PREFIX), number(1234, SPACED), f'<c s="{TEXT}" t="str"><v>ab</v></c>')
+    name = "Cr_x00E8_me _x20AC_ _xD83C__xDF70_ _x005F_x0041_ _xD83C_"
+    file = workbook(world, {"A": row("sku", "name", "price", "currency") + "".join(
+        row(cell, name, number(12, PREFIX), "EUR") for cell in ids)})
+    sample = souk(world.shared, "import", "catalog", file, "--dry-run")[0]["sample"]
+    same([found["sku_id"] for found in sample], ["K-0007", "K-123456", "T.12 34/b", "Nab"])
+    same((sample[0]["name"], sample[0]["price"]), ("Crème € \U0001F370 _x0041_ _xD83C_", "12.00"))

@@ -86,7 +86,7 @@ COMMAND_AREAS(COMMAND_ROWS_DECLARE)
     {"date-order", "ORDER", "dmy or mdy; settles dates like 03/04/2025"}, \
     {"encoding", "NAME", "encoding, if not UTF-8, UTF-16 or Windows-1252"}
 #define READER_OPTIONS \
-    {"map", "FIELD=COLUMN", "read a field from this column; A|B takes B where A is blank"}, \
+    {"map", "FIELD=COLUMN", "read a field from a column, from A|B (B if A is blank), A+B or A/100"}, \
     {"set", "FIELD=VALUE", "give a field this value in every row"}, \
     {"ignore", "COLUMN", "leave out this column, or those of A|B"}, \
     {"replace", "FIELD:OLD=NEW", "replace one value of a field"}, \
@@ -99,6 +99,7 @@ COMMAND_AREAS(COMMAND_ROWS_DECLARE)
     {"time-zone", "ZONE", "zone of times without an offset (UTC)"}, \
     {"sheet", "NAME", "sheet of an .xlsx workbook, by name or number"}, \
     NOTATION_OPTIONS
+#define REPEATED_UNITS_OPTION {"repeated", "RULE", "for rows with the same key: reject (default), sum, last"}
 #define DRY_RUN_OPTION {"dry-run", NULL, "show how the file is understood, and send nothing"}
 
 #define IMPORT_JOB_OPTIONS \

@@ -27,12 +27,19 @@
     }
 
 /* clang-format off */
+#define REPEATED_OPTION {"repeated", "RULE", "for rows with the same key that differ: reject (default), last"}
+#define GUARD_OPTIONS \
+    {"max-changes", "N|P%", "write nothing if more levels or prices would change"}, \
+    {"max-drastic", "N|P%", "write nothing if more would change drastically, as to zero"}, \
+    {"undo", "FILE", "first save the changes in this file, for souk import undo"}, \
+    {"yes", NULL, "do not ask before a mass change"}
+
 static const struct command rows[] = {
     {"import", "", 0, 0, "import files; each row is applied exactly once",
      "Files are Excel .xlsx, or CSV, JSON Lines or a JSON array, plain or compressed. Columns are matched\n"
      "by name, in any order, case and spacing. Exports of Shopify, WooCommerce, Magento, Google Merchant,\n"
      "Amazon Personalize and Gorse are recognised by their header; for other files use --map and --set.\n"
-     "Start with --dry-run, which shows how the file is understood.\n"
+     "Start with --dry-run, which shows how the file is understood and which levels or prices it changes.\n"
      "\n"
      "Importing a file again, even after an interruption, applies nothing twice. Rejected rows go to\n"
      "FILE.rejects.csv with their reason; correct them there and import that file. After creating a\n"
@@ -47,12 +54,12 @@ static const struct command rows[] = {
     {"import locations", "FILE", 1, 1, "import locations",
      "Columns: location_id,name,type,address,time_zone,latitude,longitude,channels,priority,disabled,supplied_by\n"
      "Fields without a column are unchanged. Coordinates are decimal degrees. Separate channels with\n"
-     "';'.\n", "  souk import locations locations.csv\n", {IMPORT_OPTIONS}, cli_import},
+     "';'.\n", "  souk import locations locations.csv\n", {REPEATED_OPTION, IMPORT_OPTIONS}, cli_import},
     {"import products", "FILE", 1, 1, "import products",
      "Columns: product_id,name,brand,category,axes\n"
      "axes is a JSON object that maps each axis name to its values. Fields without a column are\n"
      "unchanged. No SKUs are created; use souk sku generate.\n",
-     "  souk import products products.csv\n", {IMPORT_OPTIONS}, cli_import},
+     "  souk import products products.csv\n", {REPEATED_OPTION, IMPORT_OPTIONS}, cli_import},
     {"import catalog", "FILE", 1, 1, "import SKUs",
      "Columns: sku_id,name,state,brand,category,price,currency\n"
      "Also accepted: product_id, cost, cost_currency, unit, unit_exponent, gtins and aliases\n"
@@ -64,13 +71,13 @@ static const struct command rows[] = {
      "  souk import catalog catalog.csv.gz\n"
      "  souk import catalog products_export.csv --set currency=USD --dry-run\n"
      "  souk import catalog artikel.csv --map sku_id=Nummer --map price=Preis --decimal comma\n",
-     {{"repeated", "RULE", "for a code that different products have: reject (default), last"}, IMPORT_OPTIONS}, cli_import},
+     {REPEATED_OPTION, GUARD_OPTIONS, IMPORT_OPTIONS}, cli_import},
     {"import prices", "FILE", 1, 1, "import list prices and competitors' prices",
-     "Columns: sku_id,price_list,price,currency,min_quantity,start_time,end_time,cost,competitor,remove\n"
+     "Columns: sku_id,price_list,price,currency,min_quantity,start_time,end_time,cost,competitor,remove,unit\n"
      "Each row is a souk price set: it replaces one price of an existing SKU and keeps the others. A row\n"
      "with yes in remove is a souk price unset, and needs no amount. end_time is exclusive.\n",
      "  souk import prices prices.csv\n  souk import prices us.xlsx --set price_list=us --set currency=USD\n"
-     "  souk import prices feed.csv --set competitor=mugworld --set end_time=2027-02-01\n", {IMPORT_OPTIONS}, cli_import},
+     "  souk import prices feed.csv --set competitor=mugworld --set end_time=2027-02-01\n", {REPEATED_OPTION, GUARD_OPTIONS, IMPORT_OPTIONS}, cli_import},
     {"import orders", "FILE...", 1, COMMAND_ARGUMENTS_MAX, "record another system's orders, or compare them",
      "Columns: order_number,sku_id,quantity,shipped,unit_price,currency,customer_id,order_time,ship_time\n"
      "Also accepted: source, version, status, location_id, cancelled, returned, total (of the line),\n"
@@ -93,9 +100,9 @@ static const struct command rows[] = {
       {"rejects", "FILE", "file for rejected rows (FILE.rejects.csv)"},
       {"outage", "DURATION", "how long to keep reconnecting (60s)"}}, cli_import},
     {"import kits", "FILE", 1, 1, "import the parts of kits",
-     "Columns: sku_id,parts\n"
+     "Columns: sku_id,parts, or sku_id,part,quantity with a row for each part\n"
      "parts is a JSON object such as {\"MUG\": 2, \"TEA\": 1}; a blank one makes the SKU a plain one. Import\n"
-     "the catalog first.\n", "  souk import kits kits.csv\n", {IMPORT_OPTIONS}, cli_import},
+     "the catalog first.\n", "  souk import kits kits.csv\n", {REPEATED_UNITS_OPTION, IMPORT_OPTIONS}, cli_import},
     {"import identifiers", "FILE", 1, 1, "restore the history of aliases and GTINs",
      "Columns: identifier,sku_id\n"
      "Restores the output of souk export identifiers. Each identifier is assigned to its SKU\n"
@@ -105,33 +112,41 @@ static const struct command rows[] = {
      "Columns: sku_id,location_id,channel,allotted,taken,sold\n"
      "allotted is a number of units (20) or a share (12.5%), as in souk stock allot. taken and sold\n"
      "are the units that holds have used through this channel and in total; 0 for a new allotment.\n",
-     "  souk import allotments allotments.csv\n", {IMPORT_OPTIONS}, cli_import},
+     "  souk import allotments allotments.csv\n", {REPEATED_OPTION, IMPORT_OPTIONS}, cli_import},
     {"import deliveries", "FILE", 1, 1, "import expected deliveries",
-     "Columns: reference,sku_id,location_id,quantity,expected_time,received,transfer,transfer_lot\n"
+     "Columns: reference,sku_id,location_id,quantity,expected_time,received,transfer,transfer_lot,status,unit\n"
      "quantity includes the received units. Each row is a souk delivery put --already-incoming, so a\n"
      "level's incoming rises only as far as needed to cover its deliveries.\n",
-     "  souk import deliveries purchase-orders.csv\n", {IMPORT_OPTIONS}, cli_import},
+     "  souk import deliveries purchase-orders.csv\n", {REPEATED_UNITS_OPTION, IMPORT_OPTIONS}, cli_import},
     {"import lots", "FILE", 1, 1, "give lots and serial numbers to units in stock",
-     "Columns: sku_id,location_id,lot,serial,expire_time,on_hand,damaged,quality_control,incoming\n"
+     "Columns: sku_id,location_id,lot,serial,expire_time,on_hand,damaged,quality_control,incoming,status\n"
      "Import the stock first: this changes no quantity. A row without a serial says how many of a level's\n"
      "units are in the lot; a row with one gives that number to one unit. The SKU needs a lot_tracking.\n",
-     "  souk import lots lots.csv\n", {IMPORT_OPTIONS}, cli_import},
+     "  souk import lots lots.csv\n", {REPEATED_UNITS_OPTION, IMPORT_OPTIONS}, cli_import},
     {"import stock", "FILE", 1, 1, "import stock levels",
      "Columns: sku_id,location_id,on_hand,reference\n"
      "Also sets damaged, quality_control, incoming, safety_stock and backorder_limit if those columns\n"
      "exist, and ignores held, committed and available. A file that was already imported changes\n"
      "nothing; --again NAME applies it again, once per name. A location can be given by its name.\n"
      "Goods sold by weight are counted in their smallest step, unless a column unit or --set unit=kg\n"
-     "names the file's unit.\n"
+     "names the file's unit. A status such as quarantine keeps units from being sold. With lot, serial\n"
+     "and expire_time, a level has a row for each lot.\n"
      "Also reads Shopify inventory, Magento source items, and the quantities in product exports.\n",
      "  souk import stock stock.csv\n  souk import stock stock.csv --again 2026-12-01\n",
      {{"negative", "RULE", "for stock below 0: reject, or zero (the default for vendor formats)"},
-      {"repeated", "RULE", "for a level that is in the file twice: reject (default), sum, last"},
+      REPEATED_UNITS_OPTION, GUARD_OPTIONS,
       IMPORT_OPTIONS}, cli_import},
+    {"import undo", "FILE", 1, 1, "take back the levels or prices of an import",
+     "FILE was written by --undo of souk import stock, prices or catalog. Sales and receipts since the\n"
+     "import are kept. A level or price that was corrected since is left alone and reported, with exit\n"
+     "code 1. Running it again undoes nothing twice.\n",
+     "  souk import stock stock.csv --undo stock.undo\n  souk import undo stock.undo\n",
+     {{"dry-run", NULL, "count what would be undone, and change nothing"}}, cli_import_undo},
     {"import customers", "FILE", 1, 1, "import customer profiles",
      "Columns: customer_id,personalization_consent,evidence_consent,marketing_consent,attributes,souk_persona\n"
      "Any other column sets the text attribute of its name. Consent is yes or no, and is unchanged where\n"
-     "the row gives none. Passwords, tokens and keys are not stored. Also reads Shopify customers.\n", "  souk import customers customers.csv\n", {IMPORT_OPTIONS}, cli_import},
+     "the row gives none. Passwords, tokens and keys are not stored. Also reads Shopify customers.\n", "  souk import customers customers.csv\n", {REPEATED_OPTION,
+      {"grant-consent", NULL, "let the file grant consent to existing customers too"}, IMPORT_OPTIONS}, cli_import},
     {"import events", "FILE", 1, 1,
      "import customer events",
      "Columns:\n"

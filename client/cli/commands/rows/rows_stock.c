@@ -169,7 +169,7 @@ static const struct command rows[] = {
      "unchanged. A number counts the SKU's smallest step, unless the file has a column unit, such as kg.\n",
      "  souk stock count submit INV-26 MUG-RED=11 TEA-GREEN=0\n"
      "  souk stock count submit INV-26 --file counted.csv\n",
-     {{"file", "FILE|-", "lines of SKU,UNITS; - is stdin"}, OPTION_REQUEST_ID, READER_OPTIONS}, cli_stock_count_submit},
+     {{"file", "FILE|-", "lines of SKU,UNITS; - is stdin"}, REPEATED_UNITS_OPTION, OPTION_REQUEST_ID, READER_OPTIONS}, cli_stock_count_submit},
     {"stock count get", "COUNT", 1, 1, "show a count's progress and the differences it would post",
      "Lists up to 1,000 SKUs that differ from the baseline, so that you can recount before closing.\n",
      "  souk stock count get INV-26\n", {{NULL, NULL, NULL}},

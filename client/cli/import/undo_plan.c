@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/cli/import/undo_plan.h"
+
+#include <string.h>
+
+#include "client/cli/core/field.h"
+#include "client/cli/import/change.h"
+
+enum {
+    UNDO_UNIT_BUCKETS = 4, /* the others are settings */
+    UNDO_BUCKETS = 6,
+};
+
+static const char *const undo_buckets[UNDO_BUCKETS] = {
+    "on_hand",  "damaged",      "quality_control",
+    "incoming", "safety_stock", "backorder_limit"};
+
+/* One write of a level. It has a movement for each lot that it touches. */
+struct undo_write {
+    const json_t *movement;
+    const json_t *before;
+    const json_t *after;
+    bool lots;
+};
+
+static bool undo_has_reason(const json_t *movement, const char *reason)
+{
+    return field_is(movement, "reason", reason);
+}
+
+bool undo_plan_needs(const json_t *movement)
+{
+    return undo_has_reason(movement, "STOCK_REASON_IMPORT") ||
+           undo_has_reason(movement, "STOCK_REASON_COUNT") ||
+           (field_text(movement, "hold_id")[0] == '\0' &&
+            field_text(movement, "to_location_id")[0] == '\0' &&
+            (undo_has_reason(movement, "STOCK_REASON_CORRECTION") ||
+             undo_has_reason(movement, "STOCK_REASON_UNSPECIFIED")));
+}
+
+static bool undo_same_write(const json_t *a, const json_t *b)
+{
+    return field_unsigned(a, "log_index") == field_unsigned(b, "log_index") &&
+           field_unsigned(a, "shard_id") == field_unsigned(b, "shard_id") &&
+           undo_has_reason(a, field_text(b, "reason")) &&
+           field_is(a, "reference", field_text(b, "reference"));
+}
+
+/* Takes the oldest write among the first `*left` movements. */
+static struct undo_write undo_next_write(const json_t *movements, size_t *left)
+{
+    const json_t *first = json_array_get(movements, *left - 1);
+    struct undo_write write = {.movement = first,
+                               .before = json_object_get(first, "before")};
+    while (*left > 0 && undo_same_write(first, json_array_get(movements, *left - 1))) {
+        const json_t *movement = json_array_get(movements, --*left);
+        write.after = json_object_get(movement, "after");
+        write.lots |= field_text(movement, "lot")[0] != '\0' ||
+                      !field_is_empty(json_object_get(movement, "serials"));
+    }
+    return write;
+}
+
+static int64_t undo_delta(const struct undo_write *write, const char *bucket)
+{
+    return field_number(write->after, bucket) - field_number(write->before, bucket);
+}
+
+/* Whether a level has the given values. */
+static bool undo_level_has(const json_t *level, const json_t *values)
+{
+    for (size_t i = 0; i < UNDO_BUCKETS; i++) {
+        if (json_object_get(values, undo_buckets[i]) != NULL &&
+            field_number(values, undo_buckets[i]) !=
+                field_number(level, undo_buckets[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The ledger does not tell a new value from an adjustment. Without a telling reason, a write may have repaired
+ * the import if it adds any units that the import took, or takes half of those that it added. */
+static bool undo_may_repair(const struct undo_write *later,
+                            const struct undo_write *import)
+{
+    for (size_t i = 0; i < UNDO_UNIT_BUCKETS; i++) {
+        int64_t mistake = undo_delta(import, undo_buckets[i]);
+        int64_t delta = undo_delta(later, undo_buckets[i]);
+        if (mistake < 0 ? delta > 0 : mistake > 0 && -delta >= mistake - mistake / 2) {
+            return true;
+        }
+    }
+    return undo_has_reason(later->movement, "STOCK_REASON_COUNT");
+}
+
+static struct undo_plan undo_reverse(const struct undo_write *import, const json_t *level,
+                                     const char *reference)
+{
+    struct undo_plan plan = {.request = json_pack("{s:s,s:s}", "reason",
+                                                  "STOCK_REASON_CORRECTION", "reference",
+                                                  reference)};
+    field_copy(plan.request, level, "sku_id");
+    field_copy(plan.request, level, "location_id");
+    field_copy(plan.request, level, "etag");
+    for (size_t i = 0; i < UNDO_BUCKETS; i++) {
+        int64_t units = field_number(level, undo_buckets[i]);
+        int64_t delta = undo_delta(import, undo_buckets[i]);
+        if ((i > 0 && delta == 0) ||
+            (i >= UNDO_UNIT_BUCKETS &&
+             units != field_number(import->after, undo_buckets[i]))) {
+            continue;
+        }
+        if (__builtin_sub_overflow(units, delta, &units)) {
+            units = INT64_MAX;
+        }
+        plan.oversold |= i == 0 && units < 0;
+        output_number(plan.request, undo_buckets[i], units > 0 ? units : 0);
+    }
+    return plan;
+}
+
+struct undo_plan undo_plan_level(const json_t *change, const json_t *level,
+                                 const json_t *movements, const char *reference)
+{
+    const json_t *after = json_object_get(change, "after");
+    struct undo_write import = {.movement = NULL};
+    int later_imports = 0; /* that are not undone themselves */
+    bool repaired = false;
+    for (size_t left = json_array_size(movements); left > 0;) {
+        const struct undo_write write = undo_next_write(movements, &left);
+        bool imported = undo_has_reason(write.movement, "STOCK_REASON_IMPORT");
+        if (field_is(write.movement, "reference", reference)) {
+            return (struct undo_plan){.request = NULL};
+        }
+        if (import.movement == NULL) {
+            import = imported && undo_level_has(write.after, after) ? write : import;
+        } else if (strncmp(field_text(write.movement, "reference"), UNDO_REFERENCE,
+                           strlen(UNDO_REFERENCE)) == 0) {
+            later_imports--;
+        } else if (imported) {
+            later_imports += !undo_level_has(write.after, write.before);
+            import.lots |= write.lots;
+        } else {
+            repaired |= undo_may_repair(&write, &import);
+        }
+    }
+    if (import.movement == NULL) {
+        return (struct undo_plan){
+            .conflict =
+                undo_level_has(level, after)
+                    ? "it has the imported value, but the ledger no longer has the import"
+                    : NULL};
+    }
+    if (later_imports != 0 || repaired) {
+        return (struct undo_plan){.conflict =
+                                      "it was imported, counted or corrected since"};
+    }
+    if (import.lots) {
+        return (struct undo_plan){.conflict =
+                                      "the import changed its lots, which the ledger "
+                                      "lists; import their right quantities"};
+    }
+    return undo_reverse(&import, level, reference);
+}
+
+static bool undo_same_price(const json_t *a, const json_t *b)
+{
+    return a == b || json_equal(a, b);
+}
+
+struct undo_plan undo_plan_price(const json_t *change, const json_t *sku, bool listed)
+{
+    const json_t *before = json_object_get(change, "before");
+    const json_t *after = json_object_get(change, "after");
+    const json_t *either = before != NULL ? before : after;
+    json_t *stored = change_stored_price(sku, listed ? either : NULL);
+    bool undone = undo_same_price(stored, before);
+    bool imported = undo_same_price(stored, after);
+    json_decref(stored);
+    if (undone || !imported) {
+        return (struct undo_plan){.conflict =
+                                      undone ? NULL : "its price was changed since"};
+    }
+    json_t *written = json_object();
+    field_copy(written, sku, "sku_id");
+    field_copy(written, sku, "etag");
+    if (listed) {
+        json_t *entry = json_deep_copy(either);
+        json_object_set_new(entry, "remove", json_boolean(before == NULL));
+        json_object_set_new(written, "list_prices", json_pack("[o]", entry));
+    } else {
+        field_copy(written, before, "price");
+    }
+    return (struct undo_plan){.request =
+                                  json_pack("{s:o,s:s}", "sku", written, "update_mask",
+                                            listed ? "listPrices.entries" : "price")};
+}

@@ -1,0 +1,386 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/cli/reader/meaning.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "client/cli/core/text.h"
+#include "shard/base/hash.h"
+
+/* Which values of a column change the meaning of their row. */
+enum meaning_test {
+    MEANING_UNLISTED,      /* all but the listed words */
+    MEANING_UNLISTED_WORD, /* likewise, but no number does */
+    MEANING_LISTED,
+    MEANING_OTHER_QUANTITY, /* all but the row's quantity */
+    MEANING_DATE,
+    MEANING_FUTURE_DATE,
+};
+
+struct meaning {
+    const char *kinds;
+    const char *names;  /* for schema_mentions */
+    const char *except; /* likewise */
+    enum meaning_test test;
+    const char *words;
+    const char *effect; /* follows "may" in the message */
+    const char *field;  /* that could take the column; may be NULL */
+    bool open_only;     /* the rule is void if that field has a column */
+};
+
+/* clang-format off */
+#define MEANING_NO "0|no|n|false|f|off|none|nein|non"
+#define MEANING_YES "1|yes|y|true|t|x|on|ja|oui"
+#define MEANING_ACTIVE MEANING_YES "|a|active|enabled|ok|valid|approved|released|published|publish|live|current|new|" \
+    "normal|standard|regular|default|updated|changed|unchanged|aktiv|actif|activo|freigegeben"
+#define MEANING_SELLABLE "available|avail|in_stock|on_hand|sellable|saleable|salable|for_sale|unrestricted|unrestricted_use|" \
+    "good|free|passed|pass|accepted|counted|stocked|low|low_stock|limited|high|overstock|reorder|out|out_of_stock|sold_out|" \
+    "backorder|on_backorder|preorder|discontinued|inactive|disabled|draft|archived|clearance|used|refurbished|" \
+    "frei|frei_verwendbar|verfügbar|lieferbar|auf_lager|disponible|en_stock|" MEANING_ACTIVE
+#define MEANING_DAMAGED "damaged|damage|defective|defect|broken|faulty|scrap|scrapped|spoiled|expired|rejected|failed|" \
+    "unsellable|unsaleable|beschädigt|defekt|abgelaufen|endommagé|dañado"
+#define MEANING_QUARANTINED "quarantine|quarantined|in_quarantine|qc|qa|qc_hold|qa_hold|quality_hold|quality_control|" \
+    "quality_inspection|inspection|in_inspection|hold|on_hold|blocked|locked|restricted|recall|recalled|not_for_sale|" \
+    "not_sellable|non_sellable|gesperrt|sperrbestand|quarantäne|qualitätsprüfung|quarantaine|bloqué|cuarentena|bloqueado"
+#define MEANING_TRANSIT "in_transit|transit|incoming|inbound|on_order|unterwegs"
+#define MEANING_UNSELLABLE MEANING_DAMAGED "|" MEANING_QUARANTINED
+#define MEANING_EXPECTED "open|ordered|placed|issued|sent|submitted|confirmed|acknowledged|accepted|expected|scheduled|" \
+    "pending|processing|in_progress|in_production|shipped|dispatched|delayed|late|overdue|on_time|backordered|purchase|" \
+    "purchase_order|awaiting_delivery|pending_receipt|not_received|offen|bestellt|bestätigt|" MEANING_TRANSIT "|" MEANING_ACTIVE
+#define MEANING_PARTIAL "partial|partially_received|partly_received|part_received|partially_delivered|teilgeliefert"
+#define MEANING_ENDED "cancelled|canceled|cancel|void|voided|rejected|declined|deleted|draft|rfq|quote|quotation|" \
+    "pending_approval|awaiting_approval|closed|complete|completed|done|received|fully_received|delivered|storniert|entwurf|" \
+    "geliefert|abgeschlossen|annulé|annulée|brouillon|cancelado"
+#define MEANING_EVERYONE MEANING_NO "|all|any|everyone|all_groups|all_customers|all_websites|all_stores|all_channels|public|" \
+    "general|default|standard|retail|base|global|alle"
+
+/* Parts of names. */
+#define MEANING_STATUS "status| state | statut| estado| stato |zustand|disposition| condition | stage "
+#define MEANING_OF_GOODS " product| item | article| artikel| sku | material| waren| categor| brand| tax| vat | supplier| vendor|" \
+    " sync| record | event| weight| dimension"
+#define MEANING_OF_RECORD "creat|updat|modif|chang|export|import|sync|generat|check|observ|scrap|seen|stamp| as of |erstellt|ändert|" \
+    "^ date $|^ time $|^ datum $|^ stand $|^ ts $| event| occurred| sent "
+#define MEANING_QUANTITIES "stock|lots|deliveries|counts"
+
+/* A column gets the first rule that fits its name. */
+static const struct meaning meanings[] = {
+    {"prices", " start| begin| since | effective date|^ effective $| valid from| from date| date from| launch| release", NULL,
+     MEANING_FUTURE_DATE, NULL, "delay the price", "start_time", true},
+    {"prices", " end | ends | ende |enddat| until | till | thru | through | expir| closes | valid to | bis ", NULL,
+     MEANING_UNLISTED, MEANING_NO "|never|open|9999-12-31|31.12.9999|12/31/9999", "end the price", "end_time", true},
+    {"prices", "discount| percent| pct | off |rabatt|remise|reduction|surcharge", " tax| vat | margin| max| group| allow",
+     MEANING_UNLISTED, MEANING_NO "|fixed|fixed_price", "make the amount a discount, or reduce it", NULL, false},
+    {"prices", "customer|kunde| client| group|gruppe| segment| member| role | account| company| contract| audience| channel|"
+     " market $| market id| market code| country| region| zone | website| store | shop | price level| price code|pricelist| list name| list code", MEANING_OF_GOODS "| origin| url",
+     MEANING_UNLISTED, MEANING_EVERYONE, "limit the price to some buyers", "price_list", false},
+    {"prices", "type | typ | kind | method | mode | calculation| operation | action |preisart", MEANING_OF_GOODS "| customer| list ",
+     MEANING_UNLISTED, "fixed|fixed_price|fix|absolute|amount|price|unit_price|list|list_price|base|base_price|retail|sale|sales|sales_price|"
+     "net|gross|simple|variable|variation|variant|product|set|add|insert|update|upsert|festpreis|" MEANING_ACTIVE,
+     "make the amount something other than a price", NULL, false},
+    {"prices", MEANING_STATUS "| active | enabled | approved |^ valid $| aktiv ", MEANING_OF_GOODS "| stock| from | to ",
+     MEANING_UNLISTED, MEANING_ACTIVE, "mean that the price does not apply", NULL, false},
+    {"prices", " inactive | disabled | deleted | cancel| archived | draft ", NULL, MEANING_UNLISTED, MEANING_NO,
+     "mean that the price does not apply", "remove", false},
+    {"prices", "^ per $| per $| price unit| pricing unit| price basis| price q| per q| base q|preiseinheit|^ pe $", NULL,
+     MEANING_UNLISTED, "0|1|" SCHEMA_EACH, "make it the price of several units", "unit", false},
+    {"prices", " tier| scale| break|staffel| threshold| moq | qty| quantit|menge| min $| minimum $| min order| minimum order| units $",
+     " stock| hand| available| sold| inventory| pack| case| unit $|einheit| price $", MEANING_UNLISTED, "1|" MEANING_EVERYONE,
+     "limit the price to a quantity", "min_quantity", true},
+    {"prices|" MEANING_QUANTITIES, " unit $| uom | uo m |^ um $|^ u m $|^ me $| measure| unit code| unit name|einheit| unité| unidad",
+     " weight| dimension| length| volume| size| business| per | base | handling| storage| keeping|gewicht",
+     MEANING_UNLISTED_WORD, SCHEMA_EACH, "be the unit of the row's numbers", "unit", true},
+    {"prices", "^", MEANING_OF_RECORD, MEANING_DATE, NULL, "limit the price to a period", "end_time", true},
+
+    {"deliveries", MEANING_STATUS, MEANING_OF_GOODS "| pay| invoic| bill| ship to| address", MEANING_UNLISTED,
+     MEANING_EXPECTED, "mean that the units will not come", "status", true},
+    {"deliveries", MEANING_STATUS "|type | kind ", MEANING_OF_GOODS "| pay| invoic| bill| approv", MEANING_LISTED,
+     MEANING_ENDED "|return|return_to_vendor|rtv|credit|dropship|blanket|forecast|outbound", "mean that the units will not come", "status", false},
+    {"deliveries", " cancel| void| closed | complete| deleted | draft | rejected |storn", " cancel date| after | by ",
+     MEANING_UNLISTED, MEANING_NO, "mean that units will not come", "status", false},
+    {"deliveries", " approved $| confirmed $| active $|^ is open $", NULL, MEANING_LISTED, MEANING_NO,
+     "mean that the units will not come", "status", false},
+    {"deliveries", " outstanding| remaining| open q| qty open| quantity open|^ open $| balance $| offen|restmenge", " amount| value| days",
+     MEANING_OTHER_QUANTITY, "yes|y|true", "mean that units have arrived", "received", true},
+    {"deliveries", "received| rcvd | recd | recv| delivered| arrived| receipt q|geliefert|erhalten| reçu| recibid", " by | to ",
+     MEANING_UNLISTED, MEANING_NO, "mean that units have arrived", "received", true},
+
+    {"stock|lots", MEANING_STATUS "| stock type| inventory type|bestandsart", MEANING_OF_GOODS "|^ state $| location| warehouse| store| count | date| reorder",
+     MEANING_UNLISTED, MEANING_SELLABLE "|finished_goods|finished|own|owned|stock|inventory", "mean that the units are not for sale", "status", true},
+    {"stock|lots|counts", "quarant| blocked| damage| defect| broken| expired | hold | qc | qa | inspection $| unsellable| non sellable| not sellable|"
+     " unavailable| recall| restricted|sperr", " date| by | status| result| passed", MEANING_UNLISTED, MEANING_NO "|ok|pass|passed|released",
+     "count units that are not for sale", "quality_control", false},
+    {"stock|lots|counts", " sellable $| saleable $| salable $| for sale $| released $| usable $| passed $", NULL, MEANING_LISTED, MEANING_NO,
+     "mean that the units are not for sale", "status", false},
+    {"stock|lots|counts", MEANING_STATUS "|type | kind | group | bucket| stock categor| quality| grade| result| zone | area | bin | availability", " sync",
+     MEANING_LISTED, MEANING_UNSELLABLE "|" MEANING_TRANSIT "|reserved|allocated|delta|adjustment", "mean that the units are not for sale", "status", false},
+    {"movements|adjustments", MEANING_STATUS "| stock type", " sync", MEANING_LISTED, MEANING_UNSELLABLE "|" MEANING_TRANSIT,
+     "mean that the units are not for sale", "bucket", true},
+    {"lots", "^", MEANING_OF_RECORD "| rec| manuf| mfg| mfd| prod| made| pack| arriv| deliver| count| harvest|herstell|eingang",
+     MEANING_DATE, NULL, "be the lot's expiry", "expire_time", true},
+    {"stock", "^", MEANING_OF_RECORD "| eta | next | restock| deliver| arriv| expected| count", MEANING_FUTURE_DATE, NULL,
+     "be the lot's expiry", "expire_time", true},
+};
+
+static const struct {
+    const char *kinds;
+    const char *words;
+    enum row_condition condition;
+    const char *needs; /* a field without which the word says too little; may be NULL */
+} meaning_statuses[] = {
+    {"stock|lots", MEANING_SELLABLE, ROW_USUAL, NULL},
+    {"stock|lots", MEANING_DAMAGED, ROW_DAMAGED, NULL},
+    {"stock|lots", MEANING_QUARANTINED, ROW_QUARANTINED, NULL},
+    {"stock|lots", MEANING_TRANSIT, ROW_IN_TRANSIT, NULL},
+    {"deliveries", MEANING_EXPECTED, ROW_USUAL, NULL},
+    {"deliveries", MEANING_PARTIAL, ROW_USUAL, "received"},
+    {"deliveries", MEANING_ENDED, ROW_NOT_EXPECTED, NULL},
+};
+/* clang-format on */
+
+enum {
+    MEANING_RULES = sizeof meanings / sizeof meanings[0],
+    MEANING_STATUSES = sizeof meaning_statuses / sizeof meaning_statuses[0],
+};
+
+/* Returns whether the verdict on a text is known. Otherwise the caller stores it in `*out`. */
+static bool meaning_recall(struct mapping *mapping, const char *text, uint64_t question,
+                           struct mapping_memo **out)
+{
+    uint64_t hash = hash64(slice_from_string(text), question);
+    *out = &mapping->memos[hash % MAPPING_MEMO_SLOTS];
+    bool known = (*out)->hash == hash;
+    (*out)->hash = hash;
+    return known;
+}
+
+/* Returns the rules that fit a column's name, as bits. */
+static size_t meaning_rules_of(struct mapping *mapping, const char *name)
+{
+    _Static_assert(MEANING_RULES <= 32, "a verdict has a bit for each rule");
+    struct mapping_memo *memo;
+    char words[SCHEMA_WORDS_BYTES];
+    if (!meaning_recall(mapping, name, MEANING_RULES, &memo)) {
+        schema_words(name, words);
+        memo->verdict = 0;
+        for (size_t i = 0; i < MEANING_RULES; i++) {
+            bool fits = schema_listed(meanings[i].kinds, mapping->schema->kind) &&
+                        schema_mentions(words, meanings[i].names) &&
+                        !schema_mentions(words, meanings[i].except);
+            memo->verdict |= (size_t)fits << i;
+        }
+    }
+    return memo->verdict;
+}
+
+static bool meaning_is_about(const struct meaning *rule, const char *field)
+{
+    return rule->field != NULL && strcmp(rule->field, field) == 0;
+}
+
+static bool meaning_is_void(const struct mapping *mapping, const struct meaning *rule)
+{
+    return (rule->open_only && mapping_feeds(mapping, rule->field)) ||
+           (meaning_is_about(rule, "expire_time") && !mapping_feeds(mapping, "lot"));
+}
+
+void meaning_bind(struct mapping *mapping)
+{
+    mapping->doubt_count = 0;
+    mapping->has_status = mapping_feeds(mapping, "status") &&
+                          schema_listed(MEANING_QUANTITIES, mapping->schema->kind);
+    /* The columns of a vendor's format are known. */
+    if (mapping->vendor != NULL) {
+        return;
+    }
+    for (size_t column = 0; column < mapping->count; column++) {
+        size_t rules = mapping->uses[column] == NULL
+                           ? meaning_rules_of(mapping, mapping->names[column])
+                           : 0;
+        for (size_t i = 0; rules >> i != 0; i++) {
+            if ((rules >> i & 1) != 0 && !meaning_is_void(mapping, &meanings[i])) {
+                mapping->doubts[mapping->doubt_count++] =
+                    (struct mapping_doubt){&meanings[i], (int)column};
+                break;
+            }
+        }
+    }
+}
+
+/* Returns "" for a cell without a value, and one spelling for the numbers 0 and 1. Drops a remark in brackets. */
+static const char *meaning_word(struct row *row, const char *cell)
+{
+    const char *rest = cell + (cell[0] == '1');
+    if (cell[strspn(cell, " -*[]{}")] == '\0' ||
+        schema_listed("null|n/a|0000-00-00", cell) || strcmp(cell, "\\N") == 0) {
+        return "";
+    }
+    if (cell[strspn(cell, "0.,% ")] == '\0') {
+        return "0";
+    }
+    if (rest != cell && (*rest == '.' || *rest == ',') &&
+        rest[1 + strspn(rest + 1, "0")] == '\0') {
+        return "1";
+    }
+    const char *remark = strstr(cell, " [");
+    return remark != NULL
+               ? row_trim(row->scratch, slice_of(cell, (size_t)(remark - cell)))
+               : cell;
+}
+
+/* A long number is more likely a code than Unix time. */
+static bool meaning_is_date_after(const char *word, int64_t after_ms)
+{
+    size_t digits = strspn(word, "0123456789");
+    if (word[digits] == '\0' && (digits != 8 || strncmp(word, "20", 2) != 0)) {
+        return false;
+    }
+    for (unsigned order = NOTATION_DAY_FIRST; order <= NOTATION_MONTH_FIRST; order *= 2) {
+        struct notation notation = {.stated = order};
+        int64_t time_ms = 0;
+        if ((notation_time(&notation, word, &time_ms) == NOTATION_OK ||
+             (strchr(word, '/') != NULL &&
+              notation_month_end(&notation, word, &time_ms))) &&
+            time_ms > after_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool meaning_changes(const struct meaning *rule, const char *word)
+{
+    switch (rule->test) {
+    case MEANING_LISTED:
+        return schema_listed(rule->words, word);
+    case MEANING_DATE:
+        return meaning_is_date_after(word, 0);
+    case MEANING_FUTURE_DATE:
+        return meaning_is_date_after(word, (int64_t)time(NULL) * 1000);
+    case MEANING_UNLISTED_WORD:
+        return word[strspn(word, "0123456789.,")] != '\0' &&
+               !schema_listed(rule->words, word);
+    case MEANING_UNLISTED:
+    case MEANING_OTHER_QUANTITY:
+        break;
+    }
+    return word[0] != '\0' && !schema_listed(rule->words, word);
+}
+
+static bool meaning_field_is(struct row *row, const char *field, const char *text)
+{
+    const char *value = row_value(row, field);
+    return value != NULL &&
+           strcmp(meaning_word(row, value), meaning_word(row, text)) == 0;
+}
+
+/* Whether the row's fields leave the cell nothing to change. */
+static bool meaning_is_settled(const struct meaning *rule, struct row *row,
+                               const char *cell)
+{
+    if (meaning_is_about(rule, "price_list")) {
+        return row_value(row, "price_list") != NULL ||
+               row_value(row, "competitor") != NULL;
+    }
+    return rule->test == MEANING_OTHER_QUANTITY ? meaning_field_is(row, "quantity", cell)
+                                                : meaning_field_is(row, "on_hand", "0");
+}
+
+static void meaning_check(struct mapping *mapping, const struct mapping_doubt *doubt,
+                          struct row *row)
+{
+    const struct meaning *rule = doubt->rule;
+    const char *cell = row->source->cells[doubt->column];
+    struct mapping_memo *memo;
+    bool dated = rule->test == MEANING_DATE || rule->test == MEANING_FUTURE_DATE;
+    /* These rules get every description, and few of them have a digit as early as a date has. */
+    if (dated && strcspn(cell, "0123456789") > strlen("September ")) {
+        return;
+    }
+    if (!meaning_recall(mapping, cell, (uint64_t)(rule - meanings), &memo)) {
+        memo->verdict = meaning_changes(rule, dated ? cell : meaning_word(row, cell));
+    }
+    if (memo->verdict == 0 || meaning_is_settled(rule, row, cell)) {
+        return;
+    }
+    char name[TEXT_SHOWN_BYTES];
+    char value[TEXT_SHOWN_BYTES];
+    char remedy[2 * TEXT_SHOWN_BYTES] = "correct or remove such rows";
+    text_show(mapping->names[doubt->column], name);
+    text_show(cell, value);
+    if (rule->field != NULL && schema_find(mapping->schema, rule->field) >= 0) {
+        (void)snprintf(remedy, sizeof remedy, "read it with --map '%s=%s'", rule->field,
+                       name);
+    }
+    row->ambiguous = true;
+    (void)row_bad(row, name, "'%s' may %s; %s, or pass --ignore '%s' if it does not",
+                  value, rule->effect, remedy, name);
+}
+
+static void meaning_read_status(struct mapping *mapping, struct row *row,
+                                const char *status)
+{
+    struct mapping_memo *memo;
+    if (!meaning_recall(mapping, status, MEANING_RULES + 1, &memo)) {
+        const char *word = meaning_word(row, status);
+        memo->verdict = 0;
+        while (word[0] != '\0' && memo->verdict < MEANING_STATUSES &&
+               !(schema_listed(meaning_statuses[memo->verdict].kinds,
+                               mapping->schema->kind) &&
+                 schema_listed(meaning_statuses[memo->verdict].words, word))) {
+            memo->verdict++;
+        }
+    }
+    const char *needs =
+        memo->verdict < MEANING_STATUSES ? meaning_statuses[memo->verdict].needs : NULL;
+    if (memo->verdict < MEANING_STATUSES &&
+        (needs == NULL || row_value(row, needs) != NULL)) {
+        row->condition = meaning_statuses[memo->verdict].condition;
+        return;
+    }
+    if (mapping->vendor != NULL || meaning_field_is(row, "on_hand", "0")) {
+        return;
+    }
+    const struct mapping_source *source =
+        &mapping->fields[schema_find(mapping->schema, "status")];
+    char name[TEXT_SHOWN_BYTES];
+    char value[TEXT_SHOWN_BYTES];
+    text_show(source->column_count > 0 ? mapping->names[source->columns[0]] : "status",
+              name);
+    text_show(status, value);
+    row->ambiguous = true;
+    if (needs != NULL) {
+        (void)row_bad(row, name,
+                      "'%s' does not say how many; pass --map %s=COLUMN, or --replace "
+                      "'status:%s=open' if the quantity is still to come",
+                      value, needs, value);
+    } else {
+        (void)row_bad(row, name,
+                      "'%s' is not a known status; pass --replace 'status:%s=WORD' with "
+                      "%s, or --ignore '%s'",
+                      value, value,
+                      strcmp(mapping->schema->kind, "deliveries") == 0
+                          ? "open or closed"
+                          : "available, quarantine, damaged or incoming",
+                      name);
+    }
+}
+
+void meaning_apply(struct mapping *mapping, struct row *row)
+{
+    if (row->bad || row->skip != NULL) {
+        return;
+    }
+    const char *status = mapping->has_status ? row_value(row, "status") : NULL;
+    if (status != NULL) {
+        meaning_read_status(mapping, row, status);
+    }
+    for (size_t i = 0;
+         i < mapping->doubt_count && !row->bad && row->condition != ROW_NOT_EXPECTED;
+         i++) {
+        /* Units that the status has set aside still need their unit and expiry. */
+        if (row->condition == ROW_USUAL || mapping->doubts[i].rule->open_only) {
+            meaning_check(mapping, &mapping->doubts[i], row);
+        }
+    }
+}

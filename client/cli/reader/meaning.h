@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Columns that change what a price or a quantity means, such as a customer group or a stock status. The field
+ * `status` is interpreted. An unused column makes its row ambiguous if both its name and its value suggest
+ * such a change, so descriptions and neutral values need no option. Main thread.
+ */
+#ifndef SOUK_CLIENT_CLI_READER_MEANING_H
+#define SOUK_CLIENT_CLI_READER_MEANING_H
+
+#include "client/cli/reader/mapping.h"
+
+/* Finds the columns, after all others have got their use. */
+void meaning_bind(struct mapping *mapping);
+/* Sets the row's condition, or marks the row as ambiguous. */
+void meaning_apply(struct mapping *mapping, struct row *row);
+
+#endif
