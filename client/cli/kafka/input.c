@@ -109,12 +109,18 @@ static void input_pass_over(struct kafka_input *input, unsigned item, const char
 
 /* --- Times ----------------------------------------------------------------------------- */
 
+int64_t kafka_wall_ms(void)
+{
+    struct timespec now = {0};
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
 /* A producer's clock may be ahead, but nothing has happened later than now. */
 static int64_t input_past_time(struct kafka_input *input, int64_t time_ms)
 {
-    struct timespec now;
-    if (time_ms > input->now_ms && clock_gettime(CLOCK_REALTIME, &now) == 0) {
-        input->now_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    if (time_ms > input->now_ms) {
+        input->now_ms = kafka_wall_ms();
     }
     return time_ms < input->now_ms ? time_ms : input->now_ms;
 }

@@ -83,9 +83,11 @@ struct kafka_partition {
     int64_t next;             /* the offset after the last record that was taken */
     int64_t marked;           /* the offset after the record that `mark` is of */
     uint64_t mark;            /* see witness.h; 0: none */
-    uint64_t witnessed_us;
-    bool active;    /* it has delivered a record since then */
-    bool announces; /* the group is to get its position, although that has not moved */
+    uint64_t witnessed_us;    /* when the log was last found to be the same */
+    int64_t witnessed_ms,
+        witnessed_end; /* the wall clock and the log's end at that time */
+    bool active;       /* it has delivered a newer record */
+    bool announces;    /* the group is to get its position, although that has not moved */
     uint64_t
         deleted_key; /* a hash of the last record's key if that was a deletion; else 0 */
     bool additive; /* the last row was a delta or an event, which no later one replaces */
@@ -98,6 +100,7 @@ struct kafka_partition {
 };
 
 /* input.c */
+int64_t kafka_wall_ms(void);
 /* False: a usage error has been reported. To be closed in any case. */
 bool kafka_input_open(struct kafka_input *input, struct kafka_task *task,
                       const struct kafka_route *route);

@@ -134,6 +134,10 @@ static bool witness_judge(struct kafka_witness *witness,
                witness_fail_other(fetch);
     }
     rd_kafka_message_destroy(message);
+    int64_t low;
+    (void)rd_kafka_get_watermark_offsets(
+        witness->handle.kafka, fetch->partition->input->route->topic,
+        fetch->partition->id, &low, &fetch->partition->witnessed_end);
     return fine;
 }
 
@@ -156,6 +160,25 @@ static bool witness_fetch_all(struct kafka_witness *witness,
     return fine;
 }
 
+static rd_kafka_topic_t *witness_topic(const struct kafka_witness *witness,
+                                       const struct kafka_input *input)
+{
+    return witness->topics[input->route - input->task->run->config.inputs];
+}
+
+/* A response that arrives after a stop stays queued, and would delay the next fetch by a second. Polling drops it. */
+static void witness_drop_late(const struct kafka_witness *witness,
+                              const struct kafka_partition *partitions, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        rd_kafka_message_t *late = rd_kafka_consume(
+            witness_topic(witness, partitions[i].input), partitions[i].id, 0);
+        if (late != NULL) {
+            rd_kafka_message_destroy(late);
+        }
+    }
+}
+
 static struct witness_fetch witness_plan(const struct kafka_witness *witness,
                                          struct kafka_partition *partition)
 {
@@ -166,7 +189,7 @@ static struct witness_fetch witness_plan(const struct kafka_witness *witness,
             : NULL;
     return (struct witness_fetch){
         .partition = partition,
-        .topic = witness->topics[input->route - input->task->run->config.inputs],
+        .topic = witness_topic(witness, input),
         .offset = last != NULL ? last->offset : partition->marked - 1,
         .mark = last != NULL ? witness_mark(last) : partition->mark};
 }
@@ -182,6 +205,7 @@ bool witness_check(struct kafka_witness *witness, struct kafka_partition *partit
     struct witness_fetch fetches[WITNESS_FETCHES_MAX];
     size_t planned = 0;
     const uint64_t start_us = progress_now_us();
+    const int64_t start_ms = kafka_wall_ms();
     (void)rd_kafka_poll(witness->handle.kafka, 0);
     for (size_t i = 0; i < count; i++) {
         if (all || witness_wanted(&partitions[i], start_us)) {
@@ -189,6 +213,7 @@ bool witness_check(struct kafka_witness *witness, struct kafka_partition *partit
             planned += fetches[planned].mark != 0;
         }
         if (planned == WITNESS_FETCHES_MAX || i + 1 == count) {
+            witness_drop_late(witness, partitions, count);
             if (!witness_fetch_all(witness, fetches, planned)) {
                 return false;
             }
@@ -199,6 +224,7 @@ bool witness_check(struct kafka_witness *witness, struct kafka_partition *partit
     for (size_t i = 0; i < count; i++) {
         if (all || witness_wanted(&partitions[i], start_us)) {
             partitions[i].witnessed_us = now_us;
+            partitions[i].witnessed_ms = start_ms;
             partitions[i].active = false;
         }
     }
