@@ -10,7 +10,7 @@
 #include "shard/base/memory.h"
 
 enum {
-    ROUND_RECORDS = 20000, /* below the failures that a shard remembers of a source */
+    ROUND_RECORDS = 40000, /* below the failures that a shard remembers of a source */
     ROUND_BYTES = 8 << 20,
     ROUND_US = 500 * 1000,
     ROUND_LINGER_MS = 5,
