@@ -32,7 +32,7 @@ struct term_sets {
     struct flat_map terms;
     uint64_t bitmap_count;
     uint64_t member_count;
-    struct term_run *runs; /* NULL unless additions are being batched */
+    struct term_partition *partitions; /* NULL unless additions are being batched */
 };
 
 void term_sets_init(struct term_sets *term_sets);

@@ -50,7 +50,7 @@ static struct content_token *token_find_or_add(struct content_index *index, uint
 
 static void degree_note(struct content_index *index, uint64_t token, int64_t change)
 {
-    if (index->first == NULL || token != CONTENT_TOKEN_SKUS) {
+    if (!index->loading && (index->first == NULL || token != CONTENT_TOKEN_SKUS)) {
         degree_log_note(&(index->first != NULL ? index->first : index)->degree_log, token,
                         0, change);
     }
@@ -171,6 +171,10 @@ void content_put(struct content_index *index, uint64_t sku_hash, const uint64_t 
 {
     uint64_t *sorted = memory_alloc(((size_t)token_count + 1) * sizeof *sorted);
     uint32_t kept = 0;
+    map_prefetch_bucket(&index->sku_index, sku_hash);
+    for (uint32_t i = 0; i < token_count; i++) {
+        map_prefetch_bucket(&index->token_index, tokens[i]);
+    }
     if (token_count > 0) {
         memcpy(sorted, tokens, token_count * sizeof *sorted);
         qsort(sorted, token_count, sizeof *sorted, compare_u64);
@@ -238,18 +242,37 @@ bool content_degrees_changed(const struct content_index *index)
     return index->degree_log.count > 0;
 }
 
+static void degrees_note_all(struct content_index *index)
+{
+    struct degree_log *log = &(index->first != NULL ? index->first : index)->degree_log;
+    const struct map_node *node = NULL;
+    while ((node = map_next(&index->token_index, node)) != NULL) {
+        const struct content_token *token = (const void *)node;
+        degree_log_append(
+            log, &(struct degree_change){.sku_hash = node->hash, .change = token->count});
+    }
+    degree_note(index, CONTENT_TOKEN_SKUS, (int64_t)content_count(index));
+    degree_log_combine(log);
+}
+
 void content_take_all_degrees(struct content_index *index, uint64_t version,
                               struct degree_delta *out_delta)
 {
-    const struct map_node *node = NULL;
     degree_log_restart(&index->degree_log);
-    while ((node = map_next(&index->token_index, node)) != NULL) {
-        const struct content_token *token = (const void *)node;
-        degree_log_note(&index->degree_log, token->node.hash, 0, (int64_t)token->count);
-    }
-    degree_log_note(&index->degree_log, CONTENT_TOKEN_SKUS, 0,
-                    (int64_t)content_count(index));
+    degrees_note_all(index);
     content_take_degrees(index, version, out_delta);
+}
+
+void content_begin_load(struct content_index *index)
+{
+    ASSERT(content_count(index) == 0);
+    index->loading = true;
+}
+
+void content_end_load(struct content_index *index)
+{
+    index->loading = false;
+    degrees_note_all(index);
 }
 
 struct content_index *content_new(void)

@@ -123,4 +123,8 @@ MUST_USE enum status content_rank(const struct recommend_partial *merged,
 /* log2(value) in 65536ths, rounded down; value > 0. */
 uint32_t content_log2(uint64_t value);
 
+/* Fills an empty index faster: between these two, its degrees are not kept and may not be taken. */
+void content_begin_load(struct content_index *index);
+void content_end_load(struct content_index *index);
+
 #endif

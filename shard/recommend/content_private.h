@@ -45,6 +45,7 @@ struct content_index {
     uint32_t *free_numbers;
     size_t free_count;
     size_t free_capacity;
+    bool loading; /* degrees are noted at the end */
     struct degree_log degree_log;
     struct content_index *first; /* whose log is used instead; or NULL */
     uint64_t postings;

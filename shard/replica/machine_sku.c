@@ -131,7 +131,10 @@ static void sku_free(struct machine *machine)
 static enum status sku_load(struct machine *machine, uint64_t index)
 {
     sku_of(machine)->index = sku_of(machine)->loaded_index = index;
-    return inventory_load(sku_of(machine)->inventory);
+    sku_tokens_begin_load(&sku_of(machine)->tokens);
+    enum status status = inventory_load(sku_of(machine)->inventory);
+    sku_tokens_end_load(&sku_of(machine)->tokens);
+    return status;
 }
 
 static void sku_entry_begin(struct machine *machine,

@@ -3,8 +3,10 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "shard/base/feature_level.h"
+#include "shard/base/memory.h"
 
 enum {
     /* A SKU's attributes and options, its path of categories, product and brand. */
@@ -12,6 +14,7 @@ enum {
                      INVENTORY_CATEGORY_DEPTH_MAX + 2,
     SKU_NUMBER_BYTES = 24,
     SKU_WORD_TOKENS_MAX = 24,
+    SKU_CACHED_STEMS = 1 << 15,
     SKU_WORD_DIGITS_MAX =
         4, /* a longer number is a code, which says nothing about likeness */
 };
@@ -73,10 +76,33 @@ static void sku_attributes(struct token_list *list, const struct inventory_sku *
 
 /* --- Words ----------------------------------------------------------------------------- */
 
+/* The token of a word as it is written, and that of its stem. */
+struct cached_stem {
+    uint64_t written;
+    uint64_t stemmed;
+};
+
 struct word_collector {
-    struct word_stemmer *stemmer;
+    struct sku_tokens *tokens;
     struct token_list *list;
 };
+
+static uint64_t sku_word_token(struct sku_tokens *tokens, const struct word *word)
+{
+    const struct slice name = slice_from_string(""); /* no attribute has an empty name */
+    const uint64_t written = content_token(name, word->text);
+    if (word->kind != WORD_LETTERS) {
+        return written;
+    }
+    struct cached_stem uncached = {0};
+    struct cached_stem *stem =
+        tokens->stems != NULL ? &tokens->stems[written % SKU_CACHED_STEMS] : &uncached;
+    if (stem->written != written) {
+        stem->written = written;
+        stem->stemmed = content_token(name, word_stem(&tokens->stemmer, word->text));
+    }
+    return stem->stemmed;
+}
 
 static void sku_word_add(void *context, const struct word *word)
 {
@@ -86,11 +112,7 @@ static void sku_word_add(void *context, const struct word *word)
         (word->kind == WORD_NUMBER && word->text.size > SKU_WORD_DIGITS_MAX)) {
         return;
     }
-    /* No attribute has an empty name. */
-    uint64_t token = content_token(slice_from_string(""),
-                                   word->kind == WORD_LETTERS
-                                       ? word_stem(collector->stemmer, word->text)
-                                       : word->text);
+    uint64_t token = sku_word_token(collector->tokens, word);
     for (uint32_t i = 0; i < list->count; i++) {
         if (list->tokens[i] == token) {
             return;
@@ -131,13 +153,28 @@ void sku_tokens_close(struct sku_tokens *tokens)
     word_stemmer_close(&tokens->stemmer);
 }
 
+void sku_tokens_begin_load(struct sku_tokens *tokens)
+{
+    tokens->stems = memory_zalloc(SKU_CACHED_STEMS * sizeof *tokens->stems);
+    content_begin_load(tokens->indexes.attributes);
+    content_begin_load(tokens->indexes.words);
+}
+
+void sku_tokens_end_load(struct sku_tokens *tokens)
+{
+    content_end_load(tokens->indexes.attributes);
+    content_end_load(tokens->indexes.words);
+    free(tokens->stems);
+    tokens->stems = NULL;
+}
+
 void sku_tokens_put(struct sku_tokens *tokens, uint64_t sku_hash,
                     const struct inventory_sku *sku)
 {
     struct token_list list;
     sku_attributes(&list, sku);
     content_put(tokens->indexes.attributes, sku_hash, list.tokens, list.count);
-    sku_words(&(struct word_collector){&tokens->stemmer, &list}, sku);
+    sku_words(&(struct word_collector){tokens, &list}, sku);
     if (list.count == 0) {
         content_remove(tokens->indexes.words, sku_hash);
         return;

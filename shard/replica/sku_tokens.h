@@ -9,6 +9,7 @@
 struct sku_tokens {
     struct content_indexes indexes;
     struct word_stemmer stemmer;
+    struct cached_stem *stems; /* NULL unless the shard is loading */
 };
 
 void sku_tokens_init(struct sku_tokens *tokens);
@@ -20,5 +21,9 @@ void sku_tokens_remove(struct sku_tokens *tokens, uint64_t sku_hash);
 MUST_USE enum status sku_tokens_read(const struct sku_tokens *tokens,
                                      const struct replica_read *read);
 uint64_t sku_tokens_bytes(const struct sku_tokens *tokens);
+
+/* Call these before and after the SKUs of a shard are loaded. */
+void sku_tokens_begin_load(struct sku_tokens *tokens);
+void sku_tokens_end_load(struct sku_tokens *tokens);
 
 #endif

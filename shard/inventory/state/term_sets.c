@@ -3,21 +3,23 @@
 
 #include <roaring/roaring.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 
 enum {
     BITMAP_BYTES = 200, /* of a small bitmap, for the memory estimate */
-    RUN_COUNT = 4096,
-    RUN_NUMBERS_MAX = 29, /* a run fills two cache lines */
+    PARTITION_COUNT = 256,
+    PARTITION_ADDITIONS_MAX = 2048, /* so a batch takes at most 6 MiB */
 };
 
-/* Additions that wait. A term's place follows from its low bits. */
-struct term_run {
-    uint64_t term;
+/* Additions that wait, in their order. A term's partition follows from its low bits. Reaching a set
+ * takes several cache misses, which all its additions in a partition share. */
+struct term_partition {
     uint32_t count;
-    uint32_t numbers[RUN_NUMBERS_MAX];
+    uint64_t terms[PARTITION_ADDITIONS_MAX];
+    uint32_t numbers[PARTITION_ADDITIONS_MAX];
 };
 
 void term_sets_init(struct term_sets *term_sets)
@@ -72,46 +74,72 @@ static void term_sets_add_all(struct term_sets *term_sets, uint64_t term,
     }
 }
 
-static void term_run_flush(struct term_sets *term_sets, struct term_run *run)
+/* Chains the additions of each term in a hash table, and then adds chain by chain. Links are
+ * positions plus 1. */
+static void term_partition_flush(struct term_sets *term_sets,
+                                 struct term_partition *partition)
 {
-    if (run->count > 0) {
-        term_sets_add_all(term_sets, run->term, run->numbers, run->count);
-        run->count = 0;
+    uint16_t heads[2 * PARTITION_ADDITIONS_MAX], next[PARTITION_ADDITIONS_MAX];
+    uint32_t numbers[PARTITION_ADDITIONS_MAX];
+    const size_t slots = 2 * (size_t)partition->count;
+    memset(heads, 0, slots * sizeof *heads);
+    for (uint32_t link = partition->count; link > 0; link--) {
+        const uint64_t term = partition->terms[link - 1];
+        size_t slot = (term >> 32) * slots >> 32;
+        while (heads[slot] != 0 && partition->terms[heads[slot] - 1] != term) {
+            slot = slot + 1 < slots ? slot + 1 : 0;
+        }
+        next[link - 1] = heads[slot];
+        heads[slot] = (uint16_t)link;
     }
+    for (size_t slot = 0; slot < slots; slot++) {
+        uint32_t count = 0;
+        for (uint32_t link = heads[slot]; link != 0; link = next[link - 1]) {
+            numbers[count++] = partition->numbers[link - 1];
+        }
+        if (count > 0) {
+            term_sets_add_all(term_sets, partition->terms[heads[slot] - 1], numbers,
+                              count);
+        }
+    }
+    partition->count = 0;
 }
 
 void term_sets_add(struct term_sets *term_sets, uint64_t term, uint32_t number)
 {
-    if (term_sets->runs == NULL) {
+    if (term_sets->partitions == NULL) {
         term_sets_add_all(term_sets, term, &number, 1);
         return;
     }
-    struct term_run *run = &term_sets->runs[term % RUN_COUNT];
-    if (run->term != term || run->count == RUN_NUMBERS_MAX) {
-        term_run_flush(term_sets, run);
+    struct term_partition *partition = &term_sets->partitions[term % PARTITION_COUNT];
+    partition->terms[partition->count] = term;
+    partition->numbers[partition->count] = number;
+    if (++partition->count == PARTITION_ADDITIONS_MAX) {
+        term_partition_flush(term_sets, partition);
     }
-    run->term = term;
-    run->numbers[run->count++] = number;
 }
 
 void term_sets_begin_batch(struct term_sets *term_sets)
 {
-    term_sets->runs = memory_zalloc(RUN_COUNT * sizeof *term_sets->runs);
+    term_sets->partitions = memory_alloc(PARTITION_COUNT * sizeof *term_sets->partitions);
+    for (size_t i = 0; i < PARTITION_COUNT; i++) {
+        term_sets->partitions[i].count = 0;
+    }
 }
 
 void term_sets_end_batch(struct term_sets *term_sets)
 {
-    for (size_t i = 0; term_sets->runs != NULL && i < RUN_COUNT; i++) {
-        term_run_flush(term_sets, &term_sets->runs[i]);
+    for (size_t i = 0; term_sets->partitions != NULL && i < PARTITION_COUNT; i++) {
+        term_partition_flush(term_sets, &term_sets->partitions[i]);
     }
-    free(term_sets->runs);
-    term_sets->runs = NULL;
+    free(term_sets->partitions);
+    term_sets->partitions = NULL;
 }
 
 void term_sets_remove(struct term_sets *term_sets, uint64_t term, uint32_t number)
 {
-    if (term_sets->runs != NULL) {
-        term_run_flush(term_sets, &term_sets->runs[term % RUN_COUNT]);
+    if (term_sets->partitions != NULL) {
+        term_partition_flush(term_sets, &term_sets->partitions[term % PARTITION_COUNT]);
     }
     struct term_set *set = term_set_of(flat_map_find(&term_sets->terms, term));
     if (set == NULL || (term_set_bitmap(set) != NULL

@@ -44,3 +44,23 @@ TEST(term_sets, batched_changes_give_the_same_sets)
     term_sets_close(&plain);
     term_sets_close(&batched);
 }
+
+TEST(term_sets, a_batch_takes_more_additions_than_it_has_room_for)
+{
+    const uint32_t count = 10000;
+    struct term_sets sets;
+    term_sets_init(&sets);
+    term_sets_begin_batch(&sets);
+    for (uint32_t number = 0; number < count; number++) {
+        term_sets_add(&sets, UINT64_MAX << (8 + number % 3),
+                      number); /* one partition, and its last slot */
+    }
+    term_sets_end_batch(&sets);
+    EXPECT_EQ(sets.member_count, count);
+    for (uint32_t number = 0; number < count; number++) {
+        uint32_t found = number;
+        EXPECT(term_sets_next(&sets, UINT64_MAX << (8 + number % 3), &found));
+        EXPECT_EQ(found, number);
+    }
+    term_sets_close(&sets);
+}

@@ -512,6 +512,43 @@ TEST(content, the_same_tokens_again_change_nothing_to_be_told)
     content_free(index);
 }
 
+static void degrees_after_filling(bool loads, struct degree_delta *out_delta)
+{
+    struct content_index *first = content_new();
+    struct content_index *indexes[] = {first, content_new_beside(first)};
+    for (uint64_t i = 0; i < 2; i++) {
+        if (loads) {
+            content_begin_load(indexes[i]);
+        }
+        for (uint64_t sku = 1; sku <= 50; sku++) {
+            const uint64_t tokens[] = {1 + i + sku % 7, 100 + sku};
+            content_put(indexes[i], sku, tokens, 2);
+        }
+        if (loads) {
+            content_end_load(indexes[i]);
+        }
+        content_remove(indexes[i], 3);
+    }
+    content_take_degrees(first, 1, out_delta);
+    content_free(indexes[1]);
+    content_free(first);
+}
+
+TEST(content, loading_gives_the_same_degrees_as_writing)
+{
+    struct degree_delta written, loaded;
+    degrees_after_filling(false, &written);
+    degrees_after_filling(true, &loaded);
+    EXPECT(loaded.whole);
+    EXPECT_EQ(loaded.change_count, written.change_count);
+    for (size_t i = 0; i < loaded.change_count; i++) {
+        EXPECT_EQ(loaded.changes[i].sku_hash, written.changes[i].sku_hash);
+        EXPECT_EQ(loaded.changes[i].change, written.changes[i].change);
+    }
+    degree_delta_close(&written);
+    degree_delta_close(&loaded);
+}
+
 TEST(content, its_logarithm_is_exact_below_a_million)
 {
     for (uint64_t value = 1; value < 1000000; value += 1 + value / 100) {
