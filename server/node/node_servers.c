@@ -29,6 +29,7 @@
 #include "shard/base/exposition.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
+#include "shard/placement/split.h"
 #include "shard/storage/folder.h"
 
 static bool node_is_ready(void *user)
@@ -102,25 +103,28 @@ static void node_report_history(void *user, struct shard_call *call, struct slic
 static void node_make_service(struct node *node)
 {
     const struct folder_identity *identity = folder_identity(node->folder);
-    struct service_options options = {.settings = &node->settings,
-                                      .map = &node->map,
-                                      .placements = &node->placements,
-                                      .runtime = node->runtime,
-                                      .node_id = identity->node_id,
-                                      .keys = node->keys,
-                                      .scrubber = node->scrubber,
-                                      .copy_bytes_max = node->budget.copy_bytes,
-                                      .pseudonym_mask = identity->pseudonym_mask,
-                                      .secrets = identity->secrets,
-                                      .start_ms = system_clock_wall_ms(),
-                                      .ready = node_is_ready,
-                                      .begin_cluster = node_begin_cluster,
-                                      .connected = node_is_connected,
-                                      .inspect = node_inspect,
-                                      .report_history = node_report_history,
-                                      .build_of = node_build_of,
-                                      .label_of = node_label_of,
-                                      .user = node};
+    struct service_options options = {
+        .settings = &node->settings,
+        .map = &node->map,
+        .placements = &node->placements,
+        .runtime = node->runtime,
+        .node_id = identity->node_id,
+        .keys = node->keys,
+        .scrubber = node->scrubber,
+        .copy_bytes_max = node->budget.copy_bytes,
+        .pseudonym_mask = identity->pseudonym_mask,
+        .secrets = identity->secrets,
+        .splits_by_default =
+            split_by_default(identity->sku_shards, identity->first_feature_level),
+        .start_ms = system_clock_wall_ms(),
+        .ready = node_is_ready,
+        .begin_cluster = node_begin_cluster,
+        .connected = node_is_connected,
+        .inspect = node_inspect,
+        .report_history = node_report_history,
+        .build_of = node_build_of,
+        .label_of = node_label_of,
+        .user = node};
     memcpy(options.cluster_id, identity->cluster_id, sizeof options.cluster_id);
     node->service = service_new(&options);
     cluster_set_desk(node->cluster, service_desk(node->service));

@@ -7,24 +7,12 @@
 
 #include "client/cli/manifest/manifest_cluster.h"
 #include "proto/json/message_json.h"
-#include "server/coordinator/shard_layout.h"
 #include "server/service/cluster/cluster_spec.h"
-#include "shard/base/feature_level.h"
 #include "shard/base/memory.h"
-#include "shard/placement/split.h"
-
-static bool restored_skus_split(const struct shard_map *map)
-{
-    struct layout layout = {0};
-    shard_layout_of_map(map, &layout);
-    const bool splits = split_default_max_bytes(&layout, FEATURE_LEVEL_NEWEST) != 0;
-    layout_close(&layout);
-    return splits;
-}
 
 static enum status manifest_convert(const struct manifest *manifest,
-                                    const struct shard_map *map, struct spec *out_spec,
-                                    struct problem *problem)
+                                    const struct shard_map *map, bool skus_split,
+                                    struct spec *out_spec, struct problem *problem)
 {
     json_t *spec = manifest_cluster_spec(manifest, problem);
     if (spec == NULL) {
@@ -39,7 +27,7 @@ static enum status manifest_convert(const struct manifest *manifest,
         message_json_read(&souk__v1__apply_cluster_spec_request__descriptor,
                           slice_from_string(text), &arena, &message, problem);
     if (status == STATUS_OK) {
-        status = cluster_take_spec(map, restored_skus_split(map),
+        status = cluster_take_spec(map, skus_split,
                                    ((Souk__V1__ApplyClusterSpecRequest *)message)->spec,
                                    out_spec, problem);
     }
@@ -50,8 +38,8 @@ static enum status manifest_convert(const struct manifest *manifest,
 }
 
 static enum status manifest_take(const struct manifest_file *file, const char *path,
-                                 const struct shard_map *map, struct spec *out_spec,
-                                 struct problem *problem)
+                                 const struct shard_map *map, bool skus_split,
+                                 struct spec *out_spec, struct problem *problem)
 {
     for (const struct manifest *each = file->manifests;
          each < file->manifests + file->count; each++) {
@@ -59,7 +47,7 @@ static enum status manifest_take(const struct manifest_file *file, const char *p
         if (strcmp(each->kind, "Cluster") != 0) {
             continue;
         }
-        if (manifest_convert(each, map, out_spec, &fault) == STATUS_OK) {
+        if (manifest_convert(each, map, skus_split, out_spec, &fault) == STATUS_OK) {
             return STATUS_OK;
         }
         struct manifest_position at = manifest_locate(each, fault.field);
@@ -71,7 +59,8 @@ static enum status manifest_take(const struct manifest_file *file, const char *p
 }
 
 enum status manifest_spec_read(const char *path, const struct shard_map *map,
-                               struct spec *out_spec, struct problem *problem)
+                               bool skus_split, struct spec *out_spec,
+                               struct problem *problem)
 {
     FILE *in = fopen(path, "re");
     if (in == NULL) {
@@ -81,7 +70,7 @@ enum status manifest_spec_read(const char *path, const struct shard_map *map,
     struct manifest_file *file = memory_zalloc(sizeof *file);
     enum status status =
         manifest_read(in, path, file)
-            ? manifest_take(file, path, map, out_spec, problem)
+            ? manifest_take(file, path, map, skus_split, out_spec, problem)
             : problem_set(problem, STATUS_INVALID, "manifest", "%.80s:%zu:%zu: %s", path,
                           file->error_at.line, file->error_at.column, file->error);
     manifest_close(file);

@@ -18,6 +18,7 @@
 #include "shard/base/encode.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
+#include "shard/placement/split.h"
 #include "shard/replica/replica_split.h"
 
 enum {
@@ -171,6 +172,8 @@ static void recover_list_shards(struct recovery *recovery)
                load_le64(header->pseudonym_id) ^ identity->pseudonym_mask);
     header->hash_seed = identity->hash_seed;
     header->pseudonym_secret = identity->secrets.pseudonym;
+    header->splits_by_default =
+        split_by_default(identity->sku_shards, identity->first_feature_level);
     recover_find_layout(recovery);
     header->shards = memory_zalloc((layout->shard_count + 1) * sizeof *header->shards);
     for (size_t i = 0; i < layout->shard_count; i++) {

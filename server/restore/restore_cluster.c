@@ -28,6 +28,7 @@
 #include "shard/base/encode.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
+#include "shard/placement/split.h"
 #include "shard/placement/topology.h"
 
 #define PB(name)  Souk__Internal__V1__##name
@@ -339,7 +340,10 @@ static enum status restore_read_manifest(struct restore *restore, const char *pa
     map.virtual_buckets = (uint32_t)restore->settings->virtual_buckets;
     enum status status = shard_layout_to_map(&layout, &map, restore->problem);
     if (status == STATUS_OK) {
-        status = manifest_spec_read(path, &map, &restore->spec, restore->problem);
+        const bool skus_split = split_max_bytes(restore->settings->sku_shard_max_bytes,
+                                                header->splits_by_default) != 0;
+        status =
+            manifest_spec_read(path, &map, skus_split, &restore->spec, restore->problem);
     }
     if (status == STATUS_OK) {
         status = topology_check_settings(

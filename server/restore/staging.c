@@ -165,6 +165,10 @@ struct folder_identity staging_identity(const struct backup_header *header)
         identity.sku_shards += header->shards[i].table == KEY_TABLE_SKU;
         identity.customer_shards += header->shards[i].table == KEY_TABLE_CUSTOMER;
     }
+    if (header->splits_by_default) {
+        identity.sku_shards =
+            1; /* as in the original; the layout has the present shards */
+    }
     return identity;
 }
 

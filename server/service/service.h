@@ -53,6 +53,7 @@ struct service_options {
     uint8_t cluster_id[SERVICE_CLUSTER_ID_BYTES];
     uint64_t pseudonym_mask; /* as in folder_identity */
     struct cluster_secrets secrets;
+    bool splits_by_default; /* as in backup_header */
     uint64_t node_id;
     int64_t start_ms;
     uint64_t copy_bytes_max; /* of one table that is copied from all shards */

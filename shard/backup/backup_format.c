@@ -56,6 +56,10 @@ WIRE_INLINE void header_wire(struct wire *wire, struct backup_header *header)
         WIRE_SET(wire, header->feature_level, level);
         WIRE_EACH(wire, header->pseudonym_secret.bytes, SECRET_BYTES, wire_u8);
     }
+    if (header->feature_level >= FEATURE_LEVEL_4 &&
+        wire_has_tail(wire, header->splits_by_default)) {
+        WIRE_BOUNDED(wire, header->splits_by_default, 1);
+    }
 }
 
 void backup_header_encode(const struct backup_header *header, struct buffer *out)

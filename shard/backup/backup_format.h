@@ -7,6 +7,7 @@
  *     frame    kind u8 | size le32 | payload | checksum le64
  *     HEADER   pseudonym id (16) | hash seed le64 | time zigzag | shard count varint | shards
  *              in version 2 also: feature level varint | pseudonym secret (32)
+ *              from feature level 4, only if it is set: splits by default u8
  *     shard    id varint | table u8 | range start le64, end le64 | index, term varint |
  *              log time zigzag
  *     PAGE     shard id varint | one zstd frame of rows (store_rows_add)
@@ -18,6 +19,7 @@
 #ifndef SOUK_SHARD_BACKUP_BACKUP_FORMAT_H
 #define SOUK_SHARD_BACKUP_BACKUP_FORMAT_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 
@@ -52,6 +54,8 @@ struct backup_header {
     uint8_t pseudonym_id[BACKUP_ID_BYTES];
     uint64_t hash_seed;
     int64_t created_ms;
+    bool
+        splits_by_default; /* split_by_default of the store, which its shards no longer show */
     size_t shard_count;
     struct backup_shard *shards; /* owned */
 };

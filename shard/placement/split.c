@@ -206,15 +206,17 @@ static uint64_t split_oversized(const struct sizes *sizes, uint64_t max_bytes,
     return shard_id;
 }
 
-/* SKU shards are numbered first, and a restore keeps the ids. */
-uint64_t split_default_max_bytes(const struct layout *layout,
-                                 uint32_t first_feature_level)
+bool split_by_default(uint32_t first_sku_shards, uint32_t first_feature_level)
 {
-    const struct layout_shard *second = layout_find(layout, 2);
-    return first_feature_level >= FEATURE_LEVEL_4 && second != NULL &&
-                   second->table == LAYOUT_CUSTOMER
-               ? SPLIT_SKU_BYTES_DEFAULT
-               : 0;
+    return first_sku_shards == 1 && first_feature_level >= FEATURE_LEVEL_4;
+}
+
+uint64_t split_max_bytes(int64_t setting, bool by_default)
+{
+    if (setting >= 0) {
+        return (uint64_t)setting;
+    }
+    return by_default ? SPLIT_SKU_BYTES_DEFAULT : 0;
 }
 
 uint64_t split_outgrown(const struct directory *directory, const struct layout *layout,

@@ -58,10 +58,11 @@ enum {
     SPLIT_SKU_BYTES_DEFAULT = 128 << 20,
 };
 
-/* What the setting sku_shard_max_bytes is by default. Only a store that began with one SKU shard,
- * at feature level 4 or above, has a limit; the others keep their shards. */
-uint64_t split_default_max_bytes(const struct layout *layout,
-                                 uint32_t first_feature_level);
+/* Whether a store has a size limit by default. Only one that began with one SKU shard, at feature
+ * level 4 or above, does; the others keep their shards. */
+bool split_by_default(uint32_t first_sku_shards, uint32_t first_feature_level);
+/* The limit that the setting sku_shard_max_bytes stands for; 0: none. */
+uint64_t split_max_bytes(int64_t setting, bool by_default);
 /* The SKU shard to split for that setting; 0: none. The directory records sizes only with a spec,
  * so without one `measured` has them. */
 uint64_t split_outgrown(const struct directory *directory, const struct layout *layout,

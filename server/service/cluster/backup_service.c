@@ -79,6 +79,8 @@ static void backup_reply(struct backup_run *run, struct moment now)
                                    .pseudonym_secret = service->options.secrets.pseudonym,
                                    .hash_seed = service->map->hash_seed,
                                    .created_ms = run->started.wall_ms,
+                                   .splits_by_default =
+                                       service->options.splits_by_default,
                                    .shard_count = run->part_count};
     struct buffer bytes = {0};
     response.page_tokens =

@@ -305,18 +305,13 @@ TEST(plan_sizes, one_node_leads_while_all_hold_everything_and_writes_are_moderat
 
 TEST(plan_sizes, only_a_new_store_of_one_sku_shard_has_a_size_limit_by_default)
 {
-    for (uint64_t skus = 1; skus <= 12; skus++) {
-        struct layout layout = {0};
-        for (uint64_t id = 1; id <= skus + 4; id++) {
-            layout_add(&layout, &(struct layout_shard){
-                                    .shard_id = id,
-                                    .table = id > skus ? LAYOUT_CUSTOMER : LAYOUT_SKU});
-        }
-        EXPECT_EQ(split_default_max_bytes(&layout, FEATURE_LEVEL_4),
+    for (uint32_t skus = 1; skus <= 12; skus++) {
+        EXPECT_EQ(split_max_bytes(-1, split_by_default(skus, FEATURE_LEVEL_4)),
                   skus == 1 ? SPLIT_SKU_BYTES_DEFAULT : 0);
-        EXPECT_EQ(split_default_max_bytes(&layout, FEATURE_LEVEL_3), 0);
-        layout_close(&layout);
+        EXPECT_EQ(split_max_bytes(-1, split_by_default(skus, FEATURE_LEVEL_3)), 0);
     }
+    EXPECT_EQ(split_max_bytes(0, true), 0);
+    EXPECT_EQ(split_max_bytes(1 << 30, false), 1 << 30);
 }
 
 TEST(plan_sizes, the_setting_splits_only_sku_shards_and_yields_to_the_manifest)
