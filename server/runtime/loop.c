@@ -167,8 +167,16 @@ void loop_take_call(struct loop *loop, struct moment now, struct shard_call *cal
     if (carry_forward(loop, now, call) || loop_travel_sends(loop, call)) {
         return;
     }
-    if (subscription_takes(place, call) || publisher_takes(place, now, call) ||
-        host_take_read(loop->host, now, call)) {
+    if (subscription_takes(place, call) || publisher_takes(place, now, call)) {
+        return;
+    }
+    if (place->closed) { /* its halves are loading */
+        call->status = STATUS_SHARD_MOVING;
+        call->appended_count = call->decided_count = 0;
+        loop_end_call(loop, call);
+        return;
+    }
+    if (host_take_read(loop->host, now, call)) {
         return;
     }
     if (loop_travel_lacks(loop, now.monotonic_us, call)) {

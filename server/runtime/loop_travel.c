@@ -121,6 +121,17 @@ static void travel_learn(struct loop *loop, const struct shard_call *call,
     }
 }
 
+/* A call that found no leader reports the split that is the cause. A probe must see the bare result. */
+static void travel_name_split(const struct loop *loop, struct shard_call *call)
+{
+    const bool unled = call->status == STATUS_QUORUM_LOST ||
+                       (call->status == STATUS_EPOCH_CHANGED && call->at_node == 0);
+    if (unled && runtime_shard_is_splitting(loop->runtime, call->shard_id) &&
+        call != runtime_find(loop->runtime, call->shard_id)->probe.call) {
+        call->status = STATUS_SHARD_MOVING;
+    }
+}
+
 /* An attempt has ended. */
 static void travel_go_on(struct loop *loop, uint64_t now_us, struct shard_call *call)
 {
@@ -136,6 +147,7 @@ static void travel_go_on(struct loop *loop, uint64_t now_us, struct shard_call *
         }
         switch (step.next) {
         case CALL_NEXT_DONE:
+            travel_name_split(loop, call);
             travel_end(loop, call);
             return;
         case CALL_NEXT_PAUSE:
@@ -214,8 +226,13 @@ bool loop_travel_lacks(struct loop *loop, uint64_t now_us, struct shard_call *ca
     /* Whoever asks from elsewhere looks for another one by itself. */
     uint64_t holder = 0;
     if (!call->travel.from_elsewhere) {
+        /* Until a half has had a leader, its probes ask whether the other nodes are still loading. */
+        const struct outage_probe *probe =
+            &runtime_find(loop->runtime, call->shard_id)->probe;
+        const bool asks_others =
+            replica == NULL || (call == probe->call && probe->split_until_us != 0);
         holder = travel_holder(loop, call->shard_id,
-                               replica != NULL ? replica_id(replica) : 0, now_us);
+                               asks_others ? 0 : replica_id(replica), now_us);
     }
     if (replica != NULL && holder == 0) {
         return false;

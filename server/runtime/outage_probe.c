@@ -11,6 +11,7 @@
 enum {
     PROBE_DEADLINE_US = 1000 * 1000,
     PROBE_INTERVAL_US = 1000 * 1000,
+    PROBE_SPLIT_US = 3 * 1000 * 1000, /* outlasts the next probe, or an election */
 };
 
 struct probe_call {
@@ -27,6 +28,9 @@ static void probe_note(struct runtime_place *place, enum status status, uint64_t
     bool was_known = outage->known;
     call_outage_note(outage, status, begin_us, now_us, runtime_trust_us(place));
     place->probe.suspected = false;
+    if (status == STATUS_OK) {
+        atomic_store_explicit(&place->probe.split_until_us, 0, memory_order_relaxed);
+    }
     if (outage->known != was_known) {
         atomic_store(&place->probe.down, outage->known);
         atomic_fetch_add(&place->loop->runtime->shards_down, outage->known ? 1 : -1);
@@ -34,6 +38,17 @@ static void probe_note(struct runtime_place *place, enum status status, uint64_t
                   outage->known ? "a shard has no quorum" : "a shard has a quorum again",
                   LOG_U64("shard", place->shard_id));
     }
+}
+
+void outage_probe_note_split(struct runtime_place *place, uint64_t now_us)
+{
+    probe_note(place, STATUS_SHARD_MOVING, now_us, now_us);
+    atomic_store(&place->probe.split_until_us, now_us + PROBE_SPLIT_US);
+}
+
+bool outage_probe_awaits_split(const struct runtime_place *place, uint64_t now_us)
+{
+    return now_us < atomic_load(&place->probe.split_until_us);
 }
 
 static void probe_done(struct shard_call *call)
@@ -85,13 +100,13 @@ void outage_probe_tend(struct runtime_place *place, uint64_t now_us)
 {
     struct outage_probe *probe = &place->probe;
     bool failing = probe->outage.since_us != 0;
-    if (place->loop->network == NULL || place->follows || place->retired) {
+    if (place->loop->network == NULL || place->follows || place->closed) {
         probe_note(place, STATUS_OK, now_us, now_us);
     } else if (probe->call == NULL && (failing || now_us >= probe->next_us)) {
         probe->next_us = now_us + PROBE_INTERVAL_US;
         if (failing || probe->suspected || place->stopped_index != 0 ||
             host_replica(place->loop->host, place->shard_id) != NULL ||
-            holder_is_disconnected(place)) {
+            outage_probe_awaits_split(place, now_us) || holder_is_disconnected(place)) {
             probe_send(place, now_us);
         }
     }
@@ -106,6 +121,10 @@ void outage_probe_learn(struct runtime_place *place, const struct shard_call *ca
         probe->outage.silent |= call == probe->call;
     } else if (call->status == STATUS_OK && call->kind == SHARD_CALL_PROPOSE) {
         probe_note(place, STATUS_OK, now_us, now_us); /* it is only slow */
+    } else if (call->status == STATUS_EPOCH_CHANGED ||
+               (call->status == STATUS_SHARD_MOVING && call == probe->call)) {
+        outage_probe_note_split(place,
+                                now_us); /* that node is in another stage of a split */
     }
 }
 

@@ -205,6 +205,9 @@ void runtime_charge_copy(struct runtime *runtime, uint64_t *charged, uint64_t by
 uint64_t runtime_copies_bytes(const struct runtime *runtime);
 /* May a shard be paused by a split, here or on a node that is slower? Any thread. */
 bool runtime_near_split(struct runtime *runtime);
+/* Whether the shard is being split, or is a half that awaits other nodes. False without a quorum, and
+ * once its halves have replaced it. Any thread. */
+bool runtime_shard_is_splitting(const struct runtime *runtime, uint64_t shard_id);
 /* On a loop, at each tick: begins to replace one of its shards that `directory` has retired.
  * While it returns true, no replica may be opened or discarded on that loop. */
 bool runtime_follow_layout(struct runtime *runtime, unsigned loop,

@@ -23,8 +23,9 @@ struct runtime_place {
     uint64_t damaged_replica_id; /* left out at the start; 0: none */
     uint64_t stopped_replica_id;
     _Atomic(uint64_t) stopped_index; /* that crashes it; 0: it is not stopped */
-    _Atomic(bool) retired; /* split: its children have places, and the map names them */
-    bool closed;           /* for that; its loop's */
+    _Atomic(bool) retired;  /* split: its children have places, and the map names them */
+    bool closed;            /* for that; its loop's */
+    _Atomic(bool) in_split; /* the directory splits it, or has done so */
     _Atomic(enum replica_standing) standing; /* written by its loop */
     _Atomic(bool) follower_reads;            /* likewise */
     _Atomic(bool) may_vote;                  /* likewise */

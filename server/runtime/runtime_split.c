@@ -196,6 +196,7 @@ static void split_add_child(struct runtime_split *split, unsigned side, struct m
     ASSERT(runtime->place_count < runtime->first_place_count + LAYOUT_CHILDREN_MAX);
     struct runtime_place *place = &runtime->places[runtime->place_count];
     runtime_place_init(place, &split->shards[side], loop);
+    outage_probe_note_split(place, now.monotonic_us);
     atomic_fetch_add(&runtime->place_count, 1);
     apply_writer_add_shard(&runtime->apply_writer, place->shard_id);
     if (split->replicas[side] != NULL &&
@@ -318,10 +319,31 @@ bool runtime_near_split(struct runtime *runtime)
     return ended_us != 0 && system_clock_monotonic_us() < ended_us + SPLIT_ELSEWHERE_US;
 }
 
+bool runtime_shard_is_splitting(const struct runtime *runtime, uint64_t shard_id)
+{
+    const struct runtime_place *place = runtime_find(runtime, shard_id);
+    return place != NULL && !place->retired && !place->probe.down &&
+           (place->in_split ||
+            outage_probe_awaits_split(place, system_clock_monotonic_us()));
+}
+
+static void split_mark_places(struct loop *loop, const struct layout *layout)
+{
+    for (size_t i = 0; i < layout->shard_count; i++) {
+        const struct layout_shard *shard = &layout->shards[i];
+        struct runtime_place *place = runtime_find(loop->runtime, shard->shard_id);
+        if (place != NULL && place->loop == loop) {
+            atomic_store(&place->in_split, shard->retired_by != 0 ||
+                                               shard->shard_id == layout->splitting_id);
+        }
+    }
+}
+
 bool runtime_follow_layout(struct runtime *runtime, unsigned loop,
                            const struct directory *directory)
 {
     ASSERT(runtime_on_loop(runtime, loop));
+    split_mark_places(&runtime->loops[loop], &directory->layout);
     uint64_t parent_id =
         split_follow_next(&directory->layout, split_serves_here, &runtime->loops[loop]);
     if (parent_id != 0 && atomic_load(&runtime->split_listener) != NULL &&

@@ -192,6 +192,18 @@ static size_t status_count_without(const json_t *rows, const char *flag)
     return count;
 }
 
+/* A split explains no more than its two halves. */
+static const char *status_why_unled(const json_t *conditions, size_t unled)
+{
+    for (size_t i = 0; unled <= 2 && i < json_array_size(conditions); i++) {
+        if (field_is(json_array_get(conditions, i), "reason", "SHARD_SPLITTING")) {
+            return "A shard is splitting, and serves again when its halves are loaded.";
+        }
+    }
+    return "An election takes two seconds; if this lasts, most of their nodes are out of "
+           "reach.";
+}
+
 enum command_exit cli_status_show(struct cli *cli, json_t *cluster,
                                   const json_t *response)
 {
@@ -234,10 +246,8 @@ enum command_exit cli_status_show(struct cli *cli, json_t *cluster,
         (void)output_flush(&cli->output);
         fprintf(stderr,
                 "no leader answered for %zu of %zu shards: their figures, and the "
-                "totals, may be old or missing.\n"
-                "An election takes two seconds; if this lasts, most of their nodes are "
-                "out of reach.\n",
-                unled, json_array_size(shards));
+                "totals, may be old or missing.\n%s\n",
+                unled, json_array_size(shards), status_why_unled(conditions, unled));
     }
     json_decref(placement);
     json_decref(conditions);

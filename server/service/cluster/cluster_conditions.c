@@ -27,7 +27,7 @@
 
 enum {
     CONDITIONS_WAIT_US = 1000 * 1000,
-    CONDITIONS_OF_NODE_MAX = 12 + DIRECTORY_NODES_MAX,
+    CONDITIONS_OF_NODE_MAX = 14 + DIRECTORY_NODES_MAX,
     CONDITIONS_LEAD_FAILING_S = 600, /* a quote lasts as long, so fresh ones fail */
     CONDITIONS_MESSAGE_BYTES = 400,
     CONDITIONS_JOURNAL_AGE_S = 120,
@@ -139,6 +139,23 @@ static void conditions_of_crashes(const struct service *service,
     }
 }
 
+/* One shard is split at a time, so the first one is enough. */
+static void conditions_of_splits(const struct service *service,
+                                 enum shard_map_table table, struct conditions *list)
+{
+    const struct shard_map *map = shard_map_newest(service->map);
+    for (unsigned i = 0; i < shard_map_count(map, table); i++) {
+        const uint64_t shard_id = shard_map_range(map, table, i)->shard_id;
+        if (runtime_shard_is_splitting(service->runtime, shard_id)) {
+            conditions_add(list, "SHARD_SPLITTING", false,
+                           "shard %llu is paused by a split; its requests wait until "
+                           "most replicas have loaded the two halves",
+                           (unsigned long long)shard_id);
+            return;
+        }
+    }
+}
+
 static void conditions_of_files(const struct service *service, struct conditions *list)
 {
     conditions_of_crashes(service, SHARD_MAP_SKU, list);
@@ -214,6 +231,8 @@ static enum status conditions_of_node(const struct conditions_desk *desk)
     }
     conditions_of_writes(desk, &list);
     conditions_of_files(desk->service, &list);
+    conditions_of_splits(desk->service, SHARD_MAP_SKU, &list);
+    conditions_of_splits(desk->service, SHARD_MAP_CUSTOMER, &list);
     conditions_of_evidence(&list);
     conditions_of_clocks(&list);
     for (size_t i = 0; i < state.unreachable_count; i++) {

@@ -104,7 +104,8 @@ bool watch_ledger_read(struct watch_part *part, struct watch_step *out,
     } else if (status == STATUS_NOT_FOUND && answer->missing_count > 0) {
         (void)refusal_missing(problem, "location_ids", "location", answer->missing[0],
                               "UpsertLocation");
-    } else if (status != STATUS_OK && status != STATUS_OVERLOADED) {
+    } else if (status != STATUS_OK && status != STATUS_OVERLOADED &&
+               status != STATUS_SHARD_MOVING) {
         check_failed(problem, "", status);
     } else if (status == STATUS_OK && part->next.index > end) {
         problem_set(problem, STATUS_BAD_TOKEN, "resume_token",
