@@ -210,6 +210,16 @@ static enum status recommend_stock(struct recommend_run *run,
     return STATUS_OK;
 }
 
+/* A call that has been at a shard already is running again after a split, and gets no new budget. */
+static uint64_t budget_start_us(const struct recommend_run *run, uint64_t now_us)
+{
+    const struct timeline *timeline =
+        run->repeatable ? rpc_call_timeline(run->edge.rpc) : NULL;
+    return timeline != NULL && timeline->begun_us[TIMELINE_SHARD] != 0
+               ? timeline->begun_us[TIMELINE_QUEUE]
+               : now_us;
+}
+
 /* One deadline: the soft one answers with what came, the grace waits for min_coverage. */
 static enum status recommend_budget(struct recommend_run *run,
                                     const Souk__V1__Budget *budget,
@@ -231,7 +241,7 @@ static enum status recommend_budget(struct recommend_run *run,
     if (budget->soft != NULL) {
         TRY(check_duration("budget.soft", budget->soft,
                            run->edge.service->settings->deadline_max_ms, &ms, problem));
-        plan->soft_us = now_us + (uint64_t)ms * 1000;
+        plan->soft_us = budget_start_us(run, now_us) + (uint64_t)ms * 1000;
     }
     plan->soft_us = plan->soft_us < deadline_us ? plan->soft_us : deadline_us;
     plan->grace_us = plan->soft_us;

@@ -81,6 +81,7 @@ static enum status part_intake(struct page_call *call, struct page_part *part,
     part->run.edge = call->edge;
     part->run.edge.arena = arena_child(call->edge.arena, call->edge.arena->limit_bytes);
     part->run.items_arena = part->run.edge.arena;
+    part->run.repeatable = true;
     part->run.request = &part->request;
     TRY(recommend_intake(&part->run, &part->request, problem));
     part->run.plan.page = &part->page;

@@ -400,7 +400,8 @@ unsigned recommend_stamps(const struct recommend_run *run,
 bool recommend_responds(struct recommend_run *run)
 {
     struct problem problem;
-    if (run->met_split && service_newest(run->edge.service) != run->edge.service) {
+    if (run->outlasted_split ||
+        (run->met_split && service_newest(run->edge.service) != run->edge.service)) {
         rpc_call_again(run->edge.rpc);
         return false;
     }

@@ -8,7 +8,6 @@
 #include "server/service/call/service_private.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/ranker/ranker_holder.h"
-#include "server/service/recommend/recommend_price.h"
 #include "shard/base/assert.h"
 #include "shard/base/metric.h"
 #include "shard/base/working_memory.h"
@@ -450,7 +449,7 @@ static void recommend_run_finish(struct recommend_run *run, struct moment now)
     if (coverage_fraction(&flow->coverage) < 1.0) {
         metric_add(METRIC_RECOMMEND_PARTIAL, 1);
     }
-    recommend_price_finish(run, now);
+    recommend_split_finish(run, now);
 }
 
 static void recommend_run_tick(struct runtime_task *task, struct moment now)

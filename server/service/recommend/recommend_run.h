@@ -20,6 +20,7 @@ struct recommend_run {
     struct recommend_plan
         plan;         /* a document in it is a reference that the run releases */
     bool wants_fresh; /* it says `strong`, or its stream bears a session token */
+    bool repeatable;  /* `finish` calls recommend_responds, so it may wait for a split */
     /* Both on the home loop, once each. The answer is there; answers that come later are
      * still written into the run's memory. */
     void (*finish)(struct recommend_run *run);
@@ -50,6 +51,7 @@ struct recommend_run {
     unsigned asks_open;    /* home loop only */
     bool finished;
     bool met_split;                       /* a shard that it asked was retired */
+    bool outlasted_split;                 /* the shards that it missed serve again */
     struct recommend_question *questions; /* all that were asked, newest first */
     struct recommend_bundle *bundles;     /* likewise, the calls to several shards */
     struct recommend_question *spare;     /* of slices that are over, to be used again */
@@ -62,5 +64,8 @@ struct recommend_run {
  * share one loop, one hand-over to it, and the turns of the shards they ask: a batch costs
  * each of its questions far less than a call of its own. */
 void recommend_run_start(struct recommend_run *first);
+
+/* Whether the answer is empty because a split has paused every SKU shard. */
+bool recommend_split_hid_all(const struct recommend_run *run);
 
 #endif

@@ -80,4 +80,7 @@ void recommend_job_finish(struct recommend_run *run);
 /* recommend_hedge.c: finds out from which index on a replica may answer, and which is to. */
 void recommend_hedge_begin(struct recommend_question *late, struct moment now);
 
+/* recommend_split.c: goes on to the prices, after waiting for a split that the flow missed shards by. */
+void recommend_split_finish(struct recommend_run *run, struct moment now);
+
 #endif

@@ -24,6 +24,7 @@ static void recommend_prepare(struct recommend_run *run, const void *request)
 {
     run->request = request;
     run->items_arena = run->edge.arena;
+    run->repeatable = true;
     run->finish = recommend_finish;
     run->leave = recommend_leave;
 }
@@ -47,6 +48,14 @@ static void recommend_finish(struct recommend_run *run)
 {
     struct reply reply = {.arena = run->edge.arena};
     if (!recommend_responds(run)) {
+        return;
+    }
+    if (run->plan.given_count == 0 && recommend_split_hid_all(run)) {
+        struct problem problem;
+        problem_set(&problem, STATUS_SHARD_MOVING, "",
+                    "a shard split has paused the whole catalogue for longer than the "
+                    "budget; retry in a moment");
+        edge_fail(&run->edge, &problem);
         return;
     }
     struct recommend_response *response = reply_alloc(&reply, sizeof *response);
