@@ -35,6 +35,14 @@ enum status cluster_shard_known(const struct service *service, uint64_t shard_id
     if (shard_id == DIRECTORY_SHARD_ID || shard_map_names(service->map, shard_id)) {
         return STATUS_OK;
     }
+    for (unsigned long long half = 1; shard_id != 0 && half < service->map->parent_count;
+         half++) {
+        if (shard_map_parent(service->map, half) == shard_id) {
+            return problem_set(problem, STATUS_NOT_FOUND, "shard_id",
+                               "no shard %llu: it was split into shards %llu and %llu",
+                               (unsigned long long)shard_id, half, half + 1);
+        }
+    }
     return problem_set(problem, STATUS_NOT_FOUND, "shard_id",
                        "no shard %llu; souk cluster status lists them",
                        (unsigned long long)shard_id);

@@ -7,7 +7,11 @@
  *
  * A replica applies nothing while it hashes. So a large shard is hashed in parts, each at its own
  * index, and writes go on between them.
+ *
+ * A replica is reported as silent only if it is not merely slow, and no split is the cause.
  */
+#include <string.h>
+
 #include "server/service/call/edge.h"
 #include "server/service/call/service_private.h"
 #include "server/service/cluster/cluster_spec.h"
@@ -18,6 +22,8 @@
 enum {
     VERIFY_AHEAD_FIRST = 16, /* entries; times 8 with each miss */
     VERIFY_MISSES_MAX = 4,   /* in a row */
+    VERIFY_REPEATS_MAX =
+        16, /* of rounds for slow replicas; the deadline usually ends them */
     VERIFY_PART_BYTES = 2 << 20,
     VERIFY_ROUND_PARTS = 32,
 };
@@ -28,12 +34,13 @@ struct verify {
     uint64_t shard_id;
     uint64_t index; /* of the round's last part */
     unsigned misses;
+    unsigned repeats;
     struct digest_part next;     /* the round's first part */
     struct raft_members members; /* as of the first part */
     struct verify_result {
         enum status status; /* after a failure, the member is not asked again */
         uint64_t digest;    /* the sum of its parts */
-    } results[RAFT_MEMBERS_MAX];
+    } results[RAFT_MEMBERS_MAX], round[RAFT_MEMBERS_MAX];
 };
 
 static void verify_begin(struct verify *verify);
@@ -70,24 +77,12 @@ static void verify_reply(struct verify *verify)
     edge_reply(&verify->edge, &reply, &response.base);
 }
 
-static void verify_ended(struct scatter *scatter)
+static void verify_accept_round(struct verify *verify)
 {
-    struct verify *verify = CONTAINER_OF(scatter, struct verify, scatter);
-    bool passed = false;
-    for (unsigned i = 0; i + 1 < scatter->part_count; i++) {
-        passed = passed || scatter->parts[i]->status == STATUS_NOT_FOUND;
-    }
-    if (passed && ++verify->misses < VERIFY_MISSES_MAX) {
-        verify_begin(verify);
-        return;
-    }
-    for (unsigned i = 0; i + 1 < scatter->part_count; i++) {
-        const struct shard_request *request = scatter->parts[i];
-        struct verify_result *result = request->user;
-        if (request->status == STATUS_OK) {
-            result->digest += request->answer.digest;
-        } else {
-            result->status = request->status;
+    for (uint32_t i = 0; i < verify->members.count; i++) {
+        verify->results[i].digest += verify->round[i].digest;
+        if (verify->round[i].status != STATUS_OK) {
+            verify->results[i].status = verify->round[i].status;
         }
     }
     verify->misses = 0;
@@ -96,6 +91,92 @@ static void verify_ended(struct scatter *scatter)
         verify_begin(verify);
     } else {
         verify_reply(verify);
+    }
+}
+
+static void verify_fail_in_split(struct verify *verify)
+{
+    struct problem problem;
+    problem_set(&problem, STATUS_SHARD_MOVING, "shard_id",
+                "shard %llu is part of a split that some node has not finished; verify "
+                "the halves once it has",
+                (unsigned long long)verify->shard_id);
+    edge_fail(&verify->edge, &problem);
+}
+
+static bool verify_member_lives(const struct verify *verify,
+                                const struct replica_status *leader,
+                                const struct raft_member *member)
+{
+    const struct service_options *options = &verify->edge.service->options;
+    bool heard = member->replica_id == leader->replica_id;
+    for (uint32_t i = 0; i < leader->follower_count; i++) {
+        heard |= leader->followers[i].replica_id == member->replica_id &&
+                 leader->followers[i].active;
+    }
+    return heard && (member->node_id == options->node_id ||
+                     (options->connected != NULL &&
+                      options->connected(options->user, member->node_id)));
+}
+
+/* Some member has failed in this round, and the leader has been asked whom it hears. */
+static void verify_judge_failures(struct scatter *scatter)
+{
+    struct verify *verify = CONTAINER_OF(scatter, struct verify, scatter);
+    const struct shard_request *leader = scatter->parts[0];
+    bool split =
+        shard_request_met_split(leader) ||
+        runtime_shard_is_splitting(verify->edge.service->runtime, verify->shard_id);
+    bool slow = false;
+    for (uint32_t i = 0; i < verify->members.count; i++) {
+        const enum status status = verify->round[i].status;
+        split |= status == STATUS_SHARD_MOVING || status == STATUS_EPOCH_CHANGED;
+        slow |= (status == STATUS_UNREACHABLE || status == STATUS_OUTCOME_UNKNOWN) &&
+                leader->status == STATUS_OK &&
+                verify_member_lives(verify, leader->answer.replica,
+                                    &verify->members.member[i]);
+    }
+    if (split) {
+        verify_fail_in_split(verify);
+    } else if (leader->status != STATUS_OK) {
+        edge_fail_call(&verify->edge, &leader->call, leader->status);
+    } else if (slow && ++verify->repeats < VERIFY_REPEATS_MAX) {
+        verify_begin(verify);
+    } else {
+        verify_accept_round(verify);
+    }
+}
+
+static void verify_ask_leader(struct verify *verify, void (*next)(struct scatter *))
+{
+    scatter_reset(&verify->scatter);
+    scatter_add(&verify->scatter, to_shard(verify->shard_id))->query =
+        (struct replica_query){.kind = REPLICA_QUERY_STATUS, .at_leader = true};
+    scatter_run(&verify->scatter, next);
+}
+
+static void verify_ended(struct scatter *scatter)
+{
+    struct verify *verify = CONTAINER_OF(scatter, struct verify, scatter);
+    bool passed = false, failed = false;
+    memset(verify->round, 0, sizeof verify->round);
+    for (unsigned i = 0; i + 1 < scatter->part_count; i++) {
+        const struct shard_request *request = scatter->parts[i];
+        struct verify_result *result = request->user;
+        if (request->status == STATUS_OK) {
+            result->digest += request->answer.digest;
+        } else {
+            result->status = request->status;
+            failed = true;
+            passed |= request->status == STATUS_NOT_FOUND;
+        }
+    }
+    if (passed && ++verify->misses < VERIFY_MISSES_MAX) {
+        verify_begin(verify);
+    } else if (failed) {
+        verify_ask_leader(verify, verify_judge_failures);
+    } else {
+        verify_accept_round(verify);
     }
 }
 
@@ -147,7 +228,7 @@ static void verify_ask_members(struct verify *verify, struct digest_part part)
         struct shard_request *request =
             scatter_add(&verify->scatter,
                         to_replica(verify->shard_id, verify->members.member[i].node_id));
-        request->user = &verify->results[i];
+        request->user = &verify->round[i];
         request->query = (struct replica_query){.kind = REPLICA_QUERY_DIGEST,
                                                 .digest_index = verify->index,
                                                 .digest_part = part};
@@ -161,6 +242,10 @@ static void verify_known(struct scatter *scatter)
     uint64_t ahead = VERIFY_AHEAD_FIRST;
     for (unsigned i = 0; i < verify->misses; i++) {
         ahead *= 8;
+    }
+    if (scatter_status(scatter) == STATUS_SHARD_MOVING) {
+        verify_fail_in_split(verify);
+        return;
     }
     if (edge_failed(&verify->edge, scatter_status(scatter))) {
         return;
@@ -182,10 +267,7 @@ static void verify_known(struct scatter *scatter)
 
 static void verify_begin(struct verify *verify)
 {
-    scatter_reset(&verify->scatter);
-    scatter_add(&verify->scatter, to_shard(verify->shard_id))->query =
-        (struct replica_query){.kind = REPLICA_QUERY_STATUS, .at_leader = true};
-    scatter_run(&verify->scatter, verify_known);
+    verify_ask_leader(verify, verify_known);
 }
 
 RPC_INTAKE(VerifyShard, verify, verify)
