@@ -10,6 +10,7 @@ from sample_shop import PLACEMENTS, SKUS, fill, shown
 
 *NODES, MANY, LONE = given()
 COMPLETE, SKIPPED = 1, 7
+POLLS_PER_S = 15 * 2  # node 1 polls each shard that it lacks, and an idle leader responds after 0.5 s
 SESSION = {"placement": "session", "session_items": SKUS[4:7]}
 
 
@@ -28,8 +29,8 @@ def replicate(factor):
         souk("apply", "-f", file.name, "--wait")
 
 
-def counted(name):
-    return next(each["value"] for each in souk("node", "1")["metrics"] if each["name"] == name)
+def counted(activity, name):
+    return next(each.value for each in activity.metrics if each.name == name)
 
 
 def questions():
@@ -63,11 +64,13 @@ def every_node_answers_like_the_lone_one():
 def a_stage_asks_each_other_node_once():
     """Node 1 lacks 15 of the 20 shards, and a session takes one search and one stock check."""
     names = "souk_calls_forwarded_total", "souk_shard_reads_bundled_total"
-    before = [counted(name) for name in names]
+    before = NODES[0].GetNodeActivity()
     for _ in range(200):
         shown(NODES[0], **SESSION)
-    forwarded, bundled = ((counted(name) - was) / 200 for name, was in zip(names, before))
-    assert forwarded < 7 and bundled > 14, (forwarded, bundled)
+    after = NODES[0].GetNodeActivity()
+    forwarded, bundled = ((counted(after, name) - counted(before, name)) / 200 for name in names)
+    polls = POLLS_PER_S * (after.clock_us - before.clock_us) / 1e6 / 200
+    assert forwarded - polls < 6.5 and bundled > 14, (forwarded, polls, bundled)
 
 
 def complete_coverage_lists_no_range_if_asked():
