@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A disk that fails to sync and a clock that is wrong, for one process, while it runs:
+ * A disk that fails to sync, a wrong clock and a stalled thread, for one process, while it runs:
  *
  *     LD_PRELOAD=souk_faults.so SOUK_FAULTS=FILE soukd ...
  *
@@ -16,7 +16,9 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -26,6 +28,8 @@
 struct faults {
     _Atomic int64_t clock_ahead_s; /* of the right time; less than 0: behind */
     _Atomic int64_t sync_errno;    /* 0: syncs work */
+    /* Threads whose names begin like this wait when they read the clock; 0: none. */
+    _Atomic uint64_t stalled_name;
 };
 
 typedef int clock_function(clockid_t clock, struct timespec *out);
@@ -66,11 +70,23 @@ __attribute__((constructor)) static void faults_open(void)
     faults = mapped;
 }
 
+static void stall_if_named(void)
+{
+    uint64_t name[2] = {0};
+    while (faults != NULL && faults->stalled_name != 0 && prctl(PR_GET_NAME, name) == 0 &&
+           name[0] == faults->stalled_name) {
+        usleep(10 * 1000);
+    }
+}
+
 EXPORTED int clock_gettime(clockid_t clock, struct timespec *out)
 {
     uintptr_t caller = (uintptr_t)__builtin_return_address(0);
     if (real_clock_gettime == NULL) {
         *(void **)&real_clock_gettime = dlsym(RTLD_NEXT, "clock_gettime");
+    }
+    if (caller >= program_start && caller < program_end) {
+        stall_if_named();
     }
     int result = real_clock_gettime(clock, out);
     if (result == 0 && clock == CLOCK_REALTIME && faults != NULL &&
@@ -78,6 +94,31 @@ EXPORTED int clock_gettime(clockid_t clock, struct timespec *out)
         out->tv_sec += atomic_load_explicit(&faults->clock_ahead_s, memory_order_relaxed);
     }
     return result;
+}
+
+typedef void work_function(void *work);
+typedef int queue_function(void *loop, void *work, work_function *run, void *done);
+queue_function uv_queue_work;
+
+static work_function *_Atomic real_digest;
+
+static void digest_with_name(void *work)
+{
+    (void)prctl(PR_SET_NAME, "digest");
+    real_digest(work);
+}
+
+/* Names the threads of libuv's pool while digests are to be stalled. No snapshot may be loaded then. */
+EXPORTED int uv_queue_work(void *loop, void *work, work_function *run, void *done)
+{
+    queue_function *real;
+    *(void **)&real = dlsym(RTLD_NEXT, "uv_queue_work");
+    const uint64_t stalled = faults->stalled_name;
+    if (memcmp(&stalled, "digest", sizeof "digest") != 0) {
+        return real(loop, work, run, done);
+    }
+    real_digest = run;
+    return real(loop, work, digest_with_name, done);
 }
 
 static int sync_or_fail(int fd, sync_function **real, const char *name)
