@@ -3,6 +3,7 @@
 import concurrent.futures
 import functools
 import pathlib
+import shutil
 import sys
 import time
 from collections.abc import Callable
@@ -14,16 +15,18 @@ from lib.context import Context
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "recommend"))
 import text_search
 
-TITLE = "search, streams, verification and restart of one large SKU shard, beside twelve small ones"
+TITLE = "search, streams, verification, restart and split of one large SKU shard, beside twelve small ones"
 ROUNDS = 3
 SKUS, TRIAL_SKUS = 250_000, 2000
 MANY_SHARDS = 12
+SPLIT_SKUS = 32_000  # about the default of sku_shard_max_bytes
 
 
 class Store:
     def __init__(self, context: Context, shards: int, skus: int) -> None:
         self.context, self.skus, self.runs = context, skus, 0
-        self.start = functools.partial(context.node, context.folder / f"node-{shards}",
+        self.folder = context.folder / f"node-{shards}-{skus}"
+        self.start = functools.partial(context.node, self.folder,
                                        ["--sku-shards", shards, "--sku-shard-max-bytes", 0, "--shard-loops", 2])
         self.process, self.port = self.start()
         self.souk("location", "put", "load")
@@ -66,9 +69,12 @@ class Store:
                 self.souk("shard", "verify", 1, "--no-scrub")
         return Sample(writes.result()["p99_us"] / 1000)
 
-    def restart(self, _seconds: float) -> Sample:
+    def stop(self) -> None:
         self.process.terminate()
         self.process.wait()
+
+    def restart(self, _seconds: float) -> Sample:
+        self.stop()
         began = time.monotonic()
         self.process, self.port = self.start()
         self.souk("stock", "get", "sku-000042", "load")
@@ -76,10 +82,23 @@ class Store:
         threads.await_quiet(self.context, [self.process])
         return Sample(took_s)
 
+    def split(self, _seconds: float) -> Sample:
+        """Splits the first shard, and then puts the unsplit store back."""
+        unsplit = self.folder.with_suffix(".unsplit")
+        self.stop()
+        shutil.copytree(self.folder, unsplit)
+        self.restart(0)
+        shard_bytes = self.souk("status")["shards"][0]["memory_bytes"]
+        began, cpu_s = time.monotonic(), self.context.cpu_s([self.process.pid])
+        self.souk("shard", "split", 1)
+        took_s, cpu_s = time.monotonic() - began, self.context.cpu_s([self.process.pid]) - cpu_s
+        self.stop()
+        shutil.rmtree(self.folder)
+        unsplit.rename(self.folder)
+        return Sample(took_s, cpu_s * 1e6, extra={"shard_bytes": shard_bytes})
 
-def start(context: Context) -> list[Case]:
-    skus = TRIAL_SKUS if context.seconds * context.rounds <= 1 else SKUS
-    words = text_search.vocabulary()
+
+def write_files(context: Context, skus: int, words: list[str]) -> None:
     catalogue = context.folder / "catalog.csv"
     text_search.write_catalogue(catalogue, skus, words)
     header, *rows = catalogue.read_text(encoding="ascii").splitlines(keepends=True)
@@ -87,6 +106,15 @@ def start(context: Context) -> list[Case]:
     catalogue.write_text(header + "".join(f"sku-{n:06},{row.partition(',')[2]}" for n, row in enumerate(rows)), encoding="ascii")
     (context.folder / "stock.csv").write_text(
         "sku_id,location_id,on_hand\n" + "".join(f"sku-{n:06},load,1000\n" for n in range(skus)), encoding="ascii")
+
+
+def start(context: Context) -> list[Case]:
+    skus = TRIAL_SKUS if context.seconds * context.rounds <= 1 else SKUS
+    words = text_search.vocabulary()
+    split_skus = skus * SPLIT_SKUS // SKUS
+    write_files(context, split_skus, words)
+    full = Store(context, 1, split_skus)
+    write_files(context, skus, words)
     one, many = Store(context, 1, skus), Store(context, MANY_SHARDS, skus)
     measures: list[tuple[str, str, Callable[..., Sample]]] = [
         ("search, one client", "response/s", functools.partial(Store.search, word=words[0], clients=1)),
@@ -95,4 +123,4 @@ def start(context: Context) -> list[Case]:
         ("warehouse stream", "update/s", Store.stream),
         ("restart", "s", Store.restart)]
     return [Case(name, unit, functools.partial(measure, one), [Peer(f"{MANY_SHARDS} shards", functools.partial(measure, many))])
-            for name, unit, measure in measures]
+            for name, unit, measure in measures] + [Case("split at the default limit", "s", full.split)]

@@ -55,7 +55,7 @@ uint64_t split_wanted(const struct directory *directory, const struct layout *la
                       uint32_t buckets);
 
 enum {
-    SPLIT_SKU_BYTES_DEFAULT = 128 << 20,
+    SPLIT_SKU_BYTES_DEFAULT = 48 << 20,
 };
 
 /* Whether a store has a size limit by default. Only one that began with one SKU shard, at feature
