@@ -12,10 +12,18 @@
 
 static const char row_digits[] = "0123456789";
 
+/* This runs many times for each row. Most fields have no column, and equal literals mostly share an address. */
 static const char *row_cell(const struct row *row, const char *field)
 {
-    int index = schema_find(row->schema, field);
-    return index >= 0 ? row->values[index] : NULL;
+    const struct schema_field *fields = row->schema->fields;
+    for (size_t i = 0; fields[i].name != NULL; i++) {
+        if (fields[i].name == field ||
+            (row->values[i] != NULL && fields[i].name[0] == field[0] &&
+             fields[i].name[1] == field[1] && strcmp(fields[i].name, field) == 0)) {
+            return row->values[i];
+        }
+    }
+    return NULL;
 }
 
 bool row_is_cancelled(const struct row *row)
