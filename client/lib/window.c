@@ -11,6 +11,7 @@
 #include "proto/pack/pack.h"
 #include "proto/rpc/rpc_message.h"
 #include "shard/base/assert.h"
+#include "shard/base/encode.h"
 #include "shard/base/memory.h"
 
 void window_init(struct window *window, struct souk_client *client,
@@ -43,6 +44,36 @@ static void window_message_free(struct window_message *message)
     free(message);
 }
 
+/* Makes a large message that is one submessage, as a batch is, hold its packed bytes as an unknown field.
+ * Sending it then copies them instead of packing every row again. */
+static void window_message_keep_packed(struct window_message *message,
+                                       struct slice packed)
+{
+    enum {
+        LARGE_BYTES = 4096
+    };
+    const ProtobufCMessageDescriptor *descriptor = message->message->descriptor;
+    struct reader reader;
+    reader_init(&reader, packed);
+    const uint8_t key = read_u8(&reader);
+    const uint64_t size = read_varint(&reader);
+    if (packed.size < LARGE_BYTES || key >= 0x80 ||
+        (key & 7) != PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED ||
+        size != reader_left(&reader)) {
+        return;
+    }
+    arena_reset(&message->arena);
+    const ProtobufCMessageUnknownField field = {
+        .tag = key >> 3,
+        .wire_type = PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED,
+        .len = packed.size - 1,
+        .data = arena_copy(&message->arena, packed.data + 1, packed.size - 1)};
+    message->message = arena_alloc(&message->arena, descriptor->sizeof_message);
+    protobuf_c_message_init(descriptor, message->message);
+    message->message->unknown_fields = arena_copy(&message->arena, &field, sizeof field);
+    message->message->n_unknown_fields = 1;
+}
+
 /* A deep copy, by way of the wire's own form. NULL when that form is not valid. */
 static struct window_message *window_message_new(const ProtobufCMessage *given,
                                                  struct problem *problem)
@@ -57,6 +88,9 @@ static struct window_message *window_message_new(const ProtobufCMessage *given,
     arena_init(&message->arena, NULL, 0, 0);
     status = rpc_message_unpack(given->descriptor, slice_of(packed, size), false,
                                 &message->arena, &message->message, problem);
+    if (status == STATUS_OK) {
+        window_message_keep_packed(message, slice_of(packed, size));
+    }
     free(packed);
     if (status != STATUS_OK) {
         window_message_free(message);

@@ -11,9 +11,10 @@
 int schema_find(const struct schema *schema, const char *name)
 {
     for (int i = 0; schema->fields[i].name != NULL; i++) {
-        if (schema->fields[i].name[0] == name[0] &&
-            schema->fields[i].name[1] == name[1] &&
-            strcmp(schema->fields[i].name, name) == 0) {
+        const char *own = schema->fields[i].name;
+        /* Callers mostly pass the same literal, a dozen times for each row. */
+        if (own == name ||
+            (own[0] == name[0] && own[1] == name[1] && strcmp(own, name) == 0)) {
             return i;
         }
     }
