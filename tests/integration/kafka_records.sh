@@ -5,6 +5,7 @@
 # timeout: 600
 # all: only
 # souk kafka over TLS with SASL: times, envelopes, lists, repeated records, and records that Souk or Kafka refuses.
+# shellcheck disable=SC2119 # the options of counts are optional
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"
 # shellcheck source=kafka.bash
