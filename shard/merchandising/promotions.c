@@ -4,6 +4,10 @@
 #include "shard/inventory/price_book.h"
 #include "shard/merchandising/condition_index.h"
 
+enum {
+    SPARE_PERCENTAGES = 5,
+};
+
 uint32_t promotions_find(const struct promotions *promotions, struct slice name)
 {
     for (uint32_t i = 0; promotions != NULL && i < promotions->count; i++) {
@@ -115,7 +119,10 @@ void promotions_drop_beaten(const struct promotions *promotions,
     const uint32_t gap = steps > 0
                              ? (uint32_t)money_divide(DISCOUNT_WHOLE + steps - 1, steps)
                              : DISCOUNT_WHOLE;
-    uint32_t best = 0;
+    /* A cart may do better with a smaller percentage, which keeps it above a threshold. */
+    uint32_t best = 0, spare = promotion_set_meets(possible, &promotions->of_cart)
+                                   ? SPARE_PERCENTAGES
+                                   : 0;
     for (uint32_t i = 0; i < promotions->ranked_count; i++) {
         const struct ranked_promotion *each = &promotions->ranked[i];
         if (each->basis_points + gap <= best) {
@@ -124,7 +131,8 @@ void promotions_drop_beaten(const struct promotions *promotions,
                    promotion_set_has(possible, each->position) &&
                    (promotion_mark(&promotions->all[each->position], visit, sku, unit) &
                     CART_MARK_DISCOUNTED)) {
-            best = each->basis_points;
+            best = spare == 0 ? each->basis_points : 0;
+            spare -= spare > 0;
         }
     }
 }

@@ -8,6 +8,9 @@
 #include "shard/merchandising/targeting.h"
 #include "shard/price/cart.h"
 
+_Static_assert((int)PROMOTIONS_MAX <= CART_OFFERS_MAX,
+               "a position is the id of an offer");
+
 struct compiler;
 struct condition_index;
 

@@ -271,9 +271,9 @@ static int piece_key_order(const void *left, const void *right)
                             : (a->line > b->line) - (a->line < b->line);
 }
 
-static struct cart cart_apply(const struct cart_line *lines, uint32_t line_count,
-                              const struct cart_offer *offers, uint32_t offer_count,
-                              struct arena *arena)
+struct cart cart_apply(const struct cart_line *lines, uint32_t line_count,
+                       const struct cart_offer *offers, uint32_t offer_count,
+                       bool *applied, struct arena *arena)
 {
     const uint32_t pieces_max = line_count + CUTS_PER_PROMOTION_MAX * CART_PROMOTIONS_MAX;
     struct cart cart = {.lines = lines,
@@ -290,6 +290,9 @@ static struct cart cart_apply(const struct cart_line *lines, uint32_t line_count
                                              .subtotal = subtotal,
                                              .total = subtotal};
         line_discount(&cart, i, offers, offer_count);
+        if (cart.pieces[i].share_count > 0) {
+            applied[cart.pieces[i].shares[0].id] = true;
+        }
     }
     struct candidate *candidates =
         arena_alloc(arena, (offer_count + 1) * sizeof *candidates);
@@ -300,94 +303,11 @@ static struct cart cart_apply(const struct cart_line *lines, uint32_t line_count
     }
     qsort(cart.pieces, line_count, sizeof *cart.pieces, piece_key_order);
     cart_promote(&cart, candidates, count, pieces_max);
+    for (uint32_t i = 0; i < cart.piece_count; i++) {
+        for (uint32_t k = 0; k < cart.pieces[i].share_count; k++) {
+            applied[cart.pieces[i].shares[k].id] = true;
+        }
+    }
     qsort(cart.pieces, cart.piece_count, sizeof *cart.pieces, piece_order);
     return cart;
-}
-
-/* --- Promotions that may cost the shopper more than they save ------------------------------ */
-
-static int64_t cart_cost(const struct cart *cart)
-{
-    int64_t total = 0;
-    for (uint32_t i = 0; i < cart->piece_count; i++) {
-        total += cart->pieces[i].total;
-    }
-    return total;
-}
-
-static bool cart_uses(const struct cart *cart, uint32_t id)
-{
-    for (uint32_t i = 0; i < cart->piece_count; i++) {
-        for (uint32_t k = 0; k < cart->pieces[i].share_count; k++) {
-            if (cart->pieces[i].shares[k].id == id) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-static bool offer_excludes(const struct cart_offer *offer)
-{
-    return offer->terms->of_cart && offer->terms->stacking == CART_EXCLUSIVE;
-}
-
-/* An exclusive promotion that shares its priority with other kinds must beat what they give together. */
-static struct cart cart_weigh_exclusive(const struct cart_line *lines,
-                                        uint32_t line_count,
-                                        const struct cart_offer *offers,
-                                        uint32_t offer_count, struct arena *arena)
-{
-    const struct cart cart = cart_apply(lines, line_count, offers, offer_count, arena);
-    const struct cart_offer *used = NULL;
-    for (uint32_t i = 0; i < offer_count && used == NULL; i++) {
-        used = offer_excludes(&offers[i]) && cart_uses(&cart, offers[i].id) ? &offers[i]
-                                                                            : NULL;
-    }
-    if (used == NULL) {
-        return cart;
-    }
-    struct cart_offer *others = arena_alloc(arena, offer_count * sizeof *others);
-    uint32_t count = 0;
-    bool rivalled = false;
-    for (uint32_t i = 0; i < offer_count; i++) {
-        if (!offer_excludes(&offers[i])) {
-            others[count++] = offers[i];
-            rivalled = rivalled || (offers[i].terms->of_cart &&
-                                    offers[i].terms->priority == used->terms->priority);
-        }
-    }
-    const struct cart other =
-        rivalled ? cart_apply(lines, line_count, others, count, arena) : cart;
-    return cart_cost(&other) < cart_cost(&cart) ? other : cart;
-}
-
-/* The codes join one by one, and each stays if the order then costs less. */
-struct cart cart_total(const struct cart_line *lines, uint32_t line_count,
-                       const struct cart_offer *offers, uint32_t offer_count,
-                       struct arena *arena)
-{
-    struct cart_offer *chosen = arena_alloc(arena, (offer_count + 1) * sizeof *chosen);
-    bool *joined = arena_zalloc(arena, (offer_count + 1) * sizeof *joined);
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < offer_count; i++) {
-        chosen[count] = offers[i];
-        count += !offers[i].coded;
-    }
-    struct cart best = cart_weigh_exclusive(lines, line_count, chosen, count, arena);
-    for (uint32_t code = 0; code < offer_count; code++) {
-        if (!offers[code].coded) {
-            continue;
-        }
-        count = 0;
-        for (uint32_t i = 0; i < offer_count; i++) {
-            chosen[count] = offers[i];
-            count += !offers[i].coded || joined[i] || i == code;
-        }
-        const struct cart tried =
-            cart_weigh_exclusive(lines, line_count, chosen, count, arena);
-        joined[code] = cart_cost(&tried) < cart_cost(&best);
-        best = joined[code] ? tried : best;
-    }
-    return best;
 }

@@ -14,6 +14,7 @@
 
 enum {
     CART_PROMOTIONS_MAX = 16, /* cart promotions that apply to one order */
+    CART_OFFERS_MAX = 1000,
 };
 
 /* The numbers of souk.v1.Stacking. */
@@ -53,7 +54,7 @@ struct cart_offer {
     const struct cart_terms *terms;
     const uint16_t *marks; /* of each line; only one that fits is DISCOUNTED */
     int64_t units_max;     /* that it may discount */
-    uint32_t id;           /* the caller's */
+    uint32_t id;           /* the caller's, below CART_OFFERS_MAX */
     bool personal;         /* it loses a tie */
     bool coded;            /* it applies only if the order costs less than without it */
 };

@@ -48,4 +48,10 @@ void cart_plan_measure(const struct cart *cart, struct plan *plan);
 /* Chooses the parts for `plan->offer`. It does not apply unless `saving` is above 0. */
 void cart_plan_make(const struct cart *cart, struct plan *plan);
 
+/* In cart.c: applies all of the offers, by priority and saving. Sets `applied[id]` for each one that took
+ * effect, even if another has replaced it. */
+struct cart cart_apply(const struct cart_line *lines, uint32_t line_count,
+                       const struct cart_offer *offers, uint32_t offer_count,
+                       bool *applied, struct arena *arena);
+
 #endif

@@ -209,3 +209,27 @@ TEST(cart, amounts_beyond_the_limit_do_not_fit)
     line = (struct cart_line){line.quantity - 1, unit_price_of(&dear, &dear, 0), 0};
     EXPECT(!cart_fits(&line, 1));
 }
+
+TEST(cart, a_promotion_gives_way_if_the_order_is_cheaper_without_it)
+{
+    const struct cart_terms second_free = {BEST, .buy = 1, .get = 1};
+    struct example_offer tenth = {
+        .terms = {BEST, .min_subtotal = 100 * EURO}, .percent = 10, .discounted = ALL};
+    struct example example = {
+        .lines = {LINE(2, 3000), LINE(2, 3000), LINE(1, 20000)},
+        .offers = {{.terms = second_free, .percent = 100, .discounted = 1},
+                   {.terms = second_free, .percent = 100, .discounted = 2},
+                   tenth},
+        .totals = {3000, 3000, 20000}};
+    expect_totals(example);
+    tenth.terms.priority = 1;
+    EXAMPLE(.lines = {LINE(2, 3000), LINE(2, 3000), LINE(1, 20000)},
+            .offers = {example.offers[0], example.offers[1], tenth},
+            .totals = {5400, 5400, 18000});
+    EXAMPLE(.lines = {LINE(1, 5200)},
+            .offers = {{.percent = 5, .discounted = ALL},
+                       {.terms = {STACK, .order_amount = 10 * EURO,
+                                  .min_subtotal = 50 * EURO},
+                        .discounted = ALL}},
+            .totals = {4200});
+}

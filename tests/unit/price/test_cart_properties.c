@@ -218,6 +218,23 @@ TEST(cart_properties, a_code_never_raises_the_total)
     for_scenes(check_code);
 }
 
+/* The comparison tries every combination of up to six promotions. */
+static void check_further_promotion(struct scene *scene)
+{
+    const uint32_t count = scene->offer_count < 6 ? scene->offer_count : 6;
+    for (uint32_t k = 0; k < count; k++) {
+        scene->terms[k].priority = 0;
+    }
+    const int64_t total = scene_cost(scene, scene->offers, count);
+    CHECK(total <= scene_cost(scene, scene->offers + 1, count - 1));
+    CHECK(total <= scene_cost(scene, scene->offers, count - 1));
+}
+
+TEST(cart_properties, a_further_promotion_of_equal_priority_never_raises_the_total)
+{
+    for_scenes(check_further_promotion);
+}
+
 static void check_line_order(struct scene *scene)
 {
     const struct scene before = *scene;
