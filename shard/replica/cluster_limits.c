@@ -72,15 +72,16 @@ void cluster_limits_restart_delays(struct cluster_limits *limits, int64_t backup
     }
 }
 
-enum status cluster_limits_command(struct slice name, int64_t value,
-                                   int64_t delay_from_ms, struct arena *arena,
-                                   struct problem *problem, enum cluster_limit *out_limit,
+enum status cluster_limits_command(struct cluster_limit_change change,
+                                   struct arena *arena, struct problem *problem,
+                                   enum cluster_limit *out_limit,
                                    struct slice *out_command)
 {
     PB(DirectoryCommand) command = SOUK__INTERNAL__V1__DIRECTORY_COMMAND__INIT;
     PB(DirectorySetLimit) set = SOUK__INTERNAL__V1__DIRECTORY_SET_LIMIT__INIT;
     while (set.limit < CLUSTER_LIMIT_COUNT &&
-           !slice_equal(name, slice_from_string(cluster_limit_rows[set.limit].name))) {
+           !slice_equal(change.name,
+                        slice_from_string(cluster_limit_rows[set.limit].name))) {
         set.limit++;
     }
     if (set.limit == CLUSTER_LIMIT_COUNT) {
@@ -88,14 +89,14 @@ enum status cluster_limits_command(struct slice name, int64_t value,
                            "there is no limit of this name; souk limit list shows them");
     }
     const struct cluster_limit_row *row = &cluster_limit_rows[set.limit];
-    if (!cluster_limit_valid(set.limit, value)) {
+    if (!cluster_limit_valid(set.limit, change.value)) {
         return problem_set(
             problem, STATUS_INVALID, "value",
             "%s must be from %lld to %lld, or 0, which souk limit list explains",
             row->name, (long long)row->least, (long long)row->most);
     }
-    set.value = value;
-    set.delay_from_ms = cluster_limit_is_retention(set.limit) ? delay_from_ms : 0;
+    set.value = change.value;
+    set.delay_from_ms = cluster_limit_is_retention(set.limit) ? change.delay_from_ms : 0;
     command.command_case = SOUK__INTERNAL__V1__DIRECTORY_COMMAND__COMMAND_SET_LIMIT;
     command.set_limit = &set;
     *out_limit = (enum cluster_limit)set.limit;

@@ -61,11 +61,16 @@ int64_t cluster_limit_at(const struct cluster_limits *limits, enum cluster_limit
 void cluster_limits_restart_delays(struct cluster_limits *limits, int64_t backup_ms,
                                    int64_t now_ms);
 
-/* The log command that sets one. Unless `delay_from_ms` is 0, a shortened retention is delayed from
- * that time (level 4). INVALID with what is allowed; TOO_LARGE. */
-MUST_USE enum status cluster_limits_command(struct slice name, int64_t value,
-                                            int64_t delay_from_ms, struct arena *arena,
-                                            struct problem *problem,
+struct cluster_limit_change {
+    struct slice name;
+    int64_t value;
+    int64_t
+        delay_from_ms; /* level 4: a shortened retention is delayed from then; 0: it is not */
+};
+
+/* The log command that sets one. INVALID with what is allowed; TOO_LARGE. */
+MUST_USE enum status cluster_limits_command(struct cluster_limit_change change,
+                                            struct arena *arena, struct problem *problem,
                                             enum cluster_limit *out_limit,
                                             struct slice *out_command);
 /* Applies the payload of that command. INVALID changes nothing. */

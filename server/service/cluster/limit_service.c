@@ -97,9 +97,10 @@ RPC_INTAKE(SetLimit, limit_call, limit)
 {
     bool delayed = !request->now && limit_can_delay(service);
     shard_request_init(&limit->write, edge, to_metadata());
-    TRY(cluster_limits_command(slice_from_string(request->name), request->value,
-                               delayed ? service_now().wall_ms : 0, edge->arena, problem,
-                               &limit->limit, shard_request_commands(&limit->write, 1)));
+    TRY(cluster_limits_command(
+        (struct cluster_limit_change){slice_from_string(request->name), request->value,
+                                      delayed ? service_now().wall_ms : 0},
+        edge->arena, problem, &limit->limit, shard_request_commands(&limit->write, 1)));
     TRY(service_require_level(service, cluster_limit_level(limit->limit), request->name,
                               problem));
     limit->value = request->value;

@@ -65,9 +65,11 @@ TEST(cluster_limits, the_command_and_the_row_are_the_golden_ones)
     struct slice bytes, name = slice_from_string("event_retention_s");
     enum cluster_limit limit;
     arena_init(&arena, NULL, 0, 0);
-    EXPECT_STATUS(cluster_limits_command(name, -1, 0, &arena, &problem, &limit, &bytes),
+    EXPECT_STATUS(cluster_limits_command((struct cluster_limit_change){name, -1, 0},
+                                         &arena, &problem, &limit, &bytes),
                   STATUS_INVALID);
-    EXPECT_OK(cluster_limits_command(name, 60, 0, &arena, &problem, &limit, &bytes));
+    EXPECT_OK(cluster_limits_command((struct cluster_limit_change){name, 60, 0}, &arena,
+                                     &problem, &limit, &bytes));
     EXPECT(slice_equal(bytes, slice_of(command, sizeof command)));
     EXPECT_OK(command_peek(bytes, &peek));
     EXPECT_EQ(peek.kind, CLUSTER_LIMITS_COMMAND_KIND);
@@ -96,8 +98,10 @@ static void set_retention(struct cluster_limits *limits, int64_t value, int64_t 
     struct slice bytes;
     enum cluster_limit limit;
     arena_init(&arena, NULL, 0, 0);
-    EXPECT_OK(cluster_limits_command(slice_from_string("ledger_retention_s"), value,
-                                     from_ms, &arena, &problem, &limit, &bytes));
+    EXPECT_OK(cluster_limits_command(
+        (struct cluster_limit_change){slice_from_string("ledger_retention_s"), value,
+                                      from_ms},
+        &arena, &problem, &limit, &bytes));
     EXPECT_OK(command_peek(bytes, &peek));
     EXPECT_OK(cluster_limits_apply(limits, peek.payload, &arena));
     cluster_limits_encode(limits, &stored);
