@@ -144,13 +144,16 @@ static void expect_limit_fault(const struct view_field *fields, const char *faul
 
 TEST(views, the_check_finds_a_forgotten_and_a_misspelt_field)
 {
-    struct view_field fields[5] = {{"name", view_value}, {"value", view_always}};
+    struct view_field fields[7] = {{"name", view_value},
+                                   {"value", view_always},
+                                   {"effective_time", view_omit},
+                                   {"previous_value", view_omit}};
     expect_limit_fault(
         fields,
         "Limit.description needs a row in client/cli/views, if only with view_omit");
-    fields[2] = (struct view_field){"description", view_omit};
+    fields[4] = (struct view_field){"description", view_omit};
     expect_limit_fault(fields, "");
-    fields[3] = (struct view_field){"nmae", view_value};
+    fields[5] = (struct view_field){"nmae", view_value};
     expect_limit_fault(fields, "Limit has no field nmae");
 }
 
