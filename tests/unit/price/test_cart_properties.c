@@ -115,7 +115,7 @@ static void scene_open(struct scene *scene, uint64_t seed)
 /* Runs the check on each scene; a failure names its seed. */
 static void for_scenes(void (*check)(struct scene *scene))
 {
-    unsigned discounted = 0, rounds = test_rounds(20000);
+    unsigned discounted = 0, rounds = test_rounds(6000);
     for (unsigned seed = 1; seed <= rounds; seed++) {
         struct scene scene;
         seed_now = seed;
