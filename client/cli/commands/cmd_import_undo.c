@@ -62,6 +62,13 @@ static void undo_read_level(const struct undo_job *job, struct cli *cli,
     }
     if (json_array_size(movements) > UNDO_MOVEMENTS_MAX) {
         out->conflict = "it was corrected too often since";
+    } else if (pager.result == COMMAND_OK && json_object_get(change, "lots") != NULL) {
+        json_t *lots = json_array();
+        if (cli_rpc_pages(cli, "LotService/ListLots", undo_key(change), "lots", lots) ==
+            COMMAND_OK) {
+            *out = undo_plan_lots(change, level, lots, movements, job->reference);
+        }
+        json_decref(lots);
     } else if (pager.result == COMMAND_OK) {
         *out = undo_plan_level(change, level, movements, job->reference);
     }
@@ -90,7 +97,15 @@ static void undo_attempt(const struct undo_job *job, struct cli *cli,
         *out = undo_plan_price(change, json_object_get(stored, "sku"),
                                field_is(job->header, "kind", "prices"));
     }
-    if (out->request != NULL && !cli_switch(cli, "dry-run")) {
+    for (size_t i = 0; i < json_array_size(out->request) && cli->error.code == SOUK_OK &&
+                       !cli_switch(cli, "dry-run");
+         i++) {
+        (void)cli_rpc_try(cli, "StockService/AdjustStock",
+                          json_incref(json_array_get(out->request, i)), &response);
+        json_decref(response);
+        response = NULL;
+    }
+    if (json_is_object(out->request) && !cli_switch(cli, "dry-run")) {
         (void)cli_rpc_try(cli,
                           stock ? "StockService/SetStock" : "CatalogService/UpsertSku",
                           json_incref(out->request), &response);

@@ -115,6 +115,17 @@ struct change change_of_level(const struct souk_import_row *record,
     return change;
 }
 
+void change_within_level(struct change *change, const struct souk_import_row *record,
+                         const struct souk_stock_level *level)
+{
+    if (change->json == NULL && level != NULL) {
+        json_t *units = json_pack("{s:I}", "on_hand", (json_int_t)level->on_hand);
+        change->verdict = CHANGE_ALTERED;
+        change->json = change_json(record, json_incref(units), units);
+        output_time(change->json, "update_time", level->update_time_ms);
+    }
+}
+
 static json_t *change_money(const struct souk_money *money)
 {
     return money->currency[0] == '\0'
@@ -177,7 +188,14 @@ json_t *change_stored_price(const json_t *sku, const json_t *list_price)
     return NULL;
 }
 
-struct change change_of_price(const struct souk_import_row *record, const json_t *sku)
+static bool change_has_ended(const json_t *price, int64_t now_ms)
+{
+    int64_t end_ms = 0;
+    return text_time_ms(field_text(price, "end_time"), &end_ms) && end_ms <= now_ms;
+}
+
+struct change change_of_price(const struct souk_import_row *record, const json_t *sku,
+                              int64_t now_ms)
 {
     bool listed = record->kind == SOUK_IMPORT_LIST_PRICE;
     const struct souk_import_list_price price =
@@ -193,6 +211,8 @@ struct change change_of_price(const struct souk_import_row *record, const json_t
         change.verdict = before != NULL ? CHANGE_ALTERED : CHANGE_ADDED;
         change.zeroed =
             change_writes_zero(record) && (before == NULL || change_amount(old) > 0);
+        change.zeroed |= before != NULL && !change_has_ended(before, now_ms) &&
+                         change_has_ended(after, now_ms);
         change.drastic =
             change.zeroed ||
             (strcmp(old.currency, price.price.currency) != 0

@@ -33,8 +33,12 @@ const char *change_sku_id(const struct souk_import_row *record);
 /* `level` is NULL if the store has none. */
 struct change change_of_level(const struct souk_import_row *record,
                               const struct souk_stock_level *level);
+/* Makes it a change even if no bucket differs. */
+void change_within_level(struct change *change, const struct souk_import_row *record,
+                         const struct souk_stock_level *level);
 /* `sku` is the stored souk.v1.Sku, or NULL. */
-struct change change_of_price(const struct souk_import_row *record, const json_t *sku);
+struct change change_of_price(const struct souk_import_row *record, const json_t *sku,
+                              int64_t now_ms);
 /* Returns the stored price in the form of a change's values: the SKU's own, or the list price with the same
  * identity as `list_price`. It is the caller's, and NULL if there is none. */
 json_t *change_stored_price(const json_t *sku, const json_t *list_price);

@@ -4,6 +4,7 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "client/cli/core/field.h"
 #include "client/cli/import/import_identity.h"
@@ -30,6 +31,7 @@ struct difference_batch {
 struct difference {
     struct cli *cli;
     const struct souk_call_options *options;
+    const struct import_lots *lots;
     /* Zeros have a sample of their own, so that a thousand of them are found in a file of any size. */
     struct difference_batch zeros;
     struct difference_batch others;
@@ -48,10 +50,12 @@ struct difference_level {
 };
 
 struct difference *difference_new(struct cli *cli,
-                                  const struct souk_call_options *options)
+                                  const struct souk_call_options *options,
+                                  const struct import_lots *lots)
 {
     struct difference *difference = memory_zalloc(sizeof *difference);
     difference->cli = cli;
+    difference->lots = lots;
     difference->options = options;
     difference->per_call = DIFFERENCE_BATCH;
     difference->examples = json_array();
@@ -128,6 +132,29 @@ static size_t difference_ids(const struct difference_item *items, size_t count,
     return found;
 }
 
+static struct change difference_of_level(struct difference *difference,
+                                         struct souk_import_row record,
+                                         const struct souk_stock_level *level)
+{
+    const struct lot_plan *plan = import_lots_find(difference->lots, &record);
+    const struct souk_import_stock given = record.record.stock;
+    if (level != NULL && given.on_hand > 0 &&
+        (plan == NULL || plan->stock.damaged > 0 || plan->stock.quality_control > 0 ||
+         !plan->by_lot) &&
+        ((!given.set_damaged && level->damaged > 0) ||
+         (!given.set_quality_control && level->quality_control > 0))) {
+        difference->counts.still_blocked += difference->weight;
+    }
+    record.record.stock = plan != NULL ? plan->stock : given;
+    struct change change = change_of_level(&record, level);
+    if (plan != NULL) {
+        lot_plan_describe(plan, &record, level, &change);
+        difference->counts.irreversible +=
+            field_flag(change.json, "irreversible") ? difference->weight : 0;
+    }
+    return change;
+}
+
 static bool difference_compare_levels(struct difference *difference,
                                       const struct difference_item *items, size_t count)
 {
@@ -161,8 +188,8 @@ static bool difference_compare_levels(struct difference *difference,
         uint64_t sku = import_key(0, stock->sku_id);
         entry =
             hash_table_find(&levels, sizeof *entry, import_key(sku, stock->location_id));
-        struct change change =
-            change_of_level(&items[i].record, entry != NULL ? entry->level : NULL);
+        struct change change = difference_of_level(difference, items[i].record,
+                                                   entry != NULL ? entry->level : NULL);
         if (hash_table_find(&levels, sizeof *entry, sku) != NULL) {
             change.verdict = CHANGE_UNKNOWN_SKU;
         }
@@ -205,7 +232,8 @@ static bool difference_compare_prices(struct difference *difference,
         difference_note(
             difference,
             change_of_price(&items[i].record,
-                            json_object_get(skus, change_sku_id(&items[i].record))));
+                            json_object_get(skus, change_sku_id(&items[i].record)),
+                            (int64_t)time(NULL) * 1000));
     }
     json_decref(reply.response);
     json_decref(skus);
@@ -375,6 +403,13 @@ void difference_print(const struct difference *difference, FILE *out)
         difference_print_values(change, "before", out);
         (void)fputs(" ->", out);
         difference_print_values(change, "after", out);
+        const json_t *lots = json_object_get(change, "lots");
+        for (size_t k = 0; k < json_array_size(lots); k++) {
+            const json_t *lot = json_array_get(lots, k);
+            (void)fprintf(out, "; lot '%s': %lld -> %lld sellable",
+                          field_text(lot, "lot"), (long long)field_number(lot, "before"),
+                          (long long)field_number(lot, "after"));
+        }
         (void)fputc('\n', out);
     }
 }

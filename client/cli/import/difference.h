@@ -7,6 +7,7 @@
 #define SOUK_CLIENT_CLI_IMPORT_DIFFERENCE_H
 
 #include "client/cli/import/change.h"
+#include "client/cli/import/import_lots.h"
 #include "client/cli/import/import_merge.h"
 
 /* The counts have fractions only if they are estimated. */
@@ -15,6 +16,9 @@ struct difference_counts {
     double verdicts[CHANGE_VERDICTS];
     double zeroed;
     double drastic;
+    double irreversible; /* changes of lots that no undo restores */
+    double
+        still_blocked; /* levels with unsellable units in a bucket that the file does not write */
     bool estimated;
 };
 
@@ -22,7 +26,8 @@ struct difference;
 
 /* Borrows its arguments. */
 struct difference *difference_new(struct cli *cli,
-                                  const struct souk_call_options *options);
+                                  const struct souk_call_options *options,
+                                  const struct import_lots *lots);
 void difference_free(struct difference *difference);
 
 /* Offers a record to the sample, and later compares that. */

@@ -42,9 +42,11 @@ static bool guard_has_limit(const struct cli *cli)
            cli_option(cli, "max-drastic") != NULL;
 }
 
-static bool guard_is_exact(const struct cli *cli)
+static bool guard_is_exact(const struct import *import)
 {
-    return guard_has_limit(cli) || cli_option(cli, "undo") != NULL;
+    const struct cli *cli = import->job->cli;
+    return import->rules.has_conditions || import->lots > 0 || guard_has_limit(cli) ||
+           cli_option(cli, "undo") != NULL;
 }
 
 static const char *guard_noun(const struct import *import)
@@ -52,11 +54,26 @@ static const char *guard_noun(const struct import *import)
     return import->rules.kind == IMPORT_STOCK ? "levels" : "prices";
 }
 
-/* Adds a warning, and returns true, if the import is a mass change. */
+/* Adds the warnings, and returns true if the import is a mass change. */
 static bool guard_warn(struct import *import)
 {
     const struct difference_counts *counts = difference_counts(import->difference);
     char text[WARNING_BYTES];
+    if (import->rules.has_conditions && counts->still_blocked > 0) {
+        (void)snprintf(text, sizeof text,
+                       "levels whose damaged or quarantined units stay blocked, although "
+                       "no row has that status: %.0f; to release them, pass --set "
+                       "quality_control=0 or --set damaged=0",
+                       counts->still_blocked);
+        warnings_add(&import->job->warnings, 0, text);
+    }
+    if (cli_option(import->job->cli, "undo") != NULL && counts->irreversible > 0) {
+        (void)snprintf(text, sizeof text,
+                       "levels with lots whose change cannot be undone: %.0f; souk "
+                       "export lots saves their state before an import",
+                       counts->irreversible);
+        warnings_add(&import->job->warnings, 0, text);
+    }
     if (counts->drastic < GUARD_MASS_CHANGES &&
         (counts->drastic < GUARD_MASS_CHANGES_LEAST ||
          counts->drastic * 100 < counts->records * GUARD_MASS_PERCENT)) {
@@ -145,7 +162,7 @@ enum command_exit import_guard(struct import *import, const char *identity)
     const char *path = cli_option(cli, "undo");
     struct undo_writer undo = {.file = NULL};
     struct problem problem;
-    if (!guard_is_exact(cli)) {
+    if (!guard_is_exact(import)) {
         if (difference_estimate(import->difference, &import->merge)) {
             return guard_decide(import);
         }

@@ -281,8 +281,10 @@ bool import_job_begin(struct import_job *job, const char *pass, uint64_t total)
         }
     }
     pthread_mutex_lock(&job->mutex);
-    job->passes[job->pass_count++] =
-        (struct import_pass){.name = pass, .total = total, .derived = job->derived};
+    job->passes[job->pass_count++] = (struct import_pass){.name = pass,
+                                                          .total = total,
+                                                          .derived = job->derived,
+                                                          .tentative = job->tentative};
     pthread_mutex_unlock(&job->mutex);
     progress_begin(&job->progress, pass, total, progress_now_us());
     return import_job_resume(job);
@@ -311,6 +313,11 @@ bool import_job_add(struct import_job *job, const struct souk_import_row *row)
         return import_job_flush(job);
     }
     return true;
+}
+
+bool import_job_reserve(struct import_job *job, size_t rows)
+{
+    return job->row_count + rows <= (size_t)job->batch || import_job_flush(job);
 }
 
 bool import_job_count_as_rows(struct import_job *job, bool as_rows)
@@ -436,6 +443,9 @@ static json_t *import_job_passes(const struct import_job *job)
 {
     json_t *passes = json_array();
     for (size_t i = 0; i < job->pass_count; i++) {
+        if (job->passes[i].tentative) {
+            continue;
+        }
         json_t *pass = json_object();
         output_text(pass, "pass", job->passes[i].name);
         output_number(pass, "rows", (int64_t)(job->passes[i].rows + job->passes[i].bad));
@@ -502,6 +512,10 @@ static void import_job_say(const struct import_job *job, const struct import_pas
             (unsigned long long)all->rows, all->rows == 1 ? "row" : "rows",
             (unsigned long long)all->applied, (unsigned long long)all->duplicates,
             (unsigned long long)all->refused, (unsigned long long)skipped);
+    if (job->rejects.count > all->refused) {
+        fprintf(stderr, "souk: rows that were applied only in part: %llu\n",
+                (unsigned long long)(job->rejects.count - all->refused));
+    }
     if (all->erased > 0) {
         fprintf(stderr,
                 "souk: warning: rows skipped because their customer was erased in the "

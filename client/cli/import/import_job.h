@@ -39,8 +39,9 @@ struct import_pass {
     uint64_t erased; /* these two as in ImportAck */
     uint64_t consent_granted;
     uint64_t refused;
-    uint64_t bad; /* refused unsent, so not among `rows` */
-    bool derived; /* rows that the file implies, not its own */
+    uint64_t bad;   /* refused unsent, so not among `rows` */
+    bool derived;   /* rows that the file implies, not its own */
+    bool tentative; /* it has no results to report */
 };
 
 struct import_job {
@@ -108,6 +109,8 @@ void import_job_close(struct import_job *job);
 bool import_job_begin(struct import_job *job, const char *pass, uint64_t total);
 bool import_job_add(struct import_job *job, const struct souk_import_row *row);
 bool import_job_end(struct import_job *job);
+/* Starts a new batch unless so many rows fit into this one. */
+bool import_job_reserve(struct import_job *job, size_t rows);
 /* In a derived pass, sets whether the next records count as rows of the file. An acknowledgement
  * has only sums, so a change waits for the records in flight. False: cli->error says why. */
 bool import_job_count_as_rows(struct import_job *job, bool as_rows);

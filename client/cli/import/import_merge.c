@@ -36,6 +36,11 @@ struct merge_value {
     uint64_t hash;
 };
 
+struct merge_sum {
+    uint64_t key;
+    int64_t units;
+};
+
 /* Where a record keeps what can be added. */
 struct merge_numbers {
     int64_t *units[MERGE_NUMBERS];
@@ -64,6 +69,7 @@ void import_merge_close(struct import_merge *merge)
 {
     hash_table_close(&merge->groups);
     hash_table_close(&merge->values);
+    hash_table_close(&merge->sums);
     json_decref(merge->kits);
     *merge = (struct import_merge){.repeated = merge->repeated};
 }
@@ -260,9 +266,38 @@ static void merge_count_values(struct import_merge *merge, const struct merge_ro
     }
 }
 
+/* Makes a stock row count as what it adds to the sum of its lot and status, since only that sum stops at 0. */
+static void merge_net(struct import_merge *merge, const struct merge_row *item)
+{
+    struct souk_import_stock *stock = &item->record->record.stock;
+    enum row_condition condition = item->row->condition;
+    int64_t *units = condition == ROW_IN_TRANSIT ? &stock->incoming : &stock->on_hand;
+    struct merge_sum *sum =
+        hash_table_add(&merge->sums, sizeof *sum, merge_part_key(item));
+    int64_t before = sum->units > 0 ? sum->units : 0;
+    if (__builtin_add_overflow(sum->units, *units + item->below_zero, &sum->units)) {
+        merge_fail(merge_group(merge, item->key), MERGE_OVERFLOW);
+        return;
+    }
+    int64_t correction = (sum->units > 0 ? sum->units : 0) - before - *units;
+    *units += correction;
+    stock->damaged += condition == ROW_DAMAGED ? correction : 0;
+    stock->quality_control += condition == ROW_QUARANTINED ? correction : 0;
+    if (item->lot != NULL) {
+        item->lot->on_hand = stock->on_hand;
+        item->lot->damaged = stock->damaged;
+        item->lot->quality_control = stock->quality_control;
+        item->lot->incoming = stock->incoming;
+    }
+}
+
 void import_merge_count(struct import_merge *merge, const struct merge_row *item)
 {
     const struct merge_numbers numbers = merge_numbers(item->record);
+    if (merge->repeated == IMPORT_REPEATED_SUM &&
+        item->record->kind == SOUK_IMPORT_STOCK) {
+        merge_net(merge, item);
+    }
     if (numbers.units[0] != NULL) {
         (void)merge_count_units(merge, item, &numbers);
     } else if (import_is_kit_part(item->row)) {

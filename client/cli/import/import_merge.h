@@ -21,6 +21,7 @@ struct import_merge {
     enum import_repeated repeated;
     struct hash_table groups; /* of the rows with one key */
     struct hash_table values; /* a hash of each field of a repeated key */
+    struct hash_table sums;   /* of stock rows, with their negative quantities */
     json_t *kits;             /* the parts of each kit that has several rows */
 };
 
@@ -29,6 +30,7 @@ struct merge_row {
     struct souk_import_row *record;
     struct souk_import_lot *lot; /* of a stock row; else NULL */
     uint64_t key;
+    int64_t below_zero; /* as in import_rules */
 };
 
 /* Reads --repeated. Returns false after a usage error. */

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "client/cli/core/output.h"
 #include "client/cli/core/text.h"
@@ -495,6 +496,7 @@ static bool import_on_hand(struct import_rules *rules, struct row *row,
     if (!import_quantity(rules, row, "on_hand", INT64_MIN, out_units)) {
         return false;
     }
+    rules->below_zero = *out_units < 0 ? *out_units : 0;
     if (*out_units >= 0) {
         return true;
     }
@@ -505,7 +507,11 @@ static bool import_on_hand(struct import_rules *rules, struct row *row,
                        "imports negative stock as 0",
                        INT64_MAX, *out_units);
     }
-    row_warn(row, "negative stock is imported as 0; --negative reject rejects such rows");
+    row_warn(
+        row,
+        rules->summed
+            ? "negative rows are subtracted, and a negative sum is imported as 0"
+            : "negative stock is imported as 0; --negative reject rejects such rows");
     row->tolerated = true;
     *out_units = 0;
     return true;
@@ -532,6 +538,15 @@ static void import_stock_status(struct import_rules *rules, struct row *row,
 {
     import_set_aside(row, &stock->on_hand, &stock->damaged, &stock->quality_control,
                      &stock->incoming);
+    const char *status = row_value(row, "status");
+    rules->has_conditions |= status != NULL && row->mapping->vendor == NULL;
+    if (status != NULL && stock->on_hand > 0 &&
+        schema_listed("out|out_of_stock|sold_out|backorder|on_backorder|preorder|"
+                      "discontinued|inactive|disabled|draft|archived",
+                      status)) {
+        row_warn(row, "the units are for sale, although their status suggests otherwise; "
+                      "to block them, pass --replace status:VALUE=blocked");
+    }
     rules->conditions |= 1U << row->condition;
     stock->set_damaged |= (rules->conditions & 1U << ROW_DAMAGED) != 0;
     stock->set_quality_control |= (rules->conditions & 1U << ROW_QUARANTINED) != 0;
@@ -542,8 +557,31 @@ static void import_stock_status(struct import_rules *rules, struct row *row,
     }
 }
 
+/* Whether every reading of the expiry is in the past. Other texts and default dates such as 1970-01-01 are not. */
+static bool import_has_expired(const struct row *row)
+{
+    const int64_t year_ms = INT64_C(365) * 24 * 3600 * 1000;
+    int64_t latest_ms = 0;
+    for (unsigned order = 0; order <= NOTATION_MONTH_FIRST;
+         order = order == 0 ? NOTATION_DAY_FIRST : order * 2) {
+        struct notation notation = *row->notation;
+        struct row copy = *row;
+        int64_t time_ms = 0;
+        notation.stated |= order;
+        copy.notation = order == 0 ? row->notation : &notation;
+        copy.warnings = NULL;
+        if (row_expiry(&copy, &time_ms) && time_ms > latest_ms) {
+            latest_ms = time_ms;
+        }
+        if (order == 0 && !copy.ambiguous) {
+            break;
+        }
+    }
+    return latest_ms > year_ms && latest_ms <= (int64_t)time(NULL) * 1000;
+}
+
 bool import_stock_lot(struct import_rules *rules, struct row *row,
-                      const struct souk_import_stock *stock, struct souk_import_lot *out)
+                      struct souk_import_stock *stock, struct souk_import_lot *out)
 {
     *out = (struct souk_import_lot){.sku_id = NULL};
     bool named = row_value(row, "lot") != NULL || row_value(row, "serial") != NULL;
@@ -555,6 +593,12 @@ bool import_stock_lot(struct import_rules *rules, struct row *row,
                         import_key(0, stock->sku_id)) == NULL) {
         row_warn(row, "the lot, serial number and expiry are left out, because the "
                       "catalogue has no lot_tracking for the SKU");
+        rules->has_conditions |= row_value(row, "expire_time") != NULL;
+        if (stock->on_hand > stock->quality_control && import_has_expired(row)) {
+            row_warn(row, "the units have expired, and are imported as damaged");
+            stock->damaged = stock->on_hand - stock->quality_control;
+            stock->set_damaged = true;
+        }
         return true;
     }
     if (!named) {

@@ -53,6 +53,9 @@ struct import_rules {
     bool unit_unknown;   /* the last movement named one for a SKU that does not exist */
     bool offline;        /* no server responded to a dry run */
     unsigned conditions; /* as bits, those of the stock rows so far */
+    bool has_conditions; /* set when a stock row has had a status or an expiry */
+    bool summed;         /* repeated rows are added */
+    int64_t below_zero;  /* the negative on_hand that the last row gave as 0; else 0 */
     bool lots_wanted;    /* set when a stock row has named a lot */
     struct hash_table lot_skus; /* the import_key of each SKU with a lot_tracking */
     bool deliveries_wanted; /* set when a row has said that a delivery is not expected */
@@ -64,9 +67,10 @@ const struct schema *import_schema(enum import_kind kind);
 /* False: the row is bad. */
 bool import_record_convert(struct import_rules *rules, struct row *row,
                            struct souk_import_row *out);
-/* Reads the lot of a converted stock row; out->sku_id is NULL if it has none. Returns false if the row is bad. */
+/* Reads the lot of a converted stock row; out->sku_id is NULL if it has none. Returns false if the row is bad.
+ * Expired units of a SKU without lots become damaged. */
 bool import_stock_lot(struct import_rules *rules, struct row *row,
-                      const struct souk_import_stock *stock, struct souk_import_lot *out);
+                      struct souk_import_stock *stock, struct souk_import_lot *out);
 /* Whether a row of kits has one part instead of all. */
 bool import_is_kit_part(const struct row *row);
 /* Extends the key of a hash_table by a text, which may be NULL. Start with 0. */

@@ -97,7 +97,8 @@ static enum command_exit import_survey(struct import *import)
         if (schema_listed("stock|prices|catalog",
                           import_schema(import->rules.kind)->kind)) {
             difference_free(import->difference);
-            import->difference = difference_new(job->cli, &import->patient);
+            import->difference =
+                difference_new(job->cli, &import->patient, &import->plans);
         }
         import->refusal[0] = '\0';
         result = import_pass(import, IMPORT_SURVEY);
@@ -164,34 +165,63 @@ static enum command_exit import_pass_personas(struct import *import)
     return import_job_end(job) ? import_job_report(job) : import_job_failed(job);
 }
 
-/* The lots of a stock file follow its levels. One lot may need the units that a later one gives up, so all are
- * sent twice, and only the second result counts. */
+/* Levels with lots are written first, each as a whole. The later passes repeat their values, and report the results. */
+static bool import_write_lot_levels(struct import *import)
+{
+    struct import_job *job = import->job;
+    import->lane = IMPORT_LANE_TOLERATED;
+    job->variant = import_variant(import);
+    job->derived = job->continued = job->tentative = true;
+    if (!import_job_begin(job, "lot-levels", import->lots) ||
+        !import_lots_send(&import->plans, job) || !import_job_end(job)) {
+        return false;
+    }
+    job->derived = job->continued = job->tentative = false;
+    return true;
+}
+
 static enum command_exit import_pass_lots(struct import *import)
 {
     struct import_job *job = import->job;
     import->lane = IMPORT_LANE_TOLERATED;
     job->derived = true;
-    for (unsigned round = 0; round < 2; round++) {
-        job->variant = import_variant(import) + round;
-        job->continued = job->tentative = round == 0;
-        if (!(round == 0 ? import_job_begin(job, "stock-lots", import->lots)
-                         : import_job_resume(job))) {
-            return import_job_failed(job);
-        }
-        enum command_exit result = import_pass(import, IMPORT_SEND_LOTS);
-        if (result != COMMAND_OK) {
-            return result;
-        }
-        if (!import_job_end(job)) {
-            return import_job_failed(job);
-        }
+    job->variant = import_variant(import);
+    if (!import_job_begin(job, "stock-lots", import->lots)) {
+        return import_job_failed(job);
     }
-    return import_job_report(job);
+    enum command_exit result = import_pass(import, IMPORT_SEND_LOTS);
+    if (result != COMMAND_OK) {
+        return result;
+    }
+    return import_job_end(job) ? import_job_report(job) : import_job_failed(job);
+}
+
+static enum command_exit import_plan_lots(struct import *import)
+{
+    struct cli *cli = import->job->cli;
+    bool stock = import->rules.kind == IMPORT_STOCK;
+    if (import->rules.offline || (stock ? import->rules.lot_skus.count == 0
+                                        : import->rules.kind != IMPORT_LOTS ||
+                                              !import->reader->mapping.has_status)) {
+        return COMMAND_OK;
+    }
+    enum command_exit result = import_pass(import, IMPORT_COLLECT_LOTS);
+    if (result == COMMAND_OK && !import_lots_plan(&import->plans, cli, stock)) {
+        return import_unanswered(import);
+    }
+    return import_lots_full(&import->plans)
+               ? cli_problem(cli,
+                             "%s: its levels have too many lots; split the file by SKU",
+                             import->job->path)
+               : result;
 }
 
 static enum command_exit import_send(struct import *import, const char *kind)
 {
     struct import_job *job = import->job;
+    if (import->lots > 0 && !import_write_lot_levels(import)) {
+        return import_job_failed(job);
+    }
     import->lanes += import->lanes == 0; /* rejected rows need a pass too */
     for (import->lane = IMPORT_LANE_STRICT; import->lane < IMPORT_LANES; import->lane++) {
         enum command_exit result;
@@ -257,7 +287,7 @@ static enum command_exit import_understand(struct import *import)
                                  import_identity_counts(&import->identity))) {
         result = import_pass(import, IMPORT_COUNT);
     }
-    return result;
+    return result == COMMAND_OK ? import_plan_lots(import) : result;
 }
 
 /* --- The command ------------------------------------------------------------------------ */
@@ -341,6 +371,7 @@ enum command_exit import_souk(struct import_job *job, const char *kind)
     unsigned negative = IMPORT_NEGATIVE_BY_FORMAT;
     enum command_exit result = COMMAND_USAGE;
     import.reader = job->reader;
+    arena_init(&import.plans.arena, NULL, 0, 0);
     if (import_option(job->cli, "negative", negatives, IMPORT_NEGATIVE_REJECT,
                       &negative) &&
         import_repeated_option(job->cli,
@@ -349,8 +380,12 @@ enum command_exit import_souk(struct import_job *job, const char *kind)
         import_guard_options(job->cli)) {
         import.rules.negative = (enum import_negative)negative;
         import.identity.overruled = import.merge.repeated != IMPORT_REPEATED_REJECT;
+        import.rules.summed = import.merge.repeated == IMPORT_REPEATED_SUM;
+        import.rules.lots_wanted =
+            import.rules.kind == IMPORT_STOCK && cli_option(job->cli, "undo") != NULL;
         result = import_run(&import, kind);
     }
+    import_lots_close(&import.plans);
     preview_close(&import.preview);
     import_merge_close(&import.merge);
     difference_free(import.difference);

@@ -14,6 +14,7 @@
 enum import_phase {
     IMPORT_SURVEY,
     IMPORT_COUNT,
+    IMPORT_COLLECT_LOTS,
     IMPORT_COMPARE,
     IMPORT_SEND,
     IMPORT_SEND_PERSONAS,
@@ -42,6 +43,7 @@ struct import {
     struct souk_import_lot
         lot; /* of the stock row at hand; without a sku_id, it has none */
     uint64_t lots;
+    struct import_lots plans;
     struct hash_table
         deliveries; /* the keys of the store's open ones, if a row needs them */
     struct difference *difference; /* NULL unless the kind has levels or prices */

@@ -342,7 +342,7 @@ static void import_relate(struct import *import, struct row *row,
     }
     const struct merge_row item = {row, record,
                                    import->lot.sku_id != NULL ? &import->lot : NULL,
-                                   import_identity_key(record)};
+                                   import_identity_key(record), import->rules.below_zero};
     if (item.key == 0) {
         return;
     }
@@ -358,6 +358,46 @@ static void import_relate(struct import *import, struct row *row,
     }
 }
 
+static void import_collect_lots(struct import *import, struct row *row,
+                                const struct souk_import_row *record)
+{
+    if (record->kind == SOUK_IMPORT_LOT) {
+        if (row->skip == NULL && row_has_column(row, "status")) {
+            import_lots_note(&import->plans, &record->record.lot, row->line);
+            import_lots_note_level(&import->plans,
+                                   &(struct souk_import_stock){
+                                       .sku_id = record->record.lot.sku_id,
+                                       .location_id = record->record.lot.location_id});
+        }
+        return;
+    }
+    if (import->lot.sku_id != NULL) {
+        import_lots_note(&import->plans, &import->lot, row->line);
+    }
+    if (row->skip == NULL &&
+        hash_table_find(&import->rules.lot_skus, sizeof(uint64_t),
+                        import_key(0, record->record.stock.sku_id)) != NULL) {
+        import_lots_note_level(&import->plans, &record->record.stock);
+    }
+}
+
+/* Rejects the row if its level is refused, or gives the record the buckets that its lots add up to. */
+static void import_follow_plan(const struct import *import, struct row *row,
+                               struct souk_import_row *record)
+{
+    const struct lot_plan *plan = import_lots_find(&import->plans, record);
+    if (plan != NULL && plan->refusal != NULL) {
+        row->skip = NULL;
+        (void)row_bad(row, "lot", "%s%s", plan->refusal,
+                      record->kind == SOUK_IMPORT_STOCK
+                          ? ". Then import the file of rejected rows"
+                          : "");
+    } else if (plan != NULL && record->kind == SOUK_IMPORT_STOCK &&
+               import->phase == IMPORT_SEND && !import->dry_run) {
+        record->record.stock = plan->stock;
+    }
+}
+
 /* Returns whether the row has given a record. */
 static bool import_convert(struct import *import, struct row *row,
                            struct souk_import_row *out)
@@ -368,6 +408,9 @@ static bool import_convert(struct import *import, struct row *row,
     }
     out->line = row->line << IMPORT_PART_BITS | row->part; /* until it is sent */
     import_relate(import, row, out);
+    if (converted && !row->bad && import->phase > IMPORT_COLLECT_LOTS) {
+        import_follow_plan(import, row, out);
+    }
     return converted && !row->bad;
 }
 
@@ -384,6 +427,9 @@ static void import_note_unread(struct import *import, const struct row *row)
 
 static bool import_send_lot(struct import *import, const struct row *row)
 {
+    if (!row->bad && import->lot.sku_id != NULL) {
+        import_lots_complete(&import->plans, &import->lot);
+    }
     const struct souk_import_row record = {.line = row->line << import->job->line_shift |
                                                    row->part,
                                            .kind = SOUK_IMPORT_LOT,
@@ -414,6 +460,10 @@ bool import_row(void *context, struct row *row)
     }
     if (import_merge_full(&import->merge)) {
         return import_too_many_repeats(import);
+    }
+    if (import->phase == IMPORT_COLLECT_LOTS && record != NULL &&
+        !import_lots_full(&import->plans)) {
+        import_collect_lots(import, row, record);
     }
     if (import->phase == IMPORT_COMPARE) {
         return import_consult_store(import, row, record) && import_job_drop(import->job);

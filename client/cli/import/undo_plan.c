@@ -164,6 +164,103 @@ struct undo_plan undo_plan_level(const json_t *change, const json_t *level,
     return undo_reverse(&import, level, reference);
 }
 
+/* Returns the lot or movement of that name, with that reference unless it is NULL. */
+static const json_t *undo_find_lot(const json_t *list, const char *name,
+                                   const char *reference)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *item = json_array_get(list, i);
+        if (field_is(item, "lot", name) &&
+            (reference == NULL || field_is(item, "reference", reference))) {
+            return item;
+        }
+    }
+    return NULL;
+}
+
+/* Whether the ledger has more than this undo, the import's one write of the level, and its namings of lots. */
+static bool undo_lots_touched(const json_t *change, const json_t *movements,
+                              const json_t *import, const char *reference)
+{
+    int64_t namings = 0;
+    for (size_t i = 0; i < json_array_size(movements); i++) {
+        const json_t *movement = json_array_get(movements, i);
+        if (undo_has_reason(movement, "STOCK_REASON_IMPORT") &&
+            undo_level_has(json_object_get(movement, "before"),
+                           json_object_get(movement, "after"))) {
+            namings += !field_is(movement, "lot", "");
+        } else if (!field_is(movement, "reference", reference) &&
+                   !undo_same_write(movement, import)) {
+            return true;
+        }
+    }
+    return namings > field_number(change, "namings");
+}
+
+static struct undo_plan undo_reverse_lots(const json_t *change, const json_t *stored,
+                                          const json_t *movements, const char *reference)
+{
+    const json_t *lots = json_object_get(change, "lots");
+    json_t *requests = NULL;
+    for (size_t i = 0; i < json_array_size(lots); i++) {
+        const json_t *lot = json_array_get(lots, i);
+        const json_t *now = undo_find_lot(stored, field_text(lot, "lot"), NULL);
+        int64_t units = 0;
+        if (undo_find_lot(movements, field_text(lot, "lot"), reference) != NULL) {
+            continue;
+        }
+        if (__builtin_sub_overflow(field_number(lot, "before"),
+                                   field_number(lot, "after"), &units) ||
+            units < field_number(now, "damaged") + field_number(now, "quality_control") -
+                        field_number(now, "on_hand")) {
+            json_decref(requests);
+            return (struct undo_plan){
+                .conflict = "a lot no longer has the units that the import added"};
+        }
+        json_t *adjustment =
+            json_pack("{s:I,s:s,s:s}", "quantity", (json_int_t)units, "reason",
+                      "STOCK_REASON_CORRECTION", "reference", reference);
+        field_copy(adjustment, change, "sku_id");
+        field_copy(adjustment, change, "location_id");
+        field_copy(adjustment, lot, "lot");
+        field_copy(adjustment, units > 0 ? lot : NULL, "expire_time");
+        /* Increases go first, so that no order loses its units in between. */
+        requests = requests != NULL ? requests : json_array();
+        json_array_insert_new(requests, units > 0 ? 0 : json_array_size(requests),
+                              json_pack("{s:o}", "adjustment", adjustment));
+    }
+    return (struct undo_plan){.request = requests};
+}
+
+struct undo_plan undo_plan_lots(const json_t *change, const json_t *level,
+                                const json_t *stored, const json_t *movements,
+                                const char *reference)
+{
+    const json_t *import = NULL;
+    for (size_t i = 0; i < json_array_size(movements); i++) {
+        const json_t *movement = json_array_get(movements, i);
+        if (undo_has_reason(movement, "STOCK_REASON_IMPORT") &&
+            undo_level_has(json_object_get(movement, "after"),
+                           json_object_get(change, "after"))) {
+            import = movement;
+        }
+    }
+    if (import == NULL || json_array_size(json_object_get(change, "lots")) == 0) {
+        return undo_plan_level(change, level, movements, reference);
+    }
+    if (field_flag(change, "irreversible")) {
+        return (struct undo_plan){.conflict = "this change of its lots cannot be undone; "
+                                              "import their right quantities"};
+    }
+    struct undo_plan plan = undo_reverse_lots(change, stored, movements, reference);
+    if (plan.request != NULL && undo_lots_touched(change, movements, import, reference)) {
+        json_decref(plan.request);
+        return (struct undo_plan){.conflict =
+                                      "it was imported, counted or corrected since"};
+    }
+    return plan;
+}
+
 static bool undo_same_price(const json_t *a, const json_t *b)
 {
     return a == b || json_equal(a, b);

@@ -22,6 +22,10 @@ bool undo_plan_needs(const json_t *movement);
 /* Returns a SetStockRequest. `movements` are those of the level since the change was planned, newest first. */
 struct undo_plan undo_plan_level(const json_t *change, const json_t *level,
                                  const json_t *movements, const char *reference);
+/* For a change with `lots`: returns an array of AdjustStockRequest. `stored` are the level's lots. */
+struct undo_plan undo_plan_lots(const json_t *change, const json_t *level,
+                                const json_t *stored, const json_t *movements,
+                                const char *reference);
 /* Returns an UpsertSkuRequest for a list price, or else for the SKU's own. */
 struct undo_plan undo_plan_price(const json_t *change, const json_t *sku, bool listed);
 

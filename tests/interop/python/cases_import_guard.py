@@ -105,7 +105,8 @@ def test_units_of_a_lot_do_not_come_back_without_their_expiry(world):
     sku, file = new_sku(world, lot_tracking="lots"), str(world.work / world.name("undo"))
     bring(world, "stock", levels([sku], [8]), "--set", "lot=A", "--set", "expire_time=2041-01-01")
     bring(world, "stock", levels([sku], [0]), "--undo", file)
-    same((undo(world, file, code=1), level(world, sku, "on_hand")), ((0, 0, 1), (0,)))
+    same((undo(world, file), level(world, sku, "on_hand")), ((1, 0, 0), (8,)))
+    same([lot["expire_time"] for lot in souk(world.shared, "stock", "lots", sku)[0]["lots"]], ["2041-01-01T00:00:00Z"])
 
 
 def test_undoing_prices_restores_those_that_nobody_has_changed_since(world):

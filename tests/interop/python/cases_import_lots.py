@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A snapshot by lot or status leaves the store equal to the file, or leaves the level alone."""
+from cases_cli import souk
+from cases_import_columns import level, new_sku, picked
+from cases_import_files import bring, rejects_of
+from cases_import_guard import levels, undo
+from world import same
+
+A, B = "A,2041-01-01", "B,2042-01-01"
+
+
+def snapshot(world, sku, rows, *options, head="lot,expiry,qty,status", kind="stock", code=0):
+    return bring(world, kind, f"sku,location,{head}\n" + "".join(f"{sku},main,{row}\n" for row in rows), *options, code=code)
+
+
+def stocked(world):
+    sku = new_sku(world, lot_tracking="lots")
+    snapshot(world, sku, [f"{A},10,", f"{B},20,"])
+    return sku
+
+
+def lots(world, sku, keys=("lot", "on_hand", "quality_control", "damaged")):
+    return picked(souk(world.shared, "stock", "lots", sku)[0]["lots"], *keys)
+
+
+def test_a_snapshot_replaces_the_lots_once(world):
+    for rows, wanted in (([f"{A},10,available", f"{B},20,quarantine"], [("A", 10, 0, 0), ("B", 20, 20, 0)]),
+                         ([f"{A},10,"], [("A", 10, 0, 0)]), (["Z,2017-01-01,10,"], [("Z", 10, 0, 10)]),
+                         (["A,,10,", "B,,5,"], [("A", 10, 0, 0), ("B", 5, 0, 0)])):
+        sku = stocked(world)
+        snapshot(world, sku, rows)
+        same(lots(world, sku), wanted)
+        assert (0,) not in lots(world, sku, ["expire_time"])
+        souk(world.shared, "stock", "adjust", sku, "main", "+1", "--lot", "later")
+        snapshot(world, sku, rows)
+        same(lots(world, sku), [*wanted, ("later", 1, 0, 0)])
+
+
+def test_a_recall_names_its_command_and_outlasts_a_snapshot(world):
+    sku = stocked(world)
+    said = snapshot(world, sku, [f"{A},5,ok", f"{B},20,recalled"], kind="lots", code=1)[1]
+    souk(world.shared, *said.split("run souk ")[1].splitlines()[0].split())
+    same(lots(world, sku), [("A", 10, 0, 0), ("B", 20, 20, 0)])
+    snapshot(world, sku, [f"{A},9,", f"{B},15,"])
+    same(lots(world, sku), [("A", 9, 0, 0), ("B", 15, 15, 0)])
+
+
+def test_a_refused_level_is_untouched_and_can_be_imported_later(world):
+    sku, other = stocked(world), stocked(world)
+    text = f"sku,location,lot,expiry,qty\n{sku},main,{A},1\n{sku},main,B,2043-01-01,2\n{other},main,{A},3\n"
+    done, _, file = bring(world, "stock", text, code=1)
+    same(done["rejected"], 2)
+    same((lots(world, sku), lots(world, other)), ([("A", 10, 0, 0), ("B", 20, 0, 0)], [("A", 3, 0, 0)]))
+    souk(world.shared, "stock", "adjust", sku, "main", "-20", "--lot", "B")
+    souk(world.shared, "import", "stock", str(rejects_of(file)))
+    same(lots(world, sku), [("A", 1, 0, 0), ("B", 2, 0, 0)])
+    sku = new_sku(world, lot_tracking="serials")
+    snapshot(world, sku, ["S1,1"], head="serial,qty")
+    snapshot(world, sku, ["S1,1", "S2,1"], head="serial,qty")
+    assert "--serials" in snapshot(world, sku, ["S1,1"], head="serial,qty", code=1)[1]
+    same(level(world, sku, "on_hand"), (2,))
+
+
+def test_an_undo_restores_lots_or_the_import_warns(world):
+    for rows in ([",,0,"], [",,15,"], [f"{A},100,", f"{B},20,"], [f"{A},25,", f"{B},5,"], ["Z,,7,"]):
+        sku, file = stocked(world), str(world.work / world.name("undo"))
+        assert "cannot be undone" not in snapshot(world, sku, rows, "--undo", file)[1]
+        souk(world.shared, "stock", "adjust", sku, "main", "+1", "--lot", "B", "--expires", "2042-01-01", "--reason", "receipt")
+        same((undo(world, file), undo(world, file)), ((1, 0, 0), (0, 1, 0)))
+        same(lots(world, sku, ["lot", "on_hand", "expire_time"]), [("A", 10, "2041-01-01T00:00:00Z"), ("B", 21, "2042-01-01T00:00:00Z")])
+    snapshot(world, sku, [f"{A},11,", f"{B},20,"], "--undo", file + "2")
+    snapshot(world, sku, [f"{A},12,", f"{B},19,"])
+    same(undo(world, file + "2", code=1), (0, 0, 1))
+    assert "cannot be undone" in snapshot(world, sku, [f"{A},10,blocked"], "--undo", file + "3")[1]
+    same(undo(world, file + "3", code=1), (0, 0, 1))
+
+
+def test_a_limit_sees_lots(world):
+    sku = stocked(world)
+    snapshot(world, sku, [f"{B},20,", f"{A},10,"], "--max-changes", "0")
+    snapshot(world, sku, [f"{A},25,", f"{B},5,"], "--max-changes", "0", code=1)
+    same(lots(world, sku), [("A", 10, 0, 0), ("B", 20, 0, 0)])
+
+
+def test_ending_a_price_in_the_past_is_drastic(world):
+    sku = new_sku(world)
+    for end, code in (("", 0), ("2090-01-01", 0), ("2020-01-01", 1)):
+        bring(world, "prices", f"sku,price,currency,price_list,end_time\n{sku},80,EUR,b,{end}\n", "--max-drastic", "0", code=code)
+
+
+def test_units_that_stay_blocked_give_a_warning(world):
+    sku = new_sku(world)
+    snapshot(world, sku, ["5,available", "3,blocked"], head="qty,status")
+    assert "stay blocked" in snapshot(world, sku, ["8,available"], head="qty,status")[1]
+    assert "stay blocked" not in bring(world, "stock", levels([sku], [8]))[1]
+    snapshot(world, sku, ["8,available"], "--set", "quality_control=0", head="qty,status")
+    same(level(world, sku, "available"), (8,))
+
+
+def test_only_a_negative_sum_becomes_zero(world):
+    sku = new_sku(world)
+    for rows, wanted in ((["5,", "-2,"], (3, 3)), (["-2,", "6,"], (4, 4)), (["1,", "-2,"], (0, 0)), (["5,", "3,qc", "-1,qc"], (7, 5))):
+        snapshot(world, sku, rows, "--repeated", "sum", "--negative", "zero", head="qty,status")
+        same(level(world, sku, "on_hand", "available"), wanted)
+
+
+def test_expired_units_without_lots_are_not_for_sale(world):
+    for expiry, available in (("2020-01-01", 0), ("01/02/2020", 0), ("2090-01-01", 10), ("1970-01-01", 10)):
+        sku = new_sku(world)
+        snapshot(world, sku, [f"10,{expiry}"], head="qty,Expiry")
+        same(level(world, sku, "on_hand", "available"), (10, available))
+
+
+def test_a_status_that_contradicts_the_quantity_gives_a_warning(world):
+    for units in (9, 0):
+        same("suggests otherwise" in snapshot(world, new_sku(world), [f"{units},Out of stock"], head="qty,Status")[1], units > 0)
