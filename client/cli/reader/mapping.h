@@ -74,14 +74,14 @@ struct mapping {
     } inferences[MAPPING_INFERENCES_MAX];
     size_t inference_count;
     struct mapping_doubt {
-        const struct meaning *rule;
+        uint64_t rules; /* of meaning.c, as bits */
         int column;
     } doubts[CSV_FIELDS_MAX]; /* unused columns that may change what a row means */
     size_t doubt_count;
     bool has_status; /* a column or an option gives a status that meaning.c reads */
     struct mapping_memo {
         uint64_t hash;
-        size_t verdict;
+        uint64_t verdict;
     } memos[MAPPING_MEMO_SLOTS];   /* for meaning.c, since names and statuses repeat */
     int date;                      /* the column that completes a time of day; -1: none */
     bool unnamed;                  /* a column has no name */

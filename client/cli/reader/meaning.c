@@ -6,13 +6,17 @@
 #include <time.h>
 
 #include "client/cli/core/text.h"
+#include "client/cli/reader/transform.h"
 #include "shard/base/hash.h"
 
 /* Which values of a column change the meaning of their row. */
 enum meaning_test {
-    MEANING_UNLISTED,      /* all but the listed words */
-    MEANING_UNLISTED_WORD, /* likewise, but no number does */
+    MEANING_UNLISTED,        /* all but the listed words */
+    MEANING_UNLISTED_WORD,   /* likewise, but no number does */
+    MEANING_UNLISTED_STATUS, /* likewise, but no description of a level does */
     MEANING_LISTED,
+    MEANING_MENTIONED, /* those with a listed part, as for schema_mentions */
+    MEANING_TELLING,   /* the listed words, even if an earlier rule fits the column */
     MEANING_OTHER_QUANTITY, /* all but the row's quantity */
     MEANING_DATE,
     MEANING_FUTURE_DATE,
@@ -54,17 +58,46 @@ struct meaning {
     "geliefert|abgeschlossen|annulé|annulée|brouillon|cancelado"
 #define MEANING_EVERYONE MEANING_NO "|all|any|everyone|all_groups|all_customers|all_websites|all_stores|all_channels|public|" \
     "general|default|standard|retail|base|global|alle"
+#define MEANING_LEVEL_WORDS MEANING_SELLABLE "|stock|inventory|level|order|re|restock|replenish|replenishment|refill|soon|now|" \
+    "needed|needs|need|required|due|running|very|almost|nearly|below|above|under|over|at|of|to|in|min|minimum|max|maximum|" \
+    "point|safety|target|critical|critically|medium|healthy|sufficient|adequate|plenty|excess|surplus|overstocked|understocked|" \
+    "well|few|left|last|only|slow|fast|moving|mover|selling|best|seller|bestseller|seasonal|sale|item|items|units|nachbestellen|knapp"
+#define MEANING_PACKS "case|cases|cs|carton|cartons|ctn|box|boxes|pallet|pallets|crate|crates|dozen|dz|master_case|inner_pack|karton|palette"
+#define MEANING_DECREASES "subtract|sub|minus|decrease|decrement|deduct|reduce|remove|write_off|abgang"
+
+/* Parts of values. */
+#define MEANING_NO_PRICE " discount| percent| pct | off $| markup| markdown| surcharge| rebate| reduction| formula| relative|" \
+    " multipl| factor| margin| increase| decrease|rabatt|prozent| remise|aufschlag"
+#define MEANING_OTHER_PRICE MEANING_NO_PRICE "| cost | purchase| wholesale| dealer| reseller| trade | b2b | b2 b | member| staff |" \
+    " employee| contract| tier| volume | bulk "
 
 /* Parts of names. */
+#define MEANING_OF_PEOPLE " by | user| approver| author| manager"
+#define MEANING_DESCRIPTIVE MEANING_OF_GOODS "|" MEANING_OF_PEOPLE "| name| title| desc| note| comment| remark| reason| tag| label|" \
+    " collection| department| colo| last | previous| old | suggest| recommend| shipping|bezeichnung"
+#define MEANING_ROW_ACTION "^ op $|^ operation $|^ action $| change type| op type| event type| sync action"
+#define MEANING_OPERATION " op $| operation| action| mode | direction| sign | movement| adjust| transaction| change type| update type"
 #define MEANING_STATUS "status| state | statut| estado| stato |zustand|disposition| condition | stage "
 #define MEANING_OF_GOODS " product| item | article| artikel| sku | material| waren| categor| brand| tax| vat | supplier| vendor|" \
     " sync| record | event| weight| dimension"
 #define MEANING_OF_RECORD "creat|updat|modif|chang|export|import|sync|generat|check|observ|scrap|seen|stamp| as of |erstellt|ändert|" \
     "^ date $|^ time $|^ datum $|^ stand $|^ ts $| event| occurred| sent "
+#define MEANING_DELETED "mean that the row was deleted"
 #define MEANING_QUANTITIES "stock|lots|deliveries|counts"
 
-/* A column gets the first rule that fits its name. */
+/* A column gets the first rule that fits its name, and every telling one that does. */
 static const struct meaning meanings[] = {
+    {"prices|kits|movements|adjustments|allotments|" MEANING_QUANTITIES, " delet| del flag| del ind|^ removed $| is removed| tombstone|lösch|loesch",
+     MEANING_OF_PEOPLE "| can | allow| deletable", MEANING_UNLISTED, MEANING_NO, MEANING_DELETED, "remove", false},
+    {"catalog", " price type|pricetype| price kind| price mode| price method| pricing| compute price| amount type| value type| adjustment|"
+     "preisart| customer group| price group| price level| price list|kundengruppe", NULL, MEANING_MENTIONED, MEANING_OTHER_PRICE,
+     "make the amount something other than the base price", NULL, false},
+    {"catalog", " is percent", NULL, MEANING_LISTED, MEANING_YES, "make the amount something other than the base price", NULL, false},
+    {"kits", " optional| alternat| substitut| choice| option group| inactive| obsolete", NULL, MEANING_UNLISTED, MEANING_NO,
+     "mean that the kit does not always have the part", NULL, false},
+    {"kits", " required $| mandatory| included $| active $| default $", NULL, MEANING_LISTED, MEANING_NO,
+     "mean that the kit does not always have the part", NULL, false},
+
     {"prices", " start| begin| since | effective date|^ effective $| valid from| from date| date from| launch| release", NULL,
      MEANING_FUTURE_DATE, NULL, "delay the price", "start_time", true},
     {"prices", " end | ends | ende |enddat| until | till | thru | through | expir| closes | valid to | bis ", NULL,
@@ -72,15 +105,18 @@ static const struct meaning meanings[] = {
     {"prices", "discount| percent| pct | off |rabatt|remise|reduction|surcharge", " tax| vat | margin| max| group| allow",
      MEANING_UNLISTED, MEANING_NO "|fixed|fixed_price", "make the amount a discount, or reduce it", NULL, false},
     {"prices", "customer|kunde| client| group|gruppe| segment| member| role | account| company| contract| audience| channel|"
-     " market $| market id| market code| country| region| zone | website| store | shop | price level| price code|pricelist| list name| list code", MEANING_OF_GOODS "| origin| url",
+     " market $| market id| market code| country| region| zone | website| store | shop | price level| price code|pricelist| list name| list code", MEANING_OF_GOODS "| by | manager| origin| url",
      MEANING_UNLISTED, MEANING_EVERYONE, "limit the price to some buyers", "price_list", false},
-    {"prices", "type | typ | kind | method | mode | calculation| operation | action |preisart", MEANING_OF_GOODS "| customer| list ",
+    {"prices", "type | typ | kind | method | mode ", MEANING_OF_GOODS "|pric|preis| amount| value| adjust| calc| rule| rate| condition| change| operation| action",
+     MEANING_MENTIONED, MEANING_OTHER_PRICE "| promo| special | msrp | rrp | map $| fee $| deposit| coupon",
+     "make the amount something other than a price", NULL, false},
+    {"prices", "type | typ | kind | method | mode | calculation| compute | operation | action |preisart", MEANING_OF_GOODS "| customer| list ",
      MEANING_UNLISTED, "fixed|fixed_price|fix|absolute|amount|price|unit_price|list|list_price|base|base_price|retail|sale|sales|sales_price|"
      "net|gross|simple|variable|variation|variant|product|set|add|insert|update|upsert|festpreis|" MEANING_ACTIVE,
      "make the amount something other than a price", NULL, false},
-    {"prices", MEANING_STATUS "| active | enabled | approved |^ valid $| aktiv ", MEANING_OF_GOODS "| stock| from | to ",
+    {"prices", MEANING_STATUS "| active | enabled | approved |^ valid $| aktiv ", MEANING_OF_GOODS "|" MEANING_OF_PEOPLE "| stock| from | to | date| at $| on $",
      MEANING_UNLISTED, MEANING_ACTIVE, "mean that the price does not apply", NULL, false},
-    {"prices", " inactive | disabled | deleted | cancel| archived | draft ", NULL, MEANING_UNLISTED, MEANING_NO,
+    {"prices", " inactive | disabled | cancel| archived | draft ", NULL, MEANING_UNLISTED, MEANING_NO,
      "mean that the price does not apply", "remove", false},
     {"prices", "^ per $| per $| price unit| pricing unit| price basis| price q| per q| base q|preiseinheit|^ pe $", NULL,
      MEANING_UNLISTED, "0|1|" SCHEMA_EACH, "make it the price of several units", "unit", false},
@@ -90,23 +126,24 @@ static const struct meaning meanings[] = {
     {"prices|" MEANING_QUANTITIES, " unit $| uom | uo m |^ um $|^ u m $|^ me $| measure| unit code| unit name|einheit| unité| unidad",
      " weight| dimension| length| volume| size| business| per | base | handling| storage| keeping|gewicht",
      MEANING_UNLISTED_WORD, SCHEMA_EACH, "be the unit of the row's numbers", "unit", true},
-    {"prices", "^", MEANING_OF_RECORD, MEANING_DATE, NULL, "limit the price to a period", "end_time", true},
+    {"prices", "^", MEANING_OF_RECORD "| approv| reviewed", MEANING_DATE, NULL, "limit the price to a period", "end_time", true},
 
     {"deliveries", MEANING_STATUS, MEANING_OF_GOODS "| pay| invoic| bill| ship to| address", MEANING_UNLISTED,
      MEANING_EXPECTED, "mean that the units will not come", "status", true},
     {"deliveries", MEANING_STATUS "|type | kind ", MEANING_OF_GOODS "| pay| invoic| bill| approv", MEANING_LISTED,
      MEANING_ENDED "|return|return_to_vendor|rtv|credit|dropship|blanket|forecast|outbound", "mean that the units will not come", "status", false},
-    {"deliveries", " cancel| void| closed | complete| deleted | draft | rejected |storn", " cancel date| after | by ",
+    {"deliveries", " cancel| void| closed | complete| draft | rejected |storn", " cancel date| after | by ",
      MEANING_UNLISTED, MEANING_NO, "mean that units will not come", "status", false},
     {"deliveries", " approved $| confirmed $| active $|^ is open $", NULL, MEANING_LISTED, MEANING_NO,
      "mean that the units will not come", "status", false},
     {"deliveries", " outstanding| remaining| open q| qty open| quantity open|^ open $| balance $| offen|restmenge", " amount| value| days",
      MEANING_OTHER_QUANTITY, "yes|y|true", "mean that units have arrived", "received", true},
-    {"deliveries", "received| rcvd | recd | recv| delivered| arrived| receipt q|geliefert|erhalten| reçu| recibid", " by | to ",
+    {"deliveries", "received| rcvd | recd | recv| delivered| arrived| receipt q| grn | gr q| qty gr | goods receipt $| goods in | receipted| put away| putaway| accepted q| qty accepted|"
+     " booked in| fulfilled|wareneingang|geliefert|erhalten| reçu| recibid", " by | to ",
      MEANING_UNLISTED, MEANING_NO, "mean that units have arrived", "received", true},
 
-    {"stock|lots", MEANING_STATUS "| stock type| inventory type|bestandsart", MEANING_OF_GOODS "|^ state $| location| warehouse| store| count | date| reorder",
-     MEANING_UNLISTED, MEANING_SELLABLE "|finished_goods|finished|own|owned|stock|inventory", "mean that the units are not for sale", "status", true},
+    {"stock|lots", MEANING_STATUS "| stock type| inventory type|bestandsart", MEANING_OF_GOODS "|^ state $| location| warehouse| store| count | date| reorder| by | updated| changed",
+     MEANING_UNLISTED_STATUS, MEANING_SELLABLE "|finished_goods|finished|own|owned|stock|inventory", "mean that the units are not for sale", "status", true},
     {"stock|lots|counts", "quarant| blocked| damage| defect| broken| expired | hold | qc | qa | inspection $| unsellable| non sellable| not sellable|"
      " unavailable| recall| restricted|sperr", " date| by | status| result| passed", MEANING_UNLISTED, MEANING_NO "|ok|pass|passed|released",
      "count units that are not for sale", "quality_control", false},
@@ -120,6 +157,27 @@ static const struct meaning meanings[] = {
      MEANING_DATE, NULL, "be the lot's expiry", "expire_time", true},
     {"stock", "^", MEANING_OF_RECORD "| eta | next | restock| deliver| arriv| expected| count", MEANING_FUTURE_DATE, NULL,
      "be the lot's expiry", "expire_time", true},
+
+    {"prices|kits|movements|adjustments|allotments|" MEANING_QUANTITIES, "^", MEANING_DESCRIPTIVE, MEANING_TELLING, "delete|deleted",
+     MEANING_DELETED, NULL, false},
+    {"prices|kits|movements|" MEANING_QUANTITIES, MEANING_ROW_ACTION, NULL, MEANING_TELLING, "d|del|delete|deleted", MEANING_DELETED, NULL, false},
+    {"catalog|products", MEANING_ROW_ACTION, NULL, MEANING_TELLING, "delete|deleted", MEANING_DELETED, NULL, false},
+    {"prices", "^", MEANING_DESCRIPTIVE "| margin", MEANING_TELLING, "%|percent|percentage|percent_off|amount_off|discount|markup|surcharge|rabatt|prozent",
+     "make the amount something other than a price", NULL, false},
+    {"stock|lots|counts", MEANING_OPERATION, MEANING_DESCRIPTIVE, MEANING_TELLING, "add|plus|in|out|issue|receipt|receive|sale|return|adjust",
+     "make the quantity a change instead of a level", NULL, false},
+    {"stock|lots|counts", "^", MEANING_DESCRIPTIVE "| trend", MEANING_TELLING, MEANING_DECREASES "|increase|increment|delta|relative|zugang",
+     "make the quantity a change instead of a level", NULL, false},
+    {"movements|adjustments", MEANING_OPERATION "|^ type $", MEANING_DESCRIPTIVE, MEANING_TELLING, MEANING_DECREASES "|out|outbound|issue",
+     "make the quantity a decrease", "delta", false},
+    {"kits|movements|adjustments|" MEANING_QUANTITIES, " pack| pkg| container| counted | count in| qty | quantity |^ per $| basis|verpackung|gebinde",
+     MEANING_DESCRIPTIVE, MEANING_TELLING, MEANING_PACKS, "be the unit of the row's numbers", "unit", true},
+    {"stock|lots", "^", MEANING_DESCRIPTIVE, MEANING_TELLING, "damaged|defective|expired|quarantine|quarantined|recalled|unsellable|not_for_sale|gesperrt",
+     "mean that the units are not for sale", "status", false},
+    {"deliveries", "^", MEANING_DESCRIPTIVE "| pay| invoic| bill", MEANING_TELLING, "cancelled|canceled|void|voided|storniert",
+     "mean that the units will not come", "status", false},
+    {"kits", "^", MEANING_DESCRIPTIVE, MEANING_TELLING, "optional|alternative|alternate|substitute|add_on",
+     "mean that the kit does not always have the part", NULL, false},
 };
 
 static const struct {
@@ -139,6 +197,7 @@ static const struct {
 /* clang-format on */
 
 enum {
+    MEANING_TELLING_BYTES_MAX = 24,
     MEANING_RULES = sizeof meanings / sizeof meanings[0],
     MEANING_STATUSES = sizeof meaning_statuses / sizeof meaning_statuses[0],
 };
@@ -155,9 +214,9 @@ static bool meaning_recall(struct mapping *mapping, const char *text, uint64_t q
 }
 
 /* Returns the rules that fit a column's name, as bits. */
-static size_t meaning_rules_of(struct mapping *mapping, const char *name)
+static uint64_t meaning_rules_of(struct mapping *mapping, const char *name)
 {
-    _Static_assert(MEANING_RULES <= 32, "a verdict has a bit for each rule");
+    _Static_assert(MEANING_RULES < 64, "a verdict has a bit for each rule");
     struct mapping_memo *memo;
     char words[SCHEMA_WORDS_BYTES];
     if (!meaning_recall(mapping, name, MEANING_RULES, &memo)) {
@@ -167,7 +226,7 @@ static size_t meaning_rules_of(struct mapping *mapping, const char *name)
             bool fits = schema_listed(meanings[i].kinds, mapping->schema->kind) &&
                         schema_mentions(words, meanings[i].names) &&
                         !schema_mentions(words, meanings[i].except);
-            memo->verdict |= (size_t)fits << i;
+            memo->verdict |= (uint64_t)fits << i;
         }
     }
     return memo->verdict;
@@ -184,6 +243,22 @@ static bool meaning_is_void(const struct mapping *mapping, const struct meaning 
            (meaning_is_about(rule, "expire_time") && !mapping_feeds(mapping, "lot"));
 }
 
+static void meaning_bind_column(struct mapping *mapping, int column)
+{
+    const uint64_t fitting = meaning_rules_of(mapping, mapping->names[column]);
+    uint64_t rules = 0;
+    for (size_t i = 0; fitting >> i != 0; i++) {
+        if ((fitting >> i & 1) != 0 &&
+            (rules == 0 || meanings[i].test == MEANING_TELLING) &&
+            !meaning_is_void(mapping, &meanings[i])) {
+            rules |= UINT64_C(1) << i;
+        }
+    }
+    if (rules != 0) {
+        mapping->doubts[mapping->doubt_count++] = (struct mapping_doubt){rules, column};
+    }
+}
+
 void meaning_bind(struct mapping *mapping)
 {
     mapping->doubt_count = 0;
@@ -194,15 +269,17 @@ void meaning_bind(struct mapping *mapping)
         return;
     }
     for (size_t column = 0; column < mapping->count; column++) {
-        size_t rules = mapping->uses[column] == NULL
-                           ? meaning_rules_of(mapping, mapping->names[column])
-                           : 0;
-        for (size_t i = 0; rules >> i != 0; i++) {
-            if ((rules >> i & 1) != 0 && !meaning_is_void(mapping, &meanings[i])) {
-                mapping->doubts[mapping->doubt_count++] =
-                    (struct mapping_doubt){&meanings[i], (int)column};
-                break;
-            }
+        if (mapping->uses[column] == NULL) {
+            meaning_bind_column(mapping, (int)column);
+        }
+    }
+    /* No option has asked for these attributes. */
+    for (size_t i = 0; i < mapping->attribute_count; i++) {
+        const int column = mapping->attributes[i].columns[0];
+        if (mapping->attributes[i].attribute == NULL &&
+            (mapping->transform == NULL ||
+             !transform_consults(mapping->transform, mapping->names[column]))) {
+            meaning_bind_column(mapping, column);
         }
     }
 }
@@ -215,7 +292,7 @@ static const char *meaning_word(struct row *row, const char *cell)
         schema_listed("null|n/a|0000-00-00", cell) || strcmp(cell, "\\N") == 0) {
         return "";
     }
-    if (cell[strspn(cell, "0.,% ")] == '\0') {
+    if (cell[strspn(cell, "0.,% ")] == '\0' && strcmp(cell, "%") != 0) {
         return "0";
     }
     if (rest != cell && (*rest == '.' || *rest == ',') &&
@@ -248,9 +325,35 @@ static bool meaning_is_date_after(const char *word, int64_t after_ms)
     return false;
 }
 
+/* Whether a status such as "Reorder soon" only describes how much there is. */
+static bool meaning_describes_level(const char *status)
+{
+    char words[SCHEMA_WORDS_BYTES];
+    schema_words(status, words);
+    if (schema_mentions(words, "^ $|^ soon |^ due | due in | available soon| stock soon| "
+                               "sale soon| on order")) {
+        return false;
+    }
+    char *rest = words + strlen("^ ");
+    for (const char *word; (word = strsep(&rest, " ")) != NULL && word[0] != '$';) {
+        if (!schema_listed(MEANING_LEVEL_WORDS, word)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool meaning_changes(const struct meaning *rule, const char *word)
 {
+    char words[SCHEMA_WORDS_BYTES];
     switch (rule->test) {
+    case MEANING_MENTIONED:
+        schema_words(word, words);
+        return word[0] == '%' || schema_mentions(words, rule->words);
+    case MEANING_UNLISTED_STATUS:
+        return word[0] != '\0' && !schema_listed(rule->words, word) &&
+               !meaning_describes_level(word);
+    case MEANING_TELLING:
     case MEANING_LISTED:
         return schema_listed(rule->words, word);
     case MEANING_DATE:
@@ -278,6 +381,18 @@ static bool meaning_field_is(struct row *row, const char *field, const char *tex
 static bool meaning_is_settled(const struct meaning *rule, struct row *row,
                                const char *cell)
 {
+    if (strcmp(rule->kinds, "catalog") == 0) {
+        return row_value(row, "price") == NULL;
+    }
+    if (meaning_is_about(rule, "delta")) {
+        const char *delta = row_value(row, "delta");
+        return delta != NULL && delta[0] == '-';
+    }
+    if (strcmp(rule->effect, MEANING_DELETED) == 0 &&
+        (row->record.change == ROW_DELETED || meaning_field_is(row, "remove", "yes") ||
+         meaning_field_is(row, "quantity", "0"))) {
+        return true;
+    }
     if (meaning_is_about(rule, "price_list")) {
         return row_value(row, "price_list") != NULL ||
                row_value(row, "competitor") != NULL;
@@ -286,15 +401,18 @@ static bool meaning_is_settled(const struct meaning *rule, struct row *row,
                                                 : meaning_field_is(row, "on_hand", "0");
 }
 
-static void meaning_check(struct mapping *mapping, const struct mapping_doubt *doubt,
+static void meaning_check(struct mapping *mapping, const struct meaning *rule, int column,
                           struct row *row)
 {
-    const struct meaning *rule = doubt->rule;
-    const char *cell = row->source->cells[doubt->column];
+    const char *cell = row->source->cells[column];
     struct mapping_memo *memo;
     bool dated = rule->test == MEANING_DATE || rule->test == MEANING_FUTURE_DATE;
     /* These rules get every description, and few of them have a digit as early as a date has. */
     if (dated && strcspn(cell, "0123456789") > strlen("September ")) {
+        return;
+    }
+    if (rule->test == MEANING_TELLING && (strlen(cell) > MEANING_TELLING_BYTES_MAX ||
+                                          strpbrk(cell, "0123456789") != NULL)) {
         return;
     }
     if (!meaning_recall(mapping, cell, (uint64_t)(rule - meanings), &memo)) {
@@ -306,9 +424,11 @@ static void meaning_check(struct mapping *mapping, const struct mapping_doubt *d
     char name[TEXT_SHOWN_BYTES];
     char value[TEXT_SHOWN_BYTES];
     char remedy[2 * TEXT_SHOWN_BYTES] = "correct or remove such rows";
-    text_show(mapping->names[doubt->column], name);
+    text_show(mapping->names[column], name);
     text_show(cell, value);
-    if (rule->field != NULL && schema_find(mapping->schema, rule->field) >= 0) {
+    if (meaning_is_about(rule, "delta")) {
+        (void)snprintf(remedy, sizeof remedy, "write it as a negative delta");
+    } else if (rule->field != NULL && schema_find(mapping->schema, rule->field) >= 0) {
         (void)snprintf(remedy, sizeof remedy, "read it with --map '%s=%s'", rule->field,
                        name);
     }
@@ -329,6 +449,11 @@ static void meaning_read_status(struct mapping *mapping, struct row *row,
                                mapping->schema->kind) &&
                  schema_listed(meaning_statuses[memo->verdict].words, word))) {
             memo->verdict++;
+        }
+        if (memo->verdict == MEANING_STATUSES &&
+            schema_listed(meaning_statuses[0].kinds, mapping->schema->kind) &&
+            meaning_describes_level(word)) {
+            memo->verdict = 0;
         }
     }
     const char *needs =
@@ -378,9 +503,13 @@ void meaning_apply(struct mapping *mapping, struct row *row)
     for (size_t i = 0;
          i < mapping->doubt_count && !row->bad && row->condition != ROW_NOT_EXPECTED;
          i++) {
-        /* Units that the status has set aside still need their unit and expiry. */
-        if (row->condition == ROW_USUAL || mapping->doubts[i].rule->open_only) {
-            meaning_check(mapping, &mapping->doubts[i], row);
+        for (uint64_t rules = mapping->doubts[i].rules; rules != 0 && !row->bad;
+             rules &= rules - 1) {
+            const struct meaning *rule = &meanings[__builtin_ctzll(rules)];
+            /* Units that the status has set aside still need their unit and expiry. */
+            if (row->condition == ROW_USUAL || rule->open_only) {
+                meaning_check(mapping, rule, mapping->doubts[i].column, row);
+            }
         }
     }
 }
