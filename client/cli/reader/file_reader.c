@@ -252,6 +252,7 @@ static bool reader_part(struct file_reader *reader, struct row *row)
                  "--replace FIELD:NULL=NULL keeps one");
     }
     if (reader->pass.history) {
+        transform_skip_older(reader->transform, row);
         reader_match_returns(reader, row);
     } else if (row->refunded) {
         row->refunded = false;
@@ -535,6 +536,13 @@ enum status file_reader_read(struct file_reader *reader, const char *path,
         source_digest(source, out_digest);
     }
     source_close(source);
+    const char *unknown = transform_unknown_filter(reader->transform);
+    if (status == STATUS_OK && unknown != NULL) {
+        char shown[TEXT_SHOWN_BYTES];
+        text_show(unknown, shown);
+        return problem_set(problem, STATUS_INVALID, "",
+                           "--where names the column '%s', which no record has", shown);
+    }
     return status;
 }
 

@@ -31,6 +31,7 @@ void transform_free(struct transform *transform)
     json_decref(transform->scales);
     json_decref(transform->field_cache);
     hash_table_close(&transform->ids);
+    hash_table_close(&transform->newest);
     arena_close(&transform->options);
     arena_close(&transform->arena);
     free(transform);
@@ -49,7 +50,7 @@ static const char *transform_add_filter(struct transform *transform, char *text)
     }
     column[size] = '\0';
     transform->filters[transform->filter_count++] =
-        (struct transform_filter){column, text + strspn(text, " "), negated};
+        (struct transform_filter){column, text + strspn(text, " "), negated, false};
     return NULL;
 }
 
@@ -80,6 +81,9 @@ const char *transform_option(struct transform *transform, const char *name,
                    ? NULL
                    : "reject or zero";
     }
+    if (strcmp(name, "repeated") == 0) {
+        transform->keeps_older = strcmp(value, "last") != 0;
+    }
     if (!schema_listed(TRANSFORM_OPTIONS, name)) {
         return NULL;
     }
@@ -100,6 +104,7 @@ void transform_begin(struct transform *transform, bool repeats_pass)
 {
     transform->repeats_pass = repeats_pass;
     hash_table_reset(&transform->ids, sizeof(uint64_t), 0);
+    hash_table_close(&transform->newest);
 }
 
 void transform_set_message(struct transform *transform, struct transform_message message)
@@ -112,9 +117,21 @@ struct transform_findings transform_findings(const struct transform *transform)
     return transform->findings;
 }
 
+const char *transform_unknown_filter(const struct transform *transform)
+{
+    for (size_t i = 0; transform->filtered && i < transform->filter_count; i++) {
+        if (!transform->filters[i].found) {
+            return transform->filters[i].column;
+        }
+    }
+    return NULL;
+}
+
 bool transform_consults(const struct transform *transform, const char *column)
 {
-    bool named = schema_listed(transform->id_column, column);
+    bool named = schema_listed(transform->id_column, column) ||
+                 (!transform->never_unwraps &&
+                  (strcmp(column, "__deleted") == 0 || strcmp(column, "__op") == 0));
     for (size_t i = 0; i < transform->filter_count; i++) {
         const char *path = transform->filters[i].column, *dot = strrchr(path, '.');
         named = named || schema_listed(path, column) ||
@@ -152,6 +169,12 @@ static const char *part_cell(struct transform *transform, const struct record_pa
 static bool part_passes(struct transform *transform, const struct record_part *part,
                         struct row_record *record)
 {
+    transform->filtered |= part->record.fault == NULL;
+    for (size_t i = 0; i < transform->filter_count; i++) {
+        struct transform_filter *filter = &transform->filters[i];
+        filter->found =
+            filter->found || transform_find(part, filter->column, true).value != NULL;
+    }
     for (size_t i = 0; i < transform->filter_count; i++) {
         const struct transform_filter *filter = &transform->filters[i];
         const char *cell = part_cell(transform, part, filter->column, true);
@@ -166,13 +189,23 @@ static bool part_passes(struct transform *transform, const struct record_part *p
     return true;
 }
 
-/* A CloudEvent's id is unique only within its source. */
-static const char *part_id(struct transform *transform, const struct record_part *part)
+/* The outermost member of a name is the id, because an item's is often only a line number. A CloudEvent's id
+ * is unique only within its source. */
+static const char *part_id(struct transform *transform, const struct record_part *part,
+                           bool *out_of_item)
 {
-    if (transform->id_column != NULL) {
-        return part_cell(transform, part, transform->id_column, false);
-    }
     const json_t *value = json_object_get(part->record.attributes, "id");
+    if (transform->id_column != NULL) {
+        const struct record_part whole = {.record = part->record};
+        const json_t *named = transform_find(&whole, transform->id_column, true).value;
+        if (named == NULL) {
+            *out_of_item = true;
+            return part_cell(transform, part, transform->id_column, false);
+        }
+        if (named != value) {
+            return json_columns_text(named, &transform->arena);
+        }
+    }
     const char *id = value != NULL ? json_columns_text(value, &transform->arena) : "";
     if (id[0] == '\0' || transform->ignores_ids) {
         return NULL;
@@ -213,13 +246,17 @@ static bool part_emit(struct transform *transform, const struct record_part *par
                       struct table_row source, size_t place, size_t count)
 {
     const struct unwrapped *unwrapped = &part->record;
-    struct row_record record = {.item = (unsigned)place,
-                                .several = count > 1,
-                                .listed = part->item != NULL,
-                                .wrapped = unwrapped->fields != unwrapped->root,
-                                .change = unwrapped->change,
-                                .time_ms = unwrapped->time_ms,
-                                .skip = unwrapped->skip};
+    struct row_record record = {
+        .item = (unsigned)place,
+        .occurrence = part->item != NULL ? part->occurrence : (unsigned)place,
+        .sent = json_string_value(json_object_get(unwrapped->attributes, "time")),
+        .deletion_hint = unwrapped->deletion_hint,
+        .several = count > 1,
+        .listed = part->item != NULL,
+        .wrapped = unwrapped->fields != unwrapped->root,
+        .change = unwrapped->change,
+        .time_ms = unwrapped->time_ms,
+        .skip = unwrapped->skip};
     json_t *columns = NULL;
     transform->findings.expanded |= record.several || record.listed;
     part_decode(transform, part);
@@ -233,7 +270,7 @@ static bool part_emit(struct transform *transform, const struct record_part *par
         source.kind = TABLE_BAD;
         source.fault = unwrapped->fault;
     } else {
-        record.id = part_id(transform, part);
+        record.id = part_id(transform, part, &record.item_id);
         columns = transform_columns(transform, part, &source);
     }
     const bool go_on = transform_emit(transform, &source, &record);
@@ -241,8 +278,13 @@ static bool part_emit(struct transform *transform, const struct record_part *par
     return go_on;
 }
 
-/* Whether the record, read as one event, would lack the SKU that its kind needs. */
-static bool part_lacks_sku(struct transform *transform, const struct record_part *part)
+struct part_summary {
+    bool lacks_sku; /* as an event, it has no SKU although its kind needs one */
+    uint64_t hash;  /* of its id and values; 0: it is no row */
+};
+
+static struct part_summary part_summarize(struct transform *transform,
+                                          const struct record_part *part)
 {
     struct mapping *probe = &transform->probe;
     struct table_row source = {0};
@@ -270,10 +312,16 @@ static bool part_lacks_sku(struct transform *transform, const struct record_part
     mapping_fill(probe, &row);
     mapping_override(probe, &row);
     const char *kind = row_value(&row, "kind");
-    const bool lacks = row_value(&row, "sku_id") == NULL && row.skip == NULL &&
-                       (kind == NULL || !schema_listed("search|store_visit", kind));
+    const char *id = part_id(transform, part, &row.record.item_id);
+    const struct part_summary summary = {
+        .lacks_sku = row_value(&row, "sku_id") == NULL && row.skip == NULL &&
+                     (kind == NULL || !schema_listed("search|store_visit", kind)),
+        .hash = row.skip != NULL ? 0
+                                 : hash64(slice_from_string(id != NULL ? id : ""),
+                                          transform_item_hash(&row)) |
+                                       1};
     json_decref(columns);
-    return lacks;
+    return summary;
 }
 
 /* Notes the lists of products among an object's members, and returns their number. */
@@ -314,12 +362,42 @@ static struct found_member part_list(struct transform *transform,
     {
         count += product_lists(value, &list);
     }
-    return count == 1 && part_lacks_sku(transform, part) ? list
-                                                         : (struct found_member){0};
+    return count == 1 && part_summarize(transform, part).lacks_sku
+               ? list
+               : (struct found_member){0};
 }
 
-/* The text of an item's row is the record with nulls in place of the earlier items. A file of
- * rejected rows therefore brings only that item again, and under the same id. */
+/* The caller frees the result. The list must have been taken out of the record. */
+static struct part_summary *items_summarize(struct transform *transform,
+                                            struct record_part part, const json_t *items)
+{
+    const size_t count = json_array_size(items);
+    const bool identified = transform->events || transform->id_column != NULL ||
+                            part.record.attributes != NULL;
+    struct part_summary *summaries = memory_zalloc(count * sizeof *summaries);
+    struct row_record unused = {0};
+    for (size_t i = 0; identified && count > 1 && i < count; i++) {
+        part.item = json_array_get(items, i);
+        if (json_is_object(part.item) && part_passes(transform, &part, &unused)) {
+            summaries[i] = part_summarize(transform, &part);
+        }
+        arena_reset(&transform->arena);
+    }
+    return summaries;
+}
+
+/* Counts only the earlier items that are equal, so that a reordered list has the same ids. */
+static unsigned item_occurrence(const struct part_summary *summaries, size_t place)
+{
+    unsigned before = 0;
+    for (size_t i = 0; summaries[place].hash != 0 && i < place; i++) {
+        before += summaries[i].hash == summaries[place].hash;
+    }
+    return before;
+}
+
+/* The text of an item's row is the record with only that item, after a null for each earlier occurrence.
+ * A file of rejected rows therefore brings only that item again, and under the same id. */
 static bool part_expand(struct transform *transform, struct record_part part,
                         struct table_row source, struct found_member list)
 {
@@ -328,10 +406,18 @@ static bool part_expand(struct transform *transform, struct record_part part,
     const size_t count = json_array_size(items);
     bool go_on = true;
     part.list_name = name;
+    json_object_del(list.holder, name);
+    struct part_summary *summaries = items_summarize(transform, part, items);
+    unsigned nulls = 0;
     for (size_t i = 0; go_on && i < count; i++) {
         part.item = json_array_get(items, i);
-        json_array_append(shown, part.item);
         if (!json_is_null(part.item) || i + 1 == count) {
+            part.occurrence = nulls + 1 == count ? nulls : item_occurrence(summaries, i);
+            json_array_clear(shown);
+            while (json_array_size(shown) < part.occurrence) {
+                json_array_append_new(shown, json_null());
+            }
+            json_array_append(shown, part.item);
             json_object_set(list.holder, name, shown);
             char *text =
                 json_dumps(part.record.root, JSON_COMPACT | JSON_REAL_PRECISION(15));
@@ -343,8 +429,9 @@ static bool part_expand(struct transform *transform, struct record_part part,
             go_on = part_emit(transform, &part, source, i, count);
             free(text);
         }
-        json_array_set_new(shown, i, json_null());
+        nulls += json_is_null(part.item);
     }
+    free(summaries);
     free(name);
     json_decref(shown);
     json_decref(items);
@@ -405,9 +492,64 @@ static bool part_is_inside(const struct unwrapped *record, const char *path)
            json_object_get(record->fields, path) == NULL;
 }
 
+static bool transform_ignores(const struct transform *transform, const char *name)
+{
+    const struct mapping *mapping = transform->mapping;
+    for (size_t i = 0; i < mapping->rule_count; i++) {
+        if (mapping->rules[i].verb == MAPPING_IGNORE &&
+            schema_listed(mapping->rules[i].text, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void envelope_note_deletion(const struct transform *transform, json_t *envelope,
+                                   struct unwrapped *record)
+{
+    const char *name;
+    json_t *value;
+    json_object_foreach(envelope, name, value)
+    {
+        const enum unwrap_deletion deletion = unwrap_deletion(name, value);
+        if (deletion == UNWRAP_NO_DELETION || transform_ignores(transform, name)) {
+            continue;
+        }
+        if (deletion == UNWRAP_DELETION) {
+            record->change = ROW_DELETED;
+        } else {
+            record->deletion_hint = name;
+        }
+    }
+}
+
+/* Reads an envelope that is no change event. Its other objects may be old versions of the row. */
+static void envelope_find_deletion(const struct transform *transform, json_t *holder,
+                                   struct unwrapped *record)
+{
+    if (record->change != ROW_NO_CHANGE_EVENT ||
+        (holder == NULL && record->attributes == NULL) ||
+        schema_listed("events|orders", transform->mapping->schema->kind)) {
+        return;
+    }
+    envelope_note_deletion(transform, record->attributes, record);
+    if (holder != NULL) {
+        json_t *const places[] = {record->root,
+                                  holder != record->root ? holder : NULL,
+                                  json_object_get(record->root, "meta"),
+                                  json_object_get(record->root, "metadata"),
+                                  json_object_get(record->root, "header"),
+                                  json_object_get(record->root, "headers")};
+        for (size_t i = 0; i < sizeof places / sizeof(json_t *); i++) {
+            envelope_note_deletion(transform, places[i], record);
+        }
+    }
+}
+
 static void part_unwrap(struct transform *transform, struct record_part *part)
 {
     struct unwrapped *record = &part->record;
+    json_t *holder = NULL;
     if (!transform->never_unwraps) {
         unwrap_record(record->root, transform->message.attributes, record);
     }
@@ -418,12 +560,17 @@ static void part_unwrap(struct transform *transform, struct record_part *part)
         const struct found_member found = transform_find(part, transform->unwrap, false);
         json_t *fields =
             found.value != NULL ? unwrap_member(found.holder, found.name) : NULL;
+        holder = found.holder;
         record->before = NULL;
         record->fields = json_is_object(fields) ? fields : record->fields;
         record->fault = json_is_object(fields)
                             ? NULL
                             : "the record has no object where --unwrap names one";
     }
+    if (holder != NULL && record->change == ROW_NO_CHANGE_EVENT) {
+        unwrap_flattened(record);
+    }
+    envelope_find_deletion(transform, holder, record);
     transform->findings.changes |=
         record->change != ROW_NO_CHANGE_EVENT || record->attributes != NULL;
 }
@@ -489,6 +636,21 @@ static bool cells_need_parsing(const struct transform *transform,
     return needed;
 }
 
+/* A table may hold flattened change events. */
+static enum row_change cells_change(const struct transform *transform,
+                                    const struct table_row *source)
+{
+    const char *op = NULL, *deleted = NULL;
+    for (size_t i = 0; i < source->count; i++) {
+        const char *name = transform->mapping->names[i];
+        if (unwrap_is_metadata(name) && !transform_ignores(transform, name)) {
+            op = strcmp(name, "__op") == 0 ? source->cells[i] : op;
+            deleted = strcmp(name, "__deleted") == 0 ? source->cells[i] : deleted;
+        }
+    }
+    return unwrap_flat_change(op, deleted);
+}
+
 bool transform_cells(struct transform *transform, struct table_row *source)
 {
     struct row_record record = {0};
@@ -505,9 +667,18 @@ bool transform_cells(struct transform *transform, struct table_row *source)
         }
         source->fault = "--unwrap, --expand and --binary-decimal need JSON records";
     }
+    if (source->names == NULL && !transform->never_unwraps) {
+        record.change = cells_change(transform, source);
+        transform->findings.changes |= record.change != ROW_NO_CHANGE_EVENT;
+    }
+    transform->filtered = true;
     for (size_t i = 0; i < transform->filter_count; i++) {
-        const struct transform_filter *filter = &transform->filters[i];
+        struct transform_filter *filter = &transform->filters[i];
         const char *cell = cells_find(transform, source, filter->column);
+        filter->found |= cell != NULL;
+        if (record.change == ROW_DELETED && cell != NULL && cell[0] == '\0') {
+            continue;
+        }
         record.absent = cell == NULL ? filter->column : record.absent;
         record.skip = filter_accepts(transform, filter, cell) ? record.skip
                                                               : TRANSFORM_SKIP_FILTERED;

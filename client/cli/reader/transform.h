@@ -54,9 +54,13 @@ bool transform_object(struct transform *transform, uint64_t line, json_t *object
 bool transform_cells(struct transform *transform, struct table_row *source);
 /* Applies row->record to the fields of a row that is filled. */
 void transform_apply(struct transform *transform, struct row *row);
+/* Skips the row of a CloudEvent that is older than an earlier one about its key. */
+void transform_skip_older(struct transform *transform, struct row *row);
+/* Returns a column of --where that none of the records so far has had, or NULL. */
+const char *transform_unknown_filter(const struct transform *transform);
 /* Makes a negative level 0, because rejecting it would leave the previous quantity for sale. */
 void transform_clamp_level(const struct transform *transform, struct row *row);
-/* Whether --where or --record-id names this column. */
+/* Whether --where or --record-id names this column, or it states a change. */
 bool transform_consults(const struct transform *transform, const char *column);
 
 #endif

@@ -9,6 +9,13 @@
 
 enum {
     TRANSFORM_IDS_MAX = 16 * 1000 * 1000, /* 8 bytes each */
+    TRANSFORM_KEYS_MAX = 6 * 1000 * 1000, /* a struct newest_message each */
+};
+
+struct newest_message {
+    uint64_t key;
+    int64_t time_ms;
+    uint64_t columns; /* a hash of their names */
 };
 
 static bool row_is_of(const struct row *row, const char *kind)
@@ -108,6 +115,47 @@ void transform_clamp_level(const struct transform *transform, struct row *row)
     }
 }
 
+static uint64_t identify_text(uint64_t hash, const char *text)
+{
+    return hash64(slice_from_string(text != NULL ? text : ""), hash);
+}
+
+static uint64_t identify_fields(struct row *row, const char *fields)
+{
+    uint64_t hash = 0;
+    for (struct slice field; schema_next(&fields, '|', &field);) {
+        hash = identify_text(hash, row_value(row, row_trim(row->scratch, field)));
+    }
+    return hash;
+}
+
+/* "+2.50" and "2.5" are one amount. */
+static uint64_t identify_amount(uint64_t hash, const char *text)
+{
+    text = text != NULL ? text + (text[0] == '+') : "";
+    size_t size = strlen(text);
+    if (strchr(text, '.') != NULL) {
+        while (text[size - 1] == '0') {
+            size--;
+        }
+        size -= text[size - 1] == '.';
+    }
+    return hash64(slice_of(text, size), hash);
+}
+
+/* Without the amounts, a corrected item could take the id of another item of its SKU. */
+uint64_t transform_item_hash(struct row *row)
+{
+    static const char *const amounts[] = {"delta", "quantity", "price", "min_quantity"};
+    uint64_t hash =
+        identify_fields(row, "sku_id|location_id|bucket|lot|serials|price_list");
+    for (size_t i = 0; !row->record.item_id && i < sizeof amounts / sizeof amounts[0];
+         i++) {
+        hash = identify_amount(hash, row_value(row, amounts[i]));
+    }
+    return hash;
+}
+
 /* Event ids are stored, so how they are made must never change. */
 static void identify_event(const struct transform *transform, struct row *row)
 {
@@ -119,23 +167,20 @@ static void identify_event(const struct transform *transform, struct row *row)
         row_set(row, "event_id", id);
     }
     if (id != NULL && record->listed) {
-        const size_t size = strlen(id) + sizeof "~4294967295";
+        const size_t size = strlen(id) + sizeof "~ffffffff";
         char *of_item = arena_alloc(row->scratch, size);
-        (void)snprintf(of_item, size, "%s~%u", id, record->item + 1);
+        (void)snprintf(of_item, size, "%s~%08" PRIx32, id,
+                       (uint32_t)(transform_item_hash(row) + record->occurrence));
         row_set(row, "event_id", of_item);
     }
-}
-
-static uint64_t identify_text(uint64_t hash, const char *text)
-{
-    return hash64(slice_from_string(text != NULL ? text : ""), hash);
 }
 
 /* As in the server, an id is compared with those of the same SKU and location. */
 static void identify_update(struct transform *transform, struct row *row)
 {
     struct row_record *record = &row->record;
-    uint64_t hash = identify_text(record->item, row->schema->kind);
+    const uint64_t scope = record->listed ? transform_item_hash(row) : 0;
+    uint64_t hash = identify_text(scope + record->occurrence, row->schema->kind);
     hash = identify_text(identify_text(hash, transform->id_column),
                          row_value(row, "bucket"));
     record->update_id =
@@ -156,6 +201,90 @@ static void identify_update(struct transform *transform, struct row *row)
     }
 }
 
+/* Returns the fields that name what a row replaces, or NULL if it replaces nothing. */
+static const char *message_key_fields(const struct row *row)
+{
+    static const char *const keys[][2] = {
+        {"stock", "sku_id|location_id|lot|serial"},
+        {"lots", "sku_id|location_id|lot|serial"},
+        {"prices", "sku_id|price_list|competitor|currency|min_quantity|start_time"},
+        {"deliveries", "sku_id|location_id|reference"},
+        {"allotments", "sku_id|location_id|channel"},
+        {"kits", "sku_id|part"},
+        {"events", NULL}};
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        if (row_is_of(row, keys[i][0])) {
+            return keys[i][1];
+        }
+    }
+    return row->schema->fields[0].name;
+}
+
+static uint64_t message_key(struct row *row, const char *fields)
+{
+    uint64_t key = identify_fields(row, fields);
+    if (row_is_of(row, "prices") && row_value(row, "currency") == NULL &&
+        row_value(row, "price") != NULL) {
+        struct souk_money price = {.units = 0};
+        (void)row_notation(row, row_value(row, "price"), false, &price);
+        key = identify_text(key, price.currency);
+    }
+    const bool set_aside =
+        row->condition != ROW_USUAL && row->condition != ROW_NOT_EXPECTED;
+    return identify_text(key, set_aside ? row_value(row, "status") : NULL) | 1;
+}
+
+/* A database's changes are left in the order of its log, because their times can go backwards. */
+void transform_skip_older(struct transform *transform, struct row *row)
+{
+    const char *fields = row->record.sent != NULL ? message_key_fields(row) : NULL;
+    struct newest_message message = {0};
+    struct notation notation = {0};
+    if (fields == NULL || row->bad || row->skip != NULL || transform->keeps_older ||
+        row->record.time_ms > 0 ||
+        notation_time(&notation, row->record.sent, &message.time_ms) != NOTATION_OK) {
+        return;
+    }
+    if (transform->newest.count == TRANSFORM_KEYS_MAX) {
+        (void)row_bad(row, "file", "too many keys to order by time; split it");
+        return;
+    }
+    message.key = message_key(row, fields);
+    /* These rows write only their own columns, so a newer one may not replace all of an older one. */
+    if (schema_listed("catalog|customers|products|locations", row->schema->kind)) {
+        for (size_t i = 0; i < row->source->count; i++) {
+            message.columns += identify_text(0, row->source->names[i]);
+        }
+    }
+    struct newest_message *newest =
+        hash_table_add(&transform->newest, sizeof *newest, message.key);
+    if (message.time_ms >= newest->time_ms) {
+        *newest = message;
+    } else if (message.columns == newest->columns) {
+        row->skip = "replaced by a newer message";
+    } else {
+        (void)row_bad(
+            row, "time",
+            "the message follows a newer one with other columns; sort the file by time");
+    }
+}
+
+/* A negative delta or an empty level is right, whatever was deleted. */
+static void change_check_hint(struct row *row)
+{
+    const char *delta = row_value(row, "delta"), *name = row->record.deletion_hint;
+    const char *level =
+        row_value(row, row_is_of(row, "movements") ? "quantity" : "on_hand");
+    if ((delta == NULL || delta[0] != '-') &&
+        (level == NULL || strcmp(level, "0") != 0)) {
+        row->ambiguous = true;
+        (void)row_bad(row, "record",
+                      "the envelope's '%.48s' may mean that the row was deleted; write "
+                      "'delete' there, or pass --ignore '%.48s' if it does not",
+                      name, name);
+    }
+}
+
 void transform_apply(struct transform *transform, struct row *row)
 {
     const struct row_record *record = &row->record;
@@ -170,6 +299,8 @@ void transform_apply(struct transform *transform, struct row *row)
     }
     if (record->change != ROW_NO_CHANGE_EVENT) {
         change_apply(row);
+    } else if (record->deletion_hint != NULL) {
+        change_check_hint(row);
     }
     if (record->change != ROW_NO_CHANGE_EVENT || record->wrapped) {
         transform_clamp_level(transform, row);

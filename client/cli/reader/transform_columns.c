@@ -72,11 +72,16 @@ struct found_member transform_find(const struct record_part *part, const char *p
         return in_item != NULL ? unwrap_find(part->item, in_item)
                                : unwrap_find(record->fields, in_row);
     }
-    json_t *const places[] = {
-        record->attributes, record->change_event, part->item,          record->fields,
-        record->root,       record->attributes,   record->change_event};
+    json_t *envelope = record->fields != record->root ? record->root : NULL;
+    json_t *const places[] = {record->attributes, record->change_event, envelope,
+                              part->item,         record->fields,       record->root,
+                              record->attributes, record->change_event};
     struct found_member found = {0};
-    for (size_t i = envelope_first ? 0 : 2;
+    /* A CloudEvent in binary mode has no member of this name. */
+    if (record->attributes != NULL && strncmp(path, "data.", strlen("data.")) == 0) {
+        found = unwrap_find(record->fields, path + strlen("data."));
+    }
+    for (size_t i = envelope_first ? 0 : 3;
          found.value == NULL && i < sizeof places / sizeof(json_t *); i++) {
         found = unwrap_find(places[i], path);
     }

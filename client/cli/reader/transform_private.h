@@ -14,6 +14,7 @@ struct transform_filter {
     const char *column;
     const char *values; /* "a|b" */
     bool negated;
+    bool found; /* a record has had the column */
 };
 
 struct transform {
@@ -27,16 +28,19 @@ struct transform {
     bool never_unwraps, never_expands, ignores_ids, rejects_negative;
     struct transform_filter filters[MAPPING_RULES_MAX];
     size_t filter_count;
-    json_t *scales; /* of binary decimals, by column */
+    bool filtered;    /* the filters have seen a record */
+    bool keeps_older; /* --repeated asks for every row of a key */
+    json_t *scales;   /* of binary decimals, by column */
 
     struct transform_message message;
     struct transform_findings findings;
     bool repeats_pass;
-    struct hash_table ids; /* of this pass */
-    json_t *field_cache;   /* a member's name to the index of its field, or -1 */
-    struct mapping probe;  /* of a record that may need expanding */
-    uint64_t probe_hash;   /* of the names that it is bound to */
-    struct arena arena;    /* of the row at hand */
+    struct hash_table ids;    /* of this pass */
+    struct hash_table newest; /* the latest message about each key in this pass */
+    json_t *field_cache;      /* a member's name to the index of its field, or -1 */
+    struct mapping probe;     /* reads a part before it becomes a row */
+    uint64_t probe_hash;      /* of the names that it is bound to */
+    struct arena arena;       /* of the row at hand */
     struct json_columns columns;
 };
 
@@ -45,7 +49,12 @@ struct record_part {
     struct unwrapped record;
     const char *list_name; /* NULL, as is the item, unless a list is expanded */
     json_t *item;
+    unsigned occurrence; /* of the item, as in struct row_record */
 };
+
+/* transform_apply.c */
+/* Hashes what tells an item from the others of its list, in any order. */
+uint64_t transform_item_hash(struct row *row);
 
 /* transform_columns.c */
 /* Returns the index of the field that a member's name stands for, or -1. */

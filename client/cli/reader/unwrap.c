@@ -127,17 +127,51 @@ static int64_t unwrap_time(const json_t *committed, const json_t *captured)
     return json_integer_value(json_integer_value(committed) > 0 ? committed : captured);
 }
 
+static const char *unwrap_flag_text(const json_t *value)
+{
+    if (value == NULL || json_is_string(value)) {
+        return json_string_value(value);
+    }
+    return json_is_true(value) || json_integer_value(value) != 0 ? "true" : "false";
+}
+
+enum row_change unwrap_flat_change(const char *op, const char *deleted)
+{
+    const enum row_change change = unwrap_operation(op != NULL ? op : "");
+    if (deleted != NULL && schema_listed("true|t|1|yes|y|x|wahr|vrai", deleted)) {
+        return ROW_DELETED;
+    }
+    return deleted != NULL && change == ROW_NO_CHANGE_EVENT ? ROW_CURRENT : change;
+}
+
+enum unwrap_deletion unwrap_deletion(const char *name, const json_t *value)
+{
+    const char *text = unwrap_flag_text(value);
+    char words[SCHEMA_WORDS_BYTES];
+    if (schema_listed("deleted|is_deleted|delete|tombstone", name)) {
+        return unwrap_flat_change(NULL, text) == ROW_DELETED ? UNWRAP_DELETION
+                                                             : UNWRAP_NO_DELETION;
+    }
+    schema_words(name, words);
+    if (!schema_mentions(words, "type $| op $| operation| action| event $| event name| "
+                                "kind $| method| verb $| change $| topic")) {
+        return UNWRAP_NO_DELETION;
+    }
+    if (schema_listed("delete|deleted", text)) {
+        return UNWRAP_DELETION;
+    }
+    schema_words(text, words);
+    return schema_mentions(words, "^ d $| del | delet| remov| destroy| purge| truncate")
+               ? UNWRAP_MAYBE_DELETION
+               : UNWRAP_NO_DELETION;
+}
+
 /* Debezium's ExtractNewRecordState leaves the row, with members such as __deleted. */
-static void unwrap_flattened(struct unwrapped *out)
+void unwrap_flattened(struct unwrapped *out)
 {
     json_t *row = out->fields;
-    const json_t *deleted = json_object_get(row, "__deleted");
-    out->change = unwrap_operation(field_text(row, "__op"));
-    if (json_is_true(deleted) || field_is(row, "__deleted", "true")) {
-        out->change = ROW_DELETED;
-    } else if (deleted != NULL && out->change == ROW_NO_CHANGE_EVENT) {
-        out->change = ROW_CURRENT;
-    }
+    out->change = unwrap_flat_change(field_text(row, "__op"),
+                                     unwrap_flag_text(json_object_get(row, "__deleted")));
     if (out->change != ROW_NO_CHANGE_EVENT) {
         connect_decode(row, NULL);
         out->time_ms = unwrap_time(json_object_get(row, "__source_ts_ms"),

@@ -21,6 +21,8 @@ struct unwrapped {
     int64_t time_ms; /* of the change; 0: not stated */
     const char *fault;
     const char *skip;
+    const char
+        *deletion_hint; /* the name of an envelope's member that may mean a deletion */
 };
 
 /* Decodes values in place, in such a way that the record would be read the same again.
@@ -30,6 +32,18 @@ void unwrap_record(json_t *root, json_t *attributes, struct unwrapped *out);
 json_t *unwrap_member(json_t *object, const char *name);
 /* Whether a member of a flattened change event belongs to the envelope. */
 bool unwrap_is_metadata(const char *name);
+/* Sets the change, if the fields are a flattened change event. */
+void unwrap_flattened(struct unwrapped *out);
+/* Returns the change that a flattened event's __op and __deleted state. Either may be NULL. */
+enum row_change unwrap_flat_change(const char *op, const char *deleted);
+
+enum unwrap_deletion {
+    UNWRAP_NO_DELETION,
+    UNWRAP_MAYBE_DELETION, /* such as "reservation.deleted" */
+    UNWRAP_DELETION,
+};
+/* Returns what a member of any other envelope says about its row. */
+enum unwrap_deletion unwrap_deletion(const char *name, const json_t *value);
 
 struct found_member {
     json_t *value; /* NULL: there is none */

@@ -12,7 +12,7 @@ MODULES = ("cases_services", "cases_catalog", "cases_errors", "cases_values", "c
            "cases_shopper", "cases_buyers", "cases_sizes",
            "cases_life", "cases_wire", "cases_recommend", "cases_placements", "cases_places",
            "cases_allot", "cases_import", "cases_import_cli", "cases_import_files", "cases_import_meaning",
-           "cases_import_workbook", "cases_import_columns", "cases_import_guard", "cases_import_lots",
+           "cases_import_workbook", "cases_import_columns", "cases_import_guard", "cases_import_records", "cases_import_lots",
            "cases_streams", "cases_catalog_stream", "cases_stream_gaps",
            "cases_stream_cli", "cases_watch", "cases_watch_cli", "cases_watch_holds", "cases_hold_stream", "cases_many_cli",
            "cases_erase", "cases_cli", "cases_call", "cases_export",
