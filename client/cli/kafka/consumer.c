@@ -109,7 +109,6 @@ static bool start_find(struct kafka_consumer *consumer, struct kafka_partition *
     case KAFKA_START_READ:
         break;
     }
-    partition->witnessed_end = facts.high;
     partition->announces = facts.position == 0 && *out_offset == 0;
     if (facts.position > 0 && partition->input->route->kind == KAFKA_IN_STOCK) {
         *out_offset = *out_offset - RECALL_RECORDS > facts.low
@@ -202,14 +201,8 @@ static struct kafka_partition *consumer_find(struct kafka_consumer *consumer,
 
 /* Whether a record may follow those that were taken from its partition. */
 static bool consumer_follows(struct kafka_consumer *consumer,
-                             struct kafka_partition *partition,
-                             const rd_kafka_message_t *message)
+                             struct kafka_partition *partition)
 {
-    /* A backlog that predates the last check needs no further one. */
-    if (message->offset < partition->witnessed_end &&
-        rd_kafka_message_timestamp(message, NULL) < partition->witnessed_ms) {
-        return true;
-    }
     partition->active = true;
     return progress_now_us() - partition->witnessed_us < WITNESS_VALID_US ||
            consumer_witness(consumer, false);
@@ -253,7 +246,7 @@ static bool consumer_take(struct kafka_consumer *consumer, rd_kafka_message_t *m
     if (partition != NULL && message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
         const size_t before = partition->update_count;
         const int64_t expected = partition->next, offset = message->offset;
-        if (!consumer_follows(consumer, partition, message)) {
+        if (!consumer_follows(consumer, partition)) {
             rd_kafka_message_destroy(message);
             return false;
         }

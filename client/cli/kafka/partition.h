@@ -84,10 +84,8 @@ struct kafka_partition {
     int64_t marked;           /* the offset after the record that `mark` is of */
     uint64_t mark;            /* see witness.h; 0: none */
     uint64_t witnessed_us;    /* when the log was last found to be the same */
-    int64_t witnessed_ms,
-        witnessed_end; /* the wall clock and the log's end at that time */
-    bool active;       /* it has delivered a newer record */
-    bool announces;    /* the group is to get its position, although that has not moved */
+    bool active;              /* it has delivered a record since */
+    bool announces; /* the group is to get its position, although that has not moved */
     uint64_t
         deleted_key; /* a hash of the last record's key if that was a deletion; else 0 */
     bool additive; /* the last row was a delta or an event, which no later one replaces */

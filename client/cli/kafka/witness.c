@@ -134,10 +134,6 @@ static bool witness_judge(struct kafka_witness *witness,
                witness_fail_other(fetch);
     }
     rd_kafka_message_destroy(message);
-    int64_t low;
-    (void)rd_kafka_get_watermark_offsets(
-        witness->handle.kafka, fetch->partition->input->route->topic,
-        fetch->partition->id, &low, &fetch->partition->witnessed_end);
     return fine;
 }
 
@@ -205,7 +201,6 @@ bool witness_check(struct kafka_witness *witness, struct kafka_partition *partit
     struct witness_fetch fetches[WITNESS_FETCHES_MAX];
     size_t planned = 0;
     const uint64_t start_us = progress_now_us();
-    const int64_t start_ms = kafka_wall_ms();
     (void)rd_kafka_poll(witness->handle.kafka, 0);
     for (size_t i = 0; i < count; i++) {
         if (all || witness_wanted(&partitions[i], start_us)) {
@@ -224,7 +219,6 @@ bool witness_check(struct kafka_witness *witness, struct kafka_partition *partit
     for (size_t i = 0; i < count; i++) {
         if (all || witness_wanted(&partitions[i], start_us)) {
             partitions[i].witnessed_us = now_us;
-            partitions[i].witnessed_ms = start_ms;
             partitions[i].active = false;
         }
     }
