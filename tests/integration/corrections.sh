@@ -34,7 +34,8 @@ is '.older_movements == 0' limit set ledger_retention_s 30d --dry-run || fail "t
 if echo n | script -qec "$bin/souk --address $(address 2) limit set ledger_retention_s 1" /dev/null > "$folder/said"; then
   fail "a refusal at the terminal succeeded"
 fi
-grep -q 'nothing was changed' "$folder/said" && [ "$(begins)" = null ] || fail "a preview or a refusal set the limit"
+grep -q 'nothing was changed' "$folder/said" || fail "no question at the terminal"
+[ "$(begins)" = null ] || fail "a preview or a refusal set the limit"
 echo "ok - a retention is previewed and confirmed"
 
 for name in ledger event; do is '.effective_time != null' limit set ${name}_retention_s 1 || fail "no delay"; done
@@ -60,7 +61,8 @@ souk backup create "$folder/backup" > /dev/null
 node_kill 2 3
 node=4
 node_up 4 --restore "$folder/backup"
-struck && movements 2 || fail "the restored data"
+struck || fail "the restored history"
+movements 2 || fail "the restored ledger"
 [[ $(begins) != null && $(begins) > $first ]] || fail "the restore did not restart the delay"
 souk limit set ledger_retention_s 1 --now > /dev/null
 await "the deletion" 60 movements 0

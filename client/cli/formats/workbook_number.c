@@ -76,10 +76,9 @@ static size_t workbook_pattern(const char *format, char *out)
     for (const char *at = format; *at != '\0' && (quoted || *at != ';'); at++) {
         if (*at == '"') {
             quoted = !quoted;
-        } else if (quoted) {
+        } else if (quoted || (*at == '\\' && at[1] != '\0')) {
+            at += !quoted;
             out[size++] = *at;
-        } else if (*at == '\\' && at[1] != '\0') {
-            out[size++] = *++at;
         } else if (strchr("_*", *at) != NULL && at[1] != '\0') {
             at++;
         } else if (*at == '[' && strchr(at, ']') != NULL &&

@@ -68,7 +68,7 @@ def test_a_terminal_is_asked(world):
         ours, theirs = os.openpty()
         os.write(ours, answer)
         done = subprocess.run([SOUK, "--address", world.shared.address, "import", "stock", file, *options],
-                              stdin=theirs, stderr=theirs, stdout=subprocess.DEVNULL, timeout=30)
+                              stdin=theirs, stderr=theirs, stdout=subprocess.DEVNULL, timeout=30, check=False)
         os.close(ours)
         os.close(theirs)
         same((done.returncode, level(world, skus[0], "on_hand")), (int(left > 0), (left,)))
