@@ -150,8 +150,9 @@ def quotes_recommendations_and_filters_use_the_requests_list():
 def totals_are_rounded_per_line_and_leave_the_offered_price_alone():
     sell("SCREW", "0.04", 5000)
     apply(promotions=[{"name": "tenth", "percent": "10"},
-                      {"name": "five", "order_amount": "5", "min_subtotal": "40", "currency": "EUR",
+                      {"name": "five", "order_amount": "5", "min_subtotal": "45", "currency": "EUR",
                        "stacking": "STACKING_STACK"}])
+    assert total({"SCREW": 1125}) == "40.00"  # a tenth off would give 40.50, below the threshold
     quoted = quote({"SCREW": 1000}, totals=True)
     assert (amount(quoted.prices[0].offered_price), amount(quoted.totals.total)) == ("0.04", "36.00")
     assert not quote({"SCREW": 2000}).HasField("totals")
