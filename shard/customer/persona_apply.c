@@ -67,6 +67,20 @@ enum status persona_event_check(const struct customer_shard *shard,
                          event->profile_id);
 }
 
+/* Returns false if the customer has no room for it. */
+static bool profile_list(struct customer_shard *shard, struct hash128 customer,
+                         struct slice profile_id)
+{
+    struct persona persona;
+    persona_get_for_change(shard, customer, &persona);
+    const uint32_t index = profile_find(&persona, profile_id);
+    if (index == persona.profile_count && index < PERSONA_PROFILES_MAX) {
+        persona.profiles[persona.profile_count++] = profile_id;
+        persona_put(shard, customer, &persona);
+    }
+    return index < PERSONA_PROFILES_MAX;
+}
+
 void persona_profile_add(struct customer_shard *shard, struct hash128 customer,
                          struct slice profile_id)
 {
@@ -75,12 +89,8 @@ void persona_profile_add(struct customer_shard *shard, struct hash128 customer,
     if (profile_exists(shard, actor)) {
         return;
     }
-    persona_get_for_change(shard, customer, &persona);
-    if (profile_find(&persona, profile_id) == persona.profile_count) {
-        ASSERT(persona.profile_count < PERSONA_PROFILES_MAX);
-        persona.profiles[persona.profile_count++] = profile_id;
-        persona_put(shard, customer, &persona);
-    }
+    const bool listed = profile_list(shard, customer, profile_id);
+    ASSERT(listed);
     /* An erased one of this id may still have messages to send. */
     persona_get(shard, actor, &persona);
     if (!persona.leaving) {
@@ -319,6 +329,11 @@ void persona_import(struct customer_shard *shard, const struct persona_command *
             &(const struct customer_event){
                 .customer = persona_profile_actor(command->actor, command->profile_id),
                 .profile_id = command->profile_id});
+        /* An imported merge may have claimed the sub-profile before its own account lists it. */
+        if (out->status == STATUS_OK && shard->feature_level >= FEATURE_LEVEL_4 &&
+            !profile_list(shard, command->actor, command->profile_id)) {
+            out->status = STATUS_QUANTITY_LIMIT;
+        }
         if (out->status == STATUS_OK) {
             persona_profile_add(shard, command->actor, command->profile_id);
             persona_keep_id(shard, command);

@@ -103,6 +103,18 @@ def state(node):
                         for visitor in ('a "device", too', "shy", "dee-phone", "left", "refuser", "no-events")]}
 
 
+def a_merge_may_be_imported_before_its_account(node):
+    def load(customer, *persona):
+        path = FOLDER / f"{customer}.jsonl"
+        path.write_text(json.dumps({"customer_id": customer, "souk_persona": persona}))
+        souk(node, "import", "customers", path)
+
+    load("jo", {"merged_customer_id": "jo-old", "profile_id": "mia"}, {"merged_customer_id": "jo-old"})
+    until(lambda: node.GetPersona(customer_id="jo").persona.merged_customer_ids)
+    load("jo-old", {"profile_id": "mia"})
+    assert [each.profile_id for each in node.GetPersona(customer_id="jo-old").persona.profiles] == ["mia"]
+
+
 def a_copy_equals_the_original(copy, suffix):
     for kind in ("locations", "catalog", "stock", "customers", "events"):
         souk(ORIGINAL, "export", kind, FOLDER / f"{kind}.{suffix}")
@@ -159,3 +171,4 @@ run(a_copy_equals_the_original, COPIES[1], "jsonl")
 run(erasures_remove_the_same_and_outlast_a_repeated_import)
 run(bad_personas_are_rejected)
 run(rows_without_a_profile_count_by_their_outcome)
+run(a_merge_may_be_imported_before_its_account, COPIES[1])
