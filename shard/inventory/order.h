@@ -278,6 +278,8 @@ void order_items_hold(struct inventory *inventory, const struct order_step *step
                       enum stock_reason reason);
 /* The lines of ADD and ADOPT items exist by now. CONFIRM is the caller's. */
 void order_items_apply(struct inventory *inventory, const struct order_step *step);
+/* Level 4. Expires the lots that have become due since the step was checked, so that it ships others. */
+void order_items_expire_lots(struct inventory *inventory, const struct order_step *step);
 /* Does the donor still have the line of an ADOPT item? */
 bool order_item_adoptable(const struct inventory *inventory,
                           const struct order_step *step,

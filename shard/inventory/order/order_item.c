@@ -510,6 +510,18 @@ static void item_apply(struct inventory *inventory, const struct order_step *ste
     }
 }
 
+void order_items_expire_lots(struct inventory *inventory, const struct order_step *step)
+{
+    const bool due =
+        state_level_4(inventory) && lots_next_due(inventory) <= inventory->log_ms;
+    for (uint32_t i = 0; due && i < step->item_count; i++) {
+        struct sku_row *sku = item_rows(inventory, &step->items[i]).sku;
+        if (sku != NULL) {
+            lots_expire_sku(inventory, sku);
+        }
+    }
+}
+
 void order_items_apply(struct inventory *inventory, const struct order_step *step)
 {
     /* So that an item that names no units does not take those of a later one. */

@@ -253,6 +253,7 @@ static void peer_decide(struct inventory *inventory,
     if (step == NULL) {
         return;
     }
+    order_items_expire_lots(inventory, step);
     order_items_pin(inventory, step, -1);
     if (step->prices.size > 0) {
         redemption_pin(inventory, step->key, step->prices, -1);

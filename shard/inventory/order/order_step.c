@@ -399,6 +399,7 @@ static void step_decide(struct inventory *inventory, struct order_step *step,
     const struct hash128 request_id = inventory->apply.request_id;
     struct arena arena;
     inventory->apply.request_id = step->ask.request_id;
+    order_items_expire_lots(inventory, step);
     order_items_pin(inventory, step, -1);
     if (outcome->status == STATUS_OK) {
         step_enter(inventory, step, ORDER_PHASE_APPLY);

@@ -271,6 +271,34 @@ TEST(lot, level_2_knows_none_of_it)
     shop_close(shop);
 }
 
+/* The lot expires between the two phases of the shipment. */
+static void expect_lots_after_shipping(const char *cart, uint32_t level, const char *lots)
+{
+    struct shop *shop = shop_open_at(SHOP_SKUS, level);
+    struct shards *shards = &shop->shards;
+    stock(shop);
+    const struct inventory_hold_id id = shop_sell(shop, cart);
+    shards_later(shards, WORLD_START_MS + 2 * HOUR_MS - 1 - shards->now_ms);
+    struct inventory_command ship = shop_order_command(shop, id, "ship A:1 B:2");
+    EXPECT(shards_apply(shards, &ship)->pending);
+    shards_pull(shards);
+    shards_deliver(shards, 0);
+    shards_drop(shards, 0);
+    shards_later(shards, 1);
+    shards_carry(shards);
+    EXPECT_LOTS('B', lots);
+    shop_close(shop);
+}
+
+TEST(lot, a_shipment_across_shards_leaves_a_lot_that_expires_meanwhile)
+{
+    static const char *const carts[] = {"A:1 B:2", "B:2 A:1"};
+    for (unsigned i = 0; i < 2; i++) {
+        expect_lots_after_shipping(carts[i], FEATURE_LEVEL_3, "y@L1=1d1 x@L1=5 @L1=1");
+        expect_lots_after_shipping(carts[i], FEATURE_LEVEL_4, "y@L1=3d3 x@L1=3 @L1=1");
+    }
+}
+
 TEST(lot, a_prepared_step_keeps_its_serial_across_a_restart)
 {
     struct shop *shop = shop_open_at(SHOP_SKUS, FEATURE_LEVEL_3);
