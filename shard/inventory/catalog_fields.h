@@ -103,6 +103,8 @@ struct inventory_sku {
     bool repriced;
     struct slice price_list;
     bool price_personal;
+    bool price_contract; /* that personal price is of a contract list */
+    bool on_sale;        /* a sale list or a dated price has reduced the public price */
     uint64_t etag;
     int64_t create_ms;
     int64_t update_ms;

@@ -75,14 +75,17 @@ struct scope_list {
     bool personal;
     int64_t start_ms; /* 0: none, as for the end */
     int64_t end_ms;
+    bool regular; /* it names markets or channels, and has no end */
+    bool contract;
 };
 
 struct price_scope {
     char currency[4]; /* empty: that of each SKU's own price */
     int64_t now_ms;
-    const struct scope_list *lists; /* the first that has a price gives it */
+    const struct scope_list *lists; /* in the document's order */
     uint32_t list_count;
-    bool order_only; /* one of them applies only because the order has used it */
+    bool order_only;  /* one of them applies only because the order has used it */
+    bool public_only; /* the personal ones are ignored */
 };
 
 /* Whether price_scope_apply may change the SKU. */
@@ -98,10 +101,10 @@ static inline bool price_scope_concerns(const struct price_scope *scope,
  * least quantity of that price's tier. */
 int64_t price_scope_apply(const struct price_scope *scope, int64_t quantity,
                           struct inventory_sku *sku);
-/* The public entry that applies at a time, among sorted ones; NULL: none does. */
-const struct price_entry *price_scope_find(const struct price_scope *scope,
-                                           const struct price_entry *entries,
-                                           size_t count, int64_t at_ms);
+/* The public entry that applies at a time, among sorted ones; it is zeroed if none does. */
+struct price_entry price_scope_find(const struct price_scope *scope,
+                                    const struct price_entry *entries, size_t count,
+                                    int64_t at_ms);
 /* The lowest price of a competitor in the currency of the SKU's price, in nanos; 0: there is none. */
 wide_money price_of_competitors(const struct inventory_sku *sku, int64_t now_ms);
 

@@ -36,6 +36,7 @@ static enum status compile_list(struct compiler *compiler,
     TRY(compiler_time(compiler, "start_time", spec->start_time, &out->list.start_ms));
     TRY(compiler_time(compiler, "end_time", spec->end_time, &out->list.end_ms));
     out->list.personal = out->targeting.personal;
+    out->list.regular = spec->n_markets + spec->n_channels > 0 && spec->end_time == NULL;
     return spec->end_time != NULL && out->list.end_ms <= out->list.start_ms
                ? compiler_fail(compiler, "end_time", "must be after the start")
                : STATUS_OK;

@@ -61,13 +61,10 @@ static enum status timeline_gather(struct timeline *timeline,
 
 static struct price_period timeline_at(const struct timeline *timeline, int64_t at_ms)
 {
-    const struct price_entry *list =
+    const struct price_entry list =
         price_scope_find(&timeline->scope, timeline->entries, timeline->count, at_ms);
-    struct price_period period = {.start_ms = at_ms};
-    if (list != NULL) {
-        period.price = list->price;
-        period.price_list = list->name;
-    }
+    struct price_period period = {
+        .start_ms = at_ms, .price = list.price, .price_list = list.name};
     for (size_t i = 0; i < timeline->count; i++) {
         const struct price_entry *offer = &timeline->entries[i];
         if (offer->kind == PRICE_KIND_OFFER && offer->since_ms <= at_ms &&

@@ -7,41 +7,51 @@ enum {
     RANK_NONE = PRICE_LISTS_MAX + 1,
 };
 
-/* Is given entries in sorted order, so that those of a tier are adjacent, by their start. */
+/* The tiers of one list. It is given entries in sorted order, so those of a tier are adjacent, by their start. */
 struct choice {
-    uint32_t rank; /* of the list so far; the scope's list_count stands for no list */
     bool has_earlier_tier;
+    wide_money first_tier;           /* its price, without a dated reduction */
     struct price_entry earlier_tier; /* the cheapest */
     struct price_entry tier;
 };
 
-static const struct price_entry *choice_entry(const struct choice *choice)
+/* By rank: the position of a list in the scope, whose list_count stands for no list. */
+struct choices {
+    bool has[RANK_NONE];
+    struct choice of[RANK_NONE];
+};
+
+/* A tie goes to `a`. Either may be NULL. */
+static const struct price_entry *entry_cheaper(const struct price_entry *a,
+                                               const struct price_entry *b)
 {
-    if (choice->rank == RANK_NONE) {
-        return NULL;
-    }
-    return choice->has_earlier_tier &&
-                   money_less(&choice->earlier_tier.price, &choice->tier.price)
-               ? &choice->earlier_tier
-               : &choice->tier;
+    return a == NULL || (b != NULL && money_less(&b->price, &a->price)) ? b : a;
 }
 
-static void choice_offer(struct choice *choice, uint32_t rank,
-                         const struct price_entry *entry)
+static const struct price_entry *choice_entry(const struct choice *choice)
 {
-    if (rank > choice->rank) {
+    return entry_cheaper(&choice->tier,
+                         choice->has_earlier_tier ? &choice->earlier_tier : NULL);
+}
+
+static void choices_offer(struct choices *choices, uint32_t rank,
+                          const struct price_entry *entry)
+{
+    if (rank == RANK_NONE) {
         return;
     }
-    if (rank < choice->rank) {
+    struct choice *choice = &choices->of[rank];
+    if (!choices->has[rank]) {
         choice->has_earlier_tier = false;
     } else if (entry->quantity != choice->tier.quantity) {
-        if (!choice->has_earlier_tier ||
-            !money_less(&choice->earlier_tier.price, &choice->tier.price)) {
-            choice->earlier_tier = choice->tier;
-        }
+        choice->earlier_tier = *choice_entry(choice);
         choice->has_earlier_tier = true;
     }
-    choice->rank = rank;
+    if (!choice->has_earlier_tier && (!choices->has[rank] || entry->end_ms == 0 ||
+                                      money_nanos(&entry->price) > choice->first_tier)) {
+        choice->first_tier = money_nanos(&entry->price);
+    }
+    choices->has[rank] = true;
     choice->tier = *entry;
 }
 
@@ -73,6 +83,41 @@ static bool rank_is_personal(const struct price_scope *scope, uint32_t rank)
     return rank < scope->list_count && scope->lists[rank].personal;
 }
 
+struct public_price {
+    const struct price_entry *entry; /* NULL: there is none */
+    bool on_sale;
+};
+
+/* Goes from the last list to the first. A list that is dearer than all after it hides them. Otherwise only
+ * the regular lists of markets and channels hide each other, and the lowest price wins. */
+static struct public_price choices_public(const struct choices *choices,
+                                          const struct price_scope *scope)
+{
+    const struct price_entry *regular = NULL, *sale = NULL, *lowest = NULL;
+    wide_money dearest = -1;
+    for (uint32_t rank = scope->list_count + 1; rank-- > 0;) {
+        if (!choices->has[rank] || rank_is_personal(scope, rank)) {
+            continue;
+        }
+        const struct choice *choice = &choices->of[rank];
+        const struct price_entry *entry = choice_entry(choice);
+        const bool raises = choice->first_tier > dearest;
+        if (raises) {
+            dearest = choice->first_tier;
+            regular = lowest = NULL;
+        }
+        if (rank < scope->list_count && scope->lists[rank].regular &&
+            entry->end_ms == 0) {
+            regular = entry;
+        } else {
+            lowest = entry_cheaper(entry, lowest);
+            sale = lowest == entry && choice->first_tier < dearest ? entry : sale;
+        }
+    }
+    lowest = entry_cheaper(regular, lowest);
+    return (struct public_price){lowest, lowest != NULL && lowest == sale};
+}
+
 int64_t price_scope_apply(const struct price_scope *scope, int64_t quantity,
                           struct inventory_sku *sku)
 {
@@ -81,27 +126,32 @@ int64_t price_scope_apply(const struct price_scope *scope, int64_t quantity,
     }
     const char *currency =
         scope->currency[0] != '\0' ? scope->currency : sku->price.currency;
-    struct choice public = {.rank = RANK_NONE}, personal = {.rank = RANK_NONE};
+    const bool has_base =
+        money_given(&sku->price) && currency_equal(sku->price.currency, currency);
     struct price_entry entry = {.price = sku->price, .quantity = 1};
-    if (money_given(&sku->price) && currency_equal(sku->price.currency, currency)) {
-        choice_offer(&public, scope->list_count, &entry);
-    }
+    struct choices choices;
+    memset(choices.has, 0, sizeof choices.has);
+    choices_offer(&choices, has_base ? scope->list_count : RANK_NONE, &entry);
     for (struct slice rest = sku->list_prices; price_entry_next(&rest, &entry);) {
-        uint32_t rank =
-            entry.quantity <= quantity && price_entry_in_effect(&entry, scope->now_ms)
-                ? scope_rank(scope, currency, &entry, scope->now_ms)
-                : RANK_NONE;
-        if (rank != RANK_NONE) {
-            choice_offer(rank_is_personal(scope, rank) ? &personal : &public, rank,
-                         &entry);
+        if (entry.quantity <= quantity && price_entry_in_effect(&entry, scope->now_ms)) {
+            choices_offer(&choices, scope_rank(scope, currency, &entry, scope->now_ms),
+                          &entry);
         }
     }
-    const struct price_entry *chosen = choice_entry(&public),
-                             *own = choice_entry(&personal);
+    const struct public_price public = choices_public(&choices, scope);
+    const struct price_entry *chosen = public.entry;
     sku->repriced = true;
-    sku->price_personal =
-        own != NULL && (chosen == NULL || money_less(&own->price, &chosen->price));
-    chosen = sku->price_personal ? own : chosen;
+    sku->on_sale = public.on_sale ||
+                   (chosen != NULL && has_base && chosen->end_ms != 0 &&
+                    chosen->quantity == 1 && money_less(&chosen->price, &sku->price));
+    for (uint32_t rank = 0; rank < scope->list_count && !scope->public_only; rank++) {
+        if (choices.has[rank] && rank_is_personal(scope, rank) &&
+            entry_cheaper(chosen, choice_entry(&choices.of[rank])) != chosen) {
+            chosen = choice_entry(&choices.of[rank]);
+            sku->price_contract = scope->lists[rank].contract;
+        }
+    }
+    sku->price_personal = chosen != public.entry;
     sku->price = chosen != NULL ? chosen->price : (struct inventory_money){0};
     sku->price_list = chosen != NULL ? chosen->name : slice_of(NULL, 0);
     if (chosen != NULL && money_given(&chosen->cost)) {
@@ -110,24 +160,22 @@ int64_t price_scope_apply(const struct price_scope *scope, int64_t quantity,
     return chosen != NULL ? chosen->quantity : 1;
 }
 
-const struct price_entry *price_scope_find(const struct price_scope *scope,
-                                           const struct price_entry *entries,
-                                           size_t count, int64_t at_ms)
+struct price_entry price_scope_find(const struct price_scope *scope,
+                                    const struct price_entry *entries, size_t count,
+                                    int64_t at_ms)
 {
-    const struct price_entry *found = NULL;
-    uint32_t best = RANK_NONE;
+    struct choices choices;
+    memset(choices.has, 0, sizeof choices.has);
     for (size_t i = 0; i < count; i++) {
         const struct price_entry *entry = &entries[i];
-        uint32_t rank = entry->quantity == 1 && entry->since_ms <= at_ms &&
-                                price_entry_in_effect(entry, at_ms)
-                            ? scope_rank(scope, scope->currency, entry, at_ms)
-                            : RANK_NONE;
-        if (rank != RANK_NONE && rank <= best && !rank_is_personal(scope, rank)) {
-            best = rank;
-            found = entry;
+        if (entry->quantity == 1 && entry->since_ms <= at_ms &&
+            price_entry_in_effect(entry, at_ms)) {
+            choices_offer(&choices, scope_rank(scope, scope->currency, entry, at_ms),
+                          entry);
         }
     }
-    return found;
+    const struct price_entry *found = choices_public(&choices, scope).entry;
+    return found != NULL ? *found : (struct price_entry){0};
 }
 
 wide_money price_of_competitors(const struct inventory_sku *sku, int64_t now_ms)
@@ -167,7 +215,14 @@ static void price_scope_wire(struct wire *wire, struct price_scope *scope)
         wire_chars(wire, list->currency, 3);
         WIRE_BYTE(wire, list->personal);
         wire_i64(wire, &list->start_ms);
-        wire_i64(wire, &list->end_ms);
+        /* Only a regular list travels without an end, so that every release reads the same bytes. */
+        int64_t end_ms = !wire_writes(wire) || list->regular ? 0
+                         : list->end_ms != 0                 ? list->end_ms
+                                                             : INT64_MAX;
+        wire_i64(wire, &end_ms);
+        WIRE_SET(wire, list->end_ms, end_ms);
+        WIRE_SET(wire, list->regular, end_ms == 0);
+        WIRE_SET(wire, list->contract, false);
     }
 }
 
