@@ -109,6 +109,8 @@ static enum status targeting_evaluate(struct stage_targeting *self,
             segments_visit(document, facts, env->arena, &self->visit) != STATUS_OK) {
             return STATUS_TOO_LARGE;
         }
+    } else if (facts != NULL && facts->withdrawn) {
+        TRY(segments_visit(document, facts, env->arena, &self->visit));
     }
     const struct visit *restricted = &self->visit;
     struct visit last_known;

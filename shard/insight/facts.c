@@ -497,6 +497,16 @@ static bool facts_from_cache(const struct customer_shard *shard,
            facts_keep(&reading->facts, reading->query.wants, reading->arena) == STATUS_OK;
 }
 
+static enum status facts_read_profile(const struct customer_shard *shard,
+                                      uint32_t if_wanted, struct facts_reading *reading)
+{
+    enum status status = reading->query.wants & if_wanted
+                             ? customer_get(shard, reading->query.customer,
+                                            reading->arena, &reading->facts.profile)
+                             : STATUS_OK;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 enum status facts_begin(const struct customer_shard *shard, struct facts_cache *cache,
                         const struct facts_query *query, struct arena *arena,
                         struct facts_reading *out_reading)
@@ -511,7 +521,7 @@ enum status facts_begin(const struct customer_shard *shard, struct facts_cache *
     arena_init_scratch(&reading->scratch, arena, NULL, 0);
     if (peek.personalization_withdrawn) {
         reading->facts = (struct facts){.withdrawn = true};
-        return STATUS_OK;
+        return facts_read_profile(shard, FACTS_CONTRACT, reading);
     }
     if (cache != NULL && !query->as_of) {
         reading->cache = cache;
@@ -525,11 +535,7 @@ enum status facts_begin(const struct customer_shard *shard, struct facts_cache *
         TRY(history_copy_open_person(shard, query->customer, &reading->scratch,
                                      &reading->history));
     }
-    enum status status =
-        query->wants & FACTS_PROFILE
-            ? customer_get(shard, query->customer, arena, &reading->facts.profile)
-            : STATUS_OK;
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return facts_read_profile(shard, FACTS_PROFILE, reading);
 }
 
 enum status facts_finish(struct facts_reading *reading)

@@ -28,11 +28,12 @@ enum {
 /* The numbers travel between nodes. */
 enum facts_wants {
     FACTS_PROFILE = 1,
-    FACTS_ACTIVITY = 2, /* also spend and churn_risk */
-    FACTS_EXPECTED = 4, /* implies FACTS_ACTIVITY */
-    FACTS_SKUS = 8,     /* likewise */
-    FACTS_LINKED = 16,  /* a digest in place of the summary, if a link has no copy */
-    FACTS_DIGEST = 32,  /* a digest in any case */
+    FACTS_ACTIVITY = 2,    /* also spend and churn_risk */
+    FACTS_EXPECTED = 4,    /* implies FACTS_ACTIVITY */
+    FACTS_SKUS = 8,        /* likewise */
+    FACTS_LINKED = 16,     /* a digest in place of the summary, if a link has no copy */
+    FACTS_DIGEST = 32,     /* a digest in any case */
+    FACTS_CONTRACT = 4096, /* level 4: the profile, even if consent is withdrawn */
     /* Level 3. These imply FACTS_ACTIVITY, and are in the order of enum interest. */
     FACTS_VIEWED = 64,
     FACTS_WISHLIST = 128,

@@ -122,6 +122,8 @@ struct visit {
      * personalization: then no entry that asks about the shopper applies. */
     bool shopper_known;
     struct segment_set segments;
+    struct segment_set
+        contracts; /* without consent: the segments of contract price lists */
 };
 
 struct merchandising;

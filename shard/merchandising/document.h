@@ -39,13 +39,16 @@ struct merchandising {
 
     const char
         *level_3_field; /* one of those that need feature level 3; NULL: none does */
+    const char *level_4_field; /* likewise */
 
     /* What the document reads, so that a request gathers no more. */
-    uint64_t facts_used;              /* bit i: enum fact i, in any condition */
-    struct segment_set segments_used; /* by any targeting */
-    bool personal;                    /* some targeting asks about the shopper */
-    struct filter_cost item_cost;     /* of the conditions on items */
-    struct filter_cost shopper_cost;  /* of all others */
+    uint64_t facts_used;                  /* bit i: enum fact i, in any condition */
+    struct segment_set segments_used;     /* by any targeting */
+    struct segment_set contract_segments; /* by contract price lists */
+    bool has_contracts;
+    bool personal;                   /* some targeting asks about the shopper */
+    struct filter_cost item_cost;    /* of the conditions on items */
+    struct filter_cost shopper_cost; /* of all others */
 
     const struct placement_table *built_in;
     struct label_source *labels;  /* NULL: nobody has favourites */

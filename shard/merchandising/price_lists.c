@@ -20,6 +20,32 @@ static enum status compile_values(struct compiler *compiler, const char *field,
     return STATUS_OK;
 }
 
+static enum status compile_contract(struct compiler *compiler, struct price_list *list)
+{
+    const uint64_t stated =
+        UINT64_C(1) << FACT_CUSTOMER_ID | UINT64_C(1) << FACT_CUSTOMER_ATTRIBUTES;
+    struct merchandising *document = compiler->document;
+    if (!list->targeting.by_segment) {
+        return compiler_fail(compiler, "contract",
+                             "needs segments, which say who has the contract");
+    }
+    for (uint32_t i = 0; i < document->segment_count; i++) {
+        if (!segment_set_has(&list->targeting.segments, i)) {
+            continue;
+        }
+        if ((filter_measure(document->segment_conditions[i]).facts & ~stated) != 0) {
+            return compiler_fail(compiler, "contract",
+                                 "applies without consent, so its segment '%s' may read "
+                                 "only customer.id and customer.attributes",
+                                 document->segment_names[i]);
+        }
+        segment_set_add(&document->contract_segments, i);
+    }
+    list->list.contract = document->has_contracts = true;
+    document->level_4_field = "priceLists.contract";
+    return STATUS_OK;
+}
+
 static enum status compile_list(struct compiler *compiler,
                                 const Souk__V1__PriceList *spec, struct price_list *out)
 {
@@ -33,6 +59,7 @@ static enum status compile_list(struct compiler *compiler,
     TRY(compile_values(compiler, "markets", spec->markets, spec->n_markets));
     TRY(compile_values(compiler, "channels", spec->channels, spec->n_channels));
     TRY(compiler_targeting(compiler, &targeting, &out->targeting));
+    TRY(spec->contract ? compile_contract(compiler, out) : STATUS_OK);
     TRY(compiler_time(compiler, "start_time", spec->start_time, &out->list.start_ms));
     TRY(compiler_time(compiler, "end_time", spec->end_time, &out->list.end_ms));
     out->list.personal = out->targeting.personal;
@@ -141,7 +168,9 @@ static bool list_matches(const struct price_list *list, const struct visit *visi
                         &visit->facts[FACT_CONTEXT_MARKET]) &&
            values_allow(list->channels, list->channel_count,
                         &visit->facts[FACT_CONTEXT_CHANNEL]) &&
-           targeting_matches(&list->targeting, visit);
+           (targeting_matches(&list->targeting, visit) ||
+            (list->list.contract &&
+             segment_set_meets(&list->targeting.segments, &visit->contracts)));
 }
 
 static const struct price_lists *lists_of(const struct visit *visit)

@@ -80,7 +80,9 @@ uint32_t segments_wants_of(uint64_t facts_used)
 
 uint32_t segments_wants(const struct merchandising *document)
 {
-    return document != NULL ? segments_wants_of(document->facts_used) : 0;
+    return document != NULL ? segments_wants_of(document->facts_used) |
+                                  (document->has_contracts ? FACTS_CONTRACT : 0U)
+                            : 0;
 }
 
 /* --- From a shard's facts to those of a condition --------------------------------------- */
@@ -230,6 +232,22 @@ static enum status visit_favourites(struct label_source *labels,
     return STATUS_OK;
 }
 
+/* The profile is not left in the visit, where other conditions would read it. */
+static enum status visit_contracts(const struct merchandising *document,
+                                   const struct customer_profile *profile,
+                                   struct arena *arena, struct visit *visit)
+{
+    struct filter_fact stated[FACT_COUNT] = {0};
+    TRY(visit_profile(profile, arena, stated));
+    for (uint32_t i = 0; i < document->segment_count; i++) {
+        if (segment_set_has(&document->contract_segments, i) &&
+            filter_match_facts(document->segment_conditions[i], NULL, stated)) {
+            segment_set_add(&visit->contracts, i);
+        }
+    }
+    return STATUS_OK;
+}
+
 enum status segments_visit(const struct merchandising *document,
                            const struct facts *facts, struct arena *arena,
                            struct visit *visit)
@@ -240,9 +258,11 @@ enum status segments_visit(const struct merchandising *document,
         out[__builtin_ctzll(left)] = (struct filter_fact){0};
     }
     visit->shopper_known = false;
-    visit->segments = (struct segment_set){0};
+    visit->segments = visit->contracts = (struct segment_set){0};
     if (facts->withdrawn) {
-        return STATUS_OK;
+        return document != NULL && facts->profile.customer_id.size > 0
+                   ? visit_contracts(document, &facts->profile, arena, visit)
+                   : STATUS_OK;
     }
     TRY(visit_profile(&facts->profile, arena, out));
     visit_activity(facts, merchandising_calendar(document), out);

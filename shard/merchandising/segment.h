@@ -21,7 +21,7 @@ uint32_t segments_wants(const struct merchandising *document);
 
 /*
  * Sets the visit's shopper_known, its customer.* facts and its segments; with consent withdrawn,
- * all stay empty. The visit borrows from `facts` and the arena. `document` may be NULL.
+ * all stay empty, and only its contracts are set. The visit borrows from `facts` and the arena. `document` may be NULL.
  * TOO_LARGE leaves the shopper unknown.
  */
 MUST_USE enum status segments_visit(const struct merchandising *document,

@@ -75,6 +75,10 @@ static enum status apply_check(const struct document_call *call, struct problem 
                              ? service_require_level(call->edge.service, FEATURE_LEVEL_3,
                                                      document->level_3_field, problem)
                              : STATUS_OK;
+    if (status == STATUS_OK && document->level_4_field != NULL) {
+        status = service_require_level(call->edge.service, FEATURE_LEVEL_4,
+                                       document->level_4_field, problem);
+    }
     merchandising_unpin(document);
     return status;
 }
