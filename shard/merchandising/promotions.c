@@ -72,7 +72,9 @@ struct unit_price promotions_visit(struct visit *visit, const struct priced_item
                                                   (int32_t)(left_ms % PRICE_DAY_MS *
                                                             MONEY_NANOS / PRICE_DAY_MS))
                              : (struct filter_fact){0};
-    return promotions_unit(sku, visit->now_ms);
+    struct unit_price unit = promotions_unit(sku, visit->now_ms);
+    unit.on_sale = item->on_sale || sku->on_sale;
+    return unit;
 }
 
 static uint16_t discount_mark(const struct promotion *promotion,
@@ -94,7 +96,8 @@ uint16_t promotion_mark(const struct promotion *promotion, const struct visit *v
                         const struct inventory_sku *sku, const struct unit_price *unit)
 {
     const struct discount *discount = &promotion->terms.discount;
-    bool matches = condition_match(promotion->items, visit, sku);
+    bool matches = !(promotion->excludes_sale && unit->on_sale) &&
+                   condition_match(promotion->items, visit, sku);
     bool qualifies = promotion->qualifies_others
                          ? condition_match(promotion->qualifying, visit, sku)
                          : matches;
@@ -102,6 +105,26 @@ uint16_t promotion_mark(const struct promotion *promotion, const struct visit *v
                         ? discount_mark(promotion, visit, sku)
                         : 0;
     return qualifies ? mark | CART_MARK_QUALIFIES : mark;
+}
+
+void promotions_note_sale(const struct promotions *promotions,
+                          const struct promotion_set *open, struct visit *visit,
+                          struct priced_item *item)
+{
+    item->on_sale = false;
+    if (!promotion_set_meets(open, &promotions->excluding_sales)) {
+        return;
+    }
+    const struct unit_price unit = promotions_visit(visit, item);
+    const struct promotion_set possible = promotions_for_sku(promotions, open, item->sku);
+    for (uint32_t i = 0;
+         !item->on_sale && (i = promotion_set_next(&possible, i)) < PROMOTIONS_MAX; i++) {
+        const struct promotion *sale = &promotions->all[i];
+        item->on_sale =
+            promotion_set_has(&promotions->sales, i) &&
+            offer_consider(&(struct offer){0}, sale,
+                           promotion_mark(sale, visit, item->sku, &unit), &unit);
+    }
 }
 
 void promotions_drop_beaten(const struct promotions *promotions,

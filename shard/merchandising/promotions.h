@@ -25,6 +25,7 @@ struct promotion {
     const struct markdown_step *steps;
     uint32_t step_count;
     bool qualifies_others; /* `qualifying` counts instead of `items` */
+    bool excludes_sale;
     const struct filter *qualifying;
     uint64_t
         limits[PROMOTION_COUNTS]; /* 0: unlimited. That of a code is left to its quote */
@@ -38,7 +39,8 @@ struct promotion {
 /* Whether an order can get it only once, so that an edit cannot use it again. */
 static inline bool promotion_is_per_order(const struct promotion *promotion)
 {
-    return promotion->terms.order_amount != 0 || promotion->units_per_order != 0;
+    return (promotion->terms.order_amount | promotion->terms.max_discount |
+            promotion->units_per_order) != 0;
 }
 
 /* A promotion without a code that takes a percentage off the unit price, and nothing else. */
@@ -54,6 +56,12 @@ struct promotions {
     struct promotion_set per_customer; /* they have such a limit for each customer */
     struct promotion_set of_cart;
     struct promotion_set with_code;
+    struct promotion_set restricted; /* by a code, or to some shoppers */
+    struct promotion_set not_for_one_unit;
+    struct promotion_set
+        not_advertised; /* those, and amounts off any order: they are in no item's price */
+    struct promotion_set sales; /* public ones that put an item on sale */
+    struct promotion_set excluding_sales;
     const struct condition_index *index;
     const struct ranked_promotion *ranked; /* the highest percentage first */
     uint32_t ranked_count;
@@ -80,11 +88,17 @@ struct priced_item {
     const struct inventory_sku *sku;
     int64_t available;
     int64_t expire_ms; /* as in struct inventory_availability */
+    bool on_sale;      /* by a promotion; see promotions_note_sale */
 };
 
 struct unit_price promotions_unit(const struct inventory_sku *sku, int64_t now_ms);
 /* Sets the visit's facts of the item, which marks and offers read. */
 struct unit_price promotions_visit(struct visit *visit, const struct priced_item *item);
+
+/* Sets `on_sale`, if one of the open promotions asks. */
+void promotions_note_sale(const struct promotions *promotions,
+                          const struct promotion_set *open, struct visit *visit,
+                          struct priced_item *item);
 
 /* Removes percentages that a sure one beats even after rounding, both on the unit price and on the total of
  * `quantity` units. That is 0 if there are no totals. */

@@ -213,6 +213,40 @@ static enum status compile_cart(struct compiler *compiler,
     return STATUS_OK;
 }
 
+/* A group has the number of its first member. */
+static enum status compile_restrictions(struct compiler *compiler,
+                                        const Souk__V1__Promotion *spec,
+                                        struct promotion *out)
+{
+    struct cart_terms *terms = &out->terms;
+    TRY(compile_amount(compiler, spec, "max_discount", spec->max_discount,
+                       &terms->max_discount));
+    if (terms->max_discount != 0 && terms->order_amount != 0) {
+        return compiler_fail(compiler, "max_discount",
+                             "cannot go with orderAmount; lower that instead");
+    }
+    if (terms->max_discount % currency_minor_unit(terms->discount.currency) != 0) {
+        return compiler_fail(compiler, "max_discount", "has more decimals than %s has",
+                             spec->currency);
+    }
+    if (strlen(spec->group) > MERCHANDISING_NAME_BYTES_MAX) {
+        return compiler_fail(compiler, "group", "is longer than %d bytes",
+                             MERCHANDISING_NAME_BYTES_MAX);
+    }
+    for (uint32_t i = 0; given(spec->group) && terms->group == 0; i++) {
+        terms->group =
+            strcmp(compiler->spec->promotions[i]->group, spec->group) == 0 ? i + 1 : 0;
+    }
+    terms->of_cart = terms->of_cart || terms->max_discount != 0 || terms->group != 0;
+    out->excludes_sale = spec->exclude_sale_items;
+    const char **field = &compiler->document->level_4_field;
+    *field = terms->max_discount != 0 ? "promotions.maxDiscount"
+             : terms->group != 0      ? "promotions.group"
+             : out->excludes_sale     ? "promotions.excludeSaleItems"
+                                      : *field;
+    return STATUS_OK;
+}
+
 /* --- In words ------------------------------------------------------------------------------ */
 
 static void say(struct buffer *out, const char *before, const char *text,
@@ -264,6 +298,9 @@ static const char *compile_why(const Souk__V1__Promotion *spec, struct arena *ar
     say_number(&why, " from ", spec->min_quantity, " units");
     say(&why, " with ", spec->qualifying_items, "");
     say(&why, " when ", spec->when, "");
+    say(&why, ", at most ", spec->max_discount, " ");
+    say(&why, "", given(spec->max_discount) ? spec->currency : "", "");
+    say(&why, ", ", spec->exclude_sale_items ? "except sale items" : "", "");
     say(&why, ", ", spec->schedule != NULL ? "scheduled" : "", "");
     say(&why, ", ", spec->n_codes > 0 || given(spec->code_prefix) ? "with a code" : "",
         "");
@@ -288,6 +325,7 @@ static enum status compile_promotion(struct compiler *compiler,
     TRY(compile_limits(compiler, spec, out));
     TRY(compile_discount(compiler, spec, out));
     TRY(compile_cart(compiler, spec, out));
+    TRY(compile_restrictions(compiler, spec, out));
     TRY(compiler_condition(compiler, "items", spec->items, ITEM_SCOPES, &out->items));
     TRY(compiler_targeting(compiler, &targeting, &out->targeting));
     out->name = spec->name;
@@ -310,6 +348,19 @@ static void promotions_classify(struct promotions *promotions, uint32_t index,
                           given(spec->code_prefix));
     promotion_set_put(&promotions->of_cart, index, promotion->terms.of_cart);
     promotion_set_put(&promotions->with_code, index, with_code);
+    const struct cart_terms *terms = &promotion->terms;
+    const bool needs_more = terms->get > 0 || terms->min_quantity > 1;
+    promotion_set_put(&promotions->not_for_one_unit, index, needs_more);
+    promotion_set_put(&promotions->not_advertised, index,
+                      needs_more ||
+                          (terms->order_amount != 0 && promotion->items == NULL));
+    promotion_set_put(&promotions->restricted, index,
+                      with_code || promotion->targeting.personal);
+    promotion_set_put(&promotions->excluding_sales, index, promotion->excludes_sale);
+    promotion_set_put(&promotions->sales, index,
+                      !needs_more && !with_code && !promotion->targeting.personal &&
+                          !promotion->excludes_sale && !promotion->qualifies_others &&
+                          (terms->order_amount | terms->min_subtotal) == 0);
     *level_3_field = promotion->terms.of_cart          ? "a cart promotion"
                      : with_code                       ? "a promotion with codes"
                      : spec->n_steps > 0               ? "promotions.steps"

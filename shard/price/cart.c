@@ -152,20 +152,19 @@ static void line_discount(struct cart *cart, uint32_t line,
 
 /* --- Cart promotions ----------------------------------------------------------------------- */
 
-/* An amount that several parts have earned together is allocated by what each has above its floor. Rounding
- * the running sum makes the shares add up, and keeps each within its room. */
+/* An amount that several parts have earned together is allocated by what each has above its floor, and any other
+ * by what each has earned. Rounding the running sum makes the shares add up, and keeps each within its room. */
 static void plan_allocate(struct plan *plan)
 {
-    const struct cart_terms *terms = plan->offer->terms;
-    int64_t room = 0, room_so_far = 0, given = 0;
+    const bool together =
+        (plan->offer->terms->get | plan->offer->terms->order_amount) != 0;
+    int64_t weight = 0, weight_so_far = 0, given = 0;
     for (uint32_t i = 0; i < plan->part_count; i++) {
-        room += plan->parts[i].room;
+        weight += together ? plan->parts[i].room : plan->parts[i].amount;
     }
-    for (uint32_t i = 0;
-         i < plan->part_count && room > 0 && (terms->get > 0 || terms->order_amount > 0);
-         i++) {
-        room_so_far += plan->parts[i].room;
-        plan->parts[i].amount = money_share(plan->amount, room_so_far, room) - given;
+    for (uint32_t i = 0; i < plan->part_count && weight > 0; i++) {
+        weight_so_far += together ? plan->parts[i].room : plan->parts[i].amount;
+        plan->parts[i].amount = money_share(plan->amount, weight_so_far, weight) - given;
         given += plan->parts[i].amount;
     }
 }
@@ -243,19 +242,48 @@ static uint32_t candidates_rank(const struct cart *cart, struct candidate *candi
     return equal;
 }
 
+/* Makes the plan that of a later candidate of its group and stacking, if one saves more. */
+static void plan_best_of_group(const struct cart *cart, const struct candidate *later,
+                               uint32_t count, struct plan *plan)
+{
+    const struct cart_offer *best = plan->offer;
+    int64_t saving = plan->saving;
+    for (uint32_t i = 0; i < count; i++) {
+        plan->offer = later[i].offer;
+        if (plan->offer->terms->group == best->terms->group &&
+            plan->offer->terms->stacking == best->terms->stacking) {
+            cart_plan_make(cart, plan);
+            best = plan->saving > saving ? plan->offer : best;
+            saving = plan->saving > saving ? plan->saving : saving;
+        }
+    }
+    plan->offer = best;
+    cart_plan_make(cart, plan);
+}
+
 static void cart_promote(struct cart *cart, struct candidate *candidates, uint32_t count,
-                         uint32_t pieces_max)
+                         uint32_t pieces_max, bool *mattered)
 {
     struct plan plan = {.parts =
                             arena_alloc(cart->arena, pieces_max * sizeof *plan.parts)};
     uint32_t applied = 0;
+    bool group_used[CART_OFFERS_MAX + 1] = {0};
     qsort(candidates, count, sizeof *candidates, candidate_order);
     for (uint32_t i = 0, ranked = 0; i < count && applied < CART_PROMOTIONS_MAX; i++) {
         if (i == ranked) {
             ranked += candidates_rank(cart, candidates + i, count - i, &plan);
         }
         plan.offer = candidates[i].offer;
+        const uint32_t group = plan.offer->terms->group;
+        if (group_used[group]) {
+            continue;
+        }
         cart_plan_make(cart, &plan);
+        if (plan.saving > 0 && group != 0) {
+            group_used[group] = true;
+            mattered[plan.offer->id] = true; /* its group applies at its turn */
+            plan_best_of_group(cart, candidates + i + 1, ranked - i - 1, &plan);
+        }
         if (plan.saving > 0) {
             plan_commit(cart, &plan, pieces_max);
             applied = plan.offer->terms->stacking == CART_EXCLUSIVE ? CART_PROMOTIONS_MAX
@@ -302,7 +330,7 @@ struct cart cart_apply(const struct cart_line *lines, uint32_t line_count,
         count += offers[i].terms->of_cart;
     }
     qsort(cart.pieces, line_count, sizeof *cart.pieces, piece_key_order);
-    cart_promote(&cart, candidates, count, pieces_max);
+    cart_promote(&cart, candidates, count, pieces_max, applied);
     for (uint32_t i = 0; i < cart.piece_count; i++) {
         for (uint32_t k = 0; k < cart.pieces[i].share_count; k++) {
             applied[cart.pieces[i].shares[k].id] = true;

@@ -35,6 +35,8 @@ struct cart_terms {
     int64_t min_quantity;
     int64_t buy;
     int64_t get;
+    int64_t max_discount;
+    uint32_t group; /* up to CART_OFFERS_MAX */
 };
 
 /* Whether fewer units might not earn it. */

@@ -91,6 +91,10 @@ void cart_plan_measure(const struct cart *cart, struct plan *plan)
         plan->parts[i].floored = plan->parts[i].floor > 0;
     }
     plan->amount += smaller(order_amount, room);
+    if (plan->offer->terms->max_discount > 0) {
+        plan->amount =
+            smaller(plan->amount, plan->offer->terms->max_discount / cart->minor_unit);
+    }
     plan->saving = plan->amount - plan_forgone(cart, plan);
 }
 
@@ -137,11 +141,11 @@ static void plan_drop_empty(struct plan *plan)
 }
 
 /* Every unit that gets cheaper; under a limit, those that gain most. */
-static void plan_units(const struct cart *cart, struct plan *plan)
+static void plan_units(const struct cart *cart, struct plan *plan, bool undiscounted)
 {
     bool replaces = plan->offer->terms->stacking == CART_BEST;
     int64_t left = plan->offer->units_max, units = 0;
-    plan_gather(cart, plan, CART_MARK_DISCOUNTED, false);
+    plan_gather(cart, plan, CART_MARK_DISCOUNTED, undiscounted);
     for (uint32_t i = 0; i < plan->part_count; i++) {
         struct plan_part *part = &plan->parts[i];
         const struct cart_piece *piece = &cart->pieces[part->piece];
@@ -292,6 +296,16 @@ static void plan_together(const struct cart *cart, struct plan *plan, bool undis
     plan_judge(cart, plan);
 }
 
+static void plan_choose(const struct cart *cart, struct plan *plan, bool undiscounted)
+{
+    if (plan->offer->terms->get == 0 && plan->offer->terms->order_amount == 0) {
+        plan_units(cart, plan, undiscounted);
+        plan_judge(cart, plan);
+    } else {
+        plan_together(cart, plan, undiscounted);
+    }
+}
+
 /* Whether it can apply at all, judged at list prices. */
 static bool plan_qualifies(const struct cart *cart, const struct cart_offer *offer)
 {
@@ -323,18 +337,14 @@ void cart_plan_make(const struct cart *cart, struct plan *plan)
     if (!plan_qualifies(cart, plan->offer)) {
         return;
     }
-    if (terms->get == 0 && terms->order_amount == 0) {
-        plan_units(cart, plan);
-        plan_judge(cart, plan);
-        return;
-    }
-    plan_together(cart, plan, false);
-    /* It may save more if it leaves the units alone that have a discount. */
-    if (terms->stacking == CART_BEST && plan->saving < plan->amount) {
+    plan_choose(cart, plan, false);
+    /* Unless each unit earns its own amount, it may save more if it leaves those alone that have a discount. */
+    if ((terms->get | terms->order_amount | terms->max_discount) != 0 &&
+        terms->stacking == CART_BEST && plan->saving < plan->amount) {
         int64_t saving = plan->saving;
-        plan_together(cart, plan, true);
+        plan_choose(cart, plan, true);
         if (plan->saving < saving) {
-            plan_together(cart, plan, false);
+            plan_choose(cart, plan, false);
         }
     }
 }

@@ -35,6 +35,7 @@ struct unit_price {
     wide_money list;
     wide_money cost;       /* -1: it has none in this currency */
     wide_money competitor; /* 0: there is none */
+    bool on_sale;
 };
 
 struct unit_price unit_price_of(const struct inventory_money *list,

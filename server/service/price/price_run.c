@@ -81,10 +81,11 @@ static void run_choose_next(struct price_run *run)
     uint32_t before = offer_position(run, &line->offer);
     if (promotions == NULL || line->item.sku == NULL ||
         !money_given(&line->item.sku->price) ||
-        (run->checked &&
+        (run->checked && !line->item.on_sale &&
          (before == PROMOTIONS_MAX || promotion_set_has(&run->open, before)))) {
         return;
     }
+    promotions_note_sale(promotions, &run->open, run->visit, &line->item);
     const struct unit_price unit = promotions_visit(run->visit, &line->item);
     struct promotion_set possible =
         promotions_for_sku(promotions, &run->open, line->item.sku);

@@ -86,6 +86,12 @@ static void terms_follow_order(struct quote *quote, struct price_code *codes)
                               ? &quote->run.withheld
                               : &quote->run.in_order,
                           index, true);
+        const uint32_t group = promotions->all[index].terms.group;
+        for (uint32_t i = 0; group != 0 && i < promotions->count; i++) {
+            if (i != index && promotions->all[i].terms.group == group) {
+                promotion_set_put(&quote->run.withheld, i, true);
+            }
+        }
         if (item.code.size > 0) {
             terms_add_code(quote, codes,
                            (struct price_code){index, item.code, item.code_id});
