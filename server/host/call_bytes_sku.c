@@ -14,7 +14,7 @@ WIRE_KNOWS(inventory_hold_line, 96);
 WIRE_KNOWS(inventory_alias, 48);
 WIRE_KNOWS(inventory_movement, 496);
 WIRE_KNOWS(inventory_query, 408); /* location_set, slicing and now_ms do not travel */
-WIRE_KNOWS(inventory_availability, 64);
+WIRE_KNOWS(inventory_availability, 80);
 WIRE_KNOWS(inventory_counters, 104);
 WIRE_KNOWS(inventory_answer, 456);
 WIRE_KNOWS(inventory_hold_event, 192);

@@ -114,6 +114,7 @@ stock_priced(const struct inventory_availability *stock, const struct stage_env 
         return NULL;
     }
     price_scope_apply(&env->plan->prices, 1, sku);
+    copy->stored = stock->sku;
     copy->sku = sku;
     return copy;
 }
@@ -213,7 +214,11 @@ static enum status stock_limit_kits(struct stage_stock *self, struct stage_env *
         }
         struct inventory_availability *stock =
             arena_copy(env->arena, item->stock, sizeof *stock);
+        struct inventory_sku *sku = arena_copy(env->arena, item->sku, sizeof *sku);
         TRY(stage_allocated(stock));
+        TRY(stage_allocated(sku));
+        kit_fill_cost(sku, self->parts + at, env->wall_ms);
+        item->sku = stock->sku = sku;
         for (struct kit_part part; kit_next(&kit, &part); at++) {
             kit_limit(stock, self->parts[at], part.quantity, env->plan->demand.quantity);
         }

@@ -39,6 +39,10 @@ struct slice *kit_asked(const struct inventory_command *command, struct arena *a
 MUST_USE enum status kit_expand(struct inventory_command *command,
                                 const struct slice *kits, struct arena *arena);
 
+/* Gives a kit without a cost in the currency of its price that of its parts, if they all have one. `parts` may be NULL. */
+void kit_fill_cost(struct inventory_sku *kit,
+                   const struct inventory_availability *const *parts, int64_t now_ms);
+
 /* A read reports a kit as untracked. This limits it by one part, which is NULL if it was not read. */
 void kit_limit(struct inventory_availability *kit,
                const struct inventory_availability *part, int64_t per_kit,

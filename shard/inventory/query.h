@@ -166,6 +166,9 @@ struct inventory_availability {
     /* Level 3. By when all units that a line would get have expired, from whichever location has
      * enough; 0: not known, or never. */
     int64_t expire_ms;
+    /* The caller's own. */
+    const struct inventory_availability *const *parts; /* of a kit, once they were read */
+    const struct inventory_sku *stored; /* if `sku` has got the request's price */
 };
 
 /* One line of a CHECK, in its order. */

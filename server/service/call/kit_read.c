@@ -143,6 +143,13 @@ static void stock_got(struct scatter *scatter)
         for (uint32_t i = 0; i < count; i++) {
             struct slice kit =
                 kit_unlimited(&all[i]) ? all[i].sku->kit : slice_of(NULL, 0);
+            if (kit.size > 0) {
+                struct inventory_sku *sku =
+                    arena_copy(scatter->arena, all[i].sku, sizeof *sku);
+                all[i].parts = round->found + at;
+                kit_fill_cost(sku, all[i].parts, service_now().wall_ms);
+                all[i].sku = sku;
+            }
             for (struct kit_part part; kit_next(&kit, &part); at++) {
                 kit_limit(&all[i], round->found[at], part.quantity,
                           round->query.demand.quantity);

@@ -15,7 +15,7 @@ void kit_read(const struct edge *edge, const struct slice *sku_ids, uint32_t cou
               kit_read_done *done, void *user);
 
 /* After a round with INVENTORY_QUERY_AVAILABILITY. True: some SKUs are kits, and `again` runs once their
- * availability is that of their parts. A part that cannot be read counts as sold out. */
+ * availability, and any cost that they lack, is that of their parts. A part that cannot be read counts as sold out. */
 bool kit_read_stock(struct scatter *scatter, scatter_finish *again);
 
 #endif

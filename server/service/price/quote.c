@@ -105,6 +105,7 @@ static enum status quote_take_skus(struct quote *quote, const struct shard_reque
                                    "UpsertSku");
         }
         quote->stored[quote->asked[call->items[i]]] = answer->availabilities[i].sku;
+        quote->stock[quote->asked[call->items[i]]] = &answer->availabilities[i];
         line->item.available = answer->availabilities[i].available;
         line->item.expire_ms = answer->availabilities[i].expire_ms;
     }

@@ -22,6 +22,7 @@ struct quote {
     struct slice *sku_ids;
     uint64_t *hashes;
     const struct inventory_sku **stored; /* before the request's prices are applied */
+    const struct inventory_availability **stock;
     /* The lines whose SKUs the round reads: all, unless a shard's answer was too large. */
     uint32_t *asked;
     uint32_t asked_max;

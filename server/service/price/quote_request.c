@@ -16,6 +16,7 @@ static enum status quote_check_lines(struct quote *quote, struct problem *proble
     quote->sku_ids = arena_alloc(arena, count * sizeof *quote->sku_ids);
     quote->hashes = arena_alloc(arena, count * sizeof *quote->hashes);
     quote->stored = arena_zalloc(arena, count * sizeof(void *));
+    quote->stock = arena_zalloc(arena, count * sizeof(void *));
     for (size_t i = 0; i < count; i++) {
         int64_t quantity = request->lines[i]->quantity;
         struct slice id;

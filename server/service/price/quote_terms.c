@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a quote is priced under: its price lists, its codes, and what its order uses already. */
 #include "server/service/price/quote.h"
+#include "shard/inventory/kit.h"
 #include "shard/inventory/order_details.h"
 #include "shard/merchandising/experiments.h"
 #include "shard/merchandising/price_lists.h"
@@ -128,6 +129,7 @@ static void terms_price_lines(struct quote *quote)
             struct inventory_sku *own =
                 arena_copy(quote->run.scatter.arena, line->item.sku, sizeof *own);
             line->tier = price_scope_apply(&quote->scope, line->quantity, own);
+            kit_fill_cost(own, quote->stock[i]->parts, quote->visit.now_ms);
             line->item.sku = own;
         }
     }

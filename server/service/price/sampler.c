@@ -11,6 +11,7 @@
 #include "shard/base/feature_level.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
+#include "shard/inventory/kit.h"
 #include "shard/merchandising/price_lists.h"
 #include "shard/replica/command.h"
 
@@ -261,6 +262,7 @@ static void series_price(struct price_sampler *sampler)
         sku->priced = sku->stored;
         sku->priced.price_history = buffer_slice(&sku->cover);
         price_scope_apply(&sampler->scope, 1, &sku->priced);
+        kit_fill_cost(&sku->priced, sku->stock.parts, sampler->visit.now_ms);
         bool sold = sku->stored.state == SKU_STATE_ACTIVE && !repeats;
         sampler->lines[i] =
             (struct price_line){.item = {sold ? &sku->priced : NULL, sku->stock.available,
@@ -367,16 +369,18 @@ static void page_got_skus(struct scatter *scatter)
     if (round_failed(scatter)) {
         return;
     }
+    bool has_kit = false;
     for (; sampler->count < page->sku_count && sampler->count < PAGE_SKUS;
          sampler->count++) {
         sampler->skus[sampler->count] =
             (struct sampled_sku){.stored = page->skus[sampler->count]};
         sampler->ids[sampler->count] = page->skus[sampler->count].sku_id;
+        has_kit = has_kit || page->skus[sampler->count].kit.size > 0;
     }
     sampler->next_token = page->next_page_token;
     if (sampler->count == 0 || !document_has_offers(sampler->document)) {
         page_write(sampler);
-    } else if (document_uses(sampler->document, FACT_STOCK_AVAILABLE) ||
+    } else if (has_kit || document_uses(sampler->document, FACT_STOCK_AVAILABLE) ||
                document_uses(sampler->document, FACT_PRICE_EXPIRY) ||
                document_uses(sampler->document, FACT_PRICE_COVER)) {
         page_ask_stock(sampler, false, page_got_stock);

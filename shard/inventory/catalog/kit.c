@@ -4,6 +4,7 @@
 #include "shard/base/identifier.h"
 #include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/price_book.h"
 
 WIRE_INLINE void kit_part_wire(struct wire *wire, struct kit_part *part)
 {
@@ -127,4 +128,27 @@ void kit_limit(struct inventory_availability *kit,
     kit->best_available =
         usable ? kit_least(kit->best_available, part->best_available, per_kit) : 0;
     kit->sellable = kit->sellable && kit->best_available >= (wanted > 0 ? wanted : 1);
+}
+
+void kit_fill_cost(struct inventory_sku *kit,
+                   const struct inventory_availability *const *parts, int64_t now_ms)
+{
+    struct slice rest = kit->kit;
+    wide_money sum = 0;
+    if (parts == NULL || rest.size == 0 || !money_given(&kit->price) ||
+        currency_equal(kit->cost.currency, kit->price.currency)) {
+        return;
+    }
+    for (struct kit_part part; kit_next(&rest, &part); parts++) {
+        const struct inventory_sku *sku = *parts != NULL ? (*parts)->sku : NULL;
+        const struct inventory_money cost =
+            sku != NULL
+                ? price_cost_at(&sku->cost, sku->list_prices, kit->price.currency, now_ms)
+                : (struct inventory_money){0};
+        sum += money_nanos(&cost) * part.quantity;
+        if (!money_given(&cost) || sum > (wide_money)INT64_MAX * MONEY_NANOS) {
+            return;
+        }
+    }
+    kit->cost = money_of(kit->price.currency, sum);
 }
