@@ -14,7 +14,7 @@ WIRE_KNOWS(inventory_hold_line, 96);
 WIRE_KNOWS(inventory_alias, 48);
 WIRE_KNOWS(inventory_movement, 496);
 WIRE_KNOWS(inventory_query, 408); /* location_set, slicing and now_ms do not travel */
-WIRE_KNOWS(inventory_availability, 80);
+WIRE_KNOWS(inventory_availability, 96);
 WIRE_KNOWS(inventory_counters, 104);
 WIRE_KNOWS(inventory_answer, 456);
 WIRE_KNOWS(inventory_hold_event, 192);
@@ -327,7 +327,9 @@ void wire_inventory_query(struct wire *wire, struct inventory_query *query)
 static void wire_availability(struct wire *wire, struct inventory_availability *item)
 {
     bool has_sku = item->sku != NULL;
-    wire_bool(wire, &item->found);
+    if (wire_bool_extended(wire, &item->found, item->expiries.size > 0)) {
+        wire_slice(wire, &item->expiries);
+    }
     if (wire_bool_extended(wire, &item->sellable, item->expire_ms != 0)) {
         wire_i64(wire, &item->expire_ms);
     }

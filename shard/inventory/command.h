@@ -315,6 +315,7 @@ struct inventory_hold_create {
     /* Not in the log. */
     struct slice quote_accounts; /* for the handler to compare (quote_accounts.h) */
     int64_t expire_by_ms;        /* in place of `prices`, as in a PREPARE */
+    struct slice expiries;       /* likewise */
 };
 
 enum {
@@ -545,6 +546,7 @@ struct inventory_hold_message {
     int64_t ready_ms, lapse_ms; /* level 3; VOTE of a preorder: its struct kit_window */
     int64_t
         expire_by_ms; /* level 3; PREPARE, ORDER_STEP: of the SKU's struct price_terms */
+    struct slice expiries; /* level 4; likewise */
 };
 
 /* What waiting reads touch, and what the shard's memory needs. Due holds on the SKUs and

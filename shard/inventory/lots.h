@@ -118,6 +118,8 @@ int64_t lots_expiry(const struct level_row *level, struct slice name);
 /* When the level's sound unit of this number expires, in the order of leaving and from 1; 0: never, or
  * it has fewer. */
 int64_t lots_unit_expiry(const struct level_row *level, wide number);
+/* The level's sellable units that expire by then, with those of holds and orders. */
+wide lots_expiring_units(const struct level_row *level, int64_t expire_by_ms);
 /* Sets the view's expiries. */
 void lots_view_expiries(const struct inventory *inventory, const struct level_row *level,
                         struct arena *arena, struct inventory_level *view);

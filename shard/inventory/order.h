@@ -112,8 +112,9 @@ struct order_step {
     bool on_hand_stays;
     /* Level 3. The quote for the added units or, at the shard of a promotion, its uses in that. */
     struct slice prices;
-    int64_t expire_by_ms; /* at the shard of a SKU, from its PREPARE; not stored */
-    struct arena arena;   /* of a stored step: all that it points at */
+    int64_t expire_by_ms;  /* at the shard of a SKU, from its PREPARE; not stored */
+    struct slice expiries; /* likewise */
+    struct arena arena;    /* of a stored step: all that it points at */
     /* The coordinator's. */
     struct hold_row *hold; /* NULL at a participant */
     enum order_phase phase;

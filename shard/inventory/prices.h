@@ -15,7 +15,8 @@
  * or a line without totals, is followed by the uses of its promotions.
  *
  *     line:  bytes sku_id, varint quantity, money list, money offered, bytes promotion, bytes price_list,
- *            varint minor_unit, [price_units below], [price_units most], [price_terms], [bytes earns]
+ *            varint minor_unit, [price_units below], [price_units most], [price_terms, [bytes expiries]],
+ *            [bytes earns]
  *     piece: varint quantity, varint subtotal
  *     use:   bytes promotion, bytes code, varint code_id, counted, amount, and the four limits
  */
@@ -65,6 +66,21 @@ struct price_units {
         kept; /* ordered and not returned, or a cancelled kit of which a part is out */
 };
 
+/* Level 4. A line's units may expire at different times. `expiries` is then a run of steps:
+ *
+ *     varint units, varint expire_ms      so many of the line's units, from the first on, expire no later
+ */
+struct expiry_step {
+    int64_t units;
+    int64_t expire_ms;
+};
+void expiry_step_append(struct buffer *expiries, struct expiry_step step);
+/* Removes the first step. False at the end. */
+bool expiry_step_next(struct slice *expiries, struct expiry_step *out);
+
+/* As `expire_by_ms`: the `expiries` count instead. */
+#define PRICE_EXPIRES_IN_STEPS INT64_C(1)
+
 /* What a line must be for its price to hold. 0: there is no such condition. */
 struct price_terms {
     int64_t tier_units;   /* unless none is sold, at least so many */
@@ -72,6 +88,7 @@ struct price_terms {
     int64_t expire_by_ms; /* its units expire no later */
     /* Level 4, if the quote uses several promotions for the whole cart: the price_earns_tag of each that the line counts towards. */
     struct slice earns;
+    struct slice expiries;
 };
 
 /* A record, with the members of the line and the piece that it follows. */

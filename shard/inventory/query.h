@@ -166,6 +166,8 @@ struct inventory_availability {
     /* Level 3. By when all units that a line would get have expired, from whichever location has
      * enough; 0: not known, or never. */
     int64_t expire_ms;
+    struct slice
+        expiries; /* level 4; of a line's units that expire before that (prices.h) */
     /* The caller's own. */
     const struct inventory_availability *const *parts; /* of a kit, once they were read */
     const struct inventory_sku *stored; /* if `sku` has got the request's price */

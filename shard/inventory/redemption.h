@@ -202,8 +202,9 @@ bool hold_price_message(const struct inventory *inventory, const struct hold_row
                         struct inventory_hold_message *message);
 
 /* --- price_terms.c: whether units earn their quoted price, level 3 -------------------------- */
-/* Of the SKU's line; 0: its units may have any expiry. `prices` may be empty. */
-int64_t price_terms_expire_by(struct slice prices, struct slice sku_id);
+/* Adds by when the units of the SKU's line must expire, if they must. `prices` may be empty. */
+void price_terms_tell_expiry(struct slice prices, struct slice sku_id,
+                             struct inventory_hold_message *message);
 /* Before the placed units are taken. False: refused in `out`, as is the next. */
 bool price_terms_check_lots(const struct inventory_hold_create *command,
                             const struct hold_placed *placed,

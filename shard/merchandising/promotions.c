@@ -107,6 +107,23 @@ uint16_t promotion_mark(const struct promotion *promotion, const struct visit *v
     return qualifies ? mark | CART_MARK_QUALIFIES : mark;
 }
 
+bool promotions_tell_apart(const struct promotions *promotions,
+                           const struct promotion_set *which, struct visit *visit,
+                           struct priced_item item, int64_t expire_ms)
+{
+    struct priced_item other = item;
+    other.expire_ms = expire_ms;
+    for (uint32_t i = 0; (i = promotion_set_next(which, i)) < PROMOTIONS_MAX; i++) {
+        const struct unit_price unit = promotions_visit(visit, &item);
+        uint16_t mark = promotion_mark(&promotions->all[i], visit, item.sku, &unit);
+        (void)promotions_visit(visit, &other);
+        if (mark != promotion_mark(&promotions->all[i], visit, item.sku, &unit)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void promotions_note_sale(const struct promotions *promotions,
                           const struct promotion_set *open, struct visit *visit,
                           struct priced_item *item)

@@ -62,6 +62,7 @@ struct promotions {
         not_advertised; /* those, and amounts off any order: they are in no item's price */
     struct promotion_set sales; /* public ones that put an item on sale */
     struct promotion_set excluding_sales;
+    struct promotion_set by_expiry;
     const struct condition_index *index;
     const struct ranked_promotion *ranked; /* the highest percentage first */
     uint32_t ranked_count;
@@ -110,6 +111,11 @@ void promotions_drop_beaten(const struct promotions *promotions,
 /* Bits of CART_MARK_*. */
 uint16_t promotion_mark(const struct promotion *promotion, const struct visit *visit,
                         const struct inventory_sku *sku, const struct unit_price *unit);
+
+/* Whether one of these promotions would treat the item differently if it had another expiry. */
+bool promotions_tell_apart(const struct promotions *promotions,
+                           const struct promotion_set *which, struct visit *visit,
+                           struct priced_item item, int64_t expire_ms);
 
 struct offer {
     const struct promotion *promotion; /* NULL: the list price stands */

@@ -334,6 +334,15 @@ static enum status compile_promotion(struct compiler *compiler,
     return STATUS_OK;
 }
 
+static void promotions_note_condition(struct promotions *promotions, uint32_t index,
+                                      const struct filter *condition)
+{
+    const struct filter_measures measures = filter_measure(condition);
+    if (measures.facts >> FACT_PRICE_EXPIRY & 1) {
+        promotion_set_put(&promotions->by_expiry, index, true);
+    }
+}
+
 static void promotions_classify(struct promotions *promotions, uint32_t index,
                                 const Souk__V1__Promotion *spec,
                                 const char **level_3_field)
@@ -361,6 +370,11 @@ static void promotions_classify(struct promotions *promotions, uint32_t index,
                       !needs_more && !with_code && !promotion->targeting.personal &&
                           !promotion->excludes_sale && !promotion->qualifies_others &&
                           (terms->order_amount | terms->min_subtotal) == 0);
+    promotions_note_condition(promotions, index, promotion->items);
+    promotions_note_condition(promotions, index, promotion->qualifying);
+    for (uint32_t i = 0; i < promotion->step_count; i++) {
+        promotions_note_condition(promotions, index, promotion->steps[i].items);
+    }
     *level_3_field = promotion->terms.of_cart          ? "a cart promotion"
                      : with_code                       ? "a promotion with codes"
                      : spec->n_steps > 0               ? "promotions.steps"

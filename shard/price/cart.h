@@ -64,7 +64,8 @@ struct cart_offer {
 struct cart_line {
     int64_t quantity;
     struct unit_price unit;
-    uint64_t key; /* breaks ties, so that the order of the lines does not */
+    uint64_t key;   /* breaks ties, so that the order of the lines does not */
+    bool continues; /* it has further units of the SKU of the line before it */
 };
 
 /* What one promotion takes off a piece. */

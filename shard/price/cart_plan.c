@@ -322,7 +322,10 @@ static bool plan_qualifies(const struct cart *cart, const struct cart_offer *off
     }
     for (uint32_t i = 0; terms->min_quantity > 0 && i < cart->line_count; i++) {
         if (offer->marks[i] & CART_MARK_QUALIFIES) {
-            units += cart->lines[i].unit.measured ? 1 : cart->lines[i].quantity;
+            const struct cart_line *line = &cart->lines[i];
+            const bool counted =
+                line->continues && offer->marks[i - 1] & CART_MARK_QUALIFIES;
+            units += line->unit.measured ? !counted : line->quantity;
         }
     }
     return (wide_money)amount * cart->minor_unit >= terms->min_subtotal &&

@@ -208,7 +208,7 @@ CODEC(hold_message, HoldMessage, struct inventory_hold_message,
     (NUMBERS, replaces, replaces, replace_count, INVENTORY_REPLACES_MAX)
     (OPTIONAL, list_price, list_price, command_money, in->list_price.currency[0] != '\0')
     (OPTIONAL, cost, cost, command_money, in->cost.currency[0] != '\0')
-    (BYTES, other_costs)
+    (BYTES, other_costs) (BYTES, expiries)
     (OPTIONAL, recall, recall, redemption_recall, in->recall.step != RECALL_NONE)
     (BYTES, buyer) (NUMBER, named_ms) (NUMBER, allow_preorder) (BYTES, preferred) (NUMBER, kit) (NUMBER, striped)
     (NUMBER, ready_ms) (NUMBER, lapse_ms) (NUMBER, expire_by_ms) (NUMBER, staged) (NUMBER, fact)

@@ -66,7 +66,7 @@ enum {
     X(NUMBER, best_effort) X(NUMBER, untracked) X(NUMBER, reported) X(FIXED, donor.anchor) \
     X(FIXED, donor.unique) X(BYTES, prices) X(BYTES, buyer) X(NUMBER, named_ms) X(NUMBER, kit) \
     X(NUMBER, striped) X(NUMBER, fact) X(NUMBER, ready_ms) X(NUMBER, lapse_ms) \
-    X(NUMBER, expire_by_ms) X(BYTES, other_costs)
+    X(NUMBER, expire_by_ms) X(BYTES, other_costs) X(BYTES, expiries)
 /* clang-format on */
 
 WIRE_INLINE void envelope_money_wire(struct wire *wire, struct inventory_money *money)

@@ -72,10 +72,11 @@ static bool share_is_personal(const struct price_run *run, const struct cart_sha
 /* Returns the first piece of the next line. */
 static const struct cart_piece *encode_totals(const struct price_run *run,
                                               const struct cart_piece *first,
-                                              struct price_item item, struct buffer *out)
+                                              uint32_t cart_end, struct price_item item,
+                                              struct buffer *out)
 {
     const struct cart_piece *end = first;
-    for (; end < run->cart.pieces + run->cart.piece_count && end->line == first->line;
+    for (; end < run->cart.pieces + run->cart.piece_count && end->line < cart_end;
          end++) {
         for (uint32_t i = 0; i < end->share_count; i++) {
             item.personalized |= share_is_personal(run, &end->shares[i]);
@@ -109,7 +110,7 @@ void price_run_encode(const struct price_run *run, struct buffer *out)
         const struct promotion *promotion = run->lines[i].offer.promotion;
         struct price_item item = line_item(&run->lines[i]);
         if (run->cart_lines != NULL) {
-            piece = encode_totals(run, piece, item, out);
+            piece = encode_totals(run, piece, run->lines[i].cart_end, item, out);
             continue;
         }
         if (promotion != NULL) {
@@ -166,10 +167,11 @@ void price_run_explain(const struct price_run *run, struct reply *reply,
     for (uint32_t i = 0; i < run->line_count && !reply->failed; i++) {
         line_explain(reply, &run->lines[i], lines[i]);
     }
-    for (uint32_t i = 0; i < run->cart.piece_count && !reply->failed; i++) {
+    for (uint32_t i = 0, line = 0; i < run->cart.piece_count && !reply->failed; i++) {
         const struct cart_piece *piece = &run->cart.pieces[i];
+        line += piece->line == run->lines[line].cart_end;
         for (uint32_t k = 0; k < piece->share_count; k++) {
-            share_explain(run, reply, &piece->shares[k], lines[piece->line]->totals);
+            share_explain(run, reply, &piece->shares[k], lines[line]->totals);
         }
     }
 }

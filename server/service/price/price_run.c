@@ -68,46 +68,62 @@ static void run_keep_mark(struct price_run *run, uint32_t promotion, uint32_t li
 {
     if (run->marks[promotion] == NULL) {
         run->marks[promotion] =
-            arena_zalloc(run->scatter.arena, run->line_count * sizeof mark);
+            arena_zalloc(run->scatter.arena, run->cart_line_count * sizeof mark);
     }
     run->marks[promotion][line] = mark;
 }
 
-static void run_choose_next(struct price_run *run)
+/* Returns the item's offer. With totals, it also marks the item's line of the cart. */
+static struct offer run_mark(struct price_run *run, struct priced_item *item,
+                             uint32_t cart_line)
 {
     const struct promotions *promotions = price_run_promotions(run);
-    const uint32_t index = run->chosen_count++;
-    struct price_line *line = &run->lines[index];
-    uint32_t before = offer_position(run, &line->offer);
-    if (promotions == NULL || line->item.sku == NULL ||
-        !money_given(&line->item.sku->price) ||
-        (run->checked && !line->item.on_sale &&
-         (before == PROMOTIONS_MAX || promotion_set_has(&run->open, before)))) {
-        return;
-    }
-    promotions_note_sale(promotions, &run->open, run->visit, &line->item);
-    const struct unit_price unit = promotions_visit(run->visit, &line->item);
-    struct promotion_set possible =
-        promotions_for_sku(promotions, &run->open, line->item.sku);
-    promotions_drop_beaten(promotions, run->visit, line->item.sku, &unit,
-                           run->cart_lines != NULL ? line->quantity : 0, &possible);
-    line->offer = (struct offer){0};
+    struct offer offer = {0};
+    promotions_note_sale(promotions, &run->open, run->visit, item);
+    const struct unit_price unit = promotions_visit(run->visit, item);
+    struct promotion_set possible = promotions_for_sku(promotions, &run->open, item->sku);
+    promotions_drop_beaten(
+        promotions, run->visit, item->sku, &unit,
+        run->cart_lines != NULL ? run->cart_lines[cart_line].quantity : 0, &possible);
     for (uint32_t i = 0; (i = promotion_set_next(&possible, i)) < PROMOTIONS_MAX; i++) {
         const struct promotion *promotion = &promotions->all[i];
-        uint16_t mark = promotion_mark(promotion, run->visit, line->item.sku, &unit);
-        if (mark == 0) {
-            continue;
+        uint16_t mark = promotion_mark(promotion, run->visit, item->sku, &unit);
+        /* It applies if the sale turns out to be exhausted. */
+        bool lowers = item->on_sale && promotion->excludes_sale;
+        if (mark != 0 && !promotion->terms.of_cart) {
+            lowers |= offer_consider(&offer, promotion, mark, &unit);
         }
-        bool lowers = !promotion->terms.of_cart &&
-                      offer_consider(&line->offer, promotion, mark, &unit);
-        if (run->marks != NULL) {
-            run_keep_mark(run, i, index, mark);
-            lowers = (mark & CART_MARK_DISCOUNTED) != 0;
+        if (mark != 0 && run->marks != NULL) {
+            run_keep_mark(run, i, cart_line, mark);
+            lowers |= (mark & CART_MARK_DISCOUNTED) != 0;
         }
         if (lowers && promotion_set_has(&promotions->limited, i)) {
             promotion_set_put(&run->candidates, i, true);
         }
     }
+    return offer;
+}
+
+static void run_choose_next(struct price_run *run)
+{
+    struct price_line *line = &run->lines[run->chosen_count++];
+    const uint32_t before = offer_position(run, &line->offer);
+    if (line->item.sku == NULL || !money_given(&line->item.sku->price)) {
+        return;
+    }
+    if (price_run_promotions(run) == NULL ||
+        (run->checked && !line->item.on_sale && line->expiries.size == 0 &&
+         (before == PROMOTIONS_MAX || promotion_set_has(&run->open, before)))) {
+        return;
+    }
+    uint32_t cart_line = line->cart_first;
+    struct slice expiries = line->expiries;
+    for (struct expiry_step step; expiry_step_next(&expiries, &step); cart_line++) {
+        struct priced_item older = line->item;
+        older.expire_ms = step.expire_ms;
+        (void)run_mark(run, &older, cart_line);
+    }
+    line->offer = run_mark(run, &line->item, cart_line);
 }
 
 static void run_total(struct price_run *run)
@@ -131,7 +147,7 @@ static void run_total(struct price_run *run)
                 .coded = promotion_set_has(&promotions->with_code, i)};
         }
     }
-    run->cart = cart_total(run->cart_lines, run->line_count, offers, count, arena);
+    run->cart = cart_total(run->cart_lines, run->cart_line_count, offers, count, arena);
 }
 
 void price_run_choose(struct price_run *run)

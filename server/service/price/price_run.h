@@ -21,6 +21,10 @@ struct price_line {
     struct offer offer;
     int64_t tier;             /* the least quantity of its list price; may be 0 */
     struct price_terms terms; /* of a quote for a hold */
+    /* With totals. Units that promotions tell apart by their expiry are separate lines of the cart. */
+    struct slice expiries; /* of all of those but the last */
+    uint32_t cart_first;
+    uint32_t cart_end;
 };
 
 /* The code that opens a promotion. */
@@ -57,7 +61,8 @@ struct price_run {
     uint32_t replaced_count;
     struct price_line *lines;
     uint32_t line_count;
-    struct cart_line *cart_lines; /* for totals, each line's; they fit. NULL: no totals */
+    struct cart_line *cart_lines; /* they fit; NULL: no totals */
+    uint32_t cart_line_count;
     const struct rpc_call *caller; /* a job stops if it gives up; may be NULL */
     void (*finish)(struct price_run *run);
     /* In, if it is known; else out, if it was needed. */
@@ -76,7 +81,7 @@ struct price_run {
     struct price_uses *uses;         /* of those, in order */
     uint64_t *keys;                  /* likewise */
     uint32_t use_count;
-    uint16_t **marks;      /* for totals: of each promotion that marks a line */
+    uint16_t **marks; /* for totals: of each promotion that marks a line of the cart */
     uint32_t chosen_count; /* lines that have their offer */
     struct runtime_job job;
     void (*chosen)(struct price_run *run);

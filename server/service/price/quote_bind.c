@@ -27,51 +27,67 @@ static uint32_t line_earns(const struct price_run *run, const struct promotion_s
             continue;
         }
         reached++;
-        if ((run->marks[i][line] & marks) != 0) {
+        unsigned marked = 0;
+        for (uint32_t k = run->lines[line].cart_first; k < run->lines[line].cart_end;
+             k++) {
+            marked |= run->marks[i][k] & marks;
+        }
+        if (marked != 0) {
             encode_be64(tags, price_earns_tag(slice_from_string(promotion->name)));
         }
     }
     return reached;
 }
 
-/* Whether a promotion of the quote would treat the line differently if its units did not expire. */
-static bool line_needs_expiry(const struct price_run *run,
-                              const struct promotion_set *used,
-                              const struct price_line *line)
+/* Binds the units that a promotion of the quote would treat differently if they did not expire. */
+static void line_bind_expiry(struct quote *quote, struct promotion_set used,
+                             struct price_line *line)
 {
-    struct priced_item fresh = line->item;
-    fresh.expire_ms = 0;
-    for (uint32_t i = 0; (i = promotion_set_next(used, i)) < PROMOTIONS_MAX; i++) {
-        const struct promotion *promotion = &run->document->promotions->all[i];
-        if (run->cart_lines == NULL && promotion != line->offer.promotion) {
-            continue;
-        }
-        const struct unit_price unit = promotions_visit(run->visit, &line->item);
-        uint16_t mark = promotion_mark(promotion, run->visit, fresh.sku, &unit);
-        (void)promotions_visit(run->visit, &fresh);
-        if (mark != promotion_mark(promotion, run->visit, fresh.sku, &unit)) {
-            return true;
+    const struct promotions *promotions = price_run_promotions(&quote->run);
+    struct buffer steps = {0};
+    for (uint32_t i = 0; (i = promotion_set_next(&used, i)) < PROMOTIONS_MAX; i++) {
+        promotion_set_put(
+            &used, i,
+            promotion_set_has(&promotions->by_expiry, i) &&
+                (quote->totals || &promotions->all[i] == line->offer.promotion));
+    }
+    struct priced_item fresh = {.sku = line->item.sku, .available = line->item.available};
+    struct slice expiries = line->expiries;
+    for (struct expiry_step step; expiry_step_next(&expiries, &step);) {
+        if (promotions_tell_apart(promotions, &used, &quote->visit, fresh,
+                                  step.expire_ms)) {
+            expiry_step_append(&steps, step);
         }
     }
-    return false;
+    const bool in_steps = steps.size > 0;
+    if (promotions_tell_apart(promotions, &used, &quote->visit, fresh,
+                              line->item.expire_ms)) {
+        line->terms.expire_by_ms = line->item.expire_ms;
+        expiry_step_append(&steps,
+                           (struct expiry_step){line->quantity, line->item.expire_ms});
+    }
+    if (in_steps) {
+        line->terms.expire_by_ms = PRICE_EXPIRES_IN_STEPS;
+        line->terms.expiries =
+            arena_slice(quote->run.scatter.arena, buffer_slice(&steps));
+    }
+    buffer_close(&steps);
 }
 
 void quote_bind_lines(struct quote *quote)
 {
     const struct price_run *run = &quote->run;
     const struct promotion_set used = price_run_used(run);
-    bool reads_expiry = run->document != NULL &&
-                        (run->document->facts_used >> FACT_PRICE_EXPIRY & 1) != 0;
     for (uint32_t i = 0; i < run->line_count; i++) {
         struct price_line *line = &run->lines[i];
-        bool expires = reads_expiry && line->item.expire_ms != 0 &&
-                       line_needs_expiry(run, &used, line);
         struct buffer tags = {0};
         const uint32_t reached = line_earns(run, &used, i, &tags);
         line->terms = (struct price_terms){
             .tier_units = line->tier > 1 ? line_least(line, line->tier) : 0,
-            .cart_units = tags.size > 0 ? line_least(line, line->quantity) : 0,
-            .expire_by_ms = expires ? line->item.expire_ms : 0};
+            .cart_units = tags.size > 0 ? line_least(line, line->quantity) : 0};
+        if (line->item.expire_ms != 0 || line->expiries.size > 0) {
+            line_bind_expiry(quote, used, line);
+        }
         if (reached > 1 &&
             service_cluster_level(quote->edge.service) >= FEATURE_LEVEL_4) {
             line->terms.earns = arena_slice(quote->edge.arena, buffer_slice(&tags));

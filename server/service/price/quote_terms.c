@@ -135,28 +135,63 @@ static void terms_price_lines(struct quote *quote)
     }
 }
 
+/* Appends the line to the cart, in parts if promotions tell its units apart by their expiry. */
+static void terms_add_to_cart(struct quote *quote, uint32_t index, struct buffer *cart)
+{
+    const struct promotions *promotions = price_run_promotions(&quote->run);
+    struct price_line *line = &quote->run.lines[index];
+    struct cart_line part = {.unit = promotions_unit(line->item.sku, quote->visit.now_ms),
+                             .key = hash64(line->item.sku->sku_id, 0)};
+    struct slice expiries = quote->stock[index]->expiries;
+    struct buffer kept = {0};
+    int64_t units = 0;
+    line->cart_first = (uint32_t)(cart->size / sizeof part);
+    for (struct expiry_step step, next;
+         promotions != NULL && expiry_step_next(&expiries, &step);) {
+        struct slice later = expiries;
+        struct priced_item fresher = line->item;
+        fresher.expire_ms =
+            expiry_step_next(&later, &next) ? next.expire_ms : fresher.expire_ms;
+        if (promotions_tell_apart(promotions, &promotions->by_expiry, &quote->visit,
+                                  fresher, step.expire_ms)) {
+            expiry_step_append(&kept, step);
+            part.quantity = step.units - units;
+            buffer_append(cart, &part, sizeof part);
+            part.continues = true;
+            units = step.units;
+        }
+    }
+    part.quantity = line->quantity - units;
+    buffer_append(cart, &part, sizeof part);
+    line->cart_end = (uint32_t)(cart->size / sizeof part);
+    line->expiries = arena_slice(quote->run.scatter.arena, buffer_slice(&kept));
+    buffer_close(&kept);
+}
+
 static enum status terms_fill_cart(struct quote *quote, struct problem *problem)
 {
     struct price_run *run = &quote->run;
-    struct cart_line *lines =
-        arena_alloc(run->scatter.arena, run->line_count * sizeof *lines);
+    const char *currency = run->lines[0].item.sku->price.currency;
     for (uint32_t i = 0; i < run->line_count; i++) {
         const struct inventory_sku *sku = run->lines[i].item.sku;
         const int size = (int)sku->sku_id.size;
-        lines[i] = (struct cart_line){run->lines[i].quantity,
-                                      promotions_unit(sku, quote->visit.now_ms),
-                                      hash64(sku->sku_id, 0)};
         REJECT_IF(!money_given(&sku->price), "lines",
                   "totals need a price%s%s for '%.*s'; give the SKU one",
                   quote->scope.currency[0] != '\0' ? " in " : "", quote->scope.currency,
                   size, sku->sku_id.data);
-        REJECT_IF(!currency_equal(sku->price.currency, lines[0].unit.currency), "lines",
+        REJECT_IF(!currency_equal(sku->price.currency, currency), "lines",
                   "totals need one currency, but '%.*s' is in %s and the first line in "
                   "%s; set context.currency",
-                  size, sku->sku_id.data, sku->price.currency, lines[0].unit.currency);
+                  size, sku->sku_id.data, sku->price.currency, currency);
     }
-    run->cart_lines = lines;
-    return cart_fits(lines, run->line_count)
+    struct buffer cart = {0};
+    for (uint32_t i = 0; i < run->line_count; i++) {
+        terms_add_to_cart(quote, i, &cart);
+    }
+    run->cart_lines = arena_copy(run->scatter.arena, cart.data, cart.size);
+    run->cart_line_count = run->lines[run->line_count - 1].cart_end;
+    buffer_close(&cart);
+    return cart_fits(run->cart_lines, run->cart_line_count)
                ? STATUS_OK
                : problem_set(problem, STATUS_INVALID, "lines",
                              "lines: totals allow up to 10^12 units in a line, and 10^14 "

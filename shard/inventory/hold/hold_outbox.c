@@ -275,7 +275,7 @@ static void parcel_prepare(const struct hold_row *hold, const struct hold_share 
     message->allow_preorder = hold->allow_preorder;
     message->allow_split = hold->allow_split && hold->home->lapsed == NULL;
     if (hold->home->lapsed == NULL) { /* a late commit has been paid for */
-        message->expire_by_ms = price_terms_expire_by(hold->prices, message->sku_id);
+        price_terms_tell_expiry(hold->prices, message->sku_id, message);
     }
     message->staged = hold_staged(hold);
     if (message->staged) {

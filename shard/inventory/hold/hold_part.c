@@ -281,6 +281,7 @@ part_as_create(const struct inventory_hold_message *message, struct arena *arena
         .allow_backorder = message->allow_backorder,
         .allow_preorder = message->allow_preorder,
         .allow_split = message->allow_split,
+        .expiries = message->expiries,
         .expire_by_ms = message->expire_by_ms};
 }
 

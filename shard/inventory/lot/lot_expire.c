@@ -93,6 +93,21 @@ int64_t lots_expiry(const struct level_row *level, struct slice name)
     return lot != NULL ? lot->expire_ms : 0;
 }
 
+wide lots_expiring_units(const struct level_row *level, int64_t expire_by_ms)
+{
+    const struct inventory *inventory = level->location->inventory;
+    const struct lot_place *place = lot_place_find(
+        inventory, lot_book(inventory, level->sku), level->location->node.id);
+    wide units = 0;
+    for (size_t i = 0;
+         place != NULL && i < place->count && place->lots[i]->expire_ms != 0 &&
+         place->lots[i]->expire_ms <= expire_by_ms;
+         i++) {
+        units += place->lots[i]->units[STOCK_BUCKET_ON_HAND];
+    }
+    return units;
+}
+
 int64_t lots_unit_expiry(const struct level_row *level, wide number)
 {
     const struct inventory *inventory = level->location->inventory;

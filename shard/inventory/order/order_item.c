@@ -101,6 +101,7 @@ static bool items_check_added(struct inventory *inventory, struct order_step *st
                                            .allow_preorder = step->allow_preorder,
                                            .uncountable_is_short = true,
                                            .prices = step->prices,
+                                           .expiries = step->expiries,
                                            .expire_by_ms = step->expire_by_ms};
     ASSERT(lines != NULL && places != NULL);
     for (uint32_t i = 0; i < step->item_count; i++) {

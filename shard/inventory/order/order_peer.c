@@ -59,6 +59,7 @@ static struct order_step peer_step_of(const struct inventory_hold_message *messa
                               .allow_preorder = message->allow_preorder,
                               .near = message->near,
                               .prices = message->prices,
+                              .expiries = message->expiries,
                               .expire_by_ms = message->expire_by_ms,
                               .item_count = message->item_count};
     step.items = arena_alloc(arena, (message->item_count + 1) * sizeof *step.items);

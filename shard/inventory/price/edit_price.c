@@ -229,8 +229,7 @@ void edit_price_message(const struct inventory *inventory, const struct order_st
             hold_price_uses_of(inventory, prepares ? step->prices : step->hold->prices,
                                prepares ? NULL : step->hold, message->sku_hash, arena);
     } else if (message->item_count > 0 && step->statement.size == 0) {
-        message->expire_by_ms =
-            price_terms_expire_by(step->prices, message->items[0].sku_id);
+        price_terms_tell_expiry(step->prices, message->items[0].sku_id, message);
     }
 }
 

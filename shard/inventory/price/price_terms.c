@@ -5,51 +5,93 @@
 
 /* --- Expiry -------------------------------------------------------------------------------- */
 
-int64_t price_terms_expire_by(struct slice prices, struct slice sku_id)
+void expiry_step_append(struct buffer *expiries, struct expiry_step step)
+{
+    encode_varint(expiries, (uint64_t)step.units);
+    encode_varint(expiries, (uint64_t)step.expire_ms);
+}
+
+bool expiry_step_next(struct slice *expiries, struct expiry_step *out)
+{
+    struct reader in;
+    if (expiries->size == 0) {
+        return false;
+    }
+    reader_init(&in, *expiries);
+    out->units = level_clip(read_varint(&in));
+    out->expire_ms = level_clip(read_varint(&in));
+    *expiries =
+        slice_of(expiries->data + expiries->size - reader_left(&in), reader_left(&in));
+    return !in.failed;
+}
+
+void price_terms_tell_expiry(struct slice prices, struct slice sku_id,
+                             struct inventory_hold_message *message)
 {
     struct price_reader reader;
     struct price_item line;
     if (!prices_need_level_3(prices)) {
-        return 0;
+        return;
     }
     for (prices_open(&reader, prices); prices_next_of(&reader, PRICE_LINE, &line);) {
         if (slice_equal(line.sku_id, sku_id)) {
-            return line.terms.expire_by_ms;
+            message->expire_by_ms = line.terms.expire_by_ms;
+            message->expiries = line.terms.expiries;
+            return;
         }
     }
-    return 0;
 }
 
-/* As in a quote, earlier holds and orders get the units that expire first. */
-static bool placed_expires_by(const struct hold_placed *placed, uint32_t index,
-                              int64_t expire_by_ms)
+/* How many of the placed units expire by then. As in a quote, earlier holds and orders get those that expire first. */
+static wide placed_expiring(const struct hold_placed *placed, uint32_t index,
+                            int64_t expire_by_ms)
 {
     const struct level_row *level = placed[index].level;
     if (level == NULL || level->sku->lots == SKU_LOTS_NONE) {
-        return false;
+        return 0;
     }
-    wide last =
-        (wide)level->buckets[STOCK_BUCKET_HELD] + level->buckets[STOCK_BUCKET_COMMITTED];
-    for (uint32_t i = 0; i <= index; i++) {
-        last += placed[i].level == level ? placed[i].granted : 0;
+    wide units = lots_expiring_units(level, expire_by_ms) -
+                 level->buckets[STOCK_BUCKET_HELD] -
+                 level->buckets[STOCK_BUCKET_COMMITTED];
+    for (uint32_t i = 0; i < index; i++) {
+        units -= placed[i].level == level ? placed[i].granted : 0;
     }
-    int64_t expire_ms = lots_unit_expiry(level, last);
-    return expire_ms != 0 && expire_ms <= expire_by_ms;
+    return units < 0 ? 0 : units < placed[index].granted ? units : placed[index].granted;
 }
 
-static bool sku_expires_by(const struct hold_placed *placed, struct slice sku_id,
-                           int64_t expire_by_ms, struct inventory_outcome *out)
+/* It also holds if fewer units are granted, and all of those expire in time. */
+static bool step_holds(const struct hold_placed *placed, struct slice sku_id,
+                       struct expiry_step step, struct inventory_outcome *out)
 {
+    const struct hold_placed *fresher = NULL;
+    wide expiring = 0;
     for (uint32_t i = 0, count = hold_placed_count(placed); i < count; i++) {
         if (!placed[i].remote && placed[i].granted > 0 &&
-            slice_equal(placed[i].sku->node.id, sku_id) &&
-            !placed_expires_by(placed, i, expire_by_ms)) {
-            outcome_refuse(out, STATUS_QUOTE_EXPIRED, INVENTORY_FIELD_SKU_ID);
-            out->line = placed[i].origin;
-            return false;
+            slice_equal(placed[i].sku->node.id, sku_id)) {
+            const wide units = placed_expiring(placed, i, step.expire_ms);
+            fresher = fresher == NULL && units < placed[i].granted ? &placed[i] : fresher;
+            expiring += units;
         }
     }
-    return true;
+    if (fresher == NULL || expiring >= step.units) {
+        return true;
+    }
+    outcome_refuse(out, STATUS_QUOTE_EXPIRED, INVENTORY_FIELD_SKU_ID);
+    out->line = fresher->origin;
+    return false;
+}
+
+static bool expiry_holds(const struct hold_placed *placed, struct slice sku_id,
+                         int64_t expire_by_ms, struct slice expiries,
+                         struct inventory_outcome *out)
+{
+    struct expiry_step step = {INT64_MAX, expire_by_ms};
+    bool holds =
+        expire_by_ms == 0 || expiries.size > 0 || step_holds(placed, sku_id, step, out);
+    while (holds && expiry_step_next(&expiries, &step)) {
+        holds = step_holds(placed, sku_id, step, out);
+    }
+    return holds;
 }
 
 bool price_terms_check_lots(const struct inventory_hold_create *command,
@@ -59,14 +101,14 @@ bool price_terms_check_lots(const struct inventory_hold_create *command,
     struct price_reader reader;
     struct price_item line;
     if (!prices_need_level_3(command->prices)) {
-        return command->expire_by_ms == 0 || command->line_count == 0 ||
-               sku_expires_by(placed, command->lines[0].sku_id, command->expire_by_ms,
-                              out);
+        return command->line_count == 0 ||
+               expiry_holds(placed, command->lines[0].sku_id, command->expire_by_ms,
+                            command->expiries, out);
     }
     for (prices_open(&reader, command->prices);
          prices_next_of(&reader, PRICE_LINE, &line);) {
-        if (line.terms.expire_by_ms != 0 &&
-            !sku_expires_by(placed, line.sku_id, line.terms.expire_by_ms, out)) {
+        if (!expiry_holds(placed, line.sku_id, line.terms.expire_by_ms,
+                          line.terms.expiries, out)) {
             return false;
         }
     }

@@ -100,6 +100,9 @@ WIRE_INLINE void price_line_wire(struct wire *wire, struct price_item *item)
         wire_clipped(wire, &terms->cart_units);
         wire_clipped(wire, &terms->expire_by_ms);
     }
+    if (terms->expire_by_ms == PRICE_EXPIRES_IN_STEPS) {
+        wire_slice(wire, &terms->expiries);
+    }
     if (earns) {
         wire_slice(wire, &terms->earns);
     }

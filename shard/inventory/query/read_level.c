@@ -6,6 +6,7 @@
 #include "shard/inventory/state/rows.h"
 
 enum {
+    READ_EXPIRIES_MAX = 32,
     READ_BRIEF_BYTES = 2048, /* a smaller SKU is copied faster than it is shortened */
     READ_LEVEL_BYTES = 64,   /* of a SKU, that cost as much to copy as a level to read */
     READ_GROUP_SKUS = 64,    /* that are looked up together */
@@ -305,27 +306,60 @@ static wide read_own_units(const struct inventory_query *query,
     return units;
 }
 
-/* Earlier holds and orders get the units that expire first. */
+/* The units of earlier holds and orders, which get those that expire first. Negative if the level cannot supply the line. */
+static wide read_units_ahead(const struct inventory_query *query,
+                             const struct level_row *level, int64_t quantity)
+{
+    const wide own = read_own_units(query, level);
+    return read_location_sells(query, level) &&
+                   level_room(level, query->demand.channel, false) + own >= quantity
+               ? level->buckets[STOCK_BUCKET_HELD] - own +
+                     level->buckets[STOCK_BUCKET_COMMITTED]
+               : -1;
+}
+
+/* By when the first units of a line expire, whichever location supplies it. */
 static int64_t read_expiry(const struct sku_row *sku, const struct inventory_query *query,
-                           int64_t quantity)
+                           int64_t quantity, int64_t units)
 {
     int64_t latest_ms = 0;
     for (uint32_t i = 0; i < sku->level_count; i++) {
-        const struct level_row *level = sku->levels[i];
-        wide own = read_own_units(query, level);
-        if (!read_location_sells(query, level) ||
-            level_room(level, query->demand.channel, false) + own < quantity) {
+        const wide ahead = read_units_ahead(query, sku->levels[i], quantity);
+        if (ahead < 0) {
             continue;
         }
-        int64_t expire_ms = lots_unit_expiry(
-            level, level->buckets[STOCK_BUCKET_HELD] - own +
-                       level->buckets[STOCK_BUCKET_COMMITTED] + quantity);
+        int64_t expire_ms = lots_unit_expiry(sku->levels[i], ahead + units);
         if (expire_ms == 0) {
             return 0;
         }
         latest_ms = expire_ms > latest_ms ? expire_ms : latest_ms;
     }
     return latest_ms;
+}
+
+static struct slice read_expiries(const struct sku_row *sku,
+                                  const struct inventory_query *query, int64_t quantity,
+                                  struct arena *arena)
+{
+    struct buffer steps = {0};
+    struct expiry_step step = {0};
+    for (unsigned count = 0; count < READ_EXPIRIES_MAX; count++) {
+        step = (struct expiry_step){quantity,
+                                    read_expiry(sku, query, quantity, step.units + 1)};
+        for (uint32_t i = 0; step.expire_ms != 0 && i < sku->level_count; i++) {
+            const wide ahead = read_units_ahead(query, sku->levels[i], quantity);
+            const wide units =
+                lots_expiring_units(sku->levels[i], step.expire_ms) - ahead;
+            step.units = ahead >= 0 && units < step.units ? (int64_t)units : step.units;
+        }
+        if (step.units == quantity) {
+            break;
+        }
+        expiry_step_append(&steps, step);
+    }
+    const struct slice copy = arena_slice(arena, buffer_slice(&steps));
+    buffer_close(&steps);
+    return copy;
 }
 
 static enum status read_availability_of(const struct sku_row *sku,
@@ -362,8 +396,12 @@ static enum status read_availability_of(const struct sku_row *sku,
     }
     if (sku->lots != SKU_LOTS_NONE) {
         bool given = query->check_lines != NULL && index < query->sku_count;
-        out->expire_ms =
-            read_expiry(sku, query, given ? query->check_lines[index].quantity : wanted);
+        const int64_t quantity = given ? query->check_lines[index].quantity : wanted;
+        out->expire_ms = read_expiry(sku, query, quantity, quantity);
+        if (given && quantity > 1 && sku->level_count > 0 &&
+            state_level_4(sku->levels[0]->location->inventory)) {
+            out->expiries = read_expiries(sku, query, quantity, arena);
+        }
     }
     out->available = level_clip(sum);
     out->sellable = sku->state == SKU_STATE_ACTIVE && out->best_available >= wanted;
