@@ -63,6 +63,7 @@ struct promotions {
     struct promotion_set sales; /* public ones that put an item on sale */
     struct promotion_set excluding_sales;
     struct promotion_set by_expiry;
+    struct promotion_set by_price; /* a lower list price may lose them */
     const struct condition_index *index;
     const struct ranked_promotion *ranked; /* the highest percentage first */
     uint32_t ranked_count;

@@ -338,6 +338,12 @@ static void promotions_note_condition(struct promotions *promotions, uint32_t in
                                       const struct filter *condition)
 {
     const struct filter_measures measures = filter_measure(condition);
+    if (measures.price || promotions->all[index].terms.min_subtotal > 0 ||
+        promotions->all[index].terms.discount.matches_competitor ||
+        (measures.facts >> FACT_MARGIN & 1) ||
+        (measures.facts >> FACT_MARGIN_PERCENT & 1)) {
+        promotion_set_put(&promotions->by_price, index, true);
+    }
     if (measures.facts >> FACT_PRICE_EXPIRY & 1) {
         promotion_set_put(&promotions->by_expiry, index, true);
     }

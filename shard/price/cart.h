@@ -103,6 +103,8 @@ bool cart_fits(const struct cart_line *lines, uint32_t line_count);
 struct cart cart_total(const struct cart_line *lines, uint32_t line_count,
                        const struct cart_offer *offers, uint32_t offer_count,
                        struct arena *arena);
+/* In minor units. */
+int64_t cart_cost(const struct cart *cart);
 /* Whether a totalled cart, with its discounts, has the subtotal and the units that the offer asks for. */
 bool cart_reaches(const struct cart *cart, const struct cart_offer *offer);
 

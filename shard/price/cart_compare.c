@@ -11,7 +11,7 @@ enum {
     TRIAL_WORK = 6000, /* lines times offers, over all trials of one comparison */
 };
 
-static int64_t cart_cost(const struct cart *cart)
+int64_t cart_cost(const struct cart *cart)
 {
     int64_t total = 0;
     for (uint32_t i = 0; i < cart->piece_count; i++) {

@@ -268,3 +268,11 @@ void price_run_start(struct price_run *run)
         run_chosen(run);
     }
 }
+
+void price_run_reset(struct price_run *run)
+{
+    run->status = STATUS_OK;
+    run->checked = false;
+    run->use_count = run->rereads = 0;
+    run->candidates = run->exhausted = (struct promotion_set){0};
+}

@@ -102,6 +102,8 @@ void price_run_offload(struct price_run *run, void (*chosen)(struct price_run *r
 bool price_run_is_final(const struct price_run *run);
 /* Chooses and checks, as each is needed. `finish` runs once, on any thread. */
 void price_run_start(struct price_run *run);
+/* Forgets what was chosen and checked, so that the run can start again. */
+void price_run_reset(struct price_run *run);
 /* NULL: it has none. */
 const struct price_code *price_run_code(const struct price_run *run, uint32_t promotion);
 /* The promotions that a hold of these lines would use. */

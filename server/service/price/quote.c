@@ -79,6 +79,8 @@ static void quote_priced(struct price_run *run)
     struct problem problem;
     if (quote_check_limits_read(quote, &problem) != STATUS_OK) {
         quote_fail(quote, &problem);
+    } else if (quote_try_public_prices(quote)) {
+        price_run_start(run);
     } else if (quote->request->for_hold && run->is_customer &&
                !buyer_known(run->buyer.own) && price_run_has_uses(run)) {
         quote_make_profile(quote);
@@ -98,7 +100,6 @@ static enum status quote_take_skus(struct quote *quote, const struct shard_reque
                                "UpsertLocation");
     }
     for (uint32_t i = 0; i < call->item_count; i++) {
-        struct price_line *line = &quote->run.lines[quote->asked[call->items[i]]];
         if (i >= answer->availability_count || answer->availabilities[i].sku == NULL) {
             return refusal_missing(problem, "lines", "SKU",
                                    quote->sku_ids[quote->asked[call->items[i]]],
@@ -106,8 +107,6 @@ static enum status quote_take_skus(struct quote *quote, const struct shard_reque
         }
         quote->stored[quote->asked[call->items[i]]] = answer->availabilities[i].sku;
         quote->stock[quote->asked[call->items[i]]] = &answer->availabilities[i];
-        line->item.available = answer->availabilities[i].available;
-        line->item.expire_ms = answer->availabilities[i].expire_ms;
     }
     return STATUS_OK;
 }

@@ -42,6 +42,10 @@ struct quote {
     bool public_fallback;
     struct price_scope scope;
     struct entered_code *entered; /* of each code of the request */
+    /* quote_compare.c */
+    bool *at_public_price; /* of each line; NULL: none is */
+    struct price_run *cheapest;
+    unsigned attempts;
 };
 
 /* --- quote.c: the reads --------------------------------------------------------------------- */
@@ -57,6 +61,13 @@ void quote_context_encode(const struct visit_context *context, struct buffer *ou
 void quote_follow_context(struct quote *quote);
 /* Once the SKUs, the shopper and the order are read: sets the run's prices, codes and cart. */
 MUST_USE enum status quote_set_terms(struct quote *quote, struct problem *problem);
+
+/* Sets the list prices and the cart again. */
+MUST_USE enum status quote_price_lines(struct quote *quote, struct problem *problem);
+
+/* --- quote_compare.c ------------------------------------------------------------------------ */
+/* After a run. True: it has other list prices, and must start again. False: it has the cheapest result. */
+bool quote_try_public_prices(struct quote *quote);
 
 /* --- quote_fallback.c ----------------------------------------------------------------------- */
 /* If a read of the shopper in the last round found no quorum, goes on as for a stranger. */

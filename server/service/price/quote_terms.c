@@ -124,11 +124,15 @@ static void terms_price_lines(struct quote *quote)
 {
     for (uint32_t i = 0; i < quote->run.line_count; i++) {
         struct price_line *line = &quote->run.lines[i];
-        line->item.sku = quote->stored[i];
+        struct price_scope scope = quote->scope;
+        scope.public_only = quote->at_public_price != NULL && quote->at_public_price[i];
+        line->item = (struct priced_item){.sku = quote->stored[i],
+                                          .available = quote->stock[i]->available,
+                                          .expire_ms = quote->stock[i]->expire_ms};
         if (price_scope_concerns(&quote->scope, line->item.sku)) {
             struct inventory_sku *own =
                 arena_copy(quote->run.scatter.arena, line->item.sku, sizeof *own);
-            line->tier = price_scope_apply(&quote->scope, line->quantity, own);
+            line->tier = price_scope_apply(&scope, line->quantity, own);
             kit_fill_cost(own, quote->stock[i]->parts, quote->visit.now_ms);
             line->item.sku = own;
         }
@@ -198,6 +202,12 @@ static enum status terms_fill_cart(struct quote *quote, struct problem *problem)
                              "minor units in all");
 }
 
+enum status quote_price_lines(struct quote *quote, struct problem *problem)
+{
+    terms_price_lines(quote);
+    return quote->totals ? terms_fill_cart(quote, problem) : STATUS_OK;
+}
+
 enum status quote_set_terms(struct quote *quote, struct problem *problem)
 {
     struct price_run *run = &quote->run;
@@ -219,6 +229,5 @@ enum status quote_set_terms(struct quote *quote, struct problem *problem)
         return check_failed(problem, "", STATUS_TOO_LARGE);
     }
     run->order_only = quote->scope.order_only;
-    terms_price_lines(quote);
-    return quote->totals ? terms_fill_cart(quote, problem) : STATUS_OK;
+    return quote_price_lines(quote, problem);
 }

@@ -119,6 +119,7 @@ struct filter_measures {
     uint32_t tests; /* comparisons */
     bool options;   /* one of them is on options.NAME, which needs feature level 2 */
     bool narrows;   /* it requires a value that the SKU index can look up */
+    bool price;     /* it reads the price */
 };
 struct filter_measures filter_measure(const struct filter *filter);
 

@@ -242,6 +242,7 @@ struct filter_measures filter_measure(const struct filter *filter)
     if (filter->kind == FILTER_TEST) {
         sum = (struct filter_measures){
             .tests = 1,
+            .price = filter->field == FILTER_PRICE,
             .facts = (uint64_t)(filter->field == FILTER_FACT) << filter->fact,
             .options = filter->field == FILTER_OPTION,
             .narrows = test_is_equality(filter) || test_has_trigrams(filter)};
@@ -249,6 +250,7 @@ struct filter_measures filter_measure(const struct filter *filter)
     for (const struct filter *part = filter->parts; part != NULL; part = part->next) {
         struct filter_measures measures = filter_measure(part);
         sum.tests += measures.tests;
+        sum.price = sum.price || measures.price;
         sum.facts |= measures.facts;
         sum.options = sum.options || measures.options;
         sum.narrows = filter->kind == FILTER_OR ? sum.narrows && measures.narrows
