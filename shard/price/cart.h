@@ -59,6 +59,7 @@ struct cart_offer {
     uint32_t id;           /* the caller's, below CART_OFFERS_MAX */
     bool personal;         /* it loses a tie */
     bool coded;            /* it applies only if the order costs less than without it */
+    bool voucher;          /* coded, and it is held back unless voucher_is_worthwhile */
 };
 
 struct cart_line {
@@ -88,6 +89,20 @@ struct cart_piece {
     uint32_t share_count;
 };
 
+/* What a coded offer changes, if it makes the order cheaper. */
+struct code_effect {
+    uint32_t id;
+    bool held_back;
+    struct inventory_money saving;
+    uint32_t *displaced; /* the ids of the offers that take less off */
+    uint32_t displaced_count;
+};
+
+static inline bool voucher_is_worthwhile(wide_money saving, wide_money spent)
+{
+    return saving >= spent - saving;
+}
+
 struct cart {
     const struct cart_line *lines;
     uint32_t line_count;
@@ -95,6 +110,8 @@ struct cart {
     struct cart_piece *pieces; /* in the end by line, and then the cheapest first */
     uint32_t piece_count;
     struct arena *arena;
+    struct code_effect *effects;
+    uint32_t effect_count;
 };
 
 /* Whether the lines are within PRICE_SUBTOTAL_MAX and PRICE_QUANTITY_MAX. They have one currency. */

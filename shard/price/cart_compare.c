@@ -178,9 +178,9 @@ static uint32_t trials_allowed(uint32_t line_count, const struct cart_offer *off
     return 1; /* promotions on the unit price cannot hinder each other */
 }
 
-static struct cart cart_compare(const struct cart_line *lines, uint32_t line_count,
-                                const struct cart_offer *offers, uint32_t offer_count,
-                                struct arena *arena)
+struct cart cart_compare(const struct cart_line *lines, uint32_t line_count,
+                         const struct cart_offer *offers, uint32_t offer_count,
+                         struct arena *arena)
 {
     struct comparison comparison = {.lines = lines,
                                     .line_count = line_count,
@@ -207,33 +207,4 @@ static struct cart cart_compare(const struct cart_line *lines, uint32_t line_cou
     }
     arena_close(&scratch);
     return best == 0 ? whole : trial_run(&comparison, best, arena);
-}
-
-/* The codes join one by one, and each stays if the order then costs less. */
-struct cart cart_total(const struct cart_line *lines, uint32_t line_count,
-                       const struct cart_offer *offers, uint32_t offer_count,
-                       struct arena *arena)
-{
-    struct cart_offer *chosen = arena_alloc(arena, (offer_count + 1) * sizeof *chosen);
-    bool *joined = arena_zalloc(arena, (offer_count + 1) * sizeof *joined);
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < offer_count; i++) {
-        chosen[count] = offers[i];
-        count += !offers[i].coded;
-    }
-    struct cart best = cart_compare(lines, line_count, chosen, count, arena);
-    for (uint32_t code = 0; code < offer_count; code++) {
-        if (!offers[code].coded) {
-            continue;
-        }
-        count = 0;
-        for (uint32_t i = 0; i < offer_count; i++) {
-            chosen[count] = offers[i];
-            count += !offers[i].coded || joined[i] || i == code;
-        }
-        const struct cart tried = cart_compare(lines, line_count, chosen, count, arena);
-        joined[code] = cart_cost(&tried) < cart_cost(&best);
-        best = joined[code] ? tried : best;
-    }
-    return best;
 }

@@ -54,4 +54,9 @@ struct cart cart_apply(const struct cart_line *lines, uint32_t line_count,
                        const struct cart_offer *offers, uint32_t offer_count,
                        bool *applied, struct arena *arena);
 
+/* In cart_compare.c: the cheapest result of leaving some offers out. */
+struct cart cart_compare(const struct cart_line *lines, uint32_t line_count,
+                         const struct cart_offer *offers, uint32_t offer_count,
+                         struct arena *arena);
+
 #endif

@@ -164,9 +164,9 @@ const struct view line_total_view = {
 
 const struct view code_result_view = {
     VIEW_FIELDS({"code", view_value}, {"status", view_enum, .text = "CODE_STATUS_"}, {"promotion", view_value},
-                {"reason", format_reason, .text = "CODE_REASON_"}),
+                {"reason", format_reason, .text = "CODE_REASON_"}, {"saving", view_money}, {"displaced_promotions", view_value}),
     VIEW_COLUMNS({"CODE", "code"}, {"STATUS", "status"}, {"PROMOTION", "promotion"}),
-    VIEW_RARE_COLUMNS({"REASON", "reason"}),
+    VIEW_RARE_COLUMNS({"REASON", "reason"}, {"SAVING", "saving", true}, {"DISPLACES", "displaced_promotions"}),
 };
 
 const struct view quote_view = {

@@ -229,6 +229,10 @@ static Souk__V1__CodeReason code_reason(const struct price_run *run, uint32_t in
         !promotion_set_has(&run->exhausted, index)) {
         return REASON(NOT_ELIGIBLE);
     }
+    const struct code_effect *effect = price_run_effect(run, index);
+    if (effect != NULL && effect->held_back) {
+        return REASON(SMALL_SAVING);
+    }
     if (!run_has_items(run, promotion)) {
         return REASON(NO_ITEMS);
     }
@@ -238,6 +242,34 @@ static Souk__V1__CodeReason code_reason(const struct price_run *run, uint32_t in
     const struct cart_offer offer = {
         .terms = &promotion->terms, .marks = run->marks[index], .units_max = INT64_MAX};
     return cart_reaches(&run->cart, &offer) ? REASON(NO_SAVING) : REASON(BELOW_MINIMUM);
+}
+
+static void code_add_effects(const struct price_run *run, const struct entered_code *code,
+                             struct reply *reply, Souk__V1__CodeResult *message)
+{
+    struct promotion_set displaced = {0};
+    struct inventory_money saving = {0};
+    uint32_t room = 0;
+    for (uint32_t i = 0; i < run->cart.effect_count; i++) {
+        const struct code_effect *effect = &run->cart.effects[i];
+        if (promotion_set_has(&code->promotions, effect->id) &&
+            effect->held_back != (message->status == STATUS(APPLIED))) {
+            saving = money_of(effect->saving.currency,
+                              money_nanos(&saving) + money_nanos(&effect->saving));
+            for (uint32_t k = 0; k < effect->displaced_count; k++, room++) {
+                promotion_set_put(&displaced, effect->displaced[k], true);
+            }
+        }
+    }
+    promotion_set_subtract(&displaced, &code->promotions);
+    message->saving = reply_money(reply, &saving);
+    REPLY_ROOM(reply, message->displaced_promotions, room);
+    for (uint32_t i = 0;
+         !reply->failed && (i = promotion_set_next(&displaced, i)) < PROMOTIONS_MAX;
+         i++) {
+        message->displaced_promotions[message->n_displaced_promotions++] =
+            reply_string(reply, promotion_name(run->document, i));
+    }
 }
 
 /* Of a code for several promotions, it reports the one that came closest to applying. */
@@ -258,6 +290,9 @@ Souk__V1__CodeResult *code_result(const struct price_run *run,
     }
     if (message->status == STATUS(NOT_APPLICABLE)) {
         message->reason = code_reason(run, closest);
+    }
+    if (message->status == STATUS(APPLIED) || message->reason == REASON(SMALL_SAVING)) {
+        code_add_effects(run, code, reply, message);
     }
     return message;
 }

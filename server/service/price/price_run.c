@@ -112,7 +112,8 @@ static void run_choose_next(struct price_run *run)
         return;
     }
     if (price_run_promotions(run) == NULL ||
-        (run->checked && !line->item.on_sale && line->expiries.size == 0 &&
+        (run->checked && run->code_count == 0 && !line->item.on_sale &&
+         line->expiries.size == 0 &&
          (before == PROMOTIONS_MAX || promotion_set_has(&run->open, before)))) {
         return;
     }
@@ -131,6 +132,9 @@ static void run_total(struct price_run *run)
     const struct promotions *promotions = price_run_promotions(run);
     struct arena *arena = run->scatter.arena;
     uint32_t count = 0;
+    if (run->code_count > 0) {
+        price_run_weigh_codes(run);
+    }
     if (run->cart_lines == NULL) {
         return;
     }
@@ -144,6 +148,8 @@ static void run_total(struct price_run *run)
                 .units_max = price_run_units_left(run, i),
                 .id = i,
                 .personal = promotions->all[i].targeting.personal,
+                .voucher = promotion_set_has(&promotions->with_code, i) &&
+                           price_run_is_voucher(run, i),
                 .coded = promotion_set_has(&promotions->with_code, i)};
         }
     }
@@ -175,10 +181,16 @@ static struct promotion_set run_used(const struct price_run *run, bool offers)
     return used;
 }
 
+/* What a code saves depends on the limits of the promotions that it is compared with. */
 bool price_run_is_final(const struct price_run *run)
 {
     const struct promotion_set used = run_used(run, true);
-    return run->status != STATUS_OK || !promotion_set_meets(&used, &run->candidates);
+    bool compares = run->cart.effect_count > 0;
+    for (uint32_t i = 0; i < run->line_count; i++) {
+        compares = compares || run->lines[i].item.on_sale;
+    }
+    return run->status != STATUS_OK ||
+           !promotion_set_meets(compares ? &run->open : &used, &run->candidates);
 }
 
 struct promotion_set price_run_used(const struct price_run *run)

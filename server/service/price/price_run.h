@@ -53,6 +53,7 @@ struct price_run {
     bool order_only; /* it has a price that only this order may get */
     const struct price_code *codes;
     uint32_t code_count;
+    bool spends_vouchers;
     uint64_t shopper_work; /* segments_work of the visit's shopper */
     bool is_customer;
     bool waits; /* briefly, for holds whose uses are undecided and would matter */
@@ -70,7 +71,8 @@ struct price_run {
     struct buyer_keys buyer;
     /* Out. */
     enum status status; /* of the first read that failed */
-    struct cart cart;   /* the ids of its shares are positions of promotions */
+    struct cart
+        cart; /* its ids are positions of promotions; without totals it has only effects */
     struct promotion_set exhausted;
 
     bool owner_taken;
@@ -110,6 +112,14 @@ const struct price_code *price_run_code(const struct price_run *run, uint32_t pr
 struct promotion_set price_run_used(const struct price_run *run);
 /* Whether a line has its discount: in the cart or, without totals, in its offer. */
 bool price_run_applies(const struct price_run *run, uint32_t promotion);
+
+/* --- price_codes.c -------------------------------------------------------------------------- */
+bool price_run_is_voucher(const struct price_run *run, uint32_t promotion);
+/* Once the lines have their offers: sets the effects of the codes on those, and holds vouchers back. */
+void price_run_weigh_codes(struct price_run *run);
+/* NULL: its code saves nothing. */
+const struct code_effect *price_run_effect(const struct price_run *run,
+                                           uint32_t promotion);
 
 /* --- price_limits.c ------------------------------------------------------------------------- */
 /* Checks the limits and corrects the prices. `finish` runs once, on any thread. */
