@@ -189,7 +189,8 @@ bool offer_consider(struct offer *best, const struct promotion *promotion, uint1
     if (best->promotion == NULL || discounted.price < best->discounted.price ||
         (discounted.price == best->discounted.price &&
          best->promotion->targeting.personal && !promotion->targeting.personal)) {
-        *best = (struct offer){promotion, discounted, mark};
+        *best = (struct offer){promotion, discounted, mark, promotion->targeting.personal,
+                               false};
     }
     return true;
 }
@@ -198,14 +199,26 @@ struct offer promotions_best(const struct promotions *promotions,
                              const struct promotion_set *open, struct visit *visit,
                              const struct priced_item *item)
 {
-    const struct unit_price unit = promotions_visit(visit, item);
-    const struct promotion_set possible = promotions_for_sku(promotions, open, item->sku);
+    struct priced_item noted = *item;
     struct offer best = {0};
+    if (promotions != NULL && !item->on_sale) {
+        promotions_note_sale(promotions, open, visit, &noted);
+    }
+    const struct unit_price unit = promotions_visit(visit, &noted);
+    if (promotions == NULL) {
+        return best;
+    }
+    struct promotion_set possible = promotions_for_sku(promotions, open, item->sku);
+    promotions_drop_beaten(promotions, visit, item->sku, &unit, 0, &possible);
     for (uint32_t i = 0; (i = promotion_set_next(&possible, i)) < PROMOTIONS_MAX; i++) {
         const struct promotion *promotion = &promotions->all[i];
-        (void)offer_consider(&best, promotion,
-                             promotion_mark(promotion, visit, item->sku, &unit), &unit);
+        if (!promotion->terms.of_cart) {
+            (void)offer_consider(&best, promotion,
+                                 promotion_mark(promotion, visit, item->sku, &unit),
+                                 &unit);
+        }
     }
+    offer_consider_cart(&best, promotions, &possible, visit, &noted);
     return best;
 }
 

@@ -122,13 +122,19 @@ struct offer {
     const struct promotion *promotion; /* NULL: the list price stands */
     struct discounted discounted;
     uint16_t mark;
+    bool personal;
+    bool of_cart; /* other promotions may have reduced the price before `promotion` */
 };
 
 /* Whether a promotion on the unit price lowers it. It replaces `best` if its price is lower. A tie goes to a
  * promotion that is not personalized, then to the earlier one. */
 bool offer_consider(struct offer *best, const struct promotion *promotion, uint16_t mark,
                     const struct unit_price *unit);
-/* Of the open promotions, which must be on the unit price. `promotions` may be NULL. */
+/* Lowers the best offer on the unit price to what a cart with only that unit costs under the `possible` cart promotions. */
+void offer_consider_cart(struct offer *best, const struct promotions *promotions,
+                         const struct promotion_set *possible, struct visit *visit,
+                         const struct priced_item *item);
+/* The price of one unit under the open promotions. `promotions` may be NULL. */
 struct offer promotions_best(const struct promotions *promotions,
                              const struct promotion_set *open, struct visit *visit,
                              const struct priced_item *item);

@@ -74,7 +74,8 @@ static struct trigger_stock screen_item(struct screen *screen,
         return stock;
     }
     struct inventory_sku sku = *item->sku;
-    const struct priced_item priced = {&sku, item->available, item->expire_ms};
+    const struct priced_item priced = {
+        .sku = &sku, .available = item->available, .expire_ms = item->expire_ms};
     price_scope_apply(&screen->scope, 1, &sku);
     const struct offer offer = promotions_best(screen->document->promotions,
                                                &screen->offers, &screen->visit, &priced);
@@ -149,7 +150,7 @@ enum status triggers_screen(const struct merchandising *document,
         /* While the shopper is unknown, only public promotions are open. */
         screen.offers = promotions_open(promotions, &screen.visit, false);
         promotion_set_subtract(&screen.offers, &promotions->limited);
-        promotion_set_subtract(&screen.offers, &promotions->of_cart);
+        promotion_set_subtract(&screen.offers, &promotions->not_advertised);
         promotion_set_subtract(&screen.offers, &promotions->with_code);
     }
     TRY(triggers_facts_wanted(document) != 0

@@ -120,6 +120,9 @@ bool cart_fits(const struct cart_line *lines, uint32_t line_count);
 struct cart cart_total(const struct cart_line *lines, uint32_t line_count,
                        const struct cart_offer *offers, uint32_t offer_count,
                        struct arena *arena);
+/* The same for one of the many items of a page, without codes and with fewer comparisons. */
+struct cart cart_total_item(const struct cart_line *line, const struct cart_offer *offers,
+                            uint32_t offer_count, struct arena *arena);
 /* In minor units. */
 int64_t cart_cost(const struct cart *cart);
 /* Whether a totalled cart, with its discounts, has the subtotal and the units that the offer asks for. */

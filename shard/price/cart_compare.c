@@ -9,6 +9,7 @@ enum {
     TRIALS_MIN = 4,
     TRIALS_MAX = 64,   /* every combination of six promotions */
     TRIAL_WORK = 6000, /* lines times offers, over all trials of one comparison */
+    ITEM_TRIAL_WORK = 100,
 };
 
 int64_t cart_cost(const struct cart *cart)
@@ -165,12 +166,12 @@ static bool trial_respects_priorities(const struct comparison *comparison, uint3
     return true;
 }
 
-static uint32_t trials_allowed(uint32_t line_count, const struct cart_offer *offers,
+static uint32_t trials_allowed(uint32_t line_work, const struct cart_offer *offers,
                                uint32_t offer_count)
 {
     for (uint32_t i = 0; offer_count > 1 && i < offer_count; i++) {
         if (offers[i].terms->of_cart) {
-            uint32_t trials = TRIAL_WORK / line_count / offer_count;
+            uint32_t trials = line_work / offer_count;
             trials = trials > TRIALS_MIN ? trials : TRIALS_MIN;
             return trials < TRIALS_MAX ? trials : TRIALS_MAX;
         }
@@ -178,17 +179,17 @@ static uint32_t trials_allowed(uint32_t line_count, const struct cart_offer *off
     return 1; /* promotions on the unit price cannot hinder each other */
 }
 
-struct cart cart_compare(const struct cart_line *lines, uint32_t line_count,
-                         const struct cart_offer *offers, uint32_t offer_count,
-                         struct arena *arena)
+static struct cart compare_within(const struct cart_line *lines, uint32_t line_count,
+                                  const struct cart_offer *offers, uint32_t offer_count,
+                                  uint32_t work, struct arena *arena)
 {
-    struct comparison comparison = {.lines = lines,
-                                    .line_count = line_count,
-                                    .offers = offers,
-                                    .offer_count = offer_count,
-                                    .trial_count = 1,
-                                    .trials_max =
-                                        trials_allowed(line_count, offers, offer_count)};
+    struct comparison comparison = {
+        .lines = lines,
+        .line_count = line_count,
+        .offers = offers,
+        .offer_count = offer_count,
+        .trial_count = 1,
+        .trials_max = trials_allowed(work / line_count, offers, offer_count)};
     const struct cart whole = trial_run(&comparison, 0, arena);
     int64_t least = cart_cost(&whole);
     uint32_t best = 0;
@@ -207,4 +208,17 @@ struct cart cart_compare(const struct cart_line *lines, uint32_t line_count,
     }
     arena_close(&scratch);
     return best == 0 ? whole : trial_run(&comparison, best, arena);
+}
+
+struct cart cart_compare(const struct cart_line *lines, uint32_t line_count,
+                         const struct cart_offer *offers, uint32_t offer_count,
+                         struct arena *arena)
+{
+    return compare_within(lines, line_count, offers, offer_count, TRIAL_WORK, arena);
+}
+
+struct cart cart_total_item(const struct cart_line *line, const struct cart_offer *offers,
+                            uint32_t offer_count, struct arena *arena)
+{
+    return compare_within(line, 1, offers, offer_count, ITEM_TRIAL_WORK, arena);
 }

@@ -8,7 +8,7 @@ bool price_line_is_personal(const struct price_line *line)
 {
     return line->item.sku != NULL &&
            ((line->item.sku->price_personal && !line->item.sku->price_contract) ||
-            (line->offer.promotion != NULL && line->offer.promotion->targeting.personal));
+            line->offer.personal);
 }
 
 /* It borrows from the SKU and the document. */

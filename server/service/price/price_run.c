@@ -56,7 +56,10 @@ static void run_begin(struct price_run *run)
     promotion_set_subtract(&run->open, &run->withheld);
     promotion_set_subtract(&run->open, &locked);
     if (run->cart_lines == NULL) {
-        promotion_set_subtract(&run->open, &promotions->of_cart);
+        promotion_set_subtract(
+            &run->open, run->reach == PRICE_REACH_NONE  ? &promotions->of_cart
+                        : run->reach == PRICE_REACH_ALL ? &promotions->not_for_one_unit
+                                                        : &promotions->not_advertised);
     } else {
         run->marks =
             arena_zalloc(run->scatter.arena, promotions->count * sizeof *run->marks);
@@ -95,11 +98,15 @@ static struct offer run_mark(struct price_run *run, struct priced_item *item,
         }
         if (mark != 0 && run->marks != NULL) {
             run_keep_mark(run, i, cart_line, mark);
-            lowers |= (mark & CART_MARK_DISCOUNTED) != 0;
         }
+        lowers |= (run->marks != NULL || promotion->terms.of_cart) &&
+                  (mark & CART_MARK_DISCOUNTED) != 0;
         if (lowers && promotion_set_has(&promotions->limited, i)) {
             promotion_set_put(&run->candidates, i, true);
         }
+    }
+    if (run->reach != PRICE_REACH_NONE) {
+        offer_consider_cart(&offer, promotions, &possible, run->visit, item);
     }
     return offer;
 }
@@ -112,8 +119,8 @@ static void run_choose_next(struct price_run *run)
         return;
     }
     if (price_run_promotions(run) == NULL ||
-        (run->checked && run->code_count == 0 && !line->item.on_sale &&
-         line->expiries.size == 0 &&
+        (run->checked && run->code_count == 0 && !line->offer.of_cart &&
+         !line->item.on_sale && line->expiries.size == 0 &&
          (before == PROMOTIONS_MAX || promotion_set_has(&run->open, before)))) {
         return;
     }
@@ -181,13 +188,13 @@ static struct promotion_set run_used(const struct price_run *run, bool offers)
     return used;
 }
 
-/* What a code saves depends on the limits of the promotions that it is compared with. */
+/* A code's saving, a sale item and a stacked offer depend on promotions that the lines do not name. */
 bool price_run_is_final(const struct price_run *run)
 {
     const struct promotion_set used = run_used(run, true);
     bool compares = run->cart.effect_count > 0;
     for (uint32_t i = 0; i < run->line_count; i++) {
-        compares = compares || run->lines[i].item.on_sale;
+        compares = compares || run->lines[i].item.on_sale || run->lines[i].offer.of_cart;
     }
     return run->status != STATUS_OK ||
            !promotion_set_meets(compares ? &run->open : &used, &run->candidates);

@@ -42,11 +42,19 @@ struct price_uses {
     struct promotion_uses earlier; /* in its other stripes */
 };
 
+/* The cart promotions that offers include. */
+enum price_reach {
+    PRICE_REACH_NONE, /* of a quote, whose offers are valid for every unit */
+    PRICE_REACH_ADVERTISED,
+    PRICE_REACH_ALL, /* that one unit earns */
+};
+
 struct price_run {
     /* In. */
     struct scatter scatter;
     const struct merchandising *document; /* may be NULL */
     struct visit *visit;
+    enum price_reach reach;
     struct promotion_set withheld; /* from this actor or order */
     struct promotion_set in_order; /* the order that gets the lines has a use of these */
     bool level_4;    /* of a quote: the promotions of `in_order` need no targeting */

@@ -64,6 +64,7 @@ static struct recommend_prices *prices_new(struct recommend_run *run)
     }
     state->run = run;
     state->prices.document = document;
+    state->prices.reach = PRICE_REACH_ADVERTISED;
     state->prices.caller = run->caller;
     state->prices.visit = &flow->targeting.visit;
     state->prices.withheld =
@@ -77,8 +78,9 @@ static struct recommend_prices *prices_new(struct recommend_run *run)
     for (uint32_t i = 0; i < flow->answer.count; i++) {
         const struct inventory_availability *stock = flow->answer.items[i].stock;
         if (stock != NULL) {
-            state->lines[i].item =
-                (struct priced_item){stock->sku, stock->available, stock->expire_ms};
+            state->lines[i].item = (struct priced_item){.sku = stock->sku,
+                                                        .available = stock->available,
+                                                        .expire_ms = stock->expire_ms};
         }
     }
     return state;
