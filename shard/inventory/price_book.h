@@ -134,14 +134,48 @@ void price_sample_take(struct inventory_sku *sku, struct slice sample, int64_t n
 /* As last sampled; -1: they are not known. */
 int64_t price_sampled_cover(const struct inventory_sku *sku);
 
+/* --- price_audience.c: whom a sampled offer is for ---------------------------------------------- */
+
+enum audience_field {
+    AUDIENCE_MARKET,
+    AUDIENCE_CHANNEL,
+    AUDIENCE_LOCATION,
+    AUDIENCE_DEVICE,
+    AUDIENCE_FIELDS,
+};
+
+/* An offer is named after the series of its price lists, "MARKET\nCHANNEL" or "". If it is for fewer shoppers, its name is
+ *
+ *     u8 1 + conditional, le32 series, le32 tags...
+ */
+struct price_audience {
+    uint32_t series; /* price_audience_tag, as are the next; 0: none */
+    uint32_t tags[AUDIENCE_FIELDS];
+    bool conditional; /* not all of these shoppers get it, or pages do not show it */
+};
+
+enum audience_match {
+    AUDIENCE_OTHER,
+    AUDIENCE_UNLISTED, /* POSSIBLE, whenever no price list has priced the SKU */
+    AUDIENCE_POSSIBLE, /* it counts for the lowest and the prior price */
+    AUDIENCE_SAME,
+};
+
+uint32_t price_audience_tag(struct slice text);
+/* The arena has no limit. */
+struct slice price_audience_name(struct price_audience audience, struct arena *arena);
+enum audience_match price_audience_match(const struct price_audience *shopper,
+                                         struct slice offer_name);
+
 /* --- price_history.c --------------------------------------------------------------------------- */
 
-/* It lasts until the next one starts. */
+/* It lasts until the next one starts, which may differ only in `lowest`. */
 struct price_period {
     int64_t start_ms;
     struct inventory_money price; /* no currency: there was none */
     struct slice price_list;
     struct slice promotion;
+    struct inventory_money lowest; /* that anybody of the public may have paid */
 };
 
 struct price_history {
@@ -149,15 +183,15 @@ struct price_history {
     size_t count;
 };
 
-/* The public prices of one unit in the scope, with the offers of `series`. `sku` is as stored.
- * TOO_LARGE. */
+/* The public prices of one unit in the scope. `sku` is as stored. `present` is the shopper's public price, which no sample
+ * may have seen yet, or NULL. TOO_LARGE. */
 MUST_USE enum status price_history_read(const struct inventory_sku *sku,
                                         const struct price_scope *scope,
-                                        struct slice series, struct arena *arena,
-                                        struct price_history *out);
-/* Makes a public price that no sample has seen yet the present one. There is room for it. */
-void price_history_correct(struct price_history *history,
-                           const struct price_period *present);
+                                        const struct price_audience *shopper,
+                                        const struct price_period *present,
+                                        struct arena *arena, struct price_history *out);
+/* Whether they have the same price for the same reason. */
+bool price_periods_alike(const struct price_period *a, const struct price_period *b);
 /* Of the last PRICE_LOWEST_DAYS. These two have no currency if there was no price. */
 struct inventory_money price_history_lowest(const struct price_history *history,
                                             int64_t now_ms);

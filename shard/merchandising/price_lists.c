@@ -141,8 +141,7 @@ enum status price_lists_compile(struct compiler *compiler)
         if (!all[i].list.personal && list_names_shoppers(&all[i])) {
             TRY(compile_series(compiler, &all[i], series, &lists.series_count));
         }
-        lists.dated |=
-            !all[i].list.personal && (all[i].list.start_ms | all[i].list.end_ms) != 0;
+        lists.has_public |= !all[i].list.personal;
     }
     compiler->document->level_3_field = "priceLists";
     compiler->document->price_lists = arena_copy(compiler->arena, &lists, sizeof lists);
@@ -237,7 +236,8 @@ static bool series_allows(struct slice value, const struct filter_fact *fact)
     return value.size == 0 || (fact->present && slice_equal(value, fact->text));
 }
 
-struct slice price_lists_series(const struct visit *visit)
+/* Empty: that of shoppers whom no list names. */
+static struct slice visit_series(const struct visit *visit)
 {
     const struct price_lists *lists = lists_of(visit);
     const char *currency = visit_currency(visit);
@@ -250,4 +250,17 @@ struct slice price_lists_series(const struct visit *visit)
         }
     }
     return slice_of(NULL, 0);
+}
+
+const enum fact audience_facts[AUDIENCE_FIELDS] = {
+    FACT_CONTEXT_MARKET, FACT_CONTEXT_CHANNEL, FACT_CONTEXT_LOCATION,
+    FACT_CONTEXT_DEVICE};
+
+struct price_audience price_lists_audience(const struct visit *visit)
+{
+    struct price_audience audience = {.series = price_audience_tag(visit_series(visit))};
+    for (unsigned i = 0; i < AUDIENCE_FIELDS; i++) {
+        audience.tags[i] = price_audience_tag(visit->facts[audience_facts[i]].text);
+    }
+    return audience;
 }

@@ -33,7 +33,7 @@ struct price_lists {
     uint32_t count;
     const struct price_series *series;
     uint32_t series_count;
-    bool dated; /* a public one has a period */
+    bool has_public;
 };
 
 /* Sets document->price_lists, unless there are none. */
@@ -42,7 +42,8 @@ MUST_USE enum status price_lists_compile(struct compiler *compiler);
 /* The lists that the visit gets, with its segments as far as they are known. TOO_LARGE. */
 MUST_USE enum status price_lists_scope(const struct visit *visit, struct arena *arena,
                                        struct price_scope *out);
-/* The name of the visit's series; empty: that of shoppers whom no list names. */
-struct slice price_lists_series(const struct visit *visit);
+/* Who the visit's shopper is to the price history. */
+struct price_audience price_lists_audience(const struct visit *visit);
+extern const enum fact audience_facts[AUDIENCE_FIELDS];
 
 #endif

@@ -38,8 +38,8 @@ static void fuzz_written(struct slice entries, struct arena *arena)
     bool fits = price_book_write(&before, entries, false, NOW_MS - 1, arena);
     ASSERT(fits);
     price_book_remember(&after, &before, NOW_MS, arena);
-    enum status status =
-        price_history_read(&after, &scope, slice_of(NULL, 0), arena, &history);
+    enum status status = price_history_read(&after, &scope, &(struct price_audience){0},
+                                            NULL, arena, &history);
     ASSERT(status == STATUS_OK);
     price_scope_apply(&scope, 1, &before);
     ASSERT(!money_given(&before.price) || currency_equal(before.price.currency, "EUR"));

@@ -90,6 +90,7 @@ static const struct view item_view = {
         {"sku_id", view_value},
         {"name", view_value},
         {"price", view_money, .text = "currency"},
+        {"prior_price", view_money},
         {"score", view_real},
         {"stock", format_stock, .view = &item_stock_view},
         {"reasons", format_because, "because"},

@@ -32,11 +32,15 @@ static void history_fill(struct reply *reply, const struct price_history *histor
     REPLY_ARRAY(reply, response->periods, history->count);
     for (size_t i = 0; response->periods != NULL && i < history->count; i++) {
         const struct price_period *period = &history->periods[i];
+        while (i + 1 < history->count &&
+               price_periods_alike(period, &history->periods[i + 1])) {
+            i++;
+        }
         Souk__V1__PricePeriod *message = response->periods[response->n_periods];
         souk__v1__price_period__init(message);
         message->start_time = reply_time(reply, period->start_ms);
-        message->end_time =
-            reply_time(reply, i + 1 < history->count ? period[1].start_ms : 0);
+        message->end_time = reply_time(
+            reply, i + 1 < history->count ? history->periods[i + 1].start_ms : 0);
         message->price = reply_money(reply, &period->price);
         message->price_list = reply_text(reply, period->price_list);
         message->promotion = reply_text(reply, period->promotion);
@@ -64,8 +68,9 @@ static void history_got_sku(struct scatter *scatter)
     status =
         status == STATUS_OK ? price_lists_scope(&visit, scatter->arena, &scope) : status;
     if (status == STATUS_OK) {
+        const struct price_audience shopper = price_lists_audience(&visit);
         status = price_history_read(scatter->parts[0]->answer.inventory.skus, &scope,
-                                    price_lists_series(&visit), scatter->arena, &history);
+                                    &shopper, NULL, scatter->arena, &history);
     }
     if (status == STATUS_OK) {
         history_fill(&reply, &history, visit.now_ms, &response);

@@ -129,6 +129,10 @@ static void line_explain(struct reply *reply, const struct price_line *line,
                          Souk__V1__ItemPrice *message)
 {
     const struct promotion *promotion = line->offer.promotion;
+    if (message != NULL) {
+        message->lowest_price = reply_money(reply, &line->lowest);
+        message->prior_price = reply_money(reply, &line->prior);
+    }
     if (message != NULL && promotion != NULL) {
         message->description = reply_string(reply, promotion->description);
         message->why = reply_string(reply, promotion->why);

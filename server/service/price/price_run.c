@@ -53,8 +53,17 @@ static void run_begin(struct price_run *run)
     }
     run->open = promotions_open(promotions, run->visit, run->is_customer);
     run_open_for_order(run, promotions);
+    for (uint32_t i = 0; run->any_context && i < promotions->count; i++) {
+        promotion_set_put(
+            &run->open, i,
+            !promotion_set_has(&promotions->restricted, i) &&
+                schedule_matches(&promotions->all[i].targeting.schedule, run->visit));
+    }
     promotion_set_subtract(&run->open, &run->withheld);
     promotion_set_subtract(&run->open, &locked);
+    run->advertised = run->open;
+    promotion_set_subtract(&run->advertised, &promotions->restricted);
+    promotion_set_subtract(&run->advertised, &promotions->not_advertised);
     if (run->cart_lines == NULL) {
         promotion_set_subtract(
             &run->open, run->reach == PRICE_REACH_NONE  ? &promotions->of_cart
@@ -111,27 +120,38 @@ static struct offer run_mark(struct price_run *run, struct priced_item *item,
     return offer;
 }
 
+/* Whether the limits that were read cannot have changed the line. */
+static bool line_stands(const struct price_run *run, const struct price_line *line)
+{
+    const uint32_t before = offer_position(run, &line->offer);
+    return run->checked && run->code_count == 0 && !line->offer.of_cart &&
+           !line->item.on_sale && line->expiries.size == 0 &&
+           (before == PROMOTIONS_MAX || promotion_set_has(&run->open, before));
+}
+
 static void run_choose_next(struct price_run *run)
 {
     struct price_line *line = &run->lines[run->chosen_count++];
-    const uint32_t before = offer_position(run, &line->offer);
-    if (line->item.sku == NULL || !money_given(&line->item.sku->price)) {
+    if (line->item.sku == NULL) {
         return;
     }
-    if (price_run_promotions(run) == NULL ||
-        (run->checked && run->code_count == 0 && !line->offer.of_cart &&
-         !line->item.on_sale && line->expiries.size == 0 &&
-         (before == PROMOTIONS_MAX || promotion_set_has(&run->open, before)))) {
-        return;
+    if (price_run_promotions(run) != NULL && money_given(&line->item.sku->price) &&
+        !line_stands(run, line)) {
+        uint32_t cart_line = line->cart_first;
+        struct slice expiries = line->expiries;
+        for (struct expiry_step step; expiry_step_next(&expiries, &step); cart_line++) {
+            struct priced_item older = line->item;
+            older.expire_ms = step.expire_ms;
+            (void)run_mark(run, &older, cart_line);
+        }
+        line->offer = run_mark(run, &line->item, cart_line);
     }
-    uint32_t cart_line = line->cart_first;
-    struct slice expiries = line->expiries;
-    for (struct expiry_step step; expiry_step_next(&expiries, &step); cart_line++) {
-        struct priced_item older = line->item;
-        older.expire_ms = step.expire_ms;
-        (void)run_mark(run, &older, cart_line);
+    /* A page has no use for the history of a price that has never changed. */
+    if (run->history != NULL &&
+        (run->reach == PRICE_REACH_NONE || line->offer.promotion != NULL ||
+         price_line_history_work(line) > 0)) {
+        price_line_read_history(run, line);
     }
-    line->offer = run_mark(run, &line->item, cart_line);
 }
 
 static void run_total(struct price_run *run)
@@ -219,15 +239,22 @@ bool price_run_has_uses(const struct price_run *run)
 
 /* --- On a job worker ----------------------------------------------------------------------- */
 
-static uint64_t line_work(const struct price_run *run, uint32_t line)
+static uint64_t line_work(const struct price_run *run, uint32_t index)
 {
-    const struct inventory_sku *sku = run->lines[line].item.sku;
+    const struct price_line *line = &run->lines[index];
     const struct promotions *promotions = price_run_promotions(run);
-    return sku != NULL && promotions != NULL
-               ? filter_sku_work(run->document->item_cost, sku) +
-                     (uint64_t)promotions->count * DISCOUNT_WORK *
-                         (run->cart_lines != NULL ? 2 : 1)
-               : 0;
+    if (line->item.sku == NULL) {
+        return 0;
+    }
+    const uint64_t passes =
+        (run->cart_lines != NULL ? line->cart_end - line->cart_first : 1U) +
+        (run->history != NULL && run->reach == PRICE_REACH_NONE);
+    const uint64_t pass =
+        promotions != NULL ? filter_sku_work(run->document->item_cost, line->item.sku) +
+                                 (uint64_t)promotions->count * DISCOUNT_WORK *
+                                     (run->cart_lines != NULL ? 2 : 1)
+                           : 0;
+    return passes * pass + (run->history != NULL ? price_line_history_work(line) : 0);
 }
 
 bool price_run_is_costly(const struct price_run *run)

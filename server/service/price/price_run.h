@@ -11,6 +11,7 @@
 #include "server/runtime/runtime.h"
 #include "server/service/call/scatter.h"
 #include "server/service/convert/reply.h"
+#include "shard/inventory/price_book.h"
 #include "shard/merchandising/document.h"
 #include "shard/merchandising/promotions.h"
 #include "shard/price/buyer.h"
@@ -19,6 +20,9 @@ struct price_line {
     struct priced_item item; /* without a SKU, it is not priced */
     int64_t quantity;        /* 0 in a recommendation */
     struct offer offer;
+    const struct inventory_sku *stored; /* for its past prices */
+    struct inventory_money lowest;
+    struct inventory_money prior;
     int64_t tier;             /* the least quantity of its list price; may be 0 */
     struct price_terms terms; /* of a quote for a hold */
     /* With totals. Units that promotions tell apart by their expiry are separate lines of the cart. */
@@ -55,6 +59,9 @@ struct price_run {
     const struct merchandising *document; /* may be NULL */
     struct visit *visit;
     enum price_reach reach;
+    bool any_context; /* public promotions need only their schedule */
+    const struct price_scope
+        *history; /* not NULL: the lines get their past prices in this scope */
     struct promotion_set withheld; /* from this actor or order */
     struct promotion_set in_order; /* the order that gets the lines has a use of these */
     bool level_4;    /* of a quote: the promotions of `in_order` need no targeting */
@@ -87,6 +94,8 @@ struct price_run {
     bool checked;
     unsigned rereads;
     struct promotion_set open;
+    struct promotion_set
+        advertised; /* the public ones among those, with or without totals */
     struct promotion_set candidates; /* limited promotions that could lower a price */
     struct price_uses *uses;         /* of those, in order */
     uint64_t *keys;                  /* likewise */
@@ -128,6 +137,12 @@ void price_run_weigh_codes(struct price_run *run);
 /* NULL: its code saves nothing. */
 const struct code_effect *price_run_effect(const struct price_run *run,
                                            uint32_t promotion);
+
+/* --- price_prior.c -------------------------------------------------------------------------- */
+/* Sets `lowest` and `prior`, once the line has its offer. */
+void price_line_read_history(const struct price_run *run, struct price_line *line);
+/* What that takes, in the units of filter_work. */
+uint64_t price_line_history_work(const struct price_line *line);
 
 /* --- price_limits.c ------------------------------------------------------------------------- */
 /* Checks the limits and corrects the prices. `finish` runs once, on any thread. */

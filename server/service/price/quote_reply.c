@@ -5,54 +5,11 @@
 #include "server/service/price/quote_accounts.h"
 #include "server/service/price/quote_token.h"
 #include "shard/base/feature_level.h"
-#include "shard/merchandising/price_lists.h"
 
 enum {
     QUOTE_VALID_MS = 10 * 60 * 1000,
     ON_LOOP_LINES_MAX = 200,
-    ON_LOOP_HISTORY_BYTES_MAX = 4096,
 };
-
-/* Whether every visitor would get the line's price for one unit. Another context's promotion is public too. */
-static bool line_is_public(const struct quote *quote, uint32_t index)
-{
-    const struct price_line *line = &quote->run.lines[index];
-    const struct promotions *promotions = price_run_promotions(&quote->run);
-    struct inventory_sku single = *quote->stored[index];
-    price_scope_apply(&quote->scope, 1, &single);
-    if (line->offer.promotion == NULL || price_line_is_personal(line) ||
-        !money_equal(&single.price, &line->item.sku->price)) {
-        return false;
-    }
-    uint32_t promotion = (uint32_t)(line->offer.promotion - promotions->all);
-    return !promotion_set_has(&promotions->with_code, promotion) &&
-           !promotion_set_has(&promotions->per_customer, promotion);
-}
-
-static void line_add_lowest(const struct quote *quote, uint32_t index,
-                            struct reply *reply, Souk__V1__ItemPrice *message)
-{
-    const struct price_line *line = &quote->run.lines[index];
-    const int64_t now_ms = quote->visit.now_ms;
-    struct price_history history;
-    struct arena arena;
-    arena_init(&arena, NULL, 0, 0);
-    if (price_history_read(quote->stored[index], &quote->scope,
-                           price_lists_series(&quote->visit), &arena,
-                           &history) == STATUS_OK) {
-        if (line_is_public(quote, index)) {
-            price_history_correct(
-                &history, &(const struct price_period){
-                              .start_ms = now_ms,
-                              .price = offer_price(&line->offer, line->item.sku)});
-        }
-        const struct inventory_money lowest = price_history_lowest(&history, now_ms);
-        const struct inventory_money prior = price_history_prior(&history, now_ms);
-        message->lowest_price = reply_money(reply, &lowest);
-        message->prior_price = reply_money(reply, &prior);
-    }
-    arena_close(&arena);
-}
 
 static void response_add_lines(struct quote *quote, struct slice prices,
                                struct reply *reply,
@@ -63,10 +20,6 @@ static void response_add_lines(struct quote *quote, struct slice prices,
     response->n_prices = made.count;
     response->totals = made.totals;
     price_run_explain(&quote->run, reply, made.lines);
-    for (uint32_t i = 0;
-         quote->request->lowest_prices && !reply->failed && i < made.count; i++) {
-        line_add_lowest(quote, i, reply, made.lines[i]);
-    }
 }
 
 static void response_add_codes(const struct quote *quote, struct reply *reply,
@@ -169,14 +122,6 @@ static void quote_send(void *user)
 
 void quote_reply(struct quote *quote)
 {
-    size_t bytes = 0;
-    for (uint32_t i = 0; quote->request->lowest_prices && i < quote->run.line_count;
-         i++) {
-        bytes +=
-            quote->stored[i]->price_history.size + quote->stored[i]->list_prices.size;
-    }
-    edge_continue(&quote->edge,
-                  bytes > ON_LOOP_HISTORY_BYTES_MAX ||
-                      quote->run.line_count > ON_LOOP_LINES_MAX,
-                  quote_send, quote);
+    edge_continue(&quote->edge, quote->run.line_count > ON_LOOP_LINES_MAX, quote_send,
+                  quote);
 }

@@ -103,6 +103,7 @@ enum status quote_check(struct quote *quote, struct problem *problem)
     }
     run->level_4 = service_cluster_level(service) >= FEATURE_LEVEL_4;
     run->spends_vouchers = request->spend_vouchers;
+    run->history = request->lowest_prices ? &quote->scope : NULL;
     run->replaced = quote->replaced;
     run->replaced_count = (uint32_t)request->n_replaces;
     run->is_customer = ACTOR_IS(request, QUOTE_PRICES_REQUEST, CUSTOMER);

@@ -125,6 +125,7 @@ static void terms_price_lines(struct quote *quote)
     for (uint32_t i = 0; i < quote->run.line_count; i++) {
         struct price_line *line = &quote->run.lines[i];
         struct price_scope scope = quote->scope;
+        line->stored = quote->stored[i];
         scope.public_only = quote->at_public_price != NULL && quote->at_public_price[i];
         line->item = (struct priced_item){.sku = quote->stored[i],
                                           .available = quote->stock[i]->available,

@@ -12,7 +12,7 @@
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
 #include "shard/inventory/kit.h"
-#include "shard/merchandising/price_lists.h"
+#include "shard/merchandising/price_probes.h"
 #include "shard/replica/command.h"
 
 enum {
@@ -32,8 +32,10 @@ struct sampled_sku {
     struct inventory_sku stored;
     struct inventory_sku priced; /* in the present series, with the new days of cover */
     struct inventory_availability stock;
-    struct buffer cover;   /* its entry, or nothing */
-    struct buffer entries; /* of struct price_entry */
+    struct buffer cover;                 /* its entry, or nothing */
+    struct buffer entries;               /* of struct price_entry */
+    struct inventory_money series_price; /* of the last PROBE_SERIES */
+    struct inventory_money last_price;
 };
 
 struct price_sampler {
@@ -52,7 +54,8 @@ struct price_sampler {
     struct price_line lines[PAGE_SKUS];
     struct price_series *series;
     uint32_t series_count;
-    uint32_t series_index;
+    const struct price_probe *probe; /* the present one */
+    const struct price_probe *probes_end;
     struct visit visit;
     struct price_scope scope;
     struct price_run run;
@@ -73,14 +76,13 @@ static bool document_has_offers(const struct merchandising *document)
 {
     const struct promotions *promotions = document->promotions;
     for (uint32_t i = 0; promotions != NULL && i < promotions->count; i++) {
-        if (!promotions->all[i].targeting.personal && !promotions->all[i].terms.of_cart &&
-            !promotion_set_has(&promotions->with_code, i) &&
-            !promotion_set_has(&promotions->per_customer, i)) {
+        if (!promotion_set_has(&promotions->restricted, i) &&
+            !promotion_set_has(&promotions->not_for_one_unit, i)) {
             return true;
         }
     }
     return document_uses(document, FACT_PRICE_COVER) ||
-           (document->price_lists != NULL && document->price_lists->dated);
+           (document->price_lists != NULL && document->price_lists->has_public);
 }
 
 static void page_close(struct price_sampler *sampler)
@@ -150,7 +152,10 @@ static struct slice sku_sample(struct sampled_sku *sku, struct arena *arena)
         price_entries_sort(entries, count);
     }
     for (size_t i = 0; i < count; i++) {
-        price_entry_append(&bytes, &entries[i]);
+        /* Of several probes for one audience, the lowest price comes first. */
+        if (i == 0 || price_entry_compare(&entries[i - 1], &entries[i]) != 0) {
+            price_entry_append(&bytes, &entries[i]);
+        }
     }
     buffer_append_slice(&bytes, buffer_slice(&sku->cover));
     struct slice sample = arena_slice(arena, buffer_slice(&bytes));
@@ -197,6 +202,43 @@ static bool scope_dates(const struct price_scope *scope, struct slice list)
     return false;
 }
 
+/* Keeps the line's price unless the history can do without it. */
+static void sku_note(struct price_sampler *sampler, struct sampled_sku *sku,
+                     const struct price_line *line)
+{
+    const struct price_probe *probe = sampler->probe;
+    const struct promotion *promotion = line->offer.promotion;
+    struct price_entry entry = {
+        .kind = PRICE_KIND_OFFER,
+        .name = probe->series->name,
+        .promotion = slice_from_string(promotion != NULL ? promotion->name : ""),
+        .price = offer_price(&line->offer, &sku->priced),
+        .quantity = 1};
+    const bool of_series = probe->kind == PROBE_SERIES;
+    const struct inventory_money *known = of_series ? &sku->stored.price
+                                          : probe->kind == PROBE_CONTEXT
+                                              ? &sku->series_price
+                                              : &sku->last_price;
+    const bool lower = currency_equal(entry.price.currency, known->currency) &&
+                       money_less(&entry.price, known);
+    bool keeps = of_series && (promotion != NULL ||
+                               scope_dates(&sampler->scope, sku->priced.price_list));
+    /* A list without dates may be removed too. Its prices can change before the next sample, so they are only a lower bound. */
+    if (!keeps &&
+        (of_series ? sku->priced.price_list.size > 0 && (lower || sku->priced.on_sale)
+                   : lower && promotion != NULL)) {
+        struct price_audience audience = probe->audience;
+        audience.conditional |= of_series;
+        entry.name = price_audience_name(audience, sampler->scatter.arena);
+        keeps = true;
+    }
+    if (keeps && sku->entries.size / sizeof entry < PRICE_SAMPLE_ENTRIES_MAX - 1) {
+        buffer_append(&sku->entries, &entry, sizeof entry);
+    }
+    sku->last_price = entry.price;
+    sku->series_price = of_series ? entry.price : sku->series_price;
+}
+
 static void series_price(struct price_sampler *sampler);
 
 static void series_priced(struct price_run *run)
@@ -207,21 +249,11 @@ static void series_priced(struct price_run *run)
         return;
     }
     for (uint32_t i = 0; i < sampler->count; i++) {
-        const struct price_line *line = &sampler->lines[i];
-        const struct promotion *promotion = line->offer.promotion;
-        if (line->item.sku != NULL &&
-            (promotion != NULL ||
-             scope_dates(&sampler->scope, line->item.sku->price_list))) {
-            const struct price_entry entry = {
-                .kind = PRICE_KIND_OFFER,
-                .name = sampler->series[sampler->series_index].name,
-                .promotion = slice_from_string(promotion != NULL ? promotion->name : ""),
-                .price = offer_price(&line->offer, line->item.sku),
-                .quantity = 1};
-            buffer_append(&sampler->skus[i].entries, &entry, sizeof entry);
+        if (sampler->lines[i].item.sku != NULL) {
+            sku_note(sampler, &sampler->skus[i], &sampler->lines[i]);
         }
     }
-    if (++sampler->series_index < sampler->series_count) {
+    if (++sampler->probe < sampler->probes_end) {
         series_price(sampler);
     } else {
         page_write(sampler);
@@ -239,25 +271,33 @@ static void series_chosen(struct price_run *run)
 
 static void series_price(struct price_sampler *sampler)
 {
-    const struct price_series *series = &sampler->series[sampler->series_index];
+    const struct price_probe *probe = sampler->probe;
+    const struct price_series *series = probe->series;
+    const bool signed_in = probe->kind >= PROBE_SIGNED_IN;
     struct price_run *run = &sampler->run;
     struct scatter scatter = run->scatter;
     paced_scan_renew(&sampler->scan);
-    *run = (struct price_run){.scatter = scatter,
-                              .document = sampler->document,
-                              .visit = &sampler->visit,
-                              .lines = sampler->lines,
-                              .line_count = sampler->count,
-                              .finish = series_priced};
+    *run =
+        (struct price_run){.scatter = scatter,
+                           .document = sampler->document,
+                           .visit = &sampler->visit,
+                           .withheld = probe->withheld,
+                           .reach = signed_in ? PRICE_REACH_ALL : PRICE_REACH_ADVERTISED,
+                           .any_context = probe->kind == PROBE_ANY_CONTEXT,
+                           .is_customer = signed_in,
+                           .buyer_read = true,
+                           .lines = sampler->lines,
+                           .line_count = sampler->count,
+                           .finish = series_priced};
     scatter_reset(&run->scatter);
-    visit_init(&sampler->visit, sampler->document, &series->context,
+    visit_init(&sampler->visit, sampler->document, &probe->context,
                service_now().wall_ms);
     run->status = price_lists_scope(&sampler->visit, run->scatter.arena, &sampler->scope);
     for (uint32_t i = 0; i < sampler->count; i++) {
         struct sampled_sku *sku = &sampler->skus[i];
         /* The first series has each SKU in its own currency. */
         bool repeats =
-            series->name.size == 0 && sampler->series_index > 0 &&
+            series->name.size == 0 && series != sampler->series &&
             currency_equal(series->context.currency, sku->stored.price.currency);
         sku->priced = sku->stored;
         sku->priced.price_history = buffer_slice(&sku->cover);
@@ -265,8 +305,9 @@ static void series_price(struct price_sampler *sampler)
         kit_fill_cost(&sku->priced, sku->stock.parts, sampler->visit.now_ms);
         bool sold = sku->stored.state == SKU_STATE_ACTIVE && !repeats;
         sampler->lines[i] =
-            (struct price_line){.item = {sold ? &sku->priced : NULL, sku->stock.available,
-                                         sku->stock.expire_ms},
+            (struct price_line){.item = {.sku = sold ? &sku->priced : NULL,
+                                         .available = sku->stock.available,
+                                         .expire_ms = sku->stock.expire_ms},
                                 .quantity = 1};
     }
     price_run_offload(run, series_chosen);
@@ -297,13 +338,18 @@ static void page_price(struct price_sampler *sampler)
         sampler->series[i] = lists->series[i - 1];
     }
     sampler->series_count = first;
-    sampler->series_index = 0;
     for (uint32_t i = 0; i < sampler->count; i++) {
         for (struct slice rest = sampler->skus[i].stored.list_prices;
              price_entry_next(&rest, &entry);) {
             series_add_currency(sampler, first, entry.price.currency);
         }
     }
+    struct buffer probes = {0};
+    price_probes_list(sampler->document, sampler->series, sampler->series_count,
+                      service_now().wall_ms, &probes);
+    sampler->probe = arena_copy(sampler->scatter.arena, probes.data, probes.size);
+    sampler->probes_end = sampler->probe + probes.size / sizeof *sampler->probe;
+    buffer_close(&probes);
     scatter_init(&sampler->run.scatter, &sampler->scan.edge);
     series_price(sampler);
 }

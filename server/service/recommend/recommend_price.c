@@ -52,9 +52,15 @@ static struct recommend_prices *prices_new(struct recommend_run *run)
 {
     const struct merchandising *document = run->plan.merchandising;
     struct recommend_flow *flow = &run->flow;
-    if (document == NULL ||
-        (document->promotions == NULL && document->price_lists == NULL) ||
-        run->plan.only_exclusions || flow->status != STATUS_OK) {
+    bool changes = document != NULL &&
+                   (document->promotions != NULL || document->price_lists != NULL);
+    for (uint32_t i = 0; flow->status == STATUS_OK && !changes && i < flow->answer.count;
+         i++) {
+        const struct inventory_availability *stock = flow->answer.items[i].stock;
+        changes = stock != NULL && stock->sku != NULL &&
+                  stock->sku->price_history.size + stock->sku->list_prices.size > 0;
+    }
+    if (!changes || run->plan.only_exclusions || flow->status != STATUS_OK) {
         return NULL;
     }
     struct recommend_prices *state = arena_zalloc(
@@ -64,6 +70,7 @@ static struct recommend_prices *prices_new(struct recommend_run *run)
     }
     state->run = run;
     state->prices.document = document;
+    state->prices.history = &flow->plan.prices;
     state->prices.reach = PRICE_REACH_ADVERTISED;
     state->prices.caller = run->caller;
     state->prices.visit = &flow->targeting.visit;
@@ -78,6 +85,7 @@ static struct recommend_prices *prices_new(struct recommend_run *run)
     for (uint32_t i = 0; i < flow->answer.count; i++) {
         const struct inventory_availability *stock = flow->answer.items[i].stock;
         if (stock != NULL) {
+            state->lines[i].stored = stock->stored != NULL ? stock->stored : stock->sku;
             state->lines[i].item = (struct priced_item){.sku = stock->sku,
                                                         .available = stock->available,
                                                         .expire_ms = stock->expire_ms};
@@ -126,14 +134,20 @@ void recommend_price_finish(struct recommend_run *run, struct moment now)
     }
 }
 
-Souk__V1__ItemPrice *recommend_price_reply(const struct recommend_run *run,
-                                           uint32_t place, struct reply *reply)
+void recommend_price_reply(const struct recommend_run *run, uint32_t place,
+                           struct reply *reply, Souk__V1__RecommendedItem *message)
 {
-    const struct price_line *line =
-        run->prices != NULL ? &run->prices->lines[place] : NULL;
-    return line != NULL && (line->offer.promotion != NULL || price_line_is_personal(line))
-               ? price_line_reply(reply, line)
-               : NULL;
+    if (run->prices == NULL) {
+        return;
+    }
+    const struct price_line *line = &run->prices->lines[place];
+    if (line->offer.promotion != NULL || line->item.sku->price_personal) {
+        message->offer = price_line_reply(reply, line);
+    }
+    if (message->offer != NULL || line->item.sku->on_sale ||
+        money_less(&line->item.sku->price, &line->prior)) {
+        message->prior_price = reply_money(reply, &line->prior);
+    }
 }
 
 bool recommend_price_personalized(const struct recommend_run *run)

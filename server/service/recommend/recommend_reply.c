@@ -154,7 +154,7 @@ static Souk__V1__RecommendedItem *recommend_item(const struct recommend_run *run
     message->score = shown->score;
     if (shown->stock != NULL && shown->stock->sku != NULL) {
         recommend_item_stock(flow, shown, message, reply);
-        message->offer = recommend_price_reply(run, place, reply);
+        recommend_price_reply(run, place, reply, message);
     }
     recommend_reasons(flow, shown, message, reply);
     if (flow->plan.given_count == 0 && !shown->verdict.pinned) {

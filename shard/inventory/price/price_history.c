@@ -6,8 +6,9 @@
 
 struct timeline {
     struct price_scope scope; /* with a currency */
-    struct slice series;
-    struct price_entry *entries; /* sorted */
+    const struct price_audience *shopper;
+    const struct price_period *present; /* may be NULL */
+    struct price_entry *entries;        /* sorted */
     size_t count;
 };
 
@@ -49,7 +50,7 @@ static enum status timeline_gather(struct timeline *timeline,
             money_given(&all[i].price) &&
             currency_equal(all[i].price.currency, timeline->scope.currency) &&
             (all[i].kind != PRICE_KIND_OFFER ||
-             slice_equal(all[i].name, timeline->series))) {
+             price_audience_match(timeline->shopper, all[i].name) != AUDIENCE_OTHER)) {
             all[kept++] = all[i];
         }
     }
@@ -59,19 +60,40 @@ static enum status timeline_gather(struct timeline *timeline,
     return STATUS_OK;
 }
 
+static bool price_is_lower(const struct inventory_money *price,
+                           const struct inventory_money *than)
+{
+    return money_given(price) && (!money_given(than) || money_less(price, than));
+}
+
 static struct price_period timeline_at(const struct timeline *timeline, int64_t at_ms)
 {
     const struct price_entry list =
         price_scope_find(&timeline->scope, timeline->entries, timeline->count, at_ms);
-    struct price_period period = {
-        .start_ms = at_ms, .price = list.price, .price_list = list.name};
+    const struct price_period *present = timeline->present;
+    struct price_period period = {.start_ms = at_ms,
+                                  .price = list.price,
+                                  .price_list = list.name,
+                                  .lowest = list.price};
     for (size_t i = 0; i < timeline->count; i++) {
         const struct price_entry *offer = &timeline->entries[i];
-        if (offer->kind == PRICE_KIND_OFFER && offer->since_ms <= at_ms &&
-            price_entry_in_effect(offer, at_ms) &&
-            (!money_given(&period.price) || money_less(&offer->price, &period.price))) {
+        if (offer->kind != PRICE_KIND_OFFER || offer->since_ms > at_ms ||
+            !price_entry_in_effect(offer, at_ms)) {
+            continue;
+        }
+        const bool gets_it = present != NULL && offer->end_ms == 0 &&
+                             slice_equal(offer->promotion, present->promotion) &&
+                             money_equal(&offer->price, &present->price);
+        const enum audience_match match =
+            gets_it ? AUDIENCE_SAME
+                    : price_audience_match(timeline->shopper, offer->name);
+        if (match == AUDIENCE_SAME && price_is_lower(&offer->price, &period.price)) {
             period.price = offer->price;
             period.promotion = offer->promotion;
+        }
+        if ((match != AUDIENCE_UNLISTED || list.name.size == 0) &&
+            price_is_lower(&offer->price, &period.lowest)) {
+            period.lowest = offer->price;
         }
     }
     return period;
@@ -100,22 +122,30 @@ static size_t timeline_changes(const struct timeline *timeline, int64_t *times)
     return count;
 }
 
+bool price_periods_alike(const struct price_period *a, const struct price_period *b)
+{
+    return money_equal(&a->price, &b->price) &&
+           slice_equal(a->price_list, b->price_list) &&
+           slice_equal(a->promotion, b->promotion);
+}
+
 static void history_add(struct price_history *history, const struct price_period *period)
 {
     const struct price_period *last =
         history->count > 0 ? &history->periods[history->count - 1] : NULL;
-    if (last == NULL || !money_equal(&last->price, &period->price) ||
-        !slice_equal(last->price_list, period->price_list) ||
-        !slice_equal(last->promotion, period->promotion)) {
+    if (last == NULL || !price_periods_alike(last, period) ||
+        !money_equal(&last->lowest, &period->lowest)) {
         history->periods[history->count++] = *period;
     }
 }
 
 enum status price_history_read(const struct inventory_sku *sku,
-                               const struct price_scope *scope, struct slice series,
-                               struct arena *arena, struct price_history *out)
+                               const struct price_scope *scope,
+                               const struct price_audience *shopper,
+                               const struct price_period *present, struct arena *arena,
+                               struct price_history *out)
 {
-    struct timeline timeline = {.scope = *scope, .series = series};
+    struct timeline timeline = {.scope = *scope, .shopper = shopper, .present = present};
     if (scope->currency[0] == '\0') {
         memcpy(timeline.scope.currency, sku->price.currency, sizeof scope->currency);
     }
@@ -136,13 +166,10 @@ enum status price_history_read(const struct inventory_sku *sku,
             history_add(out, &period);
         }
     }
+    if (present != NULL) {
+        history_add(out, present);
+    }
     return STATUS_OK;
-}
-
-void price_history_correct(struct price_history *history,
-                           const struct price_period *present)
-{
-    history_add(history, present);
 }
 
 /* Of the periods before `end` that reach beyond `from_ms`. */
@@ -151,8 +178,8 @@ static struct inventory_money lowest_since(const struct price_history *history,
 {
     struct inventory_money lowest = {0};
     for (size_t i = end; i-- > 0;) {
-        const struct inventory_money *price = &history->periods[i].price;
-        if (money_given(price) && (!money_given(&lowest) || money_less(price, &lowest))) {
+        const struct inventory_money *price = &history->periods[i].lowest;
+        if (price_is_lower(price, &lowest)) {
             lowest = *price;
         }
         if (history->periods[i].start_ms <= from_ms) {

@@ -231,6 +231,12 @@ bool price_book_strike(struct inventory_sku *sku, const struct inventory_money *
         listed.all[i].removes = entry_is_struck(&listed.all[i], price, at_ms, now_ms);
         found = found || listed.all[i].removes;
     }
+    /* The sampler may not have seen the correction of a list's price yet. */
+    for (size_t i = 0; found && i < history.count; i++) {
+        struct price_entry *entry = &history.all[i];
+        entry->removes |= entry->kind == PRICE_KIND_OFFER && entry->end_ms == 0 &&
+                          entry->promotion.size == 0 && money_equal(&entry->price, price);
+    }
     sku->price_history = history_encode(history, now_ms, arena);
     sku->list_prices = entries_encode(listed, arena);
     return found;

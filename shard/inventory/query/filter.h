@@ -123,6 +123,11 @@ struct filter_measures {
 };
 struct filter_measures filter_measure(const struct filter *filter);
 
+/* Appends, as slices, the texts that it compares a fact with. Returns whether every such test is for equality. */
+struct buffer;
+bool filter_fact_values(const struct filter *filter, uint32_t fact,
+                        struct buffer *values);
+
 /* Whether it reads a SKU's attribute other than these. */
 bool filter_reads_other_attribute(const struct filter *filter, char *const *names,
                                   size_t count);

@@ -316,3 +316,18 @@ uint32_t filter_required_texts(const struct filter *filter, unsigned fields,
     }
     return count;
 }
+
+/* NOLINTNEXTLINE(misc-no-recursion): bounded by FILTER_DEPTH_MAX */
+bool filter_fact_values(const struct filter *filter, uint32_t fact, struct buffer *values)
+{
+    bool equalities = true;
+    if (filter->kind == FILTER_TEST && filter->field == FILTER_FACT &&
+        filter->fact == fact) {
+        buffer_append(values, &filter->value.text, sizeof filter->value.text);
+        equalities = filter->compare == FILTER_EQUAL;
+    }
+    for (const struct filter *part = filter->parts; part != NULL; part = part->next) {
+        equalities = filter_fact_values(part, fact, values) && equalities;
+    }
+    return equalities;
+}

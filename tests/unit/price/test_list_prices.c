@@ -190,8 +190,8 @@ static void expect_history(struct shop *shop, struct request request, int64_t lo
 {
     const struct price_scope scope = scope_of(shop, request);
     struct price_history history;
-    EXPECT_OK(price_history_read(&shop->sku, &scope, slice_of(NULL, 0), &shop->arena,
-                                 &history));
+    EXPECT_OK(price_history_read(&shop->sku, &scope, &(struct price_audience){0}, NULL,
+                                 &shop->arena, &history));
     EXPECT_EQ(price_history_lowest(&history, scope.now_ms).units, lowest);
     EXPECT_EQ(price_history_prior(&history, scope.now_ms).units, prior);
 }
@@ -276,8 +276,8 @@ TEST(price_history, a_full_history_never_reports_too_high_a_lowest_price)
             loose = prices[at] < loose ? prices[at] : loose;
             exact = at >= hour - WINDOW && prices[at] < exact ? prices[at] : exact;
         }
-        EXPECT_OK(price_history_read(&shop.sku, &scope, slice_of(NULL, 0), &shop.arena,
-                                     &history));
+        EXPECT_OK(price_history_read(&shop.sku, &scope, &(struct price_audience){0}, NULL,
+                                     &shop.arena, &history));
         int64_t lowest = price_history_lowest(&history, scope.now_ms).units;
         EXPECT(lowest <= exact && lowest >= loose);
         EXPECT(shop.sku.price_history.size < (size_t)32 * PRICE_HISTORY_ENDED_MAX);
@@ -323,4 +323,46 @@ TEST(price_history, a_strike_finds_every_kind_of_price_and_spares_other_times)
     }
     expect_history(&shop, (struct request){.day = 9}, 90, 100);
     shop_close(&shop);
+}
+
+TEST(list_prices, a_further_sale_or_segment_list_never_raises_the_price)
+{
+    static const char *const names[] = {"a", "b", "c", "d", ""};
+    for (unsigned seed = 1; seed <= test_rounds(1000); seed++) {
+        struct scope_list lists[4];
+        struct shop shop;
+        struct rng rng;
+        shop_open(&shop);
+        rng_init(&rng, seed);
+        const size_t added = rng_below(&rng, 4);
+        for (size_t i = 0; i < 5; i++) {
+            const uint64_t kind = rng_below(&rng, i == added ? 2 : 3);
+            if (i < 4) {
+                lists[i] = (struct scope_list){.name = slice_from_string(names[i]),
+                                               .currency = "EUR",
+                                               .personal = kind == 1,
+                                               .regular = kind == 2};
+            }
+            for (int64_t tier = 1; tier <= 11; tier += 10) {
+                const int64_t units =
+                    40 + (int64_t)rng_below(&rng, i == added || i == 4 ? 60 : 90);
+                if (rng_below(&rng, 3) > 0) {
+                    WRITE(&shop, DAY(0),
+                          ENTRY(names[i], "EUR", units, .quantity = tier,
+                                .end_ms = i == 4 ? DAY(9) : 0));
+                }
+            }
+        }
+        const struct price_scope scope = {
+            .now_ms = DAY(1), .lists = lists, .list_count = 4};
+        const int64_t quantity = 1 + (int64_t)rng_below(&rng, 20);
+        struct inventory_sku with = shop.sku, without = shop.sku;
+        price_scope_apply(&scope, quantity, &with);
+        lists[added].name = slice_from_string("gone");
+        price_scope_apply(&scope, quantity, &without);
+        if (with.price.units > without.price.units) {
+            test_fail(__FILE__, __LINE__, "seed %u", seed);
+        }
+        shop_close(&shop);
+    }
 }
