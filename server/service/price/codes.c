@@ -14,6 +14,7 @@
 #define REASON(NAME) SOUK__V1__CODE_REASON__CODE_REASON_##NAME
 
 enum {
+    CODE_WAIT_MS_MAX = 2000,
     CODE_DOMAIN =
         'p', /* apart from pseudonyms, seals and quotes, which have the same key */
 };
@@ -154,15 +155,40 @@ static bool enter_single_use(const struct price_run *run, const struct hash128 *
     return true;
 }
 
-void code_enter(const struct price_run *run, const struct hash128 *named,
+static void code_limit(const struct price_run *run, const struct code_shopper *shopper,
+                       struct code_guess guess, struct entered_code *out)
+{
+    const struct edge *edge = run->scatter.edge;
+    struct code_limiter *limiter = edge->service->code_limiter;
+    guess.shopper = shopper->named != NULL ? shopper->named->high | UINT64_C(1) << 63 : 0;
+    guess.address = shopper->address.size > 0
+                        ? hash64(shopper->address, edge->service->map->hash_seed)
+                        : 0;
+    guess.kind = !run->is_customer             ? GUARD_VISITORS
+                 : buyer_known(run->buyer.own) ? GUARD_KNOWN_CUSTOMERS
+                                               : GUARD_NEW_CUSTOMERS;
+    guess.now_ms = (int64_t)(service_now().monotonic_us / 1000);
+    const int64_t half_ms = edge->deadline_us != 0
+                                ? ((int64_t)(edge->deadline_us / 1000) - guess.now_ms) / 2
+                                : CODE_WAIT_MS_MAX;
+    guess.wait_ms_max = half_ms < 0                  ? 0
+                        : half_ms < CODE_WAIT_MS_MAX ? half_ms
+                                                     : CODE_WAIT_MS_MAX;
+    pthread_mutex_lock(&limiter->lock);
+    out->wait_ms =
+        code_guard_admit(&limiter->guard, &guess, out->status != STATUS(UNKNOWN));
+    pthread_mutex_unlock(&limiter->lock);
+    if (out->wait_ms == GUARD_REFUSED) {
+        *out = (struct entered_code){.status = STATUS(RATE_LIMITED)};
+    }
+    metric_add(METRIC_CODES_UNKNOWN, out->status == STATUS(UNKNOWN));
+    metric_add(METRIC_CODES_RATE_LIMITED, out->status == STATUS(RATE_LIMITED));
+}
+
+void code_enter(const struct price_run *run, const struct code_shopper *shopper,
                 const char *text, struct entered_code *out)
 {
-    struct code_limiter *limiter = run->scatter.edge->service->code_limiter;
-    struct code_guess guess = {.shopper =
-                                   named != NULL ? named->high | UINT64_C(1) << 63 : 0,
-                               .is_customer = run->is_customer,
-                               .code = hash64(slice_from_string(text), 0),
-                               .now_ms = (int64_t)(service_now().monotonic_us / 1000)};
+    struct code_guess guess = {0};
     *out = (struct entered_code){.status = STATUS(UNKNOWN)};
     if (run->document != NULL && code_shared_parse(slice_from_string(text), out->text)) {
         promotion_codes_find_shared(run->document->codes, out->text, &out->promotions);
@@ -170,17 +196,12 @@ void code_enter(const struct price_run *run, const struct hash128 *named,
     if (!promotion_set_empty(&out->promotions)) {
         out->status = STATUS(NOT_APPLICABLE);
     } else if (run->document != NULL) {
-        guess.is_signed = enter_single_use(run, named, slice_from_string(text), out);
+        guess.is_signed =
+            enter_single_use(run, shopper->named, slice_from_string(text), out);
     }
-    pthread_mutex_lock(&limiter->lock);
-    bool admitted =
-        code_guard_admit(&limiter->guard, &guess, out->status != STATUS(UNKNOWN));
-    pthread_mutex_unlock(&limiter->lock);
-    metric_add(METRIC_CODES_UNKNOWN, admitted && out->status == STATUS(UNKNOWN));
-    metric_add(METRIC_CODES_RATE_LIMITED, !admitted);
-    if (!admitted) {
-        *out = (struct entered_code){.status = STATUS(RATE_LIMITED)};
-    }
+    guess.code =
+        hash64(slice_from_string(out->status != STATUS(UNKNOWN) ? out->text : text), 0);
+    code_limit(run, shopper, guess, out);
 }
 
 static Souk__V1__CodeStatus code_status(const struct price_run *run,

@@ -37,11 +37,16 @@ struct entered_code {
     struct promotion_set promotions;
     char text[CODE_TEXT_BYTES];
     uint64_t id;
+    int64_t wait_ms; /* before the quote may respond */
 };
 
-/* `named` is the pseudonym of the request's own id, or NULL. The run has its visit, and its buyer if it is
- * a customer's. */
-void code_enter(const struct price_run *run, const struct hash128 *named,
+struct code_shopper {
+    const struct hash128 *named; /* the pseudonym of the request's own id, or NULL */
+    struct slice address;
+};
+
+/* The run has its visit, and its buyer if it is a customer's. */
+void code_enter(const struct price_run *run, const struct code_shopper *shopper,
                 const char *text, struct entered_code *out);
 /* After the run. */
 Souk__V1__CodeResult *code_result(const struct price_run *run,

@@ -148,6 +148,30 @@ static enum status quote_take(struct quote *quote, const struct shard_request *c
     return status == STATUS_OK ? STATUS_OK : check_failed(problem, "", status);
 }
 
+static void quote_waited(struct scatter *scatter)
+{
+    price_run_start(&quote_of(scatter)->run);
+}
+
+/* A delayed read of nothing is the wait for the turn of the codes. */
+static void quote_start(struct quote *quote)
+{
+    int64_t wait_ms = 0;
+    for (size_t i = 0; i < quote->request->n_codes; i++) {
+        wait_ms =
+            quote->entered[i].wait_ms > wait_ms ? quote->entered[i].wait_ms : wait_ms;
+    }
+    if (wait_ms == 0) {
+        price_run_start(&quote->run);
+        return;
+    }
+    struct shard_request *part =
+        scatter_add(&quote->run.scatter, to_key(SHARD_MAP_SKU, quote->hashes[0]));
+    part->query = INVENTORY_READ(AVAILABILITY, .as_known = true);
+    part->delay_us = (uint64_t)wait_ms * 1000;
+    scatter_run(&quote->run.scatter, quote_waited);
+}
+
 static void quote_visit(void *user)
 {
     struct quote *quote = user;
@@ -169,7 +193,7 @@ static void quote_visit(void *user)
         return;
     }
     quote->run.shopper_work = segments_work(quote->run.document, &quote->shopper);
-    price_run_start(&quote->run);
+    quote_start(quote);
 }
 
 static void quote_choose(struct scatter *scatter)

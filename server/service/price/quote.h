@@ -17,6 +17,7 @@ struct quote {
     struct visit_context context;
     bool has_actor;
     struct hash128 named; /* the pseudonym of the request's own id */
+    struct slice address;
     bool totals;
     /* Of each line of the run. */
     struct slice *sku_ids;

@@ -91,6 +91,8 @@ enum status quote_check(struct quote *quote, struct problem *problem)
     const struct service *service = quote->edge.service;
     struct price_run *run = &quote->run;
     TRY(quote_check_level_3(quote, problem));
+    TRY(check_text("shopper_address", request->shopper_address, INVENTORY_ID_BYTES_MAX,
+                   &quote->address, problem));
     TRY(quote_check_lines(quote, problem));
     TRY(quote_check_stock(quote, problem));
     TRY(check_count("replaces", request->n_replaces, 0, INVENTORY_REPLACES_MAX, problem));

@@ -107,7 +107,9 @@ static void terms_enter_codes(struct quote *quote, struct price_code *codes)
                                  (request->n_codes + 1) * sizeof *quote->entered);
     for (size_t i = 0; i < request->n_codes; i++) {
         struct entered_code *entered = &quote->entered[i];
-        code_enter(&quote->run, quote->has_actor ? &quote->named : NULL,
+        code_enter(&quote->run,
+                   &(struct code_shopper){quote->has_actor ? &quote->named : NULL,
+                                          quote->address},
                    request->codes[i], entered);
         for (uint32_t k = 0;
              entered->status == SOUK__V1__CODE_STATUS__CODE_STATUS_NOT_APPLICABLE &&

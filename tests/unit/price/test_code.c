@@ -45,10 +45,11 @@ static struct code_guard guard;
 static bool admitted(uint64_t shopper, uint64_t code, int64_t now_ms, bool known)
 {
     const struct code_guess guess = {.shopper = shopper,
-                                     .is_customer = shopper % 2 == 1,
+                                     .kind = shopper % 2 == 1 ? GUARD_KNOWN_CUSTOMERS
+                                                              : GUARD_VISITORS,
                                      .code = code << 1,
                                      .now_ms = now_ms};
-    return code_guard_admit(&guard, &guess, known);
+    return code_guard_admit(&guard, &guess, known) == 0;
 }
 
 TEST(code_guard, a_shopper_who_guesses_learns_nothing_until_a_minute_has_passed)
@@ -78,5 +79,52 @@ TEST(code_guard, new_ids_do_not_buy_more_guesses_or_block_customers)
     EXPECT_EQ(answered, GUARD_NODE_BURST + 10000 / 200 - 1);
     EXPECT(admitted(1, 7, 10000, true));
     const struct code_guess signed_code = {.is_signed = true, .now_ms = 10000};
-    EXPECT(code_guard_admit(&guard, &signed_code, true));
+    EXPECT(code_guard_admit(&guard, &signed_code, true) == 0);
+}
+
+/* A guesser with any number of ids waits for each response, and another shopper enters a valid code meanwhile. */
+TEST(code_guard, a_guesser_stays_limited_and_gets_nobody_refused)
+{
+    for (uint64_t seed = 1; seed <= 30; seed++) {
+        struct rng rng;
+        int64_t now_ms = 0, answered = 0;
+        rng_init(&rng, seed);
+        guard = (struct code_guard){0};
+        const uint64_t ids = 1 + rng_below(&rng, 2000);
+        for (uint64_t i = 1; i <= 5000; i++) {
+            struct code_guess guess = {.shopper = 1 + rng_below(&rng, ids),
+                                       .code = 2 * i,
+                                       .now_ms = now_ms,
+                                       .wait_ms_max = 2000};
+            const int64_t wait_ms = code_guard_admit(&guard, &guess, false);
+            guess.shopper = guess.code = 100000 + i;
+            EXPECT(code_guard_admit(&guard, &guess, true) != GUARD_REFUSED);
+            answered += wait_ms != GUARD_REFUSED;
+            now_ms += wait_ms > 0 ? wait_ms : 1;
+            EXPECT(answered <= GUARD_NODE_BURST + now_ms / 200);
+        }
+    }
+}
+
+TEST(code_guard, a_flood_reveals_no_secret_code_and_does_not_stop_one_in_use)
+{
+    guard = (struct code_guard){0};
+    EXPECT(admitted(2, 5, 0, true) && admitted(4, 5, 0, true) && admitted(6, 5, 0, true));
+    EXPECT(admitted(2, 6, 0, true));
+    for (uint64_t i = 10; i < 1000; i++) {
+        (void)admitted(2 * i, i, 0, false);
+    }
+    EXPECT(admitted(8, 5, 0, true) && admitted(2, 6, 0, true));
+    EXPECT(!admitted(8, 6, 0, true));
+}
+
+TEST(code_guard, a_flood_from_one_address_delays_nobody_else)
+{
+    guard = (struct code_guard){0};
+    for (uint64_t i = 1; i < 1000; i++) {
+        const struct code_guess guess = {.shopper = i, .address = 7, .code = 2 * i};
+        EXPECT_EQ(code_guard_admit(&guard, &guess, false),
+                  i <= GUARD_ADDRESS_BURST ? 0 : GUARD_REFUSED);
+    }
+    EXPECT(admitted(2000, 5000, 0, true));
 }
