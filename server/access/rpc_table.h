@@ -103,6 +103,7 @@
         UNARY(Price, QuotePrices, quote_prices, RULE_STOREFRONT | RULE_URGENT, LEVEL(2)) \
         UNARY(Price, ListRedemptions, list_redemptions, OPERATOR, LEVEL(2)) \
         UNARY(Price, IssueCodes, issue_codes, OPERATOR, LEVEL(3)) \
+        UNARY(Price, ImportCodes, import_codes, OPERATOR, LEVEL(4)) \
         UNARY(Price, GetPriceHistory, get_price_history, RULE_STOREFRONT | RULE_ANALYST, LEVEL(3)) \
         UNARY(Price, StrikePrice, strike_price, OPERATOR, LEVEL(4)) \
     SERVICE(Outcome, outcome) \

@@ -14,6 +14,7 @@
 #include "shard/base/hash.h"
 #include "shard/inventory/command_table.h"
 #include "shard/inventory/geo.h"
+#include "shard/inventory/imported_code.h"
 #include "shard/inventory/types.h"
 #include "shard/storage/key.h"
 
@@ -692,6 +693,7 @@ struct inventory_command {
         struct inventory_lot_label lot_label;
         struct inventory_price_sample price_sample;
         struct inventory_price_strike price_strike;
+        struct imported_code code_import;
         struct inventory_count_start count_start;
         struct inventory_count_submit count_submit;
         struct inventory_count_close count_close;

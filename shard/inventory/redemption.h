@@ -81,6 +81,7 @@ struct redemptions {
     struct heap aging;     /* those that level 2 deletes, by creation */
     struct heap ended;     /* those that level 3 archives, by their end */
     struct list archiving; /* not of the state */
+    struct map codes;      /* imported ones */
 };
 
 /* --- redemption_table.c: rows in memory and in the store --------------------------------- */
@@ -123,6 +124,16 @@ void redemptions_forget_old(struct inventory *inventory);
 MUST_USE enum status redemption_load(struct inventory *inventory,
                                      const struct key_state *key, struct slice value);
 uint64_t redemptions_digest(const struct inventory *inventory, struct digest_part part);
+
+/* --- imported_code.c ----------------------------------------------------------------------- */
+/* `out->created`: it has changed something. */
+void imported_code_apply(struct inventory *inventory, const struct imported_code *command,
+                         struct arena *arena, struct inventory_outcome *out);
+MUST_USE enum status imported_code_load(struct inventory *inventory,
+                                        const struct key_state *key, struct slice value);
+uint64_t imported_codes_digest(const struct inventory *inventory,
+                               struct digest_part part);
+void imported_codes_close(struct inventory *inventory);
 
 /* --- redemption_archive.c: rows that are only in the store --------------------------------- */
 /* Takes a row that is in no table. */

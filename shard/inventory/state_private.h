@@ -60,6 +60,7 @@ enum row_kind {
     ROW_REDEMPTION_ARCHIVE = 67, /* the shard; price/redemption_archive.c */
     ROW_SALE = 66,               /* the anchor; id = be64(unique) of the hold; sales.h */
     ROW_REFUSAL = 68,            /* the SKU; hold/refusals.c */
+    ROW_IMPORTED_CODE = 69,      /* the code; price/imported_code.c */
     ROW_ALIAS = 70,              /* the identifier; id = it */
     ROW_PRODUCT = 71,            /* the product; id = product_id */
     ROW_SOURCE = 80,             /* the shard; id = source id, 16 bytes: its lane */

@@ -29,9 +29,10 @@ static enum status compile_shared(struct compiler *compiler, uint32_t promotion,
 {
     const Souk__V1__Promotion *spec = compiler->spec->promotions[promotion];
     if (spec->n_codes > SHARED_CODES_MAX) {
-        return compiler_fail(compiler, "codes",
-                             "at most %d are allowed; for more, use codePrefix",
-                             SHARED_CODES_MAX);
+        return compiler_fail(
+            compiler, "codes",
+            "at most %d are allowed; for more, use codePrefix or importedCodes",
+            SHARED_CODES_MAX);
     }
     for (size_t i = 0; i < spec->n_codes; i++) {
         struct promotion_code *code = &codes->shared[codes->shared_count++];

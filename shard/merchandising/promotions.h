@@ -56,6 +56,7 @@ struct promotions {
     struct promotion_set per_customer; /* they have such a limit for each customer */
     struct promotion_set of_cart;
     struct promotion_set with_code;
+    struct promotion_set importing;  /* they accept imported codes */
     struct promotion_set restricted; /* by a code, or to some shoppers */
     struct promotion_set not_for_one_unit;
     struct promotion_set

@@ -24,6 +24,11 @@ static bool given(const char *text)
     return text[0] != '\0';
 }
 
+static bool needs_code(const Souk__V1__Promotion *spec)
+{
+    return spec->n_codes > 0 || given(spec->code_prefix) || spec->imported_codes;
+}
+
 /* --- The discount -------------------------------------------------------------------------- */
 
 static enum status compile_percent(struct compiler *compiler, const char *field,
@@ -243,6 +248,7 @@ static enum status compile_restrictions(struct compiler *compiler,
     *field = terms->max_discount != 0 ? "promotions.maxDiscount"
              : terms->group != 0      ? "promotions.group"
              : out->excludes_sale     ? "promotions.excludeSaleItems"
+             : spec->imported_codes   ? "promotions.importedCodes"
                                       : *field;
     return STATUS_OK;
 }
@@ -302,8 +308,7 @@ static const char *compile_why(const Souk__V1__Promotion *spec, struct arena *ar
     say(&why, "", given(spec->max_discount) ? spec->currency : "", "");
     say(&why, ", ", spec->exclude_sale_items ? "except sale items" : "", "");
     say(&why, ", ", spec->schedule != NULL ? "scheduled" : "", "");
-    say(&why, ", ", spec->n_codes > 0 || given(spec->code_prefix) ? "with a code" : "",
-        "");
+    say(&why, ", ", needs_code(spec) ? "with a code" : "", "");
     buffer_append(&why, "", 1);
     const char *copy = arena_copy(arena, why.data, why.size);
     buffer_close(&why);
@@ -356,11 +361,12 @@ static void promotions_classify(struct promotions *promotions, uint32_t index,
     const struct promotion *promotion = &promotions->all[index];
     const uint64_t *limits = promotion->limits;
     bool own = (limits[PROMOTION_USES_BY_BUYER] | limits[PROMOTION_UNITS_BY_BUYER]) != 0;
-    bool with_code = spec->n_codes > 0 || given(spec->code_prefix);
+    bool with_code = needs_code(spec);
     promotion_set_put(&promotions->per_customer, index, own);
     promotion_set_put(&promotions->limited, index,
                       own || (limits[PROMOTION_USES] | limits[PROMOTION_UNITS]) != 0 ||
-                          given(spec->code_prefix));
+                          given(spec->code_prefix) || spec->imported_codes);
+    promotion_set_put(&promotions->importing, index, spec->imported_codes);
     promotion_set_put(&promotions->of_cart, index, promotion->terms.of_cart);
     promotion_set_put(&promotions->with_code, index, with_code);
     const struct cart_terms *terms = &promotion->terms;

@@ -26,7 +26,7 @@ static bool is_alphanumeric(char c)
     return (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
 }
 
-bool code_shared_parse(struct slice text, char out[static CODE_TEXT_BYTES])
+bool code_normalize(struct slice text, char out[static CODE_TEXT_BYTES])
 {
     while (text.size > 0 && text.data[0] == ' ') {
         text = slice_of(text.data + 1, text.size - 1);
@@ -34,11 +34,21 @@ bool code_shared_parse(struct slice text, char out[static CODE_TEXT_BYTES])
     while (text.size > 0 && text.data[text.size - 1] == ' ') {
         text.size--;
     }
-    bool valid = text.size >= CODE_SHARED_BYTES_MIN && text.size <= CODE_SHARED_BYTES_MAX;
+    bool valid = text.size >= CODE_SHARED_BYTES_MIN && text.size < CODE_TEXT_BYTES;
     for (size_t i = 0; valid && i < text.size; i++) {
         out[i] = capital(text.data[i]);
         out[i + 1] = '\0';
-        valid = is_alphanumeric(out[i]) || out[i] == '-' || out[i] == '_';
+        valid = text.data[i] >= ' ' && text.data[i] != 0x7f;
+    }
+    return valid;
+}
+
+bool code_shared_parse(struct slice text, char out[static CODE_TEXT_BYTES])
+{
+    bool valid = code_normalize(text, out);
+    for (size_t i = 0; valid && out[i] != '\0'; i++) {
+        valid = i < CODE_SHARED_BYTES_MAX &&
+                (is_alphanumeric(out[i]) || out[i] == '-' || out[i] == '_');
     }
     return valid;
 }

@@ -34,7 +34,9 @@ struct single_use_code {
     uint64_t signature;
 };
 
-/* In capitals, without surrounding spaces. False: no shared code looks like this. */
+/* In capitals, without surrounding spaces. False: no imported code looks like this. */
+bool code_normalize(struct slice text, char out[static CODE_TEXT_BYTES]);
+/* Likewise. False: no shared code looks like this. */
 bool code_shared_parse(struct slice text, char out[static CODE_TEXT_BYTES]);
 /* Accepts any case, spaces and dashes anywhere, and O, I and L for 0 and 1. */
 bool code_parse(struct slice text, struct single_use_code *out);

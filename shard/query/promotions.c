@@ -2,6 +2,7 @@
 /* The uses and redemptions of promotions, and the customers behind buyer keys. */
 #include "shard/query/sku_types.h"
 
+#include "proto/souk/internal/v1/code.pb-c.h"
 #include "proto/souk/internal/v1/redemption.pb-c.h"
 #include "shard/base/encode.h"
 #include "shard/price/buyer.h"
@@ -124,6 +125,18 @@ enum status serve_promotion_uses(struct query_context *context,
         TRY(uses_of_key(context->inventory, request, i,
                         QUERY_APPEND(context->scratch, response->uses, response->count)));
     }
+    return STATUS_OK;
+}
+
+/* clang-format off */
+QUERY_CODEC(stored_code, StoredCode, imported_code, IMPORTED_CODE_ROWS)
+/* clang-format on */
+
+enum status serve_imported_code(struct query_context *context,
+                                const struct imported_code *request,
+                                struct imported_code *response)
+{
+    *response = imported_code_find(context->inventory, request->id);
     return STATUS_OK;
 }
 

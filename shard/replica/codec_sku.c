@@ -147,6 +147,7 @@ CODEC(delivery_change, DeliveryChange, struct inventory_delivery_change,
     (NUMBER, received) (NUMBER, already_incoming) (NUMBER, imported) (NUMBER, transfer)
     (NUMBER, occurred_ms) (NUMBER, expire_ms) TRACE_ROWS)
 
+CODEC(code_import, StoredCode, struct imported_code, IMPORTED_CODE_ROWS)
 CODEC(price_strike, PriceStrike, struct inventory_price_strike, (BYTES, sku_id) (MESSAGE, price, price, command_money) (NUMBER, at_ms))
 CODEC(price_sample, PriceSample, struct inventory_price_sample, (BYTES, sku_id) (BYTES, entries))
 

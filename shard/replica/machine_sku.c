@@ -221,7 +221,8 @@ static bool sku_frees(uint32_t kind)
 /* What takes memory that nothing evicts. Orders under way and stock changes are not among it. */
 static bool sku_grows(uint32_t kind)
 {
-    return kind == INVENTORY_SKU_UPSERT || kind == INVENTORY_PRODUCT_UPSERT ||
+    return kind == INVENTORY_CODE_IMPORT || /* each has a row */
+           kind == INVENTORY_SKU_UPSERT || kind == INVENTORY_PRODUCT_UPSERT ||
            kind == INVENTORY_PRODUCT_GENERATE || kind == INVENTORY_ALIAS_RESERVE ||
            kind == INVENTORY_HOLD_CREATE || kind == INVENTORY_COUNT_SUBMIT ||
            kind == INVENTORY_DELIVERY_PUT || kind == INVENTORY_LOT_LABEL;

@@ -465,6 +465,7 @@ def a_promotion_is_used_once(node):
     assert refusal(node.CreateHold, **hold) == "FAILED_PRECONDITION"
     assert node.ListRedemptions(promotion="once").redemptions[0].customer_id == "pia"
     assert refusal(node.IssueCodes, promotion="once", count=1) == "NOT_FOUND"
+    assert node.ImportCodes(promotion="once", codes=[{"code": "OLD"}], remove=True).changed == 0
     assert node.GetPriceHistory(sku_id="S0").periods
     assert refusal(node.StrikePrice, sku_id="S0", price={"currency": "CHF", "units": 1}, reason="typo") == "NOT_FOUND"
     node.ApplyMerchandising(spec={})

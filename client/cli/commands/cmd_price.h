@@ -13,4 +13,6 @@ rpc_command_show price_show_quote, price_show_redemptions, price_show_list,
 
 enum command_exit cli_price_codes(struct cli *cli);
 
+enum command_exit cli_import_codes(struct cli *cli);
+
 #endif

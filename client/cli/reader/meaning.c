@@ -93,6 +93,12 @@ static const struct meaning meanings[] = {
      "preisart| customer group| price group| price level| price list|kundengruppe", NULL, MEANING_MENTIONED, MEANING_OTHER_PRICE,
      "make the amount something other than the base price", NULL, false},
     {"catalog", " is percent", NULL, MEANING_LISTED, MEANING_YES, "make the amount something other than the base price", NULL, false},
+    {"codes", " limit| max| remaining| left ", NULL, MEANING_UNLISTED, "1", "allow another number of uses than one", NULL, false},
+    {"codes", MEANING_STATUS "| active | enabled |^ valid $", NULL, MEANING_UNLISTED, MEANING_ACTIVE "|unused|open|available|issued|sent",
+     "mean that the code is not valid", NULL, false},
+    {"codes", " used | uses | usage| redeem| redempt| revoked| disabled| delet| cancel| expir| end | ends | until | to $| start| from |"
+     " customer| email| amount| value| balance| percent| discount $| promotion| min", NULL, MEANING_UNLISTED, MEANING_NO,
+     "give the code other terms than those of its promotion", NULL, false},
     {"kits", " optional| alternat| substitut| choice| option group| inactive| obsolete", NULL, MEANING_UNLISTED, MEANING_NO,
      "mean that the kit does not always have the part", NULL, false},
     {"kits", " required $| mandatory| included $| active $| default $", NULL, MEANING_LISTED, MEANING_NO,

@@ -9,12 +9,14 @@
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
 #include "shard/price/code_guard.h"
+#include "shard/query/sku_types.h"
 
 #define STATUS(NAME) SOUK__V1__CODE_STATUS__CODE_STATUS_##NAME
 #define REASON(NAME) SOUK__V1__CODE_REASON__CODE_REASON_##NAME
 
 enum {
     CODE_WAIT_MS_MAX = 2000,
+    IMPORTED_DOMAIN = 'i',
     CODE_DOMAIN =
         'p', /* apart from pseudonyms, seals and quotes, which have the same key */
 };
@@ -149,10 +151,60 @@ static bool enter_single_use(const struct price_run *run, const struct hash128 *
             promotion_set_put(&out->promotions, prefix->promotion, true);
             out->status = expired ? STATUS(EXPIRED) : STATUS(NOT_APPLICABLE);
             out->id = code_id(&code, holders[i]);
+            out->tied = code.tied;
             code_format(&code, out->text);
         }
     }
     return true;
+}
+
+struct hash128 code_imported_id(const struct service *service, const char *text)
+{
+    uint8_t mac[MAC_BYTES];
+    mac_compute(&service->pseudonym_key, IMPORTED_DOMAIN, slice_from_string(text), mac);
+    return (struct hash128){.high = load_be64(mac), .low = load_be64(mac + 8)};
+}
+
+const struct shard_request *code_ask(struct price_run *run, const char *text)
+{
+    const struct promotions *promotions = price_run_promotions(run);
+    char plain[CODE_TEXT_BYTES];
+    if (promotions == NULL || promotion_set_empty(&promotions->importing) ||
+        !code_normalize(slice_from_string(text), plain)) {
+        return NULL;
+    }
+    const struct imported_code asked = {
+        .id = code_imported_id(run->scatter.edge->service, plain)};
+    struct shard_request *part =
+        scatter_add(&run->scatter, to_key(SHARD_MAP_SKU, asked.id.high));
+    SHARD_QUERY(part, IMPORTED_CODE, &asked);
+    return part;
+}
+
+static void enter_imported(const struct price_run *run, const struct hash128 *named,
+                           const struct imported_code *code, struct entered_code *out)
+{
+    const struct promotion_set *importing = &run->document->promotions->importing;
+    uint32_t holders[PERSONA_ACCOUNTS_MAX + 2];
+    bool allowed = code->promotion != 0 && !code->tied;
+    for (uint32_t i = 0, count = code->tied ? code_holders(run, named, holders) : 0;
+         i < count; i++) {
+        allowed = allowed || holders[i] == code->customer;
+    }
+    for (uint32_t i = 0;
+         allowed && (i = promotion_set_next(importing, i)) < PROMOTIONS_MAX; i++) {
+        if (code->promotion ==
+            promotion_key(slice_from_string(promotion_name(run->document, i)),
+                          run->scatter.edge->service->map->hash_seed)) {
+            promotion_set_put(&out->promotions, i, true);
+            out->status = code->used ? STATUS(USED_UP)
+                          : code->expire_ms != 0 && code->expire_ms <= run->visit->now_ms
+                              ? STATUS(EXPIRED)
+                              : STATUS(NOT_APPLICABLE);
+            out->id = code->id.low | UINT64_C(1) << 63;
+            out->tied = code->tied;
+        }
+    }
 }
 
 static void code_limit(const struct price_run *run, const struct code_shopper *shopper,
@@ -186,7 +238,8 @@ static void code_limit(const struct price_run *run, const struct code_shopper *s
 }
 
 void code_enter(const struct price_run *run, const struct code_shopper *shopper,
-                const char *text, struct entered_code *out)
+                const char *text, const struct shard_request *read,
+                struct entered_code *out)
 {
     struct code_guess guess = {0};
     *out = (struct entered_code){.status = STATUS(UNKNOWN)};
@@ -199,9 +252,16 @@ void code_enter(const struct price_run *run, const struct code_shopper *shopper,
         guess.is_signed =
             enter_single_use(run, shopper->named, slice_from_string(text), out);
     }
+    const bool may_be_imported = out->status == STATUS(UNKNOWN) && read != NULL;
+    if (may_be_imported && read->status == STATUS_OK) {
+        enter_imported(run, shopper->named, read->response, out);
+    }
     guess.code =
         hash64(slice_from_string(out->status != STATUS(UNKNOWN) ? out->text : text), 0);
     code_limit(run, shopper, guess, out);
+    if (may_be_imported && read->status != STATUS_OK) {
+        out->status = STATUS(RATE_LIMITED);
+    }
 }
 
 static Souk__V1__CodeStatus code_status(const struct price_run *run,

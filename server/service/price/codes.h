@@ -38,6 +38,7 @@ struct entered_code {
     char text[CODE_TEXT_BYTES];
     uint64_t id;
     int64_t wait_ms; /* before the quote may respond */
+    bool tied;       /* to a customer */
 };
 
 struct code_shopper {
@@ -45,9 +46,14 @@ struct code_shopper {
     struct slice address;
 };
 
-/* The run has its visit, and its buyer if it is a customer's. */
+/* Of a code in the form of code_normalize. */
+struct hash128 code_imported_id(const struct service *service, const char *text);
+/* Adds a read of the code to the run's round. NULL: it cannot be an imported one. */
+const struct shard_request *code_ask(struct price_run *run, const char *text);
+/* The run has its visit, and its buyer if it is a customer's. `read` is that of code_ask. */
 void code_enter(const struct price_run *run, const struct code_shopper *shopper,
-                const char *text, struct entered_code *out);
+                const char *text, const struct shard_request *read,
+                struct entered_code *out);
 /* After the run. */
 Souk__V1__CodeResult *code_result(const struct price_run *run,
                                   const struct entered_code *code, struct reply *reply);

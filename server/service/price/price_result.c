@@ -29,13 +29,14 @@ static struct price_item line_item(const struct price_line *line)
 }
 
 /* A code that is tied to a customer can be made again from their id, and a hold outlasts an erasure. So it
- * keeps only the prefix. */
+ * keeps only the prefix, which an imported one lacks. */
 static struct slice code_to_store(const struct price_code *code)
 {
     struct single_use_code parsed;
-    return code->id != 0 && code_parse(code->text, &parsed) && parsed.tied
+    return !code->tied ? code->text
+           : code_parse(code->text, &parsed)
                ? slice_of(code->text.data, strlen(parsed.prefix))
-               : code->text;
+               : slice_from_string("*");
 }
 
 static void item_set_use(const struct price_run *run, uint32_t index,

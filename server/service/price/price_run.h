@@ -36,6 +36,7 @@ struct price_code {
     uint32_t promotion;
     struct slice text;
     uint64_t id; /* of a single-use one; else 0 */
+    bool tied;   /* to a customer */
 };
 
 /* What the shards have counted of one promotion. */

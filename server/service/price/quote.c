@@ -315,9 +315,9 @@ static void quote_got_inputs(struct scatter *scatter)
     scatter_run(scatter, quote_choose);
 }
 
-static void quote_ask(struct quote *quote)
+static void quote_ask(struct scatter *scatter)
 {
-    struct scatter *scatter = &quote->run.scatter;
+    struct quote *quote = quote_of(scatter);
     quote->asked_max = quote->run.line_count;
     (void)quote_ask_skus(quote);
     if (quote->request->order_id[0] != '\0') {
@@ -345,6 +345,9 @@ RPC_INTAKE(QuotePrices, quote, quote)
         return problem->status;
     }
     quote->named = quote->run.actor;
-    quote_ask(quote);
+    for (size_t i = 0; i < request->n_codes; i++) {
+        quote->code_reads[i] = code_ask(&quote->run, request->codes[i]);
+    }
+    scatter_run(&quote->run.scatter, quote_ask);
     return STATUS_OK;
 }

@@ -43,6 +43,7 @@ struct quote {
     bool public_fallback;
     struct price_scope scope;
     struct entered_code *entered; /* of each code of the request */
+    const struct shard_request *code_reads[QUOTE_CODES_MAX]; /* likewise; may be NULL */
     /* quote_compare.c */
     bool *at_public_price; /* of each line; NULL: none is */
     struct price_run *cheapest;

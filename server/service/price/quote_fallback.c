@@ -48,7 +48,8 @@ static struct promotion_set personal_promotions(const struct quote *quote)
         }
         /* A single-use code can be bound to a customer. */
         bool bound = coded && quote->request->n_codes > 0 && !entered &&
-                     promotion_codes_prefix_of(document->codes, i) != NULL;
+                     (promotion_codes_prefix_of(document->codes, i) != NULL ||
+                      promotion_set_has(&promotions->importing, i));
         bool depends = (targeting->personal || promotion_set_has(&personal, i)) &&
                        (!coded || entered);
         promotion_set_put(&personal, i,

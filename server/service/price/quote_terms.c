@@ -95,7 +95,7 @@ static void terms_follow_order(struct quote *quote, struct price_code *codes)
         }
         if (item.code.size > 0) {
             terms_add_code(quote, codes,
-                           (struct price_code){index, item.code, item.code_id});
+                           (struct price_code){index, item.code, item.code_id, false});
         }
     }
 }
@@ -110,14 +110,14 @@ static void terms_enter_codes(struct quote *quote, struct price_code *codes)
         code_enter(&quote->run,
                    &(struct code_shopper){quote->has_actor ? &quote->named : NULL,
                                           quote->address},
-                   request->codes[i], entered);
+                   request->codes[i], quote->code_reads[i], entered);
         for (uint32_t k = 0;
              entered->status == SOUK__V1__CODE_STATUS__CODE_STATUS_NOT_APPLICABLE &&
              (k = promotion_set_next(&entered->promotions, k)) < PROMOTIONS_MAX;
              k++) {
-            terms_add_code(
-                quote, codes,
-                (struct price_code){k, slice_from_string(entered->text), entered->id});
+            terms_add_code(quote, codes,
+                           (struct price_code){k, slice_from_string(entered->text),
+                                               entered->id, entered->tied});
         }
     }
 }

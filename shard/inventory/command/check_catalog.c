@@ -165,6 +165,13 @@ bool check_price_sample(const struct inventory_price_sample *command,
             check_refuse(fault, INVENTORY_FIELD_OTHER, "entries", "malformed"));
 }
 
+bool check_code_import(const struct imported_code *command, struct check_fault *fault)
+{
+    return check_level_4(true, "codes", fault) &&
+           (command->expire_ms >= 0 || check_refuse(fault, INVENTORY_FIELD_OTHER,
+                                                    "expire_time", "must be after 1970"));
+}
+
 bool check_price_strike(const struct inventory_price_strike *command,
                         struct check_fault *fault)
 {

@@ -42,6 +42,7 @@ bool check_delivery_all(const struct inventory_delivery_change *command,
 /* `arrives`: the units may get their lot with this change. */
 bool check_expiry(int64_t expire_ms, struct slice lot, bool arrives,
                   struct check_fault *fault);
+bool check_code_import(const struct imported_code *command, struct check_fault *fault);
 bool check_price_strike(const struct inventory_price_strike *command,
                         struct check_fault *fault);
 bool check_price_sample(const struct inventory_price_sample *command,

@@ -58,6 +58,7 @@ static bool row_ended_earlier(const struct heap_node *a, const struct heap_node 
 void redemptions_init(struct redemptions *table)
 {
     map_init(&table->rows);
+    map_init(&table->codes);
     for (unsigned i = 0; i < REDEMPTION_INDEXES; i++) {
         map_init(&table->groups[i]);
     }
@@ -330,6 +331,7 @@ void redemptions_close(struct inventory *inventory)
         row_free(inventory, row);
     }
     map_close(&table->rows);
+    imported_codes_close(inventory);
     for (unsigned i = 0; i < REDEMPTION_INDEXES; i++) {
         for (struct map_node *node = map_next(&table->groups[i], NULL); node != NULL;) {
             struct redemption_group *group =
@@ -591,7 +593,7 @@ uint64_t redemptions_digest(const struct inventory *inventory, struct digest_par
 {
     const struct map *rows = &inventory->redemptions.rows;
     struct buffer bytes = {0};
-    uint64_t sum = 0;
+    uint64_t sum = imported_codes_digest(inventory, part);
     for (const struct map_node *node = digest_part_next(part, rows, NULL); node != NULL;
          node = digest_part_next(part, rows, node)) {
         const struct redemption_row *row =

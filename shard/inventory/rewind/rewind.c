@@ -290,6 +290,7 @@ static enum status rewind_state_row(struct inventory_rewind *rewind, struct slic
     case ROW_HERITAGE:
     case ROW_LANE:
     case ROW_LEDGER_FLOOR:
+    case ROW_IMPORTED_CODE:
     case ROW_ORDER_KEY:
     case ROW_ORDER_STEP:
     case ROW_REDEMPTION_ARCHIVE:

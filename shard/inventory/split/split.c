@@ -76,6 +76,7 @@ static enum status split_row(struct division *division, struct key_state key,
     case ROW_COUNT_LINE:
     case ROW_DELIVERY:
     case ROW_HOLD_PART:
+    case ROW_IMPORTED_CODE:
     case ROW_ORDER_KEY:
     case ROW_ORDER_STEP:
     case ROW_REDEMPTION:

@@ -579,6 +579,8 @@ static enum status load_row(struct load *load, const struct key_state *key,
     case ROW_REDEMPTION:
     case ROW_REDEMPTION_COUNT:
         return redemption_load(inventory, key, value);
+    case ROW_IMPORTED_CODE:
+        return imported_code_load(inventory, key, value);
     case ROW_REFUSAL:
         return refusal_load(inventory, key, value);
     case ROW_SALE:

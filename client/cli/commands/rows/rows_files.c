@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The import and export commands, and the Kafka connector. */
+#include "client/cli/commands/cmd_price.h"
 #include "client/cli/commands/rows/rows.h"
 
 #define EXPORT_SINCE                                                                     \
@@ -72,6 +73,15 @@ static const struct command rows[] = {
      "  souk import catalog products_export.csv --set currency=USD --dry-run\n"
      "  souk import catalog artikel.csv --map sku_id=Nummer --map price=Preis --decimal comma\n",
      {REPEATED_OPTION, GUARD_OPTIONS, IMPORT_OPTIONS}, cli_import},
+    {"import codes", "FILE|-", 1, 1, "import single-use codes of another system",
+     "The promotion needs importedCodes: true. The columns are code and, optionally, customer_id,\n"
+     "expire_time and used. A bad row stops the import before any code is sent. Repeating it is safe.\n",
+     "  souk import codes vouchers.csv --promotion gift-20 --where value=20\n"
+     "  souk import codes leaked.csv --promotion gift-20 --remove\n",
+     {{"promotion", "NAME", "the promotion that the codes open; required"},
+      {"remove", NULL, "delete the codes instead"},
+      {"dry-run", NULL, "show how the file is read, and import nothing"},
+      {"repeated", "RULE", "for rows of one code that disagree: reject (default) or last"}, READER_OPTIONS}, cli_import_codes},
     {"import prices", "FILE", 1, 1, "import list prices and competitors' prices",
      "Columns: sku_id,price_list,price,currency,min_quantity,start_time,end_time,cost,competitor,remove,unit\n"
      "Each row is a souk price set: it replaces one price of an existing SKU and keeps the others. A row\n"
