@@ -541,7 +541,8 @@ void hold_home_remember(struct inventory *inventory, const struct hold_row *hold
                         const struct hold_waiter *waiter,
                         const struct inventory_outcome *outcome);
 /* The outcome that a vote carries. */
-void hold_home_refusal(const struct inventory_hold_message *message,
+void hold_home_refusal(const struct inventory *inventory,
+                       const struct inventory_hold_message *message,
                        struct inventory_outcome *out);
 /* Takes over where a vote says that the share's lines are. */
 void hold_home_place(struct inventory *inventory, struct hold_row *hold,

@@ -117,8 +117,8 @@ struct inventory_outcome {
         has_alias; /* ALIAS_RESERVE: whose it is, also when it is another SKU's; SKU_UPSERT
                        refused for an identifier: which one, and whose */
     enum inventory_field field;
-    uint32_t line;          /* index of the line, when `field` is one of a line */
-    uint64_t etag;          /* of the row written */
+    uint32_t line; /* index of the line, when `field` is one of a line */
+    uint64_t etag; /* of the row written; from level 4 on, an exhausted promotion's key */
     uint64_t expected_line; /* SEQUENCE_GAP: the lane's last line; resume after it */
     /* With a status that inventory_outcome_again accepts: the attempt that would be decided
      * anew. 0 at feature level 1, where a coordinator seals what it gives up. */

@@ -172,12 +172,20 @@ static void edge_fail_asked(struct edge *edge, const struct inventory_command *a
     struct rpc_violation violation;
     struct rpc_status status;
     struct edge_details details;
+    char promotion[INVENTORY_ID_BYTES_MAX + 1];
     refusal_of_outcome(outcome, names, &problem);
+    edge_outcome_details(outcome, names, &details);
     if (asked != NULL) {
         hold_refusal_explain(asked, outcome, &problem);
+        const struct slice name = hold_refusal_name_promotion(
+            asked, outcome, edge->service->map->hash_seed, &problem);
+        if (name.size > 0) {
+            snprintf(promotion, sizeof promotion, "%.*s", (int)name.size, name.data);
+            details.details[details.count++] =
+                (struct rpc_detail){"promotion", promotion};
+        }
     }
     rpc_status_from_problem(&problem, &status, &violation);
-    edge_outcome_details(outcome, names, &details);
     for (size_t i = 0; i < edge->note_count && i < EDGE_NOTES_MAX; i++) {
         details.details[details.count++] = edge->notes[i];
     }

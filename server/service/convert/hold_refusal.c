@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/service/convert/hold_refusal.h"
+#include "shard/inventory/prices.h"
 
 #include <inttypes.h>
 
@@ -165,4 +166,32 @@ void hold_refusal_explain(const struct inventory_command *command,
                         bare.field, shortage->requested, shortage->available, why);
         }
     }
+}
+
+struct slice hold_refusal_name_promotion(const struct inventory_command *command,
+                                         const struct inventory_outcome *outcome,
+                                         uint64_t hash_seed, struct problem *problem)
+{
+    struct price_reader reader;
+    struct price_item use;
+    prices_open(&reader,
+                command->kind == INVENTORY_HOLD_CREATE    ? command->hold_create.prices
+                : command->kind == INVENTORY_ORDER_CHANGE ? command->order.prices
+                                                          : outcome->hold.prices);
+    while (outcome->status == STATUS_PROMOTION_EXHAUSTED &&
+           prices_next_of(&reader, PRICE_USE, &use)) {
+        if (promotion_key(use.promotion, hash_seed) == outcome->etag) {
+            const struct problem bare = *problem;
+            problem_set(problem, bare.status, bare.field,
+                        outcome->field == INVENTORY_FIELD_QUOTE
+                            ? "quote_token: the order cannot use the promotion '%.*s' "
+                              "again%s; quote with order_id"
+                            : "the promotion '%.*s' has reached its limit, in total or "
+                              "for this customer%s; get a new quote",
+                        (int)use.promotion.size, use.promotion.data,
+                        use.code_id != 0 ? ", or its code was used" : "");
+            return use.promotion;
+        }
+    }
+    return slice_of(NULL, 0);
 }

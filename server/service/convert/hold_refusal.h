@@ -10,4 +10,9 @@ void hold_refusal_explain(const struct inventory_command *command,
                           const struct inventory_outcome *outcome,
                           struct problem *problem);
 
+/* Makes the problem name the promotion that the outcome reports as exhausted, and returns that name. Empty: it is not known. */
+struct slice hold_refusal_name_promotion(const struct inventory_command *command,
+                                         const struct inventory_outcome *outcome,
+                                         uint64_t hash_seed, struct problem *problem);
+
 #endif

@@ -4,6 +4,7 @@
 #include "proto/rpc/rpc_message.h"
 #include "proto/souk/v1/hold.grpc-c.h"
 #include "server/service/call/service_private.h"
+#include "server/service/convert/hold_refusal.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/order_convert.h"
 #include "server/service/hold/hold_earlier.h"
@@ -98,11 +99,17 @@ void hold_item_end(struct batch_item *item, const struct hold_run *run)
 {
     item->outcome = run->status == STATUS_OK ? &run->outcome : NULL;
     item->status = run->status == STATUS_OK ? run->outcome.status : run->status;
+    struct problem problem;
     if (run->status != STATUS_OK) {
-        struct problem problem;
         hold_run_problem(run, &problem);
-        item->problem = arena_copy(run->arena, &problem, sizeof problem);
+    } else if (item->status == STATUS_PROMOTION_EXHAUSTED) {
+        inventory_outcome_problem(&run->outcome.inventory, &problem);
+        (void)hold_refusal_name_promotion(&run->command, &run->outcome.inventory,
+                                          run->service->map->hash_seed, &problem);
+    } else {
+        return;
     }
+    item->problem = arena_copy(run->arena, &problem, sizeof problem);
 }
 
 void hold_item_count(const struct batch_item *item, const struct rpc_call *rpc)

@@ -451,7 +451,8 @@ static void home_decide(struct inventory *inventory, struct hold_row *hold)
     }
 }
 
-void hold_home_refusal(const struct inventory_hold_message *message,
+void hold_home_refusal(const struct inventory *inventory,
+                       const struct inventory_hold_message *message,
                        struct inventory_outcome *out)
 {
     *out = (struct inventory_outcome){.status = STATUS_INTERNAL};
@@ -462,6 +463,9 @@ void hold_home_refusal(const struct inventory_hold_message *message,
                      ? (enum inventory_field)message->field
                      : INVENTORY_FIELD_NONE;
     out->line = message->line;
+    if (out->status == STATUS_PROMOTION_EXHAUSTED && state_level_4(inventory)) {
+        out->etag = message->sku_hash;
+    }
     for (uint32_t i = 0; i < message->shortage_count && i < HOME_MESSAGE_SHORTAGES_MAX;
          i++) {
         out->shortages[out->shortage_count++] = message->shortages[i];
@@ -501,7 +505,7 @@ static void home_vote(struct inventory *inventory, struct hold_row *hold,
         hold_home_overdue(inventory, hold);
         return;
     }
-    hold_home_refusal(message, &why);
+    hold_home_refusal(inventory, message, &why);
     if (why.status != STATUS_OK) {
         if (hold->state == HOLD_STATE_EXPIRED) {
             why = (struct inventory_outcome){.status = STATUS_HOLD_EXPIRED,

@@ -508,7 +508,7 @@ static void step_vote(struct inventory *inventory, struct order_step *step,
                       const struct inventory_hold_message *message, bool last)
 {
     struct inventory_outcome outcome;
-    hold_home_refusal(message, &outcome);
+    hold_home_refusal(inventory, message, &outcome);
     kit_blame(&outcome);
     if (outcome.status == STATUS_OK && !step_merges(step)) {
         step_take_locations(step, message);

@@ -71,18 +71,19 @@ struct slice edit_price_adopt(const struct inventory *inventory,
 
 /* --- Checking ------------------------------------------------------------------------------ */
 
-static bool quote_repeats_use(const struct inventory *inventory,
-                              const struct order_step *step)
+/* The key of a promotion that the order cannot use again, or 0. */
+static uint64_t quote_repeated_use(const struct inventory *inventory,
+                                   const struct order_step *step)
 {
     struct price_reader reader;
     struct price_item use, earlier;
     for (prices_open(&reader, step->prices); prices_next_of(&reader, PRICE_USE, &use);) {
         if (hold_use_of(inventory, step->hold, use.promotion, &earlier) &&
             (use.per_order || use.code_id != earlier.code_id)) {
-            return true;
+            return promotion_key(use.promotion, inventory->options.hash_seed);
         }
     }
-    return false;
+    return 0;
 }
 
 static enum status quote_verdict(const struct inventory *inventory,
@@ -117,7 +118,8 @@ static enum status quote_verdict(const struct inventory *inventory,
         2 * prices_count(frozen) + 2 * prices_count(step->prices) > PRICE_RECORDS_MAX) {
         return STATUS_QUANTITY_LIMIT; /* a record of version 1 becomes up to two */
     }
-    return quote_repeats_use(inventory, step) ? STATUS_PROMOTION_EXHAUSTED : STATUS_OK;
+    return quote_repeated_use(inventory, step) != 0 ? STATUS_PROMOTION_EXHAUSTED
+                                                    : STATUS_OK;
 }
 
 bool edit_price_check(const struct inventory *inventory, const struct order_step *step,
@@ -127,6 +129,9 @@ bool edit_price_check(const struct inventory *inventory, const struct order_step
     enum status status = step_adds(step) && !step->even_exchange
                              ? quote_verdict(inventory, step, quote_expire_ms, &field)
                              : STATUS_OK;
+    if (status == STATUS_PROMOTION_EXHAUSTED && state_level_4(inventory)) {
+        out->etag = quote_repeated_use(inventory, step);
+    }
     if (status != STATUS_OK) {
         outcome_refuse(out, status, field);
     }
