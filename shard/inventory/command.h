@@ -346,6 +346,9 @@ struct inventory_hold_change {
     bool whole;
     bool require_stock; /* COMMIT: refused if units have vanished */
     struct slice buyer; /* COMMIT: as of hold_create, and in place of that one */
+    /* COMMIT, level 4: if the hold has a price that is limited per customer and was quoted under another id than the buyer's, it is
+     * refused with STOCK_CONTENDED and INVENTORY_FIELD_BUYER. The handler tries again without this if they are one person. */
+    bool compares_buyer;
 };
 
 enum order_action {
@@ -693,7 +696,7 @@ struct inventory_command {
         struct inventory_lot_label lot_label;
         struct inventory_price_sample price_sample;
         struct inventory_price_strike price_strike;
-        struct imported_code code_import;
+        struct imported_code stored_code;
         struct inventory_count_start count_start;
         struct inventory_count_submit count_submit;
         struct inventory_count_close count_close;

@@ -72,6 +72,9 @@ static const struct {
     {STATUS_INVALID, INVENTORY_FIELD_QUOTE_TOTALS,
      "quote_token: the order has totals, so added units need a quote with totals in its "
      "currency; call QuotePrices with order_id, or set even_exchange"},
+    {STATUS_INVALID, INVENTORY_FIELD_BUYER,
+     "buyer: a price is limited per customer and was quoted for another one; quote for "
+     "this buyer, and replace the hold if it exists"},
     {STATUS_INVALID, INVENTORY_FIELD_QUOTE,
      "quote_token: the order was quoted for another customer; quote for that one"},
     {STATUS_PROMOTION_EXHAUSTED, INVENTORY_FIELD_QUOTE,

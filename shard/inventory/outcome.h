@@ -34,6 +34,7 @@ enum inventory_field {
     INVENTORY_FIELD_DONOR = 26, /* the hold that a merge empties */
     INVENTORY_FIELD_LINES = 27,
     INVENTORY_FIELD_UPDATE_MASK = 28, /* level 3 */
+    INVENTORY_FIELD_BUYER = 29,       /* level 4 */
     INVENTORY_FIELD_DELIVERY = 35,
     INVENTORY_FIELD_DELIVERY_QUANTITY = 36, /* with a shortage */
     INVENTORY_FIELD_KIT = 40,

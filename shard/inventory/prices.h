@@ -158,6 +158,7 @@ uint32_t prices_count(struct slice prices);
 /* Whether a valid list has exactly the SKUs and quantities of these lines. */
 bool prices_cover(struct slice prices, const struct inventory_hold_line *lines,
                   uint32_t line_count);
+bool prices_limit_customer(struct slice prices);
 /* Whether fewer units might not earn these prices. `prices` may be empty. */
 bool prices_need_whole_cart(struct slice prices);
 
@@ -204,6 +205,28 @@ static inline bool buyer_equal(struct hash128 a, struct hash128 b)
 {
     return a.high == b.high && a.low == b.low;
 }
+
+#define BUYER_KEPT_HIGH UINT64_C(0xff00000000000000)
+#define BUYER_KEPT_LOW  UINT64_C(0xffffff)
+
+/* The 32 bits that a pseudonym and its buyer keys have in common. */
+static inline uint32_t buyer_kept_bits(struct hash128 pseudonym_or_key)
+{
+    return (uint32_t)((pseudonym_or_key.high & BUYER_KEPT_HIGH) >> 32 |
+                      (pseudonym_or_key.low & BUYER_KEPT_LOW));
+}
+
+/* Whom a hold was quoted for, and who buys it. */
+struct hold_parties {
+    struct hash128 quoted; /* a buyer key; zero unless a price is limited per customer */
+    struct slice
+        buyer; /* as in shard/base/sale.h; empty once the buyer's shard has the order */
+};
+/* The buyer is borrowed until the next entry. */
+struct hold_parties hold_parties_of(const struct inventory *inventory,
+                                    struct inventory_hold_id id);
+/* Whether both are known, under different ids. */
+bool hold_parties_differ(const struct hold_parties *parties);
 
 /* Routes to the SKU shard that enforces the promotion's limits. */
 uint64_t promotion_key(struct slice promotion, uint64_t hash_seed);

@@ -9,7 +9,7 @@ enum {
     BUYER_CANDIDATES_MAX = 32, /* with a billion customers, 0.2 are expected by chance */
 };
 
-static const struct hash128 KEPT = {.high = 0xff00000000000000U, .low = 0xffffffU};
+static const struct hash128 KEPT = {.high = BUYER_KEPT_HIGH, .low = BUYER_KEPT_LOW};
 
 struct hash128 buyer_key(struct hash128 pseudonym, int64_t profile_create_ms)
 {
@@ -21,12 +21,6 @@ struct hash128 buyer_key(struct hash128 pseudonym, int64_t profile_create_ms)
     return (struct hash128){.high =
                                 (pseudonym.high & KEPT.high) | (mixed.high & ~KEPT.high),
                             .low = (pseudonym.low & KEPT.low) | (mixed.low & ~KEPT.low)};
-}
-
-uint32_t buyer_kept_bits(struct hash128 pseudonym_or_key)
-{
-    return (uint32_t)((pseudonym_or_key.high & KEPT.high) >> 32 |
-                      (pseudonym_or_key.low & KEPT.low));
 }
 
 static void keys_add(void *context, struct hash128 holder,

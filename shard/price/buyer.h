@@ -11,11 +11,9 @@
 #define SOUK_SHARD_PRICE_BUYER_H
 
 #include "shard/customer/customer.h"
+#include "shard/inventory/prices.h"
 
 struct hash128 buyer_key(struct hash128 pseudonym, int64_t profile_create_ms);
-
-/* The 32 bits that a pseudonym and its keys have in common. */
-uint32_t buyer_kept_bits(struct hash128 pseudonym_or_key);
 
 /* A customer's key, and those of the accounts that were merged into theirs. */
 struct buyer_keys {

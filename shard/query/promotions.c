@@ -229,6 +229,18 @@ enum status serve_buyers(struct query_context *context, const struct buyer_list 
     return STATUS_OK;
 }
 
+/* clang-format off */
+QUERY_CODEC(hold_parties, HoldParties, hold_parties, (HALVES, quoted, quoted) (BYTES, buyer))
+/* clang-format on */
+
+enum status serve_hold_parties(struct query_context *context,
+                               const struct inventory_hold_id *request,
+                               struct hold_parties *response)
+{
+    *response = hold_parties_of(context->inventory, *request);
+    return STATUS_OK;
+}
+
 /* --- The keys of a customer ---------------------------------------------------------------- */
 
 /* The customer's own key comes first, and the merged ones follow. */

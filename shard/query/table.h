@@ -46,6 +46,7 @@ enum query_flag {
     QUERY(PROMOTION_USES, 100, SKU, 0, uses_query, uses_list, serve_promotion_uses) \
     QUERY(REDEMPTIONS, 101, SKU, QUERY_BULK, redemption_query, redemption_page, serve_redemptions) \
     QUERY(IMPORTED_CODE, 231, SKU, 0, imported_code, imported_code, serve_imported_code) \
+    QUERY(HOLD_PARTIES, 232, SKU, 0, inventory_hold_id, hold_parties, serve_hold_parties) \
     QUERY(REVIEW_SKUS, 115, SKU, QUERY_BULK, PB(ReviewPageRequest), PB(ReviewSkuPage), serve_review_skus) \
     QUERY(SOURCES, 140, SKU, 0, PB(SourcePage), PB(SourcePage), serve_sources) \
     QUERY(CLAIMS_SCAN, 141, SKU, 0, claim_page, claim_page, serve_claims_scan) \

@@ -147,7 +147,7 @@ CODEC(delivery_change, DeliveryChange, struct inventory_delivery_change,
     (NUMBER, received) (NUMBER, already_incoming) (NUMBER, imported) (NUMBER, transfer)
     (NUMBER, occurred_ms) (NUMBER, expire_ms) TRACE_ROWS)
 
-CODEC(code_import, StoredCode, struct imported_code, IMPORTED_CODE_ROWS)
+CODEC(stored_code, StoredCode, struct imported_code, IMPORTED_CODE_ROWS)
 CODEC(price_strike, PriceStrike, struct inventory_price_strike, (BYTES, sku_id) (MESSAGE, price, price, command_money) (NUMBER, at_ms))
 CODEC(price_sample, PriceSample, struct inventory_price_sample, (BYTES, sku_id) (BYTES, entries))
 
@@ -170,7 +170,8 @@ CODEC(hold_change, HoldChange, struct inventory_hold_change,
     (MESSAGE, hold_id, hold_id, command_hold_id)
     (LIST, lines, lines, line_count, INVENTORY_HOLD_LINES_MAX, command_hold_line)
     (BYTES, owner) (ENUM, ttl_kind) (NUMBER, ttl_ms) (NUMBER, expire_ms) (NUMBER, life_max_ms)
-    (NUMBER, retake) (NUMBER, whole) (NUMBER, require_stock) (NUMBER, prepare_ms) (BYTES, buyer))
+    (NUMBER, retake) (NUMBER, whole) (NUMBER, require_stock) (NUMBER, prepare_ms) (BYTES, buyer)
+    (NUMBER, compares_buyer))
 
 CODEC(order_item, OrderItem, struct inventory_order_item,
     (ENUM, action) (BYTES, sku_id) (BYTES, location_id) (BYTES, to_location_id) (NUMBER, quantity)

@@ -8,6 +8,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/hold/hold_earlier.h"
 #include "server/service/price/quote_accounts.h"
+#include "server/service/price/quote_buyer.h"
 #include "shard/base/assert.h"
 #include "shard/base/hash.h"
 #include "shard/base/metric.h"
@@ -237,9 +238,10 @@ static int64_t *hold_run_prepare_ms(struct inventory_command *command)
 
 static bool hold_run_has_time(const struct hold_run *run, uint64_t at_us)
 {
-    /* The refusal that asks for a kit's parts is none that the caller should see. */
+    /* The refusals that ask for a kit's parts or about the buyer are none that the caller should see. */
     return run->outcome.inventory.next_attempt == 0 ||
            run->outcome.inventory.field == INVENTORY_FIELD_KIT ||
+           run->outcome.inventory.field == INVENTORY_FIELD_BUYER ||
            hold_flow_has_time(run->begin_us, at_us, run->deadline_us);
 }
 
@@ -335,6 +337,33 @@ static bool hold_run_reads_kits(struct hold_run *run)
     return true;
 }
 
+static void hold_run_buyer_checked(void *user, enum status status)
+{
+    struct hold_run *run = user;
+    if (status != STATUS_OK) {
+        run->call.appended_count = 0;
+        run->outcome = (struct replica_outcome){
+            .kind = REPLICA_SKU,
+            .status = status,
+            .inventory = {.status = status, .field = INVENTORY_FIELD_BUYER}};
+        run->status = status == STATUS_INVALID ? STATUS_OK : status;
+        run->finish(run);
+        return;
+    }
+    if (run->command.kind == INVENTORY_HOLD_COMMIT) {
+        run->command.hold_change.compares_buyer = false;
+        hold_flow_paused(&run->flow);
+    }
+    hold_run_step(run);
+}
+
+static void hold_run_check_buyer(struct hold_run *run)
+{
+    const struct edge edge = {
+        .service = run->service, .arena = run->arena, .deadline_us = run->deadline_us};
+    quote_buyer_check(&edge, &run->command, hold_run_buyer_checked, run);
+}
+
 /* If a hold was refused for a shard that is known to be down, makes that the shard of the error. */
 static bool hold_run_names_outage(struct hold_run *run)
 {
@@ -387,6 +416,11 @@ static void hold_run_step(struct hold_run *run)
         hold_run_propose(run, &seal);
         break;
     case HOLD_STEP_PAUSE:
+        if (run->command.kind == INVENTORY_HOLD_COMMIT &&
+            run->outcome.inventory.field == INVENTORY_FIELD_BUYER) {
+            hold_run_check_buyer(run);
+            break;
+        }
         if (hold_run_reads_kits(run)) {
             break;
         }
@@ -408,7 +442,7 @@ static void hold_run_step(struct hold_run *run)
 static void hold_run_checked(void *user, enum status status)
 {
     if (status == STATUS_OK) {
-        hold_run_step(user);
+        hold_run_check_buyer(user);
     } else {
         hold_run_end(user, status);
     }

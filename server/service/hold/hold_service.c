@@ -233,6 +233,7 @@ RPC_INTAKE(CommitHold, edge_one, one)
     change->retake = request->late_commit == SOUK__V1__LATE_COMMIT__LATE_COMMIT_RETAKE;
     change->prepare_ms = service->settings->hold_prepare_ms;
     change->whole = true;
+    change->compares_buyer = service_cluster_level(service) >= FEATURE_LEVEL_4;
     change->require_stock = request->require_stock;
     one->refused = hold_commit_refused;
     hold_propose(one, &command, hold_commit_done);

@@ -37,18 +37,6 @@ static void response_add_codes(const struct quote *quote, struct reply *reply,
     }
 }
 
-static bool prices_limit_customer(struct slice prices)
-{
-    struct price_reader reader;
-    struct price_item use;
-    for (prices_open(&reader, prices); prices_next_of(&reader, PRICE_USE, &use);) {
-        if ((use.limit_per_customer | use.limit_units_per_customer) != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A line whose discount depends on its expiry is tied to the quoted locations. */
 static char *quote_sign(const struct quote *quote, struct slice prices, int64_t expire_ms)
 {

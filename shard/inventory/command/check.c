@@ -634,71 +634,41 @@ enum status inventory_command_check_at(const struct inventory_command *command,
 
 const char *check_field_path(enum inventory_field field)
 {
-    switch (field) {
-    case INVENTORY_FIELD_SKU_ID:
-        return "sku_id";
-    case INVENTORY_FIELD_LOCATION_ID:
-        return "location_id";
-    case INVENTORY_FIELD_QUANTITY:
-    case INVENTORY_FIELD_DELIVERY_QUANTITY:
-        return "quantity";
-    case INVENTORY_FIELD_DELIVERY:
-        return "reference";
-    case INVENTORY_FIELD_QUOTE:
-    case INVENTORY_FIELD_QUOTE_TOTALS:
-        return "quote_token";
-    case INVENTORY_FIELD_LIST_PRICES:
-        return "sku.list_prices";
-    case INVENTORY_FIELD_HOLD_ID:
-        return "hold_id";
-    case INVENTORY_FIELD_OWNER:
-        return "owner";
-    case INVENTORY_FIELD_TTL:
-        return "ttl";
-    case INVENTORY_FIELD_ETAG:
-        return "etag";
-    case INVENTORY_FIELD_REQUEST_ID:
-        return "request_id";
-    case INVENTORY_FIELD_TO_LOCATION_ID:
-        return "to_location_id";
-    case INVENTORY_FIELD_COUNT_ID:
-        return "count_id";
-    case INVENTORY_FIELD_CHANNEL:
-        return "channel";
-    case INVENTORY_FIELD_IDENTIFIER:
-        return "identifier";
-    case INVENTORY_FIELD_PRODUCT_ID:
-        return "product_id";
-    case INVENTORY_FIELD_UPDATE_MASK:
-        return "update_mask";
-    case INVENTORY_FIELD_REPLACES:
-        return "replaces";
-    case INVENTORY_FIELD_UNIT:
-        return "sku.unit";
-    case INVENTORY_FIELD_KIT:
-        return "sku_id";
-    case INVENTORY_FIELD_TRACKING:
-        return "sku.tracking";
-    case INVENTORY_FIELD_LOT:
-    case INVENTORY_FIELD_LOT_LABEL:
-    case INVENTORY_FIELD_DELIVERY_LOT:
-        return "lot";
-    case INVENTORY_FIELD_SERIALS:
-    case INVENTORY_FIELD_DELIVERY_SERIALS:
-        return "serials";
-    case INVENTORY_FIELD_TRANSFER_LOT:
-        return "transfer_lot";
-    case INVENTORY_FIELD_LOT_EXPIRY:
-        return "expire_time";
-    case INVENTORY_FIELD_LOT_TRACKING:
-        return "sku.lot_tracking";
-    case INVENTORY_FIELD_DONOR:
-        return "from_hold_id";
-    case INVENTORY_FIELD_LINES:
-        return "lines";
-    case INVENTORY_FIELD_NONE:
-    case INVENTORY_FIELD_OTHER:
-        break;
-    }
-    return "";
+    static const char *const paths[INVENTORY_FIELD_LAST + 1] = {
+        [INVENTORY_FIELD_SKU_ID] = "sku_id",
+        [INVENTORY_FIELD_LOCATION_ID] = "location_id",
+        [INVENTORY_FIELD_QUANTITY] = "quantity",
+        [INVENTORY_FIELD_DELIVERY_QUANTITY] = "quantity",
+        [INVENTORY_FIELD_DELIVERY] = "reference",
+        [INVENTORY_FIELD_BUYER] = "buyer",
+        [INVENTORY_FIELD_QUOTE] = "quote_token",
+        [INVENTORY_FIELD_QUOTE_TOTALS] = "quote_token",
+        [INVENTORY_FIELD_LIST_PRICES] = "sku.list_prices",
+        [INVENTORY_FIELD_HOLD_ID] = "hold_id",
+        [INVENTORY_FIELD_OWNER] = "owner",
+        [INVENTORY_FIELD_TTL] = "ttl",
+        [INVENTORY_FIELD_ETAG] = "etag",
+        [INVENTORY_FIELD_REQUEST_ID] = "request_id",
+        [INVENTORY_FIELD_TO_LOCATION_ID] = "to_location_id",
+        [INVENTORY_FIELD_COUNT_ID] = "count_id",
+        [INVENTORY_FIELD_CHANNEL] = "channel",
+        [INVENTORY_FIELD_IDENTIFIER] = "identifier",
+        [INVENTORY_FIELD_PRODUCT_ID] = "product_id",
+        [INVENTORY_FIELD_UPDATE_MASK] = "update_mask",
+        [INVENTORY_FIELD_REPLACES] = "replaces",
+        [INVENTORY_FIELD_UNIT] = "sku.unit",
+        [INVENTORY_FIELD_KIT] = "sku_id",
+        [INVENTORY_FIELD_TRACKING] = "sku.tracking",
+        [INVENTORY_FIELD_LOT] = "lot",
+        [INVENTORY_FIELD_LOT_LABEL] = "lot",
+        [INVENTORY_FIELD_DELIVERY_LOT] = "lot",
+        [INVENTORY_FIELD_SERIALS] = "serials",
+        [INVENTORY_FIELD_DELIVERY_SERIALS] = "serials",
+        [INVENTORY_FIELD_TRANSFER_LOT] = "transfer_lot",
+        [INVENTORY_FIELD_LOT_EXPIRY] = "expire_time",
+        [INVENTORY_FIELD_LOT_TRACKING] = "sku.lot_tracking",
+        [INVENTORY_FIELD_DONOR] = "from_hold_id",
+        [INVENTORY_FIELD_LINES] = "lines",
+    };
+    return field <= INVENTORY_FIELD_LAST && paths[field] != NULL ? paths[field] : "";
 }

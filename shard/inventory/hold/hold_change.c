@@ -444,6 +444,18 @@ struct hold_row *hold_open(struct inventory *inventory, struct inventory_hold_id
     return hold;
 }
 
+static bool hold_has_other_buyer(const struct inventory *inventory,
+                                 const struct hold_row *hold,
+                                 const struct inventory_hold_change *command)
+{
+    if (!command->compares_buyer || hold->prices.size == 0 || !state_level_4(inventory)) {
+        return false;
+    }
+    struct hold_parties parties = hold_parties_of(inventory, hold->id);
+    parties.buyer = command->buyer.size > 0 ? command->buyer : parties.buyer;
+    return hold_parties_differ(&parties);
+}
+
 void hold_change(struct inventory *inventory, enum inventory_command_kind kind,
                  const struct inventory_hold_change *command, struct arena *arena,
                  struct inventory_outcome *out)
@@ -460,8 +472,12 @@ void hold_change(struct inventory *inventory, enum inventory_command_kind kind,
                hold->state == HOLD_STATE_COMMITTED) {
         out->status = STATUS_HOLD_ALREADY_COMMITTED; /* the rest is no longer held */
     }
-    if (kind == INVENTORY_HOLD_COMMIT && command->retake &&
-        state_hold_told(hold) == HOLD_STATE_EXPIRED) {
+    const bool retakes = kind == INVENTORY_HOLD_COMMIT && command->retake &&
+                         state_hold_told(hold) == HOLD_STATE_EXPIRED;
+    if ((retakes || out->status == STATUS_OK) && !has_bought &&
+        hold_has_other_buyer(inventory, hold, command)) {
+        outcome_refuse(out, STATUS_STOCK_CONTENDED, INVENTORY_FIELD_BUYER);
+    } else if (retakes) {
         out->status = STATUS_OK;
         hold_retake(inventory, hold, command, arena, out);
     } else if (out->status != STATUS_OK) {

@@ -1,28 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whether the units that a hold takes or sells still earn the prices of its quote (feature level 3). */
+#include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/lots.h"
 
 /* --- Expiry -------------------------------------------------------------------------------- */
 
+static void expiry_step_wire(struct wire *wire, struct expiry_step *step)
+{
+    wire_clipped(wire, &step->units);
+    wire_clipped(wire, &step->expire_ms);
+}
+
 void expiry_step_append(struct buffer *expiries, struct expiry_step step)
 {
-    encode_varint(expiries, (uint64_t)step.units);
-    encode_varint(expiries, (uint64_t)step.expire_ms);
+    expiry_step_wire(WIRE_WRITER(expiries), &step);
 }
 
 bool expiry_step_next(struct slice *expiries, struct expiry_step *out)
 {
-    struct reader in;
     if (expiries->size == 0) {
         return false;
     }
-    reader_init(&in, *expiries);
-    out->units = level_clip(read_varint(&in));
-    out->expire_ms = level_clip(read_varint(&in));
-    *expiries =
-        slice_of(expiries->data + expiries->size - reader_left(&in), reader_left(&in));
-    return !in.failed;
+    struct wire *wire = WIRE_READER(*expiries, NULL);
+    *out = (struct expiry_step){0};
+    expiry_step_wire(wire, out);
+    *expiries = wire_unread(wire);
+    return wire_ok(wire);
 }
 
 void price_terms_tell_expiry(struct slice prices, struct slice sku_id,
@@ -113,6 +117,29 @@ bool price_terms_check_lots(const struct inventory_hold_create *command,
         }
     }
     return true;
+}
+
+/* --- Buyers -------------------------------------------------------------------------------- */
+
+struct hold_parties hold_parties_of(const struct inventory *inventory,
+                                    struct inventory_hold_id id)
+{
+    const struct hold_row *hold = state_hold_find(inventory, id);
+    struct price_reader reader;
+    if (hold == NULL || !prices_limit_customer(hold->prices)) {
+        return (struct hold_parties){0};
+    }
+    prices_open(&reader, hold->prices);
+    return (struct hold_parties){reader.buyer, hold->sale != NULL
+                                                   ? buffer_slice(&hold->sale->buyer)
+                                                   : slice_of(NULL, 0)};
+}
+
+bool hold_parties_differ(const struct hold_parties *parties)
+{
+    struct sale_buyer buyer;
+    return buyer_known(parties->quoted) && sale_buyer_decode(parties->buyer, &buyer) &&
+           buyer_kept_bits(buyer.actor) != buyer_kept_bits(parties->quoted);
 }
 
 /* --- Partial commits ----------------------------------------------------------------------- */

@@ -214,6 +214,18 @@ uint32_t prices_count(struct slice prices)
     return count;
 }
 
+bool prices_limit_customer(struct slice prices)
+{
+    struct price_reader reader;
+    struct price_item use;
+    for (prices_open(&reader, prices); prices_next_of(&reader, PRICE_USE, &use);) {
+        if ((use.limit_per_customer | use.limit_units_per_customer) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool prices_need_whole_cart(struct slice prices)
 {
     struct price_reader reader;
