@@ -36,6 +36,7 @@ enum {
     PRICE_RECORDS_MAX = 8000, /* of version 2, with those of edits */
     PRICE_USES_PER_PIECE_MAX = 17,
     PROMOTION_STRIPE_BITS = 6,
+    REDEMPTION_GUEST_ORDERS_MAX = 100, /* of one query */
     REDEMPTION_PAGE_BYTES = 512 << 10, /* of prices; a page ends after so many */
 };
 
@@ -306,6 +307,9 @@ struct redemption_query {
     struct slice reference;
     struct redemption_id after;
     uint32_t count; /* the most to return */
+    /* Level 4, in place of `buyer`: the uses of these orders that were quoted for no customer. */
+    const struct inventory_hold_id *guest_orders;
+    uint32_t guest_order_count;
 };
 /* Reads the store too. The array is in the arena; its slices may be borrowed until the next entry.
  * TOO_LARGE, IO, CHECKSUM. */

@@ -166,6 +166,7 @@ struct redemption_id redemption_id_decode(struct slice bytes)
 QUERY_CODEC(redemptions_request, RedemptionsRequest, redemption_query,
     (CHECK, in->count > 0 && in->count <= REDEMPTION_PAGE_MAX, STATUS_INVALID)
     (NUMBER, key) (HALVES, buyer, buyer) (HOLD_ID, hold, hold_id) (BYTES, reference)
+    (PAIRS, guest_orders, guest_orders, guest_order_count, REDEMPTION_GUEST_ORDERS_MAX, struct inventory_hold_id, anchor, unique)
     (REDEMPTION_ID, after) (NUMBER, count))
 
 CODEC(stored_redemption, StoredRedemption, struct redemption,

@@ -66,7 +66,7 @@ struct customer_export {
     uint32_t member_next;
     uint64_t skipping; /* of the member's newest events */
     bool events_done;
-    struct redemption_read redemptions; /* without a buyer: there can be none */
+    struct redemption_read redemptions;
 };
 
 static void export_ask(struct customer_export *export);
@@ -214,7 +214,9 @@ static bool export_advance(struct customer_export *export)
         return true;
     }
     export->events_done = true;
-    return buyer_known(read->query.buyer);
+    read->person = &export->persona;
+    read->query.count = EXPORT_PAGE_REDEMPTIONS;
+    return true;
 }
 
 /* Queues what stands; true when the next page is to be asked for. Under the lock. */
@@ -262,10 +264,8 @@ static void export_take_profile(struct customer_export *export)
         export->triggers_due = service_cluster_level(export->service) >= FEATURE_LEVEL_2;
     }
     if (export->triggers_due) {
-        export->redemptions.query =
-            (struct redemption_query){.buyer = buyer_key(export->query.customer.customer,
-                                                         export->profile.create_ms),
-                                      .count = EXPORT_PAGE_REDEMPTIONS};
+        export->redemptions.query.buyer =
+            buyer_key(export->query.customer.customer, export->profile.create_ms);
         persona_merged_keys(&export->persona, &export->redemptions.keys);
     }
 }

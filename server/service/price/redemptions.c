@@ -15,7 +15,7 @@ struct listing {
     struct redemption_read read;
     const Souk__V1__ListRedemptionsRequest *request;
     struct pager pager;
-    bool nobody;                /* the customer has no profile, so no redemptions */
+    struct persona_read persona;
     struct slice *customer_ids; /* of each on the page */
     uint32_t *traced;           /* the positions of those that have a buyer */
     struct hash128 *buyers;     /* of those */
@@ -93,6 +93,7 @@ static enum status listing_ask_customers(struct listing *listing)
     for (uint32_t i = 0; i < listing->read.page.count; i++) {
         struct price_reader reader;
         prices_open(&reader, listing->read.page.found[i].prices);
+        listing->customer_ids[i] = slice_from_string(listing->request->customer_id);
         if (buyer_known(reader.buyer)) {
             listing->buyers[count] = reader.buyer;
             hashes[count] = customer_hash(reader.buyer);
@@ -109,10 +110,6 @@ static void listing_got_page(struct redemption_read *read)
 {
     struct listing *listing = listing_of(&read->scatter);
     enum status status = read->status;
-    if (listing->nobody) {
-        read->page.count = 0;
-        read->page.more = false;
-    }
     if (status == STATUS_OK) {
         status = listing_ask_customers(listing);
     }
@@ -130,8 +127,17 @@ static void listing_got_buyer(struct scatter *scatter)
     if (edge_failed(&listing->edge, status)) {
         return;
     }
-    listing->nobody = !buyer_known(listing->read.query.buyer);
     redemption_read_start(&listing->read, listing_got_page);
+}
+
+static void listing_got_persona(struct persona_read *persona)
+{
+    struct listing *listing = CONTAINER_OF(persona, struct listing, persona);
+    if (!edge_failed(&listing->edge, persona->status)) {
+        listing->read.person = persona;
+        (void)price_buyer_ask(&listing->read.scatter, persona->query.actor);
+        scatter_run(&listing->read.scatter, listing_got_buyer);
+    }
 }
 
 /* --- The request --------------------------------------------------------------------------- */
@@ -189,8 +195,11 @@ RPC_INTAKE(ListRedemptions, listing, listing)
     scatter_init(&listing->read.scatter, edge);
     TRY(listing_check(listing, &customer, problem));
     if (request->customer_id[0] != '\0') {
-        (void)price_buyer_ask(&listing->read.scatter, customer);
-        scatter_run(&listing->read.scatter, listing_got_buyer);
+        listing->persona =
+            (struct persona_read){.edge = edge,
+                                  .query = {.actor = customer, .all_links = true},
+                                  .done = listing_got_persona};
+        persona_read_start(&listing->persona);
     } else {
         redemption_read_start(&listing->read, listing_got_page);
     }

@@ -51,7 +51,8 @@ struct entry {
 
 struct account {
     const struct persona_member *member;
-    struct hash128 buyer;
+    struct hash128
+        buyer; /* zero: it stands for the orders that were quoted for a guest */
 };
 
 struct listing {
@@ -123,9 +124,9 @@ static REPLY_FIELDS(reply_variant, entry, ExperimentAssignment, experiment_assig
     if (entry->kind == SOUK__V1__TIMELINE_ENTRY__ENTRY_ORDER) {
         out->order = reply_hold(reply, &entry->order->answer.inventory.holds[0]);
     } else if (entry->kind == SOUK__V1__TIMELINE_ENTRY__ENTRY_DISCOUNT) {
-        out->discount =
-            redemption_reply(reply, entry->discount,
-                             member->id.size > 0 ? member->id : listing->customer_id);
+        out->discount = redemption_reply(
+            reply, entry->discount,
+            member->id.size > 0 && !member->visitor ? member->id : listing->customer_id);
     } else if (entry->kind == SOUK__V1__TIMELINE_ENTRY__ENTRY_TRIGGER) {
         Souk__V1__Trigger **one = reply_triggers(reply, &entry->trigger);
         out->trigger = one != NULL ? one[0] : NULL;
@@ -206,11 +207,14 @@ static void listing_got_redemptions(struct redemption_read *read)
     }
     listing->account_count--;
     for (uint32_t i = 0; i < page->count; i++) {
-        listing_add(listing,
-                    (struct entry){page->found[i].id,
-                                   SOUK__V1__TIMELINE_ENTRY__ENTRY_DISCOUNT,
-                                   listing->accounts[listing->account_count].member,
-                                   .discount = &page->found[i]});
+        const struct persona_member *guest =
+            redemption_read_buyer(read, page->found[i].id.hold_id);
+        listing_add(
+            listing,
+            (struct entry){
+                page->found[i].id, SOUK__V1__TIMELINE_ENTRY__ENTRY_DISCOUNT,
+                guest != NULL ? guest : listing->accounts[listing->account_count].member,
+                .discount = &page->found[i]});
     }
     if (page->more &&
         (listing->end.create_ms == 0 ||
@@ -230,6 +234,8 @@ static void listing_go_on(struct listing *listing)
         .buyer = listing->accounts[listing->account_count - 1].buyer,
         .after = listing->query.after,
         .count = listing->query.count};
+    listing->redemptions.person =
+        buyer_known(listing->redemptions.query.buyer) ? NULL : &listing->persona;
     redemption_read_start(&listing->redemptions, listing_got_redemptions);
 }
 
@@ -310,8 +316,10 @@ static void listing_got_shares(struct edge_many *many)
     if (!edge_many_read_ok(many)) {
         return;
     }
-    listing->accounts =
-        arena_alloc(scatter->arena, scatter->part_count * sizeof *listing->accounts);
+    listing->accounts = arena_alloc(scatter->arena, (scatter->part_count + 1) *
+                                                        sizeof *listing->accounts);
+    listing->accounts[listing->account_count++] =
+        (struct account){.member = &listing->self};
     for (unsigned p = 0; p < scatter->part_count; p++) {
         const struct shard_request *part = scatter->parts[p];
         listing_take_share(listing, part);

@@ -19,7 +19,7 @@ static bool listing_matches(const struct redemption_query *query,
            (query->key == 0 || promotion_has_stripe(query->key, use->id.key)) &&
            (!order_id_given(query->hold_id) ||
             order_id_equal(query->hold_id, use->id.hold_id)) &&
-           (!buyer_known(query->buyer) ||
+           ((!buyer_known(query->buyer) && query->guest_order_count == 0) ||
             buyer_equal(redemption_buyer(use), query->buyer)) &&
            (query->reference.size == 0 ||
             slice_equal(query->reference, use->reference)) &&
@@ -110,37 +110,51 @@ static void listing_add(struct listing *listing, uint64_t key)
     }
 }
 
-enum status redemption_list(const struct inventory *inventory,
-                            const struct redemption_query *query, struct arena *arena,
-                            struct redemption **out_found, uint32_t *out_count)
+static enum status listing_gather(struct listing *listing)
 {
+    const struct inventory *inventory = listing->inventory;
+    const struct redemption_query *query = listing->query;
     const struct map *promotions =
         &inventory->redemptions.groups[REDEMPTIONS_OF_PROMOTION];
-    struct listing listing = {
-        .inventory = inventory,
-        .query = query,
-        .arena = arena,
-        .found = arena_alloc(arena, ((size_t)query->count + 1) * sizeof *listing.found)};
-    if (listing.found == NULL) {
-        return STATUS_TOO_LARGE;
-    }
     for (const struct map_node *node = map_next(promotions, NULL); node != NULL;
          node = map_next(promotions, node)) {
         const struct redemption_group *group =
             CONTAINER_OF(node, const struct redemption_group, node);
         if (!list_empty(&group->rows) &&
             (query->key == 0 || promotion_has_stripe(query->key, group->key))) {
-            listing_add(&listing, group->key);
+            listing_add(listing, group->key);
         }
     }
     const struct list *archiving = &inventory->redemptions.archiving;
     for (const struct list *link = archiving->previous; link != archiving;
          link = link->previous) {
-        (void)listing_offer(&listing, redemption_of_link(link, 0));
+        (void)listing_offer(listing, redemption_of_link(link, 0));
     }
-    TRY(redemption_archive_list(inventory, query, listing_offer_archived, &listing));
-    if (listing.failed) {
+    listing->copied_bytes = 0;
+    TRY(redemption_archive_list(inventory, query, listing_offer_archived, listing));
+    return listing->failed ? STATUS_TOO_LARGE : STATUS_OK;
+}
+
+enum status redemption_list(const struct inventory *inventory,
+                            const struct redemption_query *query, struct arena *arena,
+                            struct redemption **out_found, uint32_t *out_count)
+{
+    struct redemption_query each = *query;
+    struct listing listing = {
+        .inventory = inventory,
+        .query = &each,
+        .arena = arena,
+        .found = arena_alloc(arena, ((size_t)query->count + 1) * sizeof *listing.found)};
+    if (listing.found == NULL) {
         return STATUS_TOO_LARGE;
+    }
+    TRY(query->guest_order_count == 0 ? listing_gather(&listing) : STATUS_OK);
+    for (uint32_t i = 0; i < query->guest_order_count; i++) {
+        each.hold_id = query->guest_orders[i];
+        if (!order_id_given(query->hold_id) ||
+            order_id_equal(query->hold_id, each.hold_id)) {
+            TRY(listing_gather(&listing));
+        }
     }
     *out_found = listing.found;
     *out_count = listing.count;
