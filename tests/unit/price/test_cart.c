@@ -48,7 +48,7 @@ static void expect_totals(struct example example)
         const struct inventory_money cost =
             money_of("EUR", (wide_money)line->cost * CENT);
         lines[line_count] =
-            (struct cart_line){line->quantity, unit_price_of(&list, &cost, 0), 0};
+            (struct cart_line){line->quantity, unit_price_of(&list, &cost, 0), 0, false};
     }
     for (; offer_count < OFFERS_MAX && example.offers[offer_count].discounted != 0;
          offer_count++) {
@@ -202,11 +202,13 @@ TEST(cart, stacking_is_explicit_and_keeps_an_earlier_floor)
 TEST(cart, amounts_beyond_the_limit_do_not_fit)
 {
     const struct inventory_money dear = {"EUR", INT64_MAX, 0}, cheap = {"EUR", 0, 1};
-    struct cart_line line = {INT64_C(1000000000000), unit_price_of(&cheap, &cheap, 0), 0};
+    struct cart_line line = {INT64_C(1000000000000), unit_price_of(&cheap, &cheap, 0), 0,
+                             false};
     EXPECT(cart_fits(&line, 1));
     line.quantity++;
     EXPECT(!cart_fits(&line, 1));
-    line = (struct cart_line){line.quantity - 1, unit_price_of(&dear, &dear, 0), 0};
+    line =
+        (struct cart_line){line.quantity - 1, unit_price_of(&dear, &dear, 0), 0, false};
     EXPECT(!cart_fits(&line, 1));
 }
 

@@ -54,7 +54,8 @@ static struct cart_line random_line(struct scene *scene)
         money_of(one_in(scene, 6) ? "USD" : "EUR", up_to(scene, nanos + nanos / 8));
     return (struct cart_line){
         up_to(scene, weighed ? 3000 : 9),
-        unit_price_of(&list, &cost, one_in(scene, 2) ? up_to(scene, 2 * nanos) : 0), 0};
+        unit_price_of(&list, &cost, one_in(scene, 2) ? up_to(scene, 2 * nanos) : 0), 0,
+        false};
 }
 
 static struct cart_terms random_terms(struct scene *scene, uint32_t *out_points)
@@ -79,6 +80,9 @@ static struct cart_terms random_terms(struct scene *scene, uint32_t *out_points)
         terms.min_quantity = one_in(scene, 5) ? up_to(scene, 9) : 0;
         terms.buy = terms.order_amount == 0 && one_in(scene, 3) ? up_to(scene, 3) : 0;
         terms.get = terms.buy != 0 ? up_to(scene, 2) : 0;
+        terms.group = one_in(scene, 4) ? (uint32_t)up_to(scene, 2) : 0;
+        terms.max_discount =
+            terms.order_amount == 0 && one_in(scene, 4) ? up_to(scene, 3000) * CENT : 0;
     }
     return terms;
 }
@@ -105,8 +109,8 @@ static void scene_open(struct scene *scene, uint64_t seed)
         }
         bool capped = terms->of_cart && terms->order_amount == 0 && one_in(scene, 2);
         scene->offers[k] = (struct cart_offer){
-            terms, scene->marks[k], capped ? up_to(scene, 7) : INT64_MAX,
-            k,     false,           false};
+            terms, scene->marks[k], capped ? up_to(scene, 7) : INT64_MAX, k, false, false,
+            false};
     }
     scene->cart = cart_total(scene->lines, scene->line_count, scene->offers,
                              scene->offer_count, &scene->arena);
@@ -156,6 +160,12 @@ static void check_sums(struct scene *scene)
     }
     for (uint32_t k = 0; k < scene->offer_count; k++) {
         CHECK(counted[k] <= scene->offers[k].units_max);
+        CHECK(scene->terms[k].max_discount == 0 ||
+              amounts[k] * CENT <= scene->terms[k].max_discount);
+        for (uint32_t other = 0; other < k && scene->terms[k].group != 0; other++) {
+            CHECK(scene->terms[other].group != scene->terms[k].group ||
+                  amounts[other] == 0 || amounts[k] == 0);
+        }
         CHECK(scene->terms[k].order_amount == 0 ||
               amounts[k] * CENT <= scene->terms[k].order_amount);
     }
@@ -216,6 +226,30 @@ static void check_code(struct scene *scene)
 TEST(cart_properties, a_code_never_raises_the_total)
 {
     for_scenes(check_code);
+}
+
+static void check_voucher(struct scene *scene)
+{
+    scene->offers[0].coded = scene->offers[0].voucher = true;
+    const struct cart cart = cart_total(scene->lines, scene->line_count, scene->offers,
+                                        scene->offer_count, &scene->arena);
+    const int64_t saving =
+        scene_cost(scene, scene->offers + 1, scene->offer_count - 1) - cart_cost(&cart);
+    int64_t spent = 0;
+    for (uint32_t i = 0; i < cart.piece_count; i++) {
+        for (uint32_t k = 0; k < cart.pieces[i].share_count; k++) {
+            spent +=
+                cart.pieces[i].shares[k].id == 0 ? cart.pieces[i].shares[k].amount : 0;
+        }
+    }
+    CHECK(2 * saving >= spent);
+    CHECK(saving == 0 ||
+          money_nanos(&cart.effects[0].saving) == (wide_money)saving * CENT);
+}
+
+TEST(cart_properties, a_voucher_saves_half_of_what_it_takes_off_and_reports_its_saving)
+{
+    for_scenes(check_voucher);
 }
 
 /* The comparison tries every combination of up to six promotions. */

@@ -37,7 +37,7 @@ static struct slice winner(const char *promotions, struct shopper shopper)
     EXPECT(document != NULL);
     visit_init(&visit, document, &(struct visit_context){0}, NOON_MS);
     visit.shopper_known = shopper.consents;
-    const struct priced_item item = {&mug, shopper.available, shopper.expire_ms};
+    const struct priced_item item = {&mug, shopper.available, shopper.expire_ms, false};
     const struct promotion_set open =
         promotions_open(document->promotions, &visit, shopper.is_customer);
     struct offer offer = promotions_best(document->promotions, &open, &visit, &item);
