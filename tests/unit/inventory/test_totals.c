@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Holds with totals: single-use codes, limits in units, quoted edits, exchanges and refunds. */
+#include "shard/inventory/price_book.h"
 #include "tests/unit/inventory/price_shop.h"
 
 #define TOTALS_TEST(name)                                                                \
@@ -355,4 +356,46 @@ static void put_exchange(FILE *out)
 TEST(totals, an_exchange_is_logged_sent_and_stored_in_its_golden_bytes)
 {
     expect_golden("golden/inventory/totals.txt", put_exchange);
+}
+
+static void put_level_4_prices(FILE *out)
+{
+    struct shop *shop = shop_open_at(1, FEATURE_LEVEL_4);
+    struct shards *shards = &shop->shards;
+    const struct imported_code code = {.id = {UINT64_MAX, 2},
+                                       .promotion = 3,
+                                       .expire_ms = 4,
+                                       .customer = 5,
+                                       .tied = true};
+    struct inventory_command command = {.kind = INVENTORY_CODE_IMPORT,
+                                        .stored_code = code};
+    struct buffer steps = {0}, prices = {0};
+    struct slice bytes;
+    EXPECT_OK(command_encode_sku(&command, &shards->arena, &bytes));
+    put_hex(out, bytes, '\n');
+    EXPECT(shards_apply(shards, &command)->created);
+    put_rows(out, shards->worlds, ROW_IMPORTED_CODE, ROW_IMPORTED_CODE);
+    expiry_step_append(&steps, (struct expiry_step){5, 1000});
+    prices_begin_version_2(&prices, buyer_of(0));
+    prices_append(&prices,
+                  &(struct price_item){.kind = PRICE_LINE,
+                                       .sku_id = S("A"),
+                                       .quantity = 6,
+                                       .terms = {.expire_by_ms = PRICE_EXPIRES_IN_STEPS,
+                                                 .expiries = buffer_slice(&steps)}});
+    put_hex(out, buffer_slice(&prices), '\n');
+    put_hex(
+        out,
+        price_audience_name((struct price_audience){.tags = {price_audience_tag(S("de"))},
+                                                    .conditional = true},
+                            &shards->arena),
+        '\n');
+    buffer_close(&steps);
+    buffer_close(&prices);
+    shop_close(shop);
+}
+
+TEST(totals, imported_codes_expiries_and_audiences_have_their_golden_bytes)
+{
+    expect_golden("golden/inventory/prices_level_4.txt", put_level_4_prices);
 }
