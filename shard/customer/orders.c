@@ -80,7 +80,9 @@ int64_t orders_erase(struct customer_shard *shard, struct hash128 actor,
 void orders_entry_begin(struct customer_shard *shard)
 {
     int64_t purged_ms = shard->trimmed.purge_before_ms,
-            kept_ms = shard->log_ms - ORDER_KEEP_MS;
+            kept_ms = shard->feature_level >= FEATURE_LEVEL_4
+                          ? 0
+                          : shard->log_ms - ORDER_KEEP_MS;
     shard->orders->index = shard->index;
     for (unsigned i = 0; i < FORGET_PER_ENTRY_MAX; i++) {
         struct order_row *row =

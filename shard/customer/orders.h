@@ -25,7 +25,7 @@ struct orders;
 struct store;
 struct store_batch;
 
-/* After its last change. Later corrections are dropped. */
+/* Below feature level 4, an order is deleted this long after its last change. */
 #define ORDER_KEEP_MS (INT64_C(400) * 24 * 60 * 60 * 1000)
 
 enum {

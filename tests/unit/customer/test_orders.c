@@ -343,6 +343,12 @@ TEST(orders, are_listed_newest_first_and_forgotten_after_400_days)
     EXPECT_OK(
         world_apply(&world, &(struct customer_command){.kind = CUSTOMER_TICK}).status);
     EXPECT(!has_buyer(&world, 1) && has_buyer(&world, 2));
+    /* From level 4 on, a recall finds the buyer however old the order is. */
+    customer_set_feature_level(world.shard, FEATURE_LEVEL_4);
+    world.log_ms += 10 * ORDER_KEEP_MS;
+    EXPECT_OK(
+        world_apply(&world, &(struct customer_command){.kind = CUSTOMER_TICK}).status);
+    EXPECT(has_buyer(&world, 2) && has_buyer(&world, 3));
     world_close(&world);
 }
 
