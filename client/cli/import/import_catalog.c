@@ -132,13 +132,22 @@ static const struct import_unit *import_unit(const char *name)
     return NULL;
 }
 
+static bool import_is_plural(const char *plural, const char *unit)
+{
+    const size_t size = strlen(unit);
+    return size > 0 && strlen(plural) > size &&
+           schema_same_name(slice_of(plural, size), unit) &&
+           schema_listed("s|es", plural + size);
+}
+
 /* The power of ten that turns one unit into another; false if there is none. */
 static bool import_conversion(const char *from, const char *to, int *out_power)
 {
     const struct import_unit *a = import_unit(from), *b = import_unit(to);
     bool related = a != NULL && b != NULL && a->measure == b->measure;
     *out_power = related ? a->power - b->power : 0;
-    return related || schema_same_name(slice_from_string(from), to);
+    return related || schema_same_name(slice_from_string(from), to) ||
+           import_is_plural(from, to) || import_is_plural(to, from);
 }
 
 /* False if the result is no whole number, or too large. */
@@ -173,22 +182,24 @@ static bool import_unit_matters(const char *unit)
     return unit != NULL && !schema_listed(SCHEMA_EACH "|1", unit);
 }
 
-/* For a SKU that is unknown, or has no unit to convert to. A bottle or a kilogram is then most likely what the
- * SKU counts, but a carton may hold any number of it. Returns false if the row is bad. */
+/* For a unit that cannot be converted. A pack is most likely what a SKU without a unit counts, but may hold several
+ * of a SKU that has one. A carton or a dozen may do so for either. Returns false if the row is bad. */
 static bool import_unit_unmatched(const struct import_rules *rules, struct row *row,
-                                  const char *unit)
+                                  const char *unit, bool sku_has_unit)
 {
     static const char multiples[] =
         " case| cs | carton| karton| ctn | pallet| palette| pal | plt | dozen| doz | dz "
         "| gross |"
-        " box| bx |pack|pk | crate| hundred| thousand| pcs | pieces | x | of ";
+        " crate| hundred| thousand| pcs | pieces | x | of ";
     char words[SCHEMA_WORDS_BYTES];
     if (!import_unit_matters(unit)) {
         return true;
     }
     schema_words(unit, words);
     if (!rules->offline && !rules->unit_unknown &&
-        (schema_mentions(words, multiples) || unit[strspn(unit, "0123456789")] == '\0')) {
+        (schema_mentions(words, multiples) ||
+         (sku_has_unit && schema_mentions(words, " box| bx |pack|pk ")) ||
+         unit[strspn(unit, "0123456789")] == '\0')) {
         return row_bad(row, "unit",
                        "'%.16s' may hold several of the SKU, which has no such unit; "
                        "convert the row, or --ignore the column if the SKU is one %.16s",
@@ -227,7 +238,7 @@ static bool import_unit_power(const struct import_rules *rules, struct row *row,
         return row_bad(row, "unit", "'%.16s' cannot be converted to the SKU's '%.16s'",
                        unit, counted);
     }
-    (void)import_unit_unmatched(rules, row, unit);
+    (void)import_unit_unmatched(rules, row, unit, counted != NULL);
     return false;
 }
 
@@ -371,7 +382,7 @@ bool import_movement_steps(struct import_rules *rules, struct souk_client *clien
         return true;
     }
     if (!json_is_array(sku)) {
-        (void)import_unit_unmatched(rules, row, unit);
+        (void)import_unit_unmatched(rules, row, unit, false);
     } else if (import_quantity(rules, row, field, INT64_MIN, &steps)) {
         snprintf(number, sizeof number, "%" PRId64, steps);
         row_set(row, field, arena_string(row->scratch, number));
