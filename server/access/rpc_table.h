@@ -67,6 +67,8 @@
         UNARY(Key, CreateVisitor, create_visitor, RULE_STOREFRONT, FEATURE(3, "KeyService")) \
     SERVICE(Lot, lot) \
         UNARY(Lot, ListLots, list_lots, RULE_WAREHOUSE | RULE_ANALYST, LEVEL(3)) \
+        UNARY(Lot, BlockLot, block_lot, RULE_UNBOUND | RULE_URGENT, LEVEL(4)) \
+        UNARY(Lot, UnblockLot, unblock_lot, RULE_UNBOUND, LEVEL(4)) \
     SERVICE(Experiment, experiment) \
         UNARY(Experiment, GetAssignments, get_assignments, RULE_STOREFRONT | RULE_ANALYST, LEVEL(2)) \
         UNARY(Experiment, GetReport, get_report, RULE_ANALYST | RULE_SHEDDABLE, LEVEL_IN_INTAKE) \

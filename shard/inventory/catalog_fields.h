@@ -89,7 +89,8 @@ struct inventory_sku {
     const struct inventory_attribute *options;
     uint32_t option_count;
     enum sku_lots lots;
-    const struct slice *gtins; /* as written; see inventory_identifier_canonical */
+    uint32_t min_shelf_life_days; /* level 4 */
+    const struct slice *gtins;    /* as written; see inventory_identifier_canonical */
     uint32_t gtin_count;
     const struct slice *aliases;
     uint32_t alias_count;
@@ -139,6 +140,7 @@ enum {
     SKU_FIELD_KIT =
         1u << 20, /* level 3; not among ALL either, so older clients keep it */
     SKU_FIELD_LOTS = 1u << 21,          /* likewise */
+    SKU_FIELD_SHELF_LIFE = 1u << 22,    /* likewise, but level 4 */
     SKU_FIELD_RELEASE = 1u << 25,       /* likewise */
     SKU_FIELD_PRICES = 1u << 26,        /* likewise */
     SKU_FIELD_PRICE_ENTRIES = 1u << 27, /* likewise; the other list prices stay */
@@ -170,7 +172,8 @@ enum {
     ONE(BYTES, SKU_FIELD_KIT, 3, kit, kit, kit) \
     ONE(VALUE, SKU_FIELD_RELEASE, 3, release_ms, release_time, release_ms) \
     ONE(BYTES, SKU_FIELD_PRICES, 3, list_prices, list_prices, list_prices) \
-    ONE(VALUE, SKU_FIELD_LOTS, 3, lots, lot_tracking, lots)
+    ONE(VALUE, SKU_FIELD_LOTS, 3, lots, lot_tracking, lots) \
+    ONE(NUMBER, SKU_FIELD_SHELF_LIFE, 4, min_shelf_life_days, min_shelf_life_days, 0)
 /* clang-format on */
 
 /* One way in which the SKUs of a product differ: "size", with the values there are. */

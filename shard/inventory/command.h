@@ -159,6 +159,7 @@ struct inventory_stock_set {
     enum stock_reason reason;
     struct slice reference;
     int64_t occurred_ms;
+    struct slice lots; /* level 4; lot_snapshot.h; with an undated on_hand */
 };
 
 /*
@@ -234,6 +235,14 @@ struct inventory_lot_label {
     int64_t incoming;
 };
 
+/* Level 4. */
+struct inventory_lot_block {
+    struct slice sku_id;
+    struct slice lot;
+    struct slice reason; /* empty: the block is lifted */
+    bool release;        /* then: the lot's units leave quality_control */
+};
+
 struct inventory_count_start {
     struct slice count_id;
     struct slice location_id;
@@ -242,7 +251,8 @@ struct inventory_count_start {
 
 struct inventory_count_line {
     struct slice sku_id;
-    int64_t counted; /* >= 0 */
+    int64_t counted;   /* >= 0 */
+    struct slice lots; /* level 4; lot_snapshot.h */
 };
 
 /* All lines or none; what is submitted again replaces what was. */
@@ -611,6 +621,8 @@ struct inventory_source_item {
     struct inventory_trace trace;
     int64_t expire_ms;  /* as of an adjustment */
     uint64_t update_id; /* level 4; 0: none */
+    uint64_t group_id;  /* level 4, as is the next; update_id.h */
+    uint32_t group_size;
 };
 
 /*
@@ -694,6 +706,7 @@ struct inventory_command {
         struct inventory_stock_allot stock_allot;
         struct inventory_delivery_change delivery_change; /* all five */
         struct inventory_lot_label lot_label;
+        struct inventory_lot_block lot_block;
         struct inventory_price_sample price_sample;
         struct inventory_price_strike price_strike;
         struct imported_code stored_code;

@@ -97,6 +97,8 @@
       check_price_strike, command_put_price_strike, catalog_price_strike) \
     X(INVENTORY_CODE_IMPORT, 132, stored_code, code_import, NONE, HASH(id.high), \
       check_code_import, command_put_nothing, imported_code_apply) \
+    X(INVENTORY_LOT_BLOCK, 121, lot_block, lot_block, CLIENT, ID(sku_id), \
+      check_lot_block, command_put_lot_block, lots_block) \
     /* A hold over several shards. The coordinating shard sends PREPARE and STATE; the \
      * shards of its lines send VOTE, ACK and QUESTION. */ \
     X(INVENTORY_HOLD_PREPARE, 60, hold_message, hold_prepare, MESSAGE, GIVEN, \

@@ -5,7 +5,7 @@
 
 #include "shard/inventory/inventory.h"
 
-/* The units of one lot at one location, or the unit with one serial number. */
+/* The units of one lot at one location, the unit with one serial number, or a blocked lot that is not in stock. */
 struct inventory_lot {
     struct slice sku_id;
     struct slice location_id;
@@ -13,6 +13,7 @@ struct inventory_lot {
     struct slice serial;
     int64_t expire_ms;                          /* 0: never */
     int64_t buckets[STOCK_BUCKET_INCOMING + 1]; /* as in a level */
+    struct slice block_reason;                  /* empty: it is not blocked */
 };
 
 /* A position in the list: after the row with these keys. Without ids, before the SKU's first row. */
@@ -30,6 +31,7 @@ struct lot_query {
     struct slice lot;
     int64_t expire_before_ms;
     bool serials; /* lists serial numbers instead of lots */
+    bool blocked;
     uint32_t page_size;
     struct lot_cursor cursor;
 };

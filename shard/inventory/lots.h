@@ -25,6 +25,7 @@
 enum {
     LOTS_PER_LEVEL_MAX = 1000,
     LOTS_SERIALS_MAX = 250000,     /* of one SKU */
+    LOTS_BLOCKS_MAX = 10000,       /* likewise */
     LOTS_SHIPPED_KEEP_MAX = 50000, /* lots and serial numbers of orders, in one shard */
 };
 
@@ -33,6 +34,7 @@ struct level_change;
 struct level_row;
 struct order_step;
 struct sku_row;
+struct stock_target;
 
 struct lots {
     struct table books;  /* one for each SKU that has opted in */
@@ -49,6 +51,8 @@ void lots_close(struct inventory *inventory);
 bool lots_may_configure(const struct inventory *inventory, const struct sku_row *sku,
                         enum sku_lots mode, struct inventory_outcome *out);
 void lots_configure(struct inventory *inventory, struct sku_row *sku, enum sku_lots mode);
+void lots_set_shelf_life(struct inventory *inventory, const struct sku_row *sku,
+                         uint32_t days);
 void lots_forget_old(struct inventory *inventory);
 /* 0 if the lot never expires, or is not in stock. */
 int64_t lots_expiry_of(const struct inventory *inventory, struct slice sku_id,
@@ -107,13 +111,52 @@ void lots_pin(struct inventory *inventory, const struct order_step *step,
 void lots_label(struct inventory *inventory, const struct inventory_lot_label *command,
                 struct arena *arena, struct inventory_outcome *out);
 
-/* --- lot_expire.c: sound units of a lot become damaged when it expires ------------------------- */
+/* --- lot_block.c: INVENTORY_LOT_BLOCK ---------------------------------------------------------- */
+void lots_block(struct inventory *inventory, const struct inventory_lot_block *command,
+                struct arena *arena, struct inventory_outcome *out);
+/* Moves no units. An empty reason lifts the block. */
+void lots_set_block(struct inventory *inventory, struct sku_row *sku, struct slice name,
+                    struct slice reason);
+bool lots_have_blocks(const struct inventory *inventory, const struct sku_row *sku);
+/* Whether returned units may be of a blocked lot, because the shard no longer knows what their order shipped. */
+bool lots_return_suspect(const struct inventory *inventory, const struct sku_row *sku,
+                         const struct level_change *change, int64_t units);
+
+/* --- lot_replace.c: an absolute value with its lots (level 4) ----------------------------------- */
+struct lots_value {
+    struct slice lots; /* lot_snapshot.h */
+    uint32_t mask;
+    int64_t buckets[STOCK_BUCKET_COUNT]; /* the totals, where masked */
+    /* For a count: how on_hand has changed since its baseline, by lot and in all. */
+    struct slice changes;
+    wide changed;
+};
+/* False: refused in `out`. */
+bool lots_check_value(struct inventory *inventory, const struct stock_target *target,
+                      const struct lots_value *value, struct inventory_outcome *out);
+/* In place of level_write. `buckets` become the sums of the lots. */
+void lots_write_value(struct inventory *inventory, const struct stock_target *target,
+                      const struct lots_value *value, int64_t buckets[STOCK_BUCKET_COUNT],
+                      struct level_change change);
+
+/* --- lot_discard.c: an absolute value without lots (level 4) ------------------------------------ */
+/* Before the value is written: discards unsellable units or brings them back, and updates `buckets`. */
+void lots_presume(struct inventory *inventory, struct level_row *level,
+                  int64_t buckets[STOCK_BUCKET_COUNT], const struct level_change *value);
+/* Before a decrease that a value includes: turns presumptions into guesses, which it can undo.
+ * Returns whether there were any. `level` may be NULL. */
+bool lots_reconsider(struct inventory *inventory, struct level_row *level,
+                     struct inventory_trace trace, int64_t units);
+
+/* --- lot_expire.c: the sellable units of an expired or blocked lot are withdrawn ---------------- */
 int64_t lots_next_due(const struct inventory *inventory);
 bool lots_due(const struct inventory *inventory, const struct sku_row *sku,
               int64_t now_ms);
 void lots_expire_sku(struct inventory *inventory, struct sku_row *sku);
+/* Level 4. As lots_expire_sku, but serves no backorders, so it can run in the middle of a change. */
+void lots_withdraw(struct inventory *inventory, const struct sku_row *sku);
 void lots_expire_due(struct inventory *inventory, uint32_t count_max);
-/* When a lot that the level has, in any bucket, expires; 0: never, or it has no such lot. */
+/* When a lot that the level has, in any bucket, stops selling; 0: never, or it has no such lot. */
 int64_t lots_expiry(const struct level_row *level, struct slice name);
 /* When the level's sound unit of this number expires, in the order of leaving and from 1; 0: never, or
  * it has fewer. */

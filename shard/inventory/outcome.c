@@ -151,15 +151,28 @@ static const struct {
      "a kit or an untracked SKU has no stock to keep by lot; set lot_tracking to NONE"},
     {STATUS_INSUFFICIENT_STOCK, INVENTORY_FIELD_LOT_LABEL,
      "the level has too few units in this condition that have no lot or serial number "
-     "yet; import its stock first"},
+     "yet; import its stock first, or release units with MoveStock"},
     {STATUS_INVALID, INVENTORY_FIELD_LOT_LABEL,
      "the lot has more serial numbers than these units; take those out of stock first"},
     {STATUS_INVALID, INVENTORY_FIELD_LOT_EXPIRY,
      "this lot is in stock with another expiry; leave expire_time out, or name "
      "another lot"},
     {STATUS_INVALID, INVENTORY_FIELD_LOT,
-     "the lot has expired, so its units cannot become sellable; take them out of "
+     "the lot has expired or is below its minimum shelf life, so its units cannot become "
+     "sellable; take them out of "
      "on_hand"},
+    {STATUS_INVALID, INVENTORY_FIELD_LOT_BLOCK,
+     "the lot is blocked, so its units can neither ship nor become sellable; take "
+     "another lot, or lift the block with UnblockLot"},
+    {STATUS_NOT_FOUND, INVENTORY_FIELD_LOT_BLOCK,
+     "the lot is not blocked; ListLots shows the blocked ones"},
+    {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LOT_BLOCK,
+     "a SKU has at most 10,000 blocked lots; lift old blocks with UnblockLot"},
+    {STATUS_SKU_IN_USE, INVENTORY_FIELD_LOT_BLOCK,
+     "the SKU has blocked lots, and would lose them; lift the blocks with UnblockLot "
+     "first"},
+    {STATUS_STOCK_CONTENDED, INVENTORY_FIELD_LOT_BLOCK,
+     "a shipment of this lot is under way, and the lot is not blocked yet; try again"},
     {STATUS_EXCEEDS_ORDER, INVENTORY_FIELD_LOT,
      "the order did not ship so many units of this lot from this location, or they are "
      "back; ListMovements shows what it shipped, and a line can name its location"},

@@ -66,8 +66,9 @@ enum row_kind {
     ROW_SOURCE = 80,             /* the shard; id = source id, 16 bytes: its lane */
     ROW_LEDGER_FLOOR = 90,       /* the shard; no id: retention.h */
     ROW_HERITAGE = 91,           /* the shard; no id: heritage.h */
-    ROW_LOTS = 110,              /* the SKU; lot/lot_rows.c, as is the next */
+    ROW_LOTS = 110,              /* the SKU; lot/lot_rows.c, as are the next */
     ROW_SERIAL = 111,
+    ROW_LOT_BLOCK = 112,
 };
 
 enum {
@@ -121,6 +122,9 @@ struct count_line {
     /* Level 3, where the baseline follows late updates and may be below 0. */
     bool superseded;     /* a later value is in the level */
     int64_t baseline_ms; /* 0: the baseline was taken below that level */
+    /* Level 4; lot_snapshot.h. Both are in one allocation, which `lots` owns. */
+    struct slice lots;    /* as counted */
+    struct slice changes; /* of on_hand since the baseline */
 };
 
 /* When what a source told of a level last had happened. */

@@ -39,6 +39,7 @@ wide level_preorder_supply(const struct level_row *level, struct slice channel,
 wide level_room(const struct level_row *level, struct slice channel,
                 bool allow_backorder);
 struct lot_swap;
+struct lot_targets;
 struct level_change {
     enum stock_reason reason;
     struct slice reference;
@@ -54,7 +55,9 @@ struct level_change {
     /* lots_included, at the level and at the destination of a move. */
     int64_t included[2];
     int64_t repaid; /* of lots_deficit, where the units arrive; set by the write */
-    const struct lot_swap *swap; /* all that the write does; may be NULL */
+    const struct lot_swap *swap;       /* all that the write does; may be NULL */
+    const struct lot_targets *targets; /* likewise */
+    bool discarded; /* the units go to, or come from, the place of lot_discard.c */
     enum stock_bucket to_bucket; /* of a move; else 0 */
     bool writes_off;             /* an adjustment that lowers on_hand, and is included */
     bool on_hand_stays;          /* as of inventory_order */
@@ -108,6 +111,11 @@ bool count_correct(struct inventory *inventory, const struct level_row *level,
                    int64_t occurred_ms, wide delta);
 /* After count_correct: on_hand gets a value that is newer than the count. */
 void count_supersede(struct inventory *inventory, const struct level_row *level);
+void count_line_set_lots(struct inventory *inventory, struct count_line *line,
+                         struct slice lots, struct slice changes);
+/* A movement of one lot changes the level's on_hand by `delta`. */
+void count_follow_lot(struct inventory *inventory, const struct level_row *level,
+                      const struct inventory_movement *movement, int64_t delta);
 void count_free_all(struct inventory *inventory);
 MUST_USE enum status count_read(const struct inventory *inventory,
                                 const struct inventory_query *query, struct arena *arena,

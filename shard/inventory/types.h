@@ -100,7 +100,9 @@ enum stock_reason {
     STOCK_REASON_DELETE = 16, /* the SKU was deleted: what was left is set to 0 */
     STOCK_REASON_MOVE = 17,   /* a move that gave no reason of its own */
     STOCK_REASON_UNSHIP = 18, /* level 3: a shipment was undone */
-    STOCK_REASON_LAST = STOCK_REASON_UNSHIP,
+    STOCK_REASON_BLOCK = 19,  /* level 4, as is the next: of a lot; no bucket changes */
+    STOCK_REASON_UNBLOCK = 20,
+    STOCK_REASON_LAST = STOCK_REASON_UNBLOCK,
 };
 
 /* What of a level is kept for a sales channel; allot.c has the rules. */

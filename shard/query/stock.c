@@ -62,11 +62,11 @@ CODEC_FRAMED(message, lot_cursor, LotCursor, struct lot_cursor,
 /* Without a page size only the filters are packed. Page tokens are bound to those bytes. */
 QUERY_CODEC(lot_query, LotQuery, lot_query,
     (CHECK, in->cursor != NULL && in->page_size > 0 && in->page_size <= LOT_PAGE_ROWS_MAX, STATUS_INVALID)
-    (BYTES, sku_id) (BYTES, location_id) (BYTES, lot) (NUMBER, expire_before_ms) (NUMBER, serials)
+    (BYTES, sku_id) (BYTES, location_id) (BYTES, lot) (NUMBER, expire_before_ms) (NUMBER, serials) (NUMBER, blocked)
     (NUMBER, page_size) (OPTIONAL, cursor, cursor, lot_cursor, in->page_size > 0))
 
 CODEC(listed_lot, ListedLot, struct inventory_lot,
-    (BYTES, sku_id) (BYTES, location_id) (BYTES, lot) (BYTES, serial) (NUMBER, expire_ms)
+    (BYTES, sku_id) (BYTES, location_id) (BYTES, lot) (BYTES, serial) (BYTES, block_reason) (NUMBER, expire_ms)
     (NUMBER, on_hand, buckets[STOCK_BUCKET_ON_HAND])
     (NUMBER, damaged, buckets[STOCK_BUCKET_DAMAGED])
     (NUMBER, quality_control, buckets[STOCK_BUCKET_QUALITY_CONTROL])

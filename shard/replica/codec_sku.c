@@ -105,7 +105,7 @@ static enum status buckets_decode(const PB(StockSet) * in,
 CODEC(stock_set, StockSet, struct inventory_stock_set,
     (BYTES, sku_id) (BYTES, location_id) (NUMBER, mask) (CUSTOM, buckets)
     (NUMBER, has_expected_on_hand) (NUMBER, expected_on_hand) (NUMBER, etag) (ENUM, reason)
-    (BYTES, reference) (NUMBER, occurred_ms))
+    (BYTES, reference) (NUMBER, occurred_ms) (BYTES, lots))
 
 CODEC(stock_move, StockMove, struct inventory_stock_move,
     (BYTES, sku_id) (BYTES, location_id) (ENUM, bucket) (BYTES, to_location_id) (ENUM, to_bucket)
@@ -123,7 +123,7 @@ CODEC(count_start, CountStart, struct inventory_count_start,
     (BYTES, count_id) (BYTES, location_id) (NUMBER, at_submit))
 
 CODEC(command_count_line, CommandCountLine, struct inventory_count_line,
-    (BYTES, sku_id) (NUMBER, counted))
+    (BYTES, sku_id) (NUMBER, counted) (BYTES, lots))
 
 CODEC(count_submit, CountSubmit, struct inventory_count_submit,
     (BYTES, count_id) (LIST, lines, lines, line_count, INVENTORY_COUNT_SUBMIT_MAX, command_count_line)
@@ -150,6 +150,8 @@ CODEC(delivery_change, DeliveryChange, struct inventory_delivery_change,
 CODEC(stored_code, StoredCode, struct imported_code, IMPORTED_CODE_ROWS)
 CODEC(price_strike, PriceStrike, struct inventory_price_strike, (BYTES, sku_id) (MESSAGE, price, price, command_money) (NUMBER, at_ms))
 CODEC(price_sample, PriceSample, struct inventory_price_sample, (BYTES, sku_id) (BYTES, entries))
+
+CODEC(lot_block, LotBlock, struct inventory_lot_block, (BYTES, sku_id) (BYTES, lot) (BYTES, reason) (NUMBER, release))
 
 CODEC(lot_label, LotLabel, struct inventory_lot_label,
     (BYTES, sku_id) (BYTES, location_id) (NUMBER, expire_ms) (NUMBER, on_hand) (NUMBER, damaged)
@@ -239,6 +241,7 @@ CODEC(source_through, SourceThrough, struct inventory_source_through,
 CODEC(source_delete, SourceDelete, struct inventory_source_delete, (HALVES, id, id))
 
 CODEC(command_source_item, CommandSourceItem, struct inventory_source_item, (NUMBER, update_id)
+    (NUMBER, group_id) (NUMBER, group_size)
     (BYTES, sku_id) (BYTES, location_id) (NUMBER, absolute) (ENUM, bucket) (NUMBER, quantity)
     (ENUM, reason) (BYTES, reference) (NUMBER, occurred_ms) (NUMBER, expire_ms) TRACE_ROWS)
 /* clang-format on */

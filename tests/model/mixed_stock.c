@@ -284,8 +284,8 @@ void mixed_count(struct mixed *mixed, struct mixed_request *request)
             mixed, (struct inventory_command){.kind = INVENTORY_COUNT_START,
                                               .count_start = {id, id, count->at_submit}});
     } else if (!mixed_one_in(mixed, 3)) {
-        const struct inventory_count_line line = {S(mixed->shop->skus[sku]),
-                                                  mixed_pick(mixed, 12)};
+        const struct inventory_count_line line = {.sku_id = S(mixed->shop->skus[sku]),
+                                                  .counted = mixed_pick(mixed, 12)};
         count->counted[sku] = (struct timeline_update){
             TIMELINE_VALUE, count->at_submit ? now_ms : count->start_ms, line.counted};
         (void)apply_at(mixed, mixed_world(mixed, sku),

@@ -49,8 +49,9 @@ void client_encode_count(const struct sim_world *world,
             operation->at_submit};
     } else if (operation->kind == SIM_COUNT_SUBMIT) {
         struct inventory_count_line *line = arena_alloc(arena, sizeof *line);
-        *line = (struct inventory_count_line){world_sku_id(world, operation->sku),
-                                              operation->quantity};
+        *line =
+            (struct inventory_count_line){.sku_id = world_sku_id(world, operation->sku),
+                                          .counted = operation->quantity};
         command->kind = INVENTORY_COUNT_SUBMIT;
         command->count_submit = (struct inventory_count_submit){
             .count_id = count_id, .lines = line, .line_count = 1};

@@ -53,6 +53,16 @@ MUST_USE enum status intake_location(const Souk__V1__Location *location,
                                      struct arena *arena,
                                      struct inventory_location_upsert *out,
                                      struct problem *problem);
+MUST_USE enum status intake_lot_block(const Souk__V1__LotBlock *block,
+                                      struct inventory_lot_block *out,
+                                      struct problem *problem);
+/* These pack a lot_snapshot.h; the check of the command validates it. */
+MUST_USE enum status intake_stock_lots(Souk__V1__Lot *const *lots, size_t count,
+                                       struct arena *arena, struct slice *out,
+                                       struct problem *problem);
+MUST_USE enum status intake_counted_lots(const Souk__V1__CountedLine *line,
+                                         struct arena *arena, struct slice *out,
+                                         struct problem *problem);
 /* The expiry of a lot; `time` may be NULL. */
 MUST_USE enum status intake_expiry(const char *field,
                                    const Google__Protobuf__Timestamp *time,

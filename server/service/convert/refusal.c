@@ -64,6 +64,10 @@ void refusal_names_of_row(const Souk__V1__ImportRow *row, struct refusal_names *
     case SOUK__V1__IMPORT_ROW__RECORD_LOT:
         *out = ROW_NAMES(row, lot);
         return;
+    case SOUK__V1__IMPORT_ROW__RECORD_LOT_BLOCK:
+        out->prefix = "lot_block.";
+        out->sku_id = slice_from_string(row->lot_block->sku_id);
+        return;
     case SOUK__V1__IMPORT_ROW__RECORD_PRODUCT:
     case SOUK__V1__IMPORT_ROW__RECORD_IDENTIFIER:
         return; /* nothing that it names has to be there */
@@ -85,6 +89,23 @@ static void refusal_names_of_line(const struct inventory_hold_create *create,
     }
 }
 
+static void refusal_names_of_item(const struct inventory_order *order, uint32_t line,
+                                  struct refusal_names *out)
+{
+    out->of_line = true;
+    if (line < order->item_count) {
+        out->sku_id = order->items[line].sku_id;
+        out->location_id = order->items[line].location_id;
+        out->to_location_id = order->items[line].to_location_id;
+    }
+    /* Only the destination of a move can be short or unknown. */
+    if (order->all == ORDER_MOVE) {
+        out->location_id = order->to_location_id;
+    } else if (line < order->item_count && order->items[line].action == ORDER_MOVE) {
+        out->location_id = out->to_location_id;
+    }
+}
+
 void refusal_names_of_command(const struct inventory_command *command, uint32_t line,
                               struct refusal_names *out)
 {
@@ -93,6 +114,9 @@ void refusal_names_of_command(const struct inventory_command *command, uint32_t 
     case INVENTORY_SKU_UPSERT:
         out->prefix = "sku.";
         out->sku_id = command->sku_upsert.sku.sku_id;
+        return;
+    case INVENTORY_LOT_BLOCK:
+        out->sku_id = command->lot_block.sku_id;
         return;
     case INVENTORY_PRICE_STRIKE:
         out->sku_id = command->price_strike.sku_id;
@@ -136,19 +160,7 @@ void refusal_names_of_command(const struct inventory_command *command, uint32_t 
         out->of_line = command->hold_change.line_count > 0;
         return;
     case INVENTORY_ORDER_CHANGE:
-        out->of_line = true;
-        if (line < command->order.item_count) {
-            out->sku_id = command->order.items[line].sku_id;
-            out->location_id = command->order.items[line].location_id;
-            out->to_location_id = command->order.items[line].to_location_id;
-        }
-        /* Only the destination of a move can be short or unknown. */
-        if (command->order.all == ORDER_MOVE) {
-            out->location_id = command->order.to_location_id;
-        } else if (line < command->order.item_count &&
-                   command->order.items[line].action == ORDER_MOVE) {
-            out->location_id = out->to_location_id;
-        }
+        refusal_names_of_item(&command->order, line, out);
         return;
     default: /* the service of any other kind supplies its own names */
         return;

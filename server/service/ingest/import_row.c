@@ -82,6 +82,8 @@ static enum status import_take_lot(const Souk__V1__Lot *row, struct arena *arena
                                         .damaged = row->damaged,
                                         .quality_control = row->quality_control,
                                         .incoming = row->incoming};
+    REJECT_IF(row->block_reason[0] != '\0', "lot.block_reason",
+              "output only; send a row with lot_block");
     TRY(check_id("lot.sku_id", row->sku_id, &out->sku_id, problem));
     TRY(check_id("lot.location_id", row->location_id, &out->location_id, problem));
     TRY(intake_expiry("lot.expire_time", row->expire_time, &out->expire_ms, problem));
@@ -200,13 +202,18 @@ static enum status import_take_command(struct import_message *message,
     case SOUK__V1__IMPORT_ROW__RECORD_LOT:
         out->kind = INVENTORY_LOT_LABEL;
         return import_take_lot(row->lot, message->arena, &out->lot_label, problem);
+    case SOUK__V1__IMPORT_ROW__RECORD_LOT_BLOCK:
+        out->kind = INVENTORY_LOT_BLOCK;
+        return intake_lot_block(row->lot_block, &out->lot_block, problem);
     case SOUK__V1__IMPORT_ROW__RECORD_IDENTIFIER:
         out->kind = INVENTORY_ALIAS_RESERVE;
         return import_take_identifier(row->identifier, message->arena,
                                       &out->alias_reserve, problem);
     default:
         out->kind = INVENTORY_STOCK_SET;
-        return import_take_stock(row->stock, &out->stock_set, problem);
+        TRY(import_take_stock(row->stock, &out->stock_set, problem));
+        return intake_stock_lots(row->stock->lots, row->stock->n_lots, message->arena,
+                                 &out->stock_set.lots, problem);
     }
 }
 
@@ -256,6 +263,7 @@ enum status import_row_take(struct import_message *message,
     case SOUK__V1__IMPORT_ROW__RECORD_ALLOTMENT:
     case SOUK__V1__IMPORT_ROW__RECORD_DELIVERY:
     case SOUK__V1__IMPORT_ROW__RECORD_LOT:
+    case SOUK__V1__IMPORT_ROW__RECORD_LOT_BLOCK:
     case SOUK__V1__IMPORT_ROW__RECORD_IDENTIFIER:
         return import_take_sku_row(message, row, out, problem);
     case SOUK__V1__IMPORT_ROW__RECORD_CUSTOMER:

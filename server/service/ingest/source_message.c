@@ -16,6 +16,10 @@
 
 /* --- One update ------------------------------------------------------------------------ */
 
+enum {
+    SOURCE_GROUP_SIZE_MAX = 1000,
+};
+
 static enum status source_take_change(const Souk__V1__StockUpdate *update,
                                       struct inventory_source_item *out,
                                       struct problem *problem)
@@ -86,6 +90,11 @@ static enum status source_take_update(const struct service *service,
     out->bucket =
         update->bucket == 0 ? STOCK_BUCKET_ON_HAND : (enum stock_bucket)update->bucket;
     out->reason = (enum stock_reason)update->reason;
+    REJECT_IF(update->group_size > SOURCE_GROUP_SIZE_MAX ||
+                  (update->group_size == 0) != (update->group_id == 0),
+              "group_size", "must be 1 to 1,000, and come with a group_id");
+    out->group_id = update->group_id;
+    out->group_size = update->group_size;
     return source_take_trace(service, update, arena, out, problem);
 }
 

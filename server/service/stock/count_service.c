@@ -9,6 +9,7 @@
 #include "server/access/warehouse.h"
 #include "server/service/call/edge.h"
 #include "server/service/call/service_private.h"
+#include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
 #include "server/service/convert/reply_fields.h"
 #include "shard/replica/command.h"
@@ -57,6 +58,8 @@ static enum status count_fill_command(struct shard_request *part, void *user)
         for (uint32_t i = 0; i < part->item_count; i++) {
             lines[i].sku_id = slice_from_string(request->lines[part->items[i]]->sku_id);
             lines[i].counted = request->lines[part->items[i]]->counted;
+            TRY(intake_counted_lots(request->lines[part->items[i]], part->arena,
+                                    &lines[i].lots, &call->problem));
         }
         command.count_submit.lines = lines;
         command.count_submit.line_count = part->item_count;
@@ -155,13 +158,15 @@ static void count_refusal(const struct shard_request *part, const char *count_id
         outcome->field == INVENTORY_FIELD_COUNT_ID) {
         refusal_missing(out, "count_id", "open count", slice_from_string(count_id),
                         "StartCount");
-    } else if (outcome->status == STATUS_ALREADY_EXISTS) {
+    } else if (outcome->status == STATUS_ALREADY_EXISTS &&
+               outcome->field != INVENTORY_FIELD_SERIALS) {
         bool taken = outcome->field == INVENTORY_FIELD_LOCATION_ID;
         problem_set(out, outcome->status, taken ? "location_id" : "count_id", "%s",
                     taken ? "another count is open at this location; close it first"
                           : "this count is open at another location, or with another "
                             "baseline");
-    } else if (outcome->status == STATUS_QUANTITY_LIMIT) {
+    } else if (outcome->status == STATUS_QUANTITY_LIMIT &&
+               outcome->field == INVENTORY_FIELD_COUNT_ID) {
         problem_set(out, outcome->status, "lines",
                     "a count has at most %d SKUs in a shard; close it and start another",
                     INVENTORY_COUNT_LINES_MAX);
@@ -183,6 +188,12 @@ static void count_refusal_line(const struct shard_request *part,
     const struct inventory_outcome *outcome = &part->outcomes[0].inventory;
     if (outcome->status == STATUS_NOT_FOUND && outcome->field == INVENTORY_FIELD_SKU_ID) {
         count_unknown_sku(request, part->items[outcome->line], out);
+    } else if (outcome->field >= INVENTORY_FIELD_LOT &&
+               outcome->field <= INVENTORY_FIELD_LOT_EXPIRY) {
+        const struct problem cause = *out;
+        const size_t index = part->items[outcome->line];
+        problem_set(out, outcome->status, FIELD_PATH("lines[%zu].lots", index), "%s: %s",
+                    request->lines[index]->sku_id, cause.message);
     }
 }
 

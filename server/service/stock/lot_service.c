@@ -20,6 +20,7 @@ static REPLY_FIELDS(lot_reply, inventory_lot, Lot, lot,
     (TEXT, location_id)
     (TEXT, lot)
     (TEXT, serial)
+    (TEXT, block_reason)
     (TIME, expire_time, expire_ms)
     (NUMBER, on_hand, buckets[STOCK_BUCKET_ON_HAND])
     (NUMBER, damaged, buckets[STOCK_BUCKET_DAMAGED])
@@ -41,7 +42,8 @@ static REPLY_FIELDS(lot_reply, inventory_lot, Lot, lot,
     }
     const struct lot_page *page = scatter->parts[0]->response;
     for (size_t i = 0; i < page->count; i++) {
-        if (warehouse_has_location(warehouse_of(listing->edge.rpc),
+        if (page->rows[i].location_id.size == 0 ||
+            warehouse_has_location(warehouse_of(listing->edge.rpc),
                                    page->rows[i].location_id)) {
             pager_add(pager, lot_reply(&pager->reply, &page->rows[i]));
         }
@@ -83,6 +85,10 @@ RPC_INTAKE(ListLots, lot_listing, listing)
     TRY(intake_expiry("expire_before_time", request->expire_before_time,
                       &query->expire_before_ms, problem));
     query->serials = request->serials;
+    query->blocked = request->blocked;
+    if (query->blocked) {
+        TRY(service_require_level(service, FEATURE_LEVEL_4, "blocked", problem));
+    }
     if (QUERY_PACK(LOTS, arena, &filters, query) != STATUS_OK) {
         return problem_set(problem, STATUS_TOO_LARGE, "", "the request is too large");
     }
@@ -99,5 +105,36 @@ RPC_INTAKE(ListLots, lot_listing, listing)
     (void)scatter_group(&listing->scatter, SHARD_MAP_SKU, &listing->query.cursor.sku_hash,
                         1, listing_fill, listing);
     scatter_run(&listing->scatter, listing_got);
+    return STATUS_OK;
+}
+
+RPC_REPLY(block_done, BlockLot, block_lot)
+{
+    /* The response has only the stamp. */
+}
+
+RPC_INTAKE(BlockLot, edge_one, one)
+{
+    struct inventory_command command = {.kind = INVENTORY_LOT_BLOCK};
+    TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
+    TRY(intake_lot_block(request->block, &command.lot_block, problem));
+    edge_propose_sku(one, &command, block_done);
+    return STATUS_OK;
+}
+
+RPC_REPLY(unblock_done, UnblockLot, unblock_lot)
+{
+    /* The response has only the stamp. */
+}
+
+RPC_INTAKE(UnblockLot, edge_one, one)
+{
+    struct inventory_command command = {
+        .kind = INVENTORY_LOT_BLOCK,
+        .lot_block = {.lot = slice_from_string(request->lot),
+                      .release = request->release}};
+    TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
+    TRY(check_id("sku_id", request->sku_id, &command.lot_block.sku_id, problem));
+    edge_propose_sku(one, &command, unblock_done);
     return STATUS_OK;
 }

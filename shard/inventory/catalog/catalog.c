@@ -172,6 +172,7 @@ static void catalog_sku_store(struct inventory *inventory, struct sku_row *row,
     row->untracked = sku->tracking == SKU_TRACKING_UNTRACKED || row->kit;
     row->etag = sku->etag;
     lots_configure(inventory, row, sku->lots);
+    lots_set_shelf_life(inventory, row, sku->min_shelf_life_days);
     state_dirty(inventory, &inventory->dirty_skus, &row->dirty, row->document_size);
     sku_index_put(inventory->index, row, sku);
     state_tell_put(inventory, row, sku);
@@ -402,6 +403,10 @@ void catalog_sku_delete(struct inventory *inventory,
     }
     if (catalog_in_use(inventory, row)) {
         outcome_refuse(out, STATUS_SKU_IN_USE, INVENTORY_FIELD_SKU_ID);
+        return;
+    }
+    if (lots_have_blocks(inventory, row)) {
+        outcome_refuse(out, STATUS_SKU_IN_USE, INVENTORY_FIELD_LOT_BLOCK);
         return;
     }
     lots_configure(inventory, row, SKU_LOTS_NONE);

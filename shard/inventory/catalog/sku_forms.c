@@ -5,7 +5,7 @@
 
 WIRE_KNOWS(inventory_attribute, 48);
 WIRE_KNOWS(inventory_money, 24);
-WIRE_KNOWS(inventory_sku, 352); /* what price_scope_apply sets does not travel */
+WIRE_KNOWS(inventory_sku, 360); /* what price_scope_apply sets does not travel */
 
 WIRE_INLINE void attribute_wire(struct wire *wire, struct inventory_attribute *attribute)
 {
@@ -70,12 +70,18 @@ WIRE_INLINE void sku_row_wire(struct wire *wire, struct inventory_sku *sku)
     wire_u32(wire, &sku->unit_exponent);
     WIRE_LIST(wire, sku->options, sku->option_count, attribute_wire);
     WIRE_LIST(wire, sku->gtins, sku->gtin_count, wire_slice);
-    if (wire_has_tail(wire, sku->alias_count > 0 || sku->embedding.size > 0)) {
+    const bool more = sku->embedding.size > 0 || sku->min_shelf_life_days > 0;
+    if (wire_has_tail(wire, sku->alias_count > 0 || more)) {
         WIRE_LIST(wire, sku->aliases, sku->alias_count, wire_slice);
-        if (wire_has_tail(wire, sku->embedding.size > 0)) {
+        if (wire_has_tail(wire, more)) {
             wire_slice(wire, &sku->embedding);
         }
-        wire_require(wire, sku->alias_count > 0 || sku->embedding.size > 0);
+        if (wire_has_tail(wire, sku->min_shelf_life_days > 0)) {
+            wire_u32(wire, &sku->min_shelf_life_days);
+            wire_require(wire, sku->min_shelf_life_days > 0);
+        }
+        wire_require(wire, sku->alias_count > 0 || sku->embedding.size > 0 ||
+                               sku->min_shelf_life_days > 0);
     }
 }
 WIRE_ARENA_RECORD(struct inventory_sku, sku_row_wire, rows_sku_encode, rows_sku_decode)
@@ -105,14 +111,15 @@ static void sku_state_frame_wire(struct wire *wire, struct inventory_sku *sku)
         KIT = 64,
         RELEASE = 128,
         PRICES = 256,
+        SHELF_LIFE = 512,
     };
     bool prices = sku->list_prices.size + sku->price_history.size > 0;
-    uint32_t number =
-        wire_number(wire,
-                    sku->state + STATES * sku->tracking + LOTS * sku->lots +
-                        (sku->kit.size > 0 ? KIT : 0) +
-                        (sku->release_ms != 0 ? RELEASE : 0) + (prices ? PRICES : 0),
-                    2 * PRICES - 1);
+    uint32_t number = wire_number(
+        wire,
+        sku->state + STATES * sku->tracking + LOTS * sku->lots +
+            (sku->kit.size > 0 ? KIT : 0) + (sku->release_ms != 0 ? RELEASE : 0) +
+            (prices ? PRICES : 0) + (sku->min_shelf_life_days > 0 ? SHELF_LIFE : 0),
+        2 * SHELF_LIFE - 1);
     WIRE_SET(wire, sku->state, number % STATES);
     WIRE_SET(wire, sku->tracking, number % LOTS / STATES);
     WIRE_SET(wire, sku->lots, number % KIT / LOTS);
@@ -124,6 +131,9 @@ static void sku_state_frame_wire(struct wire *wire, struct inventory_sku *sku)
     }
     if ((number & RELEASE) != 0) {
         wire_i64(wire, &sku->release_ms);
+    }
+    if ((number & SHELF_LIFE) != 0) {
+        wire_u32(wire, &sku->min_shelf_life_days);
     }
     if ((number & PRICES) != 0) {
         wire_slice(wire, &sku->list_prices);
@@ -202,6 +212,9 @@ void sku_fingerprint(struct buffer *out, const struct inventory_sku_upsert *comm
     }
     if (mask & SKU_FIELD_LOTS) {
         encode_u8(out, (uint8_t)sku->lots);
+    }
+    if (mask & SKU_FIELD_SHELF_LIFE) {
+        encode_varint(out, sku->min_shelf_life_days);
     }
     if (mask & SKU_FIELD_RELEASE) {
         encode_zigzag(out, sku->release_ms);

@@ -377,8 +377,9 @@ static void apply_import(struct inventory *inventory,
         break;
     }
     inventory->apply.request_id = identity->import_id;
-    const struct update_id id = {identity->update_id, identity->anchor,
-                                 slice_from_string("")};
+    const struct update_id id = {.id = identity->update_id,
+                                 .sku_hash = identity->anchor,
+                                 .location_id = slice_from_string("")};
     if (update_id_known(inventory, id)) {
         out->duplicate = true;
     } else {

@@ -96,7 +96,7 @@ static bool check_set(const struct inventory_stock_set *command,
                                 "a quantity is negative");
         }
     }
-    return true;
+    return check_lot_snapshot(command, fault);
 }
 
 static bool check_movable(enum stock_bucket bucket)
@@ -213,6 +213,13 @@ static bool check_count_submit(const struct inventory_count_submit *command,
         }
         if (command->lines[i].counted < 0) {
             return check_refuse(fault, INVENTORY_FIELD_QUANTITY, "counted", "below 0");
+        }
+        const struct inventory_stock_set value = {.mask = 1u << STOCK_BUCKET_ON_HAND,
+                                                  .buckets[STOCK_BUCKET_ON_HAND] =
+                                                      command->lines[i].counted,
+                                                  .lots = command->lines[i].lots};
+        if (!check_lot_snapshot(&value, fault)) {
+            return false;
         }
     }
     fault->line = 0;
@@ -661,6 +668,7 @@ const char *check_field_path(enum inventory_field field)
         [INVENTORY_FIELD_TRACKING] = "sku.tracking",
         [INVENTORY_FIELD_LOT] = "lot",
         [INVENTORY_FIELD_LOT_LABEL] = "lot",
+        [INVENTORY_FIELD_LOT_BLOCK] = "lot",
         [INVENTORY_FIELD_DELIVERY_LOT] = "lot",
         [INVENTORY_FIELD_SERIALS] = "serials",
         [INVENTORY_FIELD_DELIVERY_SERIALS] = "serials",

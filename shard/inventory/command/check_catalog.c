@@ -9,6 +9,7 @@
 
 enum {
     CHECK_NANOS_MAX = 999999999,
+    CHECK_SHELF_LIFE_DAYS_MAX = 36500,
     CHECK_EXPONENT_MAX = 9,
 };
 
@@ -202,6 +203,10 @@ static bool check_sku_stocking(const struct inventory_sku_upsert *command,
     if ((unsigned)sku->tracking > SKU_TRACKING_UNTRACKED) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.tracking",
                             "unknown value");
+    }
+    if (sku->min_shelf_life_days > CHECK_SHELF_LIFE_DAYS_MAX) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.min_shelf_life_days",
+                            "above 36,500");
     }
     if (sku->unit_exponent > CHECK_EXPONENT_MAX) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "sku.unit_exponent", "above 9");

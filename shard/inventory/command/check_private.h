@@ -47,6 +47,10 @@ bool check_price_strike(const struct inventory_price_strike *command,
                         struct check_fault *fault);
 bool check_price_sample(const struct inventory_price_sample *command,
                         struct check_fault *fault);
+bool check_lot_block(const struct inventory_lot_block *command,
+                     struct check_fault *fault);
+bool check_lot_snapshot(const struct inventory_stock_set *command,
+                        struct check_fault *fault);
 bool check_lot_label(const struct inventory_lot_label *command,
                      struct check_fault *fault);
 

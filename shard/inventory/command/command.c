@@ -67,6 +67,7 @@ static void command_put_set(struct buffer *out, const struct inventory_stock_set
     encode_le64(out, command->etag);
     encode_u8(out, (uint8_t)command->reason);
     encode_bytes(out, command->reference);
+    buffer_append_slice(out, command->lots);
 }
 
 static void command_put_trace(struct buffer *out, const struct inventory_trace *trace)
@@ -133,6 +134,10 @@ static void command_put_counted(struct buffer *out,
     for (uint32_t i = 0; i < command->line_count; i++) {
         encode_bytes(out, command->lines[i].sku_id);
         encode_zigzag(out, command->lines[i].counted);
+        if (command->lines[i].lots.size > 0) {
+            encode_u8(out, 0);
+            encode_bytes(out, command->lines[i].lots);
+        }
     }
 }
 
@@ -316,6 +321,15 @@ static void command_put_delivery(struct buffer *out,
     if (command->expire_ms != 0) {
         encode_zigzag(out, command->expire_ms);
     }
+}
+
+static void command_put_lot_block(struct buffer *out,
+                                  const struct inventory_lot_block *command)
+{
+    encode_bytes(out, command->sku_id);
+    encode_bytes(out, command->lot);
+    encode_bytes(out, command->reason);
+    encode_u8(out, command->release);
 }
 
 static void command_put_lot_label(struct buffer *out,

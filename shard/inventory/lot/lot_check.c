@@ -89,6 +89,11 @@ static struct lot_pin pin_total(const struct inventory *inventory, const struct 
     return total;
 }
 
+bool lot_has_pins(const struct inventory *inventory, const struct lot *lot)
+{
+    return pin_total(inventory, lot).units > 0;
+}
+
 /* --- What a change asks for ------------------------------------------------------------------- */
 
 struct lot_ask {
@@ -148,17 +153,29 @@ static wide ask_blanks(const struct lot_ask *ask)
     return units;
 }
 
-/* The units are there, but only with those of expired lots. */
-static bool ask_needs_expired(const struct lot_ask *ask)
+static bool ask_refuse_due(const struct lot *lot, struct inventory_outcome *out)
 {
+    return lot_refuse(out, STATUS_INVALID,
+                      lot->blocked ? INVENTORY_FIELD_LOT_BLOCK : INVENTORY_FIELD_LOT);
+}
+
+/* Refuses if the units are there, but only with those of expired or blocked lots. */
+static bool ask_check_fresh(const struct lot_ask *ask, struct inventory_outcome *out)
+{
+    const struct lot *due = NULL;
     wide all = 0, fresh = 0;
     for (size_t i = 0; ask->from != NULL && i < ask->from->count; i++) {
         const struct lot *lot = ask->from->lots[i];
-        all += ask_units(ask, lot, false);
-        fresh +=
-            lot_expired(lot, ask->inventory->log_ms) ? 0 : ask_units(ask, lot, false);
+        const wide units = ask_units(ask, lot, false);
+        all += units;
+        if (units > 0 && lot_due(lot, ask->inventory->log_ms)) {
+            due = lot;
+        } else {
+            fresh += units;
+        }
     }
-    return fresh < ask->units && ask->units <= all;
+    return due == NULL || fresh >= ask->units || ask->units > all ||
+           ask_refuse_due(due, out);
 }
 
 static bool ask_has_serial(const struct lot_ask *ask, const struct lot_serial *row)
@@ -183,6 +200,9 @@ static bool ask_check_serials(const struct lot_ask *ask, struct inventory_outcom
         const struct lot_serial *row = lot_serial_find(ask->inventory, ask->book, serial);
         const struct lot_pin *pin =
             pin_find(ask->inventory, ask->book, slice_of(NULL, 0), serial);
+        if (row != NULL && row->lot->blocked && ask->claimed && ask->leaves) {
+            return ask_refuse_due(row->lot, out);
+        }
         bool there = row == NULL ? blanks-- > 0
                                  : ask_has_serial(ask, row) ||
                                        (ask->found && row->lot->place->level == NULL);
@@ -195,8 +215,8 @@ static bool ask_check_serials(const struct lot_ask *ask, struct inventory_outcom
         if (row == NULL && !ask->claimed && ++count > LOTS_SERIALS_MAX) {
             return lot_refuse(out, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_SERIALS);
         }
-        if (row != NULL && ask->heals && lot_expired(row->lot, ask->inventory->log_ms)) {
-            return lot_refuse(out, STATUS_INVALID, INVENTORY_FIELD_LOT);
+        if (row != NULL && ask->heals && lot_due(row->lot, ask->inventory->log_ms)) {
+            return ask_refuse_due(row->lot, out);
         }
         contended = contended || (pin != NULL && pin->units > 0 &&
                                   (ask->leaves || ask->conditions == 0 || ask->claimed));
@@ -222,6 +242,9 @@ static bool ask_check_lot(const struct lot_ask *ask, struct inventory_outcome *o
     if (ask->conditions == 0 || (ask->returned && ask->from == NULL)) {
         return true;
     }
+    if (lot != NULL && lot->blocked && ask->claimed && ask->leaves) {
+        return ask_refuse_due(lot, out);
+    }
     if (wanted > there) {
         out->shortages[0] = (struct inventory_shortage){.requested = level_clip(wanted),
                                                         .available = level_clip(there)};
@@ -230,8 +253,8 @@ static bool ask_check_lot(const struct lot_ask *ask, struct inventory_outcome *o
             out, ask->returned ? STATUS_EXCEEDS_ORDER : STATUS_INSUFFICIENT_STOCK,
             INVENTORY_FIELD_LOT);
     }
-    if (lot != NULL && ask->heals && lot_expired(lot, ask->inventory->log_ms)) {
-        return lot_refuse(out, STATUS_INVALID, INVENTORY_FIELD_LOT);
+    if (lot != NULL && ask->heals && lot_due(lot, ask->inventory->log_ms)) {
+        return ask_refuse_due(lot, out);
     }
     return !ask->leaves || wanted + total.units <= there ||
            lot_refuse(out, STATUS_STOCK_CONTENDED, INVENTORY_FIELD_LOT);
@@ -337,8 +360,8 @@ bool lots_check_move(struct inventory *inventory, struct sku_row *sku,
     ask.leaves = !stays && command->bucket == STOCK_BUCKET_ON_HAND;
     ask.heals = !ask.labels && command->to_bucket == STOCK_BUCKET_ON_HAND;
     ask.fact = state_takes_as_fact(inventory, command->occurred_ms);
-    if (ask.heals && stays && !ask.fact && ask_needs_expired(&ask)) {
-        return lot_refuse(out, STATUS_INVALID, INVENTORY_FIELD_LOT);
+    if (ask.heals && stays && !ask.fact && !ask_check_fresh(&ask, out)) {
+        return false;
     }
     return ask_check(&ask, out) &&
            lot_check_arrival(inventory, ask.book, command->to_location_id, ask.trace.lot,

@@ -16,18 +16,6 @@ struct early_change {
     enum stock_bucket condition;
 };
 
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
-static struct lot_place *level_place(const struct inventory *inventory,
-                                     const struct level_row *level)
-{
-    return lot_place_find(inventory, lot_book(inventory, level->sku),
-                          level->location->node.id);
-}
-
 static enum stock_bucket early_condition(const struct lot *row)
 {
     enum stock_bucket condition = STOCK_BUCKET_ON_HAND;
@@ -69,7 +57,7 @@ static void early_trim(struct lot_place *early, int64_t deficit)
 {
     for (size_t i = early->count; i-- > 0;) {
         int64_t *units = &early->lots[i]->units[early_condition(early->lots[i])];
-        *units = least(*units, deficit);
+        *units = lot_least(*units, deficit);
         deficit -= *units;
     }
 }
@@ -114,12 +102,12 @@ static struct lot_swap early_stand_ins(const struct inventory *inventory,
                               delivery_span(inventory, early->to).count > 0)) {
         return swap; /* a delivery has recorded them as they are */
     }
-    swap.stand_ins = lot_find(level_place(inventory, early->to), early->lot);
+    swap.stand_ins = lot_find(lot_level_place(inventory, early->to), early->lot);
     if (lot_anonymous(swap.stand_ins, swap.condition) == 0) {
         swap.condition = STOCK_BUCKET_ON_HAND;
     }
-    swap.units = least(lot_anonymous(swap.stand_ins, swap.condition),
-                       INT64_MAX - early->to->buckets[STOCK_BUCKET_ON_HAND]);
+    swap.units = lot_least(lot_anonymous(swap.stand_ins, swap.condition),
+                           INT64_MAX - early->to->buckets[STOCK_BUCKET_ON_HAND]);
     return swap;
 }
 
@@ -129,17 +117,18 @@ static void early_settle(struct inventory *inventory, const struct level_row *le
                          struct slice reference)
 {
     int64_t kept = 0; /* stand-ins that were right */
-    for (struct lot *lot; units > 0 && (lot = early_choose(level_place(inventory, level),
-                                                           early->lot)) != NULL;) {
+    for (struct lot *lot;
+         units > 0 &&
+         (lot = early_choose(lot_level_place(inventory, level), early->lot)) != NULL;) {
         struct lot_swap swap = early_stand_ins(inventory, early);
-        int64_t taken = least(units, lot->units[STOCK_BUCKET_INCOMING]);
-        int64_t blanks = least(taken, lot_anonymous(lot, STOCK_BUCKET_INCOMING));
+        int64_t taken = lot_least(units, lot->units[STOCK_BUCKET_INCOMING]);
+        int64_t blanks = lot_least(taken, lot_anonymous(lot, STOCK_BUCKET_INCOMING));
         if (blanks > 0 && (lot->name.size == 0 || slice_equal(lot->name, early->lot))) {
             taken = blanks;
             kept += blanks;
             early_drop(inventory, lot, taken);
         } else if (swap.units > kept) {
-            taken = swap.units = least(taken, swap.units - kept);
+            taken = swap.units = lot_least(taken, swap.units - kept);
             swap.lot = lot;
             level_write(inventory, early->to, early->to->buckets,
                         &(struct level_change){.reason = STOCK_REASON_CORRECTION,
@@ -187,7 +176,7 @@ void lots_follow_deficit(struct inventory *inventory, const struct level_row *le
     }
     for (size_t i = 0; i < early->count && rise < 0; i++) {
         const struct early_change one = early_read(early->lots[i]);
-        int64_t units = least(early->lots[i]->units[one.condition], -rise);
+        int64_t units = lot_least(early->lots[i]->units[one.condition], -rise);
         early_settle(inventory, level, &one, units, change->reference);
         early->lots[i]->units[one.condition] -= units;
         rise += units;

@@ -13,8 +13,11 @@ static struct lot *run_lot(struct lot_run *run, struct lot_place *place)
     }
     const struct lot *known =
         name.size > 0 ? lot_find_in_stock(run->inventory, run->book, name) : NULL;
-    return lot_add(run->inventory, place, name,
-                   known != NULL ? known->expire_ms : run->change->expire_ms);
+    int64_t expire_ms = known != NULL ? known->expire_ms : run->change->expire_ms;
+    if (known == NULL && expire_ms == 0 && state_level_4(run->inventory)) {
+        expire_ms = lot_recent_expiry(run->inventory, run->places[0]->level, name);
+    }
+    return lot_add(run->inventory, place, name, expire_ms);
 }
 
 void lot_flow_move(struct lot_run *run, struct lot_flow *flow, struct lot *from,
@@ -160,7 +163,7 @@ void lot_flow_take_any(struct lot_run *run, struct lot_flow *flow, bool first_pa
         struct lot *lot =
             place->lots[MUTANT(lot_newest_first) ? place->count - 1 - i : i];
         int64_t most = lot->units[flow->from.condition];
-        if (first_pass && heals && lot_expired(lot, run->inventory->log_ms)) {
+        if (first_pass && heals && lot_due(lot, run->inventory->log_ms)) {
             continue;
         }
         if (first_pass && flow->from.condition == STOCK_BUCKET_ON_HAND) {
@@ -212,7 +215,10 @@ void lot_flow_run(struct lot_run *run, struct lot_flow flow)
     if (run_has_serials(run)) {
         flow_take_serials(run, &flow);
     }
-    for (int pass = 0; pass < 2 && name.size > 0; pass++) {
+    /* A replayed movement without a lot has moved unnamed units. */
+    const bool named =
+        name.size > 0 || run->inventory->apply.kind == INVENTORY_STOCK_REPLAY;
+    for (int pass = 0; pass < 2 && named; pass++) {
         lot_flow_take_lot(run, &flow, lot_find(from, name), INT64_MAX, pass == 0);
     }
     if (flow_labels(&flow) && name.size > 0) {

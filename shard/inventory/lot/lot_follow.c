@@ -48,7 +48,7 @@ static struct lot_end run_exit(struct lot_run *run, const struct lot_end *from,
                                            run->whole.before[from->condition])));
     if (guess) {
         outside.place = run->guessed =
-            lot_guessed_get(run->inventory, from->place->level);
+            lot_tagged_get(run->inventory, LOT_GUESSED_TAG, from->place->level);
         outside.condition = from->condition;
     }
     return outside;
@@ -105,7 +105,13 @@ static void run_ship_deducted(struct lot_run *run, struct lot_place *order, int6
         lot_flow_move(run, &flow, row != NULL ? row->lot : NULL, 1, serial, false);
         run->told[i] = true;
     }
-    if (flow.units > 0) {
+    struct lot_place *missing =
+        lot_tagged_find(inventory, LOT_MISSING_TAG, run->places[0]->level);
+    if (flow.units > 0 && missing != NULL) {
+        flow.from = (struct lot_end){missing, STOCK_BUCKET_ON_HAND, 0};
+        lot_flow_run(run, flow);
+        lot_place_changed(inventory, missing);
+    } else if (flow.units > 0) {
         lot_flow_move(run, &flow, NULL, flow.units, slice_of(NULL, 0), true);
     }
 }
@@ -153,8 +159,8 @@ static void run_write_off_late(struct lot_run *run, struct lot_place *guessed)
     }
 }
 
-/* Where the units of a shipment go, and those of a return come from; NULL for other changes. */
-static struct lot_place *run_order(struct lot_run *run)
+/* Where shipped or discarded units go, and where they return from; NULL for other changes. */
+static struct lot_place *run_order(struct lot_run *run, const struct level_row *level)
 {
     const struct level_change *change = run->change;
     uint8_t bytes[LOT_ORDER_ID_BYTES];
@@ -163,6 +169,9 @@ static struct lot_place *run_order(struct lot_run *run)
                      change->reason == STOCK_REASON_FULFIL ? run->whole.location_id
                                                            : change->shipped_from,
                      bytes);
+    if (change->discarded) {
+        return lot_tagged_get(run->inventory, LOT_DISCARDED_TAG, level);
+    }
     if (!order_id_given(change->hold_id)) {
         return NULL;
     }
@@ -179,7 +188,7 @@ static struct lot_place *run_order(struct lot_run *run)
 static int64_t run_begin(struct lot_run *run, const struct level_row *level, bool ships)
 {
     const int64_t *before = run->whole.before, *after = run->whole.after;
-    struct lot_place *guessed = lot_guessed_find(run->inventory, level);
+    struct lot_place *guessed = lot_tagged_find(run->inventory, LOT_GUESSED_TAG, level);
     int64_t units = ships
                         ? before[STOCK_BUCKET_COMMITTED] - after[STOCK_BUCKET_COMMITTED] -
                               (before[STOCK_BUCKET_ON_HAND] - after[STOCK_BUCKET_ON_HAND])
@@ -244,10 +253,11 @@ void lots_follow(struct inventory *inventory, struct level_row *level,
     /* The stock includes it, and so do the lots: a replay has applied its movement already. */
     const bool settled =
         inventory->apply.cover == COVER_ALWAYS && !inventory_trace_given(&change->trace);
-    if (settled || (!ships && to == NULL && change->included[0] == 0 &&
-                    change->repaid == 0 && change->swap == NULL &&
-                    memcmp(movement->before, movement->after,
-                           LOT_CONDITIONS_END * sizeof(int64_t)) == 0)) {
+    if (settled ||
+        (!ships && to == NULL && change->included[0] == 0 && change->repaid == 0 &&
+         change->swap == NULL && change->targets == NULL &&
+         memcmp(movement->before, movement->after,
+                LOT_CONDITIONS_END * sizeof(int64_t)) == 0)) {
         level_note(inventory, level->sku, movement);
         return;
     }
@@ -258,16 +268,18 @@ void lots_follow(struct inventory *inventory, struct level_row *level,
                           .piece = *movement,
                           .piece_lot = change->trace.lot,
                           .list = packing_open(change->packing_list, INT64_MAX)};
-    struct lot_place *order = run_order(&run);
+    struct lot_place *order = run_order(&run, level);
     memcpy(run.piece.after, movement->before, sizeof movement->before);
     memcpy(run.piece.to.after, movement->to.before, sizeof movement->before);
     run.places[0] = lot_place_get(inventory, run.book, level->location->node.id);
     run.places[1] =
         to != NULL ? lot_place_get(inventory, run.book, to->location->node.id) : NULL;
-    if (change->swap != NULL) {
+    if (change->targets != NULL) {
+        lot_replace(&run);
+    } else if (change->swap != NULL) {
         lot_early_swap(&run, change->swap);
     } else if (change->writes_off && lot_guess_is_deep(inventory, level)) {
-        run_write_off_late(&run, lot_guessed_find(inventory, level));
+        run_write_off_late(&run, lot_tagged_find(inventory, LOT_GUESSED_TAG, level));
         memcpy(run.piece.after, movement->after, sizeof movement->after);
     } else {
         run_write(&run, order, ships);

@@ -37,6 +37,27 @@ void lot_guess_undo(struct lot_run *run, struct lot_place *guessed, int64_t unit
     lot_place_changed(run->inventory, guessed);
 }
 
+/* Gives up units that a count has added to this lot or, without a name, to any. */
+static void guess_give_up_found(struct lot_run *run, struct lot_flow *flow,
+                                struct slice name)
+{
+    struct lot_place *found =
+        lot_tagged_find(run->inventory, LOT_FOUND_TAG, flow->from.place->level);
+    if (found == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < found->count; i++) {
+        struct lot *added = found->lots[i];
+        const int64_t before = flow->units;
+        if (name.size == 0 || slice_equal(added->name, name)) {
+            lot_flow_take_lot(run, flow, lot_find(flow->from.place, added->name),
+                              added->units[STOCK_BUCKET_ON_HAND], false);
+            added->units[STOCK_BUCKET_ON_HAND] -= before - flow->units;
+        }
+    }
+    lot_place_changed(run->inventory, found);
+}
+
 void lot_guess_give_up(struct lot_run *run, struct lot_place *place, int64_t units)
 {
     struct lot_flow flow = {.from = {place, STOCK_BUCKET_ON_HAND, 0}, .units = units};
@@ -51,11 +72,16 @@ void lot_guess_give_up(struct lot_run *run, struct lot_place *place, int64_t uni
     }
     run->change = &none;
     run->correcting = true;
+    if (run->piece_lot.size > 0) {
+        guess_give_up_found(run, &flow, run->piece_lot);
+    }
     lot_flow_take_lot(run, &flow, unnamed, lot_anonymous(unnamed, STOCK_BUCKET_ON_HAND),
                       false);
+    guess_give_up_found(run, &flow, slice_of(NULL, 0));
     if (flow.units > 0) {
-        flow.to = (struct lot_end){lot_guessed_get(run->inventory, place->level),
-                                   STOCK_BUCKET_ON_HAND, 0};
+        flow.to = (struct lot_end){
+            lot_tagged_get(run->inventory, LOT_GUESSED_TAG, place->level),
+            STOCK_BUCKET_ON_HAND, 0};
         run->guessed = flow.to.place;
         lot_flow_take_any(run, &flow, true);
         lot_flow_take_any(run, &flow, false);

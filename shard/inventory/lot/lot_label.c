@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A row of an import gives a lot or a serial number to units that are in stock. No bucket changes: units
- * pass between the lot and the unnamed one. */
+/* A row of an import gives a lot or a serial number to units that are in stock. Units pass between
+ * the lot and the unnamed one. From feature level 4 it can also set sellable units apart. */
 #include "shard/inventory/incoming.h"
 #include "shard/inventory/lot/lot_private.h"
 
@@ -12,6 +12,7 @@ struct label_plan {
     int64_t expire_ms;
     int64_t wanted[LOT_CONDITIONS_END];
     int64_t gains[LOT_CONDITIONS_END]; /* from the unnamed lot; negative: to it */
+    int64_t apart[LOT_CONDITIONS_END]; /* sellable units that go there afterwards */
     struct slice serial;               /* empty if there is none to add */
     enum stock_bucket condition;       /* of that */
 };
@@ -25,9 +26,20 @@ static int64_t plan_has(const struct label_plan *plan, enum stock_bucket conditi
 static void plan_age(struct label_plan *plan, int64_t now_ms, int64_t damaged)
 {
     int64_t sound = plan->wanted[STOCK_BUCKET_ON_HAND];
-    if (plan->lot != NULL && lot_expired(plan->lot, now_ms) && damaged > 0) {
+    if (plan->lot != NULL && lot_too_old(plan->book, plan->lot->expire_ms, now_ms) &&
+        damaged > 0) {
         plan->wanted[STOCK_BUCKET_ON_HAND] -= damaged < sound ? damaged : sound;
         plan->wanted[STOCK_BUCKET_DAMAGED] += damaged < sound ? damaged : sound;
+    }
+}
+
+/* Likewise for a block, and `quality_control`. */
+static void plan_block(struct label_plan *plan, int64_t blocked)
+{
+    const int64_t units = lot_least(blocked, plan->wanted[STOCK_BUCKET_ON_HAND]);
+    if (plan->lot != NULL && plan->lot->blocked && units > 0) {
+        plan->wanted[STOCK_BUCKET_ON_HAND] -= units;
+        plan->wanted[STOCK_BUCKET_QUALITY_CONTROL] += units;
     }
 }
 
@@ -38,9 +50,19 @@ static bool plan_serial(const struct inventory *inventory, struct label_plan *pl
     plan_age(plan, inventory->log_ms,
              row != NULL ? row->condition == STOCK_BUCKET_DAMAGED
                          : lot_anonymous(plan->lot, STOCK_BUCKET_DAMAGED));
+    plan_block(plan, row != NULL
+                         ? row->condition == STOCK_BUCKET_QUALITY_CONTROL
+                         : lot_anonymous(plan->lot, STOCK_BUCKET_QUALITY_CONTROL));
     plan->condition = STOCK_BUCKET_ON_HAND;
     while (plan->wanted[plan->condition] == 0) {
         plan->condition++;
+    }
+    if (state_level_4(inventory) && plan->condition != STOCK_BUCKET_INCOMING &&
+        (row != NULL ? row->condition == STOCK_BUCKET_ON_HAND
+                     : lot_anonymous(plan->lot, plan->condition) == 0 &&
+                           lot_anonymous(plan->unnamed, plan->condition) == 0)) {
+        plan->apart[plan->condition] = 1;
+        plan->condition = STOCK_BUCKET_ON_HAND;
     }
     if (row != NULL) {
         return (row->lot == plan->lot && row->condition == plan->condition) ||
@@ -59,8 +81,20 @@ static void plan_lot(const struct inventory *inventory, struct label_plan *plan)
 {
     plan_age(plan, inventory->log_ms,
              plan_has(plan, STOCK_BUCKET_DAMAGED) - plan->wanted[STOCK_BUCKET_DAMAGED]);
+    plan_block(plan, plan_has(plan, STOCK_BUCKET_QUALITY_CONTROL) -
+                         plan->wanted[STOCK_BUCKET_QUALITY_CONTROL]);
     for (enum stock_bucket i = 1; i <= STOCK_BUCKET_INCOMING; i++) {
         plan->gains[i] = plan->wanted[i] - plan_has(plan, i);
+    }
+    /* The lot's own sellable units go first, and unnamed ones only if too few are set apart already. */
+    for (enum stock_bucket i = STOCK_BUCKET_DAMAGED;
+         state_level_4(inventory) && i < STOCK_BUCKET_INCOMING; i++) {
+        const int64_t own = lot_least(plan->gains[i], -plan->gains[STOCK_BUCKET_ON_HAND]);
+        const int64_t lacking =
+            plan->gains[i] - lot_least(plan->gains[i], lot_anonymous(plan->unnamed, i));
+        plan->apart[i] = own > lacking ? own : lacking;
+        plan->gains[i] -= plan->apart[i];
+        plan->gains[STOCK_BUCKET_ON_HAND] += plan->apart[i];
     }
 }
 
@@ -136,14 +170,21 @@ void lots_label(struct inventory *inventory, const struct inventory_lot_label *c
     } else if (!plan_serial(inventory, &plan, inventory_serial_next(&serials), out)) {
         return;
     }
-    if (lot_check_arrival(inventory, plan.book, command->location_id, name,
-                          command->expire_ms, out) &&
-        plan_fits(inventory, &plan, out) && plan_apply(inventory, &plan, name)) {
-        incoming_relist(inventory, target.level);
-        level_write(inventory, target.level, target.level->buckets,
-                    &(struct level_change){.reason = STOCK_REASON_IMPORT,
-                                           .trace = command->trace,
-                                           .always = true});
-        lots_expire_sku(inventory, target.sku);
+    if (!lot_check_arrival(inventory, plan.book, command->location_id, name,
+                           command->expire_ms, out) ||
+        !plan_fits(inventory, &plan, out)) {
+        return;
     }
+    const struct level_change change = {
+        .reason = STOCK_REASON_IMPORT, .trace = command->trace, .always = true};
+    if (plan_apply(inventory, &plan, name)) {
+        incoming_relist(inventory, target.level);
+        level_write(inventory, target.level, target.level->buckets, &change);
+    }
+    for (enum stock_bucket i = STOCK_BUCKET_DAMAGED; i < STOCK_BUCKET_INCOMING; i++) {
+        if (plan.apart[i] > 0) {
+            lot_set_apart(inventory, target.level, i, plan.apart[i], &change);
+        }
+    }
+    lots_expire_sku(inventory, target.sku);
 }

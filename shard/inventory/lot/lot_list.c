@@ -12,7 +12,7 @@ struct lot_walk {
 
 static bool walk_wants(const struct lot_query *query, const struct lot *lot)
 {
-    return lot->place->level != NULL &&
+    return lot->place->level != NULL && (!query->blocked || lot->blocked) &&
            (query->location_id.size == 0 ||
             slice_equal(query->location_id, lot->place->node.id)) &&
            (query->lot.size == 0 || slice_equal(query->lot, lot->name)) &&
@@ -41,7 +41,9 @@ static bool walk_visit(struct lot_walk *walk, const struct lot *lot,
     *row = (struct inventory_lot){.sku_id = book->sku->node.id,
                                   .location_id = lot->place->node.id,
                                   .lot = lot->name,
-                                  .expire_ms = lot->expire_ms};
+                                  .expire_ms = lot->expire_ms,
+                                  .block_reason =
+                                      lot_block_reason(walk->inventory, book, lot->name)};
     if (serial != NULL) {
         row->serial = serial->node.id;
         row->buckets[serial->condition] = 1;
@@ -72,6 +74,39 @@ static bool walk_lots(struct lot_walk *walk, const struct lot_book *book,
     return true;
 }
 
+/* Blocked lots that are not in stock come first, without a location. */
+static bool walk_blocks(struct lot_walk *walk, const struct lot_book *book,
+                        const struct lot_cursor *after)
+{
+    const struct lot_query *query = walk->query;
+    struct lot_page *page = walk->page;
+    if (after->location_id.size > 0 || query->location_id.size > 0 ||
+        query->expire_before_ms != 0) {
+        return true;
+    }
+    const struct table_node *node = table_seek(
+        &book->blocks,
+        after->name.size > 0 ? state_hash(walk->inventory, after->name) : 0, after->name);
+    for (; node != NULL; node = table_next(&book->blocks, node)) {
+        if (slice_equal(node->id, after->name)) {
+            continue;
+        }
+        if (page->count == query->page_size || walk->steps >= READ_SLICE_LEVELS) {
+            return false;
+        }
+        walk->steps += 1 + book->sku->level_count;
+        page->next = (struct lot_cursor){.sku_hash = book->node.hash, .name = node->id};
+        if ((query->lot.size == 0 || slice_equal(query->lot, node->id)) &&
+            lot_find_in_stock(walk->inventory, book, node->id) == NULL) {
+            page->rows[page->count++] = (struct inventory_lot){
+                .sku_id = book->sku->node.id,
+                .lot = node->id,
+                .block_reason = CONTAINER_OF(node, const struct lot_block, node)->reason};
+        }
+    }
+    return true;
+}
+
 static bool walk_serials(struct lot_walk *walk, const struct lot_book *book,
                          struct slice after)
 {
@@ -94,8 +129,9 @@ static bool walk_book(struct lot_walk *walk, const struct lot_book *book)
         walk->query->cursor.sku_hash == start.sku_hash ? &walk->query->cursor : &start;
     walk->page->next = *after;
     return walk->steps++ < READ_SLICE_LEVELS &&
-           (walk->query->serials ? walk_serials(walk, book, after->name)
-                                 : walk_lots(walk, book, after));
+           (walk->query->serials
+                ? walk_serials(walk, book, after->name)
+                : walk_blocks(walk, book, after) && walk_lots(walk, book, after));
 }
 
 enum status inventory_lots_list(const struct inventory *inventory,

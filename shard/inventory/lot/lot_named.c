@@ -20,7 +20,7 @@ static wide guessed_apart(const struct lot_place *guessed)
 
 bool lot_guess_is_deep(const struct inventory *inventory, const struct level_row *level)
 {
-    const struct lot_place *guessed = lot_guessed_find(inventory, level);
+    const struct lot_place *guessed = lot_tagged_find(inventory, LOT_GUESSED_TAG, level);
     wide all = guessed_apart(guessed) +
                lot_place_units(guessed, STOCK_BUCKET_ON_HAND, INT64_MAX);
     return all > 0 && all + level->buckets[STOCK_BUCKET_ON_HAND] < INT64_MAX &&
@@ -34,9 +34,10 @@ int64_t lots_included(const struct inventory *inventory, const struct level_row 
         !level_history_covers(inventory, level, STOCK_BUCKET_ON_HAND, occurred_ms)) {
         return 0;
     }
-    return delta >= 0 ? delta
-                      : -lot_place_units(lot_guessed_find(inventory, level),
-                                         STOCK_BUCKET_ON_HAND, level_clip(-(wide)delta));
+    return delta >= 0
+               ? delta
+               : -lot_place_units(lot_tagged_find(inventory, LOT_GUESSED_TAG, level),
+                                  STOCK_BUCKET_ON_HAND, level_clip(-(wide)delta));
 }
 
 int64_t lots_included_adjustment(const struct inventory *inventory,
@@ -46,7 +47,7 @@ int64_t lots_included_adjustment(const struct inventory *inventory,
     wide included = lots_included(inventory, level, occurred_ms, delta);
     if (delta < 0 && level != NULL && level->sku->lots != SKU_LOTS_NONE &&
         lot_guess_is_deep(inventory, level)) {
-        included -= guessed_apart(lot_guessed_find(inventory, level));
+        included -= guessed_apart(lot_tagged_find(inventory, LOT_GUESSED_TAG, level));
     }
     return delta < 0 && included < delta ? delta : (int64_t)included;
 }
@@ -59,7 +60,7 @@ static void named_units(const struct inventory *inventory, const struct level_ro
     const struct lot_book *book = lot_book(inventory, level->sku);
     const struct lot_place *places[] = {
         lot_place_find(inventory, book, level->location->node.id),
-        change->writes_off ? lot_guessed_find(inventory, level) : NULL};
+        change->writes_off ? lot_tagged_find(inventory, LOT_GUESSED_TAG, level) : NULL};
     struct slice serials =
         level->sku->lots == SKU_LOTS_SERIALS ? change->trace.serials : slice_of(NULL, 0);
     bool by_lot = serials.size == 0 && change->trace.lot.size > 0;
@@ -101,7 +102,7 @@ void lots_widen(struct inventory *inventory, const struct level_row *level,
                         ? 0
                         : level_clip((wide)level->buckets[STOCK_BUCKET_ON_HAND] -
                                      buckets[STOCK_BUCKET_ON_HAND]);
-    if (!inventory_trace_given(&change->trace) ||
+    if (!inventory_trace_given(&change->trace) || change->discarded ||
         inventory->apply.kind == INVENTORY_STOCK_MOVE ||
         inventory->apply.kind == INVENTORY_STOCK_REPLAY || units <= 0) {
         return;

@@ -31,6 +31,14 @@ void lot_piece_write(struct lot_run *run)
     piece->trace =
         (struct inventory_trace){run->piece_lot, buffer_slice(&run->piece_serials)};
     level_note(run->inventory, sku, piece);
+    count_follow_lot(run->inventory, run->places[0]->level, piece,
+                     piece->after[STOCK_BUCKET_ON_HAND] -
+                         piece->before[STOCK_BUCKET_ON_HAND]);
+    if (run->places[1] != NULL) {
+        count_follow_lot(run->inventory, run->places[1]->level, piece,
+                         piece->to.after[STOCK_BUCKET_ON_HAND] -
+                             piece->to.before[STOCK_BUCKET_ON_HAND]);
+    }
     memcpy(piece->before, piece->after, sizeof piece->before);
     memcpy(piece->to.before, piece->to.after, sizeof piece->to.before);
     buffer_clear(&run->piece_serials);
@@ -69,6 +77,15 @@ static void level_approach(const struct lot_place *place, const struct lot_flow 
     }
 }
 
+static void level_follow_end(const struct lot_run *run, const struct lot_end *end,
+                             int64_t units, int64_t buckets[STOCK_BUCKET_COUNT])
+{
+    if (end->place == run->places[0] && end->condition != STOCK_BUCKET_ON_HAND) {
+        buckets[end->condition] += units;
+    }
+    buckets[STOCK_BUCKET_ON_HAND] += end_on_hand(end, run->places[0]) ? units : 0;
+}
+
 void lot_piece_add(struct lot_run *run, const struct lot_flow *flow, struct slice lot,
                    int64_t units, struct slice serial)
 {
@@ -86,6 +103,11 @@ void lot_piece_add(struct lot_run *run, const struct lot_flow *flow, struct slic
         piece_add_serial(run, serial);
     } else if (!run_has_serials(run) && !run->correcting) {
         lot_piece_add_untold(run, units);
+    }
+    if (run->change->targets != NULL) {
+        level_follow_end(run, &flow->from, -units, run->piece.after);
+        level_follow_end(run, &flow->to, units, run->piece.after);
+        return;
     }
     const struct inventory_movement *final = run->correcting ? &run->piece : &run->whole;
     level_approach(run->places[0], flow, units, run->piece.after, final->after);

@@ -2,8 +2,7 @@
 /*
  * A SKU's book has places, a place has lots, and a lot has units in four conditions. A place is a level, or what
  * an order has shipped from one: shipping moves units there, and a return moves them back. Each level may
- * have two further places: for what absolute values have guessed to be gone, and for what has left `incoming`
- * too early (lot_early.c).
+ * have further places, whose ids are a tag and its own.
  *
  * A condition is named by its bucket. ON_HAND stands for the sound units.
  */
@@ -16,8 +15,13 @@ enum {
     LOT_CONDITIONS_END = STOCK_BUCKET_INCOMING + 1,
     LOT_ORDER_PREFIX_BYTES = 17,
     LOT_ORDER_ID_BYTES = LOT_ORDER_PREFIX_BYTES + INVENTORY_ID_BYTES_MAX,
-    LOT_GUESSED_TAG = 1, /* before the location's id, in that of the guessed place */
-    LOT_EARLY_TAG = 2,
+    LOT_GUESSED_TAG = 1,   /* units that absolute values have guessed to be gone */
+    LOT_EARLY_TAG = 2,     /* lot_early.c */
+    LOT_DISCARDED_TAG = 3, /* level 4, as are the next; lot_discard.c */
+    LOT_MISSING_TAG =
+        4, /* units that snapshots have taken, perhaps for a late shipment */
+    LOT_FOUND_TAG =
+        5, /* units that counts have added to lots, perhaps for a late receipt */
 };
 
 struct lot_book {
@@ -26,6 +30,13 @@ struct lot_book {
     struct table places;
     struct table serials;
     struct table pins; /* derived from the prepared steps */
+    struct table blocks;
+    int64_t shelf_life_ms; /* the SKU's minimum */
+};
+
+struct lot_block {
+    struct table_node node; /* the lot's name */
+    struct slice reason;
 };
 
 struct lot_place {
@@ -45,6 +56,9 @@ struct lot {
     struct lot_place *place;
     struct slice name; /* empty: the unnamed lot */
     int64_t expire_ms; /* 0: never */
+    /* Derived, and only at a level. */
+    int64_t due_ms; /* when its sellable units are withdrawn; 0: never */
+    bool blocked;
     int64_t units[LOT_CONDITIONS_END];
     /* While a struct incoming is open, the units that it has claimed; else 0. */
     int64_t claimed_blanks, claimed_serials;
@@ -83,11 +97,25 @@ struct lot_place *lot_place_get(struct inventory *inventory, struct lot_book *bo
 struct slice lot_tagged_id(uint8_t tag, const struct level_row *level,
                            uint8_t out[1 + INVENTORY_ID_BYTES_MAX]);
 /* NULL: it has none, or none that is recent. */
-struct lot_place *lot_guessed_find(const struct inventory *inventory,
-                                   const struct level_row *level);
-/* For a further guess. Older ones are dropped, so that no stale lot comes back. */
-struct lot_place *lot_guessed_get(struct inventory *inventory,
+struct lot_place *lot_tagged_find(const struct inventory *inventory, uint8_t tag,
                                   const struct level_row *level);
+/* For a further guess. Older ones are dropped, so that no stale lot comes back. */
+struct lot_place *lot_tagged_get(struct inventory *inventory, uint8_t tag,
+                                 const struct level_row *level);
+void lot_tagged_drop(struct inventory *inventory, uint8_t tag,
+                     const struct level_row *level);
+/* Of a lot that a recent value has taken from the level; 0 if there is none. */
+int64_t lot_recent_expiry(const struct inventory *inventory,
+                          const struct level_row *level, struct slice name);
+/* NULL if the level is empty. */
+struct lot_place *lot_level_place(const struct inventory *inventory,
+                                  const struct level_row *level);
+/* Empty unless the lot is blocked. */
+struct slice lot_block_reason(const struct inventory *inventory,
+                              const struct lot_book *book, struct slice name);
+/* An empty reason removes the block. Stores nothing. */
+void lot_block_put(struct inventory *inventory, struct lot_book *book, struct slice name,
+                   struct slice reason);
 /* After its lots have changed: drops the empty ones, and then the place if it has none. */
 void lot_place_changed(struct inventory *inventory, struct lot_place *place);
 /* Puts the place and its lots into the heaps. */
@@ -114,10 +142,27 @@ struct lot_serial *lot_serial_put(struct inventory *inventory, struct lot *lot,
 /* Its unit becomes anonymous. */
 void lot_serial_remove(struct inventory *inventory, struct lot_serial *serial);
 
-static inline bool lot_expired(const struct lot *lot, int64_t now_ms)
+static inline bool lot_due(const struct lot *lot, int64_t now_ms)
 {
-    return lot->expire_ms != 0 && lot->expire_ms <= now_ms;
+    return lot->due_ms != 0 && lot->due_ms <= now_ms;
 }
+
+static inline bool lot_too_old(const struct lot_book *book, int64_t expire_ms,
+                               int64_t now_ms)
+{
+    return expire_ms != 0 && expire_ms - book->shelf_life_ms <= now_ms;
+}
+
+static inline int64_t lot_least(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* --- lot_expire.c ---------------------------------------------------------------------------- */
+/* Moves sellable units that the change names to `damaged` or `quality_control`. */
+void lot_set_apart(struct inventory *inventory, struct level_row *level,
+                   enum stock_bucket bucket, int64_t units,
+                   const struct level_change *change);
 
 /* --- lot_named.c ----------------------------------------------------------------------------- */
 /* At most `most`; 0 for NULL. */
@@ -131,6 +176,8 @@ void lot_named_units(const struct inventory *inventory, const struct level_row *
 
 /* --- lot_rows.c ------------------------------------------------------------------------------ */
 void lot_serial_store(struct inventory *inventory, const struct lot_serial *serial);
+void lot_block_store(struct inventory *inventory, const struct lot_book *book,
+                     struct slice name, struct slice reason);
 void lot_row_delete(struct inventory *inventory, const struct lot_book *book,
                     enum row_kind kind, struct slice id);
 
@@ -148,6 +195,7 @@ bool lot_check_arrival(const struct inventory *inventory, const struct lot_book 
                        struct inventory_outcome *out);
 bool lot_serial_pinned(const struct inventory *inventory, const struct lot_book *book,
                        struct slice serial);
+bool lot_has_pins(const struct inventory *inventory, const struct lot *lot);
 /* The units that steps have named by this lot alone. */
 int64_t lot_pinned(const struct inventory *inventory, const struct lot *lot);
 

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The stored forms, both under the SKU's hash:
+ * The stored forms, all under the SKU's hash:
  *
  *     ROW_LOTS    id of the place:  version, zigzag ship_ms,
  *                                   (bytes name, varint expire_ms, varint units of each condition)...
  *     ROW_SERIAL  serial number:    version, condition, bytes id of the place, bytes name of the lot
+ *     ROW_LOT_BLOCK  name of the lot:  version, bytes reason
  */
 #include "shard/inventory/lot/lot_private.h"
 #include "shard/inventory/state/row_parts.h"
@@ -66,6 +67,26 @@ void lot_serial_store(struct inventory *inventory, const struct lot_serial *seri
     buffer_clear(value);
 }
 
+WIRE_INLINE void block_wire(struct wire *wire, struct slice *reason)
+{
+    row_version_wire(wire);
+    wire_nonempty(wire, reason);
+}
+
+void lot_block_store(struct inventory *inventory, const struct lot_book *book,
+                     struct slice name, struct slice reason)
+{
+    struct buffer *value = &inventory->scratch.value;
+    if (reason.size == 0) {
+        lot_row_delete(inventory, book, ROW_LOT_BLOCK, name);
+        return;
+    }
+    block_wire(WIRE_WRITER(value), &reason);
+    store_batch_put(&inventory->staged, row_key(inventory, book, ROW_LOT_BLOCK, name),
+                    buffer_slice(value));
+    buffer_clear(value);
+}
+
 void lot_row_delete(struct inventory *inventory, const struct lot_book *book,
                     enum row_kind kind, struct slice id)
 {
@@ -95,7 +116,7 @@ static enum status place_load(struct inventory *inventory, struct lot_book *book
     lot_place_schedule(inventory, place);
     if (place->level == NULL) {
         bool of_order = id.size >= LOT_ORDER_PREFIX_BYTES && id.data[0] == 0;
-        bool tagged = id.data[0] == LOT_GUESSED_TAG || id.data[0] == LOT_EARLY_TAG;
+        bool tagged = id.data[0] >= LOT_GUESSED_TAG && id.data[0] <= LOT_FOUND_TAG;
         return of_order || tagged ? STATUS_OK : STATUS_CHECKSUM;
     }
     lot_conditions(place->level->buckets, expected);
@@ -135,6 +156,14 @@ enum status lots_load(struct inventory *inventory, struct sku_row *sku,
         return STATUS_CHECKSUM;
     }
     struct lot_book *book = lot_book(inventory, sku);
+    if (key->kind == ROW_LOT_BLOCK) {
+        struct wire *wire = WIRE_READER(value, NULL);
+        struct slice reason = {0};
+        block_wire(wire, &reason);
+        TRY(wire_finish(wire));
+        lot_block_put(inventory, book, key->id, reason);
+        return STATUS_OK;
+    }
     return key->kind == ROW_LOTS ? place_load(inventory, book, key->id, value)
                                  : serial_load(inventory, book, key->id, value);
 }
@@ -164,6 +193,12 @@ uint64_t lots_digest(const struct inventory *inventory, struct digest_part part)
              (node = table_next(&book->serials, node)) != NULL;) {
             serial_encode(&row, CONTAINER_OF(node, const struct lot_serial, node));
             sum += digest_take(&row, at->hash ^ ROW_SERIAL, node->id);
+        }
+        for (const struct table_node *node = NULL;
+             (node = table_next(&book->blocks, node)) != NULL;) {
+            buffer_append_slice(&row,
+                                CONTAINER_OF(node, const struct lot_block, node)->reason);
+            sum += digest_take(&row, at->hash ^ ROW_LOT_BLOCK, node->id);
         }
     }
     buffer_close(&row);

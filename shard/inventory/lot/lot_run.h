@@ -71,6 +71,10 @@ struct lot_swap {
 };
 void lot_early_swap(struct lot_run *run, const struct lot_swap *swap);
 
+/* --- lot_replace.c ---------------------------------------------------------------------------- */
+/* Gives the level the lots of the change's targets. */
+void lot_replace(struct lot_run *run);
+
 /* --- lot_guess.c ------------------------------------------------------------------------------ */
 /* Gives the level back what values took: the units that the change names, then the last that they took. */
 void lot_guess_undo(struct lot_run *run, struct lot_place *guessed, int64_t units);

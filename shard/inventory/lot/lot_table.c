@@ -8,6 +8,8 @@ enum {
     /* Beside the structs: the allocator's share, and the slots in tables and heaps. */
     ROW_OVERHEAD_BYTES = 48,
     BOOK_BYTES = 640,
+    BLOCK_BYTES = sizeof(struct lot_block) + ROW_OVERHEAD_BYTES,
+    SHELF_LIFE_DAY_MS = 24 * 60 * 60 * 1000,
     PLACE_BYTES = sizeof(struct lot_place) + 3 * (size_t)ROW_OVERHEAD_BYTES,
     LOT_BYTES = sizeof(struct lot) + ROW_OVERHEAD_BYTES,
     SERIAL_BYTES = sizeof(struct lot_serial) + ROW_OVERHEAD_BYTES,
@@ -28,6 +30,9 @@ static bool due_less(const struct heap_node *left, const struct heap_node *right
 {
     const struct lot *a = CONTAINER_OF(left, const struct lot, due);
     const struct lot *b = CONTAINER_OF(right, const struct lot, due);
+    if (a->due_ms != b->due_ms) {
+        return a->due_ms < b->due_ms;
+    }
     return a->expire_ms != b->expire_ms || a->place == b->place
                ? lot_compare(a, b->expire_ms, b->name) < 0
                : place_less(a->place, b->place);
@@ -91,7 +96,8 @@ struct lot_serial *lot_serial_find(const struct inventory *inventory,
                                    const struct lot_book *book, struct slice name)
 {
     struct lot_serial *serial = lot_serial_find_any(inventory, book, name);
-    return serial != NULL && serial->lot->place->node.id.data[0] != LOT_GUESSED_TAG
+    return serial != NULL && (serial->lot->place->level != NULL ||
+                              serial->lot->place->node.id.data[0] == 0)
                ? serial
                : NULL;
 }
@@ -175,6 +181,16 @@ const struct lot *lot_find_in_stock(const struct inventory *inventory,
     return lot;
 }
 
+static void lot_derive(struct inventory *inventory, struct lot *lot)
+{
+    const struct lot_book *book = lot->place->book;
+    heap_remove(&inventory->lots.due, &lot->due);
+    lot->blocked = lot_block_reason(inventory, book, lot->name).size > 0;
+    lot->due_ms = lot->blocked || lot_too_old(book, lot->expire_ms, 1) ? 1
+                  : lot->expire_ms != 0 ? lot->expire_ms - book->shelf_life_ms
+                                        : 0;
+}
+
 struct lot *lot_add(struct inventory *inventory, struct lot_place *place,
                     struct slice name, int64_t expire_ms)
 {
@@ -183,6 +199,9 @@ struct lot *lot_add(struct inventory *inventory, struct lot_place *place,
     lot->place = place;
     lot->name = name_behind(lot + 1, name);
     lot->expire_ms = expire_ms;
+    if (place->level != NULL) {
+        lot_derive(inventory, lot);
+    }
     memory_reserve(&lots, &place->capacity, place->count + 1, sizeof(struct lot *));
     place->lots = lots;
     size_t at = place->count++;
@@ -275,34 +294,60 @@ struct slice lot_tagged_id(uint8_t tag, const struct level_row *level,
     return slice_of(out, 1 + location_id.size);
 }
 
-struct lot_place *lot_guessed_find(const struct inventory *inventory,
-                                   const struct level_row *level)
+struct lot_place *lot_tagged_find(const struct inventory *inventory, uint8_t tag,
+                                  const struct level_row *level)
 {
     uint8_t bytes[1 + INVENTORY_ID_BYTES_MAX];
-    struct lot_place *place =
-        lot_place_find(inventory, lot_book(inventory, level->sku),
-                       lot_tagged_id(LOT_GUESSED_TAG, level, bytes));
+    struct lot_place *place = lot_place_find(inventory, lot_book(inventory, level->sku),
+                                             lot_tagged_id(tag, level, bytes));
     return place != NULL && inventory->log_ms - LEVEL_HISTORY_KEEP_MS < place->ship_ms
                ? place
                : NULL;
 }
 
-struct lot_place *lot_guessed_get(struct inventory *inventory,
-                                  const struct level_row *level)
+struct lot_place *lot_tagged_get(struct inventory *inventory, uint8_t tag,
+                                 const struct level_row *level)
 {
     uint8_t bytes[1 + INVENTORY_ID_BYTES_MAX];
     struct lot_book *book = lot_book(inventory, level->sku);
     struct lot_place *place =
-        lot_place_find(inventory, book, lot_tagged_id(LOT_GUESSED_TAG, level, bytes));
+        lot_place_find(inventory, book, lot_tagged_id(tag, level, bytes));
     if (place != NULL && inventory->log_ms - GUESSED_JOIN_MS < place->ship_ms) {
         return place;
     }
     if (place != NULL) {
         place_free(inventory, place, true);
     }
-    place = lot_place_get(inventory, book, lot_tagged_id(LOT_GUESSED_TAG, level, bytes));
+    place = lot_place_get(inventory, book, lot_tagged_id(tag, level, bytes));
     place->ship_ms = inventory->log_ms;
     return place;
+}
+
+void lot_tagged_drop(struct inventory *inventory, uint8_t tag,
+                     const struct level_row *level)
+{
+    struct lot_place *place = lot_tagged_find(inventory, tag, level);
+    if (place != NULL) {
+        place_free(inventory, place, true);
+    }
+}
+
+int64_t lot_recent_expiry(const struct inventory *inventory,
+                          const struct level_row *level, struct slice name)
+{
+    static const uint8_t tags[] = {LOT_GUESSED_TAG, LOT_DISCARDED_TAG, LOT_MISSING_TAG};
+    const struct lot *lot = NULL;
+    for (size_t i = 0; lot == NULL && i < sizeof tags; i++) {
+        lot = lot_find(lot_tagged_find(inventory, tags[i], level), name);
+    }
+    return lot != NULL ? lot->expire_ms : 0;
+}
+
+struct lot_place *lot_level_place(const struct inventory *inventory,
+                                  const struct level_row *level)
+{
+    return lot_place_find(inventory, lot_book(inventory, level->sku),
+                          level->location->node.id);
 }
 
 void lot_place_schedule(struct inventory *inventory, struct lot_place *place)
@@ -312,7 +357,7 @@ void lot_place_schedule(struct inventory *inventory, struct lot_place *place)
     }
     for (size_t i = 0; place->level != NULL && i < place->count; i++) {
         struct lot *lot = place->lots[i];
-        if (lot->expire_ms == 0 || lot->units[STOCK_BUCKET_ON_HAND] == 0) {
+        if (lot->due_ms == 0 || lot->units[STOCK_BUCKET_ON_HAND] == 0) {
             heap_remove(&inventory->lots.due, &lot->due);
         } else if (lot->due.place == 0) {
             heap_push(&inventory->lots.due, &lot->due);
@@ -361,6 +406,72 @@ struct lot_book *lot_book(const struct inventory *inventory, const struct sku_ro
     return CONTAINER_OF(node, struct lot_book, node);
 }
 
+/* After a change of the rules for one lot or, without a name, for all. */
+static void book_reschedule(struct inventory *inventory, const struct lot_book *book,
+                            struct slice name)
+{
+    for (uint32_t i = 0; book->places.count > 0 && i < book->sku->level_count; i++) {
+        struct lot_place *place = lot_level_place(inventory, book->sku->levels[i]);
+        if (place == NULL) {
+            continue;
+        }
+        for (size_t k = 0; k < place->count; k++) {
+            if (name.size == 0 || slice_equal(place->lots[k]->name, name)) {
+                lot_derive(inventory, place->lots[k]);
+            }
+        }
+        lot_place_schedule(inventory, place);
+    }
+}
+
+void lots_set_shelf_life(struct inventory *inventory, const struct sku_row *sku,
+                         uint32_t days)
+{
+    struct lot_book *book = sku->lots != SKU_LOTS_NONE ? lot_book(inventory, sku) : NULL;
+    if (book != NULL && book->shelf_life_ms != (int64_t)days * SHELF_LIFE_DAY_MS) {
+        book->shelf_life_ms = (int64_t)days * SHELF_LIFE_DAY_MS;
+        book_reschedule(inventory, book, slice_of(NULL, 0));
+    }
+}
+
+struct slice lot_block_reason(const struct inventory *inventory,
+                              const struct lot_book *book, struct slice name)
+{
+    const struct table_node *node =
+        book->blocks.count > 0
+            ? table_find(&book->blocks, state_hash(inventory, name), name)
+            : NULL;
+    return node != NULL ? CONTAINER_OF(node, const struct lot_block, node)->reason
+                        : slice_of(NULL, 0);
+}
+
+static void book_free_block(struct inventory *inventory, struct lot_book *book,
+                            struct table_node *node)
+{
+    struct lot_block *block = CONTAINER_OF(node, struct lot_block, node);
+    table_remove(&book->blocks, node);
+    inventory->row_bytes -= BLOCK_BYTES + node->id.size + block->reason.size;
+    free(block);
+}
+
+void lot_block_put(struct inventory *inventory, struct lot_book *book, struct slice name,
+                   struct slice reason)
+{
+    struct table_node *old = table_find(&book->blocks, state_hash(inventory, name), name);
+    if (old != NULL) {
+        book_free_block(inventory, book, old);
+    }
+    if (reason.size > 0) {
+        struct lot_block *block = memory_zalloc(sizeof *block + name.size + reason.size);
+        block->node.id = name_behind(block + 1, name);
+        block->node.hash = state_hash(inventory, name);
+        block->reason = name_behind((uint8_t *)(block + 1) + name.size, reason);
+        table_insert(&book->blocks, &block->node);
+        inventory->row_bytes += BLOCK_BYTES + name.size + reason.size;
+    }
+    book_reschedule(inventory, book, name);
+}
+
 /* What is in stock goes into the unnamed lot. */
 static void book_open(struct inventory *inventory, struct sku_row *sku)
 {
@@ -370,6 +481,7 @@ static void book_open(struct inventory *inventory, struct sku_row *sku)
     table_init(&book->places, 0, 0);
     table_init(&book->serials, 0, 0);
     table_init(&book->pins, 0, 0);
+    table_init(&book->blocks, 0, 0);
     table_insert(&inventory->lots.books, &book->node);
     inventory->row_bytes += BOOK_BYTES;
     for (uint32_t i = 0; i < sku->level_count; i++) {
@@ -392,6 +504,11 @@ static void book_free(struct inventory *inventory, struct lot_book *book, bool e
         next = table_next(&book->pins, node);
         free(CONTAINER_OF(node, struct lot_pin, node));
     }
+    for (node = table_next(&book->blocks, NULL); node != NULL; node = next) {
+        next = table_next(&book->blocks, node);
+        book_free_block(inventory, book, node);
+    }
+    table_close(&book->blocks);
     table_close(&book->places);
     table_close(&book->serials);
     table_close(&book->pins);
@@ -425,6 +542,9 @@ bool lots_may_configure(const struct inventory *inventory, const struct sku_row 
         book_has_names_in_stock(inventory, lot_book(inventory, sku))) {
         outcome_refuse(out, STATUS_SKU_IN_USE, INVENTORY_FIELD_LOT_TRACKING);
         return false;
+    }
+    if (mode < sku->lots && lots_have_blocks(inventory, sku)) {
+        return lot_refuse(out, STATUS_SKU_IN_USE, INVENTORY_FIELD_LOT_BLOCK);
     }
     /* A prepared step was checked and pinned by the present rules. */
     if (mode != sku->lots && sku->step_pins > 0) {

@@ -367,6 +367,11 @@ static void item_return(struct inventory *inventory, const struct order_step *st
                                      : STOCK_BUCKET_QUALITY_CONTROL];
         *also = level_clip((wide)*also + item->quantity);
     }
+    if (!stays && (item->action == ORDER_RETURN || item_unships(item)) &&
+        lots_return_suspect(inventory, rows.sku, &change, item->quantity)) {
+        buckets[STOCK_BUCKET_QUALITY_CONTROL] =
+            level_clip((wide)buckets[STOCK_BUCKET_QUALITY_CONTROL] + item->quantity);
+    }
     level_write(inventory, target.level, buckets, &change);
 }
 
@@ -394,6 +399,13 @@ static void item_end(struct inventory *inventory, const struct inventory_order_i
     line.occurred_ms = item->occurred_ms;
     line.fact = item->fact && item->action == ORDER_CANCEL;
     line.deducted = item->action == ORDER_CLOSE;
+    if (line.level->sku->lots != SKU_LOTS_NONE &&
+        (line.deducted ||
+         (item->action == ORDER_SHIP &&
+          level_history_covers(inventory, line.level, STOCK_BUCKET_ON_HAND,
+                               item->occurred_ms)))) {
+        (void)lots_reconsider(inventory, line.level, item->trace, line.quantity);
+    }
     hold_move(inventory, &line,
               order_withdraws(item->action) ? STOCK_REASON_CANCEL : STOCK_REASON_FULFIL);
     item_reduce(inventory, &line, !order_withdraws(item->action));
@@ -540,5 +552,10 @@ void order_items_apply(struct inventory *inventory, const struct order_step *ste
         }
         item_apply(inventory, step, item);
         inventory->apply.cover = COVER_DATED;
+        const struct sku_row *returned =
+            item_returns(item) ? item_rows(inventory, item).sku : NULL;
+        if (returned != NULL) {
+            lots_withdraw(inventory, returned);
+        }
     }
 }

@@ -298,6 +298,7 @@ static enum status rewind_state_row(struct inventory_rewind *rewind, struct slic
     case ROW_REFUSAL:
     case ROW_REFUSED:
     case ROW_SERIAL:
+    case ROW_LOT_BLOCK:
         return STATUS_OK;
     }
     return STATUS_VERSION;

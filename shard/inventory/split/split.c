@@ -73,6 +73,7 @@ static enum status split_row(struct division *division, struct key_state key,
     case ROW_LEVEL:
     case ROW_LOTS:
     case ROW_SERIAL:
+    case ROW_LOT_BLOCK:
     case ROW_COUNT_LINE:
     case ROW_DELIVERY:
     case ROW_HOLD_PART:

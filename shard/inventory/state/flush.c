@@ -241,7 +241,9 @@ void flush_count_line_stored(const struct count_line *line, struct stored_count_
                                       .counted = line->submitted ? line->counted : 0,
                                       .submitted = line->submitted,
                                       .superseded = line->superseded,
-                                      .baseline_ms = line->baseline_ms};
+                                      .baseline_ms = line->baseline_ms,
+                                      .lots = line->lots,
+                                      .changes = line->changes};
 }
 
 void flush_shard_stored(const struct inventory *inventory, struct stored_shard *out)

@@ -123,6 +123,7 @@ static enum status load_sku(struct load *load, const struct key_state *key,
     row->untracked = sku.tracking == SKU_TRACKING_UNTRACKED || row->kit;
     row->etag = sku.etag;
     lots_configure(inventory, row, sku.lots);
+    lots_set_shelf_life(inventory, row, sku.min_shelf_life_days);
     load->sku = row;
     if (inventory->skus.count == LOAD_BATCH_SKUS_MIN) {
         sku_index_begin_batch(inventory->index);
@@ -250,6 +251,7 @@ static enum status load_count_line(struct load *load, const struct key_state *ke
     line->submitted = stored.submitted;
     line->superseded = stored.superseded;
     line->baseline_ms = stored.baseline_ms;
+    count_line_set_lots(inventory, line, stored.lots, stored.changes);
     count->submitted += stored.submitted;
     return STATUS_OK;
 }
@@ -591,6 +593,7 @@ static enum status load_row(struct load *load, const struct key_state *key,
         return delivery_load(inventory, key, value);
     case ROW_LOTS:
     case ROW_SERIAL:
+    case ROW_LOT_BLOCK:
         return lots_load(inventory, load->sku, key, value);
     case ROW_COUNT:
         return load_count(load, key, value);

@@ -122,6 +122,11 @@ WIRE_INLINE void count_line_wire(struct wire *wire, struct stored_count_line *li
     if (line->submitted) {
         wire_quantity(wire, &line->counted);
     }
+    if (wire_has_tail(wire, line->lots.size + line->changes.size > 0)) {
+        wire_slice(wire, &line->lots);
+        wire_slice(wire, &line->changes);
+        wire_require(wire, line->lots.size + line->changes.size > 0);
+    }
 }
 WIRE_RECORD(struct stored_count_line, count_line_wire, rows_count_line_encode,
             rows_count_line_decode)

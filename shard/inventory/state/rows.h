@@ -85,6 +85,8 @@ struct stored_count_line {
     bool submitted;
     bool superseded;     /* only with the next */
     int64_t baseline_ms; /* 0: in the format of feature level 1 */
+    struct slice lots;   /* level 4, as is the next */
+    struct slice changes;
 };
 void rows_count_line_encode(struct buffer *out, const struct stored_count_line *line);
 MUST_USE enum status rows_count_line_decode(struct slice value,

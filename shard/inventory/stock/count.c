@@ -16,6 +16,7 @@
 
 #include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/lot_snapshot.h"
 #include "shard/inventory/state/rows.h"
 
 /* --- Rows in memory -------------------------------------------------------------------------- */
@@ -68,6 +69,20 @@ struct count_line *count_line_add(struct inventory *inventory, struct count_row 
     return line;
 }
 
+void count_line_set_lots(struct inventory *inventory, struct count_line *line,
+                         struct slice lots, struct slice changes)
+{
+    struct buffer both = {0};
+    buffer_append_slice(&both, lots);
+    buffer_append_slice(&both, changes);
+    inventory->row_bytes += both.size - line->lots.size - line->changes.size;
+    free((void *)(uintptr_t)line->lots.data);
+    const uint8_t *copy = both.size > 0 ? memory_copy(both.data, both.size) : NULL;
+    line->lots = slice_of(copy, lots.size);
+    line->changes = slice_of(copy != NULL ? copy + lots.size : NULL, changes.size);
+    buffer_close(&both);
+}
+
 /* Leaves the store as it is. */
 static void count_free(struct inventory *inventory, struct count_row *count)
 {
@@ -77,6 +92,7 @@ static void count_free(struct inventory *inventory, struct count_row *count)
         node = table_next(&count->lines, node);
         inventory->row_bytes -= sizeof *line + line->node.id.size;
         list_remove(&line->dirty);
+        count_line_set_lots(inventory, line, slice_of(NULL, 0), slice_of(NULL, 0));
         free(line);
     }
     inventory->row_bytes -= sizeof *count + count->node.id.size;
@@ -99,7 +115,8 @@ void count_free_all(struct inventory *inventory)
 static void count_line_dirty(struct inventory *inventory, struct count_line *line)
 {
     state_dirty(inventory, &inventory->dirty_count_lines, &line->dirty,
-                line->node.id.size + line->count->node.id.size + 32);
+                line->node.id.size + line->count->node.id.size + 32 + line->lots.size +
+                    line->changes.size);
 }
 
 /* `level` is NULL if it was never written. */
@@ -142,6 +159,27 @@ bool count_correct(struct inventory *inventory, const struct level_row *level,
     line->baseline = level_clip(line->baseline + delta);
     count_line_dirty(inventory, line);
     return true;
+}
+
+void count_follow_lot(struct inventory *inventory, const struct level_row *level,
+                      const struct inventory_movement *movement, int64_t delta)
+{
+    if (level->location->count == NULL || delta == 0 || !state_level_4(inventory)) {
+        return;
+    }
+    count_capture(inventory, level);
+    struct count_line *line =
+        count_line_find(inventory, level->location->count, level->sku->node.id);
+    if (line == NULL ||
+        (movement->occurred_ms > 0 && movement->occurred_ms < line->baseline_ms)) {
+        return;
+    }
+    struct buffer changes = {0};
+    buffer_append_slice(&changes, line->changes);
+    lot_snapshot_add_change(&changes, movement->trace, delta);
+    count_line_set_lots(inventory, line, line->lots, buffer_slice(&changes));
+    buffer_close(&changes);
+    count_line_dirty(inventory, line);
 }
 
 void count_supersede(struct inventory *inventory, const struct level_row *level)
@@ -205,6 +243,35 @@ static struct count_row *count_find_at(const struct inventory *inventory,
     return foreign ? NULL : count;
 }
 
+/* `line` is NULL if the baseline is now. */
+static struct lots_value count_value(const struct count_line *line,
+                                     const struct level_row *level, int64_t counted,
+                                     struct slice lots)
+{
+    struct lots_value value = {.lots = lots,
+                               .mask = 1u << STOCK_BUCKET_ON_HAND,
+                               .buckets[STOCK_BUCKET_ON_HAND] = counted};
+    if (line != NULL && level != NULL) {
+        value.changes = line->changes;
+        value.changed = level_balance(level, STOCK_BUCKET_ON_HAND) - line->baseline;
+    }
+    return value;
+}
+
+static bool count_check_lots(struct inventory *inventory, const struct count_row *count,
+                             const struct inventory_count_line *counted,
+                             struct inventory_outcome *out)
+{
+    struct sku_row *sku = state_sku_find(inventory, counted->sku_id);
+    const struct stock_target target = {sku, count->location,
+                                        state_level_find(sku, count->location->node.id)};
+    const struct lots_value value = count_value(
+        count->at_submit ? NULL : count_line_find(inventory, count, counted->sku_id),
+        target.level, counted->counted, counted->lots);
+    return sku->lots == SKU_LOTS_NONE ||
+           lots_check_value(inventory, &target, &value, out);
+}
+
 /* Every SKU is here and known, and the count stays within its limit. */
 static bool count_may_submit(struct inventory *inventory, const struct count_row *count,
                              const struct inventory_count_submit *command,
@@ -225,6 +292,10 @@ static bool count_may_submit(struct inventory *inventory, const struct count_row
         }
         if (state_sku_find(inventory, sku_id)->untracked) {
             outcome_refuse(out, STATUS_SKU_UNTRACKED, INVENTORY_FIELD_SKU_ID);
+            return false;
+        }
+        if (command->lines[i].lots.size > 0 &&
+            !count_check_lots(inventory, count, &command->lines[i], out)) {
             return false;
         }
         lines += line == NULL || !line->submitted;
@@ -253,6 +324,8 @@ static void count_submit_line(struct inventory *inventory, struct count_row *cou
     count->submitted += !line->submitted;
     line->submitted = true;
     line->counted = counted->counted;
+    count_line_set_lots(inventory, line, counted->lots,
+                        count->at_submit ? slice_of(NULL, 0) : line->changes);
     count_line_dirty(inventory, line);
 }
 
@@ -295,17 +368,20 @@ static void count_post_dated(struct inventory *inventory, struct sku_row *sku,
                              const struct count_line *line,
                              struct inventory_count_totals *totals)
 {
-    const struct level_change change = {.reason = STOCK_REASON_COUNT,
-                                        .reference = line->count->node.id,
-                                        .occurred_ms = line->baseline_ms,
-                                        .always = line->counted != line->baseline,
-                                        .values = 1u << STOCK_BUCKET_ON_HAND};
+    struct level_change change = {.reason = STOCK_REASON_COUNT,
+                                  .reference = line->count->node.id,
+                                  .occurred_ms = line->baseline_ms,
+                                  .always = line->counted != line->baseline,
+                                  .values = 1u << STOCK_BUCKET_ON_HAND};
     struct location_row *location = line->count->location;
     struct stock_target target = {sku, location,
                                   state_level_find(sku, location->node.id)};
     int64_t buckets[STOCK_BUCKET_COUNT], estimate = line->counted;
     stock_level_make(inventory, &target);
     struct level_row *level = target.level;
+    lots_withdraw(inventory, sku);
+    const struct lots_value value = count_value(line, level, line->counted, line->lots);
+    const uint64_t etag = level->etag;
     wide balance =
         level_balance(level, STOCK_BUCKET_ON_HAND) + line->counted - line->baseline;
     (void)level_history_value(inventory, level, STOCK_BUCKET_ON_HAND, line->baseline_ms,
@@ -315,6 +391,13 @@ static void count_post_dated(struct inventory *inventory, struct sku_row *sku,
         level_settle(inventory, level, STOCK_BUCKET_ON_HAND, balance);
     totals->cut += balance != buckets[STOCK_BUCKET_ON_HAND];
     count_total(totals, (wide)line->counted - line->baseline);
+    if (line->lots.size > 0 && sku->lots != SKU_LOTS_NONE) {
+        lots_write_value(inventory, &target, &value, buckets, change);
+        totals->changed += !change.always && level->etag != etag;
+        return;
+    }
+    lots_presume(inventory, level, buckets, &change);
+    change.always &= level->etag == etag;
     level_write(inventory, level, buckets, &change);
 }
 

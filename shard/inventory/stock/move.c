@@ -163,6 +163,18 @@ static bool move_fits_delivery(const struct inventory *inventory,
     return false;
 }
 
+static void move_reconsider(struct inventory *inventory,
+                            const struct inventory_stock_move *command,
+                            struct level_row *level)
+{
+    if (!slice_equal(command->location_id, command->to_location_id) &&
+        command->bucket != STOCK_BUCKET_INCOMING &&
+        level_history_covers(inventory, level, STOCK_BUCKET_ON_HAND,
+                             command->occurred_ms)) {
+        (void)lots_reconsider(inventory, level, command->trace, command->quantity);
+    }
+}
+
 void stock_move(struct inventory *inventory, const struct inventory_stock_move *command,
                 struct arena *arena, struct inventory_outcome *out)
 {
@@ -182,6 +194,7 @@ void stock_move(struct inventory *inventory, const struct inventory_stock_move *
         !lots_check_move(inventory, source.sku, command, out)) {
         return;
     }
+    move_reconsider(inventory, command, source.level);
     if (source.level != NULL) {
         memcpy(from.buckets, source.level->buckets, sizeof from.buckets);
     }

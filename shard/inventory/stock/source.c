@@ -392,7 +392,7 @@ static bool source_next(struct source_apply *apply,
     const struct update_id id = {
         item->update_id,
         item->update_id != 0 ? state_hash(apply->inventory, item->sku_id) : 0,
-        item->location_id};
+        item->location_id, item->group_id, item->group_size};
     if (update_id_known(apply->inventory, id)) {
         counts->duplicates++;
         return source_lane_settle(apply->lane, item->sequence, NULL);

@@ -84,10 +84,14 @@ static void stock_adjust_included(struct inventory *inventory,
                                   const struct inventory_stock_adjust *command)
 {
     struct inventory_outcome check = {.status = STATUS_OK};
+    const bool named = inventory_trace_given(&command->trace);
+    const bool presumed = command->bucket == STOCK_BUCKET_ON_HAND &&
+                          (named || command->reason == STOCK_REASON_SALE) &&
+                          lots_reconsider(inventory, target->level, command->trace,
+                                          level_clip(-(wide)command->delta));
     int64_t included = lots_included_adjustment(inventory, target->level,
                                                 command->occurred_ms, command->delta);
-    if (command->bucket == STOCK_BUCKET_ON_HAND && included != 0 &&
-        inventory_trace_given(&command->trace) &&
+    if (command->bucket == STOCK_BUCKET_ON_HAND && included != 0 && (named || presumed) &&
         lots_check_adjust(inventory, target->sku, command, &check)) {
         stock_write(inventory, target, target->level->buckets,
                     (struct level_change){.reason = command->reason,
@@ -195,12 +199,24 @@ void stock_set(struct inventory *inventory, const struct inventory_stock_set *co
         stock_show(&target, arena, out);
         return;
     }
+    struct lots_value value = {.lots = command->lots, .mask = command->mask};
+    memcpy(value.buckets, command->buckets, sizeof value.buckets);
+    if (value.lots.size > 0 && !lots_check_value(inventory, &target, &value, out)) {
+        return;
+    }
+    const struct level_change change = {
+        .reason = command->reason != STOCK_REASON_UNSPECIFIED ? command->reason
+                                                              : STOCK_REASON_CORRECTION,
+        .reference = command->reference,
+        .occurred_ms = command->occurred_ms,
+        .values = command->mask};
     stock_level_make(inventory, &target);
     out->superseded = !stock_values(inventory, target.level, command, buckets);
-    stock_write(inventory, &target, buckets,
-                (struct level_change){.reason = command->reason,
-                                      .reference = command->reference,
-                                      .occurred_ms = command->occurred_ms,
-                                      .values = command->mask});
+    if (value.lots.size > 0) {
+        lots_write_value(inventory, &target, &value, buckets, change);
+    } else {
+        lots_presume(inventory, target.level, buckets, &change);
+        stock_write(inventory, &target, buckets, change);
+    }
     stock_show(&target, arena, out);
 }

@@ -290,6 +290,12 @@ static void replay_movement(struct inventory *inventory, struct replayed_change 
     const struct journaled_movement *movement = &replayed->movement;
     struct level_change change = movement->change;
     struct level_target writes[2] = {0};
+    if ((change.reason == STOCK_REASON_BLOCK || change.reason == STOCK_REASON_UNBLOCK) &&
+        change.trace.lot.size > 0 && replayed->targets[0].sku->lots != SKU_LOTS_NONE) {
+        lots_set_block(inventory, replayed->targets[0].sku, change.trace.lot,
+                       change.reference);
+        return;
+    }
     change.keeps_allotments = true;
     change.shipped_from = movement->levels[0].location_id;
     for (uint32_t side = 0; side < movement->level_count; side++) {

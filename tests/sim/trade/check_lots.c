@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * No expired lot ships, lots ship first expired first out, a serial number ships once and returns only
+ * No expired or blocked lot ships, lots ship first expired first out, a serial number ships once and returns only
  * from its order, and a level's lots add up to it.
  */
 #include "proto/souk/internal/v1/lot.pb-c.h"
@@ -78,6 +78,9 @@ static const char *lots_shipment(const struct trade_step *step, unsigned lot)
     if (lot != 0 && trade_lot_expiry(step->trade, lot) <= step->movement->log_ms) {
         return "it ships an expired lot";
     }
+    if (step->trade->blocked[step->sku][lot]) {
+        return "it ships a blocked lot";
+    }
     /* Shipments of the other SKU may name their units. */
     for (unsigned earlier = 1;
          step->sku == TRADE_SKU_LOTS && earlier < (lot != 0 ? lot : TRADE_LOTS);
@@ -120,6 +123,11 @@ const char *lots_step(const struct trade_step *step, bool ships_from_stock)
     unsigned number = world_number(step->movement->trace.lot);
     struct trade_lot *lot = &step->level->lots[number];
     lots_resume(step);
+    if (step->movement->reason == STOCK_REASON_BLOCK ||
+        step->movement->reason == STOCK_REASON_UNBLOCK) {
+        step->trade->blocked[step->sku][number] =
+            step->movement->reason == STOCK_REASON_BLOCK;
+    }
     const char *fault = ships_from_stock ? lots_shipment(step, number) : NULL;
     lot->on_hand +=
         step->after[STOCK_BUCKET_ON_HAND] - step->before[STOCK_BUCKET_ON_HAND];

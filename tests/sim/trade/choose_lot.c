@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "shard/base/memory.h"
+#include "shard/inventory/lot_snapshot.h"
 #include "tests/sim/trade/trade_private.h"
 
 enum {
@@ -77,4 +78,21 @@ struct slice choose_trade_serial(struct trade_choice *choice)
     }
     const struct slice name = name_of(trade, 'N', trade->serial_count - back);
     return slice_of(name.data, name.size + 1);
+}
+
+struct slice choose_trade_snapshot(struct trade_choice *choice, unsigned sku,
+                                   int64_t units)
+{
+    struct buffer lots = {0};
+    while (sku >= TRADE_SKU_LOTS && units > 0 && sim_percent(choice->rng, 60)) {
+        struct lot_snapshot_entry entry = {.lot = choose_trade_lot(choice, sku)};
+        entry.expire_ms = trade_lot_expiry(choice->trade, world_number(entry.lot));
+        entry.buckets[STOCK_BUCKET_ON_HAND] =
+            (int64_t)sim_between(choice->rng, 1, (uint64_t)units);
+        units -= entry.buckets[STOCK_BUCKET_ON_HAND];
+        lot_snapshot_append(&lots, entry);
+    }
+    const struct slice packed = arena_slice(&choice->trade->arena, buffer_slice(&lots));
+    buffer_close(&lots);
+    return packed;
 }

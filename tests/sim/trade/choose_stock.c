@@ -143,7 +143,23 @@ static void choose_value(struct trade_choice *choice)
         begin_set(choice, STOCK_BUCKET_ON_HAND, between(choice, 0, VALUE_MOST));
     if (sim_percent(choice->rng, 90)) {
         set->occurred_ms = choose_trade_time(choice, choice->call->sku);
+    } else {
+        set->lots = choose_trade_snapshot(choice, choice->call->sku,
+                                          set->buckets[STOCK_BUCKET_ON_HAND]);
     }
+}
+
+static void choose_block(struct trade_choice *choice)
+{
+    const bool lifts = sim_percent(choice->rng, 65);
+    choice->call->sku = sim_percent(choice->rng, 50) ? TRADE_SKU_LOTS : TRADE_SKU_SERIALS;
+    choice->operation->kind = SIM_MOVE;
+    choice->command->kind = INVENTORY_LOT_BLOCK;
+    choice->command->lot_block =
+        (struct inventory_lot_block){.sku_id = sku_id(choice),
+                                     .lot = choose_trade_lot(choice, choice->call->sku),
+                                     .reason = slice_from_string(lifts ? "" : "recall"),
+                                     .release = lifts};
 }
 
 static void choose_set_apart(struct trade_choice *choice)
@@ -216,8 +232,10 @@ static void choose_count(struct trade_choice *choice)
         command->count_start = (struct inventory_count_start){
             id, id, choice->call->location != TRADE_GUARDED};
     } else if (count->last == INVENTORY_COUNT_START || sim_percent(choice->rng, 20)) {
-        const struct inventory_count_line line = {trade_sku_id(choice->trade, count->sku),
-                                                  between(choice, 0, VALUE_MOST)};
+        const int64_t counted = between(choice, 0, VALUE_MOST);
+        const struct inventory_count_line line = {
+            trade_sku_id(choice->trade, count->sku), counted,
+            choose_trade_snapshot(choice, count->sku, counted)};
         choice->operation->kind = SIM_COUNT_SUBMIT;
         command->kind = INVENTORY_COUNT_SUBMIT;
         command->count_submit = (struct inventory_count_submit){
@@ -265,9 +283,10 @@ void choose_trade_stock(struct trade_choice *choice)
     static const struct {
         int64_t percent;
         void (*choose)(struct trade_choice *choice);
-    } kinds[] = {{33, choose_adjust}, {9, choose_value},     {6, choose_set_apart},
-                 {3, choose_safety},  {4, choose_allot},     {15, choose_move},
-                 {12, choose_count},  {15, choose_delivery}, {3, choose_trade_prices}};
+    } kinds[] = {{31, choose_adjust},     {2, choose_block},  {9, choose_value},
+                 {6, choose_set_apart},   {3, choose_safety}, {4, choose_allot},
+                 {15, choose_move},       {12, choose_count}, {15, choose_delivery},
+                 {3, choose_trade_prices}};
     int64_t pick = between(choice, 0, 99);
     size_t kind = 0;
     while (pick >= kinds[kind].percent) {

@@ -191,7 +191,8 @@ struct trade {
     struct sim_world *world;
     struct arena arena;
     struct slice kit;
-    struct trade_outbox *outbox; /* NULL: the run records no orders */
+    struct trade_outbox *outbox;          /* NULL: the run records no orders */
+    bool blocked[TRADE_SKUS][TRADE_LOTS]; /* by the ledger so far */
     unsigned setup_next;
     bool set_up;
     unsigned campaign;
@@ -277,6 +278,9 @@ struct slice choose_trade_lot(struct trade_choice *choice, unsigned sku);
 int64_t choose_trade_receipt(struct trade_choice *choice, int64_t units,
                              struct inventory_trace *out_trace);
 /* A recent serial number, as a list; or none. */
+/* Sometimes divides a value into lots; else empty. */
+struct slice choose_trade_snapshot(struct trade_choice *choice, unsigned sku,
+                                   int64_t units);
 struct slice choose_trade_serial(struct trade_choice *choice);
 
 /* One movement at one level. */

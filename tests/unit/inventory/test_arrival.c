@@ -59,7 +59,8 @@ static void count_start(struct shop *shop, bool at_submit)
 
 static void count_submit(struct shop *shop, int64_t units)
 {
-    const struct inventory_count_line line = {shop_sku(shop, 'B'), units};
+    const struct inventory_count_line line = {.sku_id = shop_sku(shop, 'B'),
+                                              .counted = units};
     count(shop, (struct inventory_command){.kind = INVENTORY_COUNT_SUBMIT,
                                            .count_submit = {S("C"), &line, 1}});
 }

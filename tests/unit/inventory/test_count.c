@@ -34,7 +34,7 @@ static struct inventory_command close_command(const char *count_id, bool discard
 
 static enum status submit(struct world *world, const char *sku_id, int64_t counted)
 {
-    const struct inventory_count_line line = {S(sku_id), counted};
+    const struct inventory_count_line line = {.sku_id = S(sku_id), .counted = counted};
     return world_apply(world, submit_command("C", &line))->status;
 }
 
@@ -201,7 +201,8 @@ TEST(count, a_sku_deleted_meanwhile_is_told_and_not_posted)
 TEST(count, refuses_what_it_does_not_know_and_leaves_no_trace)
 {
     struct world world;
-    const struct inventory_count_line lines[] = {{S("A"), 1}, {S("GHOST"), 1}};
+    const struct inventory_count_line lines[] = {{.sku_id = S("A"), .counted = 1},
+                                                 {.sku_id = S("GHOST"), .counted = 1}};
     struct inventory_command command = submit_command("C", lines);
     count_world(&world);
     command.count_submit.line_count = 2;
@@ -228,7 +229,7 @@ TEST(count, refuses_what_it_does_not_know_and_leaves_no_trace)
 TEST(count, each_step_is_done_once_and_answered_alike)
 {
     struct world world;
-    const struct inventory_count_line line = {S("A"), 4};
+    const struct inventory_count_line line = {.sku_id = S("A"), .counted = 4};
     struct inventory_command counted = submit_command("C", &line);
     struct inventory_command closed = close_command("C", false);
     count_world(&world);
@@ -320,7 +321,7 @@ TEST(count, shows_what_closing_it_now_would_post)
 TEST(count, a_command_limited_to_a_location_finds_no_count_of_another)
 {
     struct world world;
-    const struct inventory_count_line line = {S("A"), 1};
+    const struct inventory_count_line line = {.sku_id = S("A"), .counted = 1};
     struct inventory_command commands[] = {submit_command("C", &line),
                                            close_command("C", false)};
     count_world(&world);

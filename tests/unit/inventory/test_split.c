@@ -126,8 +126,9 @@ static int64_t count_everywhere(struct shop *shop, struct inventory_command comm
 TEST(split, a_count_stays_open_and_its_requests_take_effect_once)
 {
     struct shop *shop = shop_open(1);
-    const struct inventory_count_line lines[] = {{shop_sku(shop, 'A'), 3},
-                                                 {shop_sku(shop, 'B'), 4}};
+    const struct inventory_count_line lines[] = {
+        {.sku_id = shop_sku(shop, 'A'), .counted = 3},
+        {.sku_id = shop_sku(shop, 'B'), .counted = 4}};
     const struct inventory_command start = {
         .kind = INVENTORY_COUNT_START,
         .count_start = {.count_id = S("c"), .location_id = S("L2")}};

@@ -12,7 +12,7 @@
 
 /* X(kind, digest of the intact samples, digest of the damaged ones) */
 #define RECORD_KINDS(X)                                                                  \
-    X(sku, 0x2eed06f69baf39a8, 0x1f4e41d9d36981ae)                                       \
+    X(sku, 0x2eed06f69baf39a8, 0xc362f124ea446314)                                       \
     X(product, 0x2387e36b5882cc79, 0x276b8b2fd4f5ede0)                                   \
     X(location, 0x4aecba6a3dc08ee8, 0x05b881803333b15a)                                  \
     X(alias, 0xffd871fd51b10a57, 0xb39856ade7e8373a)                                     \
@@ -22,11 +22,11 @@
     X(part, 0xda8f61b0cfceed00, 0x9dcda195972f9dbb)                                      \
     X(order_step, 0xf0fb2f35942e5e99, 0x66e2a6117611b763)                                \
     X(count, 0x6f728975263f3cc1, 0xa23329efd88e7199)                                     \
-    X(count_line, 0xe0518a90521096e4, 0xe258eda86aa1edcb)                                \
+    X(count_line, 0xe0518a90521096e4, 0x1eff84ec5dc2a734)                                \
     X(sku_shard, 0x0c28b356cd83174c, 0x4592ced5451927ab)                                 \
     X(heritage, 0xcc43eee40e4ceb79, 0x65b539e151608126)                                  \
     X(ledger_floor, 0x94fd2c01c898ed6b, 0xf07e8b67f6aa6fe5)                              \
-    X(ledger, 0xa2742990e84b1f6f, 0xe616a6bb952bf06f)                                    \
+    X(ledger, 0xa2742990e84b1f6f, 0x65e8d2ba29ac3249)                                    \
     X(hold_events, 0x01d8e667b2e5615f, 0x7cfac6ef1366a112)                               \
     X(result, 0x3e257fb2db722025, 0xec4ac2e70ce27b8b)                                    \
     X(request, 0x337c2762e8ac5ad0, 0x7cb7104075d48fe8)                                   \

@@ -101,8 +101,9 @@ static struct inventory_hold_create sample_hold_create(void)
     };
 }
 
-static const struct inventory_count_line counted[] = {{TEXT("MUG-RED"), 119},
-                                                      {TEXT("TEA-GREEN"), 0}};
+static const struct inventory_count_line counted[] = {
+    {.sku_id = TEXT("MUG-RED"), .counted = 119},
+    {.sku_id = TEXT("TEA-GREEN"), .counted = 0}};
 
 static struct inventory_stock_move sample_stock_move(void)
 {

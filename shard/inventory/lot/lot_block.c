@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Blocks and unblocks a lot. A blocked lot is always due, so lot_expire.c withdraws its sellable units. */
+#include "shard/inventory/lot/lot_private.h"
+
+bool lots_have_blocks(const struct inventory *inventory, const struct sku_row *sku)
+{
+    return sku->lots != SKU_LOTS_NONE && lot_book(inventory, sku)->blocks.count > 0;
+}
+
+bool lots_return_suspect(const struct inventory *inventory, const struct sku_row *sku,
+                         const struct level_change *change, int64_t units)
+{
+    uint8_t bytes[LOT_ORDER_ID_BYTES];
+    if (change->trace.lot.size > 0 || !lots_have_blocks(inventory, sku)) {
+        return false;
+    }
+    const struct lot_place *order =
+        lot_place_find(inventory, lot_book(inventory, sku),
+                       lot_order_id(change->hold_id, change->shipped_from, bytes));
+    return lot_place_units(order, STOCK_BUCKET_ON_HAND, units) < units;
+}
+
+/* A prepared shipment can no longer be refused, so the block must not take the units that it needs. */
+static bool block_contended(const struct inventory *inventory, const struct sku_row *sku,
+                            struct slice name)
+{
+    for (uint32_t i = 0; i < sku->level_count; i++) {
+        const struct level_row *level = sku->levels[i];
+        const struct lot *lot = lot_find(lot_level_place(inventory, level), name);
+        if (lot != NULL && lot->units[STOCK_BUCKET_ON_HAND] > 0 &&
+            level->orders != NULL &&
+            (lot_has_pins(inventory, lot) ||
+             level->orders->shipping >
+                 level_sound(level->buckets) - lot->units[STOCK_BUCKET_ON_HAND])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The movement carries the block into the journal. It needs a level, so a SKU without any gets an empty one. */
+static void block_record(struct inventory *inventory, struct sku_row *sku,
+                         struct slice name, struct slice reason)
+{
+    struct table_node *first = table_next(&inventory->locations, NULL);
+    if (first == NULL) {
+        return;
+    }
+    struct stock_target target = {sku, CONTAINER_OF(first, struct location_row, node),
+                                  sku->level_count > 0 ? sku->levels[0] : NULL};
+    stock_level_make(inventory, &target);
+    level_write(inventory, target.level, target.level->buckets,
+                &(struct level_change){.reason = reason.size > 0 ? STOCK_REASON_BLOCK
+                                                                 : STOCK_REASON_UNBLOCK,
+                                       .reference = reason,
+                                       .trace.lot = name,
+                                       .always = true});
+}
+
+void lots_set_block(struct inventory *inventory, struct sku_row *sku, struct slice name,
+                    struct slice reason)
+{
+    struct lot_book *book = lot_book(inventory, sku);
+    if (!slice_equal(lot_block_reason(inventory, book, name), reason)) {
+        lot_block_put(inventory, book, name, reason);
+        lot_block_store(inventory, book, name, reason);
+        block_record(inventory, sku, name, reason);
+    }
+}
+
+static void block_release(struct inventory *inventory, struct level_row *level,
+                          struct slice name)
+{
+    const struct lot *lot = lot_find(lot_level_place(inventory, level), name);
+    int64_t buckets[STOCK_BUCKET_COUNT];
+    memcpy(buckets, level->buckets, sizeof buckets);
+    buckets[STOCK_BUCKET_QUALITY_CONTROL] -=
+        lot != NULL ? lot->units[STOCK_BUCKET_QUALITY_CONTROL] : 0;
+    level_write(inventory, level, buckets,
+                &(struct level_change){.reason = STOCK_REASON_MOVE,
+                                       .reference = slice_from_string("unblocked"),
+                                       .trace.lot = name});
+}
+
+static bool block_allowed(const struct inventory *inventory, const struct sku_row *sku,
+                          const struct inventory_lot_block *command,
+                          struct inventory_outcome *out)
+{
+    if (sku->lots == SKU_LOTS_NONE) {
+        return lot_refuse(out, sku->untracked ? STATUS_SKU_UNTRACKED : STATUS_INVALID,
+                          sku->kit         ? INVENTORY_FIELD_KIT
+                          : sku->untracked ? INVENTORY_FIELD_SKU_ID
+                                           : INVENTORY_FIELD_LOT_TRACKING);
+    }
+    const struct lot_book *book = lot_book(inventory, sku);
+    if (lot_block_reason(inventory, book, command->lot).size > 0) {
+        return true;
+    }
+    if (command->reason.size == 0) {
+        return lot_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_LOT_BLOCK);
+    }
+    if (book->blocks.count >= LOTS_BLOCKS_MAX) {
+        return lot_refuse(out, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LOT_BLOCK);
+    }
+    return !block_contended(inventory, sku, command->lot) ||
+           lot_refuse(out, STATUS_STOCK_CONTENDED, INVENTORY_FIELD_LOT_BLOCK);
+}
+
+void lots_block(struct inventory *inventory, const struct inventory_lot_block *command,
+                struct arena *arena, struct inventory_outcome *out)
+{
+    struct sku_row *sku = state_sku_find(inventory, command->sku_id);
+    (void)arena;
+    if (sku == NULL) {
+        outcome_refuse(out,
+                       state_owns(inventory, state_hash(inventory, command->sku_id))
+                           ? STATUS_NOT_FOUND
+                           : STATUS_EPOCH_CHANGED,
+                       INVENTORY_FIELD_SKU_ID);
+        return;
+    }
+    hold_expire_sku(inventory, sku);
+    if (!block_allowed(inventory, sku, command, out)) {
+        return;
+    }
+    lots_set_block(inventory, sku, command->lot, command->reason);
+    for (uint32_t i = 0; command->release && i < sku->level_count; i++) {
+        block_release(inventory, sku->levels[i], command->lot);
+    }
+    lots_withdraw(inventory, sku);
+}

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/inventory/lot_snapshot.h"
+
+#include <string.h>
+
+#include "shard/base/wire.h"
+#include "shard/inventory/inventory_private.h"
+
+enum {
+    CHANGES_BYTES_MAX = 64 * 1024,
+};
+
+static void snapshot_entry_wire(struct wire *wire, struct lot_snapshot_entry *entry)
+{
+    wire_slice(wire, &entry->lot);
+    wire_slice(wire, &entry->serial);
+    wire_i64(wire, &entry->expire_ms);
+    WIRE_EACH(wire, entry->buckets + 1, LOT_SNAPSHOT_BUCKETS - 1, wire_i64);
+}
+
+void lot_snapshot_append(struct buffer *out, struct lot_snapshot_entry entry)
+{
+    snapshot_entry_wire(WIRE_WRITER(out), &entry);
+}
+
+bool lot_snapshot_next(struct slice *rest, struct lot_snapshot_entry *out)
+{
+    if (rest->size == 0) {
+        return false;
+    }
+    struct wire *wire = WIRE_READER(*rest, NULL);
+    *out = (struct lot_snapshot_entry){0};
+    snapshot_entry_wire(wire, out);
+    *rest = wire_unread(wire);
+    return wire_result(wire) == STATUS_OK;
+}
+
+void lot_snapshot_add_change(struct buffer *changes, struct inventory_trace trace,
+                             int64_t delta)
+{
+    struct lot_snapshot_entry entry;
+    while (delta != 0 && trace.serials.size > 0 &&
+           changes->size < CHANGES_BYTES_MAX / 2) {
+        entry = (struct lot_snapshot_entry){
+            .lot = trace.lot,
+            .serial = inventory_serial_next(&trace.serials),
+            .buckets[STOCK_BUCKET_ON_HAND] = delta > 0 ? 1 : -1};
+        lot_snapshot_append(changes, entry);
+        delta -= entry.buckets[STOCK_BUCKET_ON_HAND];
+    }
+    struct slice rest = buffer_slice(changes);
+    for (size_t at = 0; delta != 0 && lot_snapshot_next(&rest, &entry);
+         at = changes->size - rest.size) {
+        if (entry.serial.size == 0 && slice_equal(entry.lot, trace.lot)) {
+            delta = level_clip((wide)delta + entry.buckets[STOCK_BUCKET_ON_HAND]);
+            memmove(changes->data + at, changes->data + changes->size - rest.size,
+                    rest.size);
+            changes->size = at + rest.size;
+            break;
+        }
+    }
+    if (delta != 0 && changes->size < CHANGES_BYTES_MAX) {
+        lot_snapshot_append(
+            changes, (struct lot_snapshot_entry){.lot = trace.lot,
+                                                 .buckets[STOCK_BUCKET_ON_HAND] = delta});
+    }
+}
