@@ -274,16 +274,21 @@ enum souk_code source_stream_barrier(struct source_stream *stream,
     return code == SOUK_OK ? window_drain(&stream->window, out_error) : code;
 }
 
-bool source_stream_set_ids(struct source_stream *stream, const uint64_t *update_ids)
+bool source_stream_set_ids(struct source_stream *stream,
+                           const struct souk_update_id *update_ids)
 {
     const bool taken = atomic_load(&stream->takes_ids);
     stream->update_ids = taken ? update_ids : NULL;
     return taken;
 }
 
-uint64_t *source_stream_take_ids(struct source_stream *stream)
+size_t source_stream_take_ids(struct source_stream *stream, size_t count,
+                              uint64_t out[SOUK_BATCH_MAX])
 {
-    const uint64_t *update_ids = stream->update_ids;
+    count = stream->update_ids != NULL && count <= SOUK_BATCH_MAX ? count : 0;
+    for (size_t i = 0; i < count; i++) {
+        out[i] = stream->update_ids[i].id;
+    }
     stream->update_ids = NULL;
-    return (uint64_t *)(uintptr_t)update_ids;
+    return count;
 }

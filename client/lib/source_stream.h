@@ -39,9 +39,10 @@ struct source_stream {
     uint64_t marked_sequence;
     char cluster_id[SOUK_IMPORT_CLUSTER_ID_BYTES]; /* the latest that a node has told */
     bool greeted;
-    _Atomic(bool) takes_ids;    /* the latest Opened.update_ids */
-    const uint64_t *update_ids; /* the caller's, for the next batch; may be NULL */
-    bool stopping; /* told of the failure that ends this connection; callbacks alone */
+    _Atomic(bool) takes_ids; /* the latest Opened.update_ids */
+    const struct souk_update_id
+        *update_ids; /* the caller's, for the next batch; may be NULL */
+    bool stopping;   /* told of the failure that ends this connection; callbacks alone */
     pthread_mutex_t mutex; /* of `sent`; taken inside no other */
     struct source_sent sent[SOURCE_SENT_MAX];
     unsigned sent_first;
@@ -70,9 +71,11 @@ void source_stream_ready(struct source_stream *stream);
  * one. */
 void source_stream_answer(struct source_stream *stream, struct rpc_stream *rpc,
                           const Souk__V1__StreamStockUpdatesResponse *message);
-bool source_stream_set_ids(struct source_stream *stream, const uint64_t *update_ids);
-/* Returns the ids of the next batch, or NULL, and forgets them. */
-uint64_t *source_stream_take_ids(struct source_stream *stream);
+bool source_stream_set_ids(struct source_stream *stream,
+                           const struct souk_update_id *update_ids);
+/* Copies the ids of the next batch, and forgets them. Returns how many: `count` or 0. */
+size_t source_stream_take_ids(struct source_stream *stream, size_t count,
+                              uint64_t out[SOUK_BATCH_MAX]);
 /* Whether so many updates may follow. `sequences` is NULL if they are numbered from stream->next on. */
 enum souk_code source_stream_check(const struct source_stream *stream,
                                    const uint64_t *sequences, size_t count,

@@ -152,8 +152,9 @@ static enum souk_code catalog_send(struct souk_catalog_stream *stream,
     uint64_t marks[SOUK_BATCH_MAX], all = 0;
     struct arena arena;
     void **pointers;
-    batch.update_ids = source_stream_take_ids(&stream->source);
-    batch.n_update_ids = batch.update_ids != NULL ? update_count : 0;
+    uint64_t ids[SOUK_BATCH_MAX];
+    batch.update_ids = ids;
+    batch.n_update_ids = source_stream_take_ids(&stream->source, update_count, ids);
     enum souk_code code =
         source_stream_check(&stream->source, sequences, update_count, out_error);
     if (code != SOUK_OK) {
@@ -204,7 +205,7 @@ enum souk_code souk_catalog_stream_send_prices(
 }
 
 bool souk_catalog_stream_set_ids(struct souk_catalog_stream *stream,
-                                 const uint64_t *update_ids)
+                                 const struct souk_update_id *update_ids)
 {
     return source_stream_set_ids(&stream->source, update_ids);
 }

@@ -94,8 +94,10 @@ static enum souk_code stock_send(struct souk_stock_stream *stream,
     uint64_t marks[SOUK_BATCH_MAX], all = 0;
     struct arena arena;
     void **pointers;
-    batch.update_ids = source_stream_take_ids(&stream->source);
-    batch.n_update_ids = batch.update_ids != NULL ? update_count : 0;
+    const struct souk_update_id *given = stream->source.update_ids;
+    uint64_t ids[SOUK_BATCH_MAX];
+    batch.update_ids = ids;
+    batch.n_update_ids = source_stream_take_ids(&stream->source, update_count, ids);
     enum souk_code code =
         source_stream_check(&stream->source, sequences, update_count, out_error);
     if (code != SOUK_OK) {
@@ -108,6 +110,10 @@ static enum souk_code stock_send(struct souk_stock_stream *stream,
             with_lots != NULL ? with_lots[i]
                               : (struct souk_stock_lot_update){.update = plain[i]};
         (void)lot_update_encode(&each, &out[i], &arena);
+        if (given != NULL) {
+            out[i].group_id = given[i].group_id;
+            out[i].group_size = given[i].group_size;
+        }
         marks[i] = each.update.mark;
         all |= marks[i];
     }
@@ -149,7 +155,7 @@ enum souk_code souk_stock_stream_send_numbered(
 }
 
 bool souk_stock_stream_set_ids(struct souk_stock_stream *stream,
-                               const uint64_t *update_ids)
+                               const struct souk_update_id *update_ids)
 {
     return source_stream_set_ids(&stream->source, update_ids);
 }

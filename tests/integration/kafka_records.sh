@@ -98,6 +98,8 @@ note TYPO
 same "a list with a bad item" "$(counts) $(letters receipts '."souk-items"')" '[[1,2,0,1]] ["2"]'
 note G
 same "the corrected list" "$(counts) $(on_hand G)" '[[1,1,0,0]] 7'
+put receipts 'n\t{"note": 7, "lines": [{"sku": "G", "delta": 1}, {"sku": "G", "delta": 9}, {"sku": "G", "delta": 4}]}'
+same "a changed amount" "$(counts) $(on_hand G)" '[[1,0,0,0]] 7'
 
 # --- An order's units leave at the record's time, so a later count includes them.
 put orders "$(cloud o sold 1 '{"source": "till", "order_number": "1", "version": 1, "lines": [{"sku_id": "H", "quantity": 2, "shipped": 2}]}')"

@@ -76,7 +76,7 @@ struct stream_job {
     /* A batch of them; or all from the first on that the server may lack to the last that it
      * knows a mark of: nothing is sent before these rows are known to be the same. */
     void *updates;
-    uint64_t *update_ids;
+    struct souk_update_id *update_ids;
     size_t update_count, update_capacity, id_capacity;
     struct arena arena; /* of the updates at hand */
     struct problem problem;

@@ -2,11 +2,12 @@
 #include "client/cli/import/stream_kind.h"
 
 void stream_pass_ids(const struct stream_kind *kind, void *stream,
-                     const uint64_t *update_ids, size_t count, struct warnings *warnings)
+                     const struct souk_update_id *update_ids, size_t count,
+                     struct warnings *warnings)
 {
     uint64_t any = 0;
     for (size_t i = 0; i < count; i++) {
-        any |= update_ids[i];
+        any |= update_ids[i].id;
     }
     if (any != 0 && kind->set_ids != NULL && !kind->set_ids(stream, update_ids)) {
         warnings_add(warnings, 0,

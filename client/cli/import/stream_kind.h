@@ -21,7 +21,7 @@ struct stream_kind {
     enum souk_code (*open)(const struct stream_start *start, void **out_stream,
                            uint64_t *out_last, struct souk_error *out_error);
     /* Precedes a send. NULL for the kinds whose records carry their own identity. */
-    bool (*set_ids)(void *stream, const uint64_t *update_ids);
+    bool (*set_ids)(void *stream, const struct souk_update_id *update_ids);
     /* `sequences` is NULL if they are consecutive. */
     enum souk_code (*send)(void *stream, const void *updates, const uint64_t *sequences,
                            size_t count, struct souk_error *out_error);
@@ -35,7 +35,8 @@ struct stream_kind {
 
 /* Passes the ids of the next send, if it has any. Warns if the cluster cannot use them. */
 void stream_pass_ids(const struct stream_kind *kind, void *stream,
-                     const uint64_t *update_ids, size_t count, struct warnings *warnings);
+                     const struct souk_update_id *update_ids, size_t count,
+                     struct warnings *warnings);
 
 extern const struct stream_kind stream_stock;  /* struct souk_stock_lot_update */
 extern const struct stream_kind stream_skus;   /* struct souk_catalog_tracked_update */

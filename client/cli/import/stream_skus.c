@@ -48,7 +48,7 @@ static enum souk_code sku_open(const struct stream_start *start, void **out_stre
     return code;
 }
 
-static bool sku_set_ids(void *stream, const uint64_t *update_ids)
+static bool sku_set_ids(void *stream, const struct souk_update_id *update_ids)
 {
     return souk_catalog_stream_set_ids(stream, update_ids);
 }

@@ -19,7 +19,7 @@ static enum souk_code stock_open(const struct stream_start *start, void **out_st
     return code;
 }
 
-static bool stock_set_ids(void *stream, const uint64_t *update_ids)
+static bool stock_set_ids(void *stream, const struct souk_update_id *update_ids)
 {
     return souk_stock_stream_set_ids(stream, update_ids);
 }

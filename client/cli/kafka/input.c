@@ -75,7 +75,7 @@ static struct kafka_record *input_record(const struct kafka_input *input)
 
 /* Returns room for an update, which counts once update_count is raised. */
 static void *input_next_update(struct kafka_input *input, unsigned item,
-                               uint64_t update_id)
+                               struct souk_update_id id)
 {
     struct kafka_partition *partition = input->reading.partition;
     const size_t size = input->kind->update_size, count = partition->update_count;
@@ -83,14 +83,15 @@ static void *input_next_update(struct kafka_input *input, unsigned item,
     memory_reserve(&partition->updates, &partition->update_capacity, count + 1, size);
     memory_reserve(&sequences, &partition->sequence_capacity, count + 1,
                    sizeof(uint64_t));
-    memory_reserve(&ids, &partition->id_capacity, count + 1, sizeof(uint64_t));
+    memory_reserve(&ids, &partition->id_capacity, count + 1, sizeof id);
     partition->sequences = sequences;
     partition->update_ids = ids;
     partition->sequences[count] = input_sequence(input, item);
     /* Two topics may number their records alike. */
-    partition->update_ids[count] =
-        update_id != 0 ? hash64(slice_from_string(input->route->topic), update_id) | 1
-                       : 0;
+    const struct slice topic = slice_from_string(input->route->topic);
+    id.id = id.id != 0 ? hash64(topic, id.id) | 1 : 0;
+    id.group_id = id.group_id != 0 ? hash64(topic, id.group_id) | 1 : 0;
+    partition->update_ids[count] = id;
     return (char *)partition->updates + count * size;
 }
 
@@ -350,7 +351,8 @@ static void input_delete_sku(struct kafka_input *input, struct slice key)
                         "a record without a value needs a SKU id as its key, or a JSON "
                         "key with the member that sku_id is read from");
     } else {
-        *(struct souk_catalog_tracked_update *)input_next_update(input, 0, 0) =
+        *(struct souk_catalog_tracked_update *)input_next_update(
+            input, 0, (struct souk_update_id){0}) =
             (struct souk_catalog_tracked_update){.update.delete_sku_id = sku_id};
         input->reading.partition->update_count++;
     }

@@ -330,7 +330,8 @@ void kafka_partition_release(struct kafka_partition *partition)
     free(partition->sequences);
     free(partition->update_ids);
     partition->updates = partition->records = NULL;
-    partition->sequences = partition->update_ids = NULL;
+    partition->sequences = NULL;
+    partition->update_ids = NULL;
     partition->update_count = partition->sent_count = partition->id_capacity = 0;
     partition->record_count = partition->record_capacity = partition->update_capacity =
         partition->sequence_capacity = 0;

@@ -92,7 +92,8 @@ struct kafka_partition {
     struct kafka_record *records; /* of the round, as are the updates */
     size_t record_count, record_capacity;
     void *updates;
-    uint64_t *sequences, *update_ids;
+    uint64_t *sequences;
+    struct souk_update_id *update_ids;
     size_t update_count, update_capacity, sequence_capacity, id_capacity;
     size_t sent_count, unsent_bytes;
 };

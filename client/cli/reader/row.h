@@ -11,6 +11,7 @@
 #include "client/cli/reader/notation.h"
 #include "client/cli/reader/schema.h"
 #include "client/cli/reader/warnings.h"
+#include "client/include/souk/stock_stream.h"
 #include "shard/base/arena.h"
 
 enum {
@@ -36,20 +37,21 @@ enum row_change {
 struct row_record {
     unsigned item;       /* the row's place among those of the record */
     unsigned occurrence; /* tells apart the rows that have the same id and values */
-    bool item_id;        /* the id is the item's own */
-    bool several;        /* the record gives more than one row */
-    bool listed;         /* the row is an item of a list */
+    unsigned siblings; /* other items of the list that differ at most in their amounts */
+    bool item_id;      /* the id is the item's own */
+    bool several;      /* the record gives more than one row */
+    bool listed;       /* the row is an item of a list */
     bool wrapped;
     enum row_change change;
     int64_t time_ms; /* of the change; 0: not stated */
     bool dated;      /* that has become the row's time */
     const char *id;  /* may be NULL, as may the next two */
     const char *skip;
-    const char *absent;        /* a column of --where that the record lacks */
-    const char *sent;          /* a CloudEvent's time; may be NULL */
-    const char *deletion_hint; /* as in struct unwrapped */
-    bool names_event;          /* the id has become that of an event without one */
-    uint64_t update_id;        /* the id as streams send it; 0: none */
+    const char *absent;              /* a column of --where that the record lacks */
+    const char *sent;                /* a CloudEvent's time; may be NULL */
+    const char *deletion_hint;       /* as in struct unwrapped */
+    bool names_event;                /* the id has become that of an event without one */
+    struct souk_update_id update_id; /* the id as streams send it */
 };
 
 struct row_pair {

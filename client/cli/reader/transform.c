@@ -249,6 +249,7 @@ static bool part_emit(struct transform *transform, const struct record_part *par
     struct row_record record = {
         .item = (unsigned)place,
         .occurrence = part->item != NULL ? part->occurrence : (unsigned)place,
+        .siblings = part->siblings,
         .sent = json_string_value(json_object_get(unwrapped->attributes, "time")),
         .deletion_hint = unwrapped->deletion_hint,
         .several = count > 1,
@@ -279,8 +280,11 @@ static bool part_emit(struct transform *transform, const struct record_part *par
 }
 
 struct part_summary {
-    bool lacks_sku; /* as an event, it has no SKU although its kind needs one */
-    uint64_t hash;  /* of its id and values; 0: it is no row */
+    bool lacks_sku;   /* as an event, it has no SKU although its kind needs one */
+    uint64_t hash;    /* of its id and values; 0: it is no row */
+    uint64_t group;   /* likewise, without the amounts; 0: it has no delta */
+    uint64_t amounts; /* orders the items that have one hash */
+    bool unreadable;  /* its quantity has no digit */
 };
 
 static struct part_summary part_summarize(struct transform *transform,
@@ -313,7 +317,13 @@ static struct part_summary part_summarize(struct transform *transform,
     mapping_override(probe, &row);
     const char *kind = row_value(&row, "kind");
     const char *id = part_id(transform, part, &row.record.item_id);
+    const char *quantity = row_value(&row, "quantity");
     const struct part_summary summary = {
+        .amounts = transform_amounts_hash(&row),
+        .unreadable = quantity != NULL && strpbrk(quantity, "0123456789") == NULL,
+        .group = row.skip == NULL && row_has_column(&row, "delta")
+                     ? transform_group_hash(&row) | 1
+                     : 0,
         .lacks_sku = row_value(&row, "sku_id") == NULL && row.skip == NULL &&
                      (kind == NULL || !schema_listed("search|store_visit", kind)),
         .hash = row.skip != NULL ? 0
@@ -386,18 +396,47 @@ static struct part_summary *items_summarize(struct transform *transform,
     return summaries;
 }
 
-/* Counts only the earlier items that are equal, so that a reordered list has the same ids. */
-static unsigned item_occurrence(const struct part_summary *summaries, size_t place)
+/* Ranks the item among those with its hash, so that a reordered list has the same ids. */
+static unsigned item_occurrence(const struct part_summary *summaries, size_t count,
+                                size_t place)
 {
+    const struct part_summary *own = &summaries[place];
     unsigned before = 0;
-    for (size_t i = 0; summaries[place].hash != 0 && i < place; i++) {
-        before += summaries[i].hash == summaries[place].hash;
+    for (size_t i = 0; own->hash != 0 && i < count; i++) {
+        before +=
+            summaries[i].hash == own->hash &&
+            (summaries[i].amounts != own->amounts ? summaries[i].amounts < own->amounts
+                                                  : i < place);
     }
     return before;
 }
 
-/* The text of an item's row is the record with only that item, after a null for each earlier occurrence.
- * A file of rejected rows therefore brings only that item again, and under the same id. */
+/* A correction may change the ranks, so the items with one hash wait for it together. */
+static const char *item_fault(const struct part_summary *summaries, size_t count,
+                              size_t place)
+{
+    const struct part_summary *own = &summaries[place];
+    for (size_t i = 0; own->hash != 0 && !own->unreadable && i < count; i++) {
+        if (summaries[i].hash == own->hash && summaries[i].unreadable) {
+            return "another item of this SKU has a bad quantity; correct it, and send "
+                   "both again";
+        }
+    }
+    return NULL;
+}
+
+static unsigned item_siblings(const struct part_summary *summaries, size_t count,
+                              size_t place)
+{
+    unsigned siblings = 0;
+    for (size_t i = 0; summaries[place].group != 0 && i < count; i++) {
+        siblings += i != place && summaries[i].group == summaries[place].group;
+    }
+    return siblings;
+}
+
+/* The text of an item's row is the record with only that item, after a null for each earlier occurrence. If the
+ * list has deltas, further nulls keep its length. A file of rejected rows therefore brings only that item again, and under the same id. */
 static bool part_expand(struct transform *transform, struct record_part part,
                         struct table_row source, struct found_member list)
 {
@@ -409,27 +448,37 @@ static bool part_expand(struct transform *transform, struct record_part part,
     json_object_del(list.holder, name);
     struct part_summary *summaries = items_summarize(transform, part, items);
     unsigned nulls = 0;
+    bool deltas = false;
+    for (size_t i = 0; i < count; i++) {
+        nulls += json_is_null(json_array_get(items, i));
+        deltas |= summaries[i].group != 0;
+    }
     for (size_t i = 0; go_on && i < count; i++) {
         part.item = json_array_get(items, i);
-        if (!json_is_null(part.item) || i + 1 == count) {
-            part.occurrence = nulls + 1 == count ? nulls : item_occurrence(summaries, i);
+        if (!json_is_null(part.item) || (i + 1 == count && nulls == count)) {
+            part.occurrence =
+                nulls + 1 == count ? (unsigned)i : item_occurrence(summaries, count, i);
+            part.siblings =
+                nulls + 1 == count ? nulls : item_siblings(summaries, count, i);
             json_array_clear(shown);
             while (json_array_size(shown) < part.occurrence) {
                 json_array_append_new(shown, json_null());
             }
             json_array_append(shown, part.item);
+            while (deltas && json_array_size(shown) < count) {
+                json_array_append_new(shown, json_null());
+            }
             json_object_set(list.holder, name, shown);
             char *text =
                 json_dumps(part.record.root, JSON_COMPACT | JSON_REAL_PRECISION(15));
             json_object_del(list.holder, name);
             source.text = text;
             part.record.fault = json_is_object(part.item)
-                                    ? NULL
+                                    ? item_fault(summaries, count, i)
                                     : "an item of the list is not a JSON object";
             go_on = part_emit(transform, &part, source, i, count);
             free(text);
         }
-        nulls += json_is_null(part.item);
     }
     free(summaries);
     free(name);

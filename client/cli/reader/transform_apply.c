@@ -143,17 +143,26 @@ static uint64_t identify_amount(uint64_t hash, const char *text)
     return hash64(slice_of(text, size), hash);
 }
 
-/* Without the amounts, a corrected item could take the id of another item of its SKU. */
+uint64_t transform_group_hash(struct row *row)
+{
+    return identify_amount(
+        identify_fields(row, "sku_id|location_id|bucket|lot|serials|price_list|"
+                             "competitor|currency|start_time"),
+        row_value(row, "min_quantity"));
+}
+
+/* With its delta, a corrected item cannot take the id of another item of its SKU. The size of its group then
+ * keeps a changed delta from counting again. */
 uint64_t transform_item_hash(struct row *row)
 {
-    static const char *const amounts[] = {"delta", "quantity", "price", "min_quantity"};
-    uint64_t hash =
-        identify_fields(row, "sku_id|location_id|bucket|lot|serials|price_list");
-    for (size_t i = 0; !row->record.item_id && i < sizeof amounts / sizeof amounts[0];
-         i++) {
-        hash = identify_amount(hash, row_value(row, amounts[i]));
-    }
-    return hash;
+    return identify_amount(transform_group_hash(row),
+                           row->record.item_id ? NULL : row_value(row, "delta"));
+}
+
+uint64_t transform_amounts_hash(struct row *row)
+{
+    return identify_amount(identify_amount(0, row_value(row, "quantity")),
+                           row_value(row, "price"));
 }
 
 /* Event ids are stored, so how they are made must never change. */
@@ -175,29 +184,50 @@ static void identify_event(const struct transform *transform, struct row *row)
     }
 }
 
+static uint64_t identify_record(const struct transform *transform, struct row *row,
+                                uint64_t scope)
+{
+    uint64_t hash = identify_text(scope, row->schema->kind);
+    hash = identify_text(identify_text(hash, transform->id_column),
+                         row_value(row, "bucket"));
+    return identify_text(hash + (row->record.change == ROW_DELETED), row->record.id) | 1;
+}
+
+/* Counts an item of the group. Returns false if the group is complete already. */
+static bool identify_tally(struct transform *transform, struct souk_update_id id)
+{
+    const uint32_t before = transform->ids.count;
+    for (uint32_t i = 0; i < id.group_size && transform->ids.count == before; i++) {
+        hash_table_add(&transform->ids, sizeof(uint64_t), hash_mix(id.group_id + i) | 1);
+    }
+    return id.group_size == 0 || transform->ids.count > before;
+}
+
 /* As in the server, an id is compared with those of the same SKU and location. */
 static void identify_update(struct transform *transform, struct row *row)
 {
     struct row_record *record = &row->record;
     const uint64_t scope = record->listed ? transform_item_hash(row) : 0;
-    uint64_t hash = identify_text(scope + record->occurrence, row->schema->kind);
-    hash = identify_text(identify_text(hash, transform->id_column),
-                         row_value(row, "bucket"));
-    record->update_id =
-        identify_text(hash + (record->change == ROW_DELETED), record->id) | 1;
+    record->update_id.id = identify_record(transform, row, scope + record->occurrence);
+    if (record->listed && !record->item_id && row_value(row, "delta") != NULL) {
+        record->update_id.group_id =
+            identify_record(transform, row, transform_group_hash(row));
+        record->update_id.group_size = record->siblings + 1;
+    }
     if (transform->repeats_pass) {
         return;
     }
     const uint64_t key =
-        identify_text(identify_text(record->update_id, row_value(row, "sku_id")),
+        identify_text(identify_text(record->update_id.id, row_value(row, "sku_id")),
                       row_value(row, "location_id")) |
         1;
-    if (hash_table_find(&transform->ids, sizeof key, key) != NULL) {
-        row->skip = "repeated record ids";
-    } else if (transform->ids.count < TRANSFORM_IDS_MAX) {
-        hash_table_add(&transform->ids, sizeof key, key);
-    } else {
+    if (transform->ids.count >= TRANSFORM_IDS_MAX) {
         (void)row_bad(row, "file", "too many record ids to remember; split it");
+    } else if (hash_table_find(&transform->ids, sizeof key, key) != NULL ||
+               !identify_tally(transform, record->update_id)) {
+        row->skip = "repeated record ids";
+    } else {
+        hash_table_add(&transform->ids, sizeof key, key);
     }
 }
 

@@ -49,12 +49,15 @@ struct record_part {
     struct unwrapped record;
     const char *list_name; /* NULL, as is the item, unless a list is expanded */
     json_t *item;
-    unsigned occurrence; /* of the item, as in struct row_record */
+    unsigned occurrence, siblings; /* of the item, as in struct row_record */
 };
 
 /* transform_apply.c */
 /* Hashes what tells an item from the others of its list, in any order. */
 uint64_t transform_item_hash(struct row *row);
+/* The same without the amounts. */
+uint64_t transform_group_hash(struct row *row);
+uint64_t transform_amounts_hash(struct row *row);
 
 /* transform_columns.c */
 /* Returns the index of the field that a member's name stands for, or -1. */

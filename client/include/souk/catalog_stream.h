@@ -67,7 +67,7 @@ SOUK_API enum souk_code souk_catalog_stream_skip(struct souk_catalog_stream *str
                                                  struct souk_error *out_error);
 /* As souk_stock_stream_set_ids. */
 SOUK_API bool souk_catalog_stream_set_ids(struct souk_catalog_stream *stream,
-                                          const uint64_t *update_ids);
+                                          const struct souk_update_id *update_ids);
 /* Waits until all that was sent is acknowledged. */
 SOUK_API enum souk_code souk_catalog_stream_drain(struct souk_catalog_stream *stream,
                                                   struct souk_error *out_error);

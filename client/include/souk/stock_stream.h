@@ -108,10 +108,15 @@ SOUK_API enum souk_code souk_stock_stream_send_numbered(
 SOUK_API enum souk_code souk_stock_stream_skip(struct souk_stock_stream *stream,
                                                uint64_t through_sequence,
                                                struct souk_error *out_error);
+struct souk_update_id {
+    uint64_t id;       /* 0: none */
+    uint64_t group_id; /* these two as in souk.v1.StockUpdate; only for stock */
+    uint32_t group_size;
+};
 /* Gives each update of the next send an id, as StockUpdateBatch.update_ids does. The array must last
  * until that send returns. Returns false, and sends no ids, if the cluster does not accept them yet. */
 SOUK_API bool souk_stock_stream_set_ids(struct souk_stock_stream *stream,
-                                        const uint64_t *update_ids);
+                                        const struct souk_update_id *update_ids);
 /* Waits until all that was sent is acknowledged. */
 SOUK_API enum souk_code souk_stock_stream_drain(struct souk_stock_stream *stream,
                                                 struct souk_error *out_error);

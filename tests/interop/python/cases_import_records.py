@@ -47,6 +47,30 @@ def test_a_corrected_list_adds_only_its_rejected_item(world):
     same(level(world, sku, "on_hand"), (7,))
 
 
+def test_a_changed_amount_does_not_count_again(world):
+    for versions in ([[2], [3]], [[1, 4], [5, 1], [7, 8]]):
+        streamed, batched, who = new_sku(world), new_sku(world), world.name("who")
+        for amounts in versions:
+            stream(world, [{"id": 1, "lines": [{"sku": streamed, "delta": each} for each in amounts]}], "--expand", "lines", "--record-id", "id")
+            bring(world, "events", lines({"event": "purchase", "user_id": who, "event_id": "e", "time": "2025-01-01",
+                                          "items": [{"sku": "A", "qty": each} for each in amounts]}))
+        file = write(world, lines(*({"id": 1, "location": "main", "lines": [{"sku": batched, "delta": each} for each in amounts]}
+                                    for amounts in versions)))
+        souk(world.shared, "stock", "batch", str(file), "--expand", "lines", "--record-id", "id")
+        same(level(world, streamed, "on_hand") + level(world, batched, "on_hand"), (sum(versions[0]),) * 2)
+        same(events(world, who, "quantity"), [(each,) for each in versions[0]])
+
+
+def test_a_rejected_movement_can_follow_alone(world):
+    sku = new_sku(world)
+    file = write(world, lines({"id": 1, "location": "main", "lines": [{"sku": "TYPO", "delta": 2}, {"sku": sku, "delta": 1}]}))
+    options = "--expand", "lines", "--record-id", "id"
+    souk(world.shared, "stock", "stream", str(file), "--source", world.name(), *options, code=1)
+    for _ in range(2):
+        souk(world.shared, "stock", "stream", str(rejects_of(file)), "--source", world.name(), "--replace", f"sku_id:TYPO={sku}", *options)
+        same(level(world, sku, "on_hand"), (3,))
+
+
 def test_a_reordered_list_of_events_counts_once_and_a_rejected_item_can_follow(world):
     who = world.name("who")
     items = [{"sku": "A", "qty": 1}, {"sku": "A", "qty": 2}, {"sku": "B", "qty": 3}, {"sku": "A", "qty": "four"}]

@@ -155,8 +155,8 @@ TEST(transform, an_event_without_a_sku_is_one_for_each_item)
                   "item_id':'B','qty':7},4]}}\n"
                   "{'event':'view','user_id':'c','sku':'A','items':[{'sku':'B'}]}\n"
                   "{'event':'search','user_id':'c','items':[{'sku':'B'}]}\n"),
-        "1: purchase|A|c|e~68cbbac7|2\n"
-        "1: purchase|B|c|e~bf192da3|7\n"
+        "1: purchase|A|c|e~45ca3ee9|2\n"
+        "1: purchase|B|c|e~62e7e2a3|7\n"
         "1: bad: an item of the list is not a JSON object\n"
         "2: view|A|c\n"
         "3: search|c\n");
