@@ -179,12 +179,15 @@ API_ENCODER(delivery, Delivery, souk_import_delivery,
     (TEXT, sku_id) (TEXT, location_id) (TEXT, reference) (NUMBER, quantity) (NUMBER, received)
     (TIME, expected_time) (NUMBER, transfer) (TEXT, transfer_lot))
 
+API_ENCODER(lot_block, LotBlock, souk_import_lot_block, (TEXT, sku_id) (TEXT, lot) (TEXT, reason))
+
 API_ENCODER(lot, Lot, souk_import_lot,
     (TEXT, sku_id) (TEXT, location_id) (TEXT, lot) (TEXT, serial) (TIME, expire_time) (NUMBER, on_hand)
     (NUMBER, damaged) (NUMBER, quality_control) (NUMBER, incoming))
 /* clang-format on */
 
-_Static_assert(sizeof(struct souk_import_full_event) <= sizeof(struct souk_sku) &&
+_Static_assert(sizeof(struct souk_import_stock_by_lot) <= sizeof(struct souk_sku) &&
+                   sizeof(struct souk_import_full_event) <= sizeof(struct souk_sku) &&
                    sizeof(struct souk_import_routed_location) <=
                        sizeof(struct souk_sku) &&
                    sizeof(struct souk_import_list_price) <= sizeof(struct souk_sku) &&
@@ -246,6 +249,20 @@ static void import_kit(struct arena *arena, const struct souk_import_kit *from,
     out->update_mask = convert_mask(arena, mask, 1);
 }
 
+static void import_stock_by_lot(struct arena *arena,
+                                const struct souk_import_stock_by_lot *from,
+                                Souk__V1__ImportRow *out)
+{
+    out->record_case = SOUK__V1__IMPORT_ROW__RECORD_STOCK;
+    out->stock = import_stock_message(arena, &from->stock);
+    out->stock->lots =
+        (Souk__V1__Lot **)arena_alloc(arena, (from->lot_count + 1) * sizeof(void *));
+    out->stock->n_lots = from->lot_count;
+    for (size_t i = 0; i < from->lot_count; i++) {
+        out->stock->lots[i] = lot_message(arena, &from->lots[i]);
+    }
+}
+
 static void import_event(struct arena *arena, const struct souk_import_row *row,
                          Souk__V1__ImportRow *out)
 {
@@ -266,9 +283,7 @@ static void import_event(struct arena *arena, const struct souk_import_row *row,
 static void import_row(struct arena *arena, const struct souk_import_row *row,
                        Souk__V1__ImportRow *out)
 {
-    souk__v1__import_row__init(out);
-    out->line = row->line;
-    out->record_case = (Souk__V1__ImportRow__RecordCase)row->kind;
+
     switch (row->kind) {
     case SOUK_IMPORT_LOCATION:
         out->location = location_message(arena, &row->record.location);
@@ -297,6 +312,12 @@ static void import_row(struct arena *arena, const struct souk_import_row *row,
         break;
     case SOUK_IMPORT_LOT:
         out->lot = lot_message(arena, &row->record.lot);
+        break;
+    case SOUK_IMPORT_LOT_BLOCK:
+        out->lot_block = lot_block_message(arena, &row->record.lot_block);
+        break;
+    case SOUK_IMPORT_STOCK_BY_LOT:
+        import_stock_by_lot(arena, &row->record.stock_by_lot, out);
         break;
     case SOUK_IMPORT_STOCK:
         out->stock = import_stock_message(arena, &row->record.stock);
@@ -347,6 +368,9 @@ enum souk_code souk_import_send(struct souk_import *import,
     arena_init(&arena, NULL, 0, 0);
     out = convert_array(&arena, row_count, sizeof *out, &pointers);
     for (size_t i = 0; i < row_count; i++) {
+        souk__v1__import_row__init(&out[i]);
+        out[i].line = rows[i].line;
+        out[i].record_case = (Souk__V1__ImportRow__RecordCase)rows[i].kind;
         import_row(&arena, &rows[i], &out[i]);
     }
     batch.rows = (Souk__V1__ImportRow **)pointers;

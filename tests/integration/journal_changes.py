@@ -100,6 +100,14 @@ def ship_at_the_last_moment():
     drop_the_last_orders()
 
 
+def recall_and_count():
+    for step in ("sku put JAM-lots --lot-tracking lots", "stock block JAM-lots absent", "stock set JAM-lots a 9",
+                 "stock adjust JAM-lots a +5 --lot A --expires 2200-01-01", "stock block JAM-lots A", "stock block JAM-lots B",
+                 "stock unblock JAM-lots A --release", "stock count start jam a",
+                 "stock count submit jam JAM-lots=4:A JAM-lots=3:B JAM-lots=2", "stock count close jam"):
+        souk_text(SHOP, *step.split())
+
+
 def trade():
     SHOP.UpsertLocation(location={"location_id": "a"})
     for sku, units in ("TEA", 1000), ("RARE", 4):
@@ -138,6 +146,7 @@ def trade():
     SHOP.DeleteSubProfile(customer_id="ann", profile_id="child-late")
     ship()
     count_and_overdraw()
+    recall_and_count()
     buy_after_an_erasure()
     ship_at_the_last_moment()
 
@@ -156,7 +165,7 @@ def skus_keep_their_tracking_and_stock():
     check_equal("kits", "sku_id parts")
     check_equal("stock", "sku_id on_hand damaged committed", lambda row: row["available"] != "0")
     check_equal("orders", "order_number sku_id location_id granted shipped total refund end_time")
-    for sku in (sku for sku in [*CHANGES, "LAST-lots"] if sku.endswith("lots")):
+    for sku in (sku for sku in [*CHANGES, "LAST-lots", "JAM-lots"] if sku.endswith("lots")):
         was, found = (node.ListLots(sku_id=sku).lots for node in NODES)
         assert found == was, (found, was)
     souk_text(COPY, "stock", "audit")

@@ -26,7 +26,8 @@ for step in "sku put SOUP --lot-tracking lots" "stock adjust SOUP a +5 --lot S1"
   "delivery put T9 SOUP b 5 --expected 2200-02-01 --already-incoming" "delivery put PO9 SOUP b 5 --expected 2200-01-01" \
   "stock move SOUP 1 b/incoming a --lot S2" "stock move PHONE 2 a b/incoming" \
   "delivery put T8 PHONE b 1 --expected 2200-03-01 --already-incoming --serials D" \
-  "delivery put T9 PHONE b 1 --expected 2200-02-01 --already-incoming"; do
+  "delivery put T9 PHONE b 1 --expected 2200-02-01 --already-incoming" \
+  "stock block SOUP S2" "stock block SOUP absent --reason glass"; do
   # shellcheck disable=SC2086
   souk_at 1 $step > /dev/null || fail "souk $step"
 done

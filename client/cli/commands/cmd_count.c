@@ -3,7 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/core/cli.h"
+#include "client/cli/core/cli_rpc.h"
+#include "client/cli/core/field.h"
+#include "client/cli/core/output.h"
+
 #include "client/cli/core/text.h"
 #include "client/cli/import/import_catalog.h"
 #include "client/cli/import/import_merge.h"
@@ -12,139 +15,216 @@
 #include "shard/base/arena.h"
 #include "shard/base/memory.h"
 
-/* Lines that wait for the next call. */
+enum {
+    COUNT_CALL_ENTRIES =
+        1000, /* lines and lots, after which a file's next request begins */
+};
+
+/* Everything is read before any of it is sent. */
 struct count_batch {
     struct cli *cli;
-    struct arena arena; /* their texts */
-    struct souk_counted_line lines[SOUK_BATCH_MAX];
-    size_t count;
+    struct arena arena; /* of the row at hand */
     uint64_t sent;
-    const char *file;         /* where they come from, for what is said of it */
+    const char *file;         /* NULL: arguments */
     enum command_exit result; /* of the row that ended the reading */
     struct import_rules rules;
-    /* A file is read whole before any of it is sent. */
     enum import_repeated repeated;
-    struct hash_table totals; /* of struct count_total */
-    struct arena ids;
+    struct hash_table totals;         /* of struct count_slot */
+    struct count_total *first, **end; /* the SKUs */
+    struct arena kept;
 };
 
+/* The units of a SKU, or of one of its lots or serial numbers. */
 struct count_total {
-    uint64_t key;
-    struct souk_counted_line line;
+    struct count_total *next;
+    struct count_total *lots;
+    struct souk_import_lot units;
+    bool asked, by_lot; /* whether the SKU has a lot_tracking */
 };
 
-static bool count_send(struct count_batch *batch)
+struct count_slot {
+    uint64_t key;
+    struct count_total *total;
+};
+
+static struct count_total *count_total_of(struct count_batch *batch, uint64_t key)
 {
-    struct cli *cli = batch->cli;
-    struct souk_count_submit_request request = {
-        .request_id = cli_option(cli, "request-id"),
-        .request_time_ms = cli->request_time_ms,
-        .count_id = cli_argument(cli, 0),
-        .lines = batch->lines,
-        .line_count = batch->count,
-    };
-    struct souk_count_submit_reply *reply = NULL;
-    if (batch->count == 0) {
-        return true;
+    struct count_slot *slot = hash_table_add(&batch->totals, sizeof *slot, key);
+    if (slot->total == NULL) {
+        slot->total = arena_zalloc(&batch->kept, sizeof *slot->total);
     }
-    if (souk_count_submit(cli->client, &request, NULL, &reply, &cli->error) != SOUK_OK) {
-        return false;
-    }
-    souk_reply_free(reply);
-    batch->sent += batch->count;
-    batch->count = 0;
-    arena_reset(&batch->arena);
-    return true;
+    return slot->total;
 }
 
-/* False: that is no SKU, or no count of one. */
-static bool count_add(struct count_batch *batch, struct slice sku_id, const char *units)
+/* Returns the fault, or NULL. */
+static const char *count_note(struct count_batch *batch,
+                              const struct souk_import_lot *units)
 {
-    struct souk_counted_line *line = &batch->lines[batch->count];
-    char *copy;
-    if (sku_id.size == 0 || sku_id.size > SOUK_ID_BYTES_MAX ||
-        !text_number(units, &line->counted) || line->counted < 0) {
-        return false;
+    if (batch->totals.count >= 2 * REPEATS_MAX) {
+        return "is one row too many; split the file by SKU";
     }
-    copy = arena_alloc(&batch->arena, sku_id.size + 1);
-    memcpy(copy, sku_id.data, sku_id.size);
-    copy[sku_id.size] = '\0';
-    line->sku_id = copy;
-    batch->count++;
-    return true;
+    const uint64_t key = import_key(0, units->sku_id);
+    struct count_total *sku = count_total_of(batch, key);
+    struct count_total *lot =
+        count_total_of(batch, import_key(import_key(key, units->lot), units->serial));
+    if (sku->units.sku_id == NULL) {
+        sku->units.sku_id = arena_string(&batch->kept, units->sku_id);
+        *batch->end = sku;
+        batch->end = &sku->next;
+    }
+    if (lot->units.lot == NULL) {
+        lot->units.lot = arena_string(&batch->kept, units->lot != NULL ? units->lot : "");
+        lot->units.serial =
+            arena_string(&batch->kept, units->serial != NULL ? units->serial : "");
+        lot->next = sku->lots;
+        sku->lots = lot;
+    } else if (batch->repeated == IMPORT_REPEATED_REJECT) {
+        return "is on an earlier row too; keep one row, or pass --repeated sum or "
+               "--repeated last";
+    }
+    const int64_t more =
+        units->on_hand -
+        (batch->repeated == IMPORT_REPEATED_SUM ? 0 : lot->units.on_hand);
+    if (__builtin_add_overflow(sku->units.on_hand, more, &sku->units.on_hand)) {
+        return "has a sum that is too large";
+    }
+    lot->units.on_hand += more;
+    lot->units.expire_time_ms =
+        units->expire_time_ms != 0 ? units->expire_time_ms : lot->units.expire_time_ms;
+    return NULL;
 }
 
-/* "MUG-RED=11" */
-static bool count_argument(struct count_batch *batch, const char *text)
+static json_t *count_line_json(const struct count_total *sku)
 {
-    const char *at = strrchr(text, '=');
-    return at != NULL && count_add(batch, slice_of(text, (size_t)(at - text)), at + 1);
+    json_t *lots = json_array(), *line = json_pack("{s:o}", "lots", lots);
+    output_text(line, "sku_id", sku->units.sku_id);
+    output_number(line, "counted", sku->units.on_hand);
+    for (const struct count_total *lot = sku->lots; lot != NULL; lot = lot->next) {
+        if (lot->units.lot[0] != '\0' || lot->units.serial[0] != '\0') {
+            json_t *entry = json_object();
+            output_text(entry, "lot", lot->units.lot);
+            output_text(entry, "serial", lot->units.on_hand > 0 ? lot->units.serial : "");
+            output_time(entry, "expire_time", lot->units.expire_time_ms);
+            output_number(entry, "counted", lot->units.on_hand);
+            json_array_append_new(lots, entry);
+        }
+    }
+    return line;
+}
+
+static enum command_exit count_send(struct count_batch *batch)
+{
+    enum command_exit result = COMMAND_OK;
+    for (const struct count_total *sku = batch->first;
+         sku != NULL && result == COMMAND_OK;) {
+        json_t *lines = json_array(), *request = json_pack("{s:o}", "lines", lines),
+               *response = NULL;
+        output_text(request, "count_id", cli_argument(batch->cli, 0));
+        for (size_t entries = 0;
+             sku != NULL && (entries < COUNT_CALL_ENTRIES || batch->file == NULL);
+             sku = sku->next) {
+            json_t *line = count_line_json(sku);
+            entries += 1 + json_array_size(json_object_get(line, "lots"));
+            json_array_append_new(lines, line);
+            batch->sent++;
+        }
+        result = cli_rpc(batch->cli, "StockService/SubmitCount", request, &response);
+        json_decref(response);
+    }
+    return result;
+}
+
+/* "MUG-RED=11", "MILK=6:L1" or "PHONE=1:L1#A17" */
+static bool count_argument(struct count_batch *batch, const char *argument)
+{
+    char *text = arena_copy(&batch->arena, argument, strlen(argument) + 1);
+    char *rest = strrchr(text, '=');
+    struct souk_import_lot units = {.sku_id = text};
+    if (rest == NULL || rest == text || rest - text > SOUK_ID_BYTES_MAX) {
+        return false;
+    }
+    *rest++ = '\0';
+    const char *number = strsep(&rest, ":");
+    units.lot = strsep(&rest, "#");
+    units.serial = rest;
+    return text_number(number, &units.on_hand) && units.on_hand >= 0 &&
+           count_note(batch, &units) == NULL;
 }
 
 static enum command_exit count_arguments(struct count_batch *batch)
 {
     struct cli *cli = batch->cli;
+    batch->repeated = IMPORT_REPEATED_LAST;
     for (size_t i = 1; i < cli->line.argument_count; i++) {
         if (!count_argument(batch, cli_argument(cli, i))) {
             return cli_usage(cli, "SKU=UNITS, units from 0, as in MUG-RED=11, not '%s'",
                              cli_argument(cli, i));
         }
     }
-    return count_send(batch) ? COMMAND_OK : cli_failed(cli);
+    return count_send(batch);
 }
 
 /* Returns false if the row is bad. */
-static bool count_note(struct count_batch *batch, struct row *row,
-                       struct souk_counted_line line)
+static bool count_read_row(struct count_batch *batch, struct row *row, bool by_lot)
 {
-    if (batch->totals.count == REPEATS_MAX) {
-        return row_bad(row, "file", "has more than %d SKUs; split it", REPEATS_MAX);
+    struct souk_import_lot units = {0};
+    if (row->bad || !row_id(row, "sku_id", true, &units.sku_id) ||
+        (row_value(row, "counted") == NULL && !row_bad(row, "counted", "is missing")) ||
+        !row_number(row, "counted", 0, &units.on_hand)) {
+        return false;
     }
-    struct count_total *total =
-        hash_table_add(&batch->totals, sizeof *total, import_key(0, line.sku_id));
-    if (total->line.sku_id == NULL) {
-        total->line.sku_id = arena_string(&batch->ids, line.sku_id);
-    } else if (batch->repeated == IMPORT_REPEATED_REJECT) {
-        return row_bad(row, "sku_id",
-                       "'%.64s' is on an earlier row too; keep one row, or pass "
-                       "--repeated sum or --repeated last",
-                       line.sku_id);
+    if (by_lot &&
+        !(row_text(row, "lot", &units.lot) && row_text(row, "serial", &units.serial) &&
+          (row_value(row, "lot") == NULL || row_expiry(row, &units.expire_time_ms)))) {
+        return false;
     }
-    int64_t before = batch->repeated == IMPORT_REPEATED_SUM ? total->line.counted : 0;
-    return !__builtin_add_overflow(before, line.counted, &total->line.counted) ||
-           row_bad(row, "counted", "the sum is too large");
+    const char *fault = count_note(batch, &units);
+    return fault == NULL || row_bad(row, "sku_id", "'%.64s' %s", units.sku_id, fault);
 }
 
-static bool count_send_totals(struct count_batch *batch)
+/* Asks once for each SKU whose rows name lots. On failure, cli->error says why. */
+static bool count_find_tracking(struct count_batch *batch, struct row *row,
+                                bool *out_by_lot)
 {
-    const struct count_total *totals = batch->totals.slots;
-    for (size_t i = 0; i < batch->totals.capacity; i++) {
-        if (totals[i].key != 0) {
-            batch->lines[batch->count++] = totals[i].line;
-        }
-        if (batch->count == SOUK_BATCH_MAX && !count_send(batch)) {
+    const char *sku_id = row_value(row, "sku_id");
+    if (sku_id == NULL ||
+        (row_value(row, "lot") == NULL && row_value(row, "serial") == NULL)) {
+        return true;
+    }
+    struct count_total *sku = count_total_of(batch, import_key(0, sku_id));
+    if (!sku->asked) {
+        json_t *response = NULL;
+        if (cli_rpc_try(batch->cli, "CatalogService/GetSku",
+                        json_pack("{s:s}", "sku_id", sku_id), &response) != COMMAND_OK) {
             return false;
         }
+        sku->asked = true;
+        sku->by_lot = !field_is(json_object_get(response, "sku"), "lot_tracking",
+                                "LOT_TRACKING_UNSPECIFIED");
+        json_decref(response);
     }
-    return count_send(batch);
+    if (!sku->by_lot) {
+        row_warn(row, "the lot and serial number are left out, because the catalogue has "
+                      "no lot_tracking for the SKU");
+    }
+    *out_by_lot = sku->by_lot;
+    return true;
 }
 
 static bool count_row(void *context, struct row *row)
 {
     struct count_batch *batch = context;
-    struct souk_counted_line *line = &batch->lines[batch->count];
+    bool by_lot = false;
     if (row->skip != NULL) {
         return true;
     }
-    if (!row->bad && !import_movement_steps(&batch->rules, batch->cli->client, NULL, row,
-                                            &batch->cli->error)) {
+    if (!row->bad && (!import_movement_steps(&batch->rules, batch->cli->client, NULL, row,
+                                             &batch->cli->error) ||
+                      !count_find_tracking(batch, row, &by_lot))) {
         batch->result = cli_failed(batch->cli);
         return false;
     }
-    if (row->bad || !row_id(row, "sku_id", true, &line->sku_id) ||
-        (row_value(row, "counted") == NULL && !row_bad(row, "counted", "is missing")) ||
-        !row_number(row, "counted", 0, &line->counted) ||
-        !count_note(batch, row, *line)) {
+    if (!count_read_row(batch, row, by_lot)) {
         batch->result = cli_problem(
             batch->cli, "%s: line %llu is not SKU,UNITS: %s; nothing was submitted",
             batch->file, (unsigned long long)row->line, row->message);
@@ -161,7 +241,10 @@ static enum command_exit count_file(struct count_batch *batch)
         .headless = true,
         .fields = {{"sku_id", SCHEMA_REQUIRED, SCHEMA_SKU},
                    {"counted", SCHEMA_REQUIRED, "units|count|quantity|qty"},
-                   {"unit", SCHEMA_OPTIONAL, SCHEMA_UNIT}}};
+                   {"unit", SCHEMA_OPTIONAL, SCHEMA_UNIT},
+                   {"lot", SCHEMA_OPTIONAL, IMPORT_LOT_NAMES},
+                   {"serial", SCHEMA_OPTIONAL, IMPORT_SERIAL_NAMES},
+                   {"expire_time", SCHEMA_OPTIONAL, IMPORT_EXPIRY_NAMES}}};
     struct warnings warnings = {.count = 0};
     const struct reader_pass pass = {.row = count_row,
                                      .context = batch,
@@ -183,7 +266,7 @@ static enum command_exit count_file(struct count_batch *batch)
     if (status != STATUS_OK) {
         return cli_problem(batch->cli, "%s: %s", batch->file, problem.message);
     }
-    return count_send_totals(batch) ? COMMAND_OK : cli_failed(batch->cli);
+    return count_send(batch);
 }
 
 enum command_exit cli_stock_count_submit(struct cli *cli)
@@ -210,8 +293,9 @@ enum command_exit cli_stock_count_submit(struct cli *cli)
     batch = memory_zalloc(sizeof *batch);
     batch->cli = cli;
     batch->file = file;
+    batch->end = &batch->first;
     batch->repeated = repeated;
-    arena_init(&batch->ids, NULL, 0, 0);
+    arena_init(&batch->kept, NULL, 0, 0);
     batch->rules.kind = IMPORT_STOCK;
     arena_init(&batch->arena, NULL, 0, 0);
     result = file != NULL ? count_file(batch) : count_arguments(batch);
@@ -222,7 +306,7 @@ enum command_exit cli_stock_count_submit(struct cli *cli)
         output_object(&cli->output, object);
     }
     arena_close(&batch->arena);
-    arena_close(&batch->ids);
+    arena_close(&batch->kept);
     hash_table_close(&batch->totals);
     json_decref(batch->rules.units);
     free(batch);

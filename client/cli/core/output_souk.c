@@ -56,11 +56,11 @@ int64_t output_bucket_units(const struct souk_stock_level *level, size_t bucket)
 static const char *const output_reasons[] = {
     "unspecified", "receipt",    "sale",   "return", "damage", "loss",    "found",
     "count",       "correction", "import", "hold",   "commit", "release", "expire",
-    "fulfil",      "cancel",     "delete", "move",   "unship"};
+    "fulfil",      "cancel",     "delete", "move",   "unship", "block",   "unblock"};
 
 const char *output_reason_name(enum souk_stock_reason reason)
 {
-    return (unsigned)reason <= SOUK_REASON_UNSHIP ? output_reasons[reason] : "?";
+    return (unsigned)reason <= SOUK_REASON_UNBLOCK ? output_reasons[reason] : "?";
 }
 
 bool output_reason_parse(const char *name, enum souk_stock_reason *out_reason)

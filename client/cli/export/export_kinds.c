@@ -582,7 +582,7 @@ static const struct export_kind export_kinds[] = {
      false},
     {"lots",
      {"sku_id", "location_id", "lot", "serial", "expire_time", "on_hand", "damaged",
-      "quality_control", "incoming"},
+      "quality_control", "incoming", "block_reason"},
      export_lots,
      NULL,
      false},

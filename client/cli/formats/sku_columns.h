@@ -11,7 +11,8 @@
 
 /* clang-format off */
 #define SKU_COLUMNS(X) \
-    X("release_time", TIME, 3)
+    X("release_time", TIME, 3) \
+    X("min_shelf_life_days", NUMBER, 4)
 /* clang-format on */
 
 enum sku_column_kind {

@@ -45,8 +45,8 @@ static bool guard_has_limit(const struct cli *cli)
 static bool guard_is_exact(const struct import *import)
 {
     const struct cli *cli = import->job->cli;
-    return import->rules.has_conditions || import->lots > 0 || guard_has_limit(cli) ||
-           cli_option(cli, "undo") != NULL;
+    return import->rules.has_conditions || import->plans.first != NULL ||
+           guard_has_limit(cli) || cli_option(cli, "undo") != NULL;
 }
 
 static const char *guard_noun(const struct import *import)

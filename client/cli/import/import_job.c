@@ -185,9 +185,6 @@ static void import_job_acked(void *context, const struct souk_import_ack *ack)
 {
     struct import_job *job = context;
     job->outage_told = NULL;
-    if (job->tentative) {
-        return;
-    }
     pthread_mutex_lock(&job->mutex);
     for (size_t i = 0; i < ack->failure_count; i++) {
         char advice[TEXT_ADVICE_BYTES];
@@ -281,10 +278,8 @@ bool import_job_begin(struct import_job *job, const char *pass, uint64_t total)
         }
     }
     pthread_mutex_lock(&job->mutex);
-    job->passes[job->pass_count++] = (struct import_pass){.name = pass,
-                                                          .total = total,
-                                                          .derived = job->derived,
-                                                          .tentative = job->tentative};
+    job->passes[job->pass_count++] =
+        (struct import_pass){.name = pass, .total = total, .derived = job->derived};
     pthread_mutex_unlock(&job->mutex);
     progress_begin(&job->progress, pass, total, progress_now_us());
     return import_job_resume(job);
@@ -306,18 +301,13 @@ static bool import_job_flush(struct import_job *job)
 bool import_job_add(struct import_job *job, const struct souk_import_row *row)
 {
     job->rows[job->row_count++] = *row;
-    import_job_pass(job)->rows += !job->tentative;
+    import_job_pass(job)->rows++;
     job->own.rows += job->counting_own;
     if (job->row_count == (size_t)job->batch ||
         job->arena.used_bytes + job->text_bytes > IMPORT_MESSAGE_BYTES_MAX) {
         return import_job_flush(job);
     }
     return true;
-}
-
-bool import_job_reserve(struct import_job *job, size_t rows)
-{
-    return job->row_count + rows <= (size_t)job->batch || import_job_flush(job);
 }
 
 bool import_job_count_as_rows(struct import_job *job, bool as_rows)
@@ -443,9 +433,6 @@ static json_t *import_job_passes(const struct import_job *job)
 {
     json_t *passes = json_array();
     for (size_t i = 0; i < job->pass_count; i++) {
-        if (job->passes[i].tentative) {
-            continue;
-        }
         json_t *pass = json_object();
         output_text(pass, "pass", job->passes[i].name);
         output_number(pass, "rows", (int64_t)(job->passes[i].rows + job->passes[i].bad));

@@ -39,9 +39,8 @@ struct import_pass {
     uint64_t erased; /* these two as in ImportAck */
     uint64_t consent_granted;
     uint64_t refused;
-    uint64_t bad;   /* refused unsent, so not among `rows` */
-    bool derived;   /* rows that the file implies, not its own */
-    bool tentative; /* it has no results to report */
+    uint64_t bad; /* refused unsent, so not among `rows` */
+    bool derived; /* rows that the file implies, not its own */
 };
 
 struct import_job {
@@ -78,8 +77,7 @@ struct import_job {
     const char *outage_told; /* callback thread */
     bool continued;          /* import_job_resume follows the next import_job_end */
     bool derived;            /* of the passes that begin now */
-    bool tentative; /* the rows are sent once more, so their results do not count */
-    uint64_t bad;   /* rows of the file that were not even sent */
+    uint64_t bad;            /* rows of the file that were not even sent */
 
     pthread_t watcher; /* waits for Ctrl-C */
     bool watched;
@@ -109,8 +107,6 @@ void import_job_close(struct import_job *job);
 bool import_job_begin(struct import_job *job, const char *pass, uint64_t total);
 bool import_job_add(struct import_job *job, const struct souk_import_row *row);
 bool import_job_end(struct import_job *job);
-/* Starts a new batch unless so many rows fit into this one. */
-bool import_job_reserve(struct import_job *job, size_t rows);
 /* In a derived pass, sets whether the next records count as rows of the file. An acknowledgement
  * has only sums, so a change waits for the records in flight. False: cli->error says why. */
 bool import_job_count_as_rows(struct import_job *job, bool as_rows);

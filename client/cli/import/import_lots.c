@@ -10,7 +10,7 @@
 #include "client/cli/import/import_record.h"
 
 enum {
-    LOTS_LINES_PER_LEVEL = 1 << 16,
+    LOTS_ENTRY_BYTES = 320, /* at most, in a request */
     LOTS_NAME_BYTES_MAX = 128,
 };
 
@@ -27,6 +27,7 @@ struct lots_slot {
     struct lot_plan *plan;
     struct lot_entry *entry;
     int64_t expire_ms;
+    bool blocked;
 };
 
 static uint64_t lots_key(enum lots_key kind, const struct souk_import_lot *lot)
@@ -140,12 +141,38 @@ static void lots_note_serial(struct import_lots *lots, struct lot_plan *plan,
     lot_units_add(slot->entry->wanted, lot);
 }
 
-void import_lots_note(struct import_lots *lots, const struct souk_import_lot *lot,
-                      uint64_t line)
+static void lots_note_stated(struct import_lots *lots, struct lot_plan *plan,
+                             struct souk_import_lot lot)
+{
+    const size_t count = plan->stated_count++;
+    if ((count & (count - 1)) == 0) { /* the capacity is a power of two */
+        struct souk_import_lot *more =
+            arena_alloc(&lots->arena, (count > 0 ? 2 * count : 1) * sizeof lot);
+        for (size_t i = 0; i < count; i++) {
+            more[i] = plan->stated[i];
+        }
+        plan->stated = more;
+    }
+    lot.sku_id = lot.location_id = NULL;
+    lot.lot = lot.lot != NULL ? arena_string(&lots->arena, lot.lot) : NULL;
+    lot.serial = lot.serial != NULL && (lot.on_hand > 0 || lot.incoming > 0)
+                     ? arena_string(&lots->arena, lot.serial)
+                     : NULL;
+    plan->stated[count] = lot;
+    if (count == LOT_PLAN_ROWS_MAX) {
+        lot_plan_refuse(plan, &lots->arena,
+                        "a level takes %d lots and serial numbers; --ignore the serial "
+                        "numbers, and add them with souk import lots",
+                        LOT_PLAN_ROWS_MAX);
+    }
+}
+
+void import_lots_note(struct import_lots *lots, const struct souk_import_lot *lot)
 {
     struct lot_plan *plan = lots_level(lots, lot);
     const char *name = lot->lot != NULL ? lot->lot : "";
     plan->by_lot = true;
+    lots_note_stated(lots, plan, *lot);
     if (lot->on_hand - lot->damaged < lot->quality_control) {
         lot_plan_refuse(plan, &lots->arena,
                         "on_hand of '%s' must include damaged and quality_control", name);
@@ -156,12 +183,12 @@ void import_lots_note(struct import_lots *lots, const struct souk_import_lot *lo
             "each lot of the level needs at most %d bytes, and no expiry before 1970",
             LOTS_NAME_BYTES_MAX);
     }
-    if (lot->serial != NULL) {
+    if (plan->stated[plan->stated_count - 1].serial != NULL) {
         lots_note_serial(lots, plan, lot);
     }
     if (name[0] != '\0' && plan->refusal == NULL) {
         struct lot_entry *entry = lots_entry(lots, plan, lot);
-        entry->line = line;
+
         lot_units_add(entry->wanted, lot);
         if (lot->expire_time_ms != 0) {
             entry->expire_ms = lots_slot(lots, LOTS_EXPIRY, lot)->expire_ms =
@@ -184,10 +211,17 @@ static void lots_note_stored(struct import_lots *lots, const json_t *json)
     if (lots_lookup(lots, LOTS_SKU, &lot).key == 0) {
         return;
     }
+    if (field_text(json, "block_reason")[0] != '\0') {
+        lots_slot(lots, LOTS_EXPIRY, &lot)->blocked = true;
+    }
+    if (lot.location_id[0] == '\0') {
+        return;
+    }
     struct lot_plan *plan = lots_lookup(lots, LOTS_LEVEL, &lot).plan;
     if (lot.serial[0] == '\0') {
         (void)text_time_ms(field_text(json, "expire_time"), &lot.expire_time_ms);
         lots_slot(lots, LOTS_EXPIRY, &lot)->expire_ms = lot.expire_time_ms;
+
         if (plan != NULL) {
             lot_units_add(lot.lot[0] != '\0' ? lots_entry(lots, plan, &lot)->stored
                                              : plan->unnamed.stored,
@@ -201,11 +235,11 @@ static void lots_note_stored(struct import_lots *lots, const json_t *json)
             lot.on_hand > 0 || plan->stock.set_incoming || listed.plan == plan;
     }
     if (listed.entry != NULL && listed.plan == plan &&
-        strcmp(listed.entry->lot, lot.lot) == 0) {
+        (listed.entry->lot[0] == '\0' || strcmp(listed.entry->lot, lot.lot) == 0)) {
         lot_units_add(listed.entry->stored, &lot);
-    } else if (listed.plan != NULL) {
+    } else if (listed.plan != NULL && listed.plan != plan) {
         lot_plan_refuse(listed.plan, &lots->arena,
-                        "the serial number '%s' is in another lot or location; first run "
+                        "the serial number '%s' is at another location; first run "
                         "souk stock move or souk stock adjust with --serials",
                         lot.serial);
     }
@@ -244,10 +278,11 @@ static void lots_settle_expiries(struct import_lots *lots, struct lot_plan *plan
                 entry->lot);
         }
         entry->expire_ms = known_ms;
+        entry->blocked = lots_lookup(lots, LOTS_EXPIRY, &lot).blocked;
     }
 }
 
-bool import_lots_plan(struct import_lots *lots, struct cli *cli, bool stock)
+bool import_lots_plan(struct import_lots *lots, struct cli *cli)
 {
     if (lots->first != NULL &&
         !(lots_read_store(lots, cli, false) && lots_read_store(lots, cli, true))) {
@@ -257,7 +292,7 @@ bool import_lots_plan(struct import_lots *lots, struct cli *cli, bool stock)
     for (struct lot_plan *plan = lots->first; plan != NULL; plan = plan->next) {
         lots_settle_expiries(lots, plan, plan->unnamed.next);
         lots_settle_expiries(lots, plan, plan->serials);
-        (stock ? lot_plan_stock : lot_plan_names)(plan, &lots->arena, now_ms);
+        lot_plan_stock(plan, &lots->arena, now_ms);
     }
     return true;
 }
@@ -268,89 +303,45 @@ const struct lot_plan *import_lots_find(const struct import_lots *lots,
     if (lots->first == NULL) {
         return NULL;
     }
-    const struct souk_import_lot level =
-        record->kind == SOUK_IMPORT_LOT
-            ? record->record.lot
-            : (struct souk_import_lot){.sku_id = record->record.stock.sku_id,
-                                       .location_id = record->record.stock.location_id};
+    const struct souk_import_lot level = {.sku_id = record->record.stock.sku_id,
+                                          .location_id =
+                                              record->record.stock.location_id};
     return lots_lookup(lots, LOTS_LEVEL, &level).plan;
 }
 
-static void lots_fill(struct souk_import_lot *lot, const struct lot_entry *entry,
-                      const int64_t units[LOT_STATES])
+size_t import_lots_attach(const struct import_lots *lots, struct souk_import_row *record)
 {
-    lot->expire_time_ms = entry->expire_ms;
-    lot->on_hand = lot_units_on_hand(units);
-    lot->damaged = units[LOT_DAMAGED];
-    lot->quality_control = units[LOT_BLOCKED];
-    lot->incoming = units[LOT_INCOMING];
+    const struct lot_plan *plan = import_lots_find(lots, record);
+    if (plan == NULL || !plan->by_lot) {
+        return 0;
+    }
+    record->kind = SOUK_IMPORT_STOCK_BY_LOT;
+    record->record.stock_by_lot.lots = plan->stated;
+    record->record.stock_by_lot.lot_count = plan->stated_count;
+    return plan->stated_count * LOTS_ENTRY_BYTES;
 }
 
-void import_lots_complete(const struct import_lots *lots, struct souk_import_lot *lot)
+bool import_lot_block(struct row *row, bool whole, struct souk_import_row *out)
 {
-    const struct lot_entry *entry =
-        lots_lookup(lots, lot->serial != NULL ? LOTS_SERIAL : LOTS_LOT, lot).entry;
-    if (entry != NULL) {
-        lots_fill(lot, entry, entry->wanted);
+    const char *reason = row_value(row, "block_reason"),
+               *status = row_value(row, "status");
+    if (reason != NULL && (reason[strspn(reason, "-0")] == '\0' ||
+                           schema_listed("none|no|n/a|null|false", reason))) {
+        reason = NULL;
     }
-}
-
-static bool lots_send_lot(struct import_job *job, const struct lot_plan *plan,
-                          const struct lot_entry *entry, const int64_t units[LOT_STATES],
-                          uint64_t line)
-{
-    struct souk_import_row record = {
-        .line = line,
-        .kind = SOUK_IMPORT_LOT,
-        .record.lot = {.sku_id = plan->stock.sku_id,
-                       .location_id = plan->stock.location_id,
-                       .lot = entry->lot}};
-    lots_fill(&record.record.lot, entry, units);
-    return import_job_add(job, &record);
-}
-
-/*
- * A level's record cannot say which lots it changes, so their units become unnamed just before it, and are named
- * just after it. The first records are numbered back from the level's `line`: a resumed import no longer finds
- * the lots that are gone, and the others must keep their numbers.
- */
-static bool lots_send_level(struct import_job *job, const struct lot_plan *plan,
-                            uint64_t line)
-{
-    size_t count = 0;
-    for (const struct lot_entry *entry = plan->unnamed.next; entry != NULL;
-         entry = entry->next) {
-        count++;
+    if (reason == NULL && status != NULL && row_value(row, "serial") == NULL &&
+        (schema_listed("recall|recalled", status) ||
+         (whole && schema_listed("blocked|locked|gesperrt|bloqué|bloqueado", status)))) {
+        reason = status;
     }
-    bool sent = import_job_reserve(job, 2 * count + 1);
-    for (const struct lot_entry *entry = plan->unnamed.next;
-         plan->renames && entry != NULL; entry = entry->next) {
-        const int64_t kept[LOT_STATES] = {
-            [LOT_INCOMING] = plan->renames_incoming ? 0 : entry->stored[LOT_INCOMING]};
-        sent = sent && lots_send_lot(job, plan, entry, kept, line - count);
-        count--;
+    if (reason == NULL || row_value(row, "lot") == NULL) {
+        return false;
     }
-    sent = sent &&
-           import_job_add(job, &(struct souk_import_row){.line = line,
-                                                         .kind = SOUK_IMPORT_STOCK,
-                                                         .record.stock = plan->stock});
-    for (const struct lot_entry *entry = plan->unnamed.next; sent && entry != NULL;
-         entry = entry->next) {
-        if (entry->line != 0) {
-            sent = lots_send_lot(job, plan, entry, entry->wanted, ++line);
-        }
-    }
-    return sent;
-}
-
-bool import_lots_send(const struct import_lots *lots, struct import_job *job)
-{
-    uint64_t line = 0;
-    for (const struct lot_plan *plan = lots->first; plan != NULL; plan = plan->next) {
-        line += plan->by_lot ? LOTS_LINES_PER_LEVEL : 0;
-        if (plan->by_lot && plan->refusal == NULL && !lots_send_level(job, plan, line)) {
-            return false;
-        }
-    }
-    return true;
+    struct souk_import_lot_block *block = &out->record.lot_block;
+    out->kind = SOUK_IMPORT_LOT_BLOCK;
+    block->reason = arena_string(row->arena, reason);
+    row_warn(row,
+             "the lot is blocked at every location, until you run souk stock unblock");
+    return row_id(row, "sku_id", true, &block->sku_id) &&
+           row_text(row, "lot", &block->lot);
 }

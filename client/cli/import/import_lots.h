@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The levels of a file that have lots: collects their rows, reads their stored lots, and sends them. Main thread. */
+/* The levels of a file that have lots: collects their rows, and reads their stored lots for a preview. Main thread. */
 #ifndef SOUK_CLIENT_CLI_IMPORT_IMPORT_LOTS_H
 #define SOUK_CLIENT_CLI_IMPORT_IMPORT_LOTS_H
 
@@ -24,16 +24,15 @@ void import_lots_close(struct import_lots *lots);
 bool import_lots_full(const struct import_lots *lots);
 void import_lots_note_level(struct import_lots *lots,
                             const struct souk_import_stock *stock);
-void import_lots_note(struct import_lots *lots, const struct souk_import_lot *lot,
-                      uint64_t line);
-/* Reads the store and completes the plans, for a file of stock or else of lots. On failure, cli->error says why. */
-bool import_lots_plan(struct import_lots *lots, struct cli *cli, bool stock);
+void import_lots_note(struct import_lots *lots, const struct souk_import_lot *lot);
+/* Reads the store and completes the plans. On failure, cli->error says why. */
+bool import_lots_plan(struct import_lots *lots, struct cli *cli);
 /* Returns the plan for the level of a record, or NULL. */
 const struct lot_plan *import_lots_find(const struct import_lots *lots,
                                         const struct souk_import_row *record);
-/* Gives a lot of the file its planned units and expiry. */
-void import_lots_complete(const struct import_lots *lots, struct souk_import_lot *lot);
-/* Writes each level together with its lots. On failure, cli->error says why. */
-bool import_lots_send(const struct import_lots *lots, struct import_job *job);
+/* Adds the lots of its level to a stock record that is about to be sent. Returns about their size in bytes. */
+size_t import_lots_attach(const struct import_lots *lots, struct souk_import_row *record);
+/* Returns whether the row blocks its lot everywhere. The status "blocked" does so only if `whole`. */
+bool import_lot_block(struct row *row, bool whole, struct souk_import_row *out);
 
 #endif

@@ -10,6 +10,7 @@
 #include "client/cli/core/output.h"
 #include "client/cli/core/text.h"
 #include "client/cli/import/import_catalog.h"
+#include "client/cli/import/import_lots.h"
 #include "client/cli/import/import_prices.h"
 #include "client/cli/import/import_sku_columns.h"
 #include "client/cli/import/import_value.h"
@@ -29,10 +30,7 @@ enum {
 #define MAY(name) {name, SCHEMA_OPTIONAL, NULL}
 #define SKU_COLUMN_FIELD(name, ...) MAY(name),
 #define UNIT ALSO("unit", SCHEMA_UNIT)
-#define LOT_NAMES "lot_number|batch|batch_number|lot_no|batch_no|lot_code|batch_code|lot_id|batch_id|charge|chargennummer"
-#define SERIAL_NAMES "serial_number|serial_no|seriennummer"
-#define EXPIRY ALSO("expire_time", "expires|expiry|expiry_date|expiration_date|expiration|expire_date|expires_at|expires_on|exp_date|" \
-                    "exp|use_by|use_by_date|best_before|best_before_date|best_by|bbd|bbe|sled|mhd|verfallsdatum|ablaufdatum|dlc")
+#define EXPIRY ALSO("expire_time", IMPORT_EXPIRY_NAMES)
 #define STOCK_STATUS ALSO("status", "stock_status|inventory_status|lot_status|batch_status|quality_status|qc_status|disposition")
 #define PRICE_IN_CENTS "price_cents|price_in_cents|unit_price_cents"
 #define COST_NAMES "unit_cost|cost_price|cost_per_item|cost_per_unit|item_cost|standard_cost|average_cost|purchase_price|" \
@@ -65,7 +63,7 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         MUST("on_hand", "quantity_on_hand|qty_on_hand|quantity|qty|stock|stock_quantity"), MAY("reference"),
         MAY("damaged"), MAY("quality_control"), MAY("incoming"), MAY("safety_stock"), MAY("backorder_limit"),
         MAY("held"), MAY("committed"), MAY("available"), UNIT, STOCK_STATUS,
-        ALSO("lot", LOT_NAMES), ALSO("serial", SERIAL_NAMES), EXPIRY}},
+        ALSO("lot", IMPORT_LOT_NAMES), ALSO("serial", IMPORT_SERIAL_NAMES), EXPIRY}},
     {.kind = "allotments", .fields = {
         MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION), MUST("channel", NULL),
         MUST("allotted", NULL), MAY("taken"), MAY("sold")}},
@@ -76,9 +74,9 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         MAY("transfer"), MAY("transfer_lot"), UNIT, ALSO("status", "line_status|po_status|order_status|delivery_status")}},
     {.kind = "lots", .fields = {
         MUST("sku_id", SCHEMA_SKU), MUST("location_id", SCHEMA_LOCATION),
-        {"lot", SCHEMA_EITHER, LOT_NAMES}, {"serial", SCHEMA_EITHER, SERIAL_NAMES},
+        {"lot", SCHEMA_EITHER, IMPORT_LOT_NAMES}, {"serial", SCHEMA_EITHER, IMPORT_SERIAL_NAMES},
         EXPIRY, ALSO("on_hand", "quantity|qty"),
-        MAY("damaged"), MAY("quality_control"), MAY("incoming"), UNIT, STOCK_STATUS}},
+        MAY("damaged"), MAY("quality_control"), MAY("incoming"), UNIT, STOCK_STATUS, MAY("block_reason")}},
     {.kind = "customers", .attributes = true, .personal = true, .fields = {
         MUST("customer_id", "user_id|id|email"), MAY("personalization_consent"), MAY("evidence_consent"),
         MAY("marketing_consent"), MAY("attributes"), MAY("souk_persona")}},
@@ -591,8 +589,10 @@ bool import_stock_lot(struct import_rules *rules, struct row *row,
     rules->lots_wanted = true;
     if (hash_table_find(&rules->lot_skus, sizeof(uint64_t),
                         import_key(0, stock->sku_id)) == NULL) {
-        row_warn(row, "the lot, serial number and expiry are left out, because the "
-                      "catalogue has no lot_tracking for the SKU");
+        row_warn(
+            row,
+            "the lot, serial number and expiry are left out, because the "
+            "catalogue has no lot_tracking for the SKU, or an upgrade is not finalized");
         rules->has_conditions |= row_value(row, "expire_time") != NULL;
         if (stock->on_hand > stock->quality_control && import_has_expired(row)) {
             row_warn(row, "the units have expired, and are imported as damaged");
@@ -711,8 +711,15 @@ static bool import_lot_row(struct import_rules *rules, struct row *row,
                            struct souk_import_row *out)
 {
     struct souk_import_lot *record = &out->record.lot;
+    const bool bare =
+        row_value(row, "on_hand") == NULL && row_value(row, "incoming") == NULL;
+    if ((row_value(row, "location_id") == NULL ||
+         (bare && row_value(row, "serial") == NULL)) &&
+        import_lot_block(row, true, out)) {
+        return true;
+    }
     out->kind = SOUK_IMPORT_LOT;
-    if (row_value(row, "on_hand") == NULL && row_value(row, "incoming") == NULL) {
+    if (bare) {
         if (row_value(row, "serial") == NULL) {
             return row_bad(row, "on_hand", "is missing");
         }

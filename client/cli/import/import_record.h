@@ -12,6 +12,14 @@ enum {
         10, /* number the rows of one line: its locations, or the items of its list */
 };
 
+/* Other names of these columns. */
+/* clang-format off */
+#define IMPORT_LOT_NAMES "lot_number|batch|batch_number|lot_no|batch_no|lot_code|batch_code|lot_id|batch_id|charge|chargennummer"
+#define IMPORT_SERIAL_NAMES "serial_number|serial_no|seriennummer"
+#define IMPORT_EXPIRY_NAMES "expires|expiry|expiry_date|expiration_date|expiration|expire_date|expires_at|expires_on|exp_date|" \
+                    "exp|use_by|use_by_date|best_before|best_before_date|best_by|bbd|bbe|sled|mhd|verfallsdatum|ablaufdatum|dlc"
+/* clang-format on */
+
 enum import_kind {
     IMPORT_LOCATIONS,
     IMPORT_PRODUCTS,

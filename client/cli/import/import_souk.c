@@ -92,7 +92,7 @@ static enum command_exit import_survey(struct import *import)
                      stat(job->path, &file) == 0 ? (uint64_t)file.st_size : 0);
         import->asks = import->matched = import->personas = import->rows = import->lanes =
             0;
-        import->cancelled = import->lots = import->grants = 0;
+        import->cancelled = import->blocks = import->grants = 0;
         import_merge_close(&import->merge);
         if (schema_listed("stock|prices|catalog",
                           import_schema(import->rules.kind)->kind)) {
@@ -165,48 +165,29 @@ static enum command_exit import_pass_personas(struct import *import)
     return import_job_end(job) ? import_job_report(job) : import_job_failed(job);
 }
 
-/* Levels with lots are written first, each as a whole. The later passes repeat their values, and report the results. */
-static bool import_write_lot_levels(struct import *import)
-{
-    struct import_job *job = import->job;
-    import->lane = IMPORT_LANE_TOLERATED;
-    job->variant = import_variant(import);
-    job->derived = job->continued = job->tentative = true;
-    if (!import_job_begin(job, "lot-levels", import->lots) ||
-        !import_lots_send(&import->plans, job) || !import_job_end(job)) {
-        return false;
-    }
-    job->derived = job->continued = job->tentative = false;
-    return true;
-}
-
-static enum command_exit import_pass_lots(struct import *import)
+/* Blocks go first, so that no unit of their lots is for sale in between. */
+static enum command_exit import_pass_blocks(struct import *import)
 {
     struct import_job *job = import->job;
     import->lane = IMPORT_LANE_TOLERATED;
     job->derived = true;
     job->variant = import_variant(import);
-    if (!import_job_begin(job, "stock-lots", import->lots)) {
+    if (!import_job_begin(job, "blocks", import->blocks)) {
         return import_job_failed(job);
     }
-    enum command_exit result = import_pass(import, IMPORT_SEND_LOTS);
-    if (result != COMMAND_OK) {
-        return result;
-    }
-    return import_job_end(job) ? import_job_report(job) : import_job_failed(job);
+    job->derived = false;
+    enum command_exit result = import_pass(import, IMPORT_SEND_BLOCKS);
+    return result != COMMAND_OK || import_job_end(job) ? result : import_job_failed(job);
 }
 
 static enum command_exit import_plan_lots(struct import *import)
 {
     struct cli *cli = import->job->cli;
-    bool stock = import->rules.kind == IMPORT_STOCK;
-    if (import->rules.offline || (stock ? import->rules.lot_skus.count == 0
-                                        : import->rules.kind != IMPORT_LOTS ||
-                                              !import->reader->mapping.has_status)) {
+    if (import->rules.offline || import->rules.lot_skus.count == 0) {
         return COMMAND_OK;
     }
     enum command_exit result = import_pass(import, IMPORT_COLLECT_LOTS);
-    if (result == COMMAND_OK && !import_lots_plan(&import->plans, cli, stock)) {
+    if (result == COMMAND_OK && !import_lots_plan(&import->plans, cli)) {
         return import_unanswered(import);
     }
     return import_lots_full(&import->plans)
@@ -219,8 +200,10 @@ static enum command_exit import_plan_lots(struct import *import)
 static enum command_exit import_send(struct import *import, const char *kind)
 {
     struct import_job *job = import->job;
-    if (import->lots > 0 && !import_write_lot_levels(import)) {
-        return import_job_failed(job);
+    const enum command_exit blocked =
+        import->blocks > 0 ? import_pass_blocks(import) : COMMAND_OK;
+    if (blocked != COMMAND_OK) {
+        return blocked;
     }
     import->lanes += import->lanes == 0; /* rejected rows need a pass too */
     for (import->lane = IMPORT_LANE_STRICT; import->lane < IMPORT_LANES; import->lane++) {
@@ -242,9 +225,6 @@ static enum command_exit import_send(struct import *import, const char *kind)
             return import_job_failed(job);
         }
         import->reporting = false;
-    }
-    if (import->lots > 0) {
-        return import_pass_lots(import);
     }
     return import->personas > 0 ? import_pass_personas(import) : import_job_report(job);
 }

@@ -140,6 +140,15 @@ static uint64_t import_lot_sku_key(const json_t *sku)
 
 enum command_exit import_find_lot_skus(struct import *import)
 {
+    struct cli *cli = import->job->cli;
+    uint32_t level = FEATURE_LEVEL_4;
+    if (!import->dry_run &&
+        !import_feature_level(cli->client, import->job->outage_ms, &level, &cli->error)) {
+        return cli_failed(cli);
+    }
+    if (level < FEATURE_LEVEL_4) {
+        return COMMAND_OK;
+    }
     return import_find_keys(import, "CatalogService/ListSkus", "skus", import_lot_sku_key,
                             &import->rules.lot_skus);
 }

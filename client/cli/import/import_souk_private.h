@@ -18,7 +18,7 @@ enum import_phase {
     IMPORT_COMPARE,
     IMPORT_SEND,
     IMPORT_SEND_PERSONAS,
-    IMPORT_SEND_LOTS, /* of a stock file */
+    IMPORT_SEND_BLOCKS, /* of lots */
 };
 
 /* The consent of existing customers. A thread reads ahead during the survey, and owns the first three until it is stopped. */
@@ -41,8 +41,8 @@ struct import {
     struct import_merge merge;
     bool combined; /* the record at hand is made of several rows */
     struct souk_import_lot
-        lot; /* of the stock row at hand; without a sku_id, it has none */
-    uint64_t lots;
+        lot;         /* of the stock row at hand; without a sku_id, it has none */
+    uint64_t blocks; /* rows that have units, and may also block their lot */
     struct import_lots plans;
     struct hash_table
         deliveries; /* the keys of the store's open ones, if a row needs them */

@@ -114,7 +114,6 @@ static bool import_survey_row(struct import *import, const struct row *row,
     if (import->difference != NULL && change_concerns(record)) {
         difference_sample(import->difference, record);
     }
-    import->lots += import->lot.sku_id != NULL;
     import_consent_note(import, record);
     import->matched += row->item_name != NULL;
     import->asks += import->former.use == IMPORT_FORMER_ASKED;
@@ -193,6 +192,7 @@ static bool import_send_row(struct import *import, struct row *row,
         import->lanes |= 1U << lane;
         record->line = row->line << job->line_shift | row->part;
         if (lane == import->lane) {
+            job->text_bytes += import_lots_attach(&import->plans, record);
             /* In the file of rejected rows, the last of several rows would pass for the whole record. */
             return import_consult_store(import, row, record) &&
                    (import->combined ? import_job_add(job, record)
@@ -361,18 +361,8 @@ static void import_relate(struct import *import, struct row *row,
 static void import_collect_lots(struct import *import, struct row *row,
                                 const struct souk_import_row *record)
 {
-    if (record->kind == SOUK_IMPORT_LOT) {
-        if (row->skip == NULL && row_has_column(row, "status")) {
-            import_lots_note(&import->plans, &record->record.lot, row->line);
-            import_lots_note_level(&import->plans,
-                                   &(struct souk_import_stock){
-                                       .sku_id = record->record.lot.sku_id,
-                                       .location_id = record->record.lot.location_id});
-        }
-        return;
-    }
     if (import->lot.sku_id != NULL) {
-        import_lots_note(&import->plans, &import->lot, row->line);
+        import_lots_note(&import->plans, &import->lot);
     }
     if (row->skip == NULL &&
         hash_table_find(&import->rules.lot_skus, sizeof(uint64_t),
@@ -381,20 +371,15 @@ static void import_collect_lots(struct import *import, struct row *row,
     }
 }
 
-/* Rejects the row if its level is refused, or gives the record the buckets that its lots add up to. */
+/* Rejects the row if its level is refused. */
 static void import_follow_plan(const struct import *import, struct row *row,
-                               struct souk_import_row *record)
+                               const struct souk_import_row *record)
 {
     const struct lot_plan *plan = import_lots_find(&import->plans, record);
     if (plan != NULL && plan->refusal != NULL) {
         row->skip = NULL;
-        (void)row_bad(row, "lot", "%s%s", plan->refusal,
-                      record->kind == SOUK_IMPORT_STOCK
-                          ? ". Then import the file of rejected rows"
-                          : "");
-    } else if (plan != NULL && record->kind == SOUK_IMPORT_STOCK &&
-               import->phase == IMPORT_SEND && !import->dry_run) {
-        record->record.stock = plan->stock;
+        (void)row_bad(row, "lot", "%s. Then import the file of rejected rows",
+                      plan->refusal);
     }
 }
 
@@ -425,17 +410,25 @@ static void import_note_unread(struct import *import, const struct row *row)
     }
 }
 
-static bool import_send_lot(struct import *import, const struct row *row)
+/* Counts or sends the block that a row with units implies. `record` may be NULL. */
+static bool import_implied_block(struct import *import, struct row *row,
+                                 const struct souk_import_row *record)
 {
-    if (!row->bad && import->lot.sku_id != NULL) {
-        import_lots_complete(&import->plans, &import->lot);
+    if (record == NULL ||
+        (record->kind != SOUK_IMPORT_LOT && import->lot.sku_id == NULL)) {
+        return true;
     }
-    const struct souk_import_row record = {.line = row->line << import->job->line_shift |
-                                                   row->part,
-                                           .kind = SOUK_IMPORT_LOT,
-                                           .record.lot = import->lot};
-    return !row->bad && import->lot.sku_id != NULL ? import_job_add(import->job, &record)
-                                                   : import_job_drop(import->job);
+    const struct souk_import_lot *lot = &record->record.lot;
+    const bool whole = record->kind == SOUK_IMPORT_LOT && row->skip == NULL &&
+                       lot->on_hand - lot->damaged <= lot->quality_control;
+    struct souk_import_row block = {.line =
+                                        row->line << import->job->line_shift | row->part};
+    struct row copy = *row; /* the block must not move the row to another import id */
+    if (!import_lot_block(&copy, whole, &block)) {
+        return true;
+    }
+    import->blocks += import->phase == IMPORT_SURVEY;
+    return import->phase != IMPORT_SEND_BLOCKS || import_job_add(import->job, &block);
 }
 
 bool import_row(void *context, struct row *row)
@@ -468,8 +461,11 @@ bool import_row(void *context, struct row *row)
     if (import->phase == IMPORT_COMPARE) {
         return import_consult_store(import, row, record) && import_job_drop(import->job);
     }
-    if (import->phase == IMPORT_SEND_LOTS) {
-        return import_send_lot(import, row);
+    if (!import_implied_block(import, row, record)) {
+        return false;
+    }
+    if (import->phase == IMPORT_SEND_BLOCKS) {
+        return import_job_drop(import->job);
     }
     import->former.use = IMPORT_FORMER_SAME;
     if (record != NULL && import->rules.kind == IMPORT_EVENTS) {

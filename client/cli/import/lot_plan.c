@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/import/lot_plan.h"
 
-#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -63,6 +62,7 @@ static void lot_complete(struct lot_entry *entry, const struct souk_import_stock
     if (entry->expire_ms != 0 && entry->expire_ms <= now_ms) {
         lot_set_aside(entry, LOT_DAMAGED, INT64_MAX);
     }
+    lot_set_aside(entry, LOT_BLOCKED, entry->blocked ? INT64_MAX : 0);
     if (!stock->set_incoming) {
         entry->wanted[LOT_INCOMING] = entry->stored[LOT_INCOMING];
     }
@@ -71,11 +71,6 @@ static void lot_complete(struct lot_entry *entry, const struct souk_import_stock
 static bool lot_differs(const struct lot_entry *entry)
 {
     return memcmp(entry->stored, entry->wanted, sizeof entry->stored) != 0;
-}
-
-static bool lot_is_stored(const struct lot_entry *entry)
-{
-    return lot_units_on_hand(entry->stored) > 0 || entry->stored[LOT_INCOMING] > 0;
 }
 
 static int64_t lot_gain(const struct lot_entry *entry, size_t state)
@@ -118,61 +113,31 @@ static void lot_plan_predict(struct lot_plan *plan)
     plan->unnamed.wanted[surplus > 0 ? LOT_DAMAGED : LOT_SELLABLE] -= surplus;
 }
 
-/* An import can add serial numbers, but can neither move nor remove one. */
-static void lot_plan_serials(struct lot_plan *plan, struct arena *arena, int64_t now_ms)
+static void lot_plan_totals(struct lot_plan *plan, int64_t now_ms)
 {
-    size_t kept = 0;
+    struct souk_import_stock *stock = &plan->stock;
     for (struct lot_entry *entry = plan->serials; entry != NULL; entry = entry->next) {
-        lot_complete(entry, &plan->stock, now_ms);
-        kept += lot_is_stored(entry) && !lot_differs(entry);
+        lot_complete(entry, stock, now_ms);
     }
-    if (plan->stored_serials > 0 &&
-        (plan->renames || (plan->serials != NULL && kept < plan->stored_serials))) {
-        lot_plan_refuse(
-            plan, arena,
-            "an import cannot remove or move units of a level with serial numbers; first "
-            "run souk stock adjust or souk stock move with --serials");
-    }
-}
-
-static void lot_plan_totals(struct lot_plan *plan, struct arena *arena, int64_t now_ms)
-{
-    int64_t totals[LOT_STATES] = {0};
-    int64_t gains[LOT_STATES] = {0};
-    bool falls[LOT_STATES] = {false};
-    size_t involved = 0;
-    size_t listed = 0;
+    /* Unsellable units that only get a name stay unsellable. */
+    int64_t unplaced[LOT_STATES] = {
+        [LOT_DAMAGED] = stock->set_damaged ? 0 : plan->unnamed.stored[LOT_DAMAGED],
+        [LOT_BLOCKED] =
+            stock->set_quality_control ? 0 : plan->unnamed.stored[LOT_BLOCKED]};
+    stock->damaged = stock->quality_control = 0;
     for (struct lot_entry *entry = &plan->unnamed; entry != NULL; entry = entry->next) {
-        lot_complete(entry, &plan->stock, now_ms);
-        involved += lot_is_stored(entry) || lot_differs(entry);
-        listed += entry->line != 0;
-        for (size_t i = 0; i < LOT_STATES; i++) {
-            totals[i] += entry->wanted[i];
-            gains[i] += lot_gain(entry, i);
-            falls[i] |= entry != &plan->unnamed && lot_gain(entry, i) < 0;
+        lot_complete(entry, stock, now_ms);
+        for (enum lot_state state = LOT_DAMAGED; state <= LOT_BLOCKED; state++) {
+            const int64_t before = entry == &plan->unnamed ? 0 : entry->wanted[state];
+            const int64_t units =
+                lot_least(unplaced[state], lot_units_on_hand(entry->wanted) -
+                                               lot_units_on_hand(entry->stored));
+            lot_set_aside(entry, state, units > 0 && entry != &plan->unnamed ? units : 0);
+            unplaced[state] -= entry->wanted[state] - before;
         }
+        stock->damaged += entry->wanted[LOT_DAMAGED];
+        stock->quality_control += entry->wanted[LOT_BLOCKED];
     }
-    /* The server would choose the lot that loses units, which is right only if there is no other. */
-    for (size_t i = 0; i < LOT_STATES; i++) {
-        falls[i] = involved > 1 && (falls[i] || gains[i] < 0);
-        plan->renames |= falls[i];
-    }
-    plan->renames_incoming = falls[LOT_INCOMING];
-    if (listed >= LOT_PLAN_LOTS_MAX) {
-        lot_plan_refuse(plan, arena, "an import takes fewer than %d lots for a level",
-                        LOT_PLAN_LOTS_MAX);
-    }
-    if (totals[LOT_SELLABLE] > 0 &&
-        ((!plan->stock.set_damaged && lot_gain(&plan->unnamed, LOT_DAMAGED) < 0) ||
-         (!plan->stock.set_quality_control &&
-          lot_gain(&plan->unnamed, LOT_BLOCKED) < 0))) {
-        lot_plan_refuse(
-            plan, arena,
-            "the level has unsellable units without a lot; give the columns damaged and "
-            "quality_control, or first name them with souk import lots");
-    }
-    plan->stock.damaged = totals[LOT_DAMAGED];
-    plan->stock.quality_control = totals[LOT_BLOCKED];
 }
 
 void lot_plan_stock(struct lot_plan *plan, struct arena *arena, int64_t now_ms)
@@ -196,39 +161,8 @@ void lot_plan_stock(struct lot_plan *plan, struct arena *arena, int64_t now_ms)
     if (plan->unnamed.wanted[LOT_SELLABLE] < 0) {
         lot_plan_refuse(plan, arena, "on_hand must include damaged and quality_control");
     }
-    lot_plan_totals(plan, arena, now_ms);
-    lot_plan_serials(plan, arena, now_ms);
+    lot_plan_totals(plan, now_ms);
     stock->set_damaged = stock->set_quality_control = true;
-}
-
-void lot_plan_names(struct lot_plan *plan, struct arena *arena, int64_t now_ms)
-{
-    static const char *const buckets[LOT_STATES] = {"on_hand", "damaged",
-                                                    "quality_control", "incoming"};
-    static const struct souk_import_stock all = {
-        .set_damaged = true, .set_quality_control = true, .set_incoming = true};
-    for (struct lot_entry *entry = plan->serials != NULL ? plan->serials
-                                                         : plan->unnamed.next;
-         entry != NULL; entry = entry->next) {
-        size_t from = 0;
-        size_t to = 0;
-        lot_complete(entry, &all, now_ms);
-        for (size_t i = 0; i < LOT_STATES; i++) {
-            from = lot_gain(entry, i) < lot_gain(entry, from) ? i : from;
-            to = lot_gain(entry, i) > lot_gain(entry, to) ? i : to;
-        }
-        if (lot_gain(entry, from) < 0 && lot_gain(entry, to) > plan->unnamed.stored[to]) {
-            lot_plan_refuse(plan, arena,
-                            "import lots changes no status, so the units stay as they "
-                            "are; run souk stock move %s %" PRId64 " %s/%s %s/%s --%s %s",
-                            plan->stock.sku_id,
-                            lot_least(-lot_gain(entry, from), lot_gain(entry, to)),
-                            plan->stock.location_id, buckets[from],
-                            plan->stock.location_id, buckets[to],
-                            entry->serial != NULL ? "serials" : "lot",
-                            entry->serial != NULL ? entry->serial : entry->lot);
-        }
-    }
 }
 
 /* An undo adjusts the sellable units of a lot, and cannot choose the unnamed ones to take. */
@@ -239,19 +173,6 @@ static bool lot_is_reversible(const struct lot_entry *entry)
            (lot_gain(entry, LOT_SELLABLE) < 0 ||
             (entry->lot[0] != '\0' &&
              lot_units_on_hand(entry->wanted) == entry->wanted[LOT_SELLABLE]));
-}
-
-/* The movements of the import that only give units a lot, or take it off. */
-static int64_t lot_plan_namings(const struct lot_plan *plan)
-{
-    int64_t count = 0;
-    for (const struct lot_entry *entry = plan->unnamed.next; entry != NULL;
-         entry = entry->next) {
-        count += plan->renames ? (lot_units_on_hand(entry->stored) > 0) +
-                                     (lot_units_on_hand(entry->wanted) > 0)
-                               : lot_gain(entry, LOT_SELLABLE) > 0;
-    }
-    return count;
 }
 
 void lot_plan_describe(const struct lot_plan *plan, const struct souk_import_row *record,
@@ -284,7 +205,6 @@ void lot_plan_describe(const struct lot_plan *plan, const struct souk_import_row
         change_within_level(change, record, level);
         const json_t *after = json_object_get(change->json, "after");
         json_object_set(change->json, "lots", lots);
-        output_number(change->json, "namings", lot_plan_namings(plan));
         json_object_set_new(change->json, "irreversible",
                             json_boolean(!reversible || json_object_size(after) > 1 ||
                                          json_object_get(after, "on_hand") == NULL));

@@ -178,23 +178,18 @@ static const json_t *undo_find_lot(const json_t *list, const char *name,
     return NULL;
 }
 
-/* Whether the ledger has more than this undo, the import's one write of the level, and its namings of lots. */
-static bool undo_lots_touched(const json_t *change, const json_t *movements,
-                              const json_t *import, const char *reference)
+/* Whether the ledger has more than this undo and the import's one write of the level. */
+static bool undo_lots_touched(const json_t *movements, const json_t *import,
+                              const char *reference)
 {
-    int64_t namings = 0;
     for (size_t i = 0; i < json_array_size(movements); i++) {
         const json_t *movement = json_array_get(movements, i);
-        if (undo_has_reason(movement, "STOCK_REASON_IMPORT") &&
-            undo_level_has(json_object_get(movement, "before"),
-                           json_object_get(movement, "after"))) {
-            namings += !field_is(movement, "lot", "");
-        } else if (!field_is(movement, "reference", reference) &&
-                   !undo_same_write(movement, import)) {
+        if (!field_is(movement, "reference", reference) &&
+            !undo_same_write(movement, import)) {
             return true;
         }
     }
-    return namings > field_number(change, "namings");
+    return false;
 }
 
 static struct undo_plan undo_reverse_lots(const json_t *change, const json_t *stored,
@@ -253,7 +248,7 @@ struct undo_plan undo_plan_lots(const json_t *change, const json_t *level,
                                               "import their right quantities"};
     }
     struct undo_plan plan = undo_reverse_lots(change, stored, movements, reference);
-    if (plan.request != NULL && undo_lots_touched(change, movements, import, reference)) {
+    if (plan.request != NULL && undo_lots_touched(movements, import, reference)) {
         json_decref(plan.request);
         return (struct undo_plan){.conflict =
                                       "it was imported, counted or corrected since"};

@@ -128,6 +128,7 @@ const struct view sku_view = {
         {"tracking", format_tracking},
         {"kit", format_kit},
         {"lot_tracking", format_lot_tracking, .text = "LOT_TRACKING_"},
+        {"min_shelf_life_days", view_value},
         {"release_time", view_time},
         {"create_time", view_time},
         {"update_time", view_time},

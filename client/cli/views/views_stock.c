@@ -236,6 +236,7 @@ const struct view lot_view = {
         {"lot", view_value},
         {"serial", view_value},
         {"expire_time", view_time},
+        {"block_reason", view_value},
         {"on_hand", view_always},
         {"damaged", view_value},
         {"quality_control", view_value},
@@ -244,7 +245,7 @@ const struct view lot_view = {
                  {"ON HAND", "on_hand", true}),
     .rare_columns = (const struct output_column[]){
         {"SERIAL", "serial"}, {"DAMAGED", "damaged", true}, {"QUALITY", "quality_control", true},
-        {"INCOMING", "incoming", true}, {0}},
+        {"INCOMING", "incoming", true}, {"BLOCKED", "block_reason"}, {0}},
 };
 
 const struct view movement_view = {

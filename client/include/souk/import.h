@@ -31,6 +31,8 @@ enum souk_import_kind {
     SOUK_IMPORT_PERSONA = 11,          /* feature level 3 */
     SOUK_IMPORT_DELIVERY = 15,         /* feature level 3 */
     SOUK_IMPORT_LOT = 16,              /* feature level 3 */
+    SOUK_IMPORT_LOT_BLOCK = 17,        /* feature level 4 */
+    SOUK_IMPORT_STOCK_BY_LOT = 504,    /* sent as ImportRow.stock; likewise */
     SOUK_IMPORT_ROUTED_LOCATION = 102, /* sent as ImportRow.location; feature level 3 */
     SOUK_IMPORT_KIT = 203,         /* sent as ImportRow.sku, which must exist; likewise */
     SOUK_IMPORT_TRACKED_SKU = 103, /* record.sku, and its Sku.tracking; feature level 2 */
@@ -84,6 +86,20 @@ struct souk_import_lot {
     int64_t damaged;
     int64_t quality_control;
     int64_t incoming;
+};
+
+/* A level with all of its lots, which have no sku_id or location_id; see souk.v1.ImportStock.lots. */
+struct souk_import_stock_by_lot {
+    struct souk_import_stock stock;
+    const struct souk_import_lot *lots;
+    size_t lot_count;
+};
+
+/* See souk.v1.LotBlock. */
+struct souk_import_lot_block {
+    const char *sku_id;
+    const char *lot;
+    const char *reason;
 };
 
 /* What of a level is kept for one channel, with what was taken of it. */
@@ -163,6 +179,8 @@ struct souk_import_row {
         struct souk_persona_record persona;
         struct souk_import_delivery delivery;
         struct souk_import_lot lot;
+        struct souk_import_stock_by_lot stock_by_lot;
+        struct souk_import_lot_block lot_block;
         struct souk_import_list_price list_price;
     } record;
     const char *const

@@ -71,6 +71,8 @@ enum souk_stock_reason {
     SOUK_REASON_DELETE = 16,
     SOUK_REASON_MOVE = 17,   /* a move without a reason of its own */
     SOUK_REASON_UNSHIP = 18, /* a shipment was undone */
+    SOUK_REASON_BLOCK = 19,  /* of a lot, as is the next */
+    SOUK_REASON_UNBLOCK = 20,
 };
 
 struct souk_stock_get_request {

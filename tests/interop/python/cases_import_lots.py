@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A snapshot by lot or status leaves the store equal to the file, or leaves the level alone."""
 from cases_cli import souk
+from cases_import_cli import write
 from cases_import_columns import level, new_sku, picked
 from cases_import_files import bring, rejects_of
 from cases_import_guard import levels, undo
@@ -36,13 +37,42 @@ def test_a_snapshot_replaces_the_lots_once(world):
         same(lots(world, sku), [*wanted, ("later", 1, 0, 0)])
 
 
-def test_a_recall_names_its_command_and_outlasts_a_snapshot(world):
+def test_a_status_takes_effect_and_a_recall_outlasts_a_snapshot(world):
     sku = stocked(world)
-    said = snapshot(world, sku, [f"{A},5,ok", f"{B},20,recalled"], kind="lots", code=1)[1]
-    souk(world.shared, *said.split("run souk ")[1].splitlines()[0].split())
-    same(lots(world, sku), [("A", 10, 0, 0), ("B", 20, 20, 0)])
-    snapshot(world, sku, [f"{A},9,", f"{B},15,"])
-    same(lots(world, sku), [("A", 9, 0, 0), ("B", 15, 15, 0)])
+    snapshot(world, sku, [f"{A},6,ok", f"{A},4,quarantine", f"{B},20,recalled", "C,,,blocked"], kind="lots")
+    same(lots(world, sku), [("A", 10, 4, 0), ("B", 20, 20, 0), ("C", 0, 0, 0)])
+    snapshot(world, sku, [f"{A},9,", f"{B},25,", "C,,1,", "D,,2,recalled"])
+    same(lots(world, sku, ["lot", "quality_control", "block_reason"]),
+         [("A", 0, 0), ("B", 25, "recalled"), ("C", 1, "blocked"), ("D", 2, "recalled")])
+
+
+def test_an_export_carries_blocks(world):
+    sku = stocked(world)
+    for lot in "B", "absent":
+        souk(world.shared, "stock", "block", sku, lot, "--reason", "glass")
+    keys = ["lot", "on_hand", "quality_control", "block_reason"]
+    for suffix in "csv", "jsonl":
+        copy, file = stocked(world), world.work / f"{sku}.{suffix}"
+        souk(world.shared, "export", "lots", str(file))
+        rows = [row for row in file.read_text().splitlines(True) if row.startswith("sku_id") or f"{sku}," in row.replace('"', "")]
+        bring(world, "lots", "".join(rows).replace(sku, copy))
+        same(lots(world, copy, keys), [("A", 10, 0, 0), ("B", 20, 20, "glass"), ("absent", 0, 0, "glass")])
+
+
+def test_a_count_file_names_lots(world):
+    sku, plain, count = stocked(world), new_sku(world), world.name("count")
+    souk(world.shared, "stock", "count", "start", count, "main")
+    file = write(world, f"sku,batch,expiry,qty\n{sku},B,,7\n{plain},X,soon,3\n{sku},Z,2020-01-01,2\n")
+    souk(world.shared, "stock", "count", "submit", count, "--file", str(file))
+    souk(world.shared, "stock", "count", "close", count)
+    same((lots(world, sku), level(world, plain, "on_hand")), ([("B", 7, 0, 0), ("Z", 2, 0, 2)], (3,)))
+
+
+def test_a_pack_is_accepted_unless_the_sku_counts_something_else(world):
+    for own, unit, units in (("", "pack", 5), ("", "Box", 5), ("carton", "Cartons", 5), ("bottle", "pack", 0), ("", "pack of 6", 0)):
+        sku = new_sku(world, unit=own)
+        snapshot(world, sku, [f"5,{unit}"], head="qty,Unit", code=int(units == 0))
+        same(level(world, sku, "on_hand"), (units,))
 
 
 def test_a_refused_level_is_untouched_and_can_be_imported_later(world):
@@ -57,8 +87,8 @@ def test_a_refused_level_is_untouched_and_can_be_imported_later(world):
     sku = new_sku(world, lot_tracking="serials")
     snapshot(world, sku, ["S1,1"], head="serial,qty")
     snapshot(world, sku, ["S1,1", "S2,1"], head="serial,qty")
-    assert "--serials" in snapshot(world, sku, ["S1,1"], head="serial,qty", code=1)[1]
-    same(level(world, sku, "on_hand"), (2,))
+    snapshot(world, sku, ["S2,1"], head="serial,qty")
+    same(picked(souk(world.shared, "stock", "lots", sku, "--serials")[0]["lots"], "serial"), [("S2",)])
 
 
 def test_an_undo_restores_lots_or_the_import_warns(world):

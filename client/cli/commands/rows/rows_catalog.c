@@ -38,6 +38,7 @@ static const struct command rows[] = {
       {"unit-exponent", "N", "quantities count 10^-N units (0)", BIND("sku.unit_exponent", bind_number, 0, 9)},
       {"kit", "SKU[:QTY],...", "make it a kit of these parts; '' makes it a plain SKU", BIND("sku.kit", bind_kit)},
       {"lot-tracking", "MODE", "keep stock by lots, by serials (and lots), or none", BIND("sku.lot_tracking", bind_enum, .prefix = "LOT_TRACKING_", .words = "none, lots or serials")},
+      {"min-shelf-life", "DAYS", "stop selling a lot so many days before its expiry (0)", BIND("sku.min_shelf_life_days", bind_number, 0, 36500)},
       {"release", "TIME", "when it went or goes on sale, in UTC, for new arrivals; '' removes it", BIND("sku.release_time", bind_time_or_none)},
       {"gtins", "GTIN,...", "GTINs; replaces the list", BIND("sku.gtins", bind_ids, .most = 64)},
       {"aliases", "ID,...", "alternative ids; replaces the list", BIND("sku.aliases", bind_ids, .most = 64)},

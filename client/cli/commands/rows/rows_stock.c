@@ -107,8 +107,22 @@ static const struct command rows[] = {
       {"lot", "LOT", "only this lot", BIND("lot")},
       {"expiring", "TIME", "only lots that expire before this time", BIND("expire_before_time", bind_time)},
       {"serials", NULL, "list serial numbers instead of lots", BIND("serials", bind_switch)},
+      {"blocked", NULL, "only blocked lots, in stock or not", BIND("blocked", bind_switch)},
       OPTION_LIMIT},
      RPC_LIST("LotService/ListLots", "lots", &lot_view, .arguments = {{"sku_id"}, {"location_id"}})},
+    {"stock block", "SKU LOT", 2, 2, "stop a lot from being sold or shipped anywhere",
+     "Moves the lot's sellable units to quality_control, now and whenever more arrive or return. The lot\n"
+     "need not be in stock, so check its spelling with souk stock lots --blocked.\n",
+     "  souk stock block JAM L7 --reason 'glass found'\n  souk hold buyers --sku JAM --lot L7\n",
+     {{"reason", "TEXT", "why it is blocked", BIND("block.reason")}, OPTION_REQUEST_ID},
+     RPC("LotService/BlockLot", NULL, &deleted_view, .arguments = {{"block.sku_id"}, {"block.lot"}}, .echo = "blocked",
+         .strict_text = true)},
+    {"stock unblock", "SKU LOT", 2, 2, "lift the block of a lot",
+     "Without --release, the lot's units stay in quality_control until you move them.\n",
+     "  souk stock unblock JAM L7 --release\n",
+     {{"release", NULL, "also make all of its units in quality_control sellable", BIND("release", bind_switch)}, OPTION_REQUEST_ID},
+     RPC("LotService/UnblockLot", NULL, &deleted_view, .arguments = {{"sku_id"}, {"lot"}}, .echo = "unblocked",
+         .strict_text = true)},
     {"stock movements", "[SKU [LOCATION]]", 0, 2, "list movements from the ledger",
      "Lists one SKU's movements newest first, or all movements shard by shard in log order. Times are\n"
      "log times in UTC; --since is inclusive and --until exclusive.\n",
@@ -166,7 +180,10 @@ static const struct command rows[] = {
     {"stock count submit", "COUNT [SKU=UNITS...]", 1, COMMAND_ARGUMENTS_MAX, "submit counted quantities",
      "Pass SKU=UNITS arguments, or --file with SKU,UNITS lines (the header sku_id,counted is\n"
      "optional). Submitting a SKU again replaces its count. SKUs that are never submitted are\n"
-     "unchanged. A number counts the SKU's smallest step, unless the file has a column unit, such as kg.\n",
+     "unchanged. A number counts the SKU's smallest step, unless the file has a column unit, such as kg.\n"
+     "\n"
+     "To count by lot, write SKU=UNITS:LOT or SKU=1:LOT#SERIAL, or give the file the columns lot, serial\n"
+     "and expire_time. Submit all lots of a SKU together: those that are left out count as 0.\n",
      "  souk stock count submit INV-26 MUG-RED=11 TEA-GREEN=0\n"
      "  souk stock count submit INV-26 --file counted.csv\n",
      {{"file", "FILE|-", "lines of SKU,UNITS; - is stdin"}, REPEATED_UNITS_OPTION, OPTION_REQUEST_ID, READER_OPTIONS}, cli_stock_count_submit},
