@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "client/cli/formats/source.h"
+#include "client/cli/reader/description.h"
 #include "client/cli/reader/inference.h"
 #include "client/cli/reader/meaning.h"
 #include "shard/base/hash.h"
@@ -154,6 +155,9 @@ static void reader_fill(struct file_reader *reader, struct row *row)
         if (mapping->vendor->adjust != NULL) {
             mapping->vendor->adjust(&reader->parents, row);
         }
+    }
+    if (row->attribute_count > 0 && strcmp(mapping->schema->kind, "catalog") == 0) {
+        description_clean_row(row);
     }
     mapping_override(mapping, row);
 }

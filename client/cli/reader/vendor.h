@@ -13,13 +13,14 @@
 enum {
     VENDOR_RULES_MAX = 16,
     VENDOR_SIGNATURE_MAX = 3,
-    VENDOR_PARENTS_BYTES_MAX = 256 * 1024 * 1024,
+    VENDOR_PARENTS_BYTES_MAX = 1024 * 1024 * 1024,
 };
 
 /* What variants inherit from the rows of their products, and order lines from their orders.
  * It outlasts a pass, since a product's row may follow its variants. */
 struct vendor_parents {
     struct map map;
+    const struct vendor_parent *last; /* the next may share its cells */
     struct arena arena;
 };
 

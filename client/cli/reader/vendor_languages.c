@@ -26,6 +26,9 @@ static const char *const vendor_names[][2] = {
     {"Type", vendor_type},
     {"ID", "Identyfikator"},
     {"SKU", "Artikelnummer|UGS|COD|REF|Artikelnr|Артикул"},
+    {"Description", "Beschreibung|Descripción|Descrizione|Descrição|Beschrijving|Opis|Beskrivning|Описание"},
+    {"Short description", "Kurzbeschreibung|Description courte|Descripción corta|Breve descrizione|Descrição curta|"
+                          "Korte beschrijving|Krótki opis|Kort beskrivning|Краткое описание"},
     {"Name", "Nom|Nombre|Nome|Naam|Nazwa|Namn|Имя"},
     {"Stock", "Lager|Bestand|Lagerbestand|Inventario|Existencias|Magazzino|Estoque|Voorraad|Stan magazynowy|Lagersaldo|Запасы"},
     {"Backorders allowed?", "Lieferrückstande erlaubt?|Lieferrückstände erlaubt?|"

@@ -11,7 +11,7 @@
 #include "shard/base/memory.h"
 
 enum {
-    VENDOR_INHERITED_MAX = 16,
+    VENDOR_INHERITED_MAX = 20,
     VENDOR_SHOPIFY_OPTIONS = 3,
     VENDOR_NAME_BYTES = 48,
 };
@@ -77,6 +77,7 @@ static void vendor_add(struct row *row, bool option, const char *name, const cha
 void vendor_parents_init(struct vendor_parents *parents)
 {
     map_init(&parents->map);
+    parents->last = NULL;
     arena_init(&parents->arena, NULL, 0, 0);
 }
 
@@ -111,7 +112,7 @@ static size_t vendor_inherited(const struct row *row, int out[VENDOR_INHERITED_M
     return count;
 }
 
-/* The first row with a key stays its parent. */
+/* The first row with a key stays its parent. Nothing inherits from a key that begins with a line break. */
 static void vendor_keep(struct vendor_parents *parents, struct row *row, const char *key,
                         const char *product_id, const char *detail)
 {
@@ -133,9 +134,15 @@ static void vendor_keep(struct vendor_parents *parents, struct row *row, const c
         product_id != NULL ? arena_string(&parents->arena, product_id) : NULL;
     parent->detail = detail != NULL ? arena_string(&parents->arena, detail) : "";
     for (size_t i = 0; i < count; i++) {
-        const char *cell = columns[i] >= 0 ? row->source->cells[columns[i]] : "";
-        parent->cells[i] = cell[0] != '\0' ? arena_string(&parents->arena, cell) : "";
+        const char *cell =
+            columns[i] >= 0 && key[0] != '\n' ? row->source->cells[columns[i]] : "";
+        parent->cells[i] =
+            cell[0] == '\0' ? ""
+            : parents->last != NULL && strcmp(parents->last->cells[i], cell) == 0
+                ? parents->last->cells[i]
+                : arena_string(&parents->arena, cell);
     }
+    parents->last = parent;
     map_insert(&parents->map, &parent->node, hash64(slice_from_string(key), 0));
 }
 
@@ -447,6 +454,25 @@ static const char *vendor_woocommerce_option(const struct row *row, const char *
     return option;
 }
 
+/* The export writes a description's line breaks as a backslash and an n. */
+static void vendor_woocommerce_descriptions(struct row *row)
+{
+    for (size_t i = 0; i < row->attribute_count; i++) {
+        struct row_pair *each = &row->attributes[i];
+        if (strstr(each->name, "description") == NULL) {
+            continue;
+        }
+        char *to = arena_string(row->scratch, each->text);
+        const char *at = each->text = to;
+        for (; *at != '\0'; at++) {
+            bool escaped = at[0] == '\\' && at[1] == 'n';
+            *to++ = (char)(escaped ? '\n' : *at);
+            at += escaped;
+        }
+        *to = '\0';
+    }
+}
+
 void vendor_woocommerce_sku(struct vendor_parents *parents, struct row *row)
 {
     const struct vendor_parent *parent =
@@ -482,6 +508,7 @@ void vendor_woocommerce_sku(struct vendor_parents *parents, struct row *row)
     if (mapping_column(row->mapping, "Categories") >= 0) {
         vendor_category(row, '>', NULL);
     }
+    vendor_woocommerce_descriptions(row);
     vendor_woocommerce_tracking(row);
     vendor_barcode(row);
 }

@@ -3,6 +3,7 @@
  * ends in the kind and ".txt". */
 #include "client/cli/export/export_rows.h"
 #include "client/cli/import/import_record.h"
+#include "client/cli/reader/description.h"
 #include "shard/base/feature_level.h"
 #include "tests/lib/test.h"
 #include "tests/unit/cli/read_rows.h"
@@ -100,4 +101,23 @@ TEST(vendor, interactions_of_other_recommenders_become_events)
     expect_records("personalize", "csv", IMPORT_EVENTS);
     expect_records("gorse", "csv", IMPORT_EVENTS);
     expect_records("gorse-lines", "jsonl", IMPORT_EVENTS);
+}
+
+TEST(vendor, a_description_loses_its_markup)
+{
+    static const char *const cases[][2] = {
+        {"<p>Soft <b>wo</b>ol</p>\n<ul><li>warm</li><li>dry<br/></li></ul>",
+         "Soft wool warm dry"},
+        {"<style>p > a {}</STYLE><!-- <p>no</p> --><a title=\"a > b\">x</a><script>y",
+         "x"},
+        {"Gr&ouml;&szlig;e&nbsp;&#56;&#x20AC; &amp;lt; &yuml;&unknown; &#xD800;",
+         "Größe 8€ &lt; ÿ&unknown; &#xD800;"},
+        {"R&D,  <5 kg, a<b and\nc < d &", "R&D,  <5 kg, a<b and\nc < d &"},
+    };
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        EXPECT_STRING(description_plain(cases[i][0], &arena), cases[i][1]);
+    }
+    arena_close(&arena);
 }
