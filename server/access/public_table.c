@@ -160,7 +160,7 @@ static const struct public_field coverage[] = {{"fraction"}, {NULL}};
 
 static const struct public_field recommend_request[] = {
     SHOPPER_FIELDS, {"placement", .check = check_placement}, {"cart"}, {"count"}, {"exclude_seen"},
-    {"exclude_current"}, {"separate_variants"}, {"query"}, {"query_language"},
+    {"exclude_current"}, {"separate_variants"}, {"query"}, {"query_language"}, {"all_words"},
     {"filter", .check = check_filter},
     {"diversity", FIELDS({"attribute", .check = check_groups}, {"group_items_max"})},
     {NULL},
@@ -168,11 +168,12 @@ static const struct public_field recommend_request[] = {
 
 static const struct public_field recommend_response[] = {
     {"items", FIELDS(
-        {"sku_id"}, {"rank"}, {"name"}, {"price", money},
+        {"sku_id"}, {"rank"}, {"name"}, {"price", money}, {"partial_match"},
         {"reasons", FIELDS({"kind"}, {"fallback"}), .keep = keep_reason},
         {"stock", FIELDS({"in_stock", .derive = derive_in_stock})},
         {"offer", FIELDS({"list_price", money}, {"offered_price", money}, {"personalized"}, {"description"})})},
     {"answer_id"}, {"coverage", coverage}, {"degraded"},
+    {"corrections", FIELDS({"word"}, {"correction"})},
     {NULL},
 };
 

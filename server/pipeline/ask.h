@@ -5,7 +5,7 @@
 
 #include "server/pipeline/recommend_plan.h"
 #include "shard/customer/customer.h"
-#include "shard/inventory/eligibility.h"
+#include "shard/inventory/listing.h"
 
 enum {
     RECOMMEND_CLICKS_READ_MAX = 50, /* of the recorded session */
@@ -70,6 +70,7 @@ struct recommend_ask {
     uint32_t look_max;          /* CATALOGUE: SKUs that the shard may examine */
     /* ELIGIBLE, and CATALOGUE from feature level 2. The flow keeps nothing of the reply. */
     const struct eligibility_query *eligibility;
+    const struct listing_query *listing; /* LOOKUP, instead of hashes */
     bool scans; /* a slice of a long scan: the caller limits how many run at once */
     bool
         fills_walks; /* SEARCH for all votes of some seeds, which the flow cuts to lists */
@@ -110,6 +111,7 @@ struct recommend_reply {
     struct slice next_page_token;
     const struct eligibility_slice *eligible;      /* of a request with `eligibility` */
     const struct eligibility_identity *identities; /* LOOKUP */
+    const struct listing_page *listing;
 };
 
 #endif

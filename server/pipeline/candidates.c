@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/pipeline/candidates.h"
 
+#include "server/pipeline/listing_rank.h"
 #include "server/pipeline/rerank.h"
 
 static bool candidates_has(const struct stage_candidates *self, uint64_t sku_hash)
@@ -56,7 +57,9 @@ static enum status candidates_blend(struct stage_candidates *self,
                        : self->tier->score_max;
     arena_init_scratch(&scratch, arena, NULL, 0);
     in->arena = in->tier.widened ? &scratch : arena;
-    enum status status = rerank_blend(in, &self->sources, &ranked);
+    enum status status = self->listing->passes > 0
+                             ? listing_rank(self->listing, in, &self->sources, &ranked)
+                             : rerank_blend(in, &self->sources, &ranked);
     for (uint32_t i = 0; status == STATUS_OK && i < ranked.item_count; i++) {
         struct recommend_ranked_item *item = &ranked.items[i];
         if (self->given.count == 0 ||
@@ -159,7 +162,9 @@ struct sources_input candidates_input(const struct stage_candidates *self,
                                .seeds = self->seeds,
                                .search = self->search,
                                .scores = self->lists->scores,
-                               .matches = &self->matches->pool,
+                               .matches = self->listing->passes > 0
+                                              ? &self->listing->pool
+                                              : &self->matches->pool,
                                .given = &self->given,
                                .tier = *self->tier,
                                .excluded = self->exclusions->skus};

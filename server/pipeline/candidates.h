@@ -6,6 +6,7 @@
 #define SOUK_SERVER_PIPELINE_CANDIDATES_H
 
 #include "server/pipeline/exclusions.h"
+#include "server/pipeline/listing.h"
 #include "server/pipeline/sources.h"
 
 struct candidate {
@@ -21,6 +22,7 @@ struct stage_candidates {
     const struct stage_search *search;
     const struct stage_lists *lists;
     const struct stage_matches *matches;
+    const struct stage_listing *listing;
 
     struct candidate *queue;
     uint32_t count;

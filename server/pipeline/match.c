@@ -25,7 +25,10 @@ static enum status match_item(const struct stage_match *self, const struct stage
     uint16_t rules[RULES_MAX];
     out->passes = item->sku->state == SKU_STATE_ACTIVE && item->sellable &&
                   preferences_allow(self->preferences, item->sku) &&
-                  (plan->filter == NULL || plan->filter(plan->filter_context, item->sku));
+                  (plan->filter == NULL ||
+                   hash_index_find(&self->stock->candidates->listing->relevances,
+                                   item->sku_hash, NULL) ||
+                   plan->filter(plan->filter_context, item->sku));
     /* Given items are shown even if they do not pass. */
     if (self->preferences->count > 0 && (out->passes || plan->given_count > 0)) {
         out->favours = preferences_favouring(self->preferences, item->sku, out->passes);

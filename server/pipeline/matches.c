@@ -9,10 +9,8 @@ enum {
 _Static_assert(FAVOURED_BY_VOTES + DEGREE_POPULAR_MAX < MATCHES_FAVOURED_MAX,
                "the history gets the rest");
 
-/* What similar sessions and customers took, the best sellers, and the actor's own items. */
-static enum status matches_favoured(const struct stage_matches *self,
-                                    const struct stage_env *env,
-                                    struct hash_list *out_list)
+enum status matches_favoured(const struct stage_matches *self,
+                             const struct stage_env *env, struct hash_list *out_list)
 {
     const struct stage_history *history = self->history;
     const struct merged_scores *scores = self->merge->scores;
@@ -36,29 +34,36 @@ static enum status matches_favoured(const struct stage_matches *self,
     return STATUS_OK;
 }
 
-static enum status matches_ask(const struct stage_matches *self, struct stage_env *env,
-                               unsigned shard, struct hash_list favoured)
+enum status matches_narrow(const struct stage_env *env, unsigned shard,
+                           struct hash_list favoured, struct eligibility_query *query)
 {
     const struct recommend_plan *plan = env->plan;
     const struct shard_range *range = shard_map_range(plan->map, SHARD_MAP_SKU, shard);
     const uint64_t start = range->start, last = range->end - 1 - range->start;
-    struct eligibility_query query = {.filter = self->preferences->filter_text,
-                                      .in_stock = plan->stock != RECOMMEND_STOCK_NONE,
-                                      .location_ids = plan->location_ids,
-                                      .location_count = plan->location_count,
-                                      .demand = plan->demand,
-                                      .limit = ELIGIBILITY_SLICE_MAX,
-                                      .best_matches = true};
+    query->in_stock = plan->stock != RECOMMEND_STOCK_NONE;
+    query->location_ids = plan->location_ids;
+    query->location_count = plan->location_count;
+    query->demand = plan->demand;
     uint64_t *own;
     for (uint32_t i = 0; i < favoured.count; i++) {
-        query.favoured_count += favoured.hashes[i] - start <= last;
+        query->favoured_count += favoured.hashes[i] - start <= last;
     }
-    TRY(STAGE_NEW(env, own, query.favoured_count + 1));
+    TRY(STAGE_NEW(env, own, query->favoured_count + 1));
     for (uint32_t i = 0, count = 0; i < favoured.count; i++) {
         own[count] = favoured.hashes[i];
         count += favoured.hashes[i] - start <= last;
     }
-    query.favoured = own;
+    query->favoured = own;
+    return STATUS_OK;
+}
+
+static enum status matches_ask(const struct stage_matches *self, struct stage_env *env,
+                               unsigned shard, struct hash_list favoured)
+{
+    struct eligibility_query query = {.filter = self->preferences->filter_text,
+                                      .limit = ELIGIBILITY_SLICE_MAX,
+                                      .best_matches = true};
+    TRY(matches_narrow(env, shard, favoured, &query));
     struct recommend_ask *ask = stage_ask(env, RECOMMEND_ELIGIBLE, SHARD_MAP_SKU, shard);
     ask->eligibility = arena_copy(env->arena, &query, sizeof query);
     return stage_allocated(ask->eligibility);
@@ -69,7 +74,8 @@ static enum status matches_start(void *stage, struct stage_env *env)
     struct stage_matches *self = stage;
     unsigned shards = shard_map_count(env->plan->map, SHARD_MAP_SKU);
     struct hash_list favoured;
-    if (self->picker != NULL || (self->tier->sources & SOURCE_BIT(QUERY)) == 0) {
+    if (stage_lists_matches(env->plan) || self->picker != NULL ||
+        (self->tier->sources & SOURCE_BIT(QUERY)) == 0) {
         return STATUS_OK;
     }
     TRY(stage_allocated(self->picker = match_picker_new(NULL, 0, env->arena)));

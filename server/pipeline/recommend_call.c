@@ -103,6 +103,11 @@ enum status recommend_call_query(const struct recommend_plan *plan,
                                  struct replica_query *out_query)
 {
     *out_query = (struct replica_query){0};
+    if (ask->listing != NULL) {
+        struct listing_query listing = *ask->listing;
+        TRY(call_prices(plan, !listing.survey, arena, &listing.eligible.price_scope));
+        return QUERY_PACK(LISTING, arena, out_query, &listing);
+    }
     if (ask->eligibility != NULL) {
         struct eligibility_query eligibility = *ask->eligibility;
         eligibility.words = plan->query;
@@ -148,10 +153,23 @@ enum status recommend_call_query(const struct recommend_plan *plan,
     return STATUS_OK;
 }
 
+static enum status call_listed(struct slice response, struct arena *arena,
+                               struct recommend_reply *reply)
+{
+    struct listing_page *page = arena_alloc(arena, sizeof *page);
+    TRY(page != NULL ? QUERY_UNPACK(LISTING, response, arena, page) : STATUS_TOO_LARGE);
+    reply->listing = page;
+    reply->eligible = &page->eligible;
+    return STATUS_OK;
+}
+
 enum status recommend_call_reply(const struct recommend_ask *ask,
                                  const struct replica_answer *answer, struct arena *arena,
                                  struct recommend_reply *reply)
 {
+    if (ask->listing != NULL) {
+        return call_listed(answer->response, arena, reply);
+    }
     if (ask->eligibility != NULL) {
         struct eligibility_slice *found = arena_alloc(arena, sizeof *found);
         TRY(found != NULL ? QUERY_UNPACK(ELIGIBLE, answer->response, arena, found)

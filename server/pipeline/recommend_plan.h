@@ -114,6 +114,11 @@ struct recommend_page_part {
     uint32_t slot_count;
 };
 
+/* Of a request to a placement that searches. */
+struct recommend_listing {
+    bool all_words;
+};
+
 struct recommend_plan {
     const struct shard_map *map;
     const struct placement *placement;
@@ -169,6 +174,7 @@ struct recommend_plan {
         query; /* packed words (shard/inventory/words.h) that `filter` also tests; or empty */
     bool
         is_search; /* the shopper typed the query: the cart, dismissals and caps hide nothing */
+    struct recommend_listing listing;
     bool filter_narrows; /* their index may find few matches: probe before searching */
     enum recommend_diversity diversity; /* SKUs of one value of it are a group */
     struct slice diversity_attribute;   /* which attribute or option */

@@ -3,6 +3,7 @@
 
 enum {
     BATCHES_MAX = 64,
+    LISTING_PASSES_MAX = 8,
     BATCH_SIZE_MAX = 256, /* unless more items are missing */
     /* If rules may reorder, the first batch has this many candidates more than twice the count. */
     BATCH_RULES_WINDOW = 10,
@@ -348,12 +349,45 @@ static bool upsell_exhausted(const struct recommend_flow *flow)
              flow->candidates.queue[checked_count(flow)].fallback));
 }
 
+/* Another pass finds the matches that were cut, and other variants of the dropped ones. */
+static enum status next_for_listing(struct recommend_flow *flow)
+{
+    const struct shortlist *shown = &flow->selection.list;
+    struct stage_listing *listing = &flow->listing;
+    uint32_t count = 0;
+    uint64_t *seen;
+    if (queued_count(flow) > 0) {
+        return check_batch(flow, batch_size(flow));
+    }
+    bool complete =
+        listing->count == 0 || (!listing->more && shown->count >= checked_count(flow));
+    if (complete || listing->passes == LISTING_PASSES_MAX) {
+        return finish(flow, !complete && listing->more);
+    }
+    TRY(STAGE_NEW(&flow->env, seen, listing->count + shown->count));
+    for (uint32_t i = 0; i < listing->count; i++) {
+        seen[count] = listing->found[i].sku_hash;
+        count += !candidates_is_new(&flow->candidates, seen[count]);
+    }
+    for (uint32_t i = 0; i < shown->count; i++) {
+        seen[count] = shown->items[i].product;
+        count += seen[count] != 0;
+    }
+    TRY(update_pushdown(flow));
+    TRY(listing_continue(listing, &flow->env, (struct hash_list){seen, count},
+                         flow->pushdown.closed));
+    return retrieve(flow, STAGE_listing);
+}
+
 static enum status next_for_placement(struct recommend_flow *flow)
 {
     bool late = budget_spent(&flow->budget) || flow->stock.batch_count >= BATCHES_MAX;
     bool truncated = flow->candidates.sources.truncated;
     if (missing_count(flow) == 0 || late || upsell_exhausted(flow)) {
         return finish(flow, late);
+    }
+    if (flow->listing.passes > 0) {
+        return next_for_listing(flow);
     }
     if (truncated && !stage_pushes_down(&flow->plan) &&
         queued_count(flow) < batch_size(flow)) {
@@ -389,7 +423,8 @@ static enum status next_after_preparation(struct recommend_flow *flow)
     if (!given && (flow->enrollment.trial.holdout || stage_fills_slots(&flow->plan))) {
         return finish(flow, false);
     }
-    return !given && stage_pushes_down(&flow->plan) && flow->preferences.filter_narrows
+    return !given && stage_pushes_down(&flow->plan) && flow->preferences.filter_narrows &&
+                   !stage_lists_matches(&flow->plan)
                ? find_eligible(flow, false)
                : next_tier(flow);
 }

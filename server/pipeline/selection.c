@@ -105,7 +105,7 @@ static bool variant_capped(const struct shortlist *list,
 void selection_fill(const struct stage_selection *selection,
                     const struct recommend_plan *plan, struct shortlist *list)
 {
-    if (plan->page != NULL) {
+    if (plan->page != NULL || stage_lists_matches(plan)) {
         return; /* it has no product twice */
     }
     for (uint32_t i = 0; i < selection->deferred_count && list->count < plan->count;

@@ -6,6 +6,7 @@
 #include "server/coordinator/recommend_coverage.h"
 #include "server/pipeline/ask.h"
 #include "server/pipeline/hashes.h"
+#include "server/pipeline/tier.h"
 #include "shard/base/feature_level.h"
 
 /* The home loop's tables. Only its thread may read them. */
@@ -77,9 +78,16 @@ static inline bool stage_ranks_by_lists(const struct recommend_plan *plan)
 static inline bool stage_uses_lists(const struct recommend_plan *plan)
 {
     const uint32_t count_max = 50;
-    return plan->lists.max_age_us > 0 && plan->query.size == 0 &&
+    return plan->lists.max_age_us > 0 && plan->query.size == 0 && !plan->is_search &&
            (plan->placement->adaptive ||
             (plan->given_count == 0 && plan->count <= count_max));
+}
+
+/* Whether the candidates come from the stage `listing`. Below level 4, `matches` finds them. */
+static inline bool stage_lists_matches(const struct recommend_plan *plan)
+{
+    return plan->is_search && plan->feature_level >= FEATURE_LEVEL_4 &&
+           (tier_sources(plan->placement, 0, 1) & SOURCE_BIT(QUERY)) != 0;
 }
 
 static inline bool stage_fills_slots(const struct recommend_plan *plan)

@@ -42,8 +42,10 @@ enum stage_group {
     X(merge,       RETRIEVE,  MERGE,     IN(tier) IN(search)) \
     X(lists,       RETRIEVE,  SEARCH,    IN(search) IN(merge)) \
     X(matches,     RETRIEVE,  LOOKUP,    IN(tier) IN(history) IN(preferences) IN(merge)) \
+    X(survey,      RETRIEVE,  LOOKUP,    IN(exclusions)) \
+    X(listing,     RETRIEVE,  LOOKUP,    IN(targeting) IN(matches) IN(survey)) \
     X(candidates,  RETRIEVE,  MERGE,     IN(tier) IN(history) IN(seeds) IN(exclusions) \
-                                         IN(search) IN(lists) IN(matches)) \
+                                         IN(search) IN(lists) IN(matches) IN(listing)) \
     X(stock,       CHECK,     RANK,      IN(batch) IN(targeting) IN(references) \
                                          IN(candidates)) \
     X(products,    CHECK,     LOOKUP,    IN(exclusions) IN(stock)) \

@@ -16,6 +16,7 @@
 #include "shard/inventory/query.h"
 
 struct inventory;
+struct roaring_bitmap_s;
 
 enum {
     ELIGIBILITY_SLICE_MAX = 2048,  /* SKUs that one slice returns */
@@ -105,6 +106,15 @@ MUST_USE enum status inventory_match(const struct inventory *inventory,
                                      const struct eligibility_query *query,
                                      eligibility_match_visit *visit, void *context,
                                      struct eligibility_slice *out);
+
+/* For listings: a new bitmap of the ACTIVE SKUs that may have the stock and lack the terms of `without`. */
+struct roaring_bitmap_s *eligibility_stocked(const struct inventory *inventory,
+                                             const struct eligibility_query *query,
+                                             struct eligibility_slice *out);
+/* Adds those of them whose stock only the row can confirm, apart from allotments. True: that is all of them. */
+bool eligibility_doubt_stock(const struct inventory *inventory,
+                             const struct eligibility_query *query,
+                             struct roaring_bitmap_s *skus);
 
 struct eligibility_identity {
     uint64_t sku_hash; /* 0: the hash is of no SKU id, alias or GTIN of this shard */

@@ -35,6 +35,19 @@ struct sku_index_entry {
     uint32_t stock_bound;             /* the sum of its levels' */
 };
 
+/* What a listing needs of a SKU, so that it reads few rows. */
+struct sku_summary {
+    uint64_t hash;    /* 0: the number has no ACTIVE SKU */
+    uint64_t product; /* its term, or 0 */
+    int64_t price_units;
+    int32_t price_nanos;
+    char currency[4];
+    uint32_t tie; /* a hash of its id that is the same in every cluster */
+    bool list_priced;
+    bool allotted; /* one of its levels may have allotments */
+    bool kit;
+};
+
 struct sku_index *sku_index_new(uint64_t hash_seed);
 void sku_index_free(struct sku_index *index);
 /* Between these, SKUs and levels may only be added, which is faster then. The end is always allowed. */
@@ -63,6 +76,8 @@ void sku_index_unite_stocked(const struct sku_index *index, int64_t units,
                              struct roaring_bitmap_s *bitmap);
 /* `number` comes from a bitmap of this index. */
 const struct sku_row *sku_index_row(const struct sku_index *index, uint32_t number);
+/* By number. Valid until the index changes. */
+const struct sku_summary *sku_index_summaries(const struct sku_index *index);
 const struct word_index *sku_index_words(const struct sku_index *index);
 /* An estimate. */
 uint64_t sku_index_memory_bytes(const struct sku_index *index);

@@ -137,8 +137,8 @@ uint64_t sku_term_of(uint64_t seed, const struct inventory_sku *sku,
     case SKU_TERM_UNTRACKED:
     case SKU_TERM_STOCK_BAND:
     case SKU_TERM_NAME_TRIGRAM:
-    case SKU_TERM_NAME_WORD:
-    case SKU_TERM_OTHER_WORD:
+    case SKU_TERM_WORD:
+    case SKU_TERM_IDENTIFIER:
     case SKU_TERM_NAME_HEAD:
     case SKU_TERM_WORD_SEAM:
     case SKU_TERM_ID:

@@ -30,8 +30,8 @@ enum sku_term_field {
     SKU_TERM_PRICE_BAND = 14, /* its value is the number of the band */
     SKU_TERM_UNTRACKED = 15,  /* in stock everywhere */
     SKU_TERM_STOCK_BAND = 24, /* sku_index.h; its value is the number of the band */
-    SKU_TERM_NAME_WORD = 30,  /* word_index.h */
-    SKU_TERM_OTHER_WORD = 31,
+    SKU_TERM_WORD = 30,       /* word_index.h */
+    SKU_TERM_IDENTIFIER = 31,
     SKU_TERM_NAME_HEAD = 32,
     SKU_TERM_WORD_SEAM = 33,
     SKU_TERM_ID = 34,

@@ -23,7 +23,14 @@ enum {
     WORD_BYTES_MAX = 48, /* a longer word is cut */
     WORDS_OF_SKU_MAX = 1024,
     WORD_QUERY_BYTES_MAX = 256,
-    WORD_QUERY_WORDS_MAX = 32,
+    WORD_QUERY_WORDS_MAX = 32, /* between spaces */
+    WORD_QUERY_TERMS_MAX = 64,
+    WORD_QUERY_FORMS_MAX = 128,
+    WORD_PHRASE_WORDS_MAX = 8,
+    /* The parts of a compound have at least so many bytes. */
+    WORD_MODIFIER_BYTES_MIN = 3,
+    WORD_TAIL_BYTES_MIN = 4,
+    WORD_NUMBER_PREFIX_MIN = 3,
     WORD_LANGUAGE_BYTES_MAX = 16,
     WORD_SEAMS = 1024,
     WORD_ID_BYTES_MAX = 128,
@@ -36,6 +43,7 @@ enum word_kind {
     WORD_NUMBER,
     WORD_UNSPACED, /* two characters of a script without spaces, or one that stands alone */
     WORD_CHARACTER, /* one of several such characters; only a query for it alone finds it */
+    WORD_CODE,      /* letters and numbers that a word_code has joined */
 };
 
 struct word {
@@ -43,7 +51,9 @@ struct word {
     enum word_kind kind;
     bool ends_text;
     bool after_space;
-    uint32_t seam; /* with the word before, or 0; only sku_words_each sets it */
+    bool after_break;   /* a comma, a bracket or a dash has ended a phrase */
+    uint32_t attribute; /* word_attribute of its attribute; only sku_words_each sets it */
+    uint32_t seam;      /* with the word before, or 0; only sku_words_each sets it */
 };
 
 typedef void word_visit(void *context, const struct word *word);
@@ -53,10 +63,28 @@ size_t word_initial_size(struct slice word);
 /* The bytes of the first two characters; 0 if there is only one. */
 size_t word_head_size(struct slice word);
 
+/* Joins the words of a model number such as KX-TG820 or 920-000264, which people punctuate in many ways. */
+struct word_code {
+    uint8_t text[WORD_BYTES_MAX];
+    uint32_t size; /* may exceed the text, which is then no code */
+    uint32_t words;
+    uint32_t last_digits; /* of the last word; 0 unless it is a number */
+    bool has_letters;
+    bool has_number;
+    bool joins_numbers;
+    bool spaced; /* it is a number in groups of digits */
+};
+
+bool word_code_continues(const struct word_code *code, const struct word *word);
+void word_code_add(struct word_code *code, const struct word *word);
+/* False if the words so far are no code. One without letters is a WORD_NUMBER. */
+bool word_code_get(const struct word_code *code, struct word *out_word);
+
 enum word_field {
     WORD_FIELD_NAME,
     WORD_FIELD_LABEL, /* the brand, a category or an option */
     WORD_FIELD_ATTRIBUTE,
+    WORD_FIELD_DESCRIPTION, /* the attribute of that name */
 };
 
 /*
@@ -66,13 +94,20 @@ enum word_field {
  */
 uint32_t word_seam(bool in_name, struct slice left, struct slice right);
 
-/* The names of the only attributes whose words count. A NULL pointer to this stands for all. */
+#define WORD_DESCRIPTION "description"
+
+/* A hash of an attribute's name. */
+uint32_t word_attribute(struct slice name);
+
+/* The only attributes whose words count: word_attribute of each, little-endian. NULL stands for all. */
 struct word_attributes {
-    size_t count;
-    const char *names[];
+    bool restricted;
+    struct slice hashes;
 };
 
-/* Visits the first WORDS_OF_SKU_MAX words, field by field. Values that are URLs are skipped. */
+bool word_attributes_have(const struct word_attributes *only, uint32_t attribute);
+
+/* Visits the first WORDS_OF_SKU_MAX words and their codes, field by field. URLs are skipped. */
 typedef void sku_word_visit(void *context, enum word_field field,
                             const struct word *word);
 void sku_words_each(const struct inventory_sku *sku, const struct word_attributes *only,
@@ -100,6 +135,11 @@ void word_id_of(struct slice text, struct word_id *out_id);
  * end where a part ends. */
 enum word_match word_id_match(const struct word_id *query, const struct word_id *id);
 
+/* A hash of an alias, a GTIN or a whole name, without punctuation and the leading zeros of a barcode. */
+uint64_t word_id_key(const struct word_id *id);
+/* That of the SKU's GTIN or alias number `index`; the GTINs come first. */
+uint64_t sku_identifier_key(const struct inventory_sku *sku, uint32_t index);
+
 /* --- Stems ----------------------------------------------------------------------------- */
 
 /* A Snowball stemmer that is made on first use. It belongs to one thread. */
@@ -126,23 +166,51 @@ struct query_word {
         root_size; /* every match begins with so many of its bytes; 0: only it matches */
     bool is_prefix;
     bool is_short; /* one or two letters: as a prefix it matches only in names */
+    bool is_tail;  /* it also matches the end of a compound */
 };
 
-/* A SKU matches if its id does, or if it has every word: as it is, joined with a neighbour, or split in two.
- * The last one may be a prefix, unless a separator follows it. A query without words matches nothing. */
+/* Another way to have some words of a query: joined, as a code, as a synonym or corrected. */
+struct query_form {
+    uint64_t covers; /* bit i: word i */
+    uint8_t first;   /* in form_words; a SKU needs all of them */
+    uint8_t count;
+};
+
+/* A SKU matches if its id, an alias or a GTIN does, or if it has every word: as it is, split in two, or in
+ * one of the forms. The last one may be a prefix, unless a separator follows it. A query without words matches
+ * nothing. It borrows from its packed form. */
 struct word_query {
     char language[WORD_LANGUAGE_BYTES_MAX + 1];
-    struct query_word words[WORD_QUERY_WORDS_MAX];
-    struct query_word joined
-        [WORD_QUERY_WORDS_MAX]; /* word i and the next; empty unless both are letters */
+    struct query_word words[WORD_QUERY_TERMS_MAX]; /* and then their codes */
     uint32_t count;
+    uint32_t term_count; /* with the codes, which only add to the relevance */
+    struct query_form forms[WORD_QUERY_FORMS_MAX];
+    struct query_word form_words[WORD_QUERY_FORMS_MAX];
+    uint32_t form_count;
+    uint32_t form_word_count;
+    /* Bit i: word i. */
+    uint64_t connectives; /* such as "and" */
+    uint64_t in_codes;
+    bool subject_first; /* the language puts a noun before its modifiers */
     struct word_id id;
-    /* It does not travel, so an index finds more SKUs than word_query_matches accepts. */
-    const struct word_attributes *attributes;
+    struct word_attributes attributes;
 };
+
+static inline uint64_t word_span(uint32_t first, uint32_t count)
+{
+    return count == 0 ? 0 : UINT64_MAX >> (64 - count) << first;
+}
 
 /* The form in which a query travels: "LANGUAGE:TEXT". Empty past the arena's limit. */
 struct slice word_query_pack(const char *language, const char *text, struct arena *arena);
+/* These extend a packed query, which then needs feature level 4 to travel. TOO_LARGE. */
+MUST_USE enum status word_query_add_form(struct slice *packed, uint64_t covers,
+                                         struct slice phrase, struct arena *arena);
+MUST_USE enum status word_query_restrict(struct slice *packed, char *const *attributes,
+                                         size_t count, struct arena *arena);
+/* Lets these words match the end of a compound in every language, even if they are short. */
+MUST_USE enum status word_query_loosen(struct slice *packed, uint64_t words,
+                                       struct arena *arena);
 /* INVALID, with the field "query". */
 MUST_USE enum status word_query_parse(struct slice packed, struct word_query *out_query,
                                       struct problem *problem);
@@ -154,6 +222,9 @@ void query_word_rest(const struct query_word *word, size_t at,
 size_t query_word_whole_max(const struct query_word *word);
 enum word_match query_word_match(const struct query_word *wanted, struct slice word,
                                  struct word_stemmer *stemmer);
+/* Whether the word is a compound that ends in the wanted one, as "armchairs" does in "chair". */
+bool query_word_ends(const struct query_word *wanted, struct slice word,
+                     struct word_stemmer *stemmer);
 bool word_query_matches(const struct word_query *query, const struct inventory_sku *sku);
 
 #endif

@@ -15,6 +15,7 @@
 #include "shard/merchandising/rules.h"
 #include "shard/merchandising/segment.h"
 #include "shard/merchandising/steering.h"
+#include "shard/merchandising/synonyms.h"
 #include "shard/merchandising/triggers.h"
 #include "shard/merchandising/zone.h"
 
@@ -22,7 +23,7 @@
 static enum status (*const sections[])(struct compiler *compiler) = {
     placements_compile,  steering_compile,    segments_compile,   content_slots_compile,
     triggers_compile,    rules_compile,       promotions_compile, promotion_codes_compile,
-    price_lists_compile, experiments_compile,
+    price_lists_compile, experiments_compile, synonyms_compile,
 };
 
 static void *document_alloc(void *arena, size_t size)

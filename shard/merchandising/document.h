@@ -32,6 +32,7 @@ struct merchandising {
     struct slice calendar;                 /* of the zone; shard/insight/calendar.h */
 
     const struct triggers *triggers; /* NULL: none are made */
+    const struct synonyms *synonyms; /* NULL: none */
 
     const char *const *segment_names;
     const struct filter *const *segment_conditions;

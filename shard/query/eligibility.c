@@ -88,6 +88,53 @@ enum status serve_eligible(struct query_context *context,
         context->inventory, &query, context->result.arena, response);
 }
 
+/* --- LISTING ------------------------------------------------------------------------- */
+
+enum {
+    MATCH_NUMBERS = sizeof(struct listing_match) / sizeof(uint64_t),
+};
+
+/* clang-format off */
+/* (MATCHES, field) */
+#define MAPPING_ENCODE_MATCHES(field) \
+    out->field = mapping_borrow(in->field); \
+    out->n_##field = (size_t)in->field##_count * MATCH_NUMBERS;
+#define MAPPING_DECODE_MATCHES(field) \
+    out->field = (const void *)in->field; \
+    out->field##_count = (uint32_t)(in->n_##field / MATCH_NUMBERS);
+
+QUERY_CODEC(listing_request, ListingRequest, listing_query,
+    (MESSAGE, eligible, eligible, eligible_request)
+    (NUMBER, optional_terms, ranking.optional) (NUMBER, sufficient_terms, ranking.sufficient)
+    (NUMBERS, weights, ranking.weights, ranking.weight_count, WORD_QUERY_TERMS_MAX)
+    (NUMBERS, excluded, excluded, excluded_count, LISTING_EXCLUDED_MAX)
+    (NUMBER, separate_variants) (NUMBER, survey) (NUMBER, misspelled))
+
+CODEC(listing_spelling, ListingSpelling, struct word_spelling,
+    (NUMBER, word) (NUMBER, typos) (BYTES, text) (NUMBER, sku_count))
+
+CODEC(listing_survey, ListingSurvey, struct listing_survey,
+    (NUMBER, sku_count) (NUMBER, identifies)
+    (NUMBERS, frequencies, frequencies, term_count, WORD_QUERY_TERMS_MAX)
+    (NUMBERS, groups, groups, group_count, LISTING_ENOUGH)
+    (LIST, spellings, spellings, spelling_count, UINT16_MAX, listing_spelling)
+    (NUMBERS, excluded_products, excluded_products, excluded_product_count, LISTING_EXCLUDED_MAX))
+
+QUERY_CODEC(listing_response, ListingResponse, listing_page,
+    (MESSAGE, eligible, eligible, eligible_response) (MESSAGE, survey, survey, listing_survey)
+    (MATCHES, favoured) (MATCHES, best))
+/* clang-format on */
+
+enum status serve_listing(struct query_context *context,
+                          const struct listing_query *request,
+                          struct listing_page *response)
+{
+    return request->survey
+               ? inventory_survey(context->inventory, request, context->scratch, response)
+               : inventory_list(context->inventory, request, context->slicing,
+                                context->result.arena, response);
+}
+
 /* --- IDENTIFY ------------------------------------------------------------------------ */
 
 /* clang-format off */

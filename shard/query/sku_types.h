@@ -6,6 +6,7 @@
 #include "shard/inventory/delivery.h"
 #include "shard/inventory/eligibility.h"
 #include "shard/inventory/imported_code.h"
+#include "shard/inventory/listing.h"
 #include "shard/inventory/lot.h"
 #include "shard/inventory/orphan.h"
 #include "shard/inventory/prices.h"

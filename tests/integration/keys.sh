@@ -87,12 +87,12 @@ expect 200 '([.items[].skuId] | sort) == ["MUG", "TEA"] and all(.items[]; .stock
 post RecommendService/RecommendPage '{"placements": [{"query": "tea"}]}'
 expect 200 '.placements[0].items[0].stock == {inStock: true}'
 # A search reads only the attributes that the key lists.
-post RecommendService/Recommend '{"query": "red mug"}'
+post RecommendService/Recommend '{"query": "red mug", "allWords": true}'
 expect 200 '[.items[].skuId] == ["MUG"]'
-for query in acme 'mug acm' acmeworks; do
+for query in acme 'mug acm' acmeworks acmme; do
   souk call Recommend "{\"query\": \"$query\"}" | grep -q MUG || fail "the shop itself cannot find $query"
-  post RecommendService/Recommend "{\"query\": \"$query\"}"
-  expect 200 '.items == null'
+  post RecommendService/Recommend "{\"query\": \"$query\", \"allWords\": true}"
+  expect 200 '.items == null and .corrections == null'
   post RecommendService/RecommendPage "{\"placements\": [{\"placement\": \"trending\", \"query\": \"$query\"}]}"
   expect 200 '.placements[0].items == null'
 done

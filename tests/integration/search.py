@@ -64,7 +64,7 @@ def a_search_shows_only_matches_in_stock(cluster):
         until(lambda node=node: shown(node, query="cakest") == ["TIER3", "PLAIN"])
         assert shown(node, query="cake") == ["TIER3", "PLAIN", "DOME"]
         assert shown(node, query="cake ") == ["DOME"]
-        assert shown(node, query="regency CAKESTANDS") == ["TIER3"]
+        assert shown(node, query="regency CAKESTANDS", all_words=True) == ["TIER3"]
         assert shown(node, query="cakestand", filter="price < 10") == ["PLAIN"]
         assert "GONE" in shown(node, query="cakestand", stock={"mode": "STOCK_MODE_NONE"})
         assert shown(node, query="unicorn") == shown(node, query="!") == []
@@ -125,7 +125,8 @@ def a_search_finds_ids_and_other_spellings(cluster):
         assert shown(node, query="tier3") == listed(node, query="TIER3") == ["TIER3"]
         assert shown(node, query="shirt-m") == ["SHIRT-M"] and shown(node, query="bag149")[0] == "BAG149"
         assert listed(node, query="draf") == ["DRAFT"]
-        assert shown(node, query="regency cake stand") == shown(node, query="regency c") == ["TIER3"]
+        for query in "regency cake stand", "regency c":
+            assert shown(node, query=query, all_words=True) == ["TIER3"]
         assert shown(node, query="glassdome") == ["DOME"]
         assert shown(node, query="Häusern", query_language="German") == ["HOUSE"]
     assert refusal(cluster.nodes[0].RankItems, placement="search", sku_ids=["CUP"]) == "INVALID_ARGUMENT"
@@ -142,6 +143,65 @@ def a_search_shows_what_recommendations_hide(cluster):
         until(lambda fields=fields: shown(node, query="dome", placement="trending", **fields) == [])
         assert shown(node, query="dome", **fields) == ["DOME"], fields
     cluster.ApplyMerchandising(spec={})
+
+
+def put(cluster, **names):
+    for sku_id, name in names.items():
+        cluster.UpsertSku(sku=sku(sku_id, name))
+
+
+def partial_matches_follow_by_rarity(cluster):
+    put(cluster, P1="Salt & pepper mill", P2="Salt and pepper", P3="Pepper sauce")
+    for node in cluster.nodes:
+        items = node.Recommend(query="salt and pepper").items
+        assert [(item.sku_id, item.partial_match) for item in items] == [("P2", False), ("P1", True), ("P3", True)]
+        assert shown(node, query="salt and pepper", all_words=True) == listed(node, query="salt and pepper") == ["P2"]
+        assert shown(node, query="jumbo dome", count=2) == ["DOME", "BAG7"]
+        assert shown(node, query="jumbo bag", filter="price > 100") == []
+
+
+def typos_are_corrected_but_not_in_numbers(cluster):
+    put(cluster, G1="GX 4070", T1="Couchtisch", T2="Fisch")
+    node = cluster.nodes[1]
+    for typo in "regnecy", "regensy", "regncy", "reggency", "tegency":
+        answer = node.Recommend(query=f"{typo} teacup", all_words=True)
+        assert [item.sku_id for item in answer.items] == ["CUP"], typo
+        assert [(each.word, each.correction) for each in answer.corrections] == [(typo, "regency")]
+    assert shown(node, query="cakkestnd")[0] == "TIER3" and listed(node, query="regnecy") == []
+    assert shown(node, query="4071") == shown(node, query="gx 4071", all_words=True) == []
+    assert shown(node, query="gx 407", all_words=True) == ["G1"] and shown(node, query="tisch") == ["T1"]
+
+
+def the_thing_comes_before_its_accessories(cluster):
+    put(cluster, S1="Sander", S2="Acme cordless orbital sander 18V with case", S3="Sander belt", S4="Belt for sander",
+        S5="Belt sander", H1="Grinding wheel", H2="Coffee, extra fine grind", M1="Milk chocolate bar",
+        M2="Chocolate milk bar")
+    for number in range(4):
+        buy(cluster, f"s{number}", "S5")
+    node = cluster.nodes[2]
+    until(lambda: node.Recommend(query="belt sander").items[0].reasons[-1].evidence_count == 4)
+    assert shown(node, query="sander") == ["S1", "S5", "S2", "S3", "S4"]
+    assert shown(node, query="sander belt")[0] == "S3" and shown(node, query="grind") == ["H2", "H1"]
+    assert shown(node, query="milk chocolate") == shown(node, query="chocolate milk")[::-1] == ["M1", "M2"]
+
+
+def barcodes_aliases_and_synonyms_are_found(cluster):
+    long = "".join(chr(0x4e00 + 7 * n) for n in range(80))
+    cluster.UpsertSku(sku=sku("K1", "Leather sofa", gtins=["036000291452"], aliases=["OLD-77/a"]))
+    put(cluster, K2="Flash drive", K3=long)
+    node = cluster.nodes[0]
+    for query in "036000291452", "0036000291452", "0 36000 29145 2", "old-77/A":
+        assert shown(node, query=query) == listed(node, query=query) == ["K1"], query
+    assert shown(node, query=long) == shown(node, query=long[:38]) == listed(node, query=long) == ["K3"]
+    cluster.ApplyMerchandising(spec={"synonyms": [{"words": ["sofa", "settee"]},
+                                                  {"words": ["USB stick", "flash drive"]}]})
+    for placement in "search", "trending":
+        assert shown(node, query="leather settees", placement=placement, all_words=True) == ["K1"]
+        assert shown(node, query="usb sticks", placement=placement) == ["K2"] and shown(node, query="usb") == []
+    for words in ["sofa"], ["sofa", "?"]:
+        assert refusal(node.ApplyMerchandising, spec={"synonyms": [{"words": words}]}) == "INVALID_ARGUMENT"
+    cluster.ApplyMerchandising(spec={})
+    assert shown(node, query="settee") == []
 
 
 def an_upsell_without_a_category_shows_only_similar_skus(cluster):
@@ -186,7 +246,7 @@ def new_follows_release_times(cluster):
 
 def results_are_the_same_after_a_split(cluster):
     node = cluster.nodes[0]
-    requests = [{"query": "bag", "count": 50, "customer_id": "ann"}, {"query": "ju"},
+    requests = [{"query": "bag", "count": 50, "customer_id": "ann"}, {"query": "ju"}, {"query": "regnecy linen belt bag"},
                 {"placement": "similar", "seeds": ["TIER2"]}]
     before = [shown(node, **each) for each in requests]
     page = node.ListSkus(query="bag", page_size=10)
@@ -208,4 +268,8 @@ if __name__ == "__main__":
     run(an_upsell_without_a_category_shows_only_similar_skus, everybody)
     run(a_new_sku_finds_its_like_and_their_buyers, everybody)
     run(new_follows_release_times, everybody)
+    run(partial_matches_follow_by_rarity, everybody)
+    run(typos_are_corrected_but_not_in_numbers, everybody)
+    run(the_thing_comes_before_its_accessories, everybody)
+    run(barcodes_aliases_and_synonyms_are_found, everybody)
     run(results_are_the_same_after_a_split, everybody)

@@ -270,6 +270,12 @@ static void rec_say_next(const struct cli *cli, const json_t *shown)
         fprintf(stderr, "missing: %s shard %lld, %s\n", field_text(range, "table"),
                 (long long)field_number(range, "shard_id"), field_text(range, "outcome"));
     }
+    const json_t *corrections = json_object_get(shown, "corrections");
+    for (size_t i = 0; i < json_array_size(corrections); i++) {
+        const json_t *each = json_array_get(corrections, i);
+        fprintf(stderr, "searched for '%s' instead of '%s'\n",
+                field_text(each, "correction"), field_text(each, "word"));
+    }
     if (rec_has(shown, "experiment")) {
         fprintf(stderr, "experiment %s: %s%s\n", field_text(shown, "experiment"),
                 field_text(shown, "variant"),
@@ -370,6 +376,8 @@ static enum command_exit rec_print_explained(struct cli *cli, json_t *shown)
     for (size_t i = 0; i < json_array_size(items); i++) {
         field_copy(json_array_get(items, i),
                    json_array_get(json_object_get(shown, "items"), i), "offer");
+        field_copy(json_array_get(items, i),
+                   json_array_get(json_object_get(shown, "items"), i), "partial_match");
     }
     json_object_set(shown, "items", items);
     json_object_set_new(shown, "why",

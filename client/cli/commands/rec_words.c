@@ -168,6 +168,9 @@ void rec_word_item(json_t *item, const json_t *names, const json_t *why)
     }
     if (json_is_false(json_object_get(item, "found"))) {
         rec_add(words, "there is no such SKU");
+    } else if (field_flag(item, "partial_match") &&
+               field_is(best, "kind", "matches_query")) {
+        rec_add(words, "matches part of the query");
     } else if (best != NULL) {
         rec_reason_words(best, names, words);
     }

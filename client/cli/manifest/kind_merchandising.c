@@ -157,6 +157,23 @@ static void show_section(FILE *out, const char *section, const json_t *before,
     }
 }
 
+/* For entries without a name: writes those that `others` lacks. */
+static void show_unnamed(FILE *out, char sign, const char *section, const json_t *entries,
+                         const json_t *others)
+{
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        bool kept = false;
+        for (size_t n = 0; !kept && n < json_array_size(others); n++) {
+            kept = json_equal(json_array_get(entries, i), json_array_get(others, n));
+        }
+        if (!kept) {
+            (void)fprintf(out, "%c %s ", sign, section);
+            (void)json_dumpf(json_array_get(entries, i), out, 0);
+            (void)fputc('\n', out);
+        }
+    }
+}
+
 static void merchandising_show(struct cli *cli, json_t *result, bool validate_only)
 {
     json_t *before = json_copy(json_object_get(result, "previous_spec"));
@@ -167,12 +184,19 @@ static void merchandising_show(struct cli *cli, json_t *result, bool validate_on
     json_object_update_missing(keys, before);
     json_object_foreach(keys, key, value)
     {
-        if (json_is_array(value)) {
-            show_section(out, key, json_object_get(before, key),
-                         json_object_get(after, key), validate_only);
-            json_object_del(before, key);
-            json_object_del(after, key);
+        const json_t *old = json_object_get(before, key),
+                     *now = json_object_get(after, key);
+        if (!json_is_array(value)) {
+            continue;
         }
+        if (entry_name(json_array_get(value, 0))[0] != '\0') {
+            show_section(out, key, old, now, validate_only);
+        } else {
+            show_unnamed(out, '-', key, old, now);
+            show_unnamed(out, '+', key, now, old);
+        }
+        json_object_del(before, key);
+        json_object_del(after, key);
     }
     show_members(out, "- ", before, after);
     show_members(out, "+ ", after, before);

@@ -92,6 +92,7 @@ static const struct view item_view = {
         {"price", view_money, .text = "currency"},
         {"prior_price", view_money},
         {"score", view_real},
+        {"partial_match", view_value},
         {"stock", format_stock, .view = &item_stock_view},
         {"reasons", format_because, "because"},
         {"reasons", view_list_always, .view = &reason_view},
@@ -128,6 +129,10 @@ static const struct view rule_view = {
 
 #define RULE_FIELDS {"merchandising_version", view_value}, {"rules", format_rules, .view = &rule_view}
 
+static const struct view query_correction_view = {
+    VIEW_FIELDS({"word", view_value}, {"correction", view_value}),
+};
+
 const struct view answer_view = {
     VIEW_FIELDS(
         {"items", view_list_always, .view = &item_view},
@@ -136,6 +141,7 @@ const struct view answer_view = {
         {"answer_time", view_time},
         {"consent_used", view_omit}, /* an explanation shows it */
         {"relevance_loss", view_value},
+        {"corrections", view_list, .view = &query_correction_view},
         {"degraded", view_value},
         {"experiment", view_inline, .view = &assignment_view},
         RULE_FIELDS),

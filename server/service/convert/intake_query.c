@@ -24,5 +24,9 @@ enum status intake_query(const struct service *service, const char *text,
     if (parsed == NULL || out->packed.size == 0) {
         return check_failed(problem, "query", STATUS_TOO_LARGE);
     }
-    return word_query_parse(out->packed, parsed, problem);
+    TRY(word_query_parse(out->packed, parsed, problem));
+    return parsed->count > WORD_QUERY_WORDS_MAX
+               ? service_require_level(service, FEATURE_LEVEL_4, "a query of this length",
+                                       problem)
+               : STATUS_OK;
 }

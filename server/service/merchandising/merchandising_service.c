@@ -70,6 +70,10 @@ static enum status apply_check(const struct document_call *call, struct problem 
         .zone_file = call->wanted.zone_file,
         .previous = call->current_spec,
         .built_in = call->edge.service->options.placements};
+    if (call->apply->spec->n_synonyms > 0) {
+        TRY(service_require_level(call->edge.service, FEATURE_LEVEL_4, "synonyms",
+                                  problem));
+    }
     TRY(merchandising_compile(&source, &document, problem));
     enum status status = document->level_3_field != NULL
                              ? service_require_level(call->edge.service, FEATURE_LEVEL_3,

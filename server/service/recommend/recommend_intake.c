@@ -16,6 +16,7 @@
 #include "shard/base/identifier.h"
 #include "shard/inventory/query/filter.h"
 #include "shard/merchandising/placements.h"
+#include "shard/merchandising/synonyms.h"
 
 enum {
     RECOMMEND_DAY_MS = 24 * 60 * 60 * 1000,
@@ -293,21 +294,32 @@ static bool recommend_wanted_match(const void *context, const struct inventory_s
     return filter_match(wanted->filter, sku) && word_query_matches(wanted->words, sku);
 }
 
-/* A match would reveal the value of an attribute that a publishable key may not read. */
-static enum status recommend_restrict_query(struct recommend_run *run,
-                                            struct word_query *query,
-                                            struct problem *problem)
+/* Adds synonyms, and limits a publishable key to its attributes, whose values a match would reveal. */
+static enum status recommend_extend_query(struct recommend_run *run,
+                                          struct intake_query *query,
+                                          struct problem *problem)
 {
-    size_t count;
-    char *const *names = access_public_attributes(run->edge.rpc, &count);
-    struct word_attributes *only =
-        arena_zalloc(run->edge.arena, sizeof *only + count * sizeof *names);
-    TRY(check_allocated("query", only, problem));
-    for (; only->count < count; only->count++) {
-        only->names[only->count] = arena_string(run->edge.arena, names[only->count]);
-        TRY(check_allocated("query", only->names[only->count], problem));
+    const struct merchandising *document =
+        merchandising_pin(run->edge.service->merchandising);
+    struct slice packed = query->packed;
+    enum status status =
+        document != NULL && document->synonyms != NULL
+            ? synonyms_expand(document->synonyms, query->parsed, &packed, run->edge.arena)
+            : STATUS_OK;
+    merchandising_unpin(document);
+    if (status == STATUS_OK && access_is_public(run->edge.rpc)) {
+        size_t count;
+        char *const *names = access_public_attributes(run->edge.rpc, &count);
+        status = word_query_restrict(&packed, names, count, run->edge.arena);
     }
-    query->attributes = only;
+    if (status != STATUS_OK) {
+        return check_failed(problem, "query", status);
+    }
+    if (packed.size > query->packed.size) {
+        TRY(word_query_parse(packed, query->parsed, problem));
+    }
+    /* Older shards search all attributes, and the filter then drops those matches. */
+    query->packed = run->plan.feature_level >= FEATURE_LEVEL_4 ? packed : query->packed;
     return STATUS_OK;
 }
 
@@ -327,9 +339,8 @@ static enum status recommend_query_text(struct recommend_run *run,
                                       plan->placement_name)
                         : STATUS_OK;
     }
-    if (access_is_public(run->edge.rpc)) {
-        TRY(recommend_restrict_query(run, query.parsed, problem));
-    }
+    TRY(recommend_extend_query(run, &query, problem));
+    plan->listing.all_words = request->all_words;
     const struct recommend_wanted wanted = {plan->filter_context, query.parsed};
     plan->query = query.packed;
     plan->filter = recommend_wanted_match;
@@ -491,10 +502,10 @@ enum status recommend_intake(struct recommend_run *run,
     plan->excluded = cart.hashes;
     plan->excluded_ids = cart.ids;
     plan->excluded_count = cart.count;
+    TRY(recommend_common(run, &common, problem));
     TRY(recommend_filter_text(run, request->filter, problem));
     TRY(recommend_query_text(run, request, problem));
     TRY(recommend_diversity(run, request->diversity, problem));
-    TRY(recommend_common(run, &common, problem));
     recommend_plan_cart_as_seeds(plan);
     return STATUS_OK;
 }

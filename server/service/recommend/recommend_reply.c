@@ -6,6 +6,7 @@
 #include "server/service/explain/answer_record.h"
 #include "server/service/explain/erasures.h"
 #include "server/service/explain/rule_effects.h"
+#include "server/service/recommend/recommend_listing.h"
 #include "server/service/recommend/recommend_price.h"
 #include "shard/base/assert.h"
 #include "shard/merchandising/experiments.h"
@@ -152,6 +153,7 @@ static Souk__V1__RecommendedItem *recommend_item(const struct recommend_run *run
     REPLY_BEGIN(reply, message, RecommendedItem, recommended_item);
     message->rank = place + 1;
     message->score = shown->score;
+    message->partial_match = listing_is_partial(&flow->listing, shown->item->sku_hash);
     if (shown->stock != NULL && shown->stock->sku != NULL) {
         recommend_item_stock(flow, shown, message, reply);
         recommend_price_reply(run, place, reply, message);
@@ -278,6 +280,7 @@ void recommend_reply_answer(struct recommend_run *run, struct reply *reply,
     const struct recommend_flow *flow = &run->flow;
     answer->items = recommend_reply_items(run, reply);
     answer->n_items = reply->failed ? 0 : flow->answer.count;
+    recommend_listing_reply(flow, reply, answer);
     answer->relevance_loss = steered_loss(flow->verdicts.steered);
     answer->coverage = recommend_reply_coverage(
         reply, &flow->coverage, flow->plan.missing_ranges_only, flow->env.wall_ms);

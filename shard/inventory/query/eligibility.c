@@ -142,6 +142,31 @@ static roaring_bitmap_t *candidates_in_stock(const struct reading *reading)
     return bitmap;
 }
 
+/* All words weigh the same, and the scale is that of the shards of release 0.3. */
+static void candidates_visit(struct reading *reading)
+{
+    const struct sku_index *index = reading->inventory->index;
+    const struct word_ranking ranking = {0};
+    struct word_search *search =
+        word_search_open(sku_index_words(index), &reading->scan.words);
+    word_search_select(search, &ranking, reading->candidates);
+    size_t count = (size_t)roaring_bitmap_get_cardinality(reading->candidates);
+    uint32_t *numbers = memory_alloc((2 * count + 1) * sizeof *numbers),
+             *relevances = numbers + count;
+    roaring_bitmap_to_uint32_array(reading->candidates, numbers);
+    word_search_score(search, &ranking, reading->candidates, numbers, relevances);
+    for (size_t i = 0; i < count; i++) {
+        uint32_t score = relevance_score(relevances[i]);
+        score = relevance_grade(relevances[i]) == GRADE_ID ? ELIGIBILITY_RELEVANCE_MAX
+                : score < ELIGIBILITY_RELEVANCE_MAX        ? score
+                                                    : ELIGIBILITY_RELEVANCE_MAX - 1;
+        reading->visit(reading->visit_context,
+                       &sku_index_summaries(index)[numbers[i]].hash, &score, 1);
+    }
+    free(numbers);
+    word_search_close(search);
+}
+
 static void candidates_select(struct reading *reading)
 {
     const struct inventory *inventory = reading->inventory;
@@ -162,10 +187,48 @@ static void candidates_select(struct reading *reading)
     for (uint32_t i = 0; i < query->without_count; i++) {
         sku_index_subtract(inventory->index, query->without[i], reading->candidates);
     }
-    if (query->words.size > 0) {
+    if (query->words.size > 0 && reading->visit != NULL) {
+        candidates_visit(reading);
+    } else if (query->words.size > 0) {
         word_index_search(sku_index_words(inventory->index), &reading->scan.words,
-                          reading->candidates, reading->visit, reading->visit_context);
+                          reading->candidates);
     }
+}
+
+roaring_bitmap_t *eligibility_stocked(const struct inventory *inventory,
+                                      const struct eligibility_query *query,
+                                      struct eligibility_slice *out)
+{
+    struct eligibility_query unworded = *query;
+    struct reading reading = {.inventory = inventory,
+                              .query = &unworded,
+                              .candidates = roaring_bitmap_create(),
+                              .out = out};
+    ASSERT(reading.candidates != NULL);
+    unworded.words.size = 0;
+    locations_check(&reading);
+    candidates_select(&reading);
+    return reading.candidates;
+}
+
+bool eligibility_doubt_stock(const struct inventory *inventory,
+                             const struct eligibility_query *query,
+                             roaring_bitmap_t *skus)
+{
+    uint64_t anywhere = sku_term_present(inventory->options.hash_seed, SKU_TERM_IN_STOCK,
+                                         (struct slice){0});
+    uint32_t closed = 0;
+    for (const struct location_row *row = NULL;
+         (row = location_next(inventory, row)) != NULL;) {
+        if (!location_sells(row, query->demand.channel, query->location_count > 0) &&
+            ++closed <= ELIGIBILITY_LOCATIONS_UNITED_MAX) {
+            sku_index_unite(inventory->index, sku_term_text(anywhere, row->node.id),
+                            skus);
+        }
+    }
+    return closed > ELIGIBILITY_LOCATIONS_UNITED_MAX ||
+           query->location_count > ELIGIBILITY_LOCATIONS_UNITED_MAX ||
+           query->demand.quantity > 1 || query->demand.allow_backorder;
 }
 
 /* --- The slice ----------------------------------------------------------------------- */
@@ -199,12 +262,8 @@ static bool slice_meets_condition(struct reading *reading, const struct sku_row 
     int64_t available = row_scan_available(&reading->scan, &reading->stock, row);
     struct inventory_sku sku;
     row_scan_decode(&reading->scan, row, &sku);
-    const struct filter_fact facts[ITEM_FACTS] = {
-        [ITEM_FACT_AVAILABLE] = item_facts_available(available),
-        [ITEM_FACT_MARGIN] = item_facts_margin(&sku),
-        [ITEM_FACT_MARGIN_PERCENT] = item_facts_margin_percent(&sku),
-        [ITEM_FACT_COVER] =
-            item_facts_cover(available, query_demand(reading->query, row->node.hash))};
+    struct filter_fact facts[ITEM_FACTS];
+    item_facts_of(&sku, available, query_demand(reading->query, row->node.hash), facts);
     reading->scan.work += filter_sku_work(reading->condition_cost, &sku);
     return filter_match_facts(reading->condition, &sku, facts);
 }

@@ -44,6 +44,15 @@ struct filter_fact item_facts_cover(int64_t available, int64_t daily_demand)
     return fact_of_nanos(days < most ? days : most);
 }
 
+void item_facts_of(const struct inventory_sku *sku, int64_t available,
+                   int64_t daily_demand, struct filter_fact out[static ITEM_FACTS])
+{
+    out[ITEM_FACT_AVAILABLE] = item_facts_available(available);
+    out[ITEM_FACT_MARGIN] = item_facts_margin(sku);
+    out[ITEM_FACT_MARGIN_PERCENT] = item_facts_margin_percent(sku);
+    out[ITEM_FACT_COVER] = item_facts_cover(available, daily_demand);
+}
+
 enum status item_facts_parse(struct slice text, struct arena *arena,
                              const struct filter **out_filter)
 {

@@ -35,4 +35,7 @@ struct filter_fact item_facts_cover(int64_t available, int64_t daily_demand);
 MUST_USE enum status item_facts_parse(struct slice text, struct arena *arena,
                                       const struct filter **out_filter);
 
+void item_facts_of(const struct inventory_sku *sku, int64_t available,
+                   int64_t daily_demand, struct filter_fact out[static ITEM_FACTS]);
+
 #endif

@@ -139,7 +139,7 @@ bool row_scan_has_words(struct row_scan *scan, const struct inventory *inventory
                                          (struct slice){0}),
                         scan->with_words);
         word_index_search(sku_index_words(inventory->index), &scan->words,
-                          scan->with_words, NULL, NULL);
+                          scan->with_words);
     }
     scan->work += WORK_ROW;
     return roaring_bitmap_contains(scan->with_words, row->indexed.number);

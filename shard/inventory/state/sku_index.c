@@ -17,7 +17,9 @@ struct sku_index {
     uint64_t seed;
     struct term_sets term_sets;
     struct word_index *words;
-    struct sku_row **rows; /* by number; number 0 is unused */
+    struct sku_row **rows;         /* by number; number 0 is unused */
+    struct sku_summary *summaries; /* likewise */
+    size_t summary_capacity;
     size_t row_count;
     size_t row_capacity;
     roaring_bitmap_t *free_numbers;
@@ -44,6 +46,7 @@ void sku_index_free(struct sku_index *index)
     term_sets_close(&index->term_sets);
     roaring_bitmap_free(index->free_numbers);
     free(index->rows);
+    free(index->summaries);
     free(index);
 }
 
@@ -107,6 +110,7 @@ void sku_index_forget(struct sku_index *index, const struct sku_row *row)
     ASSERT(status == STATUS_OK); /* it was decoded or encoded when it was put */
     sku.sku_id = row->node.id;
     index_visit(index, row, &sku, posting_remove);
+    index->summaries[row->indexed.number].hash = 0;
     if (sku.state == SKU_STATE_ACTIVE) {
         word_index_remove(index->words, row->indexed.number, &sku);
     }
@@ -123,7 +127,25 @@ static uint32_t index_number_take(struct sku_index *index)
     ASSERT(index->row_count < UINT32_MAX);
     memory_reserve((void **)&index->rows, &index->row_capacity, index->row_count + 1,
                    sizeof(struct sku_row *));
+    memory_reserve((void **)&index->summaries, &index->summary_capacity,
+                   index->row_count + 1, sizeof *index->summaries);
     return (uint32_t)index->row_count++;
+}
+
+static void index_summarize(struct sku_index *index, const struct sku_row *row,
+                            const struct inventory_sku *sku)
+{
+    struct sku_summary *summary = &index->summaries[row->indexed.number];
+    *summary = (struct sku_summary){
+        .hash = row->node.hash,
+        .product = sku_term_of(index->seed, sku, SKU_TERM_PRODUCT, (struct slice){0}),
+        .price_units = sku->price.units,
+        .price_nanos = sku->price.nanos,
+        .tie = (uint32_t)hash64(row->node.id, 0),
+        .list_priced = sku->list_prices.size > 0,
+        .allotted = summary->allotted,
+        .kit = sku->kit.size > 0};
+    memcpy(summary->currency, sku->price.currency, sizeof summary->currency);
 }
 
 void sku_index_put(struct sku_index *index, struct sku_row *row,
@@ -132,12 +154,14 @@ void sku_index_put(struct sku_index *index, struct sku_row *row,
     if (row->indexed.number == 0) {
         row->indexed.number = index_number_take(index);
         index->rows[row->indexed.number] = row;
+        index->summaries[row->indexed.number] = (struct sku_summary){0};
     }
     index_visit(index, row, sku, posting_add);
     if (sku->state == SKU_STATE_ACTIVE) {
         struct inventory_sku with_id = *sku;
         with_id.sku_id = row->node.id;
-        word_index_add(index->words, row->indexed.number, row->node.hash, &with_id);
+        word_index_add(index->words, row->indexed.number, &with_id);
+        index_summarize(index, row, sku);
     }
 }
 
@@ -211,6 +235,9 @@ void sku_index_level(struct sku_index *index, struct level_row *level)
             visit(&change, anywhere);
         }
     }
+    if (entry->number != 0 && level->allotments != NULL) {
+        index->summaries[entry->number].allotted = true;
+    }
     if (entry->number != 0) {
         index_bound_stock(&change, level,
                           available + level->buckets[STOCK_BUCKET_BACKORDER_LIMIT]);
@@ -275,6 +302,11 @@ const struct sku_row *sku_index_row(const struct sku_index *index, uint32_t numb
     return index->rows[number];
 }
 
+const struct sku_summary *sku_index_summaries(const struct sku_index *index)
+{
+    return index->summaries;
+}
+
 const struct word_index *sku_index_words(const struct sku_index *index)
 {
     return index->words;
@@ -283,5 +315,6 @@ const struct word_index *sku_index_words(const struct sku_index *index)
 uint64_t sku_index_memory_bytes(const struct sku_index *index)
 {
     return term_sets_bytes(&index->term_sets) + word_index_bytes(index->words) +
-           index->row_capacity * sizeof(struct sku_row *);
+           index->row_capacity * sizeof(struct sku_row *) +
+           index->summary_capacity * sizeof *index->summaries;
 }

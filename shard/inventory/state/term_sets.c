@@ -58,6 +58,10 @@ static void term_sets_add_all(struct term_sets *term_sets, uint64_t term,
         count--;
         term_sets->member_count++;
     }
+    while (count > 0 && term_set_bitmap(set) == NULL && *numbers == term_set_only(set)) {
+        numbers++;
+        count--;
+    }
     if (count > 0 && term_set_bitmap(set) == NULL) {
         roaring_bitmap_t *bitmap = roaring_bitmap_of(1, term_set_only(set));
         ASSERT(bitmap != NULL);

@@ -2,7 +2,13 @@
 /* How a query matches the id of a SKU. The word index must agree with word_id_match. */
 #include <string.h>
 
+#include "shard/base/hash.h"
 #include "shard/inventory/words.h"
+
+enum {
+    BARCODE_DIGITS_MIN = 8,
+    IDENTIFIER_DIGITS_MIN = 6, /* with fewer, a point is a decimal point */
+};
 
 struct id_builder {
     struct word_id *id;
@@ -79,4 +85,32 @@ enum word_match word_id_match(const struct word_id *query, const struct word_id 
         }
     }
     return WORD_MATCH_NONE;
+}
+
+uint64_t word_id_key(const struct word_id *id)
+{
+    uint8_t text[WORD_ID_BYTES_MAX];
+    size_t size = 0, digits = 0, zeros = 0;
+    for (uint32_t i = 0; i < id->size; i++) {
+        text[size] = id->text[i];
+        size += id->text[i] != '.';
+        digits += id->text[i] >= '0' && id->text[i] <= '9';
+    }
+    if (digits < IDENTIFIER_DIGITS_MIN) {
+        return hash64(slice_of(id->text, id->size), 0);
+    }
+    while (digits == size && size >= BARCODE_DIGITS_MIN && zeros < size &&
+           text[zeros] == '0') {
+        zeros++;
+    }
+    return hash64(slice_of(text + zeros, size - zeros), 0);
+}
+
+uint64_t sku_identifier_key(const struct inventory_sku *sku, uint32_t index)
+{
+    struct word_id id;
+    word_id_of(index < sku->gtin_count ? sku->gtins[index]
+                                       : sku->aliases[index - sku->gtin_count],
+               &id);
+    return word_id_key(&id);
 }

@@ -5,13 +5,34 @@
 #include <string.h>
 
 #include "shard/base/assert.h"
+#include "shard/base/encode.h"
+#include "shard/inventory/text/word_name.h"
 #include "shard/inventory/words.h"
 
 #define NO_LANGUAGE "none"
 
 enum {
     SHORT_STEM_BYTES = 3,
+    SAFE_TAIL_BYTES =
+        6, /* a shorter word ends too many others, as "table" does "portable" */
+    TAIL_ENDING_BYTES_MAX = 1,
+    EXTENSION_HEAD_BYTES = 6,
 };
+
+/* After its text, a packed query has any number of these: a zero byte, the kind, a 32-bit size and a body. */
+enum extension {
+    EXTENSION_FORM = 1, /* 64 bits of the words that it covers, and its text */
+    EXTENSION_ATTRIBUTES = 2,
+    EXTENSION_LOOSE = 3,
+};
+
+#define COMPOUNDING_LANGUAGES                                                            \
+    " german de ger deu dutch nl dut nld swedish sv swe danish da dan norwegian no nor " \
+    "finnish fi fin hungarian hu hun "
+#define SUBJECT_FIRST_LANGUAGES                                                          \
+    " french fr fre fra spanish es esl spa italian it ita portuguese pt por romanian "   \
+    "ro rum ron "                                                                        \
+    "catalan ca cat arabic ar ara indonesian id ind "
 
 struct slice word_stem(struct word_stemmer *stemmer, struct slice word)
 {
@@ -75,6 +96,57 @@ struct slice word_query_pack(const char *language, const char *text, struct aren
     return slice_of(packed, size);
 }
 
+/* Returns the body to fill; NULL past the arena's limit. */
+static uint8_t *extension_add(struct slice *packed, enum extension kind, size_t size,
+                              struct arena *arena)
+{
+    uint8_t *bytes = arena_zalloc(arena, packed->size + EXTENSION_HEAD_BYTES + size);
+    if (bytes == NULL) {
+        return NULL;
+    }
+    uint8_t *head = bytes + packed->size;
+    memcpy(bytes, packed->data, packed->size);
+    head[1] = (uint8_t)kind;
+    store_le32(head + 2, (uint32_t)size);
+    *packed = slice_of(bytes, packed->size + EXTENSION_HEAD_BYTES + size);
+    return head + EXTENSION_HEAD_BYTES;
+}
+
+enum status word_query_add_form(struct slice *packed, uint64_t covers,
+                                struct slice phrase, struct arena *arena)
+{
+    uint8_t *body =
+        extension_add(packed, EXTENSION_FORM, sizeof covers + phrase.size, arena);
+    if (body == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    store_le64(body, covers);
+    memcpy(body + sizeof covers, phrase.data, phrase.size);
+    return STATUS_OK;
+}
+
+enum status word_query_restrict(struct slice *packed, char *const *attributes,
+                                size_t count, struct arena *arena)
+{
+    uint8_t *body =
+        extension_add(packed, EXTENSION_ATTRIBUTES, count * sizeof(uint32_t), arena);
+    for (size_t i = 0; body != NULL && i < count; i++) {
+        store_le32(body + i * sizeof(uint32_t),
+                   word_attribute(slice_from_string(attributes[i])));
+    }
+    return body != NULL ? STATUS_OK : STATUS_TOO_LARGE;
+}
+
+enum status word_query_loosen(struct slice *packed, uint64_t words, struct arena *arena)
+{
+    uint8_t *body = extension_add(packed, EXTENSION_LOOSE, sizeof words, arena);
+    if (body == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    store_le64(body, words);
+    return STATUS_OK;
+}
+
 /* A stemmer may rewrite the last letter that it keeps ("batteries" and "battery" give "batteri"). Of
  * a short stem only a vowel is left open, or a large part of the vocabulary would be stemmed. */
 static size_t root_size(struct slice word, struct slice stem)
@@ -112,46 +184,184 @@ void query_word_rest(const struct query_word *word, size_t at,
     query_word_init(out_rest, rest, word->is_prefix && word_head_size(rest) > 0, stemmer);
 }
 
-/* A match must go on beyond the left word, or "shirt s" would find every shirt by its stem. */
-static void query_word_join(const struct query_word *left, const struct query_word *right,
-                            struct word_stemmer *stemmer, struct query_word *out)
+struct query_parser {
+    struct word_query *query;
+    struct word_stemmer stemmer;
+    struct slice text;
+    uint32_t seen; /* words, with those that did not fit */
+    uint32_t spaces;
+    bool thins; /* of overlapping pairs of characters, every other one is left out */
+    bool skips;
+    bool at_end;
+    uint64_t loose;
+    struct word_code code;
+    struct word_code whole;
+};
+
+static void query_word_of(struct query_parser *parser, const struct word *word,
+                          bool is_prefix, struct query_word *out)
 {
-    uint8_t text[WORD_BYTES_MAX];
-    size_t size = (size_t)left->size + right->size;
-    if (left->stem_size == 0 || size > WORD_BYTES_MAX) {
+    if (word->kind == WORD_LETTERS) {
+        query_word_init(out, word->text, is_prefix, &parser->stemmer);
         return;
     }
+    *out = (struct query_word){.size = (uint8_t)word->text.size,
+                               .is_prefix =
+                                   is_prefix && word->kind == WORD_NUMBER &&
+                                   word->text.size >= WORD_NUMBER_PREFIX_MIN &&
+                                   word->text.data[0] <= '9' &&
+                                   memchr(word->text.data, '.', word->text.size) == NULL};
+    memcpy(out->text, word->text.data, word->text.size);
+}
+
+/* Adds a form of one word, and returns that to fill. The forms of the text itself always fit. */
+static struct query_word *form_add(struct word_query *query, uint64_t covers)
+{
+    ASSERT(query->form_word_count < WORD_QUERY_FORMS_MAX);
+    query->forms[query->form_count++] =
+        (struct query_form){covers, (uint8_t)query->form_word_count, 1};
+    return &query->form_words[query->form_word_count++];
+}
+
+/* A match must go on beyond the left word, or "shirt s" would find every shirt by its stem. */
+static void query_join(struct query_parser *parser, uint32_t first)
+{
+    const struct query_word *left = &parser->query->words[first], *right = left + 1;
+    uint8_t text[WORD_BYTES_MAX];
+    size_t size = (size_t)left->size + right->size;
+    if (left->stem_size == 0 || right->stem_size == 0 || size > WORD_BYTES_MAX) {
+        return;
+    }
+    struct query_word *out = form_add(parser->query, word_span(first, 2));
     memcpy(text, left->text, left->size);
     memcpy(text + left->size, right->text, right->size);
-    query_word_init(out, slice_of(text, size), right->is_prefix, stemmer);
+    query_word_init(out, slice_of(text, size), right->is_prefix, &parser->stemmer);
     size_t least = left->size + word_initial_size(slice_of(right->text, right->size));
     out->root_size = out->root_size > least ? out->root_size : (uint8_t)least;
 }
 
-struct query_parser {
-    struct word_query *query;
-    struct word_stemmer stemmer;
-    uint32_t seen;
-};
+/* The code has the last words so far. Returns those that it covers. */
+static uint64_t query_end_code(struct query_parser *parser, struct word_code *code)
+{
+    struct word word;
+    uint64_t covers = 0;
+    if (word_code_get(code, &word)) {
+        covers = word_span(parser->query->count - code->words, code->words);
+        query_word_of(parser, &word, parser->at_end, form_add(parser->query, covers));
+    }
+    *code = (struct word_code){0};
+    return covers;
+}
 
 static void query_add(void *context, const struct word *word)
 {
     struct query_parser *parser = context;
-    if (word->kind == WORD_CHARACTER || parser->seen++ >= WORD_QUERY_WORDS_MAX) {
-        return;
-    }
     struct word_query *query = parser->query;
-    uint32_t at = query->count++;
-    query->joined[at].size = 0;
-    if (word->kind != WORD_LETTERS) {
-        query->words[at] = (struct query_word){.size = (uint8_t)word->text.size};
-        memcpy(query->words[at].text, word->text.data, word->text.size);
+    parser->spaces += word->after_space && parser->seen > 0;
+    if (word->kind == WORD_CHARACTER) {
         return;
     }
-    query_word_init(&query->words[at], word->text, word->ends_text, &parser->stemmer);
+    bool skipped = parser->skips && word->kind == WORD_UNSPACED;
+    parser->skips = parser->thins && word->kind == WORD_UNSPACED && !skipped;
+    if (skipped || parser->seen++ >= WORD_QUERY_TERMS_MAX) {
+        return;
+    }
+    if (!word_code_continues(&parser->code, word)) {
+        query->in_codes |= query_end_code(parser, &parser->code);
+    }
+    word_code_add(&parser->code, word);
+    word_code_add(&parser->whole, word);
+    parser->at_end = word->ends_text;
+    uint32_t at = query->count++;
+    query_word_of(parser, word, word->ends_text, &query->words[at]);
     if (at > 0) {
-        query_word_join(&query->words[at - 1], &query->words[at], &parser->stemmer,
-                        &query->joined[at - 1]);
+        query_join(parser, at - 1);
+        query->connectives |=
+            (uint64_t)(!word->ends_text && word_is_connective(word->text, parser->text))
+            << at;
+    }
+}
+
+static void query_read_text(struct query_parser *parser, bool thins)
+{
+    struct word_query *query = parser->query;
+    *parser = (struct query_parser){
+        .query = query, .stemmer = parser->stemmer, .text = parser->text, .thins = thins};
+    query->count = query->form_count = query->form_word_count = 0;
+    query->connectives = query->in_codes = 0;
+    words_split(parser->text, query_add, parser);
+    bool spaced =
+        parser->whole.words == query->count && parser->code.words < query->count;
+    query->in_codes |= query_end_code(parser, &parser->code);
+    query->connectives &= ~query->in_codes;
+    query->term_count = query->count;
+    for (uint32_t i = 0;
+         i < query->form_word_count && query->term_count < WORD_QUERY_TERMS_MAX; i++) {
+        if (query->form_words[i].stem_size == 0) {
+            query->words[query->term_count++] = query->form_words[i];
+        }
+    }
+    if (spaced) {
+        (void)query_end_code(parser, &parser->whole);
+    }
+}
+
+static void phrase_add(void *context, const struct word *word)
+{
+    struct query_parser *parser = context;
+    if (word->kind != WORD_CHARACTER && parser->seen++ < WORD_QUERY_FORMS_MAX) {
+        query_word_of(parser, word, false, &parser->query->form_words[parser->seen - 1]);
+    }
+}
+
+/* A phrase that does not fit is left out. */
+static void query_read_form(struct query_parser *parser, uint64_t covers,
+                            struct slice phrase)
+{
+    struct word_query *query = parser->query;
+    uint32_t first = parser->seen = query->form_word_count;
+    words_split(phrase, phrase_add, parser);
+    if (parser->seen > first && parser->seen <= WORD_QUERY_FORMS_MAX) {
+        query->forms[query->form_count++] =
+            (struct query_form){covers & word_span(0, query->count), (uint8_t)first,
+                                (uint8_t)(parser->seen - first)};
+        query->form_word_count = parser->seen;
+    }
+}
+
+static bool query_read_extensions(struct query_parser *parser, struct slice rest)
+{
+    while (rest.size >= EXTENSION_HEAD_BYTES &&
+           load_le32(rest.data + 2) <= rest.size - EXTENSION_HEAD_BYTES) {
+        const struct slice body =
+            slice_of(rest.data + EXTENSION_HEAD_BYTES, load_le32(rest.data + 2));
+        if (rest.data[1] == EXTENSION_FORM && body.size >= sizeof(uint64_t)) {
+            query_read_form(
+                parser, load_le64(body.data),
+                slice_of(body.data + sizeof(uint64_t), body.size - sizeof(uint64_t)));
+        } else if (rest.data[1] == EXTENSION_ATTRIBUTES) {
+            parser->query->attributes = (struct word_attributes){true, body};
+        } else if (rest.data[1] == EXTENSION_LOOSE && body.size == sizeof(uint64_t)) {
+            parser->loose = load_le64(body.data);
+        }
+        rest =
+            slice_of(body.data + body.size, rest.size - EXTENSION_HEAD_BYTES - body.size);
+    }
+    return rest.size == 0;
+}
+
+static void query_apply_language(struct word_query *query, uint64_t loose)
+{
+    char spaced[WORD_LANGUAGE_BYTES_MAX + 3];
+    (void)snprintf(spaced, sizeof spaced, " %s ", query->language);
+    loose = strstr(COMPOUNDING_LANGUAGES, spaced) != NULL ? UINT64_MAX : loose;
+    query->subject_first = strstr(SUBJECT_FIRST_LANGUAGES, spaced) != NULL;
+    for (uint32_t i = 0; i < query->count; i++) {
+        struct query_word *word = &query->words[i];
+        size_t least = (loose >> i & 1) != 0 ? WORD_TAIL_BYTES_MIN : SAFE_TAIL_BYTES;
+        size_t letters = (least == SAFE_TAIL_BYTES ? word->stem_size : word->size) /
+                         word_initial_size(slice_of(word->text, word->size));
+        word->is_tail = word->stem_size > 0 && word->size >= least && letters >= least;
     }
 }
 
@@ -164,22 +374,32 @@ enum status word_query_parse(struct slice packed, struct word_query *out_query,
         return problem_set(problem, STATUS_INVALID, "query",
                            "query: its language is missing");
     }
-    struct slice text = slice_of(colon + 1, packed.size - language - 1);
-    struct query_parser parser = {.query = out_query,
-                                  .stemmer = {.language = out_query->language}};
+    size_t rest = packed.size - language - 1;
+    struct slice text = slice_of(colon + 1, strnlen((const char *)colon + 1, rest));
+    struct query_parser parser = {
+        .query = out_query, .stemmer = {.language = out_query->language}, .text = text};
     language_fold(slice_of(packed.data, language), out_query->language);
-    out_query->count = 0;
-    out_query->attributes = NULL;
+    out_query->attributes = (struct word_attributes){0};
     TRY(word_language_check("query", out_query->language, problem));
     if (text.size <= WORD_QUERY_BYTES_MAX) {
-        words_split(text, query_add, &parser);
-        word_stemmer_close(&parser.stemmer);
+        query_read_text(&parser, false);
     }
-    if (text.size > WORD_QUERY_BYTES_MAX || parser.seen > WORD_QUERY_WORDS_MAX) {
+    if (parser.seen > WORD_QUERY_TERMS_MAX) {
+        query_read_text(&parser, true);
+    }
+    bool valid =
+        text.size <= WORD_QUERY_BYTES_MAX && parser.spaces < WORD_QUERY_WORDS_MAX &&
+        parser.seen <= WORD_QUERY_TERMS_MAX &&
+        query_read_extensions(&parser, slice_of(text.data + text.size, rest - text.size));
+    word_stemmer_close(&parser.stemmer);
+    if (!valid) {
         return problem_set(problem, STATUS_INVALID, "query",
-                           "query: at most %d bytes and %d words", WORD_QUERY_BYTES_MAX,
-                           WORD_QUERY_WORDS_MAX);
+                           "query: at most %d bytes and %d words, or %d runs of letters "
+                           "or digits; shorten it",
+                           WORD_QUERY_BYTES_MAX, WORD_QUERY_WORDS_MAX,
+                           WORD_QUERY_TERMS_MAX);
     }
+    query_apply_language(out_query, parser.loose);
     word_id_of(text, &out_query->id);
     return STATUS_OK;
 }
@@ -211,12 +431,35 @@ enum word_match query_word_match(const struct query_word *wanted, struct slice w
                : WORD_MATCH_NONE;
 }
 
+/* An ending of one letter needs no stemmer, so a catalogue in another language is found too. */
+bool query_word_ends(const struct query_word *wanted, struct slice word,
+                     struct word_stemmer *stemmer)
+{
+    for (size_t at = WORD_MODIFIER_BYTES_MIN;
+         wanted->is_tail && at + WORD_TAIL_BYTES_MIN <= word.size; at++) {
+        const struct slice tail = slice_of(word.data + at, word.size - at);
+        size_t shared = tail.size < wanted->size ? tail.size : wanted->size;
+        if (memcmp(tail.data, wanted->text, WORD_TAIL_BYTES_MIN) == 0 &&
+            ((tail.size + wanted->size - 2 * shared <= TAIL_ENDING_BYTES_MAX &&
+              memcmp(tail.data, wanted->text, shared) == 0) ||
+             query_word_match(wanted, tail, stemmer) == WORD_MATCH_WHOLE)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool word_matches(const struct query_word *wanted, enum word_field field,
                          const struct word *word, struct word_stemmer *stemmer)
 {
+    if (word->kind == WORD_CODE) {
+        return slice_equal(word->text, slice_of(wanted->text, wanted->size));
+    }
     enum word_match match = query_word_match(wanted, word->text, stemmer);
-    return match == WORD_MATCH_WHOLE || (match == WORD_MATCH_PREFIX &&
-                                         (field == WORD_FIELD_NAME || !wanted->is_short));
+    return match == WORD_MATCH_WHOLE ||
+           (match == WORD_MATCH_PREFIX &&
+            (field == WORD_FIELD_NAME || !wanted->is_short)) ||
+           query_word_ends(wanted, word->text, stemmer);
 }
 
 /* Looks for one word of the query as two of the SKU. Arrays of two are for other fields and for the name. */
@@ -280,22 +523,22 @@ struct sku_matcher {
     const struct word_query *query;
     struct word_stemmer stemmer;
     uint64_t missing; /* bit i: word i of the query */
+    bool has_form_word[WORD_QUERY_FORMS_MAX];
 };
 
 static void matcher_visit(void *context, enum word_field field, const struct word *word)
 {
     struct sku_matcher *matcher = context;
     const struct word_query *query = matcher->query;
-    for (uint32_t i = 0; matcher->missing >> i != 0; i++) {
-        uint64_t own = UINT64_C(1) << i, both = own | own << 1;
-        if ((matcher->missing & own) != 0 &&
-            word_matches(&query->words[i], field, word, &matcher->stemmer)) {
-            matcher->missing &= ~own;
+    for (uint64_t left = matcher->missing; left != 0; left &= left - 1) {
+        if (word_matches(&query->words[__builtin_ctzll(left)], field, word,
+                         &matcher->stemmer)) {
+            matcher->missing &= ~(left & -left);
         }
-        if ((matcher->missing & both) != 0 && query->joined[i].size > 0 &&
-            word_matches(&query->joined[i], field, word, &matcher->stemmer)) {
-            matcher->missing &= ~both;
-        }
+    }
+    for (uint32_t i = 0; matcher->missing != 0 && i < query->form_word_count; i++) {
+        matcher->has_form_word[i] |=
+            word_matches(&query->form_words[i], field, word, &matcher->stemmer);
     }
 }
 
@@ -303,11 +546,17 @@ bool word_query_matches(const struct word_query *query, const struct inventory_s
 {
     struct sku_matcher matcher = {.query = query,
                                   .stemmer = {.language = query->language},
-                                  .missing = (UINT64_C(1) << query->count) - 1};
+                                  .missing = word_span(0, query->count)};
     struct word_id id;
-    sku_words_each(sku, query->attributes, matcher_visit, &matcher);
+    sku_words_each(sku, &query->attributes, matcher_visit, &matcher);
+    for (uint32_t i = 0; i < query->form_count; i++) {
+        const struct query_form *form = &query->forms[i];
+        if (memchr(&matcher.has_form_word[form->first], false, form->count) == NULL) {
+            matcher.missing &= ~form->covers;
+        }
+    }
     while (matcher.missing != 0 &&
-           sku_has_split(sku, query->attributes,
+           sku_has_split(sku, &query->attributes,
                          &query->words[__builtin_ctzll(matcher.missing)],
                          &matcher.stemmer)) {
         matcher.missing &= matcher.missing - 1;
@@ -315,6 +564,11 @@ bool word_query_matches(const struct word_query *query, const struct inventory_s
     word_stemmer_close(&matcher.stemmer);
     if (matcher.missing == 0) {
         return query->count > 0;
+    }
+    for (uint32_t i = 0; i < sku->gtin_count + sku->alias_count; i++) {
+        if (sku_identifier_key(sku, i) == word_id_key(&query->id)) {
+            return true;
+        }
     }
     word_id_of(sku->sku_id, &id);
     return word_id_match(&query->id, &id) != WORD_MATCH_NONE;

@@ -5,30 +5,14 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
-#include "shard/inventory/text/word_index_private.h"
+#include "shard/inventory/text/word_search_private.h"
 
 enum {
-    NUMBERS_BATCH = 256,
-    NAME_SHARE_PARTS =
-        4, /* one part of a relevance is the share of the name that the query covers */
-    POINTS_WHOLE_ID = UINT8_MAX, /* more than all words can have */
-};
-
-/* How a SKU has a word of the query, best first. A joined or split word counts as a prefix. */
-enum hit {
-    HIT_NAME,
-    HIT_NAME_PREFIX,
-    HIT_ELSEWHERE,
-    HIT_ELSEWHERE_PREFIX,
-    HITS,
-};
-
-static const uint8_t hit_points[HITS] = {6, 4, 3, 2};
-
-struct search {
-    const struct word_index *index;
-    struct word_stemmer stemmer;
-    uint8_t *sums; /* points by SKU number; NULL if no relevance is wanted */
+    NEAR_BYTES_MAX = 2, /* by which a plural differs */
+    /* Sets of places. */
+    IN_NAME = 1 << PLACE_NAME,
+    ELSEWHERE = 1 << PLACE_LABEL | 1 << PLACE_ATTRIBUTE | 1 << PLACE_DESCRIPTION,
+    ANYWHERE = IN_NAME | ELSEWHERE,
 };
 
 /* --- Bitmaps --------------------------------------------------------------------------- */
@@ -39,204 +23,292 @@ static roaring_bitmap_t *allocated(roaring_bitmap_t *bitmap)
     return bitmap;
 }
 
-/* A prefix can stand for thousands of words, so `into` is counted only when it is repaired. */
-static void set_unite_lazily(const struct term_set *set, roaring_bitmap_t *into)
-{
-    if (set != NULL && term_set_bitmap(set) != NULL) {
-        roaring_bitmap_lazy_or_inplace(into, term_set_bitmap(set), true);
-    } else if (set != NULL) {
-        roaring_bitmap_add(into, term_set_only(set));
-    }
-}
-
-/* The SKUs of `within` that are in all of the sets, of which there is at least one. The caller frees them. */
-static roaring_bitmap_t *sets_intersect(const struct term_set *const *sets, size_t count,
-                                        const roaring_bitmap_t *within)
+/* A set may be NULL, which is empty. There is at least one. The caller frees the result. */
+static roaring_bitmap_t *sets_intersect(const struct term_set *const *sets, size_t count)
 {
     roaring_bitmap_t *result = NULL;
     for (size_t i = 0; i < count && (result == NULL || !roaring_bitmap_is_empty(result));
          i++) {
-        roaring_bitmap_t *single =
-            term_set_bitmap(sets[i]) == NULL
+        roaring_bitmap_t *small =
+            sets[i] == NULL ? allocated(roaring_bitmap_create())
+            : term_set_bitmap(sets[i]) == NULL
                 ? allocated(roaring_bitmap_of(1, term_set_only(sets[i])))
                 : NULL;
-        const roaring_bitmap_t *next = single != NULL ? single : term_set_bitmap(sets[i]);
+        const roaring_bitmap_t *next = small != NULL ? small : term_set_bitmap(sets[i]);
         if (result == NULL) {
-            result = allocated(roaring_bitmap_and(next, within));
+            result = allocated(roaring_bitmap_copy(next));
         } else {
             roaring_bitmap_and_inplace(result, next);
         }
-        if (single != NULL) {
-            roaring_bitmap_free(single);
+        if (small != NULL) {
+            roaring_bitmap_free(small);
         }
     }
     return result;
 }
 
-/* The caller frees them. An iterator is several times slower. */
-static uint32_t *numbers_of(const roaring_bitmap_t *skus, size_t *out_count)
+/* --- Hits ------------------------------------------------------------------------------ */
+
+/* What is looked up, and what its hits stand for. */
+struct lookup {
+    uint64_t terms;
+    unsigned places;
+    enum hit_quality quality; /* at best */
+    bool is_tail;
+};
+
+static bool hit_add(struct word_search *search, uint64_t term, enum word_place place,
+                    struct lookup lookup)
 {
-    *out_count = (size_t)roaring_bitmap_get_cardinality(skus);
-    uint32_t *numbers = memory_alloc((*out_count + 1) * sizeof *numbers);
-    roaring_bitmap_to_uint32_array(skus, numbers);
-    return numbers;
+    const struct term_set *set = term_sets_find(search->index->term_sets, term);
+    if (set == NULL) {
+        return false;
+    }
+    memory_reserve((void **)&search->hits, &search->hit_capacity, search->hit_count + 1,
+                   sizeof *search->hits);
+    /* A compound is a kind of what it ends in. */
+    search->hits[search->hit_count++] = (struct word_hit){
+        .terms = lookup.terms,
+        .skus = term_set_bitmap(set),
+        .number = term_set_only(set),
+        .place = place,
+        .quality = lookup.is_tail && place >= PLACE_SUBJECT ? HIT_NEAR : lookup.quality};
+    return true;
 }
 
-/* Gives the SKUs these points, in addition to or instead of those that they have. */
-static void points_give(const struct search *search, const roaring_bitmap_t *skus,
-                        uint8_t points, bool adds)
+static void hits_drop(struct word_search *search, size_t first)
 {
-    uint8_t *sums = search->sums;
-    size_t count = 0;
-    uint32_t *numbers = sums != NULL ? numbers_of(skus, &count) : NULL;
-    for (size_t i = 0; i < count; i++) {
-        sums[numbers[i]] = (uint8_t)((adds ? sums[numbers[i]] : 0) + points);
+    for (; search->hit_count > first; search->hit_count--) {
+        if (search->hits[search->hit_count - 1].owned) {
+            roaring_bitmap_free(search->hits[search->hit_count - 1].skus);
+        }
     }
-    free(numbers);
+}
+
+/* The SKUs of the hits from `first` on that have one of the terms. The caller frees them. */
+static roaring_bitmap_t *hits_unite(const struct word_search *search, size_t first,
+                                    uint64_t terms)
+{
+    roaring_bitmap_t *all = allocated(roaring_bitmap_create());
+    for (size_t i = first; i < search->hit_count; i++) {
+        const struct word_hit *hit = &search->hits[i];
+        if ((hit->terms & terms) == 0 || hit->place >= PLACE_SUBJECT) {
+            continue;
+        }
+        if (hit->skus != NULL) {
+            roaring_bitmap_lazy_or_inplace(all, hit->skus, true);
+        } else {
+            roaring_bitmap_add(all, hit->number);
+        }
+    }
+    roaring_bitmap_repair_after_lazy(all);
+    return all;
+}
+
+/* Drops the hits from `first` on, and keeps only their SKUs in `skus`, unless that is NULL. Returns the result. */
+static roaring_bitmap_t *hits_take(struct word_search *search, size_t first,
+                                   roaring_bitmap_t *skus)
+{
+    roaring_bitmap_t *all = hits_unite(search, first, UINT64_MAX);
+    hits_drop(search, first);
+    if (skus != NULL) {
+        roaring_bitmap_and_inplace(all, skus);
+        roaring_bitmap_free(skus);
+    }
+    return all;
+}
+
+static void hits_of_word(struct word_search *search, struct slice word,
+                         struct lookup lookup)
+{
+    const uint64_t key = word_index_key(search->index, word);
+    if ((lookup.places & IN_NAME) != 0 &&
+        hit_add(search, word_place_term(key, PLACE_NAME), PLACE_NAME, lookup)) {
+        for (enum word_place place = PLACE_SUBJECT; place <= PLACE_RELATED; place++) {
+            hit_add(search, word_place_term(key, place), place, lookup);
+        }
+    }
+    if ((lookup.places & ELSEWHERE) == 0) {
+        return;
+    }
+    if (hit_add(search, word_place_term(key, PLACE_LABEL), PLACE_LABEL, lookup)) {
+        hit_add(search, word_place_term(key, PLACE_CATEGORY_SUBJECT),
+                PLACE_CATEGORY_SUBJECT, lookup);
+    }
+    if (search->reads_descriptions) {
+        hit_add(search, word_place_term(key, PLACE_DESCRIPTION), PLACE_DESCRIPTION,
+                lookup);
+    }
+    uint32_t attribute = 0;
+    bool more = true;
+    for (; more && term_sets_next(search->index->term_sets,
+                                  word_place_term(key, PLACE_ATTRIBUTE), &attribute);
+         more = attribute++ < UINT32_MAX) {
+        if (word_attributes_have(&search->query->attributes, attribute)) {
+            hit_add(search, word_attribute_term(key, attribute), PLACE_ATTRIBUTE, lookup);
+        }
+    }
+}
+
+uint64_t word_search_count(struct word_search *search, struct slice word)
+{
+    size_t first = search->hit_count;
+    hits_of_word(search, word, (struct lookup){.terms = 1, .places = ANYWHERE});
+    roaring_bitmap_t *skus = hits_take(search, first, NULL);
+    uint64_t count = roaring_bitmap_get_cardinality(skus);
+    roaring_bitmap_free(skus);
+    return count;
 }
 
 /* --- Words ----------------------------------------------------------------------------- */
 
-/* Where the SKUs that have a word are collected; NULL for those that are not wanted. */
-struct word_hits {
-    roaring_bitmap_t *skus[HITS];
-};
-
-static const struct term_set *text_set(const struct word_index *index, uint64_t field,
-                                       struct slice text)
-{
-    return term_sets_find(index->term_sets, sku_term_text(field, text));
-}
-
-static void hits_unite(const struct word_index *index, struct slice word, bool as_prefix,
-                       const struct word_hits *hits)
-{
-    const uint64_t fields[] = {index->name_term, index->other_term};
-    for (unsigned i = 0; i < 2; i++) {
-        roaring_bitmap_t *into = hits->skus[i * HIT_ELSEWHERE + as_prefix];
-        if (into != NULL) {
-            set_unite_lazily(text_set(index, fields[i], word), into);
-        }
-    }
-}
-
-/* Adds the SKUs with the word, its stem or its prefix. A short prefix has a bitmap of its own. */
-static void hits_find(struct search *search, const struct query_word *wanted,
-                      const struct word_hits *hits)
+static uint64_t start_mask(size_t size)
 {
     static const uint8_t ones[sizeof(uint64_t)] = {255, 255, 255, 255,
                                                    255, 255, 255, 255};
-    const struct word_index *index = search->index;
-    const struct slice text = slice_of(wanted->text, wanted->size);
-    if (wanted->is_prefix && wanted->is_short && hits->skus[HIT_NAME_PREFIX] != NULL) {
-        set_unite_lazily(text_set(index, index->head_term, text),
-                         hits->skus[HIT_NAME_PREFIX]);
-    }
-    if (wanted->root_size == 0 || index->buckets == NULL) {
-        hits_unite(index, text, false, hits);
-        return;
-    }
-    const struct vocabulary_bucket *bucket = vocabulary_bucket_of(index, text);
-    bool prefixes = wanted->is_prefix && !wanted->is_short;
-    size_t whole_max = query_word_whole_max(wanted);
-    /* A word that can only match whole has no bytes beyond that size. */
-    uint64_t beyond = prefixes ? 0 : ~vocabulary_start(ones, whole_max);
-    uint64_t root = vocabulary_start(text.data, wanted->root_size),
-             mask = vocabulary_start(ones, wanted->root_size) | beyond;
+    return vocabulary_start(ones, size);
+}
+
+static void hits_of_compounds(struct word_search *search, const struct query_word *wanted,
+                              struct lookup lookup)
+{
+    const struct vocabulary_bucket *bucket =
+        vocabulary_tails_of(search->index, wanted->text);
+    const uint64_t root = vocabulary_start(wanted->text, WORD_TAIL_BYTES_MIN),
+                   mask = start_mask(WORD_TAIL_BYTES_MIN);
+    lookup.quality = HIT_FAR;
+    lookup.is_tail = true;
     for (size_t i = 0; i < bucket->count; i++) {
-        if ((bucket->entries[i].start & mask) != root) {
-            continue;
-        }
-        struct slice word =
-            slice_of(bucket->entries[i].word->text, bucket->entries[i].word->size);
-        enum word_match match = query_word_match(wanted, word, &search->stemmer);
-        if (match == WORD_MATCH_WHOLE || (match == WORD_MATCH_PREFIX && prefixes)) {
-            hits_unite(index, word, match == WORD_MATCH_PREFIX, hits);
+        const struct vocabulary_word *word = bucket->entries[i].word;
+        if ((bucket->entries[i].start & mask) == root &&
+            query_word_ends(wanted, slice_of(word->text, word->size), &search->stemmer)) {
+            hits_of_word(search, slice_of(word->text, word->size), lookup);
         }
     }
 }
 
-/* Adds those of `skus` that have the word's first `at` bytes as a word, followed by the rest. */
-static void hits_find_split(struct search *search, const struct query_word *wanted,
-                            size_t at, bool in_name, const roaring_bitmap_t *skus,
-                            const struct word_hits *hits)
+/* The other words with its stem or its prefix. */
+static void hits_of_relatives(struct word_search *search, const struct query_word *wanted,
+                              struct lookup lookup)
+{
+    const struct slice text = slice_of(wanted->text, wanted->size);
+    const struct vocabulary_bucket *bucket = vocabulary_bucket_of(search->index, text);
+    bool prefixes = wanted->is_prefix && !wanted->is_short;
+    size_t size_max = prefixes ? WORD_BYTES_MAX : query_word_whole_max(wanted);
+    size_t shared = wanted->root_size > 0 ? wanted->root_size : text.size;
+    const uint64_t root = vocabulary_start(text.data, shared), mask = start_mask(shared);
+    for (size_t i = 0; i < bucket->count; i++) {
+        const struct vocabulary_entry *entry = &bucket->entries[i];
+        if ((entry->start & mask) != root || entry->size > size_max) {
+            continue;
+        }
+        struct slice word = slice_of(entry->word->text, entry->size);
+        enum word_match match = slice_equal(word, text)
+                                    ? WORD_MATCH_NONE
+                                    : query_word_match(wanted, word, &search->stemmer);
+        if (match == WORD_MATCH_WHOLE || (match == WORD_MATCH_PREFIX && prefixes)) {
+            size_t shorter = word.size < text.size ? word.size : text.size;
+            /* "Drills" is as far from "drilling" as "drill" is. */
+            shorter =
+                shorter > wanted->stem_size && memcmp(word.data, text.data, shorter) != 0
+                    ? wanted->stem_size
+                    : shorter;
+            bool near = match == WORD_MATCH_WHOLE &&
+                        (word.size > text.size ? word.size : text.size) <=
+                            shorter + NEAR_BYTES_MAX * word_initial_size(text);
+            lookup.quality = near ? HIT_NEAR : HIT_FAR;
+            hits_of_word(search, word, lookup);
+        }
+    }
+}
+
+/* A short prefix has a bitmap of its own. */
+static void hits_find(struct word_search *search, const struct query_word *wanted,
+                      struct lookup lookup)
+{
+    const struct word_index *index = search->index;
+    const struct slice text = slice_of(wanted->text, wanted->size);
+    hits_of_word(search, text, lookup);
+    if (wanted->is_prefix && wanted->is_short && (lookup.places & IN_NAME) != 0) {
+        hit_add(search, sku_term_text(index->head_term, text), PLACE_NAME,
+                (struct lookup){.terms = lookup.terms, .quality = HIT_FAR});
+    }
+    if (index->buckets != NULL &&
+        (wanted->root_size > 0 || (wanted->is_prefix && !wanted->is_short))) {
+        hits_of_relatives(search, wanted, lookup);
+    }
+    if (index->buckets != NULL && wanted->is_tail) {
+        hits_of_compounds(search, wanted, lookup);
+    }
+}
+
+/* The same among `skus`, which it frees. */
+static void hits_find_among(struct word_search *search, const struct query_word *wanted,
+                            struct lookup lookup, roaring_bitmap_t *skus)
+{
+    size_t first = search->hit_count;
+    if (!roaring_bitmap_is_empty(skus)) {
+        hits_find(search, wanted, lookup);
+    }
+    for (size_t i = first; i < search->hit_count; i++) {
+        struct word_hit *hit = &search->hits[i];
+        if (hit->skus != NULL) {
+            hit->skus = allocated(roaring_bitmap_and(hit->skus, skus));
+            hit->owned = true;
+        } else if (!roaring_bitmap_contains(skus, hit->number)) {
+            hit->terms = 0;
+        }
+    }
+    roaring_bitmap_free(skus);
+}
+
+/* The SKUs that have the word's first `at` bytes as a word, followed by the rest. */
+static void hits_find_split(struct word_search *search, const struct query_word *wanted,
+                            size_t at, struct lookup lookup)
 {
     const struct word_index *index = search->index;
     const struct slice left = slice_of(wanted->text, at);
-    uint32_t seam =
-        word_seam(in_name, left, slice_of(wanted->text + at, wanted->size - at));
-    const struct term_set *sets[] = {
-        term_sets_find(index->term_sets, sku_term_number(index->seam_term, seam, 0)),
-        text_set(index, in_name ? index->name_term : index->other_term, left)};
-    if (sets[0] == NULL || sets[1] == NULL) {
-        return;
+    uint32_t seam = word_seam(lookup.places == IN_NAME, left,
+                              slice_of(wanted->text + at, wanted->size - at));
+    const struct term_set *seams =
+        term_sets_find(index->term_sets, sku_term_number(index->seam_term, seam, 0));
+    size_t first = search->hit_count;
+    if (seams != NULL) {
+        hits_of_word(search, left, lookup);
     }
-    roaring_bitmap_t *lefts = sets_intersect(sets, 2, skus);
-    if (!roaring_bitmap_is_empty(lefts)) {
-        enum hit whole = in_name ? HIT_NAME : HIT_ELSEWHERE;
-        roaring_bitmap_t *rests = allocated(roaring_bitmap_create());
-        struct word_hits of_rest = {0};
+    if (search->hit_count > first) {
         struct query_word rest;
-        of_rest.skus[whole] = of_rest.skus[whole + 1] = rests;
         query_word_rest(wanted, at, &search->stemmer, &rest);
-        hits_find(search, &rest, &of_rest);
-        roaring_bitmap_repair_after_lazy(rests);
-        roaring_bitmap_and_inplace(lefts, rests);
-        roaring_bitmap_lazy_or_inplace(hits->skus[whole + 1], lefts, true);
-        roaring_bitmap_free(rests);
-    }
-    roaring_bitmap_free(lefts);
-}
-
-static void hits_find_spellings(struct search *search, const struct word_query *query,
-                                uint32_t place, const roaring_bitmap_t *skus,
-                                const struct word_hits *hits)
-{
-    const struct query_word *wanted = &query->words[place];
-    const struct word_hits as_prefix = {
-        {hits->skus[HIT_NAME_PREFIX], hits->skus[HIT_NAME_PREFIX],
-         hits->skus[HIT_ELSEWHERE_PREFIX], hits->skus[HIT_ELSEWHERE_PREFIX]}};
-    hits_find(search, wanted, hits);
-    for (uint32_t i = place > 0 ? place - 1 : 0; i <= place; i++) {
-        if (query->joined[i].size > 0) {
-            hits_find(search, &query->joined[i], &as_prefix);
-        }
-    }
-    for (size_t at = 1; wanted->root_size > 0 && at < wanted->size; at++) {
-        hits_find_split(search, wanted, at, true, skus, hits);
-        hits_find_split(search, wanted, at, false, skus, hits);
+        hits_find_among(search, &rest, lookup,
+                        hits_take(search, first, sets_intersect(&seams, 1)));
     }
 }
 
-/* Keeps the SKUs that have word `place` of the query, and gives each the points of its best hit. */
-static void search_word(struct search *search, const struct word_query *query,
-                        uint32_t place, roaring_bitmap_t *skus)
+/* A phrase counts where its last word is. */
+static void hits_find_form(struct word_search *search, const struct query_form *form)
 {
-    roaring_bitmap_t *found = allocated(roaring_bitmap_create());
-    struct word_hits hits;
-    for (unsigned hit = 0; hit < HITS; hit++) {
-        hits.skus[hit] = allocated(roaring_bitmap_create());
+    const struct query_word *words = &search->query->form_words[form->first];
+    const struct lookup lookup = {
+        .terms = form->covers, .places = ANYWHERE, .quality = HIT_NEAR};
+    roaring_bitmap_t *skus = NULL;
+    for (uint32_t i = 0; i + 1 < form->count; i++) {
+        size_t first = search->hit_count;
+        hits_find(search, &words[i], lookup);
+        skus = hits_take(search, first, skus);
     }
-    hits_find_spellings(search, query, place, skus, &hits);
-    for (unsigned hit = 0; hit < HITS; hit++) {
-        roaring_bitmap_repair_after_lazy(hits.skus[hit]);
-        roaring_bitmap_and_inplace(hits.skus[hit], skus);
-        roaring_bitmap_andnot_inplace(hits.skus[hit], found);
-        roaring_bitmap_or_inplace(found, hits.skus[hit]);
-        points_give(search, hits.skus[hit], hit_points[hit], true);
-        roaring_bitmap_free(hits.skus[hit]);
+    if (skus != NULL) {
+        hits_find_among(search, &words[form->count - 1], lookup, skus);
+    } else {
+        hits_find(search, words, lookup);
     }
-    roaring_bitmap_and_inplace(skus, found);
-    roaring_bitmap_free(found);
 }
 
 /* --- Ids ------------------------------------------------------------------------------- */
 
-/* The SKUs of `skus` whose id has the query from a part at `first` on, and then `end` unless that is 0.
+/* The SKUs whose id has the query from a part at `first` on, and then `end` unless that is 0.
  * NULL if no id has one of these. The last bytes come first, since ids tend to differ there. */
 static roaring_bitmap_t *ids_at(const struct word_index *index,
-                                const struct word_id *query, uint32_t first, int32_t end,
-                                const roaring_bitmap_t *skus)
+                                const struct word_id *query, uint32_t first, int32_t end)
 {
     const struct term_set *sets[WORD_ID_BYTES_MAX + 2];
     size_t count = 0;
@@ -252,13 +324,12 @@ static roaring_bitmap_t *ids_at(const struct word_index *index,
             return NULL;
         }
     }
-    return sets_intersect(sets, count, skus);
+    return sets_intersect(sets, count);
 }
 
-/* The SKUs of `skus` with the query as a part of their id. The caller frees them. */
+/* The SKUs with the query as a part of their id. The caller frees them. */
 static roaring_bitmap_t *ids_with_part(const struct word_index *index,
-                                       const struct word_id *query,
-                                       const roaring_bitmap_t *skus)
+                                       const struct word_id *query)
 {
     const int32_t ends[] = {query->is_prefix ? 0 : ID_ENDS, ID_PART_BEGINS};
     roaring_bitmap_t *all = allocated(roaring_bitmap_create());
@@ -266,7 +337,7 @@ static roaring_bitmap_t *ids_with_part(const struct word_index *index,
          left != 0; left &= left - 1) {
         for (unsigned i = 0; i < (query->is_prefix ? 1 : 2); i++) {
             roaring_bitmap_t *found =
-                ids_at(index, query, (uint32_t)__builtin_ctz(left), ends[i], skus);
+                ids_at(index, query, (uint32_t)__builtin_ctz(left), ends[i]);
             if (found != NULL) {
                 roaring_bitmap_or_inplace(all, found);
                 roaring_bitmap_free(found);
@@ -278,66 +349,101 @@ static roaring_bitmap_t *ids_with_part(const struct word_index *index,
 
 /* --- The search ------------------------------------------------------------------------ */
 
-/* The relevance is the share of the possible points, and up to a quarter less for a long name. */
-static void matches_visit(const struct search *search, const roaring_bitmap_t *skus,
-                          uint32_t words, eligibility_match_visit *visit, void *context)
+static roaring_bitmap_t *ids_equal(const struct word_index *index,
+                                   const struct word_id *query)
 {
-    const struct word_index *index = search->index;
-    uint32_t unit =
-        ELIGIBILITY_RELEVANCE_MAX / (NAME_SHARE_PARTS * hit_points[HIT_NAME] * words);
-    uint32_t per_point[NAME_WORDS_MAX + 1], relevances[NUMBERS_BATCH];
-    uint64_t hashes[NUMBERS_BATCH];
-    size_t total = 0;
-    uint32_t *numbers = numbers_of(skus, &total);
-    for (uint32_t length = 0; length <= NAME_WORDS_MAX; length++) {
-        per_point[length] = (NAME_SHARE_PARTS - 1) * unit +
-                            unit * words / (length > words ? length : words);
+    const struct term_set *set =
+        query->size > 0 ? term_sets_find(index->term_sets,
+                                         word_identifier_term(index, word_id_key(query)))
+                        : NULL;
+    roaring_bitmap_t *all = sets_intersect(&set, 1),
+                     *by_id = query->size > 0 ? ids_at(index, query, 0, ID_ENDS) : NULL;
+    if (by_id != NULL) {
+        roaring_bitmap_or_inplace(all, by_id);
+        roaring_bitmap_free(by_id);
     }
-    for (size_t first = 0; first < total; first += NUMBERS_BATCH) {
-        uint32_t count =
-            total - first < NUMBERS_BATCH ? (uint32_t)(total - first) : NUMBERS_BATCH;
-        for (uint32_t i = 0; i < count; i++) {
-            uint32_t number = numbers[first + i], sum = search->sums[number];
-            hashes[i] = index->hashes[number];
-            relevances[i] = sum == POINTS_WHOLE_ID
-                                ? ELIGIBILITY_RELEVANCE_MAX
-                                : sum * per_point[index->name_words[number]];
+    return all;
+}
+
+struct word_search *word_search_open(const struct word_index *index,
+                                     const struct word_query *query)
+{
+    struct word_search *search = memory_alloc(sizeof *search);
+    *search = (struct word_search){
+        .index = index,
+        .query = query,
+        .stemmer = {.language = query->language},
+        .reads_descriptions = word_attributes_have(
+            &query->attributes, word_attribute(slice_from_string(WORD_DESCRIPTION))),
+        .identified = ids_equal(index, &query->id),
+        .by_id_part = ids_with_part(index, &query->id)};
+    for (uint32_t i = 0; i < query->form_count; i++) {
+        hits_find_form(search, &query->forms[i]);
+    }
+    for (uint32_t i = 0; i < query->term_count; i++) {
+        const struct query_word *wanted = &query->words[i];
+        const uint64_t term = word_span(i, 1);
+        hits_find(search, wanted, (struct lookup){.terms = term, .places = ANYWHERE});
+        for (size_t at = 1; wanted->root_size > 0 && at < wanted->size; at++) {
+            hits_find_split(search, wanted, at,
+                            (struct lookup){term, IN_NAME, HIT_NEAR, false});
+            hits_find_split(search, wanted, at,
+                            (struct lookup){term, ELSEWHERE, HIT_NEAR, false});
         }
-        visit(context, hashes, relevances, count);
+        search->of_term[i] = hits_unite(search, 0, term);
     }
-    free(numbers);
+    return search;
+}
+
+void word_search_close(struct word_search *search)
+{
+    for (uint32_t i = 0; i < search->query->term_count; i++) {
+        roaring_bitmap_free(search->of_term[i]);
+    }
+    hits_drop(search, 0);
+    roaring_bitmap_free(search->identified);
+    roaring_bitmap_free(search->by_id_part);
+    word_stemmer_close(&search->stemmer);
+    free(search->hits);
+    free(search);
+}
+
+uint64_t word_search_frequency(const struct word_search *search, uint32_t term)
+{
+    return roaring_bitmap_get_cardinality(search->of_term[term]);
+}
+
+bool word_search_identifies(const struct word_search *search)
+{
+    return !roaring_bitmap_is_empty(search->identified);
+}
+
+void word_search_select(const struct word_search *search,
+                        const struct word_ranking *ranking, roaring_bitmap_t *skus)
+{
+    const struct word_query *query = search->query;
+    roaring_bitmap_t *found =
+        allocated(query->count > 0 ? roaring_bitmap_copy(skus) : roaring_bitmap_create());
+    for (uint32_t i = 0; i < query->count; i++) {
+        if ((ranking->optional >> i & 1) == 0) {
+            roaring_bitmap_and_inplace(found, search->of_term[i]);
+        }
+    }
+    for (uint32_t i = 0; i < query->term_count; i++) {
+        if ((ranking->sufficient >> i & 1) != 0) {
+            roaring_bitmap_or_inplace(found, search->of_term[i]);
+        }
+    }
+    roaring_bitmap_or_inplace(found, search->identified);
+    roaring_bitmap_or_inplace(found, search->by_id_part);
+    roaring_bitmap_and_inplace(skus, found);
+    roaring_bitmap_free(found);
 }
 
 void word_index_search(const struct word_index *index, const struct word_query *query,
-                       roaring_bitmap_t *skus, eligibility_match_visit *visit,
-                       void *context)
+                       roaring_bitmap_t *skus)
 {
-    if (query->count == 0) {
-        roaring_bitmap_clear(skus);
-        return;
-    }
-    struct search search = {.index = index,
-                            .stemmer = {.language = query->language},
-                            .sums = visit != NULL ? memory_zalloc(index->sku_capacity + 1)
-                                                  : NULL};
-    roaring_bitmap_t *by_id = ids_at(index, &query->id, 0, ID_ENDS, skus),
-                     *by_part = ids_with_part(index, &query->id, skus);
-    for (uint32_t i = 0; i < query->count && !roaring_bitmap_is_empty(skus); i++) {
-        search_word(&search, query, i, skus);
-    }
-    roaring_bitmap_andnot_inplace(by_part, skus);
-    points_give(&search, by_part,
-                (uint8_t)(hit_points[HIT_ELSEWHERE_PREFIX] * query->count), false);
-    roaring_bitmap_or_inplace(skus, by_part);
-    roaring_bitmap_free(by_part);
-    if (by_id != NULL) {
-        points_give(&search, by_id, POINTS_WHOLE_ID, false);
-        roaring_bitmap_or_inplace(skus, by_id);
-        roaring_bitmap_free(by_id);
-    }
-    if (visit != NULL) {
-        matches_visit(&search, skus, query->count, visit, context);
-    }
-    word_stemmer_close(&search.stemmer);
-    free(search.sums);
+    struct word_search *search = word_search_open(index, query);
+    word_search_select(search, &(struct word_ranking){0}, skus);
+    word_search_close(search);
 }

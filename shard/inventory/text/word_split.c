@@ -4,6 +4,7 @@
 #include <string.h>
 #include <utf8proc.h>
 
+#include "shard/base/encode.h"
 #include "shard/base/hash.h"
 #include "shard/inventory/text/word_fold.h"
 #include "shard/inventory/words.h"
@@ -11,6 +12,8 @@
 enum {
     ASCII_END = 0x80,
     CHARACTER_BYTES_MAX = 4,
+    CODE_GROUP_DIGITS_MIN = 3,
+    CODE_JOINED_BYTES_MIN = 6, /* or 1-2 would be 12 */
 };
 
 enum character_class {
@@ -67,6 +70,7 @@ struct splitter {
     bool paired;     /* an unspaced run has had two characters; `bytes` is the last */
     bool apostrophe; /* one joins the run to a word before it */
     bool spaced;     /* white space has come since the last word */
+    bool broken;     /* so has the end of a phrase */
 };
 
 static void splitter_emit(struct splitter *self, size_t size, enum word_kind kind,
@@ -75,8 +79,9 @@ static void splitter_emit(struct splitter *self, size_t size, enum word_kind kin
     self->visit(self->context, &(struct word){.text = slice_of(self->bytes, size),
                                               .kind = kind,
                                               .ends_text = last,
-                                              .after_space = self->spaced});
-    self->spaced = false;
+                                              .after_space = self->spaced,
+                                              .after_break = self->broken});
+    self->spaced = self->broken = false;
 }
 
 /* The s of "men's" is no word. */
@@ -94,6 +99,12 @@ static void splitter_end_run(struct splitter *self, bool last)
     self->cut = self->paired = false;
 }
 
+static bool ends_phrase(int32_t code, bool after_space)
+{
+    return code == ',' || code == ';' || code == '(' || code == '[' || code == '|' ||
+           (after_space && (code == '-' || code == '/' || code == L'–' || code == L'—'));
+}
+
 static void splitter_add(struct splitter *self, int32_t code, enum character_class class)
 {
     if (class != self->class) {
@@ -105,6 +116,7 @@ static void splitter_add(struct splitter *self, int32_t code, enum character_cla
     } else if (class == CLASS_SEPARATOR) {
         self->apostrophe = false;
     }
+    self->broken |= class == CLASS_SEPARATOR && ends_phrase(code, self->spaced);
     self->spaced |= code <= ' ';
     if (class == CLASS_SEPARATOR || self->cut) {
         return;
@@ -197,6 +209,45 @@ size_t word_head_size(struct slice word)
                : 0;
 }
 
+/* --- Codes ----------------------------------------------------------------------------- */
+
+bool word_code_continues(const struct word_code *code, const struct word *word)
+{
+    if (code->size == 0 || word->after_break || word->kind > WORD_NUMBER) {
+        return false;
+    }
+    return !word->after_space ||
+           ((code->words == 1 || code->spaced) && word->kind == WORD_NUMBER &&
+            code->last_digits >= CODE_GROUP_DIGITS_MIN &&
+            word->text.size >= CODE_GROUP_DIGITS_MIN);
+}
+
+void word_code_add(struct word_code *code, const struct word *word)
+{
+    bool number = word->kind == WORD_NUMBER;
+    if (word->kind > WORD_NUMBER) {
+        return;
+    }
+    if (code->size + word->text.size <= WORD_BYTES_MAX) {
+        memcpy(code->text + code->size, word->text.data, word->text.size);
+    }
+    code->size += (uint32_t)word->text.size;
+    code->words++;
+    code->spaced = word->after_space;
+    code->joins_numbers |= number && code->last_digits > 0;
+    code->last_digits = number ? (uint32_t)word->text.size : 0;
+    code->has_number |= number;
+    code->has_letters |= !number;
+}
+
+bool word_code_get(const struct word_code *code, struct word *out_word)
+{
+    *out_word = (struct word){.text = slice_of(code->text, code->size),
+                              .kind = code->has_letters ? WORD_CODE : WORD_NUMBER};
+    return code->words > 1 && code->has_number && code->size <= WORD_BYTES_MAX &&
+           (!code->joins_numbers || code->size >= CODE_JOINED_BYTES_MIN);
+}
+
 /* --- The words of a SKU ---------------------------------------------------------------- */
 
 static uint32_t seam_of(uint64_t left_hash, struct slice right)
@@ -217,15 +268,32 @@ struct sku_walk {
     enum word_field field;
     uint32_t count;
     uint64_t left_hash; /* of the word before, if it is of letters; else 0 */
+    uint32_t attribute;
+    struct word_code code;
 };
+
+static void sku_walk_end_code(struct sku_walk *walk)
+{
+    struct word word;
+    if (word_code_get(&walk->code, &word) && walk->count <= WORDS_OF_SKU_MAX) {
+        word.attribute = walk->attribute;
+        walk->visit(walk->context, walk->field, &word);
+    }
+    walk->code = (struct word_code){0};
+}
 
 static void sku_walk_word(void *context, const struct word *word)
 {
     struct sku_walk *walk = context;
     struct word own = *word;
     bool letters = word->kind == WORD_LETTERS;
+    if (!word_code_continues(&walk->code, word)) {
+        sku_walk_end_code(walk);
+    }
+    word_code_add(&walk->code, word);
+    own.attribute = walk->attribute;
     if (letters && walk->left_hash != 0 &&
-        (walk->field != WORD_FIELD_ATTRIBUTE || !word->after_space)) {
+        (walk->field < WORD_FIELD_ATTRIBUTE || !word->after_space)) {
         own.seam = seam_of(walk->left_hash, word->text);
     }
     walk->left_hash = letters ? hash64(word->text, walk->field == WORD_FIELD_NAME) : 0;
@@ -246,17 +314,48 @@ static void sku_walk_text(struct sku_walk *walk, enum word_field field, struct s
     walk->left_hash = 0;
     if (walk->count < WORDS_OF_SKU_MAX && !is_url(text)) {
         words_split(text, sku_walk_word, walk);
+        sku_walk_end_code(walk);
     }
 }
 
-static bool attribute_counts(const struct word_attributes *only, struct slice name)
+uint32_t word_attribute(struct slice name)
 {
-    for (size_t i = 0; only != NULL && i < only->count; i++) {
-        if (slice_equal(name, slice_from_string(only->names[i]))) {
+    return (uint32_t)hash64(name, 0);
+}
+
+bool word_attributes_have(const struct word_attributes *only, uint32_t attribute)
+{
+    if (only == NULL || !only->restricted) {
+        return true;
+    }
+    for (size_t at = 0; at + sizeof attribute <= only->hashes.size;
+         at += sizeof attribute) {
+        if (load_le32(only->hashes.data + at) == attribute) {
             return true;
         }
     }
-    return only == NULL;
+    return false;
+}
+
+/* The description comes last, so that a long one does not displace the others. */
+static void sku_walk_attributes(struct sku_walk *walk, const struct inventory_sku *sku,
+                                const struct word_attributes *only)
+{
+    struct slice description = {0};
+    for (uint32_t i = 0; i < sku->attribute_count; i++) {
+        const struct inventory_attribute *each = &sku->attributes[i];
+        walk->attribute = word_attribute(each->name);
+        if (each->kind != INVENTORY_ATTRIBUTE_TEXT ||
+            !word_attributes_have(only, walk->attribute)) {
+            continue;
+        }
+        if (slice_equal(each->name, slice_from_string(WORD_DESCRIPTION))) {
+            description = each->text;
+        } else {
+            sku_walk_text(walk, WORD_FIELD_ATTRIBUTE, each->text);
+        }
+    }
+    sku_walk_text(walk, WORD_FIELD_DESCRIPTION, description);
 }
 
 void sku_words_each(const struct inventory_sku *sku, const struct word_attributes *only,
@@ -268,14 +367,10 @@ void sku_words_each(const struct inventory_sku *sku, const struct word_attribute
     for (uint32_t i = 0; i < sku->category_count; i++) {
         sku_walk_text(&walk, WORD_FIELD_LABEL, sku->categories[i]);
     }
-    for (uint32_t i = 0; i < sku->option_count + sku->attribute_count; i++) {
-        bool option = i < sku->option_count;
-        const struct inventory_attribute *each =
-            option ? &sku->options[i] : &sku->attributes[i - sku->option_count];
-        if (each->kind == INVENTORY_ATTRIBUTE_TEXT &&
-            (option || attribute_counts(only, each->name))) {
-            sku_walk_text(&walk, option ? WORD_FIELD_LABEL : WORD_FIELD_ATTRIBUTE,
-                          each->text);
+    for (uint32_t i = 0; i < sku->option_count; i++) {
+        if (sku->options[i].kind == INVENTORY_ATTRIBUTE_TEXT) {
+            sku_walk_text(&walk, WORD_FIELD_LABEL, sku->options[i].text);
         }
     }
+    sku_walk_attributes(&walk, sku, only);
 }

@@ -56,62 +56,80 @@ TEST(words, are_folded_and_split)
     }
 }
 
+static const struct {
+    const char *query, *name;
+    bool matches;
+} name_cases[] = {
+    {"english:candles ", "Scented candle", true},
+    {"english:battery ", "Batteries", true},
+    {"english:batteries ", "Battery", true},
+    {"english:flies ", "Fly swat", true},
+    {"english:running shoes", "Run shoe", true},
+    {"none:candles ", "Scented candle", false},
+    {"german:H\u00e4user ", "Haus", true},
+    {"english:H\u00e4usern ", "Haus", false},
+    {"ru:\u043a\u0440\u0430\u0441\u043d\u044b\u0439 ",
+     "\u041a\u0440\u0430\u0441\u043d\u0430\u044f", true},
+    {"english:red ca", "Red cakestand", true},
+    {"english:red ca ", "Red cakestand", false},
+    {"english:ca red", "Red cakestand", false},
+    {"english:red c", "Red cakestand", true},
+    {"english:red c ", "Red cakestand", false},
+    {"english:red m", "Red cakestand", false},
+    {"GERMAN:H\u00e4user ", "Haus", true},
+    {"english:1.5", "Soundbar 5.1", false},
+    {"english:5 l", "Bottle 1.5 l", false},
+    {"english:1,5l", "Bottle 1.5 l", true},
+    {"english:tshirt", "T-shirt", true},
+    {"english:tshirts ", "Red T Shirt", true},
+    {"english:tsh", "T-shirt", true},
+    {"english:t-shirt", "Tshirts", true},
+    {"english:usbc cable", "Cable USB-C", true},
+    {"english:usb-c cable", "Cable USBC", true},
+    {"english:cake stand", "CAKESTAND", true},
+    {"english:cake st", "CAKESTAND", true},
+    {"english:cakestand", "CAKE STAND", true},
+    {"english:stand cake", "CAKESTAND", false},
+    {"english:carpet", "Pet seat for a car", false},
+    {"english:tops", "Top", true},
+    {"none:tops", "Top secret", false},
+    {"english:shirt s ", "Shirt M", false},
+    {"english:red mug", "Red cakestand", false},
+    {"english:12", "Pack of 120", false},
+    {"en:gx 407", "GX 4070", true},
+    {"en:gx 407 ", "GX 4070", false},
+    {"en:1.5", "1.55", false},
+    {"en:920-000264", "920000264", true},
+    {"en:920000264 ", "920-000264", true},
+    {"en:920-0002", "920000264", true},
+    {"en:mouse 920 000 264", "Mouse 920000264", true},
+    {"en:920000264", "920 000264", true},
+    {"en:12", "1-2", false},
+    {"en:kx-t-ga 820", "KXTGA820", true},
+    {"en:kxtga820 ", "KX-T-GA820", true},
+    {"en:schraube", "Terrassenschrauben", true},
+    {"en:schrauben", "Holzschraube", true},
+    {"de:tische", "Couchtisch", true},
+    {"de:schraube ", "Kreuzschraubendreher", false},
+    {"en:tables", "Portable", false},
+    {"english:\u8336", "\u7dd1\u8336\u7897", true},
+    {"english:\u8336\u7897", "\u7dd1\u8336\u7897", true},
+    {"english:\u7897\u8336", "\u7dd1\u8336\u7897", false},
+    {"english:?", "Red cakestand", false},
+    {"english:images", "https://shop.example/images/1", false},
+};
+
 TEST(words, a_query_matches_stems_and_a_last_prefix)
 {
-    static const struct {
-        const char *query, *name;
-        bool matches;
-    } cases[] = {
-        {"english:candles ", "Scented candle", true},
-        {"english:battery ", "Batteries", true},
-        {"english:batteries ", "Battery", true},
-        {"english:flies ", "Fly swat", true},
-        {"english:running shoes", "Run shoe", true},
-        {"none:candles ", "Scented candle", false},
-        {"german:H\u00e4user ", "Haus", true},
-        {"english:H\u00e4usern ", "Haus", false},
-        {"ru:\u043a\u0440\u0430\u0441\u043d\u044b\u0439 ",
-         "\u041a\u0440\u0430\u0441\u043d\u0430\u044f", true},
-        {"english:red ca", "Red cakestand", true},
-        {"english:red ca ", "Red cakestand", false},
-        {"english:ca red", "Red cakestand", false},
-        {"english:red c", "Red cakestand", true},
-        {"english:red c ", "Red cakestand", false},
-        {"english:red m", "Red cakestand", false},
-        {"GERMAN:H\u00e4user ", "Haus", true},
-        {"english:1.5", "Soundbar 5.1", false},
-        {"english:5 l", "Bottle 1.5 l", false},
-        {"english:1,5l", "Bottle 1.5 l", true},
-        {"english:tshirt", "T-shirt", true},
-        {"english:tshirts ", "Red T Shirt", true},
-        {"english:tsh", "T-shirt", true},
-        {"english:t-shirt", "Tshirts", true},
-        {"english:usbc cable", "Cable USB-C", true},
-        {"english:usb-c cable", "Cable USBC", true},
-        {"english:cake stand", "CAKESTAND", true},
-        {"english:cake st", "CAKESTAND", true},
-        {"english:cakestand", "CAKE STAND", true},
-        {"english:stand cake", "CAKESTAND", false},
-        {"english:carpet", "Pet seat for a car", false},
-        {"english:tops", "Top", true},
-        {"none:tops", "Top secret", false},
-        {"english:shirt s ", "Shirt M", false},
-        {"english:red mug", "Red cakestand", false},
-        {"english:12", "Pack of 120", false},
-        {"english:\u8336", "\u7dd1\u8336\u7897", true},
-        {"english:\u8336\u7897", "\u7dd1\u8336\u7897", true},
-        {"english:\u7897\u8336", "\u7dd1\u8336\u7897", false},
-        {"english:?", "Red cakestand", false},
-        {"english:images", "https://shop.example/images/1", false},
-    };
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < sizeof name_cases / sizeof name_cases[0]; i++) {
         struct word_query query;
         struct problem problem;
-        EXPECT_OK(word_query_parse(S(cases[i].query), &query, &problem));
+        EXPECT_OK(word_query_parse(S(name_cases[i].query), &query, &problem));
         if (word_query_matches(&query,
-                               &(struct inventory_sku){.name = S(cases[i].name)}) !=
-            cases[i].matches) {
-            test_fail(__FILE__, __LINE__, "'%s' on '%s'", cases[i].query, cases[i].name);
+                               &(struct inventory_sku){.name = S(name_cases[i].name)}) !=
+            name_cases[i].matches) {
+            test_fail(__FILE__, __LINE__, "'%s' on '%s'", name_cases[i].query,
+                      name_cases[i].name);
         }
     }
 }
@@ -170,11 +188,21 @@ TEST(words, a_bad_query_is_refused)
     EXPECT_STATUS(word_query_parse(S("tea"), &query, &problem), STATUS_INVALID);
     (void)snprintf(text, sizeof text, "en:%0*d", WORD_QUERY_BYTES_MAX + 1, 1);
     EXPECT_STATUS(word_query_parse(S(text), &query, &problem), STATUS_INVALID);
-    EXPECT_OK(
-        word_query_parse(S("en:a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1"), &query, &problem));
-    EXPECT_STATUS(
-        word_query_parse(S("en:a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a"), &query, &problem),
-        STATUS_INVALID);
+    static const struct {
+        const char *piece;
+        unsigned most;
+    } runs[] = {{"a ", WORD_QUERY_WORDS_MAX},
+                {"a-", WORD_QUERY_TERMS_MAX},
+                {"茶", WORD_QUERY_BYTES_MAX / 3}};
+    for (size_t i = 0; i < sizeof runs / sizeof runs[0]; i++) {
+        size_t size = strlen("en:");
+        for (unsigned count = 1; count <= runs[i].most + 1; count++) {
+            size +=
+                (size_t)snprintf(text + size, sizeof text - size, "%s", runs[i].piece);
+            EXPECT_STATUS(word_query_parse(S(text), &query, &problem),
+                          count <= runs[i].most ? STATUS_OK : STATUS_INVALID);
+        }
+    }
 }
 
 static const char *random_text(struct rng *rng, const char *start,
@@ -189,6 +217,13 @@ static const char *random_text(struct rng *rng, const char *start,
                                         "tet",
                                         "1.5",
                                         "tea-3",
+                                        "300-300",
+                                        "300300",
+                                        "3001",
+                                        "tea3",
+                                        "300te",
+                                        "carbattery",
+                                        "ordinary",
                                         "300",
                                         "\u0447",
                                         "te",
@@ -224,7 +259,10 @@ static void random_change(struct world *world, struct rng *rng)
     unsigned number = (unsigned)rng_below(rng, SKUS);
     (void)snprintf(id, sizeof id, "%s%u%s", ids[number % 5][0], number,
                    ids[number % 5][1]);
-    const struct inventory_attribute attribute = {S("about"), INVENTORY_ATTRIBUTE_TEXT,
+    const struct inventory_attribute attribute = {S(number % 3 == 0   ? "description"
+                                                    : number % 3 == 1 ? "about"
+                                                                      : "secret"),
+                                                  INVENTORY_ATTRIBUTE_TEXT,
                                                   S(random_text(rng, "", text)), 0};
     struct inventory_command command = world_sku_command(id);
     command.sku_upsert.sku.name = S(random_text(rng, "", name));
@@ -288,13 +326,24 @@ TEST(words, the_index_finds_what_a_look_at_every_sku_finds)
     uint32_t found = 0;
     world_open(&world);
     for (unsigned step = 0; step < 2000; step++) {
-        char text[TEXT_BYTES];
+        char text[TEXT_BYTES], synonym[TEXT_BYTES];
         random_change(&world, &rng);
         if (step % 100 == 99) {
             world_reload(&world);
         }
-        found += expect_as_one_by_one(
-            &world, S(random_text(&rng, step % 4 == 0 ? "none:" : "en:", text)));
+        struct arena arena;
+        struct slice words = S(random_text(&rng, step % 4 == 0 ? "none:" : "en:", text));
+        arena_init(&arena, NULL, 0, 0);
+        if (step % 3 == 0) {
+            EXPECT_OK(
+                word_query_restrict(&words, (char *[]){(char[]){"about"}}, 1, &arena));
+        }
+        if (step % 5 == 0) {
+            EXPECT_OK(word_query_add_form(&words, 1, S(random_text(&rng, "", synonym)),
+                                          &arena));
+        }
+        found += expect_as_one_by_one(&world, words);
+        arena_close(&arena);
     }
     EXPECT(found > 2000);
     world_close(&world);

@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "server/pipeline/listing.h"
+
+#include "shard/base/buffer.h"
+#include "shard/inventory/query/item_facts.h"
+
+enum {
+    LISTING_POOL =
+        400, /* of the best matches; evidence reorders these and the favoured */
+    LISTING_SPARE = 200,
+};
+
+_Static_assert((int)MATCHES_FAVOURED_MAX <= LISTING_MATCHES_MAX, "one response");
+
+/* Days of cover are known only here, so the shards cannot apply every condition. */
+static void listing_add_condition(struct stage_listing *self, struct slice *all,
+                                  struct slice text)
+{
+    const struct filter *filter = NULL;
+    struct arena arena;
+    arena_init(&arena, NULL, 0, 0);
+    if (self->query.eligible.condition_count < ELIGIBILITY_CONDITIONS_MAX &&
+        item_facts_parse(text, &arena, &filter) == STATUS_OK && filter != NULL &&
+        (filter_measure(filter).facts >> ITEM_FACT_COVER & 1) == 0) {
+        all[self->query.eligible.condition_count++] = text;
+    }
+    arena_close(&arena);
+}
+
+static enum status listing_set_conditions(struct stage_listing *self,
+                                          const struct stage_env *env)
+{
+    const struct stage_preferences *preferences = self->targeting->preferences;
+    const struct rules *rules = self->targeting->rules;
+    struct slice *all;
+    TRY(STAGE_NEW(env, all, preferences->count + (rules != NULL ? rules->count : 1)));
+    self->query.eligible.conditions = all;
+    for (uint32_t i = 0; i < preferences->count; i++) {
+        const struct recommend_preference *each = &preferences->entries[i];
+        struct buffer text = {0};
+        if (each->effect == PERSONA_PREFER) {
+            continue;
+        }
+        buffer_append_slice(
+            &text, slice_from_string(each->effect == PERSONA_ONLY ? "NOT (" : "("));
+        buffer_append_slice(&text, each->items_text);
+        buffer_append(&text, ")", 1);
+        listing_add_condition(self, all, arena_slice(env->arena, buffer_slice(&text)));
+        buffer_close(&text);
+    }
+    for (uint32_t i = 0;
+         rules != NULL &&
+         (i = rule_set_next(rules, &self->targeting->selected, i)) < rules->count;
+         i++) {
+        if (rules->entries[i].action == RULE_EXCLUDE) {
+            listing_add_condition(self, all, rules->entries[i].items_text);
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status listing_prepare(struct stage_listing *self,
+                                   const struct stage_env *env)
+{
+    const struct recommend_plan *plan = env->plan;
+    self->query = self->survey->query;
+    self->query.eligible.filter = plan->filter_text;
+    self->query.eligible.limit = plan->count + LISTING_SPARE > LISTING_POOL
+                                     ? plan->count + LISTING_SPARE
+                                     : LISTING_POOL;
+    TRY(listing_set_conditions(self, env));
+    return matches_favoured(self->matches, env, &self->favoured);
+}
+
+enum status listing_continue(struct stage_listing *listing, const struct stage_env *env,
+                             struct hash_list seen, struct hash_list closed)
+{
+    listing->continues = true;
+    listing->query.eligible.without = closed.hashes;
+    listing->query.eligible.without_count = closed.count;
+    return listing_exclude(&listing->query, seen, env);
+}
+
+static enum status listing_start(void *stage, struct stage_env *env)
+{
+    struct stage_listing *self = stage;
+    if (!stage_lists_matches(env->plan) || (self->passes > 0 && !self->continues)) {
+        return STATUS_OK;
+    }
+    self->continues = false;
+    if (self->passes++ == 0) {
+        TRY(listing_prepare(self, env));
+    }
+    return listing_ask_all(env, &self->query, self->favoured, &self->replies);
+}
+
+static enum status listing_reply(void *stage, struct stage_env *env,
+                                 const struct recommend_ask *ask,
+                                 const struct recommend_reply *reply,
+                                 struct coverage_range *effect)
+{
+    struct stage_listing *self = stage;
+    (void)env;
+    (void)ask;
+    (void)effect;
+    listing_replies_add(&self->replies, reply);
+    return STATUS_OK;
+}
+
+/* Makes the shards' cut in their union: the best of each group, and of those the best. */
+static enum status listing_merge_best(struct stage_listing *self,
+                                      const struct stage_env *env, uint32_t total)
+{
+    const uint32_t limit = self->query.eligible.limit;
+    struct hash_index groups = {0};
+    TRY(hash_index_reserve(&groups, total, env->arena));
+    self->more = false;
+    for (uint32_t p = 0; p < self->replies.count; p++) {
+        const struct listing_page *page = &self->replies.pages[p];
+        self->more |= page->eligible.more;
+        for (uint32_t i = 0; i < page->best_count; i++) {
+            uint32_t known = groups.count,
+                     at = hash_index_number(&groups, page->best[i].group);
+            if (at == known || listing_before(&page->best[i], &self->found[at])) {
+                self->found[at] = page->best[i];
+            }
+        }
+    }
+    self->more |= groups.count > limit;
+    self->count = stage_min(groups.count, limit);
+    listing_keep_best(self->found, groups.count, limit);
+    listing_keep_best(self->found, self->count, LISTING_POOL);
+    return STATUS_OK;
+}
+
+/* The pool does not depend on the limit, so neither does the order. */
+static enum status listing_merge_favoured(struct stage_listing *self,
+                                          const struct stage_env *env, uint32_t total)
+{
+    uint32_t count = stage_min(self->count, LISTING_POOL);
+    uint64_t *pool;
+    TRY(STAGE_NEW(env, pool, count + total + 1));
+    for (uint32_t i = 0; i < count; i++) {
+        pool[i] = self->found[i].sku_hash;
+    }
+    for (uint32_t p = 0; p < self->replies.count; p++) {
+        const struct listing_page *page = &self->replies.pages[p];
+        for (uint32_t i = 0; i < page->favoured_count; i++) {
+            self->found[self->count++] = page->favoured[i];
+            pool[count++] = page->favoured[i].sku_hash;
+        }
+    }
+    self->pool.skus = (struct sku_set){pool, hash_list_sort(pool, count).count};
+    return STATUS_OK;
+}
+
+static enum status listing_index(struct stage_listing *self, const struct stage_env *env)
+{
+    uint32_t count = stage_min(self->count, LISTING_POOL), *scores;
+    uint64_t *hashes;
+    TRY(STAGE_NEW(env, hashes, count + 1));
+    TRY(STAGE_NEW(env, scores, count + 1));
+    self->pool.list = (struct match_list){hashes, scores, count, 0};
+    self->places = (struct hash_index){0};
+    TRY(hash_index_reserve(&self->places, self->count, env->arena));
+    TRY(hash_index_reserve(&self->relevances, self->count, env->arena));
+    for (uint32_t i = 0; i < self->count; i++) {
+        const struct listing_match *match = &self->found[i];
+        TRY(hash_index_add(&self->places, match->sku_hash, i, env->arena));
+        TRY(hash_index_add(&self->relevances, match->sku_hash, (uint32_t)match->detail,
+                           env->arena));
+        if (i < count) {
+            hashes[i] = match->sku_hash;
+            scores[i] = stage_min(relevance_score((uint32_t)match->detail),
+                                  i > 0 ? scores[i - 1] : UINT32_MAX);
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status listing_resume(void *stage, struct stage_env *env)
+{
+    struct stage_listing *self = stage;
+    uint32_t best = 0, favoured = 0;
+    for (uint32_t p = 0; p < self->replies.count; p++) {
+        best += self->replies.pages[p].best_count;
+        favoured += self->replies.pages[p].favoured_count;
+    }
+    /* The filter has left nothing of what the survey found. */
+    if (best + favoured == 0 && self->passes == 1 &&
+        self->query.ranking.sufficient != self->survey->sufficient) {
+        self->query.ranking.sufficient = self->survey->sufficient;
+        return listing_ask_all(env, &self->query, self->favoured, &self->replies);
+    }
+    TRY(STAGE_NEW(env, self->found, best + favoured + 1));
+    TRY(listing_merge_best(self, env, best));
+    TRY(listing_merge_favoured(self, env, favoured));
+    listing_sort(self->found, self->count);
+    return listing_index(self, env);
+}
+
+bool listing_is_partial(const struct stage_listing *listing, uint64_t sku_hash)
+{
+    uint32_t relevance;
+    return hash_index_find(&listing->relevances, sku_hash, &relevance) &&
+           relevance_is_partial(relevance);
+}
+
+const struct stage_ops stage_listing_ops = {
+    .start = listing_start, .reply = listing_reply, .resume = listing_resume};

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A shard's part of a search: the best eligible matches, one for each product. A survey comes first, from whose
+ * sums the coordinator weighs and corrects the words, so that all shards rank alike.
+ *
+ * Needs feature level 4. Called between log entries, on the loop that owns the shard.
+ */
+#ifndef SOUK_SHARD_INVENTORY_LISTING_H
+#define SOUK_SHARD_INVENTORY_LISTING_H
+
+#include "shard/base/slicing.h"
+#include "shard/inventory/eligibility.h"
+#include "shard/inventory/words.h"
+
+enum {
+    LISTING_MATCHES_MAX = 4096, /* the best of one response, and the favoured */
+    LISTING_EXCLUDED_MAX = 1 << 15,
+    LISTING_ENOUGH =
+        10, /* products with every word; with fewer, partial matches follow */
+    LISTING_SPELLINGS_MAX = 24, /* of one word */
+};
+
+/* --- Relevance ------------------------------------------------------------------------- */
+
+/* No evidence lifts a match above those of a higher grade. */
+enum match_grade {
+    GRADE_SOME_WORDS,
+    GRADE_ALL_WORDS,
+    GRADE_NAME, /* the query is its name */
+    GRADE_ID,   /* or its id, an alias or a GTIN */
+};
+
+enum {
+    RELEVANCE_SCORE_ONE = 700000, /* of all words, each just somewhere in the name */
+    RELEVANCE_GRADE_SHIFT = 30,
+};
+
+/* A higher relevance is better. A partial match lacks a word, if only a connective. */
+static inline uint32_t relevance_of(enum match_grade grade, uint32_t score, bool partial)
+{
+    return (uint32_t)grade << RELEVANCE_GRADE_SHIFT | score << 1 | partial;
+}
+
+static inline enum match_grade relevance_grade(uint32_t relevance)
+{
+    return (enum match_grade)(relevance >> RELEVANCE_GRADE_SHIFT);
+}
+
+static inline uint32_t relevance_score(uint32_t relevance)
+{
+    return relevance % (1U << RELEVANCE_GRADE_SHIFT) >> 1;
+}
+
+static inline bool relevance_is_partial(uint32_t relevance)
+{
+    return (relevance & 1) != 0;
+}
+
+/* All zero: every word is required, and all weigh the same. Bit i is term i of the query. */
+struct word_ranking {
+    uint64_t optional;
+    uint64_t sufficient; /* any of these makes a partial match */
+    const uint32_t *weights;
+    uint32_t weight_count;
+};
+
+struct word_spelling {
+    uint32_t word; /* of the query */
+    uint32_t typos;
+    struct slice text;
+    uint64_t sku_count;
+};
+
+/* By word, typos and text. */
+int word_spelling_compare(const void *left, const void *right);
+/* 0 for a short word, a number and a part of a model number. */
+uint32_t word_typos_max(const struct word_query *query, uint32_t word);
+
+/* --- Matches --------------------------------------------------------------------------- */
+
+/* It travels as four numbers. */
+struct listing_match {
+    uint64_t rank;   /* higher is better; below UINT64_MAX */
+    uint64_t detail; /* sku_summary.tie in the high half, the relevance in the low one */
+    uint64_t sku_hash;
+    uint64_t group; /* the term of its product, or else its own hash */
+};
+
+static inline bool listing_before(const struct listing_match *a,
+                                  const struct listing_match *b)
+{
+    /* Without a branch that is hard to predict. */
+    if (((a->rank ^ b->rank) | (a->detail ^ b->detail)) == 0) {
+        return a->sku_hash < b->sku_hash;
+    }
+    return a->rank + (a->detail > b->detail) > b->rank;
+}
+
+/* Moves the best `limit` to the front, with the worst of them last. */
+void listing_keep_best(struct listing_match *matches, uint32_t count, uint32_t limit);
+void listing_sort(struct listing_match *matches, uint32_t count);
+
+/* --- The query ------------------------------------------------------------------------- */
+
+struct listing_query {
+    /* The words, filter, prices, stock, `without`, favoured SKUs and limit. A SKU that meets one of its conditions
+ * is left out. A survey ignores those and the filter. */
+    struct eligibility_query eligible;
+    struct word_ranking ranking;
+    const uint64_t *excluded; /* hashes of SKUs and terms of products */
+    uint32_t excluded_count;
+    bool separate_variants;
+    bool survey;
+    uint64_t misspelled; /* of a survey; bit i: word i needs corrections */
+};
+
+struct listing_survey {
+    uint64_t sku_count;          /* ACTIVE */
+    const uint64_t *frequencies; /* how many of those have each term */
+    uint32_t term_count;
+    const uint64_t *groups; /* up to LISTING_ENOUGH that match and are in stock */
+    uint32_t group_count;
+    bool identifies; /* the query is some SKU's id, alias or GTIN */
+    const struct word_spelling *spellings;
+    uint32_t spelling_count;
+    const uint64_t *excluded_products;
+    uint32_t excluded_product_count;
+};
+
+struct listing_page {
+    struct eligibility_slice eligible; /* what is wrong with the locations, and `more` */
+    struct listing_survey survey;
+    /* In no order: all favoured matches, and the best of the others, one for each group. */
+    const struct listing_match *favoured;
+    uint32_t favoured_count;
+    const struct listing_match *best;
+    uint32_t best_count;
+};
+
+/* For both, the page borrows from the shard and the arena. INVALID, BAD_FILTER, TOO_LARGE, OVERLOADED. */
+MUST_USE enum status inventory_survey(const struct inventory *inventory,
+                                      const struct listing_query *query,
+                                      struct arena *arena, struct listing_page *out);
+/* Each SKU is read at one moment, but with a slicing not all at the same. */
+MUST_USE enum status inventory_list(const struct inventory *inventory,
+                                    const struct listing_query *query,
+                                    struct slicing *slicing, struct arena *arena,
+                                    struct listing_page *out);
+
+#endif

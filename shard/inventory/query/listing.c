@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Runs a listing in slices, and keeps the best match of each product. */
+#include "shard/inventory/query/listing_private.h"
+
+#include "shard/inventory/query/location_set.h"
+
+enum {
+    FAVOURED_SPARSITY = 3, /* most lookups miss, which is fastest in a sparse table */
+    PREFETCH_DISTANCE = 12,
+};
+
+static enum status hashes_index(const uint64_t *hashes, uint32_t count,
+                                struct arena *arena, struct hash_index *out)
+{
+    TRY(hash_index_reserve(out, (size_t)FAVOURED_SPARSITY * count, arena));
+    for (uint32_t i = 0; i < count; i++) {
+        (void)hash_index_number(out, hashes[i]);
+    }
+    return STATUS_OK;
+}
+
+static enum status run_begin(struct listing_slice *slice)
+{
+    const struct eligibility_query *query = &slice->query->eligible;
+    struct listing_run *run = slice->run;
+    run->page.best = run->best =
+        arena_alloc(run->arena, 2 * sizeof *run->best * query->limit);
+    run->page.favoured = run->favoured_matches =
+        arena_alloc(run->arena, (query->favoured_count + 1) * sizeof *run->best);
+    run->batch.remaining = 1;
+    TRY(hashes_index(query->favoured, query->favoured_count, run->arena, &run->favoured));
+    TRY(hashes_index(slice->query->excluded, slice->query->excluded_count, run->arena,
+                     &run->excluded));
+    return listing_tests_parse(slice);
+}
+
+static void best_cut(struct listing_run *run, uint32_t limit)
+{
+    if (run->page.best_count > limit) {
+        listing_keep_best(run->best, run->page.best_count, limit);
+        run->page.best_count = limit;
+        run->page.eligible.more = true;
+        run->floor = run->best[limit - 1];
+    }
+}
+
+static inline void best_offer(struct listing_run *run, uint32_t limit,
+                              const struct listing_match *match)
+{
+    run->best[run->page.best_count] = *match;
+    run->page.best_count += listing_before(match, &run->floor);
+    if (run->page.best_count == 2 * limit) {
+        best_cut(run, limit);
+    }
+}
+
+/* Makes room for a product for each candidate that is left of the batch. */
+static enum status products_grow(struct listing_run *run)
+{
+    TRY(hash_index_reserve(&run->products, run->batch.count - run->batch.checked + 1,
+                           run->arena));
+    struct listing_match *grown =
+        arena_alloc(run->arena, run->products.capacity / 2 * sizeof *grown);
+    if (run->products.count > 0) {
+        memcpy(grown, run->of_product, run->products.count * sizeof *grown);
+    }
+    run->of_product = grown;
+    return STATUS_OK;
+}
+
+static enum status run_take(struct listing_slice *slice,
+                            const struct listing_match *match)
+{
+    struct listing_run *run = slice->run;
+    bool favoured = hash_index_find(&run->favoured, match->sku_hash, NULL) &&
+                    run->page.favoured_count < run->favoured.count;
+    if (favoured) {
+        run->favoured_matches[run->page.favoured_count++] = *match;
+    }
+    if (match->group == match->sku_hash) {
+        if (!favoured) {
+            best_offer(run, slice->query->eligible.limit, match);
+        }
+        return STATUS_OK;
+    }
+    uint32_t known = run->products.count;
+    if (2 * known == run->products.capacity) {
+        TRY(products_grow(run));
+    }
+    uint32_t product = hash_index_number(&run->products, match->group);
+    if (product == known) {
+        run->of_product[product] = (struct listing_match){.group = match->group};
+    }
+    if (!favoured && listing_before(match, &run->of_product[product])) {
+        run->of_product[product] = *match;
+    }
+    return STATUS_OK;
+}
+
+static enum status run_check_batch(struct listing_slice *slice, uint64_t work_max)
+{
+    const struct sku_summary *summaries = sku_index_summaries(slice->inventory->index);
+    struct listing_run *run = slice->run;
+    struct listing_batch *batch = &run->batch;
+    for (; batch->checked < batch->count && slice->scan.work < work_max;
+         slice->scan.work++) {
+        uint32_t at = batch->checked++, number = batch->numbers[at],
+                 relevance = batch->relevances[at];
+        const struct sku_summary *sku = &summaries[number];
+        if (at + PREFETCH_DISTANCE < batch->count) {
+            memory_prefetch(&summaries[batch->numbers[at + PREFETCH_DISTANCE]].hash);
+            memory_prefetch(&summaries[batch->numbers[at + PREFETCH_DISTANCE]].kit);
+        }
+        unsigned doubts = batch->doubts[at] | (sku->allotted ? DOUBT_STOCK : 0U);
+        struct listing_match match = {
+            .rank = relevance,
+            .detail = (uint64_t)sku->tie << 32 | relevance,
+            .sku_hash = sku->hash,
+            .group = sku->product != 0 && !slice->query->separate_variants ? sku->product
+                                                                           : sku->hash};
+        if (sku->hash == 0 || hash_index_find(&run->excluded, match.sku_hash, NULL) ||
+            hash_index_find(&run->excluded, match.group, NULL) ||
+            (doubts != 0 && !listing_admits(slice, number, doubts))) {
+            continue;
+        }
+        TRY(run_take(slice, &match));
+    }
+    return STATUS_OK;
+}
+
+static enum status run_advance(struct listing_slice *slice, uint64_t work_max,
+                               bool *out_done)
+{
+    struct listing_run *run = slice->run;
+    const uint32_t limit = slice->query->eligible.limit;
+    if (run->best == NULL) {
+        TRY(run_begin(slice));
+    }
+    while (slice->scan.work < work_max && !*out_done) {
+        if (run->batch.checked < run->batch.count) {
+            TRY(run_check_batch(slice, work_max));
+        } else if (run->batch.remaining > 0) {
+            TRY(listing_batch_next(slice));
+        } else if (run->products_offered < run->products.count) {
+            best_offer(run, limit, &run->of_product[run->products_offered++]);
+            slice->scan.work++;
+        } else {
+            best_cut(run, limit);
+            *out_done = true;
+        }
+    }
+    return STATUS_OK;
+}
+
+enum status inventory_list(const struct inventory *inventory,
+                           const struct listing_query *query, struct slicing *slicing,
+                           struct arena *arena, struct listing_page *out)
+{
+    const struct eligibility_query *eligible = &query->eligible;
+    struct listing_run run;
+    struct listing_slice slice = {.inventory = inventory,
+                                  .query = query,
+                                  .run = &run,
+                                  .stock = {.location_ids = eligible->location_ids,
+                                            .location_count = eligible->location_count,
+                                            .demand = eligible->demand}};
+    struct location_set locations;
+    bool done = false;
+    if (eligible->limit < 1 || eligible->limit > LISTING_MATCHES_MAX ||
+        eligible->condition_count > ELIGIBILITY_CONDITIONS_MAX) {
+        return STATUS_INVALID;
+    }
+    if (!slicing_resume(slicing, &run, sizeof run)) {
+        run = (struct listing_run){.arena = arena_child(arena, 0)};
+    }
+    const struct arena mark = *run.arena;
+    location_set_attach(&locations, inventory->options.hash_seed, &slice.stock);
+    enum status status =
+        row_scan_init(&slice.scan, (struct slice){0}, eligible->price_scope);
+    if (status == STATUS_OK) {
+        status =
+            run_advance(&slice, slicing != NULL ? FILTER_SLICE_WORK : UINT64_MAX, &done);
+    }
+    row_scan_close(&slice.scan);
+    TRY(status);
+    if (!arena_keep(run.arena, &mark)) {
+        return STATUS_OVERLOADED;
+    }
+    *out = run.page;
+    return done || slicing == NULL ? STATUS_OK
+                                   : slicing_pause(slicing, arena, &run, sizeof run);
+}

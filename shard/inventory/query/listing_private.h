@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A listing in progress. It outlasts writes, so it holds SKU numbers and no pointer into the shard. */
+#ifndef SOUK_SHARD_INVENTORY_QUERY_LISTING_PRIVATE_H
+#define SOUK_SHARD_INVENTORY_QUERY_LISTING_PRIVATE_H
+
+#include "shard/base/hash_index.h"
+#include "shard/inventory/listing.h"
+#include "shard/inventory/query/row_scan.h"
+
+/* What the bitmaps leave open about a candidate. */
+enum doubt {
+    DOUBT_STOCK = 1,
+    DOUBT_PRICE = 2,    /* a test needs its price */
+    DOUBT_DOCUMENT = 4, /* a test needs more */
+};
+
+/* A part of the filter, or a condition that leaves SKUs out. */
+struct listing_test {
+    const struct filter *filter;
+    struct filter_cost cost;
+    bool excludes;
+    bool reads_facts;
+    bool open; /* the bitmaps do not decide it for the current batch */
+};
+
+/* The candidates of one range of SKU numbers. */
+struct listing_batch {
+    uint32_t *numbers;
+    uint32_t *relevances;
+    uint8_t *doubts;
+    uint32_t count;
+    uint32_t capacity;
+    uint32_t checked;
+    uint32_t end;       /* of the range */
+    uint32_t remaining; /* candidates after it */
+};
+
+struct listing_run {
+    struct arena *arena; /* has no limit, and counts as working memory */
+    struct listing_test *tests;
+    uint32_t test_count;
+    struct listing_batch batch;
+    struct hash_index excluded;
+    struct hash_index favoured;
+    struct listing_match *favoured_matches;
+    struct hash_index products;
+    struct listing_match *of_product; /* the best that is not favoured; rank 0: none */
+    uint32_t products_offered;
+    struct listing_match
+        *best; /* twice the limit, of which a cut keeps the better half */
+    struct listing_match floor;
+    struct listing_page page;
+};
+
+/* One slice of a run. */
+struct listing_slice {
+    const struct inventory *inventory;
+    const struct listing_query *query;
+    struct listing_run *run;
+    struct inventory_query stock;
+    struct row_scan scan; /* counts the work */
+};
+
+/* BAD_FILTER. */
+MUST_USE enum status listing_tests_parse(struct listing_slice *slice);
+/* Selects and scores the next batch. INVALID. */
+MUST_USE enum status listing_batch_next(struct listing_slice *slice);
+/* Settles the doubts about a candidate. */
+bool listing_admits(struct listing_slice *slice, uint32_t number, unsigned doubts);
+
+#endif
