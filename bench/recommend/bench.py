@@ -11,6 +11,7 @@ from lib import Case, Peer, Unavailable, no_op
 import also_bought
 import defaults
 import filters
+import relevance
 import serenade
 import session_files
 import souk_node
@@ -46,7 +47,7 @@ SHORT_PAIRS = 50_000
 SHORT_CUSTOMERS = (1_000, 5_000)
 
 GROUPS = ("unary", "batch", "open", "events", "sold-out", "also-bought", "curve", "filters",
-          "search", "shards", "defaults")
+          "search", "relevance", "shards", "defaults")
 
 STATE = {}
 
@@ -179,6 +180,8 @@ def start(context):
         cases += curve(context)
     if "search" in wanted:
         cases += text_search.cases(context, is_short(context))
+    if "relevance" in wanted:
+        cases += relevance.cases(context)
     if "filters" in wanted:
         cases += filters.cases(context, is_short(context))
     return cases
