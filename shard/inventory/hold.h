@@ -402,7 +402,7 @@ struct hold_piece {
     struct level_row *level;
     int64_t units;
 };
-uint32_t hold_split(const struct sku_row *sku,
+uint32_t hold_split(const struct inventory *inventory, const struct sku_row *sku,
                     const struct inventory_hold_create *command, int64_t requested,
                     struct hold_piece pieces[INVENTORY_SPLIT_MAX]);
 /* Finds a place for every line that lies here; all lines or, BEST_EFFORT, some. NULL: it

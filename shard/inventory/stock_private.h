@@ -14,6 +14,9 @@ int64_t level_clip(wide value);
  * takes the earliest promise before that. Else the one with most room. Ties go to
  * the first that is offered. */
 struct level_source {
+    /* For one piece of a split line, at level 4: these come first, however little they have. */
+    bool by_routing;        /* priority, then a preorder's promise, then distance */
+    bool by_preference;     /* the preferred locations */
     struct geo_point near;  /* not known: where most is */
     struct slice preferred; /* as of inventory_hold_create */
     struct slice channel;

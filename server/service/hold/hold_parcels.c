@@ -127,11 +127,31 @@ static void parcels_plan(const struct parcels *parcels, const struct scatter *sc
     }
 }
 
+/* A split line also prefers the named locations that have only a part of it. The list is never left
+ * empty, because that is how the line's shard knows to make few pieces. */
+static void parcels_plan_split(const struct inventory_hold_create *hold,
+                               struct buffer *preferred)
+{
+    for (uint32_t i = 0, named = 0; i < hold->line_count && named < INVENTORY_SPLIT_MAX;
+         i++) {
+        if (hold->lines[i].location_id.size > 0) {
+            parcels_prefer(preferred, hold->lines[i].location_id);
+            named++;
+        }
+    }
+    if (preferred->size == 0) {
+        parcels_prefer(preferred, slice_from_string(""));
+    }
+}
+
 static void parcels_answered(struct edge_many *many)
 {
     struct parcels *parcels = many->user;
     struct buffer preferred = {0};
     parcels_plan(parcels, &many->scatter, &preferred);
+    if (parcels->command.hold_create.allow_split) {
+        parcels_plan_split(&parcels->command.hold_create, &preferred);
+    }
     parcels->command.hold_create.preferred =
         arena_slice(many->scatter.arena, buffer_slice(&preferred));
     buffer_close(&preferred);

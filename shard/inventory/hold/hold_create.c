@@ -283,8 +283,8 @@ static void hold_group_split(const struct inventory *inventory,
     wide undecided = 0;
     group->pieces = arena_zalloc(arena, INVENTORY_SPLIT_MAX * sizeof *group->pieces);
     ASSERT(group->pieces != NULL);
-    uint32_t count =
-        hold_split(group->sku, command, (int64_t)group->requested, group->pieces);
+    uint32_t count = hold_split(inventory, group->sku, command, (int64_t)group->requested,
+                                group->pieces);
     for (uint32_t i = 0; i < count; i++) {
         group->granted += group->pieces[i].units;
     }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * One line from several locations, in as few pieces as possible: while no location can supply
- * the rest, the one with most gives all it has. Stock is used before any backorder.
+ * One line from several locations. Stock is used before any backorder. Each location gives all it has, in the
+ * order of the routing. For the fewest parcels, the locations that ship anyway come first, and then the fullest.
+ * Below feature level 4, the fullest always do.
  */
 #include "shard/inventory/inventory_private.h"
 
@@ -16,15 +17,30 @@ static struct hold_piece *split_piece(struct hold_piece *pieces, uint32_t count,
     return NULL;
 }
 
-uint32_t hold_split(const struct sku_row *sku,
-                    const struct inventory_hold_create *command, int64_t requested,
-                    struct hold_piece pieces[INVENTORY_SPLIT_MAX])
+struct split {
+    struct hold_piece pieces[INVENTORY_SPLIT_MAX];
+    uint32_t count;
+    int64_t granted;
+    int64_t in_stock;
+};
+
+/* The first `routed` pieces follow the routing, and the others are as large as possible. Leaves no claims. */
+static struct split split_plan(const struct sku_row *sku,
+                               const struct inventory_hold_create *command,
+                               int64_t requested, uint32_t routed, int64_t preorder_ms)
 {
+    struct split split = {0};
+    struct hold_piece *pieces = split.pieces;
+    const bool fewest = command->preferred.size > 0;
     uint32_t count = 0;
     bool backorders = false;
     while (requested > 0) {
-        struct level_source source = {.near = command->near,
+        struct level_source source = {.by_routing = count < routed && !fewest,
+                                      .by_preference = count < routed && fewest,
+                                      .near = command->near,
                                       .preferred = command->preferred,
+                                      .channel = command->channel,
+                                      .preorder_ms = backorders ? preorder_ms : 0,
                                       .requested = requested};
         for (uint32_t i = 0; i < sku->level_count; i++) {
             struct level_row *level = sku->levels[i];
@@ -50,6 +66,38 @@ uint32_t hold_split(const struct sku_row *sku,
         piece->units += units;
         source.level->claim += units;
         requested -= units;
+        split.granted += units;
+        split.in_stock += backorders ? 0 : units;
     }
-    return count;
+    for (; split.count < count; split.count++) {
+        pieces[split.count].level->claim -= pieces[split.count].units;
+    }
+    return split;
+}
+
+uint32_t hold_split(const struct inventory *inventory, const struct sku_row *sku,
+                    const struct inventory_hold_create *command, int64_t requested,
+                    struct hold_piece pieces[INVENTORY_SPLIT_MAX])
+{
+    const int64_t preorder_ms = command->allow_preorder ? inventory->log_ms : 0;
+    struct split best =
+        split_plan(sku, command, requested, INVENTORY_SPLIT_MAX, preorder_ms);
+    if (best.count == INVENTORY_SPLIT_MAX && best.in_stock < requested &&
+        state_level_4(inventory)) {
+        /* Small locations must not use up the pieces: route as many as cost no unit. */
+        best = split_plan(sku, command, requested, 0, preorder_ms);
+        for (uint32_t low = 0, high = INVENTORY_SPLIT_MAX; low < high;) {
+            const uint32_t routed = (low + high + 1) / 2;
+            const struct split tried =
+                split_plan(sku, command, requested, routed, preorder_ms);
+            if (tried.granted >= best.granted && tried.in_stock >= best.in_stock) {
+                best = tried;
+                low = routed;
+            } else {
+                high = routed - 1;
+            }
+        }
+    }
+    memcpy(pieces, best.pieces, best.count * sizeof *pieces);
+    return best.count;
 }

@@ -175,6 +175,25 @@ static void check_keep_largest(wide largest[INVENTORY_SPLIT_MAX], wide room)
     *least = room > *least ? room : *least;
 }
 
+/* The location of the first piece of a line that would be split, if any has stock. */
+static void check_route_split(const struct check_plan *plan, struct check_group *group)
+{
+    struct level_source first = {
+        .by_routing = true, .near = check_near(plan), .requested = group->requested};
+    for (uint32_t i = 0; i < group->sku->level_count; i++) {
+        struct level_row *level = group->sku->levels[i];
+        const wide stock = check_counts(plan->query, group, level)
+                               ? check_room(plan, group, level, false)
+                               : 0;
+        level_source_offer(&first, level, stock, stock);
+    }
+    if (first.level != NULL) {
+        group->level = first.level;
+        group->room =
+            check_room(plan, group, first.level, plan->query->demand.allow_backorder);
+    }
+}
+
 static void check_decide(struct check_plan *plan, struct check_group *group)
 {
     const struct inventory_demand *demand = &plan->query->demand;
@@ -212,6 +231,10 @@ static void check_decide(struct check_plan *plan, struct check_group *group)
         group->status = STATUS_INSUFFICIENT_STOCK;
     }
     group->claimed = group->status == STATUS_OK ? group->requested : 0;
+    if (group->sku != NULL && group->claimed > group->room &&
+        state_level_4(plan->inventory)) {
+        check_route_split(plan, group);
+    }
     if (source.stock < group->requested && group->sku != NULL &&
         state_level_3(plan->inventory) &&
         (group->status == STATUS_OK || group->status == STATUS_INSUFFICIENT_STOCK)) {

@@ -33,6 +33,54 @@ static size_t level_preference(struct slice preferred, const struct level_row *l
     return 0;
 }
 
+static int64_t level_piece_promise(const struct level_source *source,
+                                   const struct level_row *level, wide room)
+{
+    const wide units = room < source->requested ? room : source->requested;
+    return delivery_promise(level, source->channel, level->claim + units,
+                            source->preorder_ms);
+}
+
+/* Positive if the routing ranks the level above the best so far, and negative if below. */
+static int level_compare_routing(const struct level_source *source,
+                                 const struct level_row *level, wide room)
+{
+    const int32_t priority = level->location->view->routing.priority;
+    const int32_t best = source->level->location->view->routing.priority;
+    if (priority != best) {
+        return priority > best ? 1 : -1;
+    }
+    if (source->preorder_ms != 0) {
+        const int64_t promise_ms = level_piece_promise(source, level, room);
+        const int64_t best_ms = level_piece_promise(source, source->level, source->room);
+        if (promise_ms != best_ms) {
+            return delivery_sooner(promise_ms, best_ms) ? 1 : -1;
+        }
+    }
+    return geo_known(source->near) ? level_nearer(source->near, level, source->level) -
+                                         level_nearer(source->near, source->level, level)
+                                   : 0;
+}
+
+/* The same among levels that may supply only a part of the line. 0 leaves it to level_better. */
+static int level_compare_partial(const struct level_source *source,
+                                 const struct level_row *level, wide room)
+{
+    if (source->level == NULL || room <= 0 ||
+        !state_level_4(level->location->inventory)) {
+        return 0;
+    }
+    const int preferred =
+        source->by_preference
+            ? (level_preference(source->preferred, level) > 0) -
+                  (level_preference(source->preferred, source->level) > 0)
+            : 0;
+    const bool tied = room == source->room && room < source->requested;
+    return preferred == 0 && (source->by_routing || tied)
+               ? level_compare_routing(source, level, room)
+               : preferred;
+}
+
 static bool level_better(const struct level_source *source, const struct level_row *level,
                          wide room, wide stock)
 {
@@ -74,7 +122,8 @@ static bool level_better(const struct level_source *source, const struct level_r
 void level_source_offer(struct level_source *source, struct level_row *level, wide room,
                         wide stock)
 {
-    if (level_better(source, level, room, stock)) {
+    const int order = level_compare_partial(source, level, room);
+    if (order != 0 ? order > 0 : level_better(source, level, room, stock)) {
         source->level = level;
         source->room = room;
         source->stock = stock;
