@@ -18,6 +18,12 @@ enum {
     DELIVERY_LIST_BYTES_MAX = 32 << 10,  /* of a packing list */
 };
 
+/* Deliveries that were expected before the result are overdue. From level 4 on, one has its whole UTC day. */
+static inline int64_t delivery_due_from_ms(int64_t now_ms, bool level_4)
+{
+    return level_4 ? now_ms - now_ms % (INT64_C(24) * 60 * 60 * 1000) : now_ms;
+}
+
 /* Where a delivery's units get their lots. */
 struct delivery_origin {
     bool transfer;    /* they had them before it was made */

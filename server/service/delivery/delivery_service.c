@@ -9,7 +9,7 @@
 #include "shard/replica/command.h"
 
 /* clang-format off */
-static REPLY_FIELDS(delivery_reply, delivery_listed, Delivery, delivery,
+static REPLY_FIELDS(delivery_fields, delivery_listed, Delivery, delivery,
     (TEXT, sku_id)
     (TEXT, location_id)
     (TEXT, reference)
@@ -18,14 +18,26 @@ static REPLY_FIELDS(delivery_reply, delivery_listed, Delivery, delivery,
     (VALUE, open, out->quantity - out->received)
     (TIME, expected_time, delivery.expected_ms)
     (NUMBER, transfer, origin.transfer)
-    (TEXT, transfer_lot, origin.lot)
-    (VALUE, overdue, out->open > 0 && in->delivery.expected_ms < service_now().wall_ms))
-    /* clang-format on */
+    (TEXT, transfer_lot, origin.lot))
 
-    /* --- Writes -------------------------------------------------------------------------------- */
+static Souk__V1__Delivery *delivery_reply(const struct edge *edge, struct reply *reply,
+                                          const struct delivery_listed *listed)
+/* clang-format on */
+{
+    const bool level_4 = service_cluster_level(edge->service) >= FEATURE_LEVEL_4;
+    Souk__V1__Delivery *out = delivery_fields(reply, listed);
+    if (out != NULL) {
+        out->overdue =
+            out->open > 0 && listed->delivery.expected_ms <
+                                 delivery_due_from_ms(service_now().wall_ms, level_4);
+    }
+    return out;
+}
 
-    /* The fields of any of the three requests. */
-    struct delivery_request {
+/* --- Writes -------------------------------------------------------------------------------- */
+
+/* The fields of any of the three requests. */
+struct delivery_request {
     const char *request_id;
     const Google__Protobuf__Timestamp *request_time;
     const char *sku_id;
@@ -105,11 +117,12 @@ static void delivery_one_done(struct edge_one *one)
     Souk__V1__ReceiveDeliveryResponse ended = SOUK__V1__RECEIVE_DELIVERY_RESPONSE__INIT;
     Souk__V1__UpsertDeliveryResponse put = SOUK__V1__UPSERT_DELIVERY_RESPONSE__INIT;
     put.delivery = ended.delivery =
-        delivery_reply(&reply, &(struct delivery_listed){change->sku_id,
-                                                         change->location_id,
-                                                         change->reference,
-                                                         outcome->delivery,
-                                                         {0}});
+        delivery_reply(&one->edge, &reply,
+                       &(struct delivery_listed){change->sku_id,
+                                                 change->location_id,
+                                                 change->reference,
+                                                 outcome->delivery,
+                                                 {0}});
     put.level = ended.level = reply_level(&reply, &outcome->level);
     put.created = outcome->created;
     put.stamp = reply_stamp(&reply, &one->call.stamp);
@@ -255,7 +268,7 @@ static void *delivery_list_item(const struct edge_list *list, struct reply *repl
     const struct delivery_listed *listed =
         (const struct delivery_listed *)page->decoded + index;
     return warehouse_has_location(warehouse_of(list->edge.rpc), listed->location_id)
-               ? delivery_reply(reply, listed)
+               ? delivery_reply(&list->edge, reply, listed)
                : NULL;
 }
 

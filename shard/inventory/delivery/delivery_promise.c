@@ -45,6 +45,7 @@ struct arrivals {
     struct slice channel;
     struct delivery_span due; /* not overdue, and still to come */
     struct outlook outlook;
+    int64_t now_ms; /* a delivery of earlier today arrives no sooner; 0 below level 4 */
     int64_t at_ms;
     wide expired;
     wide gained; /* what has arrived, less the deficit and what has expired */
@@ -53,11 +54,14 @@ struct arrivals {
 static struct arrivals arrivals_open(const struct level_row *level, struct slice channel,
                                      int64_t now_ms, const struct delivery_part *part)
 {
-    struct arrivals arrivals = {.level = level,
-                                .channel = channel,
-                                .due = delivery_span(level->location->inventory, level),
-                                .at_ms = promise_now(level, now_ms),
-                                .gained = -promise_deficit(level)};
+    const bool level_4 = state_level_4(level->location->inventory);
+    struct arrivals arrivals = {
+        .level = level,
+        .channel = channel,
+        .due = delivery_span(level->location->inventory, level),
+        .now_ms = level_4 ? promise_now(level, now_ms) : 0,
+        .at_ms = delivery_due_from_ms(promise_now(level, now_ms), level_4),
+        .gained = -promise_deficit(level)};
     while (arrivals.due.count > 0 &&
            arrivals.due.rows[0]->view.expected_ms < arrivals.at_ms) {
         arrivals.due =
@@ -79,7 +83,9 @@ static wide arrivals_balance(const struct arrivals *arrivals)
 
 static void arrivals_wait(struct arrivals *arrivals, int64_t until_ms)
 {
-    wide expired = outlook_expire(&arrivals->outlook, until_ms);
+    wide expired =
+        outlook_expire(&arrivals->outlook, until_ms,
+                       until_ms > arrivals->now_ms ? until_ms : arrivals->now_ms);
     arrivals->at_ms = until_ms;
     arrivals->expired += expired;
     arrivals->gained -= expired;

@@ -127,12 +127,12 @@ struct outlook outlook_open(const struct level_row *level, struct delivery_span 
     return outlook;
 }
 
-wide outlook_expire(struct outlook *outlook, int64_t at_ms)
+wide outlook_expire(struct outlook *outlook, int64_t arrived_ms, int64_t at_ms)
 {
     wide units = 0;
     for (size_t i = 0; i < outlook->batch_count && outlook->batches[i].expire_ms <= at_ms;
          i++) {
-        if (outlook->batches[i].arrive_ms <= at_ms) {
+        if (outlook->batches[i].arrive_ms <= arrived_ms) {
             units += outlook->batches[i].units;
             outlook->batches[i].units = 0;
         }
