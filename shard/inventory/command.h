@@ -203,6 +203,7 @@ struct inventory_delivery_change {
     int64_t expected_ms;          /* PUT: 0 keeps it */
     int64_t received;             /* PUT of an import: 0 keeps it */
     bool already_incoming;        /* PUT */
+    bool allow_excess;            /* RECEIVE, level 4 */
     bool imported;                /* PUT: it is a transfer only if the next says so */
     bool transfer;                /* PUT of an import; `trace.lot` is its packing list */
     int64_t occurred_ms;          /* receipts */

@@ -144,7 +144,7 @@ CODEC(command_hold_line, CommandHoldLine, struct inventory_hold_line,
 
 CODEC(delivery_change, DeliveryChange, struct inventory_delivery_change,
     (BYTES, sku_id) (BYTES, location_id) (BYTES, reference) (NUMBER, quantity) (NUMBER, expected_ms)
-    (NUMBER, received) (NUMBER, already_incoming) (NUMBER, imported) (NUMBER, transfer)
+    (NUMBER, received) (NUMBER, already_incoming) (NUMBER, imported) (NUMBER, transfer) (NUMBER, allow_excess)
     (NUMBER, occurred_ms) (NUMBER, expire_ms) TRACE_ROWS)
 
 CODEC(stored_code, StoredCode, struct imported_code, IMPORTED_CODE_ROWS)

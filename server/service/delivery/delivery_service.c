@@ -77,6 +77,10 @@ static enum status delivery_take(struct edge *edge,
         change->expected_ms -= change->expected_ms == 0; /* refused, as any before 1970 */
     }
     if (receipt != NULL) {
+        change->allow_excess = receipt->allow_excess;
+        TRY(receipt->allow_excess ? service_require_level(edge->service, FEATURE_LEVEL_4,
+                                                          "allow_excess", problem)
+                                  : STATUS_OK);
         TRY(check_time("occurred_time", receipt->occurred_time, &change->occurred_ms,
                        problem));
         TRY(intake_expiry("expire_time", receipt->expire_time, &change->expire_ms,

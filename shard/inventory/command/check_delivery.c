@@ -25,7 +25,8 @@ static bool check_delivery_fields(const struct inventory_delivery_change *comman
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "expected_time",
                             "must be after 1970");
     }
-    return check_level_3("reference", fault);
+    return check_level_3("reference", fault) &&
+           check_level_4(command->allow_excess, "allow_excess", fault);
 }
 
 static bool check_delivery_of(const struct inventory_delivery_change *command,
@@ -70,9 +71,10 @@ bool check_delivery_all(const struct inventory_delivery_change *command,
                         struct check_fault *fault)
 {
     if (command->quantity != 0 || inventory_trace_given(&command->trace) ||
-        command->expire_ms != 0) {
-        return check_refuse(fault, INVENTORY_FIELD_SKU_ID, "sku_id",
-                            "required with quantity, lot, serials or expire_time");
+        command->expire_ms != 0 || command->allow_excess) {
+        return check_refuse(
+            fault, INVENTORY_FIELD_SKU_ID, "sku_id",
+            "required with quantity, lot, serials, expire_time or allow_excess");
     }
     return check_delivery_fields(command, fault);
 }

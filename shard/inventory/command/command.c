@@ -316,7 +316,7 @@ static void command_put_delivery(struct buffer *out,
     encode_zigzag(out, command->received);
     encode_zigzag(out, command->occurred_ms);
     encode_u8(out, (uint8_t)(command->already_incoming | command->transfer << 1 |
-                             command->imported << 2));
+                             command->imported << 2 | command->allow_excess << 3));
     command_put_trace(out, &command->trace);
     if (command->expire_ms != 0) {
         encode_zigzag(out, command->expire_ms);

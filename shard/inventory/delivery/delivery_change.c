@@ -249,6 +249,61 @@ static bool delivery_take(struct inventory *inventory, const struct delivery_row
     return fits;
 }
 
+/* Takes the units beyond the open ones off the receipt. They were never incoming, so they are an adjustment. */
+static struct inventory_stock_adjust
+delivery_split_excess(struct inventory_delivery_change *receipt, int64_t open)
+{
+    struct inventory_stock_adjust excess = {.location_id = receipt->location_id,
+                                            .bucket = STOCK_BUCKET_ON_HAND,
+                                            .reason = STOCK_REASON_RECEIPT,
+                                            .reference = receipt->reference,
+                                            .occurred_ms = receipt->occurred_ms,
+                                            .trace = receipt->trace,
+                                            .expire_ms = receipt->expire_ms};
+    if (receipt->allow_excess && receipt->quantity > open) {
+        excess.delta = receipt->quantity - open;
+        receipt->quantity = open;
+        for (int64_t i = 0; i < open && excess.trace.serials.size > 0; i++) {
+            (void)inventory_serial_next(&excess.trace.serials);
+        }
+        receipt->trace.serials.size -= excess.trace.serials.size;
+    }
+    return excess;
+}
+
+/* False: refused in `out`. */
+static bool delivery_excess_fits(struct inventory *inventory,
+                                 const struct delivery_row *row,
+                                 const struct inventory_stock_adjust *excess,
+                                 struct inventory_outcome *out)
+{
+    if ((wide)row->level->buckets[STOCK_BUCKET_ON_HAND] + row->view.quantity +
+            excess->delta >
+        INT64_MAX) {
+        outcome_refuse(out, STATUS_QUANTITY_OVERFLOW, INVENTORY_FIELD_QUANTITY);
+        return false;
+    }
+    return lots_check_adjust(inventory, row->level->sku, excess, out);
+}
+
+static void delivery_add_excess(struct inventory *inventory, struct level_row *level,
+                                const struct inventory_stock_adjust *excess)
+{
+    const struct level_change change = {
+        .reason = excess->reason,
+        .reference = excess->reference,
+        .occurred_ms = excess->occurred_ms,
+        .trace = excess->trace,
+        .expire_ms = excess->expire_ms,
+        .included = {
+            lots_included(inventory, level, excess->occurred_ms, excess->delta)}};
+    int64_t buckets[STOCK_BUCKET_COUNT];
+    memcpy(buckets, level->buckets, sizeof buckets);
+    buckets[STOCK_BUCKET_ON_HAND] += excess->delta;
+    level_write(inventory, level, buckets, &change);
+    lots_expire_sku(inventory, level->sku);
+}
+
 void delivery_end(struct inventory *inventory,
                   const struct inventory_delivery_change *command, struct arena *arena,
                   struct inventory_outcome *out)
@@ -263,18 +318,26 @@ void delivery_end(struct inventory *inventory,
         outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_DELIVERY);
         return;
     }
-    int64_t units = command->quantity != 0 ? command->quantity : delivery_open(row);
+    struct inventory_delivery_change ordered = *command;
+    const struct inventory_stock_adjust excess =
+        delivery_split_excess(&ordered, delivery_open(row));
+    int64_t units = ordered.quantity != 0 ? ordered.quantity : delivery_open(row);
     struct inventory_delivery view;
     if (!delivery_fits(inventory, row, units, out) ||
-        !lots_check_receipt(inventory, target.sku, command, units, out)) {
+        !lots_check_receipt(inventory, target.sku, &ordered, units, out) ||
+        (excess.delta > 0 && !delivery_excess_fits(inventory, row, &excess, out))) {
         return;
     }
-    if (delivery_take(inventory, row, units, command, &view)) {
-        delivery_show(&target, view, arena, out);
-        out->delivery_units = units;
-    } else {
+    if (!delivery_take(inventory, row, units, &ordered, &view)) {
         delivery_refuse_named(STATUS_EXCEEDS_ORDER, &command->trace, out);
+        return;
     }
+    if (excess.delta > 0) {
+        delivery_add_excess(inventory, target.level, &excess);
+        view.received = view.quantity += excess.delta;
+    }
+    delivery_show(&target, view, arena, out);
+    out->delivery_units = units + excess.delta;
 }
 
 static int delivery_order(const void *left, const void *right)

@@ -29,7 +29,8 @@ static const struct command rows[] = {
      "Without QUANTITY, receives the units that --serials names, or else all open units of the delivery.\n"
      "Without SKU, receives those of the whole reference.\n",
      "  souk delivery receive PO-771 MUG-RED berlin 10\n  souk delivery receive PO-771 --location berlin\n",
-     {OPTION_AT, OPTION_OCCURRED(""), OPTIONS_TRACE(""), OPTION_EXPIRES(""), OPTION_REQUEST_ID},
+     {OPTION_AT, {"allow-excess", NULL, "accept more units than are open", BIND("allow_excess", bind_switch)},
+      OPTION_OCCURRED(""), OPTIONS_TRACE(""), OPTION_EXPIRES(""), OPTION_REQUEST_ID},
      RPC("DeliveryService/ReceiveDelivery", NULL, &delivery_end_view, DELIVERY_ARGUMENTS)},
     {"delivery cancel", "REFERENCE [SKU LOCATION]", 1, 3, "remove the open units of a delivery from incoming",
      "Without SKU, cancels the whole reference. Holds that wait for the units keep waiting.\n"
