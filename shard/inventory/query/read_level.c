@@ -26,6 +26,12 @@ static void read_level_for(const struct inventory_query *query,
                      delivery_units(inventory, level, query->wanted.start_ms);
         wide late = delivery_units(inventory, level, query->wanted.end_ms);
         out->buckets[STOCK_BUCKET_INCOMING] -= (int64_t)(early + late);
+        /* Backorders that wait for a later delivery must not be ordered again. */
+        const wide waiting = level_waiting(level);
+        if (waiting > out->buckets[STOCK_BUCKET_INCOMING]) {
+            out->buckets[STOCK_BUCKET_INCOMING] +=
+                (int64_t)(waiting < late ? waiting : late);
+        }
         lots_view_expiries(inventory, level, arena, out);
     }
     if (channel.size > 0) {
