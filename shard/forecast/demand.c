@@ -11,6 +11,8 @@ enum {
      * FALL_FACTOR_MAX times the FALL_RANK-th largest. So a lone one never counts. */
     FALL_RANK = 3,
     FALL_FACTOR_MAX = 5,
+    /* Sales without stock on so many days of one stockout are no accident. */
+    STOCKLESS_DAYS_MIN = 3,
 };
 
 void demand_init(struct demand *demand, struct demand_day *days, size_t day_count,
@@ -55,7 +57,8 @@ void demand_add(struct demand *demand, const struct demand_change *change)
         demand->disordered = true;
     }
     demand->previous_ms = change->time_ms;
-    demand->first_stocked = change->available_before > 0;
+    demand->first_stocked = change->available_before + change->limit_before > 0;
+    const bool stocked = change->available_after + change->limit_after > 0;
     double mistaken =
         fmin(change->deducted + fmax(change->shipped, 0), demand->undeducted);
     demand->undeducted = fmax(demand->undeducted - mistaken + change->undeducted, 0);
@@ -66,10 +69,12 @@ void demand_add(struct demand *demand, const struct demand_change *change)
     day->reported += (float)(fmax(change->sold, 0) + change->shipped);
     day->received += (float)change->received;
     day->gain += change->available_after - change->available_before;
-    day->ran_out |= change->available_after <= 0;
+    day->ran_out |= !stocked;
+    day->had_stock |= stocked || demand->first_stocked;
     if (change->time_ms > day->last_ms) {
         day->last_ms = change->time_ms;
-        day->ends_stocked = change->available_after > 0;
+        day->ends_stocked = stocked;
+        day->limit = (float)change->limit_after;
     }
 }
 
@@ -145,8 +150,8 @@ static void demand_date_availability(struct demand *demand)
             /* The stock is unknown for past orders that the level's first count includes. */
             const bool unknown = day->gain == 0 && day->last_ms < demand->previous_ms;
             if (pass == 1 && day->last_ms != 0 && !unknown) {
-                day->ends_stocked = available > 0;
-                day->ran_out |= available <= 0;
+                day->ends_stocked = available + (double)day->limit > 0;
+                day->ran_out |= !day->ends_stocked;
             }
             available -= day->gain;
         }
@@ -197,6 +202,29 @@ static void demand_replay(const struct demand *demand, struct demand_extent exte
     }
 }
 
+/* Days `first` to before `end` had no stock at all. If they kept selling, as preorders or as orders that another
+ * system took, they were not sold out: from the first sale until the next one is overdue. */
+static void demand_reopen(struct demand_series *series, size_t first, size_t end,
+                          bool *sold_out)
+{
+    size_t sales = 0, from = first, last = first, longest_gap = 0;
+    for (size_t i = first; i < end; i++) {
+        if (series->units[i] > 0) {
+            longest_gap = sales > 0 && i - last > longest_gap ? i - last : longest_gap;
+            from = sales++ == 0 ? i : from;
+            last = i;
+        }
+    }
+    const bool never_stocked = end - first == series->count;
+    for (size_t i = first; i < end; i++) {
+        if (never_stocked
+                ? sales > 0
+                : sales >= STOCKLESS_DAYS_MIN && i >= from && i < last + longest_gap) {
+            sold_out[i] = series->ran_out[i] = false;
+        }
+    }
+}
+
 void demand_observe(const struct demand *demand, struct demand_extent extent,
                     struct demand_series *out)
 {
@@ -205,6 +233,12 @@ void demand_observe(const struct demand *demand, struct demand_extent extent,
     double stocked_days = 0;
     demand_replay(demand, extent, out, sold_out);
     size_t days = out->count;
+    for (size_t first = 0, end = 0; end <= days; end++) {
+        if (end == days || !sold_out[end] || demand->days[out->days[end]].had_stock) {
+            demand_reopen(out, first, end, sold_out);
+            first = end + 1;
+        }
+    }
     for (size_t i = 0; i < days; i++) {
         if (!sold_out[i]) {
             stocked_units += out->units[i];

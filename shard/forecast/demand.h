@@ -22,6 +22,8 @@ struct demand_change {
     double received;
     double available_before;
     double available_after;
+    double limit_before; /* backorder_limit */
+    double limit_after;
 };
 
 struct demand_day {
@@ -32,7 +34,9 @@ struct demand_day {
     float rose;
     float reported; /* units that left on_hand as sales or shipments */
     float received;
-    bool ends_stocked; /* after the latest change */
+    float limit;       /* backorder_limit after the latest change */
+    bool ends_stocked; /* likewise; units that may be backordered count as stock */
+    bool had_stock;    /* at any of its changes */
     bool ran_out;
     bool hidden; /* a value included a delivery, so the day's sales are unknown */
 };

@@ -85,6 +85,12 @@ bool movement_change(const struct inventory_movement *movement, struct slice loc
                                       source ? movement->before : movement->to.before),
                                   .available_after = movement_available(
                                       source ? movement->after : movement->to.after)};
+    out->limit_before =
+        (double)(source ? movement->before
+                        : movement->to.before)[STOCK_BUCKET_BACKORDER_LIMIT];
+    out->limit_after =
+        (double)(source ? movement->after
+                        : movement->to.after)[STOCK_BUCKET_BACKORDER_LIMIT];
     if (movement->to.location_id.size == 0) {
         movement_classify(movement, out);
     }

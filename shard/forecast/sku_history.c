@@ -74,8 +74,9 @@ static struct history_place *place_add(struct sku_history *history, struct slice
 
 void sku_history_want(struct sku_history *history, const struct inventory_level *level)
 {
-    place_add(history, level->location_id, true, level->available > 0)->update_ms =
-        level->update_ms;
+    place_add(history, level->location_id, true,
+              level->available > -level->buckets[STOCK_BUCKET_BACKORDER_LIMIT])
+        ->update_ms = level->update_ms;
 }
 
 static struct demand *history_take(struct sku_history *history,
