@@ -226,3 +226,44 @@ enum customer_event_author customer_event_author(const struct customer_event *ev
                ? CUSTOMER_AUTHOR_UNDO
                : CUSTOMER_AUTHOR_SHOP;
 }
+
+/* Consumes a decimal number and the spaces around it. Returns hundredths, or -1 if there is none. */
+static int64_t rating_number(struct slice text, size_t *at)
+{
+    int64_t value = -1, weight = 100;
+    for (; *at < text.size && value < INT32_MAX; ++*at) {
+        const uint8_t c = text.data[*at];
+        if (c >= '0' && c <= '9') {
+            value = (value < 0       ? 0
+                     : weight == 100 ? value * 10
+                                     : value) +
+                    (c - '0') * weight;
+            weight = weight == 100 ? weight : weight / 10;
+        } else if ((c == '.' || c == ',') && value >= 0 && weight == 100) {
+            weight = 10;
+        } else if (c != ' ' || value >= 0) {
+            break;
+        }
+    }
+    while (*at < text.size && text.data[*at] == ' ') {
+        ++*at;
+    }
+    return value;
+}
+
+enum customer_rating customer_event_rating(const struct customer_event *event)
+{
+    const struct slice text = event->detail;
+    size_t at = 0;
+    const int64_t stars =
+        event->kind == CUSTOMER_EVENT_RATING ? rating_number(text, &at) : -1;
+    if (stars < 0) {
+        return CUSTOMER_RATING_NONE;
+    }
+    const int64_t scale =
+        at < text.size && text.data[at++] == '/' ? rating_number(text, &at) : 500;
+    if (scale <= 0) {
+        return CUSTOMER_RATING_NONE;
+    }
+    return 5 * stars <= 2 * scale ? CUSTOMER_RATING_LOW : CUSTOMER_RATING_GOOD;
+}

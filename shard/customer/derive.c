@@ -130,6 +130,10 @@ bool customer_index_event(struct customer_shard *shard, struct customer_row *row
                       event->location_id.size > 0
                           ? hash_place(event->location_id, shard->options.hash_seed)
                           : 0);
+    } else if (customer_event_rating(event) != CUSTOMER_RATING_NONE) {
+        struct session_event rating = session_event_make(event, ordinal);
+        rating.quantity = customer_event_rating(event);
+        lasting_add(shard, row, &rating);
     } else if (event->sku_hash != 0 && event->kind == CUSTOMER_EVENT_IMPRESSION) {
         impressions_add(
             shard, row,

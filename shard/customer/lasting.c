@@ -2,7 +2,7 @@
 /*
  * Purchases, their corrections and dismissals that have left an actor's newest events. Reads put them
  * in front of those, so that page views cannot make an actor forget them. They are no evidence for
- * others, and no part of the digest.
+ * others, and no part of the digest. Ratings are here from the start, for the same reasons.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -49,10 +49,12 @@ void lasting_add(struct customer_shard *shard, struct customer_row *row,
 {
     struct lasting *lasting = row->lasting;
     bool undoes = customer_event_undoes_purchase(event->kind);
-    if (lasting != NULL && !undoes && event->kind != CUSTOMER_EVENT_CART_REMOVE) {
+    bool rates = event->kind == CUSTOMER_EVENT_RATING;
+    if (lasting != NULL && !undoes && !rates &&
+        event->kind != CUSTOMER_EVENT_CART_REMOVE) {
         lasting_end_dismissal(lasting, event);
     }
-    if (!undoes && event->kind != CUSTOMER_EVENT_PURCHASE &&
+    if (!undoes && !rates && event->kind != CUSTOMER_EVENT_PURCHASE &&
         event->kind != CUSTOMER_EVENT_DISMISS) {
         return;
     }
@@ -110,7 +112,9 @@ struct customer_row customer_row_to_read(const struct customer_row *row,
                   : NULL;
     if (events != NULL) {
         memcpy(events, history->lasting->events, older * sizeof *events);
-        memcpy(events + older, whole.events, whole.event_kept * sizeof *events);
+        if (whole.event_kept > 0) {
+            memcpy(events + older, whole.events, whole.event_kept * sizeof *events);
+        }
         whole.events = events;
         whole.event_kept += older;
     }

@@ -42,8 +42,14 @@ static void attach_events(struct buffer *bytes, int64_t now_ms,
     struct wire *wire = WIRE_WRITER(bytes);
     const struct left_out *older = row != NULL ? row->left_out : NULL;
     uint32_t count = row != NULL ? row->event_kept : 0;
-    attached_head_wire(wire, &now_ms, rules, count);
+    /* Until the newest events are full, the lasting ones are ratings. */
+    uint32_t ratings = row != NULL && row->lasting != NULL &&
+                               count + row->lasting->count <= CUSTOMER_EVIDENCE_EVENTS_MAX
+                           ? row->lasting->count
+                           : 0;
+    attached_head_wire(wire, &now_ms, rules, count + ratings);
     WIRE_EACH(wire, row->events, count, attached_event_wire);
+    WIRE_EACH(wire, row->lasting->events, ratings, attached_event_wire);
     for (uint32_t i = 0; older != NULL && i < older->count; i++) {
         if (older_purchase(&older->items[i])) {
             wire_fixed(wire, &older->items[i].sku_hash);

@@ -44,7 +44,8 @@ static void context_dismissed(const struct customer_row *row, struct arena *aren
 {
     uint32_t most = 0;
     for (uint32_t i = 0; i < row->event_kept; i++) {
-        most += row->events[i].kind == CUSTOMER_EVENT_DISMISS;
+        most += row->events[i].kind == CUSTOMER_EVENT_DISMISS ||
+                row->events[i].kind == CUSTOMER_EVENT_RATING;
     }
     uint64_t *items = most > 0 ? arena_alloc(arena, most * sizeof *items) : NULL;
     if (items != NULL) {

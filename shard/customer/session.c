@@ -61,6 +61,21 @@ uint64_t session_hash_implicit(struct hash128 customer, int64_t first_ms)
     return session_hash_of(customer, (uint64_t)first_ms, SESSION_SEED_IMPLICIT);
 }
 
+/* Whether the event is a low rating that no later rating or purchase has overruled. */
+static bool session_dislikes(const struct session_event *events, uint32_t event_count,
+                             const struct session_event *rating)
+{
+    bool stands =
+        rating->kind == CUSTOMER_EVENT_RATING && rating->quantity == CUSTOMER_RATING_LOW;
+    for (uint32_t i = 0; stands && i < event_count; i++) {
+        stands = events[i].sku_hash != rating->sku_hash ||
+                 (events[i].kind != CUSTOMER_EVENT_RATING &&
+                  events[i].kind != CUSTOMER_EVENT_PURCHASE) ||
+                 session_event_compare(&events[i], rating) <= 0;
+    }
+    return stands;
+}
+
 uint32_t session_dismissed(const struct session_event *events, uint32_t event_count,
                            uint64_t *out_items)
 {
@@ -76,6 +91,15 @@ uint32_t session_dismissed(const struct session_event *events, uint32_t event_co
             later++;
         }
         if (later == event_count) {
+            out_items[count++] = events[i].sku_hash;
+        }
+    }
+    for (uint32_t i = event_count, dismissed = count; i-- > 0;) {
+        bool adds = session_dislikes(events, event_count, &events[i]);
+        for (uint32_t k = 0; adds && k < dismissed; k++) {
+            adds = out_items[k] != events[i].sku_hash;
+        }
+        if (adds) {
             out_items[count++] = events[i].sku_hash;
         }
     }

@@ -93,17 +93,19 @@ struct session_event {
     uint64_t ordinal; /* among all events of the customer, as they were stored */
     uint64_t sku_hash;
     uint64_t explicit_hash; /* of the explicit session id; 0 none */
-    uint32_t quantity;      /* at least 1, cut to 32 bits */
-    uint8_t kind;           /* enum customer_event_kind */
-    bool is_private;        /* see CUSTOMER_PRIVATE_SESSION_PREFIX */
+    uint32_t
+        quantity; /* at least 1, cut to 32 bits; of a rating, its enum customer_rating */
+    uint8_t kind; /* enum customer_event_kind */
+    bool is_private; /* see CUSTOMER_PRIVATE_SESSION_PREFIX */
 };
 
 /* The sorted order, total among the events of a customer. */
 int session_event_compare(const struct session_event *a, const struct session_event *b);
 /* Whether events of this kind (with an item) take part at all. */
 bool session_event_counts(uint8_t kind);
-/* The items that were dismissed and not clicked since, each once, into `out_items` (which
- * has room for event_count); returns how many. `events` are sorted. */
+/* The items that were dismissed and not clicked since, or rated low and not bought since, each once,
+ * into `out_items` (which
+ * has room for event_count); returns how many. `events` are sorted, except that ratings may come early. */
 uint32_t session_dismissed(const struct session_event *events, uint32_t event_count,
                            uint64_t *out_items);
 /* The hash of an explicit session id, and of a session. */

@@ -134,6 +134,15 @@ enum customer_event_author {
 
 enum customer_event_author customer_event_author(const struct customer_event *event);
 
+enum customer_rating {
+    CUSTOMER_RATING_NONE, /* another kind of event, or no number */
+    CUSTOMER_RATING_LOW,  /* at most two fifths of the scale */
+    CUSTOMER_RATING_GOOD,
+};
+
+/* A rating's detail begins with its stars out of five, or names its scale: "1", "1.5 stars", "3/10". */
+enum customer_rating customer_event_rating(const struct customer_event *event);
+
 /* A standing action: an event with an item of a kind that makes sessions, less what a
  * CART_REMOVE or RETURN took back. */
 struct customer_action {

@@ -68,6 +68,7 @@ struct activity_event activity_event_of(const struct customer_event *event,
         .hold = event->hold_id.low,
         .origin = event->origin,
         .author = (uint8_t)author,
+        .rating = (uint8_t)customer_event_rating(event),
         .imported = author == CUSTOMER_AUTHOR_ORDER && event->line != 0
                         ? activity_place_in_order(event->event_id)
                         : 0,

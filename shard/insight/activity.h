@@ -29,6 +29,7 @@ struct activity_event {
         hold; /* identifies the order of a purchase, return or cancellation; 0: none */
     enum customer_event_origin origin;
     uint8_t author; /* enum customer_event_author */
+    uint8_t rating; /* enum customer_rating */
     uint32_t actor; /* tells the actors of one person apart; 0 for the customer */
     bool retained;  /* a purchase that is undone, but whose `price` was not refunded */
     /* Of an order's event from a file, which may list them in any order: its place among that order's. Else 0. */

@@ -36,7 +36,8 @@ static enum event_class event_class_of(enum customer_event_kind kind)
         return CLASS_ORDER;
     }
     return kind == CUSTOMER_EVENT_CART_ADD || kind == CUSTOMER_EVENT_CART_REMOVE ||
-                   kind == CUSTOMER_EVENT_WISHLIST || kind == CUSTOMER_EVENT_DISMISS
+                   kind == CUSTOMER_EVENT_WISHLIST || kind == CUSTOMER_EVENT_DISMISS ||
+                   kind == CUSTOMER_EVENT_RATING
                ? CLASS_INTENTION
                : CLASS_OTHER;
 }

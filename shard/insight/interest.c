@@ -19,6 +19,8 @@ static const struct {
                        .removes = KIND(PURCHASE),
                        .empties = KIND(PURCHASE),
                        .expires = true},
+    [INTEREST_DISLIKED] = {.adds = KIND(RATING),
+                           .removes = KIND(RATING) | KIND(PURCHASE)},
     [INTEREST_DISMISSED] = {.adds = KIND(DISMISS),
                             .removes = KIND(VIEW) | KIND(CLICK) | KIND(WISHLIST) |
                                        KIND(CART_ADD) | KIND(PURCHASE)},
@@ -45,9 +47,9 @@ static bool purchase_is_edit(const struct activity_event *events, size_t index)
     return false;
 }
 
-size_t interest_find(enum interest interest, const struct activity_event *events,
-                     size_t count, int64_t now_ms,
-                     const struct activity_event **out_events, size_t limit)
+static size_t interest_list(enum interest interest, const struct activity_event *events,
+                            size_t count, int64_t now_ms,
+                            const struct activity_event **out_events, size_t limit)
 {
     struct sku_places decided;
     size_t found = 0, oldest = 0;
@@ -62,14 +64,18 @@ size_t interest_find(enum interest interest, const struct activity_event *events
         const struct activity_event *event = &events[i];
         uint32_t kind = 1U << event->kind, known = decided.count;
         if (!customer_origin_has_taste(event->origin)) {
-            kind &= KIND(PURCHASE) | KIND(CART_ADD);
+            kind &= interest != INTEREST_DISLIKED ? KIND(PURCHASE) | KIND(CART_ADD) : 0;
+        }
+        if (event->rating == CUSTOMER_RATING_NONE) {
+            kind &= ~KIND(RATING);
         }
         if (((interests[interest].empties & kind) != 0 && !purchase_is_edit(events, i)) ||
             (interests[interest].expires &&
              now_ms - event->at_ms > ACTIVITY_FUNNEL_WINDOW_MS)) {
             break;
         }
-        bool adds = (interests[interest].adds & kind) != 0 && event->quantity > 0;
+        bool adds = (interests[interest].adds & kind) != 0 && event->quantity > 0 &&
+                    event->rating != CUSTOMER_RATING_GOOD;
         if (event->sku_id.size > 0 &&
             (adds || (interests[interest].removes & kind) != 0) &&
             sku_places_add(&decided, event->sku_hash) == known && adds) {
@@ -77,5 +83,17 @@ size_t interest_find(enum interest interest, const struct activity_event *events
         }
     }
     sku_places_close(&decided);
+    return found;
+}
+
+size_t interest_find(enum interest interest, const struct activity_event *events,
+                     size_t count, int64_t now_ms,
+                     const struct activity_event **out_events, size_t limit)
+{
+    size_t found = interest_list(interest, events, count, now_ms, out_events, limit);
+    if (interest == INTEREST_DISMISSED) {
+        found += interest_list(INTEREST_DISLIKED, events, count, now_ms,
+                               out_events + found, limit - found);
+    }
     return found;
 }

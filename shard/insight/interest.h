@@ -10,7 +10,8 @@ enum interest {
     INTEREST_VIEWED,   /* or clicked, within the funnel's window */
     INTEREST_WISHLIST, /* until a purchase or a dismissal of the SKU */
     INTEREST_CART, /* until a checkout or a purchase of the SKU; within the funnel's window */
-    INTEREST_DISMISSED, /* until the next interaction with the SKU */
+    INTEREST_DISLIKED, /* rated low, until a better rating or a purchase */
+    INTEREST_DISMISSED, /* until the next interaction with the SKU; the disliked ones follow */
 };
 
 /* Writes the deciding event of up to `limit` SKUs, newest first, and returns how many. `events` are

@@ -55,14 +55,24 @@ static bool screen_excludes(const struct screen *screen, const struct inventory_
             return true;
         }
     }
-    for (uint32_t i = 0; i < screen->dismissed_count && sku->product_id.size > 0; i++) {
-        const struct inventory_sku *other = screen->dismissed[i].sku;
-        if (other != NULL && slice_equal(other->product_id, sku->product_id)) {
+    return rules != NULL &&
+           rules_match(rules, &screen->exclusions, &screen->visit, sku, matched) > 0;
+}
+
+/* Whether one of `others` is the item, its product, or another variant of that. */
+static bool screen_product_among(const struct trigger_item *item,
+                                 const struct trigger_item *others, uint32_t count)
+{
+    for (uint32_t i = 0; item->sku != NULL && i < count; i++) {
+        const struct inventory_sku *other = others[i].sku;
+        if ((item->product_hash != 0 && item->product_hash == others[i].hash) ||
+            (other != NULL && (item->sku->product_id.size > 0
+                                   ? slice_equal(other->product_id, item->sku->product_id)
+                                   : slice_equal(other->sku_id, item->sku->sku_id)))) {
             return true;
         }
     }
-    return rules != NULL &&
-           rules_match(rules, &screen->exclusions, &screen->visit, sku, matched) > 0;
+    return false;
 }
 
 static struct trigger_stock screen_item(struct screen *screen,
@@ -80,7 +90,9 @@ static struct trigger_stock screen_item(struct screen *screen,
     const struct offer offer = promotions_best(screen->document->promotions,
                                                &screen->offers, &screen->visit, &priced);
     const struct inventory_money price = offer_price(&offer, &sku);
-    stock.excluded = screen_excludes(screen, &sku);
+    stock.excluded =
+        screen_excludes(screen, &sku) ||
+        screen_product_among(item, screen->dismissed, screen->dismissed_count);
     memcpy(stock.price.currency, price.currency, sizeof stock.price.currency);
     stock.price.units = price.units;
     stock.price.nanos = price.nanos;

@@ -40,6 +40,8 @@ struct trigger_item {
     int64_t available;
     int64_t expire_ms;               /* as in struct inventory_availability */
     const struct inventory_sku *sku; /* NULL: there is none */
+    uint64_t hash; /* of the id that was asked for, which may be that of a product */
+    uint64_t product_hash; /* of sku->product_id; 0: it has none */
 };
 
 /*

@@ -11,7 +11,7 @@ struct review {
     struct {
         const struct activity_event **events; /* NULL until it is needed */
         size_t count;
-    } lists[INTEREST_CART + 1];
+    } lists[INTEREST_DISLIKED + 1];
 };
 
 typedef bool review_test(struct review *review, const struct trigger *trigger,
@@ -66,6 +66,9 @@ static bool review_bought_that_day(const struct review *review, int64_t first_ms
 static bool review_cause_holds(struct review *review, const struct trigger *trigger,
                                struct slice sku_id)
 {
+    if (review_listed(review, INTEREST_DISLIKED, sku_id)) {
+        return false;
+    }
     switch (trigger->kind) {
     case TRIGGER_ABANDONED_CART:
         return review_listed(review, INTEREST_CART, sku_id);

@@ -51,12 +51,16 @@ static void items_take_stock(struct trigger_items *read, const struct shard_requ
         part->status == STATUS_OK && answer->availability_count == part->item_count;
     for (uint32_t i = 0; known && i < part->item_count; i++) {
         const struct inventory_availability *one = &answer->availabilities[i];
-        read->items[items_index(read, part, i)] =
-            (struct trigger_item){.known = true,
-                                  .sellable = one->sellable,
-                                  .available = one->available,
-                                  .expire_ms = one->expire_ms,
-                                  .sku = one->sku};
+        read->items[items_index(read, part, i)] = (struct trigger_item){
+            .known = true,
+            .sellable = one->sellable,
+            .available = one->available,
+            .expire_ms = one->expire_ms,
+            .sku = one->sku,
+            .hash = read->hashes[items_index(read, part, i)],
+            .product_hash = one->sku != NULL && one->sku->product_id.size > 0
+                                ? key_hash(one->sku->product_id, read->hash_seed)
+                                : 0};
     }
 }
 

@@ -112,7 +112,7 @@ static const struct command rows[] = {
       {"session", "SESSION", "session id", BIND("events.session_id")},
       {"quantity", "N", "quantity of each SKU (1)", BIND("events.quantity", bind_number, 1, INT64_MAX)},
       {"time", "TIME", "time of the event (now)", BIND("events.occurred_time", bind_event_time)},
-      {"detail", "TEXT", "free text, such as a search query or rating", BIND("events.detail")},
+      {"detail", "TEXT", "free text, such as a search query, or a rating: 1 to 5, or 3/10", BIND("events.detail")},
       {"location", "LOCATION", "location of the event", BIND("events.location_id")},
       {"price", "AMOUNT", "unit price, such as '9.90 EUR'", BIND("events.price", bind_money)},
       {"profile", "PROFILE", "the customer's sub-profile, such as somebody they shop for", BIND("events.profile_id")},
