@@ -46,6 +46,8 @@ struct sale_row {
     size_t sku_capacity;
     size_t bytes; /* as counted in row_bytes */
     /* Not part of the state. */
+    struct list checkout;
+    uint64_t buyer_hash; /* while it is in that list */
     struct heap_node outbox;
     uint64_t send_us;
     uint32_t sends;
@@ -53,10 +55,15 @@ struct sale_row {
     bool unsaved;      /* it has changed since sale_put */
 };
 
+enum {
+    SALE_CHECKOUT_LISTS = 1024,
+};
+
 struct sales {
     struct map rows;
     struct list changed; /* by the command at hand */
     /* Not part of the state. */
+    struct list checkouts[SALE_CHECKOUT_LISTS]; /* by buyer; see checkout.h */
     struct heap outbox;
     uint64_t silent_buckets; /* whose shards are late; requests do not wait for them */
 };
@@ -133,6 +140,8 @@ struct sale_row *sale_get(struct inventory *inventory, struct hold_row *hold);
 struct sale_sku *sale_sku_get(struct sale_row *sale, uint64_t sku_hash);
 /* Stores the row as it is now, or deletes it if it has neither a hold nor lines. */
 void sale_put(struct inventory *inventory, struct sale_row *sale);
+/* Lists it under its buyer while its hold is open or its purchase is on its way there. */
+void sale_index(struct inventory *inventory, struct sale_row *sale);
 /* Sends its lines at once. */
 void sale_send(struct inventory *inventory, struct sale_row *sale);
 MUST_USE enum status sale_load(struct inventory *inventory, const struct key_state *key,

@@ -116,6 +116,20 @@ static void screen_wish(const struct trigger_subject *subject, const struct trig
     }
 }
 
+/* Whether the trigger must wait, because paying the person's open holds may remove its cause. */
+static bool screen_awaits_payment(const struct trigger_subject *subject,
+                                  enum trigger_kind kind, const struct trigger_item *item,
+                                  const struct trigger_item *paying)
+{
+    bool waits = subject->paying_unknown;
+    for (uint32_t i = 0; i < subject->paying_count; i++) {
+        waits |=
+            kind == TRIGGER_ABANDONED_CART || kind == TRIGGER_LAPSING || !paying[i].known;
+    }
+    return kind != TRIGGER_POST_PURCHASE &&
+           (waits || screen_product_among(item, paying, subject->paying_count));
+}
+
 static enum status screen_read_preferences(struct screen *screen, struct slice row,
                                            struct arena *arena)
 {
@@ -189,7 +203,11 @@ enum status triggers_screen(const struct merchandising *document,
             screen_wish(subject, candidate, items[i].sku,
                         screen.dismissed + screen.dismissed_count, &out_stock[i]);
         }
-        i += candidate->sku_count;
+        for (uint32_t n = 0; n < candidate->sku_count; n++, i++) {
+            out_stock[i].known &= !screen_awaits_payment(
+                subject, candidate->kind, &items[i],
+                screen.dismissed + screen.dismissed_count + subject->bought_count);
+        }
     }
     return STATUS_OK;
 }

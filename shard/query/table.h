@@ -58,6 +58,7 @@ enum query_flag {
     QUERY(PROMISES, 166, SKU, QUERY_BULK, PB(HoldPromises), PB(HoldPromises), serve_promises) \
     QUERY(LOTS, 180, SKU, QUERY_BULK, lot_query, lot_page, serve_lots) \
     QUERY(ORDER_KEY, 190, SKU, 0, inventory_hold_id, order_binding, serve_order_key) \
+    QUERY(CHECKOUTS, 197, SKU, QUERY_BULK, checkout_list, checkout_list, serve_checkouts) \
     QUERY(SKU_JOURNAL, 210, SKU, 0, slice, slice, serve_sku_journal) \
     QUERY(PRIVACY_JOURNAL, 211, CUSTOMER, 0, slice, slice, serve_privacy_journal) \
     QUERY(PROFILES, 50, CUSTOMER, QUERY_BULK, profiles_query, PB(ProfilesResponse), serve_profiles) \

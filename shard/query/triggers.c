@@ -8,13 +8,14 @@
 #include "shard/customer/persona.h"
 #include "shard/customer/row.h"
 #include "shard/insight/facts.h"
+#include "shard/inventory/checkout.h"
 #include "shard/query/serve.h"
 #include "shard/trigger/review.h"
 
 /* A page ends with a long history, or at the first of these, to keep the shard's loop responsive. */
 enum {
     SCAN_PROFILES_MAX = 256,
-    SCAN_SUBJECTS_MAX = 64,
+    SCAN_SUBJECTS_MAX = CHECKOUT_PEOPLE_MAX,
     SCAN_COST_MAX = 2 * HISTORY_SHORT_COST,
     SCAN_BYTES_MAX = 512 * 1024,
     SUBJECT_SKUS_MAX = CANDIDATES_MAX + CANDIDATE_LISTS_MAX * TRIGGER_SKUS_MAX +
@@ -86,7 +87,7 @@ QUERY_CODEC(trigger_scan_request, TriggerScanRequest, trigger_scan_request,
 /* The shard sends the state as it is stored, so scan_judge adds the three states and the facts. */
 CODEC(trigger_subject, TriggerSubject, struct trigger_subject,
     (HALVES, customer, customer) (NUMBER, etag) (NUMBER, history_end) (NUMBER, cart_shared)
-    (NUMBER, takes_revisions)
+    (NUMBER, takes_revisions) (BYTES, customer_id) (NUMBERS, buyers, buyers, buyer_count, CHECKOUT_BUYERS_MAX)
     (BYTES, restrictions) (NUMBERS, dismissed, dismissed, dismissed_count, TRIGGER_DISMISSED_MAX)
     (NUMBERS, bought, bought, bought_count, TRIGGER_BOUGHT_MAX)
     (NUMBERS, bought_ms, bought_ms, bought_count, TRIGGER_BOUGHT_MAX)
@@ -112,6 +113,7 @@ struct scan {
     struct trigger_subject known;
     struct customer_profile profile;
     struct trigger_merges merges;
+    struct slice persona;
     struct slice state;
     struct history_copy history;
 };
@@ -151,6 +153,7 @@ static enum status scan_copy(const struct customer_shard *shard, struct scan *sc
                                  .cart_shared = persona.link_count > 0};
     scan->state = arena_slice(&scan->one, outbox_row(shard, customer));
     scan->merges = outbox_merges(shard, customer);
+    scan->persona = arena_slice(&scan->one, persona_row(shard, customer));
     scan->history = (struct history_copy){0};
     scan->pending = true;
     return peek.has_events
@@ -192,6 +195,24 @@ static void scan_list_bought(struct scan *scan, const struct candidate_history *
         scan->known.bought_count = count;
         scan->skus += count;
     }
+}
+
+/* Adds the ids under which the person may have a hold. */
+static enum status scan_list_buyers(struct scan *scan)
+{
+    uint64_t buyers[CHECKOUT_BUYERS_MAX] = {customer_hash(scan->known.customer)};
+    uint32_t count = 1;
+    struct persona persona;
+    TRY(persona_decode(scan->persona, &persona));
+    for (uint32_t i = persona.link_count; i-- > 0 && count < CHECKOUT_BUYERS_MAX;) {
+        if (persona_link_active(&persona.links[i])) {
+            buyers[count++] = customer_hash(persona.links[i].visitor);
+        }
+    }
+    scan->known.customer_id = arena_slice(&scan->job.arena, scan->profile.customer_id);
+    scan->known.buyers = arena_copy(&scan->job.arena, buyers, count * sizeof *buyers);
+    scan->known.buyer_count = count;
+    return STATUS_OK;
 }
 
 /* Adds what the scanner needs to screen the candidates. */
@@ -248,6 +269,7 @@ static enum status scan_judge(struct scan *scan)
     scan->known.cart_shared &=
         found.trigger_count > 0 && found.triggers[0].kind == TRIGGER_ABANDONED_CART;
     scan_list_bought(scan, &history, &found);
+    TRY(scan_list_buyers(scan));
     PB(TriggerSubject) *subject = arena_alloc(page, sizeof *subject);
     struct slice facts;
     TRY(scan_describe(scan, &history, &facts));
@@ -319,6 +341,30 @@ enum status serve_trigger_scan(struct query_context *context,
     arena_init_scratch(&scan->one, &scan->job.arena, NULL, 0);
     enum status status = scan_page(context->customers, scan);
     return read_job_finish(&scan->job, status, scan->pending, &context->result);
+}
+
+/* --- Open holds, on a SKU shard -------------------------------------------------------- */
+
+/* clang-format off */
+CODEC(checkout, Checkout, struct checkout,
+    (BYTES, owner) (NUMBERS, buyers, buyers, buyer_count, CHECKOUT_BUYERS_MAX)
+    (NUMBERS, sku_hashes, sku_hashes, sku_count, CHECKOUT_SKUS_MAX))
+
+QUERY_CODEC(checkouts, Checkouts, checkout_list, (LIST, people, people, count, CHECKOUT_PEOPLE_MAX, checkout))
+/* clang-format on */
+
+enum status serve_checkouts(struct query_context *context,
+                            const struct checkout_list *request,
+                            struct checkout_list *response)
+{
+    for (uint32_t i = 0; i < request->count; i++) {
+        uint64_t *skus = arena_alloc(context->scratch, CHECKOUT_SKUS_MAX * sizeof *skus);
+        const uint32_t count =
+            inventory_checkout(context->inventory, &request->people[i], skus);
+        *QUERY_APPEND(context->scratch, response->people, response->count) =
+            (struct checkout){.sku_hashes = skus, .sku_count = count};
+    }
+    return STATUS_OK;
 }
 
 /* --- The feed -------------------------------------------------------------------------- */

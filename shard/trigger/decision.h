@@ -30,20 +30,28 @@ struct trigger_subject {
     const uint64_t *bought;   /* hashes of the newest SKUs bought since the oldest wish */
     const int64_t *bought_ms; /* of each, the last time */
     uint32_t bought_count;
+    struct slice customer_id;
+    const uint64_t *buyers; /* routing hashes of the customer and their newest links */
+    uint32_t buyer_count;
+    /* Set by the scanner. */
+    uint64_t *paying; /* hashes of the SKUs in the person's open holds */
+    uint32_t paying_count;
+    bool paying_unknown; /* there may be others */
     /* Set by triggers_screen (shard/merchandising/triggers.h). */
     bool waits; /* as at the cap */
     bool holdout;
 };
 
-/* The SKUs to read for it: those of its candidates, the dismissed and the bought ones. */
+/* The SKUs to read for it: those of its candidates, the dismissed, the bought and the held ones. */
 static inline uint32_t trigger_subject_sku_count(const struct trigger_subject *subject)
 {
     return trigger_state_sku_count(&subject->candidates) + subject->dismissed_count +
-           subject->bought_count;
+           subject->bought_count + subject->paying_count;
 }
 
 struct trigger_stock {
-    bool known; /* false: its shard did not respond, and what depends on it waits */
+    bool
+        known; /* false: its shard did not respond, or it is being paid for; its trigger waits */
     bool in_stock;
     bool held;      /* not in stock only because of holds that are not committed */
     bool excluded;  /* not to be named to this customer */

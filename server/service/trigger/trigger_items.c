@@ -3,6 +3,8 @@
 
 #include "server/service/call/kit_read.h"
 #include "server/service/call/service_private.h"
+#include "shard/base/feature_level.h"
+#include "shard/inventory/checkout.h"
 
 enum {
     BATCH_DIVISOR = 4, /* after a response that was too large */
@@ -120,7 +122,7 @@ static void items_begin_pass(struct trigger_items *read, bool levels)
             read->asked[read->asked_count++] = i;
         }
     }
-    read->batch = read->asked_count;
+    read->batch = TRIGGER_SCAN_SKUS_MAX;
 }
 
 static void items_ask(struct trigger_items *read)
@@ -159,10 +161,13 @@ static void items_list(struct trigger_items *read, const struct trigger_subject 
     for (uint32_t i = 0; i < subject->bought_count; i++) {
         read->hashes[read->count++] = subject->bought[i];
     }
+    for (uint32_t i = 0; i < subject->paying_count; i++) {
+        read->hashes[read->count++] = subject->paying[i];
+    }
     read->attributes |= subject->restrictions.size > 0;
 }
 
-void trigger_items_read(struct trigger_items *read)
+static void items_read_stock(struct trigger_items *read)
 {
     const struct trigger_scan_page *page = read->page;
     struct arena *arena = read->scatter.arena;
@@ -174,7 +179,6 @@ void trigger_items_read(struct trigger_items *read)
     read->hashes = arena_alloc(arena, room * sizeof *read->hashes);
     read->reads_held = arena_zalloc(arena, room * sizeof *read->reads_held);
     read->asked = arena_alloc(arena, room * sizeof *read->asked);
-    read->status = STATUS_OK;
     read->count = 0;
     read->attributes = read->rules_read_attributes;
     for (uint32_t i = 0; i < page->count; i++) {
@@ -182,4 +186,56 @@ void trigger_items_read(struct trigger_items *read)
     }
     items_begin_pass(read, false);
     items_ask(read);
+}
+
+/* --- Open holds. Any SKU shard may coordinate one, so all are asked. ------------------------ */
+
+static enum status items_fill_checkouts(struct shard_request *part, void *user)
+{
+    const struct trigger_scan_page *page = user;
+    struct checkout people[CHECKOUT_PEOPLE_MAX];
+    struct checkout_list list = {.people = people};
+    for (; list.count < page->count && list.count < CHECKOUT_PEOPLE_MAX; list.count++) {
+        const struct trigger_subject *subject = &page->subjects[list.count];
+        people[list.count] = (struct checkout){.owner = subject->customer_id,
+                                               .buyers = subject->buyers,
+                                               .buyer_count = subject->buyer_count};
+    }
+    SHARD_QUERY(part, CHECKOUTS, &list);
+    return part->status;
+}
+
+static void items_got_checkouts(struct scatter *scatter)
+{
+    struct trigger_items *read = CONTAINER_OF(scatter, struct trigger_items, scatter);
+    for (uint32_t i = 0; i < read->page->count; i++) {
+        struct trigger_subject *subject = &read->page->subjects[i];
+        subject->paying =
+            arena_alloc(scatter->arena, CHECKOUT_SKUS_MAX * sizeof *subject->paying);
+        for (unsigned p = 0; p < scatter->part_count; p++) {
+            const struct checkout_list *found = scatter->parts[p]->response;
+            const bool known = scatter->parts[p]->status == STATUS_OK && i < found->count;
+            for (uint32_t n = 0; known && n < found->people[i].sku_count &&
+                                 subject->paying_count < CHECKOUT_SKUS_MAX;
+                 n++) {
+                subject->paying[subject->paying_count++] = found->people[i].sku_hashes[n];
+            }
+            subject->paying_unknown |=
+                !known || subject->paying_count == CHECKOUT_SKUS_MAX;
+        }
+    }
+    read->status = scatter_status(scatter);
+    items_read_stock(read);
+}
+
+void trigger_items_read(struct trigger_items *read)
+{
+    read->status = STATUS_OK;
+    if (read->page->count == 0 ||
+        service_cluster_level(read->scatter.edge->service) < FEATURE_LEVEL_4) {
+        items_read_stock(read);
+        return;
+    }
+    (void)scatter_all(&read->scatter, SHARD_MAP_SKU, items_fill_checkouts, read->page);
+    scatter_run(&read->scatter, items_got_checkouts);
 }

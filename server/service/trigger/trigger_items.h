@@ -9,8 +9,8 @@
 
 struct trigger_items {
     /* The caller's. */
-    struct scatter scatter; /* initialized; its reset frees the results */
-    const struct trigger_scan_page *page;
+    struct scatter scatter;         /* initialized; its reset frees the results */
+    struct trigger_scan_page *page; /* its subjects get what they are paying for */
     uint64_t hash_seed;
     bool rules_read_attributes;
     void (*done)(struct trigger_items *read);

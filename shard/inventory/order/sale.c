@@ -385,7 +385,9 @@ void sales_follow(struct inventory *inventory)
 {
     struct list *link;
     while ((link = list_pop(&inventory->sales.changed)) != NULL) {
-        sale_follow(inventory, LIST_ENTRY(link, struct sale_row, changed));
+        struct sale_row *sale = LIST_ENTRY(link, struct sale_row, changed);
+        sale_index(inventory, sale);
+        sale_follow(inventory, sale);
     }
 }
 

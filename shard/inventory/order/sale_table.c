@@ -31,6 +31,9 @@ void sales_init(struct sales *sales)
 {
     map_init(&sales->rows);
     list_init(&sales->changed);
+    for (size_t i = 0; i < SALE_CHECKOUT_LISTS; i++) {
+        list_init(&sales->checkouts[i]);
+    }
     heap_init(&sales->outbox, sale_sooner);
 }
 
@@ -52,6 +55,7 @@ static struct sale_row *sale_add(struct inventory *inventory, struct inventory_h
     struct sale_row *sale = memory_zalloc(sizeof *sale);
     sale->id = id;
     list_init(&sale->changed);
+    list_init(&sale->checkout);
     map_insert(&inventory->sales.rows, &sale->node, hash_mix(id.unique));
     return sale;
 }
@@ -100,6 +104,7 @@ static void sale_free(struct inventory *inventory, struct sale_row *sale)
         sale->hold->sale = NULL;
     }
     sale_count_bytes(inventory, sale, 0);
+    list_remove(&sale->checkout);
     map_remove(&inventory->sales.rows, &sale->node);
     heap_remove(&inventory->sales.outbox, &sale->outbox);
     buffer_close(&sale->buyer);
@@ -206,6 +211,7 @@ void sale_put(struct inventory *inventory, struct sale_row *sale)
         return;
     }
     sale->unsaved = false;
+    sale_index(inventory, sale);
     sale_encode(&scratch->value, sale);
     store_batch_put(&inventory->staged, buffer_slice(&scratch->key),
                     buffer_slice(&scratch->value));
@@ -239,6 +245,7 @@ void sales_link(struct inventory *inventory)
         if (sale->hold != NULL) {
             sale->hold->sale = sale;
         }
+        sale_index(inventory, sale);
     }
 }
 
