@@ -65,6 +65,9 @@ struct activity_event activity_event_of(const struct customer_event *event,
         .kind = event->kind,
         .counted = event->kind == CUSTOMER_EVENT_CART_REMOVE && event->quantity > 0,
         .order = order,
+        .session = event->kind == CUSTOMER_EVENT_PURCHASE && event->session_id.size > 0
+                       ? (uint32_t)hash64(event->session_id, 0)
+                       : 0,
         .hold = event->hold_id.low,
         .origin = event->origin,
         .author = (uint8_t)author,
@@ -455,6 +458,27 @@ struct activity activity_summarize(const struct activity_event *events, size_t c
                                   .last_day = (double)span_days,
                                   .age_days = (double)(span_days + out.recency_days)};
     return out;
+}
+
+uint32_t activity_count_orders(const struct activity_event *events, size_t count,
+                               size_t first)
+{
+    struct sku_places orders;
+    uint32_t earlier = 0;
+    sku_places_init(&orders, count);
+    for (size_t i = 0; i < count; i++) {
+        const struct activity_event *event = &events[i];
+        if (activity_is_purchase(event)) {
+            (void)sku_places_add(
+                &orders, hash_mix(event->hold != 0 ? event->hold
+                                                   : hash_mix((uint64_t)event->at_ms) +
+                                                         event->session));
+        }
+        earlier = i < first ? orders.count : earlier;
+    }
+    const uint32_t all = orders.count;
+    sku_places_close(&orders);
+    return all - earlier;
 }
 
 static void activity_add(struct customer_money *total, const struct activity_event *event)

@@ -22,7 +22,8 @@ struct activity_event {
     enum customer_event_kind kind;
     bool
         counted; /* a cart removal that gives its quantity; one without undoes an addition */
-    uint32_t order; /* of recording; breaks ties in time */
+    uint32_t order;   /* of recording; breaks ties in time */
+    uint32_t session; /* a hash of a purchase's session id */
     uint32_t
         recorded_s; /* Unix time; of a copy, when it was copied. Only from a history walk. */
     uint64_t
@@ -73,6 +74,10 @@ static inline bool activity_is_purchase(const struct activity_event *event)
     return event->kind == CUSTOMER_EVENT_PURCHASE && event->quantity > 0;
 }
 
+/* The orders that begin at events[first] or later, and of which some unit is kept. Purchases without a hold
+ * are one order if they have the same time and session. */
+uint32_t activity_count_orders(const struct activity_event *events, size_t count,
+                               size_t first);
 /* Sums the purchases in the first currency after that of `*total`; start from a zeroed one.
  * False when none is left. Amounts saturate at INT64_MAX units. */
 bool activity_next_spend(const struct activity_event *events, size_t count,

@@ -11,7 +11,7 @@
 
 #define FACTS_OF_EVENTS                                                                  \
     (FACTS_ACTIVITY | FACTS_EXPECTED | FACTS_SKUS | FACTS_VIEWED | FACTS_WISHLIST |      \
-     FACTS_CART)
+     FACTS_CART | FACTS_YEAR)
 
 enum {
     WALK_EVENTS_MIN = 48,
@@ -172,6 +172,35 @@ static void facts_summarize_lists(const struct activity_event *events, size_t co
     }
 }
 
+static const struct customer_money *facts_sum_spend(const struct activity_event *events,
+                                                    size_t count, struct arena *arena,
+                                                    uint32_t *out_count)
+{
+    struct customer_money *spend =
+        arena_alloc(arena, FACTS_CURRENCIES_MAX * sizeof *spend);
+    struct customer_money total = {0};
+    for (*out_count = 0; *out_count < FACTS_CURRENCIES_MAX &&
+                         activity_next_spend(events, count, &total);) {
+        spend[(*out_count)++] = total;
+    }
+    return spend;
+}
+
+/* The year consists of local days, so a cached summary holds until midnight. */
+static void facts_summarize_year(const struct activity_event *events, size_t count,
+                                 struct slice calendar, struct arena *arena,
+                                 struct facts *facts)
+{
+    const int64_t before = calendar_day(calendar, facts->now_ms) - FACTS_YEAR_DAYS;
+    size_t first = 0;
+    while (first < count && calendar_day(calendar, events[first].at_ms) <= before) {
+        first++;
+    }
+    facts->year_orders = activity_count_orders(events, count, first);
+    facts->year_spend =
+        facts_sum_spend(events + first, count - first, arena, &facts->year_spend_count);
+}
+
 void facts_summarize(const struct activity_event *events, size_t count,
                      const struct facts_query *query, struct arena *arena,
                      struct facts *facts)
@@ -188,14 +217,10 @@ void facts_summarize(const struct activity_event *events, size_t count,
         return;
     }
     const struct lifetime_history *history = &facts->activity.history;
-    struct customer_money *spend =
-        arena_alloc(arena, FACTS_CURRENCIES_MAX * sizeof *spend);
-    struct customer_money total = {0};
-    while (facts->spend_count < FACTS_CURRENCIES_MAX &&
-           activity_next_spend(events, count, &total)) {
-        spend[facts->spend_count++] = total;
+    facts->spend = facts_sum_spend(events, count, arena, &facts->spend_count);
+    if (query->wants & FACTS_YEAR) {
+        facts_summarize_year(events, count, query->calendar, arena, facts);
     }
-    facts->spend = spend;
     facts->churn_risk = lifetime_churn_risk(history, FACTS_HORIZON_DAYS);
     if (query->wants & FACTS_EXPECTED) {
         facts->expected_purchase_days = lifetime_purchases(history, FACTS_HORIZON_DAYS);
@@ -435,6 +460,14 @@ static enum status facts_keep(struct facts *facts, uint32_t wants, struct arena 
             facts->lists[list] = (struct facts_list){0};
         }
     }
+    if ((wants & FACTS_YEAR) == 0) {
+        facts->year_orders = facts->year_spend_count = 0;
+    }
+    facts->year_spend =
+        facts->year_spend_count == 0
+            ? NULL
+            : arena_copy(arena, facts->year_spend,
+                         facts->year_spend_count * sizeof *facts->year_spend);
     facts->sku_count = wants & FACTS_SKUS ? facts->sku_count : 0;
     facts->spend =
         facts->spend_count == 0
@@ -445,6 +478,7 @@ static enum status facts_keep(struct facts *facts, uint32_t wants, struct arena 
             ? NULL
             : arena_copy(arena, facts->skus, facts->sku_count * sizeof *facts->skus);
     return (facts->spend_count > 0 && facts->spend == NULL) ||
+                   (facts->year_spend_count > 0 && facts->year_spend == NULL) ||
                    (facts->sku_count > 0 && facts->skus == NULL)
                ? STATUS_TOO_LARGE
                : STATUS_OK;

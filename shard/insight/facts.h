@@ -23,6 +23,7 @@ enum {
     FACTS_LISTS = INTEREST_CART + 1,
     FACTS_HORIZON_DAYS = 90,
     FACTS_LIFETIME_DAYS = 365,
+    FACTS_YEAR_DAYS = 365, /* today included */
 };
 
 /* The numbers travel between nodes. */
@@ -38,6 +39,7 @@ enum facts_wants {
     FACTS_VIEWED = 64,
     FACTS_WISHLIST = 128,
     FACTS_CART = 256,
+    FACTS_YEAR = 512, /* level 4; implies FACTS_ACTIVITY */
 };
 
 struct facts_query {
@@ -80,6 +82,9 @@ struct facts {
     double lifetime_purchase_days;
     const struct customer_money *spend; /* by currency */
     uint32_t spend_count;
+    const struct customer_money *year_spend;
+    uint32_t year_spend_count;
+    uint32_t year_orders;
     const struct favourite *skus; /* most purchased first */
     uint32_t sku_count;
     struct facts_list lists[FACTS_LISTS]; /* by enum interest */

@@ -29,9 +29,10 @@ struct facts_entry *facts_entry_new(const struct facts_entry *draft)
 {
     const struct facts *facts = &draft->facts;
     size_t spend_bytes = facts->spend_count * sizeof *facts->spend;
+    size_t year_bytes = facts->year_spend_count * sizeof *facts->year_spend;
     size_t sku_bytes = facts->sku_count * sizeof *facts->skus;
     size_t event_bytes = draft->event_count * sizeof *draft->events;
-    size_t bytes = sizeof *draft + spend_bytes + sku_bytes + event_bytes;
+    size_t bytes = sizeof *draft + spend_bytes + year_bytes + sku_bytes + event_bytes;
     for (uint32_t i = 0; i < facts->sku_count; i++) {
         bytes += facts->skus[i].name.size;
     }
@@ -50,6 +51,7 @@ struct facts_entry *facts_entry_new(const struct facts_entry *draft)
     entry->bytes = bytes;
     entry->facts.profile = (struct customer_profile){0};
     entry->facts.spend = entry_append(&tail, facts->spend, spend_bytes);
+    entry->facts.year_spend = entry_append(&tail, facts->year_spend, year_bytes);
     struct favourite *skus = entry_append(&tail, facts->skus, sku_bytes);
     struct activity_event *events = entry_append(&tail, draft->events, event_bytes);
     struct slice *lists[FACTS_LISTS];

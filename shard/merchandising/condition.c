@@ -44,6 +44,11 @@ const char *condition_level_3_field(uint64_t facts)
     return facts != 0 ? fact_names[__builtin_ctzll(facts)].field : NULL;
 }
 
+const char *condition_level_4_field(uint64_t facts)
+{
+    return condition_level_3_field(facts & UINT64_MAX << FACT_CUSTOMER_YEAR_ORDERS);
+}
+
 enum status condition_parse(struct slice text, unsigned scopes, struct arena *arena,
                             const struct filter **out_condition, struct problem *problem)
 {

@@ -55,7 +55,10 @@ enum condition_scope {
     X(CONTEXT_MARKET,   "context.market",       CONTEXT, TEXT)                           \
     X(PRICE_COVER,      "stock.days_of_cover",  PRICE,   NUMBER)                         \
     X(PRICE_EXPIRY,     "stock.days_to_expiry", PRICE,   NUMBER)                         \
-    X(PRICE_AGE,        "age_days",             PRICE,   NUMBER)
+    X(PRICE_AGE,        "age_days",             PRICE,   NUMBER)                         \
+    /* From here on, feature level 4. */                                                 \
+    X(CUSTOMER_YEAR_ORDERS,    "customer.orders_365d",            SHOPPER, NUMBER)       \
+    X(CUSTOMER_YEAR_SPEND,     "customer.spend_365d.",            SHOPPER, MONEY)
 /* clang-format on */
 
 enum fact {
@@ -147,6 +150,7 @@ MUST_USE enum status condition_parse(struct slice text, unsigned scopes,
 uint64_t condition_facts_of(unsigned scopes);
 /* The field of one of these facts that needs feature level 3, or NULL. */
 const char *condition_level_3_field(uint64_t facts);
+const char *condition_level_4_field(uint64_t facts);
 
 /* A NULL condition holds. `sku` may be NULL unless it was parsed with CONDITION_ITEM. */
 static inline bool condition_match(const struct filter *condition,

@@ -74,6 +74,9 @@ static enum status document_compile(struct merchandising *document,
     if (document->level_3_field == NULL) {
         document->level_3_field = condition_level_3_field(document->facts_used);
     }
+    if (document->level_4_field == NULL) {
+        document->level_4_field = condition_level_4_field(document->facts_used);
+    }
     return STATUS_OK;
 }
 

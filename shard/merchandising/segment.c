@@ -73,6 +73,8 @@ uint32_t segments_wants_of(uint64_t facts_used)
            (facts_used & ~profile ? FACTS_ACTIVITY : 0U) |
            (facts_used & expected ? FACTS_EXPECTED : 0U) |
            (facts_used & skus ? FACTS_SKUS : 0U) |
+           (facts_used & (FACT_BIT(YEAR_ORDERS) | FACT_BIT(YEAR_SPEND)) ? FACTS_YEAR
+                                                                        : 0U) |
            (facts_used & FACT_BIT(VIEWED) ? FACTS_VIEWED : 0U) |
            (facts_used & FACT_BIT(WISHLIST) ? FACTS_WISHLIST : 0U) |
            (facts_used & FACT_BIT(CART) ? FACTS_CART : 0U);
@@ -169,6 +171,7 @@ static void visit_activity(const struct facts *facts, struct slice calendar,
     out[FACT_CUSTOMER_FUNNEL_STAGE] =
         filter_fact_text(slice_from_string(stages[activity->stage]));
     out[FACT_CUSTOMER_PURCHASE_DAYS] = filter_fact_number(activity->purchase_days, 0);
+    out[FACT_CUSTOMER_YEAR_ORDERS] = filter_fact_number(facts->year_orders, 0);
     if (activity->purchase_days > 0) {
         out[FACT_CUSTOMER_RECENCY_DAYS] = filter_fact_number(activity->recency_days, 0);
         out[FACT_CUSTOMER_TENURE_DAYS] =
@@ -271,6 +274,9 @@ enum status segments_visit(const struct merchandising *document,
                         arena, out));
     }
     TRY(visit_money(facts, NULL, arena, &out[FACT_CUSTOMER_SPEND]));
+    const struct facts year = {.spend = facts->year_spend,
+                               .spend_count = facts->year_spend_count};
+    TRY(visit_money(&year, NULL, arena, &out[FACT_CUSTOMER_YEAR_SPEND]));
     TRY(visit_money(facts, &facts->expected_purchase_days, arena,
                     &out[FACT_CUSTOMER_EXPECTED_SPEND]));
     TRY(visit_money(facts, &facts->lifetime_purchase_days, arena,

@@ -52,7 +52,7 @@ CODEC(facts_event, FactsEvent, struct activity_event,
     (CHECK, in->kind < CUSTOMER_EVENT_KINDS && in->quantity >= 1, STATUS_CHECKSUM)
     (ENUM, kind) (NUMBER, at_ms) (NUMBER, sku_hash) (BYTES, sku_id) (NUMBER, quantity) (NUMBER, hold)
     (CHARS, currency, price.currency) (NUMBER, units, price.units) (NUMBER, nanos, price.nanos)
-    (ENUM, origin) (NUMBER, actor) (NUMBER, counted) (ENUM, author)
+    (ENUM, origin) (NUMBER, actor) (NUMBER, counted) (ENUM, author) (NUMBER, session)
     (ENUM, value_flags, value.flags) (NUMBER, kept, value.kept) (NUMBER, total_units, value.total_units)
     (NUMBER, total_nanos, value.total_nanos))
 
@@ -70,6 +70,7 @@ CODEC(facts, Facts, struct facts,
     (NUMBER, next_ms, activity.next_ms)
     (NUMBER, recency_days, activity.recency_days)
     (LIST, spend, spend, spend_count, UINT32_MAX, facts_spend)
+    (LIST, year_spend, year_spend, year_spend_count, UINT32_MAX, facts_spend) (NUMBER, year_orders)
     (LIST, skus, skus, sku_count, FACTS_SKUS_MAX, facts_sku)
     (SLICES, viewed, lists[INTEREST_VIEWED].sku_ids, lists[INTEREST_VIEWED].count, FACTS_SKUS_MAX)
     (SLICES, wishlist, lists[INTEREST_WISHLIST].sku_ids, lists[INTEREST_WISHLIST].count, FACTS_SKUS_MAX)

@@ -221,6 +221,9 @@ RPC_INTAKE(ListSegmentMembers, edge_list, list)
     const char *field = condition_level_3_field(members->no_segments.facts_used);
     TRY(field != NULL ? service_require_level(service, FEATURE_LEVEL_3, field, problem)
                       : STATUS_OK);
+    field = condition_level_4_field(members->no_segments.facts_used);
+    TRY(field != NULL ? service_require_level(service, FEATURE_LEVEL_4, field, problem)
+                      : STATUS_OK);
     if (merchandising_copy_calendar(service->merchandising, edge->arena,
                                     &members->no_segments.calendar) != STATUS_OK) {
         return check_failed(problem, "", STATUS_TOO_LARGE);
