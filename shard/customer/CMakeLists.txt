@@ -6,6 +6,6 @@ souk_library(souk_customer
           order_notes.c orders_cold.c orders_table.c outbox.c peek.c person.c persona_apply.c persona_context.c
           persona_cold.c persona_records.c persona_row.c persona_summary.c privacy_feed.c profile.c
           persona_store.c purge.c read.c read_all.c read_like.c rebuild.c rebuild_plan.c
-          rebuild_scan.c recall.c rewind.c replay.c row.c session.c shard.c tally.c
+          rebuild_scan.c recall.c redact.c rewind.c replay.c row.c session.c shard.c tally.c
           trigger.c trim.c
   PUBLIC souk_base souk_storage)

@@ -7,6 +7,7 @@
 #include "shard/base/mutant.h"
 #include "shard/base/uuid.h"
 #include "shard/customer/customer_private.h"
+#include "shard/customer/redact.h"
 
 #define CLOCK_BEHIND_MS ((int64_t)CUSTOMER_CLOCK_BEHIND_DAYS * 24 * 60 * 60 * 1000)
 
@@ -147,6 +148,8 @@ static void event_store(struct customer_shard *shard, const struct customer_even
                         bool of_shop, bool backdated)
 {
     struct customer_event stored = *event;
+    char redacted[REDACT_TEXT_BYTES];
+    stored.sku_id = of_shop ? redact_sku_id(shard, event, redacted) : event->sku_id;
     ASSERT(!MUTANT(apply_crashes) ||
            !slice_equal(event->detail, slice_from_string("crash")));
     if (event->profile_id.size > 0) {
@@ -172,7 +175,7 @@ void customer_store_event(struct customer_shard *shard,
                           const struct customer_event *event, bool backdated)
 {
     struct hash128 id = customer_event_identity(event->customer, event->event_id);
-    if (!event_ids_has(&shard->ids, id)) {
+    if (event->line == 0 && !event_ids_has(&shard->ids, id)) {
         customer_remember_event(shard, customer_find_or_add(shard, event->customer), id,
                                 shard->log_ms);
     }
@@ -197,8 +200,9 @@ static bool event_imported(const struct customer_shard *shard,
                            const struct customer_event *event)
 {
     const struct customer_row *row = customer_find(shard, event->customer);
-    return row != NULL && event->event_id.size > 0 &&
-           customer_imported_has(row, event->event_id);
+    return (row != NULL && event->event_id.size > 0 &&
+            customer_imported_has(row, event->event_id)) ||
+           redact_was_imported(shard, event);
 }
 
 /* Whether a line of an import names an event that is known, wherever it came from. */

@@ -227,6 +227,12 @@ enum customer_event_author customer_event_author(const struct customer_event *ev
                : CUSTOMER_AUTHOR_SHOP;
 }
 
+bool customer_event_is_redacted(const struct customer_event *event)
+{
+    return customer_event_is_of_order(event->kind) &&
+           id_begins(event->sku_id, slice_from_string(CUSTOMER_REDACTED_SKU_PREFIX));
+}
+
 /* Consumes a decimal number and the spaces around it. Returns hundredths, or -1 if there is none. */
 static int64_t rating_number(struct slice text, size_t *at)
 {

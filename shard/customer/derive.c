@@ -119,7 +119,8 @@ void customer_keep(struct customer_shard *shard, struct customer_row *row,
 bool customer_index_event(struct customer_shard *shard, struct customer_row *row,
                           const struct customer_event *event, uint64_t ordinal)
 {
-    bool kept = event->sku_hash != 0 && session_event_counts((uint8_t)event->kind);
+    bool kept = event->sku_hash != 0 && session_event_counts((uint8_t)event->kind) &&
+                !customer_event_is_redacted(event);
     if (row->event_count == 1 || event->occurred_ms < row->oldest_ms) {
         row->oldest_ms = event->occurred_ms;
     }

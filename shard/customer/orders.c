@@ -9,6 +9,7 @@
 #include "shard/customer/customer_private.h"
 #include "shard/customer/order_notes.h"
 #include "shard/customer/orders_private.h"
+#include "shard/customer/redact.h"
 
 enum {
     ACKS_MAX = 65536, /* more are dropped, and their reports come again */
@@ -36,10 +37,23 @@ bool orders_exist(const struct customer_shard *shard, struct hash128 actor)
     return order_actor_find(shard->orders, actor) != NULL;
 }
 
+/* Appends the notes that keep a correction from counting twice. They name no SKU in clear. */
+static void order_copy_corrections(const struct order_row *row, struct buffer *out)
+{
+    struct order_note note;
+    struct reader reader;
+    reader_init(&reader, row->notes);
+    while (order_note_next(&reader, &note)) {
+        if (note.kind != CUSTOMER_EVENT_PURCHASE) {
+            order_note_encode(out, &note);
+        }
+    }
+}
+
 void orders_detach(struct customer_shard *shard, struct hash128 profile,
                    struct hash128 customer)
 {
-    struct buffer sealed_id = {0};
+    struct buffer sealed_id = {0}, notes = {0};
     orders_fetch(shard->orders, profile, NULL, NULL);
     for (const struct order_actor *owner;
          (owner = order_actor_find(shard->orders, profile)) != NULL;) {
@@ -48,14 +62,21 @@ void orders_detach(struct customer_shard *shard, struct hash128 profile,
         const struct order_row was = *row;
         buffer_clear(&sealed_id);
         buffer_append_slice(&sealed_id, order_sealed_id(row));
+        buffer_clear(&notes);
+        order_copy_corrections(row, &notes);
         order_delete(shard->orders, row);
         row = order_add(shard->orders, was.place, customer);
         row->version = was.version;
         row->detached = true;
         order_name(shard->orders, row, buffer_slice(&sealed_id));
+        if (shard->feature_level >= FEATURE_LEVEL_4) {
+            row->by_events = was.by_events;
+            order_add_notes(shard->orders, row, buffer_slice(&notes));
+        }
         order_put(shard->orders, row, was.changed_ms);
     }
     buffer_close(&sealed_id);
+    buffer_close(&notes);
 }
 
 int64_t orders_erase(struct customer_shard *shard, struct hash128 actor,
@@ -244,7 +265,12 @@ static void order_store_line(struct customer_shard *shard, struct order_row *row
         event.price.units = line->value.total_units;
         event.price.nanos = line->value.total_nanos;
     }
-    if (event.quantity > 0 && customer_event_check(&event, NULL) == STATUS_OK) {
+    if (event.quantity <= 0 || customer_event_check(&event, NULL) != STATUS_OK) {
+        return;
+    }
+    if (row->detached) {
+        redact_store(shard, row->actor->id, &event);
+    } else {
         customer_store_event(shard, &event, dated);
     }
 }
@@ -261,6 +287,13 @@ static bool order_has_left(const struct order_row *row)
     return row->detached &&
            persona_same(row->actor->id,
                         order_nobody(row->actor->id.high, row->place.hold_id));
+}
+
+static bool order_takes_events(const struct customer_shard *shard,
+                               const struct order_row *row)
+{
+    return !row->detached ||
+           (shard->feature_level >= FEATURE_LEVEL_4 && !order_has_left(row));
 }
 
 /* An order of a sub-profile stays there if only the customer is named. */
@@ -283,7 +316,7 @@ static void order_store_moved(struct customer_shard *shard, struct order_row *ro
                               unsigned *number)
 {
     struct sale_line line;
-    while (!row->detached && sale_line_next(&lines, &line) &&
+    while (order_takes_events(shard, row) && sale_line_next(&lines, &line) &&
            line.value.flags & SALE_MOVED) {
         if (buyer != NULL) {
             const bool keeps_none = line.action == SALE_ADJUSTED;
@@ -413,7 +446,8 @@ enum status orders_apply(struct customer_shard *shard, const struct sale_report 
                       ? order_rename(shard, report, row, &line, lines, &number)
                       : row;
             named = false;
-        } else if (row != NULL && !row->detached && !(line.value.flags & SALE_MOVED) &&
+        } else if (row != NULL && order_takes_events(shard, row) &&
+                   !(line.value.flags & SALE_MOVED) &&
                    (line.version > row->version || MUTANT(sale_repeated)) &&
                    !(row->by_events && line.action == SALE_BOUGHT)) {
             /* Only the checkout belongs to the buyer's session, however the lines were batched. */
@@ -466,8 +500,14 @@ bool orders_have_event(const struct customer_shard *shard,
 {
     const struct order_row *row =
         customer_event_has_hold(event) ? order_find(shard->orders, event->hold_id) : NULL;
-    if (row == NULL || row->detached || row->version == 0) {
-        return row != NULL && row->detached;
+    /* Only the account itself can still correct the order of a deleted sub-profile. */
+    if (row != NULL && row->detached &&
+        (!order_takes_events(shard, row) || event->kind == CUSTOMER_EVENT_PURCHASE ||
+         event->profile_id.size > 0)) {
+        return true;
+    }
+    if (row == NULL || row->version == 0) {
+        return false;
     }
     if (event->kind == CUSTOMER_EVENT_PURCHASE) {
         return !row->by_events;

@@ -30,7 +30,7 @@ struct order_row {
     uint64_t version; /* of the newest line stored; 0: only events have named it */
     bool
         by_events; /* the shop's events are its purchases for good: they were too many to note */
-    bool detached;      /* its sub-profile was deleted, and it has no events */
+    bool detached;      /* its sub-profile was deleted; see redact.h */
     bool named;         /* a report brought the actor's sealed id */
     struct slice notes; /* owned; order_notes.h */
 };

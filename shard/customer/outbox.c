@@ -327,7 +327,8 @@ void outbox_note_event(struct customer_shard *shard, const struct customer_event
 {
     struct outbox *outbox = shard->outbox;
     if (event->kind != CUSTOMER_EVENT_PURCHASE ||
-        shard->feature_level < FEATURE_LEVEL_3 || outbox->rows.count == 0) {
+        shard->feature_level < FEATURE_LEVEL_3 || customer_event_is_redacted(event) ||
+        outbox->rows.count == 0) {
         return;
     }
     struct outbox_row *row =

@@ -5,6 +5,7 @@
 #include "shard/base/feature_level.h"
 #include "shard/base/identifier.h"
 #include "shard/customer/customer_private.h"
+#include "shard/customer/redact.h"
 
 static void array_remove(void *items, size_t item_size, uint32_t *count, uint32_t index)
 {
@@ -128,6 +129,9 @@ static enum status profile_delete(struct customer_shard *shard,
     array_remove(persona.profiles, sizeof persona.profiles[0], &persona.profile_count,
                  index);
     persona_put(shard, command->actor, &persona);
+    if (shard->feature_level >= FEATURE_LEVEL_4) {
+        redact_profile(shard, command->actor, profile);
+    }
     orders_detach(shard, profile, command->actor);
     persona_erase(shard, profile, command->actor, (struct hash128){0}, &out->erased);
     privacy_feed_add(shard, (struct journal_change){

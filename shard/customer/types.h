@@ -134,6 +134,12 @@ enum customer_event_author {
 
 enum customer_event_author customer_event_author(const struct customer_event *event);
 
+/* The purchases of a deleted sub-profile stay with the account, under a sku_id that begins like this.
+ * They count for its totals and not for its taste. */
+#define CUSTOMER_REDACTED_SKU_PREFIX "souk-deleted:"
+
+bool customer_event_is_redacted(const struct customer_event *event);
+
 enum customer_rating {
     CUSTOMER_RATING_NONE, /* another kind of event, or no number */
     CUSTOMER_RATING_LOW,  /* at most two fifths of the scale */

@@ -56,10 +56,13 @@ struct activity_event activity_event_of(const struct customer_event *event,
                                         uint32_t order)
 {
     const enum customer_event_author author = customer_event_author(event);
+    const bool redacted = customer_event_is_redacted(event);
+    const enum customer_event_origin origin =
+        redacted ? CUSTOMER_ORIGIN_PROFILE : event->origin;
     return (struct activity_event){
         .at_ms = event->occurred_ms,
         .sku_hash = event->sku_hash,
-        .sku_id = event->sku_id,
+        .sku_id = redacted ? slice_of(NULL, 0) : event->sku_id,
         .quantity = event->quantity > 0 ? event->quantity : 1,
         .price = event->price,
         .kind = event->kind,
@@ -69,7 +72,7 @@ struct activity_event activity_event_of(const struct customer_event *event,
                        ? (uint32_t)hash64(event->session_id, 0)
                        : 0,
         .hold = event->hold_id.low,
-        .origin = event->origin,
+        .origin = origin,
         .author = (uint8_t)author,
         .rating = (uint8_t)customer_event_rating(event),
         .imported = author == CUSTOMER_AUTHOR_ORDER && event->line != 0
@@ -78,8 +81,7 @@ struct activity_event activity_event_of(const struct customer_event *event,
         .value = author == CUSTOMER_AUTHOR_ORDER && event->detail.size > 0
                      ? sale_value_parse(event->detail)
                      : (struct sale_value){0},
-        .actor =
-            event->origin != CUSTOMER_ORIGIN_OWN ? (uint32_t)event->customer.low | 1 : 0};
+        .actor = origin != CUSTOMER_ORIGIN_OWN ? (uint32_t)event->customer.low | 1 : 0};
 }
 
 /* An order's own purchases replace those that a shop sent for it, under whichever id of the person. */

@@ -98,7 +98,7 @@ static bool facts_visit(void *context, const struct customer_event *event,
                            ? memcpy(grown, walk->events, walk->count * sizeof *grown)
                            : grown;
     }
-    taken.sku_id = arena_slice(walk->arena, event->sku_id);
+    taken.sku_id = arena_slice(walk->arena, taken.sku_id);
     walk->events[walk->count++] = taken;
     return true;
 }
