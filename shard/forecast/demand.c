@@ -53,12 +53,17 @@ void demand_add(struct demand *demand, const struct demand_change *change)
     struct demand_day *day = demand_day_at(demand, change->time_ms);
     if (demand->previous_ms == 0) {
         demand->available = change->available_after;
+        demand->limit = change->limit_after;
     } else if (change->time_ms / DEMAND_DAY_MS > demand->previous_ms / DEMAND_DAY_MS) {
         demand->disordered = true;
     }
     demand->previous_ms = change->time_ms;
-    demand->first_stocked = change->available_before + change->limit_before > 0;
-    const bool stocked = change->available_after + change->limit_after > 0;
+    /* A shop may load its history before its limits. */
+    const double assumed = change->backdated ? demand->limit : 0;
+    const double limit = fmax(change->limit_after, assumed);
+    demand->first_stocked =
+        change->available_before + fmax(change->limit_before, assumed) > 0;
+    const bool stocked = change->available_after + limit > 0;
     double mistaken =
         fmin(change->deducted + fmax(change->shipped, 0), demand->undeducted);
     demand->undeducted = fmax(demand->undeducted - mistaken + change->undeducted, 0);
@@ -74,7 +79,7 @@ void demand_add(struct demand *demand, const struct demand_change *change)
     if (change->time_ms > day->last_ms) {
         day->last_ms = change->time_ms;
         day->ends_stocked = stocked;
-        day->limit = (float)change->limit_after;
+        day->limit = (float)limit;
     }
 }
 

@@ -24,6 +24,7 @@ struct demand_change {
     double available_after;
     double limit_before; /* backorder_limit */
     double limit_after;
+    bool backdated; /* logged on a later day, so its own limit is unknown */
 };
 
 struct demand_day {
@@ -51,6 +52,7 @@ struct demand {
     bool disordered;     /* a change was logged after one of a later day */
     int64_t previous_ms; /* of the change added last; 0: none */
     double available;    /* after the newest change */
+    double limit;        /* likewise */
     double deducted;     /* units whose decrease of on_hand is still to be found */
     double undeducted;   /* units whose mistaken shipment is still to be found */
 };

@@ -85,6 +85,7 @@ bool movement_change(const struct inventory_movement *movement, struct slice loc
                                       source ? movement->before : movement->to.before),
                                   .available_after = movement_available(
                                       source ? movement->after : movement->to.after)};
+    out->backdated = out->time_ms / DEMAND_DAY_MS < movement->log_ms / DEMAND_DAY_MS;
     out->limit_before =
         (double)(source ? movement->before
                         : movement->to.before)[STOCK_BUCKET_BACKORDER_LIMIT];
