@@ -89,7 +89,7 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         ALSO("price", "unit_price||item_price|price_each|price_per_unit|einzelpreis"), ALSO("currency", "||currency_code"),
         ALSO("time", SCHEMA_TIME "||order_date|purchase_date|invoice_date|transaction_date|event_timestamp|event_date|"
                      "occurred_at|original_timestamp|ts"),
-        MAY("detail"),
+        ALSO("detail", "||rating|stars"),
         ALSO("location_id", "store_id"), MAY("answer_id"), MAY("profile_id"), MAY("hold_id")}},
     {.kind = "prices", .fields = {
         MUST("sku_id", SCHEMA_SKU "|id"), ALSO("price_list", "list|price_list_name|price_list_id|price_book|catalog_name|preisliste"),
