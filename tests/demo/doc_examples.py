@@ -24,6 +24,8 @@ import tempfile
 import time
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
+# A block that names a Python package runs only if DOC_PACKAGE names it too.
+FENCES = ("```console", "```console " + os.environ.get("DOC_PACKAGE", ""))
 COMMAND_LIMIT_S = 60
 REPEAT_LIMIT_S = 30
 START_NODE = ("soukd --dir .node --port 7400 --peer-port 7401 --admin-port 7402 --hash-seed 1 "
@@ -51,7 +53,7 @@ def examples_of(lines):
     examples, inside = [], False
     for number, line in enumerate(lines):
         if line.startswith("```"):
-            inside, current = line == "```console", None
+            inside, current = line in FENCES, None
         elif not inside:
             continue
         elif current and not current.is_complete():
