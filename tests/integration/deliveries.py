@@ -3,7 +3,7 @@
 import time
 
 from buyers import split
-from nodes import SKUS, frozen, given, lead_all, lines, once, refusal, run, until
+from nodes import SKUS, frozen, given, lead_all, lines, once, refusal, run
 from prices import Cluster
 from stock_review import sell_daily
 
@@ -110,10 +110,35 @@ def a_receipt_without_a_quantity_takes_its_serial_numbers(cluster):
         assert received.units == len(serials), received
 
 
-def a_delivery_becomes_overdue_on_an_idle_shard(cluster):
-    expect(cluster, "PO-4", "TAG", 1, int(time.time()) + 2)
-    until(lambda: cluster.ListDeliveries(sku_id="TAG").deliveries[0].overdue)
-    until(lambda: not cluster.nodes[1].CheckAvailability(lines=lines(["TAG"])).results[0].HasField("promise_time"))
+def a_delivery_is_overdue_after_its_day(cluster):
+    for days_ago in 0, 1:
+        midnight = ((int(time.time()) + 60 * (1 - days_ago)) // 86400 - days_ago) * 86400
+        expect(cluster, "PO-4", "TAG", 1, midnight)
+        assert cluster.ListDeliveries(sku_id="TAG").deliveries[0].overdue == (days_ago == 1)
+        result = cluster.nodes[1].CheckAvailability(lines=lines(["TAG"])).results[0]
+        assert result.promise_time.seconds == (0 if days_ago else midnight)
+
+
+def preorders_of_a_distant_delivery_are_not_reordered(cluster):
+    cluster.UpsertSku(sku={"sku_id": "GAME"})
+    expect(cluster, "PO-7", "GAME", 500, SOON + 60 * 86400)
+    hold = cluster.CreateHold(lines=[{"sku_id": "GAME", "quantity": 300}], allow_preorder=True).hold
+    cluster.CommitHold(hold_id=hold.hold_id)
+    for delivered, missing in (500, 0), (200, 100):
+        expect(cluster, "PO-7", "GAME", delivered, SOON + 60 * 86400)
+        forecast = cluster.nodes[1].ForecastStock(sku_id="GAME").forecasts[0]
+        assert forecast.reorder_quantity - forecast.target_stock == missing, forecast
+
+
+def an_excess_has_its_lot_and_serial_numbers(cluster):
+    cluster.UpsertSku(sku={"sku_id": "CAMERA", "lot_tracking": "LOT_TRACKING_SERIALS"})
+    receipt = dict(reference="PO-8", sku_id="CAMERA", location_id="a", lot="L1", allow_excess=True)
+    expect(cluster, "PO-8", "CAMERA", 3, SOON)
+    cluster.ReceiveDelivery(serials=["S1"], **receipt)
+    for known in "S1", "S2":
+        assert refusal(cluster.ReceiveDelivery, serials=["S2", "S3", known], **receipt) in ("ALREADY_EXISTS", "INVALID_ARGUMENT")
+    assert cluster.ReceiveDelivery(serials=["S2", "S3", "S4"], **receipt).delivery.received == 4
+    assert [(each.lot, each.on_hand, each.incoming) for each in cluster.ListLots(sku_id="CAMERA").lots] == [("L1", 4, 0)]
 
 
 def a_distant_delivery_does_not_suppress_a_reorder(cluster):
@@ -143,6 +168,8 @@ if __name__ == "__main__":
     run(a_kit_has_the_date_of_its_last_part, everybody)
     run(a_kit_has_no_date_at_which_a_part_has_expired, everybody)
     run(a_receipt_without_a_quantity_takes_its_serial_numbers, everybody)
-    run(a_delivery_becomes_overdue_on_an_idle_shard, everybody)
+    run(a_delivery_is_overdue_after_its_day, everybody)
+    run(preorders_of_a_distant_delivery_are_not_reordered, everybody)
+    run(an_excess_has_its_lot_and_serial_numbers, everybody)
     run(a_distant_delivery_does_not_suppress_a_reorder, everybody)
     run(deliveries_survive_their_leader, everybody)

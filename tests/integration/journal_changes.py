@@ -172,7 +172,12 @@ def skus_keep_their_tracking_and_stock():
 
 
 def purchases_stay_with_their_sub_profiles():
-    check_equal("events", "kind customer_id profile_id sku_id quantity")
+    check_equal("events", "kind customer_id profile_id sku_id quantity", lambda row: not row["sku_id"].startswith("souk-deleted:"))
+    # An edited order is replayed as one purchase, so those of the deleted sub-profiles are compared by their sums.
+    for node in NODES:
+        events = [each.event for part in node.ExportCustomer(customer_id="ann") for each in part.events]
+        assert sum(each.quantity for each in events if each.sku_id.startswith("souk-deleted:")) == 5, events
+        assert node.GetInsights(customer_id="ann").insights.spend[0].total.units == 90
     check_equal("orders", "order_number customer_id")
     for path in VAULT.glob("journal/*.journal"):
         for line in path.read_text().splitlines():

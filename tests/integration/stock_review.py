@@ -151,6 +151,19 @@ def a_long_overdue_delivery_does_not_suppress_a_reorder(node):
     assert node.ForecastStock(sku_id="LATE", lead_time_days=10).forecasts[0].incoming == 501
 
 
+def an_item_on_backorder_has_the_forecast_of_one_in_stock(node):
+    skus = "STOCKED", "LIMIT-FIRST", "LIMIT-LAST"
+    for sku in skus:
+        node.UpsertSku(sku={"sku_id": sku})
+        changes = [change(sku, delta, reason, days) for days in range(95, 0, -10)
+                   for delta, reason in ((9 if sku == "STOCKED" else 1, "RECEIPT"), (-1, "SALE"))]
+        limit = {"sku_id": sku, "location_id": "a", "quantity": 50, "bucket": "STOCK_BUCKET_BACKORDER_LIMIT"}
+        if sku != "STOCKED":
+            changes.insert(0 if sku == "LIMIT-FIRST" else len(changes), dict(once(), adjustment=limit))
+        node.BatchAdjustStock(requests=changes)
+    assert [round(node.ForecastStock(sku_id=sku).forecasts[0].daily_demand, 2) for sku in skus] == [0.1] * 3
+
+
 def a_supplier_without_a_level_is_listed(node):
     def reorders(**where):
         return [item.reorder for item in review(node, "REORDER", **where) if item.sku_id == "DIRECT"]
@@ -191,7 +204,7 @@ def main():
                  lost_demand_counts_sold_out_times_and_follows_consent, a_refused_kit_counts_for_its_missing_part,
                  views_of_a_kit_count_for_the_parts_that_were_short,
                  a_long_overdue_delivery_does_not_suppress_a_reorder, a_supplier_without_a_level_is_listed,
-                 bad_requests_are_refused):
+                 an_item_on_backorder_has_the_forecast_of_one_in_stock, bad_requests_are_refused):
         run(case, third)
 
 

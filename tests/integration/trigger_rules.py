@@ -4,7 +4,7 @@ import datetime
 import time
 import uuid
 
-from nodes import given, lead_all, run
+from nodes import given, lead_all, run, until
 from souk.v1 import trigger_pb2
 
 NODE, OTHER, _ = given()
@@ -291,11 +291,88 @@ def another_variant_fulfils_a_wish():
     expect(**{"bought-before": []})
 
 
+def triggers_wait_for_a_payment():
+    configure(price_drop_percent=10)
+    buyers = {"pays": {"customer_id": "pays"}, "gives-up": {"customer_id": "gives-up", "profile_id": "child"},
+              "pays-as-guest": {"visitor_id": "tablet"}}
+    NODE.LinkIdentity(customer_id="pays-as-guest", visitor_id="tablet")
+    stock("J-M", 50, product_id="jacket")
+    holds = {name: hold("J-M", buyer=buyer) for name, buyer in buyers.items()}
+    holds["owns"] = NODE.CreateHold(lines=[{"sku_id": sku, "quantity": 1} for sku in ("TEA", "E", "F", "J-M")], owner="owns").hold.hold_id
+    for name in holds:
+        record("CART_ADD", "J-M", customer_id=name)
+        record("WISHLIST", "J-S", "MUG", customer_id=name, price={"currency": "EUR", "units": 200})
+        grant(name)
+    other = ["PRICE_DROP MUG"]
+    expect(**dict.fromkeys(holds, other))
+    for name, hold_id in holds.items():
+        (NODE.CommitHold if name.startswith("pays") else NODE.ReleaseHold)(hold_id=hold_id)
+    expect(**{name: other if name.startswith("pays") else [*other, "ABANDONED_CART J-M", "PRICE_DROP J-S"] for name in holds})
+
+
+def a_low_rating_hides_the_product():
+    configure()
+    NODE.LinkIdentity(customer_id="rates-as-guest", visitor_id="kiosk")
+    record("RATING", "J-M", visitor_id="kiosk", detail="1")
+    record("RATING", "J-S", customer_id="rates-variant", detail="2")
+    record("RATING", "jacket", customer_id="rates-product", detail="1/5")
+    record("RATING", "J-M", customer_id="rates-later", detail="5")
+    haters = "rates-as-guest", "rates-variant", "rates-product"
+    for name in *haters, "rates-later":
+        record("PURCHASE", "J-M", customer_id=name, occurred_time={"seconds": int(time.time()) - DAY})
+        record("CART_ADD", "J-M", "TEA", customer_id=name)
+        grant(name)
+        shown = {item.sku_id for placement in ("for-you", "buy-again", "trending", "recently-viewed", "session", "new")
+                 for item in OTHER.Recommend(customer_id=name, placement=placement, count=50,
+                                             separate_variants=True, budget={"soft": {"seconds": 2}}).items}
+        assert shown and shown.isdisjoint({"J-S", "J-M"}) == (name in haters), (name, shown)
+    expect(**dict.fromkeys(haters, ["ABANDONED_CART TEA"]), **{"rates-later": ["ABANDONED_CART J-M TEA"]})
+    record("RATING", "J-M", customer_id="rates-later", detail="1")
+    scanned()
+    expect(**{"rates-later": ["ABANDONED_CART TEA"]})
+
+
+def the_year_covers_the_whole_person_and_a_deleted_sub_profile():
+    def order(number, units, days=1, currency="EUR", **buyer):
+        total = {"currency": currency, "units": units}
+        return NODE.RecordOrder(order={
+            "source": "till", "order_number": number, "version": 1, "buyer": buyer, "order_time": {"seconds": now - days * DAY},
+            "lines": [{"reference": sku, "sku_id": sku, "quantity": 1, "total": total} for sku in ("KITE", "BALL")]}).order.hold_id
+
+    def has(orders, euros, dollars=14):
+        when = f"customer.orders_365d = {orders} AND customer.spend_365d.EUR = {euros} AND customer.spend_365d.USD = {dollars}"
+        configure({"segments": [{"name": "exact", "when": when}]})
+        until(lambda: OTHER.GetSegments(customer_id="loyal").segments == ["exact"])
+
+    now = int(time.time())
+    stock("KITE", 50)
+    stock("BALL", 50)
+    gift, _ = (order("1", 300, customer_id="loyal", profile_id="mia") for _ in range(2))
+    order("2", 1000, days=400, customer_id="loyal", profile_id="mia")
+    order("3", 7, currency="USD", visitor_id="abroad")
+    order("4", 10, days=360, customer_id="loyal-too", profile_id="mia")
+    NODE.LinkIdentity(customer_id="loyal", visitor_id="abroad")
+    NODE.MergeCustomers(customer_id="loyal", merged_customer_id="loyal-too")
+    has(3, 620)
+    before = NODE.GetInsights(customer_id="loyal").insights
+    NODE.DeleteSubProfile(customer_id="loyal", profile_id="mia")
+    has(3, 620)
+    assert NODE.GetInsights(customer_id="loyal").insights == before
+    for sku, orders, euros in ("KITE", 3, 320), ("BALL", 2, 20):
+        NODE.CancelHold(hold_id=gift, lines=[{"sku_id": sku, "quantity": 1}])
+        has(orders, euros)
+    kept = [each.event for part in NODE.ExportCustomer(customer_id="loyal") for each in part.events if not each.event.visitor_id]
+    assert kept and all(each.sku_id.startswith("souk-deleted:") and not each.profile_id for each in kept), kept
+    NODE.EraseCustomer(customer_id="loyal")
+    has(0, 0, 0)
+
+
 for case in (switching_on_mails_nobody_about_old_history, one_cart_per_person,
              any_purchase_of_the_person_withdraws_a_cart, dismissals_preferences_and_rules_apply,
              a_released_hold_is_no_restock, a_public_promotion_is_a_price_drop,
              triggers_wait_for_a_segment_and_for_local_quiet_hours, days_are_local,
              a_holdout_is_recorded_but_not_delivered, withdrawal_and_erasure_end_the_new_kinds,
              a_merge_ends_the_triggers_of_the_merged_account_and_repeats_none, a_trigger_goes_with_its_cause,
-             an_order_edit_leaves_the_rest_of_the_cart, another_variant_fulfils_a_wish):
+             an_order_edit_leaves_the_rest_of_the_cart, another_variant_fulfils_a_wish, triggers_wait_for_a_payment,
+             a_low_rating_hides_the_product, the_year_covers_the_whole_person_and_a_deleted_sub_profile):
     run(case)

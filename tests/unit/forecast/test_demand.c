@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "shard/base/rng.h"
 #include "tests/lib/test.h"
 
 enum {
@@ -101,4 +102,52 @@ TEST(demand, finds_sold_out_days_when_receipts_were_loaded_before_sales)
     const struct line lines[] = {
         {0, 0, 0, 5}, {3, 0, 5, 10}, {0, 5, 10, 5}, {3, 5, 5, 0}};
     EXPECT_STRING(OBSERVE(lines, 0), "5 5 out 4");
+}
+
+TEST(demand, sales_without_stock_end_a_stockout_only_if_they_recur)
+{
+    const struct line stray[] = {{-1, 0, 0, 4}, {0, 4, 4, 0}, {3, 1, 0, -1}};
+    const struct line steady[] = {
+        {-1, 0, 0, 4}, {0, 4, 4, 0}, {1, 1, 0, -1}, {3, 1, -1, -2}, {4, 1, -2, -3}};
+    EXPECT_STRING(OBSERVE(stray, 0), "4 1 out 4");
+    EXPECT_STRING(OBSERVE(steady, 0), "4 1 0 1 1 0 out 0");
+}
+
+TEST(demand, is_the_same_from_stock_on_backorder_and_without_either)
+{
+    enum {
+        LONG = 100
+    };
+    struct rng rng;
+    rng_init(&rng, 61);
+    for (unsigned round = 0; round < 90; round++) {
+        struct demand_day days[LONG] = {0};
+        struct demand demand;
+        struct demand_series series;
+        const double limit = round % 3 == 1 ? 1000 : 0;
+        double available = round % 3 == 0 ? 500 : -500;
+        int sold[LONG];
+        demand_init(&demand, days, LONG, noon_ms(LONG), false);
+        for (int day = LONG; day-- > 0;) {
+            sold[day] =
+                day == 0 || rng_below(&rng, 10) == 0 ? 1 + (int)rng_below(&rng, 3) : 0;
+            if (sold[day] > 0) {
+                demand_add(&demand, &(struct demand_change){.time_ms = noon_ms(day),
+                                                            .sold = sold[day],
+                                                            .available_before =
+                                                                available + sold[day],
+                                                            .available_after = available,
+                                                            .limit_before = limit,
+                                                            .limit_after = limit});
+                available += sold[day];
+            }
+        }
+        demand_settle(&demand);
+        demand_observe(&demand, (struct demand_extent){0}, &series);
+        EXPECT_EQ(series.count, LONG);
+        EXPECT_EQ(demand_uncensor(&series), 0);
+        for (int day = 0; day < LONG; day++) {
+            EXPECT_EQ((int)series.units[day], sold[day]);
+        }
+    }
 }

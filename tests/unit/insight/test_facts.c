@@ -431,3 +431,135 @@ TEST(facts, count_local_days_also_from_the_cache)
     facts_cache_free(cache);
     world_close(&world);
 }
+
+static void delete_mia(struct world *world)
+{
+    const struct customer_command command = {
+        .kind = CUSTOMER_PERSONA,
+        .identity = {.kind = CUSTOMER_IDENTITY_REQUEST,
+                     .request_id = {2, world->index},
+                     .request_ms = world->log_ms},
+        .persona = {.op = PERSONA_PROFILE_DELETE,
+                    .actor = actor(1),
+                    .profile_id = slice_from_string("mia")}};
+    EXPECT_OK(world_apply(world, &command).status);
+}
+
+/* Order i has the item i + 1, and is placed `age` days ago. Some are for a sub-profile that is deleted midway. */
+static void shop_for_a_year(struct world *world, struct rng *rng)
+{
+    enum {
+        ORDERS = 12
+    };
+    struct facts_cache *cache = facts_cache_new();
+    int64_t age[ORDERS], kept[ORDERS];
+    for (unsigned step = 0; step < 3 * ORDERS; step++) {
+        const unsigned i = step % ORDERS;
+        const bool buys = step < ORDERS;
+        if (step == 2 * ORDERS) {
+            delete_mia(world);
+        }
+        age[i] = buys ? 360 + (int64_t)rng_below(rng, 8) : age[i];
+        struct customer_event event =
+            event_make(&world->arena, 1,
+                       buys    ? CUSTOMER_EVENT_PURCHASE
+                       : i % 2 ? CUSTOMER_EVENT_RETURN
+                               : CUSTOMER_EVENT_CANCEL,
+                       i + 1, world->log_ms - (buys ? age[i] * ACTIVITY_DAY_MS : 0));
+        event.quantity = buys ? 2 + (int64_t)rng_below(rng, 3) : 1;
+        event.price = (struct customer_money){"EUR", 10, 0};
+        event.session_id = event.sku_id;
+        event.hold_id.low = i % 4 == 0 ? i + 1 : 0;
+        event.profile_id =
+            slice_from_string(i % 3 == 0 && step < 2 * ORDERS ? "mia" : "");
+        kept[i] = buys ? event.quantity : kept[i] - 1;
+        for (uint64_t times = 1 + rng_below(rng, 2); times > 0; times--) {
+            EXPECT_OK(world_event(world, &event).status);
+        }
+        if (rng_below(rng, 8) == 0) {
+            world_reload(world);
+            customer_set_feature_level(world->shard, FEATURE_LEVEL_4);
+            facts_cache_forget(cache, actor(1));
+        }
+    }
+    for (int64_t half_days = 0; half_days < 12; half_days++) {
+        const struct facts facts =
+            ask(world, cache,
+                &(struct facts_query){.customer = actor(1),
+                                      .now_ms =
+                                          world->log_ms + half_days / 2 * ACTIVITY_DAY_MS,
+                                      .wants = FACTS_ACTIVITY | FACTS_YEAR});
+        int64_t orders = 0, spend = 0;
+        for (unsigned i = 0; i < ORDERS; i++) {
+            orders += age[i] + half_days / 2 < 365 && kept[i] > 0;
+            spend += age[i] + half_days / 2 < 365 ? 10 * kept[i] : 0;
+        }
+        EXPECT_EQ(facts.year_orders, orders);
+        EXPECT_EQ(facts.year_spend_count > 0 ? facts.year_spend[0].units : 0, spend);
+    }
+    facts_cache_free(cache);
+}
+
+TEST(facts, the_year_follows_returns_and_outlasts_a_sub_profile)
+{
+    for (uint64_t seed = 1; seed <= test_rounds(20); seed++) {
+        struct world world;
+        struct rng rng;
+        rng_init(&rng, seed);
+        world_open(&world);
+        customer_set_feature_level(world.shard, FEATURE_LEVEL_4);
+        shop_for_a_year(&world, &rng);
+        world_close(&world);
+    }
+}
+
+TEST(facts, the_latest_rating_or_purchase_decides_for_recommendations_and_triggers)
+{
+    static const struct {
+        const char *detail;
+        enum customer_event_kind kind;
+        int hides; /* -1: it decides nothing */
+    } choices[] = {
+        {"1", CUSTOMER_EVENT_RATING, 1},      {" 1.5 stars", CUSTOMER_EVENT_RATING, 1},
+        {"4 / 10", CUSTOMER_EVENT_RATING, 1}, {"2,5", CUSTOMER_EVENT_RATING, 0},
+        {"10", CUSTOMER_EVENT_RATING, 0},     {"1/1", CUSTOMER_EVENT_RATING, 0},
+        {"nice", CUSTOMER_EVENT_RATING, -1},  {"1/0", CUSTOMER_EVENT_RATING, -1},
+        {"1", CUSTOMER_EVENT_VIEW, -1},       {"", CUSTOMER_EVENT_PURCHASE, 0}};
+    struct world world;
+    struct rng rng;
+    rng_init(&rng, 61);
+    world_open(&world);
+    for (uint64_t customer = 1; customer <= 100; customer++) {
+        struct activity_event events[5];
+        const struct activity_event *found[5];
+        struct customer_context context;
+        int64_t newest_ms = 0;
+        int hidden = 0;
+        for (uint32_t i = 0; i < 5; i++) {
+            const uint64_t pick = rng_below(&rng, sizeof choices / sizeof *choices);
+            struct customer_event event =
+                event_make(&world.arena, customer, choices[pick].kind, 1,
+                           world.log_ms - (int64_t)rng_below(&rng, 6));
+            event.detail = slice_from_string(choices[pick].detail);
+            EXPECT_OK(world_event(&world, &event).status);
+            events[i] = activity_event_of(&event, i);
+            if (choices[pick].hides >= 0 && event.occurred_ms >= newest_ms) {
+                newest_ms = event.occurred_ms;
+                hidden = choices[pick].hides;
+            }
+        }
+        activity_settle(events, 5);
+        EXPECT_EQ(interest_find(INTEREST_DISMISSED, events, 5, world.log_ms, found, 5),
+                  hidden);
+        if (customer % 10 == 0) {
+            world_reload(&world);
+        }
+        customer_read_context(
+            world.shard,
+            &(struct customer_context_query){
+                .customer = actor(customer), .now_ms = world.log_ms, .clicks_max = 5},
+            &world.arena, &context);
+        EXPECT_EQ(context.dismissed_count, hidden);
+    }
+    world_close(&world);
+}

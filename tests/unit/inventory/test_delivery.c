@@ -406,3 +406,48 @@ SHOP_CASE(delivery, FEATURE_LEVEL_3, an_order_from_the_ledger_is_still_a_preorde
                                                    "B@L1", 5, day(30))));
     EXPECT_OK(shop_order(shop, id, "add B:2"));
 }
+
+SHOP_CASE(delivery, FEATURE_LEVEL_4, preorders_last_until_the_delivery_day_ends)
+{
+    const int64_t today_ms = WORLD_START_MS - WORLD_START_MS % DAY_MS;
+    shop->reloads =
+        false; /* a reloaded fixture has no feature level until its next entry */
+    EXPECT_OK(shop_ask(shop, shop_delivery_command(shop, INVENTORY_DELIVERY_PUT, "X",
+                                                   "B@L1", 5, today_ms)));
+    EXPECT_OK(shop_ask(shop, shop_delivery_command(shop, INVENTORY_DELIVERY_PUT, "Y",
+                                                   "B@L1", 9, today_ms - 1)));
+    EXPECT_EQ(check(shop, 5, true).promise_ms, today_ms);
+    EXPECT_STATUS(preorder(shop, "B:6", ""), STATUS_INSUFFICIENT_STOCK);
+    const struct inventory_hold_id id = preordered(shop, "A:1 B:5");
+    EXPECT_EQ(promise(shop, id, 0), today_ms);
+    EXPECT_EQ(promise(shop, id, 1), 0);
+}
+
+SHOP_CASE(delivery, FEATURE_LEVEL_4, a_split_preorder_takes_the_earliest_delivery_first)
+{
+    put(shop, "X", 8, 9);
+    EXPECT_OK(put_at(shop, "Y", "B@L2", 4, 2));
+    struct inventory_command command = shop_hold_command(shop, "B:10");
+    command.hold_create.allow_backorder = command.hold_create.allow_preorder =
+        command.hold_create.allow_split = true;
+    EXPECT_OK(shop_ask(shop, command));
+    EXPECT_HOLD(shop->outcome.hold.hold_id,
+                "held B:4@L2 backordered=4 B:6@L1 backordered=6");
+}
+
+SHOP_CASE(delivery, FEATURE_LEVEL_4,
+          an_excess_is_received_once_and_leaves_other_deliveries)
+{
+    put(shop, "X", 50, 1);
+    put(shop, "Y", 7, 2);
+    struct inventory_command command =
+        shop_delivery_command(shop, INVENTORY_DELIVERY_RECEIVE, "X", "B@L1", 55, 0);
+    EXPECT_STATUS(shop_ask(shop, command), STATUS_EXCEEDS_ORDER);
+    command.delivery_change.allow_excess = true;
+    EXPECT_OK(shop_ask(shop, command));
+    EXPECT_OK(shop_ask(shop, shop->last));
+    EXPECT_EQ(shop->outcome.delivery.received, 55);
+    EXPECT_LEVEL("B@L1", "55/0/0");
+    EXPECT_INCOMING(7);
+    EXPECT_OPEN("Y=7");
+}

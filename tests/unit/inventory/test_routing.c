@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which location an order's units come from, and changing that or a shipment afterwards. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "shard/base/rng.h"
 #include "shard/inventory/sourcing.h"
 #include "tests/lib/test.h"
 #include "tests/unit/inventory/shop.h"
@@ -152,4 +156,93 @@ SHOP_CASE(routing, FEATURE_LEVEL_2, level_2_refuses_the_new_actions)
     const struct inventory_hold_id id = shop_sell(shop, "A:1 B:3");
     EXPECT_STATUS(whole(shop, id, ORDER_MOVE, "L2"), STATUS_INVALID);
     EXPECT_STATUS(shop_order(shop, id, "move B:1"), STATUS_INVALID);
+}
+
+static struct inventory_hold_id hold_in_pieces(struct shop *shop, const char *lines,
+                                               struct slice preferred)
+{
+    struct inventory_command command = shop_hold_command(shop, lines);
+    command.hold_create.allow_split = true;
+    command.hold_create.preferred = preferred;
+    EXPECT_OK(shop_ask(shop, command));
+    return shop->outcome.hold.hold_id;
+}
+
+static void stock_against_priority(struct shop *shop)
+{
+    stock_both(shop, 8, 4);
+    shop_set(shop, "B@L3", 3);
+    shop_locate(shop, "L2", LOCATION_TYPE_STORE,
+                (struct inventory_routing){.priority = 1});
+    shop_locate(shop, "L3", LOCATION_TYPE_STORE,
+                (struct inventory_routing){.priority = 2});
+}
+
+SHOP_TEST(at_level_3_a_split_takes_the_fullest_first)
+{
+    stock_against_priority(shop);
+    EXPECT_HOLD(hold_in_pieces(shop, "A:1 B:10", S("")), "held A:1@L2 B:8@L1 B:2@L3");
+}
+
+SHOP_CASE(routing, FEATURE_LEVEL_4, a_split_follows_priority)
+{
+    stock_against_priority(shop);
+    EXPECT_HOLD(hold_in_pieces(shop, "A:1 B:10", S("")),
+                "held A:1@L2 B:3@L3 B:4@L2 B:3@L1");
+}
+
+SHOP_CASE(routing, FEATURE_LEVEL_4, a_split_for_the_fewest_parcels_joins_the_other_lines)
+{
+    stock_against_priority(shop);
+    EXPECT_HOLD(hold_in_pieces(shop, "A:1 B:10", slice_of("L2", sizeof "L2")),
+                "held A:1@L2 B:4@L2 B:6@L1");
+}
+
+/* Location i has priority -i. */
+static void split_at_random(uint64_t seed)
+{
+    enum {
+        PLACES = 24
+    };
+    struct shop *shop = shop_open_at(1, FEATURE_LEVEL_4);
+    struct world *world = shop_world(shop, 'A');
+    struct rng rng;
+    char names[PLACES][8], line[32];
+    int64_t stock[PLACES], most = 0, of_first = 0;
+    rng_init(&rng, seed);
+    shop->reloads = false;
+    for (int i = 0; i < PLACES; i++) {
+        (void)snprintf(names[i], sizeof names[i], "P%d", i);
+        stock[i] = 1 + (int64_t)rng_below(&rng, 9);
+        of_first += i < INVENTORY_SPLIT_MAX ? stock[i] : 0;
+        shop_locate(shop, names[i], LOCATION_TYPE_STORE,
+                    (struct inventory_routing){.priority = -i});
+        EXPECT_OK(world_adjust(world, shop->skus[0], names[i], stock[i])->status);
+    }
+    for (int units = 9, taken = 0; units > 0; units--) {
+        for (int i = 0; i < PLACES; i++) {
+            most += stock[i] == units && taken++ < INVENTORY_SPLIT_MAX ? units : 0;
+        }
+    }
+    const int64_t wanted =
+        seed % 4 == 0 ? most : 10 + (int64_t)rng_below(&rng, (uint64_t)most - 9);
+    (void)snprintf(line, sizeof line, "A:%" PRId64, wanted);
+    (void)hold_in_pieces(shop, line, S(""));
+    int64_t left = wanted;
+    for (int i = 0; i < PLACES; i++) {
+        const int64_t held =
+            world_level(world, shop->skus[0], names[i]).buckets[STOCK_BUCKET_HELD];
+        EXPECT(wanted > of_first ? held <= stock[i]
+                                 : held == (left < stock[i] ? left : stock[i]));
+        left -= held;
+    }
+    EXPECT_EQ(left, 0);
+    shop_close(shop);
+}
+
+TEST(routing, a_split_drains_in_order_and_grants_what_any_16_locations_have)
+{
+    for (uint64_t seed = 1; seed <= test_rounds(40); seed++) {
+        split_at_random(seed);
+    }
 }
