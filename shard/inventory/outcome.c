@@ -229,7 +229,8 @@ void inventory_outcome_problem(const struct inventory_outcome *outcome,
                     " %s",
                     shortage->requested, shortage->available,
                     outcome->status == STATUS_EXCEEDS_ORDER
-                        ? "open; take fewer, or raise its quantity first"
+                        ? "open; take fewer, or raise its quantity first, or receive "
+                          "with allow_excess"
                         : "received already, which its quantity includes");
     } else if (outcome->status == STATUS_EXCEEDS_ORDER) {
         problem_set(out_problem, outcome->status, path,

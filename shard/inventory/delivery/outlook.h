@@ -30,7 +30,7 @@ static inline struct inventory_hold_id outlook_hold_of(const struct backorder *l
 struct outlook outlook_open(const struct level_row *level, struct delivery_span span,
                             int64_t now_ms, const struct delivery_part *part);
 void outlook_close(struct outlook *outlook);
-/* Returns the units that have expired since the last call, of those that have arrived. */
+/* Returns the units that have expired since the last call, of those that have arrived by `arrived_ms`. */
 wide outlook_expire(struct outlook *outlook, int64_t arrived_ms, int64_t at_ms);
 /* Ships the lines that are complete when the queue has got so many units. */
 void outlook_serve(struct outlook *outlook, wide units, int64_t at_ms);
