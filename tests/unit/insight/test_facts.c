@@ -563,3 +563,38 @@ TEST(facts, the_latest_rating_or_purchase_decides_for_recommendations_and_trigge
     }
     world_close(&world);
 }
+
+/* Replicas flush and purge at their own pace. Returns the digest. */
+static uint64_t delete_evicted(bool expired, bool flushed)
+{
+    struct world world;
+    world_open(&world);
+    customer_set_feature_level(world.shard, FEATURE_LEVEL_4);
+    struct customer_event event =
+        event_make(&world.arena, 1, CUSTOMER_EVENT_PURCHASE, 1, world.log_ms);
+    event.event_id = event.profile_id = slice_from_string("mia");
+    EXPECT_OK(world_event(&world, &event).status);
+    world.log_ms += 30 * ACTIVITY_DAY_MS;
+    const struct customer_command trim = {
+        .kind = CUSTOMER_TRIM,
+        .trim = {.evidence_before_ms = world.log_ms - 1,
+                 .purge_before_ms = expired ? world.log_ms - 1 : 0}};
+    EXPECT_OK(world_apply(&world, &trim).status);
+    for (int i = 0; flushed && i < 2; i++) {
+        world_flush(&world);
+    }
+    delete_mia(&world);
+    const struct facts_query query = {.customer = actor(1),
+                                      .now_ms = world.log_ms,
+                                      .wants = FACTS_ACTIVITY | FACTS_YEAR};
+    EXPECT_EQ(ask(&world, NULL, &query).year_orders, expired ? 0 : 1);
+    const uint64_t digest = customer_digest(world.shard);
+    world_close(&world);
+    return digest;
+}
+
+TEST(facts, a_deleted_sub_profile_leaves_its_evicted_purchases_but_no_expired_ones)
+{
+    EXPECT(delete_evicted(false, false) == delete_evicted(false, true));
+    EXPECT(delete_evicted(true, false) == delete_evicted(true, true));
+}
