@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* souk stock count submit */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -112,13 +113,35 @@ static json_t *count_line_json(const struct count_total *sku)
     return line;
 }
 
+/* Takes the request. During an upgrade, a file still counts by SKU. */
+static enum command_exit count_call(struct count_batch *batch, json_t *request)
+{
+    static const char method[] = "StockService/SubmitCount";
+    struct cli *cli = batch->cli;
+    json_t *lines = json_object_get(request, "lines"), *response = NULL;
+    enum command_exit result = cli_rpc_try(cli, method, json_copy(request), &response);
+    if (result == COMMAND_FAILED && batch->file != NULL &&
+        strcmp(cli->error.reason, status_name(STATUS_UPGRADE_PENDING)) == 0) {
+        (void)fputs("souk: warning: the lots are left out, until souk cluster finalize "
+                    "ends the upgrade\n",
+                    stderr);
+        for (size_t i = 0; i < json_array_size(lines); i++) {
+            json_object_del(json_array_get(lines, i), "lots");
+        }
+        souk_error_clear(&cli->error);
+        result = cli_rpc_try(cli, method, json_copy(request), &response);
+    }
+    json_decref(request);
+    json_decref(response);
+    return result == COMMAND_FAILED ? cli_failed(cli) : result;
+}
+
 static enum command_exit count_send(struct count_batch *batch)
 {
     enum command_exit result = COMMAND_OK;
     for (const struct count_total *sku = batch->first;
          sku != NULL && result == COMMAND_OK;) {
-        json_t *lines = json_array(), *request = json_pack("{s:o}", "lines", lines),
-               *response = NULL;
+        json_t *lines = json_array(), *request = json_pack("{s:o}", "lines", lines);
         output_text(request, "count_id", cli_argument(batch->cli, 0));
         for (size_t entries = 0;
              sku != NULL && (entries < COUNT_CALL_ENTRIES || batch->file == NULL);
@@ -128,8 +151,7 @@ static enum command_exit count_send(struct count_batch *batch)
             json_array_append_new(lines, line);
             batch->sent++;
         }
-        result = cli_rpc(batch->cli, "StockService/SubmitCount", request, &response);
-        json_decref(response);
+        result = count_call(batch, request);
     }
     return result;
 }

@@ -183,6 +183,8 @@ static const char *next_when_missing(const char *path, const char *field)
                ? "souk customer export ID --visitor   if it is a visitor's id; souk "
                  "status counts the customers there are"
            : next_field_is(field, "identifier") ? "souk sku list   shows what there is"
+           : next_field_is(field, "lot")
+               ? "souk stock lots %S   shows its lots and blocks"
            : strcmp(path, "stock movements") == 0
                ? "souk stock movements %S --deleted   if it was deleted"
            : strcmp(path, "apply") == 0 || strcmp(path, "diff") == 0 ? "souk cluster init"

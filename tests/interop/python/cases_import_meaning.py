@@ -346,7 +346,7 @@ def test_batches_and_counts_convert_units_and_other_files_warn(world):
         bring(world, "locations", "location_id\nhall\n", server=server)
         bring(world, "catalog", "sku,name,unit,unit_exponent\nTEA,Tea,kg,3\nPEG,Peg,,\n", server=server)
         file = world.work / world.name("moves")
-        file.write_text("sku,location,delta,unit\nTEA,hall,2,kg\nTEA,hall,-0.25 kg,\nTEA,hall,1,oz\nPEG,hall,3,peg\nPEG,hall,3,box\n")
+        file.write_text("sku,location,delta,unit\nTEA,hall,2,kg\nTEA,hall,-0.25 kg,\nTEA,hall,1,oz\nPEG,hall,3,peg\nPEG,hall,3,carton\n")
         said = souk(server, "stock", "batch", str(file), code=1)[1]
         same([souk(server, "stock", "get", sku, "hall")[0]["on_hand"] for sku in ("TEA", "PEG")], [1750, 3])
         assert "counted as it is" in said and "2 refused" in said, said
