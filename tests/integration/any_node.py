@@ -43,7 +43,7 @@ def stock_is_kept(node):
     assert node.ReceiveDelivery(**delivery, quantity=1).delivery.received == 1
     assert node.CancelDelivery(reference="PO").units == 1
     assert not node.ListLots(sku_id="S2").lots
-    assert refusal(node.BlockLot, block={"sku_id": "S2", "lot": "L"}) == refusal(node.UnblockLot, sku_id="S2", lot="L") == "INVALID"
+    assert refusal(node.BlockLot, block={"sku_id": "S2", "lot": "L"}) == refusal(node.UnblockLot, sku_id="S2", lot="L") == "INVALID_ARGUMENT"
     node.AdjustStock(adjustment={"sku_id": "S2", "location_id": "a", "quantity": -1})
     for read in {}, {"session_token": node.token}, {"max_staleness": {"seconds": 5}}:
         assert node.GetStockLevel(sku_id="S0", location_id="b", read=read).level.on_hand == 1
