@@ -132,7 +132,7 @@ def preorders_of_a_distant_delivery_are_not_reordered(cluster):
 
 def an_excess_has_its_lot_and_serial_numbers(cluster):
     cluster.UpsertSku(sku={"sku_id": "CAMERA", "lot_tracking": "LOT_TRACKING_SERIALS"})
-    receipt = dict(reference="PO-8", sku_id="CAMERA", location_id="a", lot="L1", allow_excess=True)
+    receipt = {"reference": "PO-8", "sku_id": "CAMERA", "location_id": "a", "lot": "L1", "allow_excess": True}
     expect(cluster, "PO-8", "CAMERA", 3, SOON)
     cluster.ReceiveDelivery(serials=["S1"], **receipt)
     for known in "S1", "S2":

@@ -326,7 +326,7 @@ def a_low_rating_hides_the_product():
                  for item in OTHER.Recommend(customer_id=name, placement=placement, count=50,
                                              separate_variants=True, budget={"soft": {"seconds": 2}}).items}
         assert shown and shown.isdisjoint({"J-S", "J-M"}) == (name in haters), (name, shown)
-    expect(**dict.fromkeys(haters, ["ABANDONED_CART TEA"]), **{"rates-later": ["ABANDONED_CART J-M TEA"]})
+    expect(**{name: ["ABANDONED_CART TEA"] for name in haters}, **{"rates-later": ["ABANDONED_CART J-M TEA"]})
     record("RATING", "J-M", customer_id="rates-later", detail="1")
     scanned()
     expect(**{"rates-later": ["ABANDONED_CART TEA"]})
