@@ -53,7 +53,7 @@ class Store(souk_node.Node):
     """A soukd at default settings whose allocations are counted."""
 
     def __init__(self, context: Context, soukd: pathlib.Path, name: str,
-                 sessions: session_files.Sessions, files: dict[str, pathlib.Path]) -> None:
+                 sessions: session_files.Sessions, files: dict[str, pathlib.Path], *options: str) -> None:
         self.context, self.sessions, self.runs = context, sessions, 0
         self.bin = context.build / "bin"
         folder = context.folder / f"souk-{name}"
@@ -64,7 +64,7 @@ class Store(souk_node.Node):
         if not preload.exists():
             raise Unavailable(f"{preload} is not built")
         self.process = context.spawn(
-            [soukd, "--dir", folder, "--port", "0"],
+            [soukd, "--dir", folder, "--port", "0", *options],
             env={**os.environ, "LD_PRELOAD": str(preload), "SOUK_ALLOCATED": str(self.counter)})
         self.address = f"127.0.0.1:{self.port_of(folder / 'ports.json')}"
         self.bring_in("sessions", sessions.evidence, "--end", souk_node.END)

@@ -5,7 +5,7 @@
 #include "proto/souk/v1/recommend.pb-c.h"
 #include "proto/souk/v1/stock.pb-c.h"
 #include "server/access/key_text.h"
-#include "shard/inventory/query/filter.h"
+#include "shard/inventory/query/item_facts.h"
 
 /* Rows leave out the members that they do not need. */
 #pragma GCC diagnostic ignored "-Wmissing-field-initializers"
@@ -72,11 +72,22 @@ CHECK(check_filter)
     struct arena arena;
     arena_init(&arena, NULL, 0, 0);
     /* The handler reports a filter that cannot be parsed. */
-    bool other = filter_parse(text_of(value), &arena, &filter, &problem) == STATUS_OK &&
-                 filter_reads_other_attribute(filter, caller->key->attributes,
-                                              caller->key->n_attributes);
+    bool other =
+        offer_filter_parse(text_of(value), &arena, &filter, &problem) == STATUS_OK &&
+        filter_reads_other_attribute(filter, caller->key->attributes,
+                                     caller->key->n_attributes);
     arena_close(&arena);
     return other ? "free of attributes that the key does not list" : NULL;
+}
+
+static bool key_lists(const struct public_caller *caller, struct slice attribute)
+{
+    bool listed = false;
+    (void)filter_prefixed(attribute, "attributes.", &attribute);
+    for (size_t i = 0; i < caller->key->n_attributes; i++) {
+        listed |= slice_equal(attribute, slice_from_string(caller->key->attributes[i]));
+    }
+    return listed;
 }
 
 CHECK(check_groups)
@@ -87,13 +98,31 @@ CHECK(check_groups)
     for (size_t i = 0; i < sizeof open / sizeof open[0]; i++) {
         allowed |= slice_equal(name, slice_from_string(open[i]));
     }
-    name = filter_prefixed(name, "attributes.", &rest) ? rest : name;
-    for (size_t i = 0; i < caller->key->n_attributes; i++) {
-        allowed |= slice_equal(name, slice_from_string(caller->key->attributes[i]));
-    }
+    allowed |= key_lists(caller, name);
     return allowed ? NULL
                    : "brand, category, product_id, an option or an attribute that the "
                      "key lists";
+}
+
+CHECK(check_facets)
+{
+    const Souk__V1__RecommendRequest *request = (const void *)message;
+    const char *fault = NULL;
+    for (size_t i = 0; fault == NULL && i < request->n_facets; i++) {
+        fault = check_groups(caller, message, &request->facets[i]);
+    }
+    return fault;
+}
+
+CHECK(check_item_attributes)
+{
+    const Souk__V1__RecommendRequest *request = (const void *)message;
+    for (size_t i = 0; i < request->n_attributes; i++) {
+        if (!key_lists(caller, slice_from_string(request->attributes[i]))) {
+            return "attributes that the key lists";
+        }
+    }
+    return NULL;
 }
 
 /* Lines of one SKU are summed, so they could count its units. */
@@ -161,19 +190,22 @@ static const struct public_field coverage[] = {{"fraction"}, {NULL}};
 static const struct public_field recommend_request[] = {
     SHOPPER_FIELDS, {"placement", .check = check_placement}, {"cart"}, {"count"}, {"exclude_seen"},
     {"exclude_current"}, {"separate_variants"}, {"query"}, {"query_language"}, {"all_words"},
-    {"filter", .check = check_filter},
+    {"filter", .check = check_filter}, {"offset"}, {"sort"}, {"facets", .check = check_facets},
+    {"attributes", .check = check_item_attributes},
     {"diversity", FIELDS({"attribute", .check = check_groups}, {"group_items_max"})},
     {NULL},
 };
 
 static const struct public_field recommend_response[] = {
     {"items", FIELDS(
-        {"sku_id"}, {"rank"}, {"name"}, {"price", money}, {"partial_match"},
+        {"sku_id"}, {"rank"}, {"name"}, {"price", money}, {"partial_match"}, {"product_id"},
+        {"attributes", FIELDS({"name"}, {"text"}, {"number"}, {"flag"})},
         {"reasons", FIELDS({"kind"}, {"fallback"}), .keep = keep_reason},
         {"stock", FIELDS({"in_stock", .derive = derive_in_stock})},
         {"offer", FIELDS({"list_price", money}, {"offered_price", money}, {"personalized"}, {"description"})})},
     {"answer_id"}, {"coverage", coverage}, {"degraded"},
-    {"corrections", FIELDS({"word"}, {"correction"})},
+    {"corrections", FIELDS({"word"}, {"correction"})}, {"total"}, {"approximate"},
+    {"facets", FIELDS({"field"}, {"values", FIELDS({"value"}, {"count"})})},
     {NULL},
 };
 

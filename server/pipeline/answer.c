@@ -214,8 +214,11 @@ static enum status answer_start(void *stage, struct stage_env *env)
     if (holdout) {
         TRY(answer_unrank(self, env, &list));
     }
-    self->items = list.items;
-    self->count = list.count;
+    uint32_t first = stage_min(
+        env->plan->listing.offset - self->candidates->listing->skipped, list.count);
+    self->items = list.items + first;
+    self->count =
+        given ? list.count : stage_min(list.count - first, plan_page_size(env->plan));
     return STATUS_OK;
 }
 

@@ -17,6 +17,12 @@ static enum status enrollment_start(void *stage, struct stage_env *env)
     }
     trial->arm = experiment_arm(trial->experiment, self->context->variant_key);
     trial->holdout = trial->arm->placement == NULL;
+    if (plan->listing.required && !trial->holdout &&
+        (tier_sources(&trial->arm->placement->placement, 0, 1) & SOURCE_BIT(QUERY)) ==
+            0) {
+        *trial = (struct recommend_trial){0}; /* that variant has no pages */
+        return STATUS_OK;
+    }
     plan->only_exclusions = trial->holdout;
     if (!trial->holdout) {
         plan->placement = &trial->arm->placement->placement;

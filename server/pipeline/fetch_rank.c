@@ -128,7 +128,7 @@ static enum status choice_rank(struct choice *choice, ranking *rank, bool fallba
         }
         /* If it took the whole list, and that was short, nothing else has a rank. */
         if (choice->chosen->count - before == ranked.item_count &&
-            ranked.item_count < choice->env->plan->count) {
+            ranked.item_count < plan_page_size(choice->env->plan)) {
             break;
         }
     }
@@ -162,7 +162,8 @@ enum status fetch_choose(const struct shortfalls *shortfalls,
     const struct stock_batch *batch = &stock->current;
     struct choice choice = {shortfalls, stock->candidates, env, chosen,
                             .score_max = stock->candidates->tier->score_max};
-    uint32_t most = stage_min((CHOSEN_BASE + 2 * env->plan->count) << pass, CHOSEN_MAX);
+    uint32_t most =
+        stage_min((CHOSEN_BASE + 2 * plan_page_size(env->plan)) << pass, CHOSEN_MAX);
     for (uint32_t i = batch->reference_count; i < batch->count; i++) {
         TRY(hash_index_add(&chosen->known, batch->items[i].sku_hash, 0, env->arena));
         choice.score_max = batch->items[i].candidate.item->score;

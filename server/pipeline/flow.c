@@ -157,7 +157,7 @@ static void flow_note_cut_short(struct recommend_flow *flow)
     unsigned shards = shard_map_count(flow->plan.map, SHARD_MAP_SKU);
     bool asked =
         phases[RECOMMEND_RANK].rounds > 0 || phases[RECOMMEND_CATALOGUE].rounds > 0;
-    bool explained = flow->answer.count >= flow->plan.count;
+    bool explained = flow->answer.count >= plan_page_size(&flow->plan);
     for (unsigned i = 0; i < shards; i++) {
         enum coverage_outcome outcome = flow->coverage.ranges[SHARD_MAP_SKU][i].outcome;
         explained |= outcome > COVERAGE_COMPLETE && outcome != COVERAGE_SKIPPED;
@@ -253,8 +253,12 @@ uint32_t recommend_flow_work_done(const struct recommend_flow *flow)
 /* Candidates that were found are still checked, so scans stop first. */
 static void flow_limit_work(struct recommend_flow *flow)
 {
+    enum {
+        OFFSET_PER_WORK = 32, /* earlier pages are queued, and perhaps checked */
+    };
     if (flow->plan.work_max != 0 &&
-        recommend_flow_work_done(flow) > flow->plan.work_max) {
+        recommend_flow_work_done(flow) >
+            flow->plan.work_max + flow->plan.listing.offset / OFFSET_PER_WORK) {
         flow->budget.slices = BUDGET_SLICES_MAX;
         flow->budget.work_spent |= flow->stage == STAGE_selection;
     }
@@ -306,7 +310,7 @@ static void flow_run(struct recommend_flow *flow)
 
 static void flow_check_plan(const struct recommend_plan *plan)
 {
-    ASSERT(plan->count > 0 && plan->count <= RECOMMEND_FLOW_COUNT_MAX);
+    ASSERT(plan->count > 0 && plan_page_size(plan) <= RECOMMEND_FLOW_COUNT_MAX);
     ASSERT(plan->given_count <= RECOMMEND_FLOW_GIVEN_MAX);
     ASSERT(plan->grace_us >= plan->soft_us);
     ASSERT(plan->placement != NULL && plan->placement->source_count > 0);

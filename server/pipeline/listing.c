@@ -3,14 +3,17 @@
 
 #include "shard/base/buffer.h"
 #include "shard/inventory/query/item_facts.h"
+#include "shard/merchandising/offer_sheet.h"
 
 enum {
     LISTING_POOL =
-        400, /* of the best matches; evidence reorders these and the favoured */
-    LISTING_SPARE = 200,
+        1000, /* of the best matches; evidence reorders these and the favoured */
+    LISTING_SPARE = 400,
 };
 
-_Static_assert((int)MATCHES_FAVOURED_MAX <= LISTING_MATCHES_MAX, "one response");
+_Static_assert(RECOMMEND_FLOW_OFFSET_MAX + RECOMMEND_FLOW_COUNT_MAX + LISTING_SPARE <=
+                   LISTING_MATCHES_MAX,
+               "one response");
 
 /* Days of cover are known only here, so the shards cannot apply every condition. */
 static void listing_add_condition(struct stage_listing *self, struct slice *all,
@@ -23,6 +26,8 @@ static void listing_add_condition(struct stage_listing *self, struct slice *all,
         item_facts_parse(text, &arena, &filter) == STATUS_OK && filter != NULL &&
         (filter_measure(filter).facts >> ITEM_FACT_COVER & 1) == 0) {
         all[self->query.eligible.condition_count++] = text;
+    } else {
+        self->approximate = true;
     }
     arena_close(&arena);
 }
@@ -64,18 +69,30 @@ static enum status listing_prepare(struct stage_listing *self,
 {
     const struct recommend_plan *plan = env->plan;
     self->query = self->survey->query;
-    self->query.eligible.filter = plan->filter_text;
+    self->query.eligible.filter =
+        plan->offer_filter != NULL ? plan->offer_filter_text : plan->filter_text;
+    self->query.order = plan->listing.order;
+    self->query.facets = plan->listing.facets;
+    self->query.facet_count = plan->listing.facet_count;
+    self->query.counts = true;
+    self->query.lists_kits = plan->stock != RECOMMEND_STOCK_NONE;
+    self->approximate = plan->diversity_group_items_max > 0;
+    TRY(offer_sheet_pack(plan->merchandising, &self->targeting->offers, env->arena,
+                         &self->query.offers));
     self->query.eligible.limit = plan->count + LISTING_SPARE > LISTING_POOL
                                      ? plan->count + LISTING_SPARE
                                      : LISTING_POOL;
     TRY(listing_set_conditions(self, env));
-    return matches_favoured(self->matches, env, &self->favoured);
+    return plan_is_sorted(plan) ? STATUS_OK
+                                : matches_favoured(self->matches, env, &self->favoured);
 }
 
 enum status listing_continue(struct stage_listing *listing, const struct stage_env *env,
                              struct hash_list seen, struct hash_list closed)
 {
     listing->continues = true;
+    listing->query.counts = listing->query.lists_kits = false;
+    listing->query.facet_count = 0;
     listing->query.eligible.without = closed.hashes;
     listing->query.eligible.without_count = closed.count;
     return listing_exclude(&listing->query, seen, env);
@@ -101,19 +118,22 @@ static enum status listing_reply(void *stage, struct stage_env *env,
 {
     struct stage_listing *self = stage;
     (void)env;
-    (void)ask;
     (void)effect;
-    listing_replies_add(&self->replies, reply);
+    if (ask->listing != NULL) {
+        listing_replies_add(&self->replies, reply);
+    } else {
+        listing_kits_reply(&self->kits, ask, reply);
+    }
     return STATUS_OK;
 }
 
 /* Makes the shards' cut in their union: the best of each group, and of those the best. */
-static enum status listing_merge_best(struct stage_listing *self,
-                                      const struct stage_env *env, uint32_t total)
+static enum status listing_merge_best(struct stage_listing *self, struct arena *arena,
+                                      uint32_t total)
 {
     const uint32_t limit = self->query.eligible.limit;
     struct hash_index groups = {0};
-    TRY(hash_index_reserve(&groups, total, env->arena));
+    TRY(hash_index_reserve(&groups, total, arena));
     self->more = false;
     for (uint32_t p = 0; p < self->replies.count; p++) {
         const struct listing_page *page = &self->replies.pages[p];
@@ -178,13 +198,41 @@ static enum status listing_index(struct stage_listing *self, const struct stage_
     return STATUS_OK;
 }
 
+/* Reads the parts of the kits among the matches, and then lists again without those that are sold out. */
+static enum status listing_settle_kits(struct stage_listing *self, struct stage_env *env,
+                                       bool *out_asked)
+{
+    struct hash_list sold_out;
+    if (!self->query.lists_kits) {
+        return STATUS_OK;
+    }
+    if (self->kits.parts == NULL) {
+        TRY(listing_kits_ask(&self->kits, &self->replies, env));
+        *out_asked = self->kits.parts != NULL;
+        return STATUS_OK;
+    }
+    TRY(listing_kits_sold_out(&self->kits, &self->replies, env, &sold_out));
+    TRY(listing_exclude(&self->query, sold_out, env));
+    self->query.lists_kits = false;
+    self->approximate |= self->kits.incomplete;
+    *out_asked = sold_out.count > 0;
+    return *out_asked ? listing_ask_all(env, &self->query, self->favoured, &self->replies)
+                      : STATUS_OK;
+}
+
 static enum status listing_resume(void *stage, struct stage_env *env)
 {
     struct stage_listing *self = stage;
     uint32_t best = 0, favoured = 0;
+    bool asked = false;
+    TRY(listing_settle_kits(self, env, &asked));
+    if (asked) {
+        return STATUS_OK;
+    }
     for (uint32_t p = 0; p < self->replies.count; p++) {
         best += self->replies.pages[p].best_count;
         favoured += self->replies.pages[p].favoured_count;
+        self->approximate |= self->replies.pages[p].approximate;
     }
     /* The filter has left nothing of what the survey found. */
     if (best + favoured == 0 && self->passes == 1 &&
@@ -192,8 +240,10 @@ static enum status listing_resume(void *stage, struct stage_env *env)
         self->query.ranking.sufficient = self->survey->sufficient;
         return listing_ask_all(env, &self->query, self->favoured, &self->replies);
     }
-    TRY(STAGE_NEW(env, self->found, best + favoured + 1));
-    TRY(listing_merge_best(self, env, best));
+    /* Its size follows from that of the replies, and it counts as working memory like them. */
+    struct arena *merged = arena_child(env->arena, 0);
+    self->found = arena_alloc(merged, (best + favoured + 1) * sizeof *self->found);
+    TRY(listing_merge_best(self, merged, best));
     TRY(listing_merge_favoured(self, env, favoured));
     listing_sort(self->found, self->count);
     return listing_index(self, env);

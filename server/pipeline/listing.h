@@ -5,6 +5,7 @@
 #ifndef SOUK_SERVER_PIPELINE_LISTING_H
 #define SOUK_SERVER_PIPELINE_LISTING_H
 
+#include "server/pipeline/listing_kits.h"
 #include "server/pipeline/survey.h"
 #include "server/pipeline/targeting.h"
 
@@ -16,6 +17,10 @@ struct stage_listing {
     struct listing_query query;
     struct hash_list favoured;
     struct listing_replies replies;
+    struct listing_kits kits;
+    bool approximate; /* the shards count SKUs that later stages may drop */
+    uint32_t
+        skipped; /* candidates of earlier pages that are not checked; set by the schedule */
     uint32_t passes;
     bool continues;              /* the next pass is due */
     bool more;                   /* the shards have further matches */

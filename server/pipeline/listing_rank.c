@@ -35,7 +35,7 @@ static enum status blend_evidence(struct listing_blend *self, struct sources_inp
         }
     }
     self->query_share = query / all;
-    plan.count = EVIDENCE_COUNT;
+    plan.count = plan.listing.page_size = EVIDENCE_COUNT;
     env.plan = &plan;
     in.env = &env;
     in.length_min = tier_list_length(&in.tier, &plan, 0);
@@ -123,7 +123,9 @@ enum status listing_rank(const struct stage_listing *listing,
             (uint64_t)((query_part(&self, i) + evidence_part(&self, i)) * RANK_ONE);
         order[i].detail = UINT32_MAX - i;
     }
-    listing_sort(order, listing->count);
+    if (self.evidence.item_count > 0) {
+        listing_sort(order, listing->count);
+    }
     /* Past the limit, matches that the shards have cut may be better than the favoured ones. */
     for (uint32_t i = 0;
          i < listing->count &&

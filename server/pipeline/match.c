@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/pipeline/match.h"
 
+#include "shard/inventory/query/item_facts.h"
 #include "shard/merchandising/rule_cache.h"
 
 /* References are tested only if a pin may show them. */
@@ -17,6 +18,19 @@ static uint64_t match_work(const struct stage_match *self, uint32_t index)
                : 0;
 }
 
+static bool match_offer(const struct stage_targeting *targeting,
+                        const struct filter *filter, const struct stock_item *item,
+                        struct visit *visit)
+{
+    const struct priced_item priced = {.sku = item->sku,
+                                       .available = item->stock->available,
+                                       .expire_ms = item->stock->expire_ms};
+    const struct offer offer =
+        promotions_best(targeting->promotions, &targeting->offers, visit, &priced);
+    const struct inventory_money price = offer_price(&offer, item->sku);
+    return offer_filter_match(filter, item->sku, &price);
+}
+
 static enum status match_item(const struct stage_match *self, const struct stage_env *env,
                               const struct stock_item *item, struct visit *visit,
                               struct match_result *out)
@@ -25,6 +39,8 @@ static enum status match_item(const struct stage_match *self, const struct stage
     uint16_t rules[RULES_MAX];
     out->passes = item->sku->state == SKU_STATE_ACTIVE && item->sellable &&
                   preferences_allow(self->preferences, item->sku) &&
+                  (plan->offer_filter == NULL ||
+                   match_offer(self->targeting, plan->offer_filter, item, visit)) &&
                   (plan->filter == NULL ||
                    hash_index_find(&self->stock->candidates->listing->relevances,
                                    item->sku_hash, NULL) ||

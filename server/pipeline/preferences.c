@@ -82,7 +82,9 @@ static enum status preferences_start(void *stage, struct stage_env *env)
         *entry = (struct recommend_preference){stored->name, stored->effect, NULL,
                                                stored->filter};
         filter_cost_add(&self->cost, stored->filter);
-        self->boosts |= (uint32_t)(stored->effect == PERSONA_PREFER && !self->stale) << i;
+        self->boosts |= (uint32_t)(stored->effect == PERSONA_PREFER && !self->stale &&
+                                   !plan_is_sorted(env->plan))
+                        << i;
         filters |= stored->effect != PERSONA_PREFER;
         /* SetPreference has checked the syntax. */
         if (filter_parse(stored->filter, env->arena, &entry->items, &problem) !=

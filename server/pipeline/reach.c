@@ -7,13 +7,14 @@ enum status reach_init(struct reach *reach, const struct stage_targeting *target
     const struct rules *rules = targeting->rules;
     bool pinned[RULE_POSITION_MAX + 1] = {false};
     bool reaches = targeting->preferences->boosts != 0;
-    *reach = (struct reach){.places = env->plan->count};
+    *reach = (struct reach){.places = plan_page_size(env->plan)};
     for (uint32_t i = 0; rules != NULL && (i = rule_set_next(rules, &targeting->selected,
                                                              i)) < rules->count;
          i++) {
         const struct rule *rule = &rules->entries[i];
         reaches |= reach_has_rule(rule);
-        if (rule->action == RULE_PIN && !pinned[rule->position] && reach->places > 1) {
+        if (rule->action == RULE_PIN && rule->position <= plan_page_size(env->plan) &&
+            !pinned[rule->position] && reach->places > 1) {
             pinned[rule->position] = true;
             reach->places--;
         }

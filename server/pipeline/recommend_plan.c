@@ -53,3 +53,16 @@ void recommend_plan_cart_as_seeds(struct recommend_plan *plan)
                                : RECOMMEND_FLOW_SEEDS_MAX;
     }
 }
+
+struct listing_field plan_group_field(enum recommend_diversity kind, struct slice name)
+{
+    static const enum sku_term_field fields[] = {
+        [RECOMMEND_DIVERSITY_ATTRIBUTE] = SKU_TERM_ATTRIBUTE,
+        [RECOMMEND_DIVERSITY_OPTION] = SKU_TERM_OPTION,
+        [RECOMMEND_DIVERSITY_BRAND] = SKU_TERM_BRAND,
+        [RECOMMEND_DIVERSITY_CATEGORY] = SKU_TERM_CATEGORY_PATH,
+        [RECOMMEND_DIVERSITY_PRODUCT] = SKU_TERM_PRODUCT,
+    };
+    return (struct listing_field){
+        fields[kind], kind <= RECOMMEND_DIVERSITY_OPTION ? name : (struct slice){0}};
+}

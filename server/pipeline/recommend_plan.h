@@ -12,6 +12,7 @@
 
 #include "server/coordinator/shard_map.h"
 #include "shard/base/hash.h"
+#include "shard/inventory/listing.h"
 #include "shard/inventory/price_book.h"
 #include "shard/inventory/query.h"
 #include "shard/merchandising/condition.h"
@@ -21,6 +22,7 @@
 
 enum {
     RECOMMEND_FLOW_COUNT_MAX = 200,
+    RECOMMEND_FLOW_OFFSET_MAX = 10000,
     RECOMMEND_FLOW_GIVEN_MAX = 500,
     RECOMMEND_FLOW_SEEDS_MAX = WALK_SEEDS_MAX,
     RECOMMEND_FLOW_PLACES_MAX = TRENDING_TABLES_MAX,
@@ -94,6 +96,7 @@ enum recommend_diversity {
 };
 
 struct content_slot;
+struct promotion_set;
 
 /* What earlier parts of a page have read, so that later ones need not. */
 struct recommend_page_reads {
@@ -117,6 +120,14 @@ struct recommend_page_part {
 /* Of a request to a placement that searches. */
 struct recommend_listing {
     bool all_words;
+    /* The flow selects the earlier pages too, so the plan's count includes the offset. */
+    uint32_t offset;
+    uint32_t page_size; /* 0: the request is no listing */
+    bool required;      /* no other kind of placement could serve the request */
+    enum listing_order order;
+    const struct listing_field *facets;
+    char *const *facet_names; /* as requested */
+    uint32_t facet_count;
 };
 
 struct recommend_plan {
@@ -175,6 +186,12 @@ struct recommend_plan {
     bool
         is_search; /* the shopper typed the query: the cart, dismissals and caps hide nothing */
     struct recommend_listing listing;
+    /* A filter that reads offered_price is here instead. Only a listing sends it to the shards. */
+    const struct filter *offer_filter;
+    struct slice offer_filter_text;
+    const struct promotion_set *exhausted; /* promotions at their limit; may be NULL */
+    const struct slice *attributes;        /* that the items carry */
+    uint32_t attribute_count;
     bool filter_narrows; /* their index may find few matches: probe before searching */
     enum recommend_diversity diversity; /* SKUs of one value of it are a group */
     struct slice diversity_attribute;   /* which attribute or option */
@@ -196,6 +213,26 @@ struct recommend_plan {
     double min_coverage;
     bool missing_ranges_only; /* of the coverage in the response */
 };
+
+/* How many items the response has room for. */
+static inline uint32_t plan_page_size(const struct recommend_plan *plan)
+{
+    return plan->listing.page_size > 0 ? plan->listing.page_size : plan->count;
+}
+
+/* Whether the price decides the order, so that no evidence, rule or preference does. */
+static inline bool plan_is_sorted(const struct recommend_plan *plan)
+{
+    return plan->listing.order != LISTING_BY_RELEVANCE;
+}
+
+static inline bool plan_reads_offers(const struct recommend_plan *plan)
+{
+    return plan->offer_filter != NULL || plan_is_sorted(plan);
+}
+
+/* The field as the SKU index knows it. */
+struct listing_field plan_group_field(enum recommend_diversity kind, struct slice name);
 
 /* Everything that has a default: placement "session", count 20, VERIFIED, the options of
  * the sources. Nobody asks; no time is left: soft_us, grace_us are the caller's to set. */

@@ -4,6 +4,7 @@
 enum {
     BATCHES_MAX = 64,
     LISTING_PASSES_MAX = 8,
+    LISTING_BATCH = 200,
     BATCH_SIZE_MAX = 256, /* unless more items are missing */
     /* If rules may reorder, the first batch has this many candidates more than twice the count. */
     BATCH_RULES_WINDOW = 10,
@@ -349,6 +350,25 @@ static bool upsell_exhausted(const struct recommend_flow *flow)
              flow->candidates.queue[checked_count(flow)].fallback));
 }
 
+/* Rules reorder within a batch, so every page must then make the same batches. Otherwise earlier pages are
+ * skipped unread, if the shards have decided everything about them. */
+static enum status check_listed(struct recommend_flow *flow)
+{
+    const bool first = flow->stock.batch_count == 0;
+    if (flow->targeting.reorders) {
+        return check_batch(flow,
+                           first ? BATCH_RULES_WINDOW + 2 * plan_page_size(&flow->plan)
+                                 : LISTING_BATCH);
+    }
+    if (first && !flow->targeting.has_pins && !flow->listing.approximate) {
+        flow->batch.first = flow->listing.skipped =
+            stage_min(flow->plan.listing.offset, queued_count(flow));
+        flow->plan.count -= flow->listing.skipped;
+        return check_batch(flow, flow->plan.count + 2);
+    }
+    return check_batch(flow, stage_min(batch_size(flow), BATCH_SIZE_MAX));
+}
+
 /* Another pass finds the matches that were cut, and other variants of the dropped ones. */
 static enum status next_for_listing(struct recommend_flow *flow)
 {
@@ -357,17 +377,22 @@ static enum status next_for_listing(struct recommend_flow *flow)
     uint32_t count = 0;
     uint64_t *seen;
     if (queued_count(flow) > 0) {
-        return check_batch(flow, batch_size(flow));
+        return check_listed(flow);
     }
     bool complete =
-        listing->count == 0 || (!listing->more && shown->count >= checked_count(flow));
+        listing->count == 0 ||
+        (!listing->more && shown->count + listing->skipped >= checked_count(flow));
     if (complete || listing->passes == LISTING_PASSES_MAX) {
         return finish(flow, !complete && listing->more);
     }
     TRY(STAGE_NEW(&flow->env, seen, listing->count + shown->count));
     for (uint32_t i = 0; i < listing->count; i++) {
-        seen[count] = listing->found[i].sku_hash;
-        count += !candidates_is_new(&flow->candidates, seen[count]);
+        uint32_t place;
+        if (hash_index_find(&flow->candidates.index, listing->found[i].sku_hash,
+                            &place)) {
+            seen[count++] = place < listing->skipped ? listing->found[i].group
+                                                     : listing->found[i].sku_hash;
+        }
     }
     for (uint32_t i = 0; i < shown->count; i++) {
         seen[count] = shown->items[i].product;

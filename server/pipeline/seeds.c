@@ -181,13 +181,15 @@ static enum status seeds_start(void *stage, struct stage_env *env)
                             [RECOMMEND_NEEDS_CLICKS] = self->click_count > 0,
                             [RECOMMEND_NEEDS_SEEDS] = self->count > 0,
                             [RECOMMEND_NEEDS_HISTORY] = history->action_count > 0,
-                            [RECOMMEND_NEEDS_QUERY] = plan->query.size > 0};
+                            [RECOMMEND_NEEDS_QUERY] =
+                                plan->query.size > 0 || plan->is_search};
     for (uint32_t i = 0; i < plan->placement->source_count; i++) {
         enum recommend_source source = plan->placement->sources[i].source;
         self->sources |= (uint32_t)present[recommend_source_needs(source)] << source;
     }
     self->sources &=
         plan->feature_level >= FEATURE_LEVEL_3 ? UINT32_MAX : ~SOURCE_BIT(WORDS);
+    self->sources &= plan_is_sorted(plan) ? SOURCE_BIT(QUERY) : UINT32_MAX;
     if (plan->degraded) {
         const uint32_t kept = SOURCE_BIT(TRENDING) | SOURCE_BIT(POPULAR) |
                               SOURCE_BIT(RECENTLY_VIEWED) | SOURCE_BIT(QUERY);

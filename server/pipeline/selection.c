@@ -36,7 +36,7 @@ static void selection_take_fetched(struct stage_selection *self,
                                    const struct recommend_plan *plan,
                                    const struct checked_item *item)
 {
-    if (item->position <= plan->count &&
+    if (item->position <= plan_page_size(plan) &&
         shortlist_check(&self->list, plan, self->products, item) == DROP_NONE) {
         shortlist_add(&self->list, plan, item);
         self->has_fetched = true;

@@ -8,20 +8,12 @@
 static uint64_t group_term(const struct recommend_plan *plan,
                            const struct inventory_sku *sku)
 {
-    static const enum sku_term_field fields[] = {
-        [RECOMMEND_DIVERSITY_ATTRIBUTE] = SKU_TERM_ATTRIBUTE,
-        [RECOMMEND_DIVERSITY_OPTION] = SKU_TERM_OPTION,
-        [RECOMMEND_DIVERSITY_BRAND] = SKU_TERM_BRAND,
-        [RECOMMEND_DIVERSITY_CATEGORY] = SKU_TERM_CATEGORY_PATH,
-        [RECOMMEND_DIVERSITY_PRODUCT] = SKU_TERM_PRODUCT,
-    };
     if (plan->diversity_group_items_max == 0 || sku == NULL) {
         return 0;
     }
-    enum sku_term_field field = fields[plan->diversity];
-    bool named = field == SKU_TERM_ATTRIBUTE || field == SKU_TERM_OPTION;
-    return sku_term_of(plan->map->hash_seed, sku, field,
-                       named ? plan->diversity_attribute : (struct slice){0});
+    const struct listing_field by =
+        plan_group_field(plan->diversity, plan->diversity_attribute);
+    return sku_term_of(plan->map->hash_seed, sku, by.field, by.name);
 }
 
 enum status shortlist_init(struct shortlist *list, const struct shortlist *from,

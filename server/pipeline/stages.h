@@ -6,6 +6,7 @@
 #include "server/pipeline/answer.h"
 #include "server/pipeline/budget.h"
 #include "server/pipeline/catalogue.h"
+#include "server/pipeline/facets.h"
 #include "server/pipeline/fetch.h"
 #include "server/pipeline/slots.h"
 
@@ -44,6 +45,7 @@ enum stage_group {
     X(matches,     RETRIEVE,  LOOKUP,    IN(tier) IN(history) IN(preferences) IN(merge)) \
     X(survey,      RETRIEVE,  LOOKUP,    IN(exclusions)) \
     X(listing,     RETRIEVE,  LOOKUP,    IN(targeting) IN(matches) IN(survey)) \
+    X(facets,      RETRIEVE,  MERGE,     IN(listing)) \
     X(candidates,  RETRIEVE,  MERGE,     IN(tier) IN(history) IN(seeds) IN(exclusions) \
                                          IN(search) IN(lists) IN(matches) IN(listing)) \
     X(stock,       CHECK,     RANK,      IN(batch) IN(targeting) IN(references) \

@@ -74,10 +74,13 @@ static enum status stock_start(void *stage, struct stage_env *env)
     if (env->late) {
         return STATUS_OK; /* given items are returned even without their stock */
     }
+    /* Listed matches need no such test, but those that rules bring in do. */
+    bool tests_words =
+        env->plan->query.size > 0 && (!stage_lists_matches(env->plan) ||
+                                      self->targeting->has_pins || self->read_before > 0);
     TRY(stage_ask_owners(env, RECOMMEND_RANK, hashes, count, 0));
     for (uint32_t i = 0; i < env->round.count; i++) {
-        env->round.asks[i].brief =
-            !self->targeting->reads_attributes && env->plan->query.size == 0;
+        env->round.asks[i].brief = !self->targeting->reads_attributes && !tests_words;
     }
     return STATUS_OK;
 }

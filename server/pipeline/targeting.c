@@ -2,6 +2,7 @@
 #include "server/pipeline/targeting.h"
 
 #include "shard/merchandising/document.h"
+#include "shard/merchandising/experiments.h"
 #include "shard/merchandising/price_lists.h"
 #include "shard/merchandising/segment.h"
 
@@ -12,10 +13,11 @@ static bool rule_fits(const struct stage_history *history,
         return (!plan->only_exclusions || stage_fills_slots(plan)) && !plan->is_search &&
                (history->consents || history->impressions.count > 0);
     }
-    if (plan->only_exclusions) {
+    if (plan->only_exclusions || plan_is_sorted(plan)) {
         return rule->action == RULE_EXCLUDE;
     }
-    return rule->action != RULE_PIN || rule->position <= plan->count;
+    return rule->action != RULE_PIN || rule->position <= plan->count ||
+           plan->listing.page_size > 0;
 }
 
 /* Whether it matches for some shopper. */
@@ -58,6 +60,10 @@ static void targeting_select(struct stage_targeting *self,
         rule_set_add(&self->selected, i);
         self->rules = rules;
         self->has_pins |= rule->action == RULE_PIN;
+        if (rule->action == RULE_PIN && rule->position > plan->count) {
+            self->plan->count =
+                rule->position; /* or an earlier page would show its item too */
+        }
         self->has_caps |= rule->action == RULE_CAP;
         self->reorders |= rule->action == RULE_BOOST || rule->action == RULE_BURY ||
                           (rule->action == RULE_PIN && rule->sku_id_count == 0);
@@ -87,11 +93,28 @@ static enum status targeting_prepare_cover(struct stage_targeting *self,
     }
     self->visit.places = (struct demand_places){
         places, hash_list_sort(places, plan->location_count).count};
-    if (!plan->only_exclusions) {
+    if (!plan->only_exclusions && !plan_is_sorted(plan)) {
         self->steering = steering_of(plan->merchandising, plan->placement->name);
         self->reorders |= self->steering != NULL;
     }
     return STATUS_OK;
+}
+
+/* Those that will price the items of the response. */
+static void targeting_open_offers(struct stage_targeting *self,
+                                  const struct stage_env *env)
+{
+    const struct recommend_plan *plan = env->plan;
+    const struct promotions *promotions = plan->merchandising->promotions;
+    const struct promotion_set withheld = experiments_withheld(
+        plan->merchandising, self->preferences->context->variant_key, env->wall_ms);
+    self->promotions = promotions;
+    self->offers = promotions_open(promotions, &self->visit, plan->is_customer);
+    promotion_set_subtract(&self->offers, &withheld);
+    promotion_set_subtract(&self->offers, &promotions->with_code);
+    promotion_set_subtract(&self->offers, &promotions->not_advertised);
+    promotion_set_subtract(&self->offers, plan->exhausted != NULL ? plan->exhausted
+                                                                  : &promotions->limited);
 }
 
 static enum status targeting_evaluate(struct stage_targeting *self,
@@ -127,7 +150,10 @@ static enum status targeting_evaluate(struct stage_targeting *self,
     if (document->rules != NULL) {
         targeting_select(self, env->plan, restricted);
     }
-    if (self->rules != NULL) {
+    if (document->promotions != NULL && plan_reads_offers(env->plan)) {
+        targeting_open_offers(self, env);
+    }
+    if (self->rules != NULL || self->promotions != NULL) {
         self->cost = document->item_cost;
     }
     self->reads_attributes = document->item_cost.attributes;
@@ -149,9 +175,11 @@ static enum status targeting_start(void *stage, struct stage_env *env)
     self->reorders |=
         preferences->boosts != 0 || (preferences->count > 0 && plan->given_count > 0);
     filter_cost_add(&self->cost, preferences->filter_text);
+    filter_cost_add(&self->cost, plan->offer_filter_text);
     self->cost.tests += preferences->cost.tests;
     self->cost.searches += preferences->cost.searches;
-    self->reads_attributes |= self->cost.attributes || preferences->cost.attributes ||
+    self->reads_attributes |= self->cost.attributes || plan->attribute_count > 0 ||
+                              preferences->cost.attributes ||
                               (plan->diversity == RECOMMEND_DIVERSITY_ATTRIBUTE &&
                                plan->diversity_group_items_max > 0);
     return STATUS_OK;

@@ -5,6 +5,7 @@
 
 #include "server/pipeline/history.h"
 #include "server/pipeline/preferences.h"
+#include "shard/merchandising/promotions.h"
 #include "shard/merchandising/rules.h"
 #include "shard/merchandising/steering.h"
 
@@ -17,6 +18,9 @@ struct stage_targeting {
     struct visit visit;        /* set only if there is a document */
     const struct rules *rules; /* NULL: none applies */
     struct rule_set selected;
+    const struct promotions
+        *promotions;                 /* NULL unless a filter or the order needs them */
+    struct promotion_set offers;     /* those that may price an item */
     const struct steering *steering; /* NULL: the placement has none */
     bool reorders;                   /* rules or preferences may change the order */
     bool has_pins;

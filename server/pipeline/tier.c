@@ -30,8 +30,8 @@ uint32_t tier_list_length(const struct tier *tier, const struct recommend_plan *
                           uint32_t base)
 {
     bool blended = (tier->sources & (tier->sources - 1)) != 0;
-    uint32_t length =
-        blended ? BLEND_LIST_BASE + 4 * plan->count : base + 2 * plan->count;
+    uint32_t length = blended ? BLEND_LIST_BASE + 4 * plan_page_size(plan)
+                              : base + 2 * plan_page_size(plan);
     if (tier->depth == TIER_LONG) {
         return RECOMMEND_COUNT_MAX;
     }

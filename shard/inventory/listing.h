@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A shard's part of a search: the best eligible matches, one for each product. A survey comes first, from whose
+ * A shard's part of a search: the best eligible matches, one for each product, and what its total
+ * and facets need. A survey comes first, from whose
  * sums the coordinator weighs and corrects the words, so that all shards rank alike.
  *
  * Needs feature level 4. Called between log entries, on the loop that owns the shard.
@@ -10,10 +11,19 @@
 
 #include "shard/base/slicing.h"
 #include "shard/inventory/eligibility.h"
+#include "shard/inventory/sku_term.h"
 #include "shard/inventory/words.h"
 
+struct filter;
+
 enum {
-    LISTING_MATCHES_MAX = 4096, /* the best of one response, and the favoured */
+    LISTING_MATCHES_MAX = 1 << 14, /* the best of one response */
+    LISTING_FACETS_MAX = 10,
+    LISTING_VALUE_BYTES_MAX = 256, /* a longer value is not counted */
+    /* Past these limits of one shard, the counts are approximate. */
+    LISTING_PRODUCTS_MAX = 1 << 18,
+    LISTING_VALUES_MAX = 10000, /* of a facet */
+    LISTING_KITS_MAX = 1000,
     LISTING_EXCLUDED_MAX = 1 << 15,
     LISTING_ENOUGH =
         10, /* products with every word; with fewer, partial matches follow */
@@ -102,6 +112,32 @@ void listing_sort(struct listing_match *matches, uint32_t count);
 
 /* --- The query ------------------------------------------------------------------------- */
 
+/* Partial matches stay after the others, and SKUs without a price come last among each. */
+enum listing_order {
+    LISTING_BY_RELEVANCE,
+    LISTING_CHEAPEST_FIRST,
+    LISTING_DEAREST_FIRST,
+};
+
+struct listing_field {
+    enum sku_term_field field; /* BRAND, CATEGORY_PATH, PRODUCT, OPTION or ATTRIBUTE */
+    struct slice name;
+};
+
+/* Applies the request's promotions, which this layer does not know. */
+struct listing_pricer {
+    const struct listing_offer {
+        const struct filter *items; /* NULL: all */
+        bool needs_row;             /* the discount depends on more than the list price */
+    } * offers;
+    uint32_t count;
+    uint32_t work; /* of pricing a row */
+    /* Without `stock`, the SKU has only its price, and bit i of `offers` says that it is among the items of offer i. */
+    struct inventory_money (*price)(struct listing_pricer *pricer, uint64_t offers,
+                                    const struct inventory_sku *sku,
+                                    const struct inventory_availability *stock);
+};
+
 struct listing_query {
     /* The words, filter, prices, stock, `without`, favoured SKUs and limit. A SKU that meets one of its conditions
  * is left out. A survey ignores those and the filter. */
@@ -111,7 +147,16 @@ struct listing_query {
     uint32_t excluded_count;
     bool separate_variants;
     bool survey;
-    uint64_t misspelled; /* of a survey; bit i: word i needs corrections */
+    uint64_t misspelled;      /* of a survey; bit i: word i needs corrections */
+    enum listing_order order; /* of offered prices */
+    struct slice offers;      /* packed; empty: the list prices are offered */
+    /* Set on the shard. The arena has no limit. */
+    enum status (*open_offers)(struct slice offers, int64_t now_ms, struct arena *arena,
+                               struct listing_pricer **out_pricer);
+    bool counts; /* for the total */
+    bool lists_kits;
+    const struct listing_field *facets;
+    uint32_t facet_count;
 };
 
 struct listing_survey {
@@ -127,6 +172,22 @@ struct listing_survey {
     uint32_t excluded_product_count;
 };
 
+/* The matches with one value of a facet. */
+struct listing_value {
+    uint32_t facet;
+    const struct slice *texts; /* the value, or each element of a category path */
+    uint32_t text_count;
+    uint32_t singles;
+    const uint32_t *products; /* distinct indexes into those of the page */
+    uint32_t product_count;
+};
+
+/* It counts as in stock, but its parts may be on other shards. */
+struct listing_kit {
+    uint64_t sku_hash;
+    struct slice parts;
+};
+
 struct listing_page {
     struct eligibility_slice eligible; /* what is wrong with the locations, and `more` */
     struct listing_survey survey;
@@ -135,6 +196,15 @@ struct listing_page {
     uint32_t favoured_count;
     const struct listing_match *best;
     uint32_t best_count;
+    /* Other shards may have variants of the same products, so those are named. SKUs without one are only counted. */
+    uint32_t singles;
+    uint64_t *products;
+    uint32_t product_count;
+    struct listing_value *values;
+    uint32_t value_count;
+    struct listing_kit *kits;
+    uint32_t kit_count;
+    bool approximate;
 };
 
 /* For both, the page borrows from the shard and the arena. INVALID, BAD_FILTER, TOO_LARGE, OVERLOADED. */

@@ -162,6 +162,9 @@ bool read_location_wanted(const struct inventory_query *query,
 bool read_location_sells(const struct inventory_query *query,
                          const struct level_row *level);
 bool read_channel_served(const struct inventory_location *location, struct slice channel);
+/* By when the first units of a line expire, whichever location supplies it. */
+int64_t read_expiry(const struct sku_row *sku, const struct inventory_query *query,
+                    int64_t quantity, int64_t units);
 
 /* --- read_check.c ---------------------------------------------------------------------------- */
 enum status read_check(const struct inventory *inventory,

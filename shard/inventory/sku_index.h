@@ -76,6 +76,10 @@ void sku_index_unite_stocked(const struct sku_index *index, int64_t units,
                              struct roaring_bitmap_s *bitmap);
 /* `number` comes from a bitmap of this index. */
 const struct sku_row *sku_index_row(const struct sku_index *index, uint32_t number);
+/* Every number is below this. */
+uint32_t sku_index_number_end(const struct sku_index *index);
+/* Writes the numbers of the SKUs that have the term, and returns their count. */
+uint32_t sku_index_numbers(const struct sku_index *index, uint64_t term, uint32_t *out);
 /* By number. Valid until the index changes. */
 const struct sku_summary *sku_index_summaries(const struct sku_index *index);
 const struct word_index *sku_index_words(const struct sku_index *index);

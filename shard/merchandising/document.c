@@ -37,12 +37,18 @@ static void document_free(void *arena, void *block)
     (void)block;
 }
 
+const void *merchandising_unpack(const struct ProtobufCMessageDescriptor *type,
+                                 struct slice bytes, struct arena *arena)
+{
+    ProtobufCAllocator allocator = {document_alloc, document_free, arena};
+    return protobuf_c_message_unpack(type, &allocator, bytes.size, bytes.data);
+}
+
 static enum status document_compile(struct merchandising *document,
                                     const struct merchandising_source *source,
                                     struct problem *problem)
 {
     struct slice spec = source->spec;
-    ProtobufCAllocator allocator = {document_alloc, document_free, &document->arena};
     struct compiler compiler = {.document = document,
                                 .arena = &document->arena,
                                 .problem = problem,
@@ -53,8 +59,8 @@ static enum status document_compile(struct merchandising *document,
         return compiler_fail(&compiler, "", "is %zu bytes when encoded; the limit is %d",
                              spec.size, MERCHANDISING_BYTES_MAX);
     }
-    compiler.spec =
-        souk__v1__merchandising_spec__unpack(&allocator, spec.size, spec.data);
+    compiler.spec = merchandising_unpack(&souk__v1__merchandising_spec__descriptor, spec,
+                                         &document->arena);
     if (compiler.spec == NULL) {
         return compiler_fail(&compiler, "", "is not a MerchandisingSpec");
     }

@@ -8,6 +8,7 @@
 #include "shard/merchandising/condition.h"
 
 struct Souk__V1__MerchandisingSpec;
+struct ProtobufCMessageDescriptor;
 struct placement_table;
 
 enum {
@@ -73,6 +74,9 @@ struct merchandising_source {
 MUST_USE enum status merchandising_compile(const struct merchandising_source *source,
                                            const struct merchandising **out_document,
                                            struct problem *problem);
+/* A message in the arena; NULL if it is malformed. */
+const void *merchandising_unpack(const struct ProtobufCMessageDescriptor *type,
+                                 struct slice bytes, struct arena *arena);
 /* Another reference. Both accept NULL; the last unpin frees the document. */
 const struct merchandising *merchandising_ref(const struct merchandising *document);
 void merchandising_unpin(const struct merchandising *document);

@@ -3,6 +3,7 @@
 #include "shard/query/sku_types.h"
 
 #include "proto/souk/internal/v1/eligibility.pb-c.h"
+#include "shard/merchandising/offer_sheet.h"
 #include "shard/query/serve.h"
 #include "shard/recommend/matches.h"
 
@@ -103,12 +104,21 @@ enum {
     out->field = (const void *)in->field; \
     out->field##_count = (uint32_t)(in->n_##field / MATCH_NUMBERS);
 
+CODEC(listing_field, ListingField, struct listing_field, (ENUM, field) (BYTES, name))
+CODEC(listing_kit, ListingKit, struct listing_kit, (NUMBER, sku_hash) (BYTES, parts))
+
+CODEC(listing_value, ListingValue, struct listing_value,
+    (NUMBER, facet) (NUMBER, singles) (SLICES, texts, texts, text_count, INVENTORY_CATEGORY_DEPTH_MAX)
+    (NUMBERS, products, products, product_count, LISTING_PRODUCTS_MAX))
+
 QUERY_CODEC(listing_request, ListingRequest, listing_query,
     (MESSAGE, eligible, eligible, eligible_request)
     (NUMBER, optional_terms, ranking.optional) (NUMBER, sufficient_terms, ranking.sufficient)
     (NUMBERS, weights, ranking.weights, ranking.weight_count, WORD_QUERY_TERMS_MAX)
     (NUMBERS, excluded, excluded, excluded_count, LISTING_EXCLUDED_MAX)
-    (NUMBER, separate_variants) (NUMBER, survey) (NUMBER, misspelled))
+    (NUMBER, separate_variants) (NUMBER, survey) (NUMBER, misspelled)
+    (ENUM, order) (BYTES, offers) (NUMBER, counts) (NUMBER, lists_kits)
+    (LIST, facets, facets, facet_count, LISTING_FACETS_MAX, listing_field))
 
 CODEC(listing_spelling, ListingSpelling, struct word_spelling,
     (NUMBER, word) (NUMBER, typos) (BYTES, text) (NUMBER, sku_count))
@@ -122,17 +132,23 @@ CODEC(listing_survey, ListingSurvey, struct listing_survey,
 
 QUERY_CODEC(listing_response, ListingResponse, listing_page,
     (MESSAGE, eligible, eligible, eligible_response) (MESSAGE, survey, survey, listing_survey)
-    (MATCHES, favoured) (MATCHES, best))
+    (MATCHES, favoured) (MATCHES, best) (NUMBER, singles) (NUMBER, approximate)
+    (NUMBERS, products, products, product_count, LISTING_PRODUCTS_MAX)
+    (LIST, values, values, value_count, UINT32_MAX, listing_value)
+    (LIST, kits, kits, kit_count, LISTING_KITS_MAX, listing_kit))
 /* clang-format on */
 
 enum status serve_listing(struct query_context *context,
                           const struct listing_query *request,
                           struct listing_page *response)
 {
-    return request->survey
-               ? inventory_survey(context->inventory, request, context->scratch, response)
-               : inventory_list(context->inventory, request, context->slicing,
-                                context->result.arena, response);
+    struct listing_query query = *request;
+    if (query.survey) {
+        return inventory_survey(context->inventory, &query, context->scratch, response);
+    }
+    query.open_offers = offer_sheet_open;
+    return inventory_list(context->inventory, &query, context->slicing,
+                          context->result.arena, response);
 }
 
 /* --- IDENTIFY ------------------------------------------------------------------------ */

@@ -127,7 +127,10 @@ static enum status query_run(struct query_context *context,
     void *request = arena_alloc(context->scratch, row->request->size);
     void *response = arena_zalloc(context->scratch, row->response->size);
     enum status status;
-    TRY(codec_unpack(row->request, query->request, result->arena, request));
+    TRY(codec_unpack(row->request, query->request,
+                     query_has_flag(query->method, QUERY_DROPS_REQUEST) ? context->scratch
+                                                                        : result->arena,
+                     request));
     if (row->response->descriptor != NULL) {
         protobuf_c_message_init(row->response->descriptor, response);
     }

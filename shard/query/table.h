@@ -25,6 +25,7 @@ enum query_flag {
     QUERY_LOCAL = 1 << 2,          /* Any replica serves it, without a quorum. */
     QUERY_WHILE_FROZEN = 1 << 3,   /* A shard that is frozen for a split serves it. */
     QUERY_FAILS_IN_SPLIT = 1 << 4, /* It is not retried while its shard is frozen. */
+    QUERY_DROPS_REQUEST = 1 << 5,  /* Each of its slices frees its copy of the request. */
 };
 
 /* clang-format off */
@@ -41,7 +42,7 @@ enum query_flag {
     METADATA(API_KEYS, 85, DIRECTORY, 0, slice, slice, directory_document_read) \
     METADATA(LAST_BACKUP, 86, DIRECTORY, 0, slice, slice, directory_document_read) \
     QUERY(ELIGIBLE, 10, SKU, QUERY_BULK | QUERY_MULTI, eligibility_query, eligibility_slice, serve_eligible) \
-    QUERY(LISTING, 220, SKU, QUERY_BULK | QUERY_MULTI, listing_query, listing_page, serve_listing) \
+    QUERY(LISTING, 220, SKU, QUERY_BULK | QUERY_MULTI | QUERY_DROPS_REQUEST, listing_query, listing_page, serve_listing) \
     QUERY(IDENTIFY, 11, SKU, QUERY_BULK | QUERY_MULTI, sku_set, identity_list, serve_identify) \
     QUERY(SIMILAR, 12, SKU, QUERY_BULK | QUERY_MULTI, similar_query, recommend_sku_found, serve_similar) \
     QUERY(PROMOTION_USES, 100, SKU, 0, uses_query, uses_list, serve_promotion_uses) \

@@ -89,10 +89,18 @@ expect 200 '.placements[0].items[0].stock == {inStock: true}'
 # A search reads only the attributes that the key lists.
 post RecommendService/Recommend '{"query": "red mug", "allWords": true}'
 expect 200 '[.items[].skuId] == ["MUG"]'
+post RecommendService/Recommend '{"query": "mug", "offset": 0, "sort": "price", "facets": ["colour"], "attributes": ["colour"]}'
+expect 200 '.total == 1 and .facets == [{field: "colour", values: [{value: "red", count: 1}]}] and
+  .items[0].attributes == [{name: "colour", text: "red"}]'
+for hidden in '"facets": ["brand", "supplier"]' '"attributes": ["colour", "supplier"]' \
+  '"filter": "offered_price < 1 OR attributes.supplier:a"'; do
+  post RecommendService/Recommend "{$hidden}"
+  refused 403 PERMISSION_DENIED 'that the key'
+done
 for query in acme 'mug acm' acmeworks acmme; do
   souk call Recommend "{\"query\": \"$query\"}" | grep -q MUG || fail "the shop itself cannot find $query"
   post RecommendService/Recommend "{\"query\": \"$query\", \"allWords\": true}"
-  expect 200 '.items == null and .corrections == null'
+  expect 200 '.items == null and .corrections == null and .total == 0'
   post RecommendService/RecommendPage "{\"placements\": [{\"placement\": \"trending\", \"query\": \"$query\"}]}"
   expect 200 '.placements[0].items == null'
 done

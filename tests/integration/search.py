@@ -37,6 +37,15 @@ def buy(cluster, customer, *skus):
     cluster.RecordEvents(events=purchases(customer, skus))
 
 
+def load(cluster, source, skus):
+    stream = cluster.nodes[0].StreamCatalog()
+    stream.ask("opened", open={"source_id": source})
+    for first in range(0, len(skus), 500):
+        updates = [{"sku": each} for each in skus[first:first + 500]]
+        assert stream.ask("ack", batch={"first_sequence": first + 1, "updates": updates}).applied == len(updates)
+    stream.outgoing.put(None)
+
+
 def fill(cluster):
     about = [{"name": "about", "text": "A stand for cakes"}]
     skus = [sku("TIER3", "REGENCY CAKESTAND 3 TIER", 12), sku("PLAIN", "Plain white cakestand"),
@@ -46,12 +55,7 @@ def fill(cluster):
             *(sku(f"SHIRT-{size}", f"Linen shirt {size}", product_id="SHIRT") for size in "SML"),
             sku("TOWEL", "Long striped linen towel"), sku("ODD", "Very odd little jumbo carrier bags", 99),
             *(sku(f"BAG{n}", "Jumbo bag", brand=f"b{n % 3}") for n in range(BAGS))]
-    stream = cluster.nodes[0].StreamCatalog()
-    stream.ask("opened", open={"source_id": "erp"})
-    for first in range(0, len(skus), 500):
-        updates = [{"sku": each} for each in skus[first:first + 500]]
-        assert stream.ask("ack", batch={"first_sequence": first + 1, "updates": updates}).applied == len(updates)
-    stream.outgoing.put(None)
+    load(cluster, "erp", skus)
     for number in range(5):
         buy(cluster, f"c{number}", "BAG7")
     buy(cluster, "ann", "PLAIN", "ODD")

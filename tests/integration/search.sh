@@ -41,3 +41,4 @@ node_up 4
   > "$folder/copy.out" 2>&1 || fail "copying the catalogue: $(cat "$folder/copy.out")"
 releases_at 4 | diff -u "$folder/releases.txt" - || fail "the copy has other release times"
 echo "ok - an export and an import keep release times"
+python_with search_pages.py 1 2 3

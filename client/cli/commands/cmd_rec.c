@@ -81,16 +81,20 @@ bool rec_check(struct cli *cli, json_t *request)
         cli_usage(cli, "either --exclude-current or --include-current");
         return false;
     }
-    bool searches = field_text(request, "query")[0] != '\0';
+    bool searches = field_text(request, "query")[0] != '\0' ||
+                    rec_has(request, "offset") || rec_has(request, "sort") ||
+                    rec_has(request, "facets") ||
+                    field_is(request, "placement", "search");
     if (!at_hand && !searches && !rec_has(request, "placement")) {
-        if (!rec_is_personal(request)) {
+        if (!rec_is_personal(request) && !rec_has(request, "filter")) {
             cli_usage(cli,
                       "for whom, or from what? a CUSTOMER, --visitor, --session SKU,SKU, "
                       "--seed SKU, --query WORDS, or a --placement that needs none, such "
                       "as trending");
             return false;
         }
-        output_text(request, "placement", "for-you");
+        output_text(request, "placement",
+                    rec_is_personal(request) ? "for-you" : "search");
     }
     if (at_hand && !searches && !cli_switch(cli, "include-current")) {
         json_object_set_new(request, "exclude_current", json_true());
@@ -154,6 +158,25 @@ void rec_word_items(struct cli *cli, json_t *items, const json_t *why)
     json_decref(names);
 }
 
+static void rec_print_facets(FILE *out, const json_t *shown)
+{
+    const json_t *facets = json_object_get(shown, "facets");
+    fprintf(out, "total: %s%lld\n", field_flag(shown, "approximate") ? "about " : "",
+            (long long)field_number(shown, "total"));
+    for (size_t i = 0; i < json_array_size(facets); i++) {
+        const json_t *facet = json_array_get(facets, i),
+                     *values = json_object_get(facet, "values");
+        fprintf(out, "%s:", field_text(facet, "field"));
+        for (size_t n = 0; n < json_array_size(values); n++) {
+            char text[TEXT_SHOWN_BYTES];
+            text_show(field_text(json_array_get(values, n), "value"), text);
+            fprintf(out, "%s %s (%lld)", n > 0 ? "," : "", text,
+                    (long long)field_number(json_array_get(values, n), "count"));
+        }
+        fputc('\n', out);
+    }
+}
+
 void rec_print_items(struct cli *cli, json_t *shown, const json_t *why, bool ranked)
 {
     const char *stock = cli_switch(cli, "backorder") ? "WITH BACKORDER" : "IN STOCK";
@@ -175,6 +198,9 @@ void rec_print_items(struct cli *cli, json_t *shown, const json_t *why, bool ran
     rec_word_items(cli, json_object_get(shown, "items"), why);
     view_print_member(&cli->output, &(struct view){.columns = columns[ranked]}, "items",
                       shown);
+    if (cli->output.format == OUTPUT_TABLE && rec_has(shown, "total")) {
+        rec_print_facets(cli->output.data, shown);
+    }
 }
 
 static double rec_coverage(const json_t *shown)
@@ -374,10 +400,12 @@ static enum command_exit rec_print_explained(struct cli *cli, json_t *shown)
     json_t *why = view_render(&cli->output, &explanation_view, response);
     json_t *items = json_object_get(why, "items");
     for (size_t i = 0; i < json_array_size(items); i++) {
-        field_copy(json_array_get(items, i),
-                   json_array_get(json_object_get(shown, "items"), i), "offer");
-        field_copy(json_array_get(items, i),
-                   json_array_get(json_object_get(shown, "items"), i), "partial_match");
+        static const char *const kept[] = {"rank", "offer", "partial_match", "product_id",
+                                           "attributes"};
+        for (size_t k = 0; k < sizeof kept / sizeof kept[0]; k++) {
+            field_copy(json_array_get(items, i),
+                       json_array_get(json_object_get(shown, "items"), i), kept[k]);
+        }
     }
     json_object_set(shown, "items", items);
     json_object_set_new(shown, "why",

@@ -61,4 +61,7 @@ extern const struct view ranker_view, ranker_training_view, ranker_evaluation_vi
 /* It has confirmed no entry to this leader, so its lag is just the leader's log index. */
 bool replica_lag_is_unknown(const json_t *replica);
 
+/* A list of souk.v1.Attribute as an object. */
+void format_attributes(const struct view_cell *cell);
+
 #endif

@@ -21,7 +21,7 @@ static json_t *named_values(const json_t *list, const char *const fields[])
     return values;
 }
 
-static void format_attributes(const struct view_cell *cell)
+void format_attributes(const struct view_cell *cell)
 {
     static const char *const fields[] = {"text", "number", "flag", NULL};
     if (json_array_size(cell->value) > 0) {

@@ -20,6 +20,14 @@ static void format_stock(const struct view_cell *cell)
     }
 }
 
+/* A search shows it even if it is 0. */
+static void format_search_total(const struct view_cell *cell)
+{
+    if (cell->value != NULL) {
+        view_always(cell);
+    }
+}
+
 /* Ranges are listed, if only as an empty array, when the request asked for the missing ones. */
 static void format_missing(const struct view_cell *cell)
 {
@@ -93,6 +101,8 @@ static const struct view item_view = {
         {"prior_price", view_money},
         {"score", view_real},
         {"partial_match", view_value},
+        {"product_id", view_value},
+        {"attributes", format_attributes},
         {"stock", format_stock, .view = &item_stock_view},
         {"reasons", format_because, "because"},
         {"reasons", view_list_always, .view = &reason_view},
@@ -133,6 +143,14 @@ static const struct view query_correction_view = {
     VIEW_FIELDS({"word", view_value}, {"correction", view_value}),
 };
 
+static const struct view facet_value_view = {
+    VIEW_FIELDS({"value", view_value}, {"count", view_always}),
+};
+
+static const struct view facet_view = {
+    VIEW_FIELDS({"field", view_value}, {"values", view_list_always, .view = &facet_value_view}),
+};
+
 const struct view answer_view = {
     VIEW_FIELDS(
         {"items", view_list_always, .view = &item_view},
@@ -141,6 +159,9 @@ const struct view answer_view = {
         {"answer_time", view_time},
         {"consent_used", view_omit}, /* an explanation shows it */
         {"relevance_loss", view_value},
+        {"total", format_search_total},
+        {"facets", view_list, .view = &facet_view},
+        {"approximate", view_value},
         {"corrections", view_list, .view = &query_correction_view},
         {"degraded", view_value},
         {"experiment", view_inline, .view = &assignment_view},

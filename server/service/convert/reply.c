@@ -162,9 +162,9 @@ static Souk__V1__Attribute *reply_attribute(struct reply *reply,
     return message;
 }
 
-static Souk__V1__Attribute **
-reply_attributes(struct reply *reply, const struct inventory_attribute *attributes,
-                 uint32_t count, size_t *out_count)
+Souk__V1__Attribute **reply_attributes(struct reply *reply,
+                                       const struct inventory_attribute *attributes,
+                                       uint32_t count, size_t *out_count)
 {
     Souk__V1__Attribute **messages = reply_alloc(reply, (count + 1) * sizeof *messages);
     *out_count = messages ? count : 0;

@@ -42,7 +42,8 @@ static void admission_fill(struct gate *gate)
 /* Popular items do not answer a search, and cover no shard. */
 static bool admission_may_degrade(const struct recommend_plan *plan)
 {
-    return !plan->degraded && plan->query.size == 0 && plan->min_coverage <= 0.0;
+    return !plan->degraded && plan->query.size == 0 && !plan->is_search &&
+           plan->min_coverage <= 0.0;
 }
 
 static void admission_expire(struct runtime_timer *timer, struct moment now)

@@ -12,9 +12,10 @@
 #include "server/service/convert/source_options.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/merchandising/request_context.h"
+#include "server/service/recommend/recommend_listing.h"
 #include "shard/base/feature_level.h"
 #include "shard/base/identifier.h"
-#include "shard/inventory/query/filter.h"
+#include "shard/inventory/query/item_facts.h"
 #include "shard/merchandising/placements.h"
 #include "shard/merchandising/synonyms.h"
 
@@ -268,14 +269,17 @@ static enum status recommend_filter_text(struct recommend_run *run, const char *
     if (text[0] == '\0') {
         return STATUS_OK;
     }
-    TRY(filter_parse(slice_from_string(text), run->edge.arena, &filter, problem));
+    TRY(offer_filter_parse(slice_from_string(text), run->edge.arena, &filter, problem));
     struct filter_measures measures = filter_measure(filter);
-    run->plan.filter_narrows = measures.narrows;
+    run->plan.filter_narrows = measures.narrows && measures.facts == 0;
     if (measures.options) {
         TRY(service_require_level(run->edge.service, FEATURE_LEVEL_2,
                                   "options.NAME in a filter", problem));
     }
-    if (filter != NULL) {
+    if (measures.facts != 0) {
+        run->plan.offer_filter = filter;
+        run->plan.offer_filter_text = slice_from_string(text);
+    } else if (filter != NULL) {
         run->plan.filter = recommend_filter_match;
         run->plan.filter_context = filter;
         run->plan.filter_text = arena_slice(run->edge.arena, slice_from_string(text));
@@ -334,10 +338,11 @@ static enum status recommend_query_text(struct recommend_run *run,
     TRY(intake_query(run->edge.service, request->query, request->query_language,
                      run->edge.arena, &query, problem));
     if (query.parsed == NULL) {
-        return searches ? problem_set(problem, STATUS_INVALID, "query",
-                                      "query: missing; the placement '%.64s' needs one",
-                                      plan->placement_name)
-                        : STATUS_OK;
+        REJECT_IF(searches && request->filter[0] == '\0' && !recommend_is_paged(request),
+                  "query", "missing; the placement '%.64s' needs a query or a filter",
+                  plan->placement_name);
+        plan->is_search = searches;
+        return STATUS_OK;
     }
     TRY(recommend_extend_query(run, &query, problem));
     plan->listing.all_words = request->all_words;
@@ -354,40 +359,6 @@ static enum status recommend_query_text(struct recommend_run *run,
                : check_failed(problem, "query", STATUS_TOO_LARGE);
 }
 
-/* A field of SKUs, or an attribute by its name or as attributes.NAME, or options.NAME, as filters have it. */
-static enum status recommend_diversity_field(struct recommend_plan *plan,
-                                             struct problem *problem)
-{
-    static const char *const groups[] = {
-        [RECOMMEND_DIVERSITY_BRAND] = "brand",
-        [RECOMMEND_DIVERSITY_CATEGORY] = "category",
-        [RECOMMEND_DIVERSITY_PRODUCT] = "product_id",
-    };
-    static const char *const others[] = {"sku_id", "name", "price", "price.currency"};
-    struct slice name = plan->diversity_attribute;
-    for (unsigned i = RECOMMEND_DIVERSITY_BRAND; i < sizeof groups / sizeof groups[0];
-         i++) {
-        if (slice_equal(name, slice_from_string(groups[i]))) {
-            plan->diversity = (enum recommend_diversity)i;
-            return STATUS_OK;
-        }
-    }
-    for (unsigned i = 0; i < sizeof others / sizeof others[0]; i++) {
-        REJECT_IF(slice_equal(name, slice_from_string(others[i])), "diversity.attribute",
-                  "%s makes no groups; one of brand, category, product_id, options.NAME, "
-                  "or the name of an attribute",
-                  others[i]);
-    }
-    struct slice rest;
-    if (filter_prefixed(name, "attributes.", &rest) && rest.size > 0) {
-        plan->diversity_attribute = rest;
-    } else if (filter_prefixed(name, "options.", &rest) && rest.size > 0) {
-        plan->diversity = RECOMMEND_DIVERSITY_OPTION;
-        plan->diversity_attribute = rest;
-    }
-    return STATUS_OK;
-}
-
 static enum status recommend_diversity(struct recommend_run *run,
                                        const Souk__V1__Diversity *diversity,
                                        struct problem *problem)
@@ -402,7 +373,8 @@ static enum status recommend_diversity(struct recommend_run *run,
               "brand, category, product_id, or the name of an attribute whose values are "
               "groups");
     run->plan.diversity_group_items_max = diversity->group_items_max;
-    return recommend_diversity_field(&run->plan, problem);
+    return recommend_group_field("diversity.attribute", &run->plan.diversity_attribute,
+                                 &run->plan.diversity, problem);
 }
 
 /* --- The plan ---------------------------------------------------------------------- */
@@ -478,9 +450,11 @@ enum status recommend_intake(struct recommend_run *run,
     struct recommend_hash_list cart;
     recommend_plan_init(plan, service->map);
     source_options_set(plan, service);
-    TRY(recommend_placement(
-        run, request->placement,
-        request->query[0] != '\0' ? PLACEMENT_SEARCH : PLACEMENT_SESSION, problem));
+    TRY(recommend_placement(run, request->placement,
+                            request->query[0] != '\0' || recommend_is_paged(request)
+                                ? PLACEMENT_SEARCH
+                                : PLACEMENT_SESSION,
+                            problem));
     if (request->actor_case != 0) {
         TRY(INTAKE_ACTOR(service, request, RECOMMEND_REQUEST, &run->plan.actor, problem));
         run->plan.has_actor = true;
@@ -505,6 +479,7 @@ enum status recommend_intake(struct recommend_run *run,
     TRY(recommend_common(run, &common, problem));
     TRY(recommend_filter_text(run, request->filter, problem));
     TRY(recommend_query_text(run, request, problem));
+    TRY(recommend_listing_intake(run, request, problem));
     TRY(recommend_diversity(run, request->diversity, problem));
     recommend_plan_cart_as_seeds(plan);
     return STATUS_OK;

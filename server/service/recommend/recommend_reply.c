@@ -151,11 +151,12 @@ static Souk__V1__RecommendedItem *recommend_item(const struct recommend_run *run
     const struct recommend_flow *flow = &run->flow;
     const struct recommend_shown *shown = &flow->answer.items[place];
     REPLY_BEGIN(reply, message, RecommendedItem, recommended_item);
-    message->rank = place + 1;
+    message->rank = flow->plan.listing.offset + place + 1;
     message->score = shown->score;
     message->partial_match = listing_is_partial(&flow->listing, shown->item->sku_hash);
     if (shown->stock != NULL && shown->stock->sku != NULL) {
         recommend_item_stock(flow, shown, message, reply);
+        recommend_listing_item(&flow->plan, shown->stock->sku, reply, message);
         recommend_price_reply(run, place, reply, message);
     }
     recommend_reasons(flow, shown, message, reply);

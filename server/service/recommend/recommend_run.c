@@ -8,6 +8,7 @@
 #include "server/service/call/service_private.h"
 #include "server/service/merchandising/holder.h"
 #include "server/service/ranker/ranker_holder.h"
+#include "server/service/recommend/recommend_limits.h"
 #include "shard/base/assert.h"
 #include "shard/base/metric.h"
 #include "shard/base/working_memory.h"
@@ -597,7 +598,7 @@ void recommend_run_begin(struct recommend_run *run, enum status admitted,
 
 static void recommend_run_arrive(struct runtime_task *task, struct moment now)
 {
-    recommend_admit(CONTAINER_OF(task, struct recommend_run, step), now);
+    recommend_limits_read(CONTAINER_OF(task, struct recommend_run, step), now);
 }
 
 void recommend_run_start(struct recommend_run *first)

@@ -67,3 +67,27 @@ enum status item_facts_parse(struct slice text, struct arena *arena,
     struct problem problem;
     return filter_parse_facts(text, &vocabulary, arena, out_filter, &problem);
 }
+
+/* The index must not take it for one of the others. */
+enum {
+    OFFER_FACT = ITEM_FACTS,
+};
+
+enum status offer_filter_parse(struct slice text, struct arena *arena,
+                               const struct filter **out_filter, struct problem *problem)
+{
+    static const struct filter_fact_name names[] = {
+        [OFFER_FACT] = {"offered_price", FILTER_FACT_NUMBER, NULL}};
+    static const struct filter_vocabulary vocabulary = {
+        .sku = true, .names = names, .facts = 1U << OFFER_FACT};
+    return filter_parse_facts(text, &vocabulary, arena, out_filter, problem);
+}
+
+bool offer_filter_match(const struct filter *filter, const struct inventory_sku *sku,
+                        const struct inventory_money *offered)
+{
+    struct filter_fact facts[OFFER_FACT + 1];
+    facts[OFFER_FACT] = filter_fact_number(offered->units, offered->nanos);
+    facts[OFFER_FACT].present = money_given(offered);
+    return filter_match_facts(filter, sku, facts);
+}

@@ -38,4 +38,11 @@ MUST_USE enum status item_facts_parse(struct slice text, struct arena *arena,
 void item_facts_of(const struct inventory_sku *sku, int64_t available,
                    int64_t daily_demand, struct filter_fact out[static ITEM_FACTS]);
 
+/* As filter_parse, for the filter of a recommendation. Its only fact is offered_price. */
+MUST_USE enum status offer_filter_parse(struct slice text, struct arena *arena,
+                                        const struct filter **out_filter,
+                                        struct problem *problem);
+bool offer_filter_match(const struct filter *filter, const struct inventory_sku *sku,
+                        const struct inventory_money *offered);
+
 #endif

@@ -7,6 +7,7 @@
 enum {
     FAVOURED_SPARSITY = 3, /* most lookups miss, which is fastest in a sparse table */
     PREFETCH_DISTANCE = 12,
+    MICROS = 1000000,
 };
 
 static enum status hashes_index(const uint64_t *hashes, uint32_t count,
@@ -28,9 +29,16 @@ static enum status run_begin(struct listing_slice *slice)
     run->page.favoured = run->favoured_matches =
         arena_alloc(run->arena, (query->favoured_count + 1) * sizeof *run->best);
     run->batch.remaining = 1;
+    if (slice->query->facet_count > 0) {
+        listing_facets_begin(slice);
+    }
     TRY(hashes_index(query->favoured, query->favoured_count, run->arena, &run->favoured));
     TRY(hashes_index(slice->query->excluded, slice->query->excluded_count, run->arena,
                      &run->excluded));
+    if (slice->query->offers.size > 0) {
+        TRY(slice->query->open_offers(slice->query->offers, slice->scan.scope.now_ms,
+                                      run->arena, &run->pricer));
+    }
     return listing_tests_parse(slice);
 }
 
@@ -68,7 +76,49 @@ static enum status products_grow(struct listing_run *run)
     return STATUS_OK;
 }
 
-static enum status run_take(struct listing_slice *slice,
+static inline void run_note_product(struct listing_run *run, uint32_t number,
+                                    uint32_t product)
+{
+    if (number < run->facets.number_end) {
+        run->facets.matched[number] = 1;
+        run->facets.product_of[number] = product;
+    }
+}
+
+static void run_note_kit(struct listing_slice *slice, uint32_t number)
+{
+    const struct sku_row *row = sku_index_row(slice->inventory->index, number);
+    struct listing_page *page = &slice->run->page;
+    struct inventory_sku sku;
+    if (page->kit_count == LISTING_KITS_MAX) {
+        page->approximate = true;
+        return;
+    }
+    if (page->kits == NULL) {
+        page->kits =
+            arena_alloc(slice->run->arena, LISTING_KITS_MAX * sizeof *page->kits);
+    }
+    row_scan_decode(&slice->scan, row, &sku);
+    page->kits[page->kit_count++] =
+        (struct listing_kit){row->node.hash, arena_slice(slice->run->arena, sku.kit)};
+}
+
+static uint64_t price_rank(enum listing_order order, uint32_t relevance,
+                           const struct inventory_money *price)
+{
+    const int64_t end = INT64_C(1) << 61;
+    int64_t micros = price->units < 0 || price->nanos < 0 ? 0
+                     : price->units < end / MICROS
+                         ? price->units * MICROS + price->nanos / (MONEY_NANOS / MICROS)
+                         : end;
+    int64_t rank = !money_given(price)
+                       ? 1
+                       : 2 + (order == LISTING_DEAREST_FIRST ? micros : end - micros);
+    return (uint64_t)(rank +
+                      (relevance_grade(relevance) > GRADE_SOME_WORDS ? 2 * end : 0));
+}
+
+static enum status run_take(struct listing_slice *slice, uint32_t number,
                             const struct listing_match *match)
 {
     struct listing_run *run = slice->run;
@@ -78,6 +128,8 @@ static enum status run_take(struct listing_slice *slice,
         run->favoured_matches[run->page.favoured_count++] = *match;
     }
     if (match->group == match->sku_hash) {
+        run->page.singles++;
+        run_note_product(run, number, UINT32_MAX);
         if (!favoured) {
             best_offer(run, slice->query->eligible.limit, match);
         }
@@ -88,6 +140,7 @@ static enum status run_take(struct listing_slice *slice,
         TRY(products_grow(run));
     }
     uint32_t product = hash_index_number(&run->products, match->group);
+    run_note_product(run, number, product);
     if (product == known) {
         run->of_product[product] = (struct listing_match){.group = match->group};
     }
@@ -111,6 +164,7 @@ static enum status run_check_batch(struct listing_slice *slice, uint64_t work_ma
             memory_prefetch(&summaries[batch->numbers[at + PREFETCH_DISTANCE]].hash);
             memory_prefetch(&summaries[batch->numbers[at + PREFETCH_DISTANCE]].kit);
         }
+        struct inventory_money price = {0};
         unsigned doubts = batch->doubts[at] | (sku->allotted ? DOUBT_STOCK : 0U);
         struct listing_match match = {
             .rank = relevance,
@@ -120,12 +174,33 @@ static enum status run_check_batch(struct listing_slice *slice, uint64_t work_ma
                                                                            : sku->hash};
         if (sku->hash == 0 || hash_index_find(&run->excluded, match.sku_hash, NULL) ||
             hash_index_find(&run->excluded, match.group, NULL) ||
-            (doubts != 0 && !listing_admits(slice, number, doubts))) {
+            (doubts != 0 && !listing_admits(slice, at, doubts, &price))) {
             continue;
         }
-        TRY(run_take(slice, &match));
+        if (slice->query->order != LISTING_BY_RELEVANCE) {
+            match.rank = price_rank(slice->query->order, relevance, &price);
+        }
+        if (sku->kit && slice->query->lists_kits) {
+            run_note_kit(slice, number);
+        }
+        TRY(run_take(slice, number, &match));
     }
     return STATUS_OK;
+}
+
+static void run_name_products(struct listing_run *run)
+{
+    struct listing_page *page = &run->page;
+    page->product_count = run->products.count < LISTING_PRODUCTS_MAX
+                              ? run->products.count
+                              : LISTING_PRODUCTS_MAX;
+    page->singles += run->products.count - page->product_count;
+    page->approximate |= run->products.count > page->product_count;
+    page->products =
+        arena_alloc(run->arena, page->product_count * sizeof *page->products);
+    for (uint32_t i = 0; i < page->product_count; i++) {
+        page->products[i] = run->of_product[i].group;
+    }
 }
 
 static enum status run_advance(struct listing_slice *slice, uint64_t work_max,
@@ -144,8 +219,13 @@ static enum status run_advance(struct listing_slice *slice, uint64_t work_max,
         } else if (run->products_offered < run->products.count) {
             best_offer(run, limit, &run->of_product[run->products_offered++]);
             slice->scan.work++;
+        } else if (run->facets.current < slice->query->facet_count) {
+            listing_facets_count(slice, work_max);
         } else {
             best_cut(run, limit);
+            if (slice->query->counts) {
+                run_name_products(run);
+            }
             *out_done = true;
         }
     }
@@ -170,9 +250,12 @@ enum status inventory_list(const struct inventory *inventory,
         eligible->condition_count > ELIGIBILITY_CONDITIONS_MAX) {
         return STATUS_INVALID;
     }
-    if (!slicing_resume(slicing, &run, sizeof run)) {
-        run = (struct listing_run){.arena = arena_child(arena, 0)};
+    if (!slicing_resume(slicing, &run, sizeof run) || run.index != inventory->index ||
+        run.number_end > sku_index_number_end(inventory->index)) {
+        run = (struct listing_run){.arena = arena_child(arena, 0),
+                                   .index = inventory->index};
     }
+    run.number_end = sku_index_number_end(inventory->index);
     const struct arena mark = *run.arena;
     location_set_attach(&locations, inventory->options.hash_seed, &slice.stock);
     enum status status =

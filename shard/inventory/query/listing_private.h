@@ -28,6 +28,7 @@ struct listing_batch {
     uint32_t *numbers;
     uint32_t *relevances;
     uint8_t *doubts;
+    uint64_t *offers; /* as the pricer takes them; NULL without one */
     uint32_t count;
     uint32_t capacity;
     uint32_t checked;
@@ -35,10 +36,25 @@ struct listing_batch {
     uint32_t remaining; /* candidates after it */
 };
 
+/* The first three are by SKU number. */
+struct listing_facets {
+    uint8_t *matched;
+    uint8_t *pending;     /* matched, and not yet counted for the current facet */
+    uint32_t *product_of; /* its index, or LISTING_PRODUCTS_MAX or more for a single */
+    uint32_t number_end;  /* 0: there are no facets */
+    uint32_t *last_value; /* by product: 1 + the last value that has it */
+    uint32_t current;
+    uint32_t next_number; /* 0: the facet has not begun */
+    uint32_t texts;       /* of the current facet */
+};
+
 struct listing_run {
-    struct arena *arena; /* has no limit, and counts as working memory */
+    struct arena *arena;           /* has no limit, and counts as working memory */
+    const struct sku_index *index; /* only compared: a snapshot renumbers the SKUs */
+    uint32_t number_end;
     struct listing_test *tests;
     uint32_t test_count;
+    struct listing_pricer *pricer; /* NULL without offers */
     struct listing_batch batch;
     struct hash_index excluded;
     struct hash_index favoured;
@@ -49,6 +65,7 @@ struct listing_run {
     struct listing_match
         *best; /* twice the limit, of which a cut keeps the better half */
     struct listing_match floor;
+    struct listing_facets facets;
     struct listing_page page;
 };
 
@@ -65,7 +82,11 @@ struct listing_slice {
 MUST_USE enum status listing_tests_parse(struct listing_slice *slice);
 /* Selects and scores the next batch. INVALID. */
 MUST_USE enum status listing_batch_next(struct listing_slice *slice);
-/* Settles the doubts about a candidate. */
-bool listing_admits(struct listing_slice *slice, uint32_t number, unsigned doubts);
+/* Settles the doubts about a candidate of the batch. Sets its offered price, unless only its stock was in doubt. */
+bool listing_admits(struct listing_slice *slice, uint32_t at, unsigned doubts,
+                    struct inventory_money *out_price);
+void listing_facets_begin(struct listing_slice *slice);
+/* Counts values until the work is reached or the last facet is done. */
+void listing_facets_count(struct listing_slice *slice, uint64_t work_max);
 
 #endif

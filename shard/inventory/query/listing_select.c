@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which SKUs a listing has. The bitmaps decide what they can, then the summaries, and last the rows. */
 #include <roaring/roaring.h>
+#include <stdlib.h>
 
 #include "shard/inventory/query/filter_private.h"
 #include "shard/inventory/query/item_facts.h"
@@ -11,13 +12,15 @@ enum {
     BATCH_TERMS_MAX = 1 << 18, /* candidates times terms */
     BATCH_TERMS_PER_WORK = 4,
     BATCH_MIN = 8192,
+    OFFER_BITS = 64,
+    OFFER_WORK = 4,
 };
 
 /* NOLINTNEXTLINE(misc-no-recursion): bounded by FILTER_DEPTH_MAX */
 static bool reads_only_prices(const struct filter *filter)
 {
     bool only = filter->kind != FILTER_TEST || filter->field == FILTER_PRICE ||
-                filter->field == FILTER_CURRENCY;
+                filter->field == FILTER_CURRENCY || filter->field == FILTER_FACT;
     for (const struct filter *part = filter->parts; part != NULL; part = part->next) {
         only = only && reads_only_prices(part);
     }
@@ -44,7 +47,8 @@ enum status listing_tests_parse(struct listing_slice *slice)
     struct listing_run *run = slice->run;
     const struct filter *filter;
     struct problem problem;
-    TRY(filter_parse(query->filter, run->arena, &filter, &problem));
+    TRY(offer_filter_parse(arena_slice(run->arena, query->filter), run->arena, &filter,
+                           &problem));
     run->tests = arena_alloc(run->arena,
                              (filter_measure(filter).tests + query->condition_count + 1) *
                                  sizeof *run->tests);
@@ -55,7 +59,8 @@ enum status listing_tests_parse(struct listing_slice *slice)
         listing_test_add(run, filter, query->filter, false);
     }
     for (uint32_t i = 0; i < query->condition_count; i++) {
-        TRY(item_facts_parse(query->conditions[i], run->arena, &filter));
+        TRY(item_facts_parse(arena_slice(run->arena, query->conditions[i]), run->arena,
+                             &filter));
         if (filter == NULL) {
             return STATUS_BAD_FILTER;
         }
@@ -68,7 +73,7 @@ enum status listing_tests_parse(struct listing_slice *slice)
 static unsigned tests_narrow(struct listing_slice *slice, roaring_bitmap_t *skus,
                              roaring_bitmap_t *suspects)
 {
-    unsigned doubts = 0;
+    unsigned doubts = slice->query->order != LISTING_BY_RELEVANCE ? DOUBT_PRICE : 0;
     for (uint32_t i = 0; i < slice->run->test_count; i++) {
         struct listing_test *test = &slice->run->tests[i];
         bool exact = true;
@@ -95,8 +100,9 @@ static void batch_fill(struct listing_slice *slice, roaring_bitmap_t *skus,
                        uint32_t terms)
 {
     struct listing_batch *batch = &slice->run->batch;
-    uint32_t count = (uint32_t)roaring_bitmap_get_cardinality(skus),
-             most = BATCH_TERMS_MAX / (terms + 2);
+    uint32_t count = (uint32_t)roaring_bitmap_get_cardinality(skus), most;
+    terms += slice->run->pricer != NULL ? slice->run->pricer->count : 0;
+    most = BATCH_TERMS_MAX / (terms + 2);
     most = most > BATCH_MIN ? most : BATCH_MIN;
     batch->count = count < most ? count : most;
     batch->remaining = count - batch->count;
@@ -112,12 +118,16 @@ static void batch_fill(struct listing_slice *slice, roaring_bitmap_t *skus,
         batch->relevances =
             arena_alloc(slice->run->arena, batch->capacity * sizeof *batch->relevances);
         batch->doubts = arena_alloc(slice->run->arena, batch->capacity);
+        batch->offers =
+            slice->run->pricer != NULL
+                ? arena_alloc(slice->run->arena, batch->capacity * sizeof *batch->offers)
+                : NULL;
     }
     roaring_bitmap_to_uint32_array(skus, batch->numbers);
     slice->scan.work += (uint64_t)batch->count * terms / BATCH_TERMS_PER_WORK;
 }
 
-/* Clears `skus`. */
+/* Frees `skus`. */
 static void batch_doubt(struct listing_batch *batch, roaring_bitmap_t *skus,
                         uint8_t doubt)
 {
@@ -127,7 +137,36 @@ static void batch_doubt(struct listing_batch *batch, roaring_bitmap_t *skus,
             batch->doubts[i] |= doubt;
         }
     }
-    roaring_bitmap_clear(skus);
+    roaring_bitmap_free(skus);
+}
+
+/* Notes which offers may apply to each of the batch's `skus`. */
+static void batch_find_offers(struct listing_slice *slice, const roaring_bitmap_t *skus)
+{
+    const struct listing_pricer *pricer = slice->run->pricer;
+    struct listing_batch *batch = &slice->run->batch;
+    uint32_t *numbers = memory_alloc(batch->capacity * sizeof *numbers);
+    memset(batch->offers, 0, batch->count * sizeof *batch->offers);
+    for (uint32_t i = 0; i < pricer->count; i++) {
+        const struct listing_offer *offer = &pricer->offers[i];
+        bool exact = !offer->needs_row && pricer->count <= OFFER_BITS;
+        roaring_bitmap_t *found = offer->items != NULL
+                                      ? filter_candidates(offer->items, slice->inventory,
+                                                          &slice->scan.scope, &exact)
+                                      : roaring_bitmap_copy(skus);
+        roaring_bitmap_and_inplace(found, skus);
+        roaring_bitmap_to_uint32_array(found, numbers);
+        for (uint64_t n = 0, at = 0, count = roaring_bitmap_get_cardinality(found);
+             n < count; n++) {
+            while (batch->numbers[at] != numbers[n]) {
+                at++;
+            }
+            batch->offers[at] |= UINT64_C(1) << i % OFFER_BITS;
+            batch->doubts[at] |= exact ? 0 : DOUBT_DOCUMENT;
+        }
+        roaring_bitmap_free(found);
+    }
+    free(numbers);
 }
 
 enum status listing_batch_next(struct listing_slice *slice)
@@ -156,15 +195,19 @@ enum status listing_batch_next(struct listing_slice *slice)
                 relevance_of(GRADE_ALL_WORDS, RELEVANCE_SCORE_ONE, false);
         }
     }
-    roaring_bitmap_clear(skus);
+    roaring_bitmap_t *unsure = roaring_bitmap_create();
+    ASSERT(unsure != NULL);
     if (query->eligible.in_stock &&
-        eligibility_doubt_stock(slice->inventory, &query->eligible, skus)) {
+        eligibility_doubt_stock(slice->inventory, &query->eligible, unsure)) {
         doubts |= DOUBT_STOCK;
     }
     memset(batch->doubts, (int)doubts, batch->count);
-    batch_doubt(batch, skus, DOUBT_STOCK);
+    batch_doubt(batch, unsure, DOUBT_STOCK);
     batch_doubt(batch, suspects, DOUBT_DOCUMENT);
-    roaring_bitmap_free(suspects);
+    if (slice->run->pricer != NULL) {
+        batch_find_offers(slice, skus);
+    }
+
     roaring_bitmap_free(skus);
     return STATUS_OK;
 }
@@ -176,8 +219,31 @@ static bool summary_has_price(const struct sku_summary *summary,
                                      currency_equal(scope->currency, summary->currency));
 }
 
-bool listing_admits(struct listing_slice *slice, uint32_t number, unsigned doubts)
+/* `row` is NULL if the SKU has only its price. */
+static struct inventory_money offered_price(struct listing_slice *slice, uint64_t offers,
+                                            const struct sku_row *row,
+                                            const struct inventory_sku *sku)
 {
+    struct listing_pricer *pricer = slice->run->pricer;
+    struct inventory_availability stock = {0};
+    slice->scan.work += OFFER_WORK * (uint64_t)__builtin_popcountll(offers);
+    if (row != NULL) {
+        int64_t quantity =
+            slice->stock.demand.quantity > 0 ? slice->stock.demand.quantity : 1;
+        stock.available = row_scan_available(&slice->scan, &slice->stock, row);
+        stock.expire_ms = row->lots != SKU_LOTS_NONE
+                              ? read_expiry(row, &slice->stock, quantity, quantity)
+                              : 0;
+        slice->scan.work += pricer->work;
+    }
+    return pricer->price(pricer, offers, sku, row != NULL ? &stock : NULL);
+}
+
+bool listing_admits(struct listing_slice *slice, uint32_t at, unsigned doubts,
+                    struct inventory_money *out_price)
+{
+    const struct listing_batch *batch = &slice->run->batch;
+    const uint32_t number = batch->numbers[at];
     const struct sku_index *index = slice->inventory->index;
     const struct sku_summary *summary = &sku_index_summaries(index)[number];
     struct filter_fact facts[ITEM_FACTS];
@@ -198,6 +264,11 @@ bool listing_admits(struct listing_slice *slice, uint32_t number, unsigned doubt
                                              .nanos = summary->price_nanos};
         memcpy(sku.price.currency, summary->currency, sizeof summary->currency);
     }
+    *out_price =
+        batch->offers != NULL && batch->offers[at] != 0 && money_given(&sku.price)
+            ? offered_price(slice, batch->offers[at],
+                            decodes ? sku_index_row(index, number) : NULL, &sku)
+            : sku.price;
     for (uint32_t i = 0; i < slice->run->test_count; i++) {
         const struct listing_test *test = &slice->run->tests[i];
         if (!test->open || (test->excludes && (doubts & DOUBT_DOCUMENT) == 0)) {
@@ -211,7 +282,8 @@ bool listing_admits(struct listing_slice *slice, uint32_t number, unsigned doubt
         }
         slice->scan.work +=
             decodes ? filter_sku_work(test->cost, &sku) : test->cost.tests;
-        if (filter_match_facts(test->filter, &sku, facts) == test->excludes) {
+        if (test->excludes ? filter_match_facts(test->filter, &sku, facts)
+                           : !offer_filter_match(test->filter, &sku, out_price)) {
             return false;
         }
     }

@@ -324,9 +324,8 @@ static wide read_units_ahead(const struct inventory_query *query,
                : -1;
 }
 
-/* By when the first units of a line expire, whichever location supplies it. */
-static int64_t read_expiry(const struct sku_row *sku, const struct inventory_query *query,
-                           int64_t quantity, int64_t units)
+int64_t read_expiry(const struct sku_row *sku, const struct inventory_query *query,
+                    int64_t quantity, int64_t units)
 {
     int64_t latest_ms = 0;
     for (uint32_t i = 0; i < sku->level_count; i++) {

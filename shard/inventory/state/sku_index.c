@@ -302,6 +302,25 @@ const struct sku_row *sku_index_row(const struct sku_index *index, uint32_t numb
     return index->rows[number];
 }
 
+uint32_t sku_index_number_end(const struct sku_index *index)
+{
+    return (uint32_t)index->row_count;
+}
+
+uint32_t sku_index_numbers(const struct sku_index *index, uint64_t term, uint32_t *out)
+{
+    const struct term_set *posting = term_sets_find(&index->term_sets, term);
+    if (posting == NULL) {
+        return 0;
+    }
+    if (term_set_bitmap(posting) == NULL) {
+        *out = term_set_only(posting);
+        return 1;
+    }
+    roaring_bitmap_to_uint32_array(term_set_bitmap(posting), out);
+    return (uint32_t)roaring_bitmap_get_cardinality(term_set_bitmap(posting));
+}
+
 const struct sku_summary *sku_index_summaries(const struct sku_index *index)
 {
     return index->summaries;

@@ -12,17 +12,20 @@ static const struct command rows[] = {
      "PLACEMENT is for-you (a blend; the default for only a customer or visitor), session (what\n"
      "followed in similar sessions; the default otherwise), also-bought, bought-together, similar or\n"
      "upsell (for the --seed items), buy-again or recently-viewed (for the customer), trending, new,\n"
-     "search (the default with --query), or a placement of the merchandising document.\n"
+     "search (the default with --query, --offset, --sort, --facet or only a --filter), or a placement of\n"
+     "the merchandising document.\n"
      "If a placement finds too few items, fallbacks fill the list and are labelled.\n"
      "\n"
      "FILTER example: price < 20 AND (attributes.colour = \"red\" OR brand = acme) AND NOT name:mug\n"
-     "Fields: sku_id product_id name brand category price price.currency options.NAME attributes.NAME\n"
+     "Fields: sku_id product_id name brand category price offered_price price.currency options.NAME\n"
+     "        attributes.NAME\n"
      "Comparators: = != < <= > >= and : (contains; field:* tests presence)\n"
      "OR binds tighter than AND. Text comparison is case-sensitive.\n",
      "  souk rec C-00017                                  for this customer\n"
      "  souk rec --session MUG-RED,TEA-GREEN --count 5    after these clicks\n"
      "  souk rec --placement also-bought --seed MUG-RED   on a product page\n"
      "  souk rec C-00017 --query 'green tea'              search, ranked for this customer\n"
+     "  souk rec --filter 'category = Tea' --sort price --facet brand --offset 10\n"
      "  souk rec --placement trending --filter 'price < 10' --diversity brand:2\n"
      "  souk rec C-00017 --explain                        with sources, seeds and stages\n"
      "  souk rec explain ANSWER                           explain an earlier response by its id\n"
@@ -36,6 +39,10 @@ static const struct command rows[] = {
       {"all-words", NULL, "return no partial matches of --query", BIND("all_words", bind_switch)},
       {"language", "LANGUAGE", "of --query, such as german or none (the node's query_language)", BIND("query_language")},
       {"filter", "FILTER", "only items that match", BIND("filter")},
+      {"offset", "N", "in a search, skip the items of earlier pages", BIND("offset", bind_number, 0, INT32_MAX)},
+      {"sort", "ORDER", "in a search: price (as offered, lowest first), -price or relevance (default)", BIND("sort")},
+      {"facet", "FIELD", "in a search, count products by brand, category, options.NAME or attributes.NAME; repeatable", BIND("facets", bind_items, .repeats = true)},
+      {"attribute", "NAME", "add this attribute to the items in JSON, such as image; repeatable", BIND("attributes", bind_items, .repeats = true)},
       {"diversity", "FIELD:N", "at most N items of one brand, category, product_id, options.NAME or attribute", BIND("diversity", bind_diversity)},
       {"count", "N", "items, 1 to " REC_TEXT(REC_ITEMS_MAX) " (10)", BIND("count", bind_number, 1, REC_ITEMS_MAX)},
       {"cart", "SKU,SKU...", "SKUs to exclude; the seeds of bought-together if there are no others", BIND("cart", bind_ids, 1, REC_IDS_MAX)},

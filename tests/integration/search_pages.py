@@ -1,0 +1,166 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The result and category pages of search.sh, against a model of the catalogue."""
+import collections
+import random
+
+from buyers import split
+from nodes import given, lines, refusal, run, until
+from prices import Cluster, apply, hold, quote
+from search import buy, load, shown, sku
+
+FACETS = ["brand", "category", "options.size", "attributes.pockets"]
+WEAR = "category = Wear"
+
+
+def catalogue():
+    """More products than evidence reorders, half of them with variants."""
+    chance = random.Random(1)
+    for n in range(1300):
+        shared = {"brand": chance.choice(["", "north", "south", "west"]),
+                  "category_path": ["Wear", chance.choice(["Coats", "Hats", "Wear"])],
+                  "product_id": f"W{n}" if n % 2 else ""}
+        name = chance.choice(["Wool parka", "Parka", "Wool beanie", "Hood for parka"])
+        for size in "SML" if n % 2 else "M":
+            yield sku(f"W{n}{size}", name, 2 * chance.randint(1, 99), options=[{"name": "size", "text": size}],
+                      attributes=[{"name": "pockets", "number": chance.randrange(3)}], **shared)
+
+
+SKUS = list(catalogue())
+
+
+def product(each):
+    return each["product_id"] or each["sku_id"]
+
+
+def price(each):
+    return each["price"]["units"]
+
+
+def paid(item):
+    return (item.offer.offered_price if item.HasField("offer") else item.price).units
+
+
+def pages(node, count=200, **fields):
+    items = []
+    while page := node.Recommend(count=count, offset=len(items), **fields).items:
+        items += page
+    assert [item.rank for item in items] == list(range(1, len(items) + 1))
+    return items
+
+
+def expect(node, matches, **fields):
+    """Checks the total, the facets and all pages. Returns the items."""
+    wanted = [each for each in SKUS if matches(each)]
+    answer = node.Recommend(facets=FACETS, **fields)
+    assert answer.total == len({product(each) for each in wanted}) and not answer.approximate, (fields, answer.total)
+    assert [facet.field for facet in answer.facets] == FACETS
+    for index, facet in enumerate(answer.facets):
+        pairs = {(value, product(each)) for each in wanted
+                 for value in ([each["brand"]], each["category_path"], [each["options"][0]["text"]],
+                               [str(each["attributes"][0]["number"])])[index] if value}
+        counts = sorted(collections.Counter(value for value, _ in pairs).items(), key=lambda pair: (-pair[1], pair[0]))
+        assert [(each.value, each.count) for each in facet.values] == counts, (fields, facet)
+    items = pages(node, **fields)
+    assert len({item.product_id or item.sku_id for item in items}) == len(items) == answer.total, fields
+    assert {item.sku_id for item in items} <= {each["sku_id"] for each in wanted}
+    return items
+
+
+def pages_have_each_product_once(cluster):
+    node = cluster.nodes[1]
+    buy(cluster, "eve", "W701L")
+    items = expect(node, lambda _: True, filter=WEAR, customer_id="eve")
+    assert items[0].sku_id == "W701L"
+    assert shown(node, filter=WEAR, customer_id="eve", offset=995, count=9) == [i.sku_id for i in items[995:1004]]
+    expect(node, lambda each: product(each) != "W701", filter=WEAR, customer_id="eve", exclude_purchased=True)
+    expect(node, lambda each: "arka" in each["name"] and price(each) < 50, query="parka", filter="price < 50")
+    expect(node, lambda each: each["name"] == "Wool parka" and each["attributes"][0]["number"] > 0,
+           query="wool praka", filter="attributes.pockets > 0")
+    expect(node, lambda _: False, filter="category = None")
+    assert node.Recommend(placement="search", filter=WEAR, separate_variants=True).total == len(SKUS)
+    for placement in "search", "new":
+        item = node.Recommend(placement=placement, filter="sku_id = W1S", attributes=["pockets", "none"]).items[0]
+        assert (item.product_id, [each.name for each in item.attributes]) == ("W1", ["pockets"])
+    for bad in ({"sort": "cost"}, {"offset": 10001}, {"facets": ["price"]}, {"facets": ["brand"] * 11},
+                {"attributes": [""]}, {"placement": "trending", "sort": "price"}):
+        assert refusal(node.Recommend, **bad) == "INVALID_ARGUMENT", bad
+
+
+def rules_hold_on_every_page(cluster):
+    node = cluster.nodes[2]
+    first = shown(node, query="beanie", filter="brand = west AND options.size = M")[0]
+    apply(cluster, rules=[{"name": "x", "items": "brand = north AND price > 20", "exclude": True},
+                          {"name": "b", "items": "price = 8", "boost": 3},
+                          {"name": "d", "items": "brand = south", "bury": 4},
+                          {"name": "p", "items": f"sku_id = {first}", "pin": 35}])
+    items = expect(node, lambda each: "beanie" in each["name"] and not (each["brand"] == "north" and price(each) > 20),
+                   query="beanie", count=30)
+    assert items[34].sku_id == first
+    prices = [paid(item) for item in pages(node, query="beanie", sort="price")]
+    assert prices == sorted(prices)
+    apply(cluster)
+
+
+def the_offered_price_filters_and_sorts(cluster):
+    def offered(each):
+        if each["brand"] in halved:
+            return price(each) // 2
+        return price(each) - (each["options"][0]["text"] == "L")
+
+    node = cluster.nodes[0]
+    apply(cluster, promotions=[
+        {"name": "north", "percent": "50", "items": "brand = north"},
+        {"name": "once", "percent": "50", "items": "brand = south", "limit_total": 1},
+        {"name": "large", "amount": "1", "currency": "EUR", "items": "options.size = L"},
+        {"name": "code", "percent": "90", "codes": ["SECRET"]},
+        {"name": "app", "percent": "90", "when": "context.device = app"}])
+    south = [next(each["sku_id"] for each in SKUS if each["brand"] == "south")]
+    for halved in ["north", "south"], ["north"]:
+        for sort in "price", "-price":
+            best = {product(each): offered(each) for each in sorted(SKUS, key=offered, reverse=sort == "price")
+                    if 10 <= offered(each) < 40}
+            items = expect(node, lambda each: 10 <= offered(each) < 40, sort=sort,
+                           filter=f"{WEAR} AND offered_price >= 10 AND offered_price < 40")
+            assert [paid(item) for item in items] == sorted(best.values(), reverse=sort == "-price")
+        if "south" in halved:
+            hold(cluster, south, quote(cluster, south).quote_token)
+    items = node.Recommend(placement="trending", filter="offered_price < 60 AND price > 60").items
+    assert len(items) == 20 and all(paid(item) < 60 < item.price.units for item in items)
+    apply(cluster)
+
+
+def totals_follow_live_stock_and_the_parts_of_kits(cluster):
+    def total(**stock):
+        answer = cluster.Recommend(filter="brand = camp", facets=["brand"], stock=stock)
+        assert answer.total == len(answer.items) == sum(each.count for each in answer.facets[0].values)
+        return answer.total
+
+    cluster.UpsertSku(sku={"sku_id": "PEG", "brand": "camp"})
+    cluster.UpsertSku(sku={"sku_id": "TENT", "brand": "camp", "kit": {"parts": [{"sku_id": "PEG", "quantity": 2}]}})
+    cluster.SetStock(sku_id="PEG", location_id="a", on_hand=2)
+    assert (total(), total(min_quantity=2), total(min_quantity=3)) == (2, 1, 0)
+    for left in 1, 0:
+        cluster.CreateHold(lines=lines(["PEG"]))
+        assert (total(), total(mode="STOCK_MODE_NONE")) == (left, 2)
+
+
+def pages_are_the_same_after_a_split(cluster):
+    def read():
+        answers = [cluster.Recommend(facets=FACETS, **each) for each in (
+            {"query": "wool hood", "offset": 300}, {"filter": WEAR, "offset": 1100}, {"sort": "price", "offset": 40})]
+        return [([item.sku_id for item in each.items], each.total, list(each.facets)) for each in answers]
+
+    before = read()
+    split(cluster.nodes[0], 2)
+    until(lambda: read() == before)
+
+
+if __name__ == "__main__":
+    everybody = Cluster(given())
+    everybody.UpsertLocation(location={"location_id": "a"})
+    load(everybody, "wear", [*SKUS, sku("S0", "Quoted by apply")])
+    run(pages_have_each_product_once, everybody)
+    run(rules_hold_on_every_page, everybody)
+    run(the_offered_price_filters_and_sorts, everybody)
+    run(totals_follow_live_stock_and_the_parts_of_kits, everybody)
+    run(pages_are_the_same_after_a_split, everybody)
