@@ -42,7 +42,7 @@ def write_catalogue(path: pathlib.Path, count: int, words: list[str]) -> None:
                 drawn = chance.choices(words, cum_weights=weights, k=NAME_WORDS + DESCRIPTION_WORDS)
             out.write(f"{n},{' '.join(drawn[:NAME_WORDS])},{n % 90 + 1}.99,EUR,"
                       f"{' '.join(drawn[NAME_WORDS:])},{f'p{first}' if n // VARIANTS % 2 else ''},"
-                      f"b{first % 199},d{first % 7} > s{first % 301},c{n % 11}\n")
+                      f"w{first % 199},x{first % 7} > y{first % 301},c{n % 11}\n")
 
 
 def measure(store: filters.Store, *arguments: str) -> Callable[[float], Sample]:
@@ -99,8 +99,8 @@ def cases(context: Context, short: bool) -> list[Case]:
     made = [Case(f"search, {name}", "us of CPU", measure(store, "--placement", "search", *arguments),
                  bar=SEARCH_BAR) for name, arguments in searches.items()]
     pages = {"a word of 13% of the SKUs": {"query": words[0]},
-             "a category of 14%": {"filter": "category = d1"},
-             "that category by price, third page": {"filter": "category = d1", "sort": "price", "offset": 40}}
+             "a category of 14%": {"filter": "category = x1"},
+             "that category by price, third page": {"filter": "category = x1", "sort": "price", "offset": 40}}
     made += [Case(f"three facets, {name}", "us of CPU", measure_page(store, {**request, "facets": FACETS}),
                   bar=FACETS_BAR) for name, request in pages.items()]
     made.append(Case("three facets, the whole catalogue", "us of CPU", measure_page(store, {"facets": FACETS})))

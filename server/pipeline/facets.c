@@ -12,6 +12,7 @@ enum {
 struct facet_part {
     const struct facet_part *next;
     const struct listing_value *value;
+    const uint32_t *products;
     uint32_t page;
 };
 
@@ -34,8 +35,10 @@ static enum status facets_total(struct facet_sums *sums, uint32_t *out_total)
         const struct listing_page *page = &replies->pages[p];
         uint32_t *numbers = sums->numbers[p] =
             arena_alloc(sums->arena, page->product_count * sizeof *numbers);
-        TRY(hash_index_reserve(&products, page->product_count, sums->arena));
         for (uint32_t i = 0; i < page->product_count; i++) {
+            if (2 * products.count == products.capacity) {
+                TRY(hash_index_reserve(&products, page->product_count, sums->arena));
+            }
             numbers[i] = hash_index_number(&products, page->products[i]);
         }
         *out_total += page->singles;
@@ -54,8 +57,8 @@ static uint32_t facet_parts_count(struct facet_sums *sums, const struct facet_pa
         const uint32_t *numbers = sums->numbers[part->page],
                        end = sums->replies->pages[part->page].product_count;
         count += value->singles;
-        for (uint32_t i = 0; i < value->product_count && value->products[i] < end; i++) {
-            uint32_t *last = &sums->last_value[numbers[value->products[i]]];
+        for (uint32_t i = 0; i < value->product_count && part->products[i] < end; i++) {
+            uint32_t *last = &sums->last_value[numbers[part->products[i]]];
             count += *last != stamp;
             *last = stamp;
         }
@@ -70,44 +73,63 @@ static int facet_value_compare(const void *left, const void *right)
                                 : slice_compare(a->text, b->text);
 }
 
-static size_t facet_text_count(const struct listing_replies *replies, uint32_t facet)
+/* The values of one facet, with the parts of each. */
+struct facet_union {
+    struct hash_index index;
+    struct facet_text {
+        struct slice text;
+        const struct facet_part *parts;
+    } * texts;
+    uint32_t capacity;
+};
+
+static enum status facet_union_add(struct facet_union *all, const struct facet_sums *sums,
+                                   struct facet_part part, struct slice packed)
 {
-    size_t count = 0;
-    for (uint32_t p = 0; p < replies->count; p++) {
-        for (uint32_t i = 0; i < replies->pages[p].value_count; i++) {
-            const struct listing_value *value = &replies->pages[p].values[i];
-            count += value->facet == facet ? value->text_count : 0;
-        }
+    for (size_t at = 0; at < packed.size && at + packed.data[at] + 2 <= packed.size;
+         at += packed.data[at] + 2U) {
+        const struct slice text = slice_of(packed.data + at + 1, packed.data[at] + 1U);
+        const uint32_t known = all->index.count;
+        TRY(hash_index_reserve(&all->index, 1, sums->arena));
+        all->texts = stage_grow(sums->arena, all->texts, known, &all->capacity,
+                                sizeof *all->texts);
+        uint32_t place = hash_index_number(&all->index, hash64(text, sums->hash_seed));
+        part.next = place < known ? all->texts[place].parts : NULL;
+        all->texts[place] =
+            (struct facet_text){text, arena_copy(sums->arena, &part, sizeof part)};
     }
-    return count;
+    return STATUS_OK;
 }
 
 static enum status facet_merge(struct facet_sums *sums, uint32_t facet,
                                struct facet_values *out)
 {
-    const size_t most = facet_text_count(sums->replies, facet) + 1;
-    struct facet_part *part = arena_alloc(sums->arena, most * sizeof *part);
-    const struct facet_part **firsts = arena_zalloc(sums->arena, most * sizeof(void *));
-    struct hash_index texts = {0};
-    out->values = arena_alloc(sums->arena, most * sizeof *out->values);
-    TRY(hash_index_reserve(&texts, most, sums->arena));
+    struct facet_union all = {0};
     for (uint32_t p = 0; p < sums->replies->count; p++) {
-        for (uint32_t i = 0; i < sums->replies->pages[p].value_count; i++) {
-            const struct listing_value *value = &sums->replies->pages[p].values[i];
-            for (uint32_t t = 0; value->facet == facet && t < value->text_count; t++) {
-                uint32_t at =
-                    hash_index_number(&texts, hash64(value->texts[t], sums->hash_seed));
-                out->values[at].text = value->texts[t];
-                *part = (struct facet_part){firsts[at], value, p};
-                firsts[at] = part++;
+        const struct listing_page *page = &sums->replies->pages[p];
+        for (uint32_t i = 0, products = 0, bytes = 0;
+             facet < page->facet_count && i < page->facets[facet].value_count; i++) {
+            const struct listing_facet *own = &page->facets[facet];
+            const struct facet_part part = {
+                .value = &own->values[i],
+                .products = own->product_count > 0 ? own->products + products : NULL,
+                .page = p};
+            if (part.value->text_bytes > 0) {
+                TRY(facet_union_add(
+                    &all, sums, part,
+                    slice_of(own->texts.data + bytes, part.value->text_bytes)));
             }
+            products += part.value->product_count;
+            bytes += part.value->text_bytes;
         }
     }
-    for (uint32_t i = 0; i < texts.count; i++) {
-        out->values[i].count = facet_parts_count(sums, firsts[i]);
+    out->values = arena_alloc(sums->arena, (all.index.count + 1) * sizeof *out->values);
+    for (uint32_t i = 0; i < all.index.count; i++) {
+        out->values[i] = (struct facet_value){
+            all.texts[i].text, facet_parts_count(sums, all.texts[i].parts)};
     }
-    qsort(out->values, texts.count, sizeof *out->values, facet_value_compare);
-    out->count = stage_min(texts.count, FACET_VALUES_MAX);
+    qsort(out->values, all.index.count, sizeof *out->values, facet_value_compare);
+    out->count = stage_min(all.index.count, FACET_VALUES_MAX);
     return STATUS_OK;
 }
 
@@ -132,11 +154,14 @@ static bool facets_costly(const void *stage, const struct stage_env *env)
 {
     const struct stage_facets *self = stage;
     uint64_t work = 0;
+    (void)env;
     for (uint32_t p = 0; !self->counted && p < self->listing->replies.count; p++) {
         const struct listing_page *page = &self->listing->replies.pages[p];
-        work += (uint64_t)page->value_count * FACET_VALUE_WORK + page->product_count +
-                (uint64_t)page->product_count * env->plan->listing.facet_count /
-                    FACET_PRODUCTS_PER_WORK;
+        work += page->product_count;
+        for (uint32_t i = 0; i < page->facet_count; i++) {
+            work += page->facets[i].value_count * FACET_VALUE_WORK +
+                    page->facets[i].product_count / FACET_PRODUCTS_PER_WORK;
+        }
     }
     return work > FILTER_SLICE_WORK;
 }

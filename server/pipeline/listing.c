@@ -7,8 +7,8 @@
 
 enum {
     LISTING_POOL =
-        1000, /* of the best matches; evidence reorders these and the favoured */
-    LISTING_SPARE = 400,
+        300, /* of the best matches; evidence reorders these and the favoured */
+    LISTING_SPARE = 250,
 };
 
 _Static_assert(RECOMMEND_FLOW_OFFSET_MAX + RECOMMEND_FLOW_COUNT_MAX + LISTING_SPARE <=

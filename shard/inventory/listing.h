@@ -88,7 +88,7 @@ uint32_t word_typos_max(const struct word_query *query, uint32_t word);
 
 /* --- Matches --------------------------------------------------------------------------- */
 
-/* It travels as four numbers. */
+/* It travels as it is in memory, as does struct listing_value. */
 struct listing_match {
     uint64_t rank;   /* higher is better; below UINT64_MAX */
     uint64_t detail; /* sku_summary.tie in the high half, the relevance in the low one */
@@ -174,12 +174,20 @@ struct listing_survey {
 
 /* The matches with one value of a facet. */
 struct listing_value {
-    uint32_t facet;
-    const struct slice *texts; /* the value, or each element of a category path */
-    uint32_t text_count;
     uint32_t singles;
-    const uint32_t *products; /* distinct indexes into those of the page */
     uint32_t product_count;
+    uint32_t text_bytes;
+};
+
+/* Each value has the next run of the products and of the texts. */
+struct listing_facet {
+    const struct listing_value *values;
+    uint32_t value_count;
+    const uint32_t
+        *products; /* indexes into those of the page, distinct within a value */
+    uint32_t product_count;
+    struct slice
+        texts; /* the value, or each element of a category path: a byte with its size less 1, and the text */
 };
 
 /* It counts as in stock, but its parts may be on other shards. */
@@ -200,8 +208,8 @@ struct listing_page {
     uint32_t singles;
     uint64_t *products;
     uint32_t product_count;
-    struct listing_value *values;
-    uint32_t value_count;
+    struct listing_facet *facets;
+    uint32_t facet_count;
     struct listing_kit *kits;
     uint32_t kit_count;
     bool approximate;

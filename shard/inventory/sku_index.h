@@ -16,6 +16,7 @@
 
 struct sku_index;
 struct sku_row;
+struct facet_cache;
 struct word_index;
 struct level_row;
 struct roaring_bitmap_s;
@@ -76,6 +77,8 @@ void sku_index_unite_stocked(const struct sku_index *index, int64_t units,
                              struct roaring_bitmap_s *bitmap);
 /* `number` comes from a bitmap of this index. */
 const struct sku_row *sku_index_row(const struct sku_index *index, uint32_t number);
+/* Reads fill it, so it is not const. */
+struct facet_cache *sku_index_facets(const struct sku_index *index);
 /* Every number is below this. */
 uint32_t sku_index_number_end(const struct sku_index *index);
 /* Writes the numbers of the SKUs that have the term, and returns their count. */

@@ -91,25 +91,35 @@ enum status serve_eligible(struct query_context *context,
 
 /* --- LISTING ------------------------------------------------------------------------- */
 
-enum {
-    MATCH_NUMBERS = sizeof(struct listing_match) / sizeof(uint64_t),
-};
+_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
+               "arrays travel as they are in memory");
+
+/* The runs of a facet's values must fill its products and its texts. */
+static bool facet_is_whole(const struct listing_facet *facet)
+{
+    uint64_t products = 0, bytes = 0;
+    for (uint32_t i = 0; i < facet->value_count; i++) {
+        products += facet->values[i].product_count;
+        bytes += facet->values[i].text_bytes;
+    }
+    return products == facet->product_count && bytes == facet->texts.size;
+}
 
 /* clang-format off */
-/* (MATCHES, field) */
-#define MAPPING_ENCODE_MATCHES(field) \
-    out->field = mapping_borrow(in->field); \
-    out->n_##field = (size_t)in->field##_count * MATCH_NUMBERS;
-#define MAPPING_DECODE_MATCHES(field) \
-    out->field = (const void *)in->field; \
-    out->field##_count = (uint32_t)(in->n_##field / MATCH_NUMBERS);
+/* (RAW_ARRAY, field, count): numbers, or structs of them. The copy is aligned. */
+#define MAPPING_ENCODE_RAW_ARRAY(field, count) \
+    out->field = mapping_bytes(slice_of(in->field, in->count * sizeof *in->field));
+#define MAPPING_DECODE_RAW_ARRAY(field, count) \
+    out->count = (uint32_t)(in->field.len / sizeof *out->field); \
+    out->field = arena_copy(arena, in->field.data, in->field.len); \
+    TRY(out->field != NULL || out->count == 0 ? STATUS_OK : STATUS_TOO_LARGE);
 
 CODEC(listing_field, ListingField, struct listing_field, (ENUM, field) (BYTES, name))
 CODEC(listing_kit, ListingKit, struct listing_kit, (NUMBER, sku_hash) (BYTES, parts))
 
-CODEC(listing_value, ListingValue, struct listing_value,
-    (NUMBER, facet) (NUMBER, singles) (SLICES, texts, texts, text_count, INVENTORY_CATEGORY_DEPTH_MAX)
-    (NUMBERS, products, products, product_count, LISTING_PRODUCTS_MAX))
+CODEC(listing_facet, ListingFacet, struct listing_facet,
+    (RAW_ARRAY, values, value_count) (RAW_ARRAY, products, product_count) (BYTES, texts)
+    (CHECK, facet_is_whole(out), STATUS_CHECKSUM))
 
 QUERY_CODEC(listing_request, ListingRequest, listing_query,
     (MESSAGE, eligible, eligible, eligible_request)
@@ -132,9 +142,9 @@ CODEC(listing_survey, ListingSurvey, struct listing_survey,
 
 QUERY_CODEC(listing_response, ListingResponse, listing_page,
     (MESSAGE, eligible, eligible, eligible_response) (MESSAGE, survey, survey, listing_survey)
-    (MATCHES, favoured) (MATCHES, best) (NUMBER, singles) (NUMBER, approximate)
-    (NUMBERS, products, products, product_count, LISTING_PRODUCTS_MAX)
-    (LIST, values, values, value_count, UINT32_MAX, listing_value)
+    (RAW_ARRAY, favoured, favoured_count) (RAW_ARRAY, best, best_count)
+    (RAW_ARRAY, products, product_count) (NUMBER, singles) (NUMBER, approximate)
+    (LIST, facets, facets, facet_count, LISTING_FACETS_MAX, listing_facet)
     (LIST, kits, kits, kit_count, LISTING_KITS_MAX, listing_kit))
 /* clang-format on */
 

@@ -86,6 +86,16 @@ def pages_have_each_product_once(cluster):
         assert refusal(node.Recommend, **bad) == "INVALID_ARGUMENT", bad
 
 
+def facets_follow_changes_of_the_catalogue(cluster):
+    node = cluster.nodes[0]
+    for brand in "east", "", "west":
+        SKUS[0]["brand"] = brand
+        cluster.UpsertSku(sku=SKUS[0])
+        expect(node, lambda each: price(each) == price(SKUS[0]), filter=f"{WEAR} AND price = {price(SKUS[0])}")
+    for first in range(0, 40, 10):  # more fields than a shard remembers
+        assert not any(each.values for each in node.Recommend(facets=[f"f{first + n}" for n in range(10)]).facets)
+
+
 def rules_hold_on_every_page(cluster):
     node = cluster.nodes[2]
     first = shown(node, query="beanie", filter="brand = west AND options.size = M")[0]
@@ -160,6 +170,7 @@ if __name__ == "__main__":
     everybody.UpsertLocation(location={"location_id": "a"})
     load(everybody, "wear", [*SKUS, sku("S0", "Quoted by apply")])
     run(pages_have_each_product_once, everybody)
+    run(facets_follow_changes_of_the_catalogue, everybody)
     run(rules_hold_on_every_page, everybody)
     run(the_offered_price_filters_and_sorts, everybody)
     run(totals_follow_live_stock_and_the_parts_of_kits, everybody)

@@ -5,15 +5,16 @@
 #include "shard/inventory/query/location_set.h"
 
 enum {
-    FAVOURED_SPARSITY = 3, /* most lookups miss, which is fastest in a sparse table */
-    PREFETCH_DISTANCE = 12,
+
+    PREFETCH_DISTANCE = 24,
+    FAVOURED_FILTER_BITS = 1 << 15,
     MICROS = 1000000,
 };
 
 static enum status hashes_index(const uint64_t *hashes, uint32_t count,
                                 struct arena *arena, struct hash_index *out)
 {
-    TRY(hash_index_reserve(out, (size_t)FAVOURED_SPARSITY * count, arena));
+    TRY(hash_index_reserve(out, count, arena));
     for (uint32_t i = 0; i < count; i++) {
         (void)hash_index_number(out, hashes[i]);
     }
@@ -29,9 +30,13 @@ static enum status run_begin(struct listing_slice *slice)
     run->page.favoured = run->favoured_matches =
         arena_alloc(run->arena, (query->favoured_count + 1) * sizeof *run->best);
     run->batch.remaining = 1;
-    if (slice->query->facet_count > 0) {
-        listing_facets_begin(slice);
+    run->favoured_filter = arena_zalloc(run->arena, FAVOURED_FILTER_BITS / 8);
+    for (uint32_t i = 0; i < query->favoured_count; i++) {
+        run->favoured_filter[query->favoured[i] % FAVOURED_FILTER_BITS / 64] |=
+            UINT64_C(1) << query->favoured[i] % 64;
     }
+    run->page.facets =
+        arena_alloc(run->arena, LISTING_FACETS_MAX * sizeof *run->page.facets);
     TRY(hashes_index(query->favoured, query->favoured_count, run->arena, &run->favoured));
     TRY(hashes_index(slice->query->excluded, slice->query->excluded_count, run->arena,
                      &run->excluded));
@@ -55,18 +60,20 @@ static void best_cut(struct listing_run *run, uint32_t limit)
 static inline void best_offer(struct listing_run *run, uint32_t limit,
                               const struct listing_match *match)
 {
-    run->best[run->page.best_count] = *match;
-    run->page.best_count += listing_before(match, &run->floor);
+    if (!listing_before(match, &run->floor)) {
+        return;
+    }
+    run->best[run->page.best_count++] = *match;
     if (run->page.best_count == 2 * limit) {
         best_cut(run, limit);
     }
 }
 
-/* Makes room for a product for each candidate that is left of the batch. */
+/* Makes room for a product for every other candidate that is left of the batch. */
 static enum status products_grow(struct listing_run *run)
 {
-    TRY(hash_index_reserve(&run->products, run->batch.count - run->batch.checked + 1,
-                           run->arena));
+    TRY(hash_index_reserve(&run->products,
+                           (run->batch.count - run->batch.checked) / 2 + 1, run->arena));
     struct listing_match *grown =
         arena_alloc(run->arena, run->products.capacity / 2 * sizeof *grown);
     if (run->products.count > 0) {
@@ -79,9 +86,8 @@ static enum status products_grow(struct listing_run *run)
 static inline void run_note_product(struct listing_run *run, uint32_t number,
                                     uint32_t product)
 {
-    if (number < run->facets.number_end) {
-        run->facets.matched[number] = 1;
-        run->facets.product_of[number] = product;
+    if (run->facets.members != NULL) {
+        run->facets.members[run->facets.count++] = (struct facet_member){number, product};
     }
 }
 
@@ -122,7 +128,10 @@ static enum status run_take(struct listing_slice *slice, uint32_t number,
                             const struct listing_match *match)
 {
     struct listing_run *run = slice->run;
-    bool favoured = hash_index_find(&run->favoured, match->sku_hash, NULL) &&
+    bool favoured = (run->favoured_filter[match->sku_hash % FAVOURED_FILTER_BITS / 64] >>
+                         match->sku_hash % 64 &
+                     1) != 0 &&
+                    hash_index_find(&run->favoured, match->sku_hash, NULL) &&
                     run->page.favoured_count < run->favoured.count;
     if (favoured) {
         run->favoured_matches[run->page.favoured_count++] = *match;
@@ -150,6 +159,24 @@ static enum status run_take(struct listing_slice *slice, uint32_t number,
     return STATUS_OK;
 }
 
+/* The summary of a later candidate, and the slot of a nearer one's product. */
+__attribute__((always_inline)) static inline void
+run_prefetch(const struct listing_run *run, const struct sku_summary *summaries,
+             uint32_t at)
+{
+    const uint32_t *numbers = run->batch.numbers + at;
+    if (at + PREFETCH_DISTANCE >= run->batch.count) {
+        return;
+    }
+    memory_prefetch(&summaries[numbers[PREFETCH_DISTANCE]].hash);
+    memory_prefetch(&summaries[numbers[PREFETCH_DISTANCE]].kit);
+    if (run->products.count > 0) {
+        memory_prefetch(
+            &run->products.slots[summaries[numbers[PREFETCH_DISTANCE / 4]].product &
+                                 (run->products.capacity - 1)]);
+    }
+}
+
 static enum status run_check_batch(struct listing_slice *slice, uint64_t work_max)
 {
     const struct sku_summary *summaries = sku_index_summaries(slice->inventory->index);
@@ -160,10 +187,7 @@ static enum status run_check_batch(struct listing_slice *slice, uint64_t work_ma
         uint32_t at = batch->checked++, number = batch->numbers[at],
                  relevance = batch->relevances[at];
         const struct sku_summary *sku = &summaries[number];
-        if (at + PREFETCH_DISTANCE < batch->count) {
-            memory_prefetch(&summaries[batch->numbers[at + PREFETCH_DISTANCE]].hash);
-            memory_prefetch(&summaries[batch->numbers[at + PREFETCH_DISTANCE]].kit);
-        }
+        run_prefetch(run, summaries, at);
         struct inventory_money price = {0};
         unsigned doubts = batch->doubts[at] | (sku->allotted ? DOUBT_STOCK : 0U);
         struct listing_match match = {
@@ -172,8 +196,10 @@ static enum status run_check_batch(struct listing_slice *slice, uint64_t work_ma
             .sku_hash = sku->hash,
             .group = sku->product != 0 && !slice->query->separate_variants ? sku->product
                                                                            : sku->hash};
-        if (sku->hash == 0 || hash_index_find(&run->excluded, match.sku_hash, NULL) ||
-            hash_index_find(&run->excluded, match.group, NULL) ||
+        if (sku->hash == 0 ||
+            (run->excluded.count > 0 &&
+             (hash_index_find(&run->excluded, match.sku_hash, NULL) ||
+              hash_index_find(&run->excluded, match.group, NULL))) ||
             (doubts != 0 && !listing_admits(slice, at, doubts, &price))) {
             continue;
         }
@@ -216,10 +242,14 @@ static enum status run_advance(struct listing_slice *slice, uint64_t work_max,
             TRY(run_check_batch(slice, work_max));
         } else if (run->batch.remaining > 0) {
             TRY(listing_batch_next(slice));
+            listing_facets_reserve(slice);
         } else if (run->products_offered < run->products.count) {
-            best_offer(run, limit, &run->of_product[run->products_offered++]);
-            slice->scan.work++;
-        } else if (run->facets.current < slice->query->facet_count) {
+            for (; run->products_offered < run->products.count &&
+                   slice->scan.work < work_max;
+                 slice->scan.work++) {
+                best_offer(run, limit, &run->of_product[run->products_offered++]);
+            }
+        } else if (run->page.facet_count < slice->query->facet_count) {
             listing_facets_count(slice, work_max);
         } else {
             best_cut(run, limit);

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Counts a facet from the bitmaps of the filter: it reads the value of the first match that is not yet counted,
- * and counts all matches with that value's term. So it reads one row for each value. */
+/* Counts a facet. Where the cache lacks a match's value, its row is read, and the filter's bitmap of that value
+ * fills in all other SKUs that have it. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "shard/base/buffer.h"
+#include "shard/inventory/facet_cache.h"
 #include "shard/inventory/query/listing_private.h"
 
 enum {
@@ -12,15 +14,19 @@ enum {
     VALUE_WORK = 10,
 };
 
-void listing_facets_begin(struct listing_slice *slice)
+void listing_facets_reserve(struct listing_slice *slice)
 {
-    struct arena *arena = slice->run->arena;
-    uint32_t end = sku_index_number_end(slice->inventory->index);
-    slice->run->facets =
-        (struct listing_facets){.matched = arena_zalloc(arena, end),
-                                .pending = arena_alloc(arena, end),
-                                .product_of = arena_alloc(arena, end * sizeof(uint32_t)),
-                                .number_end = end};
+    struct listing_run *run = slice->run;
+    struct listing_facets *facets = &run->facets;
+    if (slice->query->facet_count > 0 &&
+        facets->count + run->batch.count > facets->capacity) {
+        facets->capacity = facets->count + run->batch.count + run->batch.remaining;
+        struct facet_member *grown =
+            arena_alloc(run->arena, facets->capacity * sizeof *grown);
+        facets->members = facets->count > 0 ? memcpy(grown, facets->members,
+                                                     facets->count * sizeof *grown)
+                                            : grown;
+    }
 }
 
 /* As a filter writes it. */
@@ -44,7 +50,7 @@ static struct slice attribute_text(const struct inventory_attribute *all, uint32
     return (struct slice){0};
 }
 
-static void value_name(struct listing_value *value, struct listing_field facet,
+static void value_name(struct buffer *out, struct listing_field facet,
                        const struct inventory_sku *sku, struct arena *arena)
 {
     const bool path = facet.field == SKU_TERM_CATEGORY_PATH,
@@ -58,116 +64,150 @@ static void value_name(struct listing_value *value, struct listing_field facet,
                              facet.name, arena);
     const struct slice *all = path ? sku->categories : &only;
     uint32_t count = path ? sku->category_count : 1;
-    struct slice *texts = arena_alloc(arena, count * sizeof *texts);
-    value->texts = texts;
     for (uint32_t i = 0; i < count; i++) {
         bool counted = all[i].size > 0 && all[i].size <= LISTING_VALUE_BYTES_MAX;
         for (uint32_t before = 0; before < i; before++) {
             counted = counted && !slice_equal(all[before], all[i]);
         }
         if (counted) {
-            texts[value->text_count++] = arena_slice(arena, all[i]);
+            buffer_append(out, &(uint8_t){(uint8_t)(all[i].size - 1)}, 1);
+            buffer_append_slice(out, all[i]);
         }
     }
 }
 
-/* Moves the pending matches that have the term to `numbers`, and returns their count. */
-static uint32_t pending_take(struct listing_slice *slice, uint64_t term,
-                             uint32_t *numbers)
+static void column_learn(struct listing_slice *slice, struct facet_column *column,
+                         uint32_t number, uint32_t *numbers)
 {
-    uint8_t *pending = slice->run->facets.pending;
-    uint32_t count = sku_index_numbers(slice->inventory->index, term, numbers), taken = 0;
-    for (uint32_t i = 0, end = slice->run->facets.number_end;
-         i < count && numbers[i] < end; i++) {
-        uint32_t number = numbers[i];
-        numbers[taken] = number;
-        taken += pending[number];
-        pending[number] = 0;
-    }
-    slice->scan.work += VALUE_WORK + (count + taken) / NUMBERS_PER_WORK;
-    return taken;
-}
-
-static struct listing_value *value_add(struct listing_run *run, uint32_t *numbers,
-                                       uint32_t count)
-{
-    struct listing_facets *facets = &run->facets;
-    struct listing_value value = {.facet = facets->current};
-    const uint32_t index = run->page.value_count++;
-    for (uint32_t i = 0; i < count; i++) {
-        uint32_t product = facets->product_of[numbers[i]];
-        if (product >= LISTING_PRODUCTS_MAX) {
-            value.singles++;
-            continue;
-        }
-        numbers[value.product_count] = product;
-        value.product_count += facets->last_value[product] != index + 1;
-        facets->last_value[product] = index + 1;
-    }
-    value.products =
-        arena_copy(run->arena, numbers, value.product_count * sizeof *numbers);
-    if ((index & (index - 1)) == 0) {
-        struct listing_value *grown =
-            arena_alloc(run->arena, (2 * (size_t)index + 1) * sizeof value);
-        run->page.values =
-            index > 0 ? memcpy(grown, run->page.values, index * sizeof value) : grown;
-    }
-    run->page.values[index] = value;
-    return &run->page.values[index];
-}
-
-static void facet_count_like(struct listing_slice *slice, uint32_t number,
-                             uint32_t *numbers)
-{
-    struct listing_run *run = slice->run;
-    const struct listing_field facet = slice->query->facets[run->facets.current];
-    const uint64_t seed = slice->inventory->options.hash_seed;
+    const struct sku_index *index = slice->inventory->index;
+    const struct listing_field facet = slice->query->facets[slice->run->page.facet_count];
     struct inventory_sku sku;
-    row_scan_decode(&slice->scan, sku_index_row(slice->inventory->index, number), &sku);
-    uint64_t term = sku_term_of(seed, &sku, facet.field, facet.name);
-    if (term != 0) {
-        struct listing_value *value =
-            value_add(run, numbers, pending_take(slice, term, numbers));
-        value_name(value, facet, &sku, run->arena);
-        run->facets.texts += value->text_count > 0 ? value->text_count : 1;
+    struct buffer texts = {0};
+    row_scan_decode(&slice->scan, sku_index_row(index, number), &sku);
+    uint64_t term =
+        sku_term_of(slice->inventory->options.hash_seed, &sku, facet.field, facet.name);
+    uint32_t count = sku_index_numbers(index, term != 0 ? term : column->field, numbers);
+    slice->scan.work += VALUE_WORK + count / NUMBERS_PER_WORK;
+    if (term == 0) {
+        for (uint32_t each = 0, at = 0, end = sku_index_number_end(index); each < end;
+             each++) {
+            bool present = at < count && numbers[at] == each;
+            column->ids[each] = present ? column->ids[each] : (uint16_t)FACET_ABSENT;
+            at += present;
+        }
         return;
     }
-    /* Only the matches that have the field stay pending. */
-    uint32_t count =
-        pending_take(slice, sku_term_present(seed, facet.field, facet.name), numbers);
-    memset(run->facets.pending, 0, run->facets.number_end);
+    value_name(&texts, facet, &sku, &slice->scan.scratch);
+    const uint16_t id = facet_column_add(column, term, buffer_slice(&texts));
     for (uint32_t i = 0; i < count; i++) {
-        run->facets.pending[numbers[i]] = 1;
+        column->ids[numbers[i]] = id;
     }
+    buffer_close(&texts);
 }
 
+/* False: it must be called again. Writes come between slices, so each call begins with the first match. */
+static bool column_complete(struct listing_slice *slice, struct facet_column *column,
+                            uint64_t work_max)
+{
+    const struct sku_index *index = slice->inventory->index;
+    struct listing_facets *facets = &slice->run->facets;
+    uint32_t *numbers = NULL;
+    bool complete = true;
+    for (uint32_t i = 0; complete && i < facets->count; i++) {
+        uint32_t number = facets->members[i].number;
+        if (column->ids[number] != FACET_UNKNOWN ||
+            sku_index_summaries(index)[number].hash == 0) {
+            continue;
+        }
+        /* A column that fills up meanwhile forgets the values that were read so far. */
+        if (facets->rows_read++ == 2 * LISTING_VALUES_MAX) {
+            slice->run->page.approximate = true;
+            break;
+        }
+        uint32_t known = column->terms.count;
+        numbers = numbers != NULL
+                      ? numbers
+                      : memory_alloc(sku_index_number_end(index) * sizeof *numbers);
+        column_learn(slice, column, number, numbers);
+        complete = slice->scan.work < work_max && column->terms.count >= known;
+    }
+    free(numbers);
+    return complete;
+}
+
+/* By the id of a value. */
+struct value_tally {
+    uint32_t counts[2]; /* of the matches with a product, and of the singles */
+    uint32_t end;       /* of its products so far */
+};
+
+/* Drops the repeats among each value's products, and the values without matches. */
+static void facet_pack(struct listing_run *run, const struct facet_column *column,
+                       const struct value_tally *tallies, uint32_t *products)
+{
+    struct listing_value *values =
+        arena_alloc(run->arena, (column->terms.count + 1) * sizeof *values);
+    uint16_t *last_id =
+        arena_zalloc(run->arena, (run->products.count + 1) * sizeof *last_id);
+    struct listing_facet facet = {.values = values, .products = products};
+    struct buffer texts = {0};
+    for (uint32_t index = 0; index < column->terms.count; index++) {
+        const uint16_t id = (uint16_t)(FACET_FIRST_VALUE + index);
+        const struct value_tally tally = tallies[id];
+        const uint32_t first = facet.product_count;
+        if (tally.counts[0] + tally.counts[1] == 0) {
+            continue;
+        }
+        for (uint32_t i = tally.end - tally.counts[0]; i < tally.end; i++) {
+            uint32_t product = products[i];
+            products[facet.product_count] = product;
+            facet.product_count += last_id[product] != id;
+            last_id[product] = id;
+        }
+        values[facet.value_count++] =
+            (struct listing_value){tally.counts[1], facet.product_count - first,
+                                   (uint32_t)column->texts[index].size};
+        buffer_append_slice(&texts, column->texts[index]);
+    }
+    facet.texts = arena_slice(run->arena, buffer_slice(&texts));
+    buffer_close(&texts);
+    run->page.facets[run->page.facet_count++] = facet;
+}
+
+/* A counting sort of the products by value. */
 void listing_facets_count(struct listing_slice *slice, uint64_t work_max)
 {
     const struct sku_index *index = slice->inventory->index;
     struct listing_run *run = slice->run;
-    struct listing_facets *facets = &run->facets;
-    uint32_t *numbers = memory_alloc(sku_index_number_end(index) * sizeof *numbers);
-    if (facets->last_value == NULL) {
-        facets->last_value = arena_zalloc(run->arena, (run->products.count + 1) *
-                                                          sizeof *facets->last_value);
+    const struct listing_field facet = slice->query->facets[run->page.facet_count];
+    struct facet_column *column = facet_cache_column(
+        sku_index_facets(index),
+        sku_term_present(slice->inventory->options.hash_seed, facet.field, facet.name),
+        sku_index_number_end(index));
+    if (!column_complete(slice, column, work_max)) {
+        return;
     }
-    while (facets->current < slice->query->facet_count && slice->scan.work < work_max) {
-        if (facets->next_number == 0) {
-            memcpy(facets->pending, facets->matched, facets->number_end);
-        }
-        const uint8_t *next = memchr(facets->pending + facets->next_number, 1,
-                                     facets->number_end - facets->next_number);
-        if (next == NULL || facets->texts >= LISTING_VALUES_MAX) {
-            run->page.approximate |= next != NULL;
-            facets->current++;
-            facets->next_number = facets->texts = 0;
-            continue;
-        }
-        uint32_t number = (uint32_t)(next - facets->pending);
-        facets->next_number = number + 1;
-        if (sku_index_summaries(index)[number].hash != 0) {
-            facet_count_like(slice, number, numbers);
-        }
+    const struct facet_member *members = run->facets.members;
+    const uint32_t count = run->facets.count,
+                   id_end = FACET_FIRST_VALUE + column->terms.count;
+    struct value_tally *tallies = arena_zalloc(run->arena, id_end * sizeof *tallies);
+    uint32_t end = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        tallies[column->ids[members[i].number]]
+            .counts[members[i].product >= LISTING_PRODUCTS_MAX]++;
     }
-    free(numbers);
+    for (uint32_t id = 0; id < id_end; id++) {
+        tallies[id].end = end;
+        end += tallies[id].counts[0] +
+               1; /* singles are written to the spare place, which saves a branch */
+    }
+    uint32_t *products = arena_alloc(run->arena, end * sizeof *products);
+    for (uint32_t i = 0; run->products.count > 0 && i < count; i++) {
+        struct value_tally *tally = &tallies[column->ids[members[i].number]];
+        products[tally->end] = members[i].product;
+        tally->end += members[i].product < LISTING_PRODUCTS_MAX;
+    }
+    facet_pack(run, column, tallies, products);
+    run->facets.rows_read = 0;
+    slice->scan.work += id_end + count / 2;
 }

@@ -36,16 +36,14 @@ struct listing_batch {
     uint32_t remaining; /* candidates after it */
 };
 
-/* The first three are by SKU number. */
 struct listing_facets {
-    uint8_t *matched;
-    uint8_t *pending;     /* matched, and not yet counted for the current facet */
-    uint32_t *product_of; /* its index, or LISTING_PRODUCTS_MAX or more for a single */
-    uint32_t number_end;  /* 0: there are no facets */
-    uint32_t *last_value; /* by product: 1 + the last value that has it */
-    uint32_t current;
-    uint32_t next_number; /* 0: the facet has not begun */
-    uint32_t texts;       /* of the current facet */
+    struct facet_member {
+        uint32_t number;
+        uint32_t product; /* its index, or LISTING_PRODUCTS_MAX or more for a single */
+    } * members;          /* all matches; NULL without facets */
+    uint32_t count;
+    uint32_t capacity;
+    uint32_t rows_read; /* for the current facet */
 };
 
 struct listing_run {
@@ -58,6 +56,7 @@ struct listing_run {
     struct listing_batch batch;
     struct hash_index excluded;
     struct hash_index favoured;
+    uint64_t *favoured_filter; /* by their low bits, since most lookups miss */
     struct listing_match *favoured_matches;
     struct hash_index products;
     struct listing_match *of_product; /* the best that is not favoured; rank 0: none */
@@ -85,8 +84,9 @@ MUST_USE enum status listing_batch_next(struct listing_slice *slice);
 /* Settles the doubts about a candidate of the batch. Sets its offered price, unless only its stock was in doubt. */
 bool listing_admits(struct listing_slice *slice, uint32_t at, unsigned doubts,
                     struct inventory_money *out_price);
-void listing_facets_begin(struct listing_slice *slice);
-/* Counts values until the work is reached or the last facet is done. */
+/* Makes room for the members of the current batch. */
+void listing_facets_reserve(struct listing_slice *slice);
+/* Adds the next facet to the page, unless the work is reached first. */
 void listing_facets_count(struct listing_slice *slice, uint64_t work_max);
 
 #endif

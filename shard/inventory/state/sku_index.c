@@ -4,6 +4,7 @@
 #include <roaring/roaring.h>
 #include <stdlib.h>
 
+#include "shard/inventory/facet_cache.h"
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/state/rows.h"
 #include "shard/inventory/term_sets.h"
@@ -17,6 +18,7 @@ struct sku_index {
     uint64_t seed;
     struct term_sets term_sets;
     struct word_index *words;
+    struct facet_cache *facets;
     struct sku_row **rows;         /* by number; number 0 is unused */
     struct sku_summary *summaries; /* likewise */
     size_t summary_capacity;
@@ -31,6 +33,7 @@ struct sku_index *sku_index_new(uint64_t hash_seed)
     index->seed = hash_seed;
     term_sets_init(&index->term_sets);
     index->words = word_index_new(&index->term_sets, hash_seed);
+    index->facets = memory_zalloc(sizeof *index->facets);
     index->row_count = 1;
     index->free_numbers = roaring_bitmap_create();
     ASSERT(index->free_numbers != NULL);
@@ -47,6 +50,8 @@ void sku_index_free(struct sku_index *index)
     roaring_bitmap_free(index->free_numbers);
     free(index->rows);
     free(index->summaries);
+    facet_cache_close(index->facets);
+    free(index->facets);
     free(index);
 }
 
@@ -162,6 +167,7 @@ void sku_index_put(struct sku_index *index, struct sku_row *row,
         with_id.sku_id = row->node.id;
         word_index_add(index->words, row->indexed.number, &with_id);
         index_summarize(index, row, sku);
+        facet_cache_forget(index->facets, row->indexed.number);
     }
 }
 
@@ -302,6 +308,11 @@ const struct sku_row *sku_index_row(const struct sku_index *index, uint32_t numb
     return index->rows[number];
 }
 
+struct facet_cache *sku_index_facets(const struct sku_index *index)
+{
+    return index->facets;
+}
+
 uint32_t sku_index_number_end(const struct sku_index *index)
 {
     return (uint32_t)index->row_count;
@@ -334,6 +345,7 @@ const struct word_index *sku_index_words(const struct sku_index *index)
 uint64_t sku_index_memory_bytes(const struct sku_index *index)
 {
     return term_sets_bytes(&index->term_sets) + word_index_bytes(index->words) +
+           facet_cache_bytes(index->facets) +
            index->row_capacity * sizeof(struct sku_row *) +
            index->summary_capacity * sizeof *index->summaries;
 }

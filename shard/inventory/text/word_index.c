@@ -37,12 +37,13 @@ void word_index_free(struct word_index *index)
     map_close(&index->words);
     free(index->buckets);
     free(index->names);
+    free(index->name_lengths);
     free(index);
 }
 
 uint64_t word_index_bytes(const struct word_index *index)
 {
-    return index->word_bytes + index->sku_capacity * sizeof *index->names +
+    return index->word_bytes + index->sku_capacity * (sizeof *index->names + 1) +
            (index->buckets != NULL ? ALL_BUCKETS * sizeof *index->buckets : 0);
 }
 
@@ -67,6 +68,13 @@ vocabulary_tails_of(const struct word_index *index,
     return &index->buckets[VOCABULARY_BUCKETS +
                            hash_mix(vocabulary_start(tail, WORD_TAIL_BYTES_MIN)) %
                                TAIL_BUCKETS];
+}
+
+bool vocabulary_may_have(const struct word_index *index, struct slice word)
+{
+    uint64_t key = word_index_key(index, word);
+    return word_head_size(word) == 0 ||
+           map_find(&index->words, key, word_equal, &key) != NULL;
 }
 
 uint32_t vocabulary_letters(struct slice word)
@@ -231,6 +239,7 @@ static void change_sku(struct word_change *change, const struct inventory_sku *s
     struct name_outline category, *name = &index->names[change->number];
     sku_words_each(sku, NULL, change_word, change);
     name_analyze(sku->name, change_name_role, change, name);
+    index->name_lengths[change->number] = name->word_count;
     word_id_of(sku->name, &id);
     name->key = (uint32_t)word_id_key(&id);
     if (sku->category_count > 0) {
@@ -254,8 +263,11 @@ static void change_sku(struct word_change *change, const struct inventory_sku *s
 void word_index_add(struct word_index *index, uint32_t number,
                     const struct inventory_sku *sku)
 {
-    memory_reserve((void **)&index->names, &index->sku_capacity, (size_t)number + 1,
-                   sizeof *index->names);
+    if (number >= index->sku_capacity) {
+        memory_reserve((void **)&index->names, &index->sku_capacity, (size_t)number + 1,
+                       sizeof *index->names);
+        index->name_lengths = memory_realloc(index->name_lengths, index->sku_capacity);
+    }
     change_sku(&(struct word_change){index, number, true}, sku);
 }
 

@@ -73,6 +73,7 @@ struct word_index {
     uint64_t word_bytes;
     /* By SKU number, so that a search reads no rows. */
     struct name_outline *names;
+    uint8_t *name_lengths; /* their word counts, which every match needs */
     size_t sku_capacity;
 };
 
@@ -109,6 +110,8 @@ static inline uint64_t word_identifier_term(const struct word_index *index, uint
     return sku_term_number(index->identifier_term, (int64_t)key, 0);
 }
 
+/* False if no SKU has this word of letters. */
+bool vocabulary_may_have(const struct word_index *index, struct slice word);
 /* A bit for each character, by its last byte. */
 uint32_t vocabulary_letters(struct slice word);
 /* For these two, the index must have buckets. */

@@ -26,6 +26,9 @@ static const uint8_t quality_percent[HIT_QUALITIES] = {100, 92, 55};
 enum {
     QUALITY_MASK = (1 << HIT_QUALITIES) - 1,
     MEMO_SLOTS = 61,
+    SHARE_BITS = 12,
+    NAME_SPLITS_MAX =
+        2, /* words that an exact name has more than the query, as "T-shirt" for "tshirt" */
     DIRECT_RATIO = 2, /* a hit with more SKUs per match is intersected first */
     WEIGHT_SUM = 1 << 16,
 };
@@ -139,8 +142,9 @@ static void scoring_add(const struct scoring *self, uint32_t term, uint32_t prev
                   previous_mark = term_mark(query, previous);
     const bool is_word = term < query->count,
                required = is_word && (self->ranking->optional >> term & 1) == 0;
-    const bool outlined = is_word && (query->connectives >> term & 1) == 0,
-               leads = term == 0 && query->subject_first;
+    const uint32_t name_mask =
+        is_word && (query->connectives >> term & 1) == 0 ? QUALITY_MASK : 0;
+    const bool leads = term == 0 && query->subject_first;
     const uint32_t weight = self->weights[term],
                    pair_weight = (weight + self->weights[previous]) / 2,
                    percent = subject_percent(query, term);
@@ -163,20 +167,18 @@ static void scoring_add(const struct scoring *self, uint32_t term, uint32_t prev
         tally->sum += memo[slot].sum;
         tally->words = (uint8_t)(tally->words + is_word);
         tally->required_words = (uint8_t)(tally->required_words + required);
-        if (!outlined || (marks & QUALITY_MASK) == 0) {
-            continue;
-        }
-        memory_prefetch(&names[number]);
-        if (tally->last_in_name == previous + 1 &&
+        const bool in_name = (marks & name_mask) != 0;
+        if (tally->last_in_name == previous + 1 && in_name &&
             outline_has_pair(&names[number], previous_mark, mark)) {
             tally->sum += pair_weight * POINTS_IN_ORDER;
         }
-        if (leads && names[number].words[0] == mark) {
+        if (leads && in_name && names[number].words[0] == mark) {
             tally->sum += weight * marked_points(marks, PLACE_NAME) *
                           place_points[PLACE_SUBJECT] / 100;
         }
-        tally->name_words++;
-        tally->last_in_name = (uint8_t)(term + 1);
+        tally->name_words = (uint8_t)(tally->name_words + in_name);
+        tally->last_in_name =
+            (uint8_t)(tally->last_in_name + in_name * (term + 1 - tally->last_in_name));
     }
 }
 
@@ -209,18 +211,27 @@ static void scoring_finish(const struct scoring *self, uint32_t *out)
         __builtin_popcountll(word_span(0, query->count) & ~self->ranking->optional);
     const bool by_id = word_search_identifies(search),
                by_part = !roaring_bitmap_is_empty(search->by_id_part);
+    /* A long query without spaces may have lost every other word. */
+    const uint32_t exact_max =
+        query->count >= WORD_QUERY_WORDS_MAX ? UINT8_MAX : query->count + NAME_SPLITS_MAX;
+    uint32_t word_shares[UINT8_MAX + 1] = {0};
+    for (uint32_t length = 1; length <= UINT8_MAX; length++) {
+        word_shares[length] = (10U * NAME_SHARE_PERCENT << SHARE_BITS) / length + 1;
+    }
     for (uint32_t i = 0; i < self->count; i++) {
         const struct tally tally = self->tallies[i];
-        const struct name_outline *name = &search->index->names[self->numbers[i]];
+        const uint32_t length = search->index->name_lengths[self->numbers[i]];
         enum match_grade grade =
             tally.required_words == required ? GRADE_ALL_WORDS : GRADE_SOME_WORDS;
         uint32_t permille = 10 * (100 - NAME_SHARE_PERCENT), sum = tally.sum;
         bool partial = tally.words < query->count;
-        if (tally.name_words > 0) {
-            permille += 10U * NAME_SHARE_PERCENT * tally.name_words /
-                        (name->word_count > tally.name_words ? name->word_count
-                                                             : tally.name_words);
-            grade = name->key == key && !partial ? GRADE_NAME : grade;
+        permille +=
+            tally.name_words *
+                word_shares[length > tally.name_words ? length : tally.name_words] >>
+            SHARE_BITS;
+        if (length <= exact_max && !partial &&
+            search->index->names[self->numbers[i]].key == key) {
+            grade = GRADE_NAME;
         }
         if (by_id && roaring_bitmap_contains(search->identified, self->numbers[i])) {
             grade = GRADE_ID;

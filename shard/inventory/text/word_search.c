@@ -8,8 +8,9 @@
 #include "shard/inventory/text/word_search_private.h"
 
 enum {
-    NEAR_BYTES_MAX = 2, /* by which a plural differs */
-    /* Sets of places. */
+    NEAR_BYTES_MAX = 2,     /* by which a plural differs */
+    ARRAY_MERGE_MAX = 5000, /* numbers that a union copies before a bitset is faster */
+                            /* Sets of places. */
     IN_NAME = 1 << PLACE_NAME,
     ELSEWHERE = 1 << PLACE_LABEL | 1 << PLACE_ATTRIBUTE | 1 << PLACE_DESCRIPTION,
     ANYWHERE = IN_NAME | ELSEWHERE,
@@ -90,13 +91,16 @@ static roaring_bitmap_t *hits_unite(const struct word_search *search, size_t fir
                                     uint64_t terms)
 {
     roaring_bitmap_t *all = allocated(roaring_bitmap_create());
+    uint64_t merged = 0, size = 0;
     for (size_t i = first; i < search->hit_count; i++) {
         const struct word_hit *hit = &search->hits[i];
         if ((hit->terms & terms) == 0 || hit->place >= PLACE_SUBJECT) {
             continue;
         }
         if (hit->skus != NULL) {
-            roaring_bitmap_lazy_or_inplace(all, hit->skus, true);
+            size += roaring_bitmap_get_cardinality(hit->skus);
+            merged += size;
+            roaring_bitmap_lazy_or_inplace(all, hit->skus, merged > ARRAY_MERGE_MAX);
         } else {
             roaring_bitmap_add(all, hit->number);
         }
@@ -385,6 +389,9 @@ struct word_search *word_search_open(const struct word_index *index,
         const uint64_t term = word_span(i, 1);
         hits_find(search, wanted, (struct lookup){.terms = term, .places = ANYWHERE});
         for (size_t at = 1; wanted->root_size > 0 && at < wanted->size; at++) {
+            if (!vocabulary_may_have(index, slice_of(wanted->text, at))) {
+                continue;
+            }
             hits_find_split(search, wanted, at,
                             (struct lookup){term, IN_NAME, HIT_NEAR, false});
             hits_find_split(search, wanted, at,

@@ -101,6 +101,23 @@ static bool exceeds(uint32_t bits, uint32_t most)
     return (most > 1 ? bits & (bits - 1) : bits) != 0;
 }
 
+/* A correction begins with the typed initial, or has one of the next letters at its place or one further. Only for
+ * the Latin alphabet can those beginnings be listed. */
+static void buckets_choose(const struct word_index *index, const uint8_t *typed,
+                           bool out[static VOCABULARY_BUCKETS])
+{
+    bool latin = (typed[0] | typed[1] | typed[2]) < 0x80;
+    memset(out, !latin, VOCABULARY_BUCKETS);
+    for (uint8_t any = 'a'; latin && any <= 'z'; any++) {
+        const uint8_t heads[][2] = {
+            {typed[0], any}, {any, typed[1]}, {any, typed[0]}, {typed[1], typed[2]}};
+        for (size_t i = 0; i < sizeof heads / sizeof heads[0]; i++) {
+            out[vocabulary_bucket_of(index, slice_of(heads[i], 2)) - index->buckets] =
+                true;
+        }
+    }
+}
+
 /* A wrong first letter is rare, so it must be the only typo, and not in the shortest words. */
 uint32_t word_search_spellings(struct word_search *search, uint32_t word,
                                struct word_spelling *out)
@@ -112,11 +129,15 @@ uint32_t word_search_spellings(struct word_search *search, uint32_t word,
     const size_t slack = most * word_initial_size(text);
     struct letters typed, known;
     uint32_t count = 0;
+    bool chosen[VOCABULARY_BUCKETS];
+    if (most == 0 || search->index->buckets == NULL) {
+        return 0;
+    }
+    buckets_choose(search->index, text.data, chosen);
     letters_of(text, &typed);
-    for (size_t b = 0;
-         most > 0 && search->index->buckets != NULL && b < VOCABULARY_BUCKETS; b++) {
+    for (size_t b = 0; b < VOCABULARY_BUCKETS; b++) {
         const struct vocabulary_bucket *bucket = &search->index->buckets[b];
-        for (size_t i = 0; i < bucket->count; i++) {
+        for (size_t i = 0; chosen[b] && i < bucket->count; i++) {
             const struct vocabulary_entry *entry = &bucket->entries[i];
             const uint8_t initial = *(const uint8_t *)&entry->start;
             uint32_t allowed =
