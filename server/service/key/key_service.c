@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* souk.v1.KeyService. */
+#include <stdlib.h>
 #include <sys/random.h>
 
 #include "proto/souk/v1/key.grpc-c.h"
@@ -9,9 +10,17 @@
 #include "server/service/call/document_change.h"
 #include "server/service/call/service_private.h"
 #include "server/service/convert/reply.h"
+#include "server/service/service_state.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
+
+enum {
+    KEY_DOMAIN = 'k',
+    KEY_REQUEST_ID_BYTES_MIN = 32,
+    KEY_REQUEST_ID_BYTES_MAX = 128,
+    KEY_REPEAT_S = 600,
+};
 
 struct key_call {
     struct edge edge;
@@ -74,12 +83,20 @@ static enum status create_edit(struct document_change *change, struct slice spec
 {
     struct key_call *call = key_call_of(change);
     TRY(key_set_decode(spec, call->edge.arena, &call->set));
-    if (key_set_find(call->set, call->key->key_id) ==
-        NULL) { /* or an earlier attempt took effect */
+    const stored_key *earlier = key_set_find(call->set, call->key->key_id);
+    if (earlier == NULL) {
         TRY(key_set_add(call->set, &call->stored, &call->visitor_secret, call->edge.arena,
                         &call->problem));
-        *out_next = &call->set->base;
+    } else if (earlier->key->revoke_time != NULL ||
+               call->now->seconds - earlier->key->create_time->seconds > KEY_REPEAT_S) {
+        return problem_set(&call->problem, STATUS_ALREADY_EXISTS, "request_id",
+                           "request_id: it has created the key %s, whose secret cannot "
+                           "be read again; use a new one",
+                           earlier->key->key_id);
+    } else {
+        call->key = earlier->key;
     }
+    *out_next = &call->set->base;
     return STATUS_OK;
 }
 
@@ -92,6 +109,23 @@ static void create_confirmed(struct confirm *confirm)
     edge_reply(&call->edge, NULL, &response.base);
 }
 
+/* Every node derives the same key from the same request, so a retry needs no stored secret. */
+static void key_derive(const struct service *service,
+                       const Souk__V1__CreateKeyRequest *request, struct key_random *out)
+{
+    uint8_t *packed =
+        memory_alloc(1 + protobuf_c_message_get_packed_size(&request->base));
+    const size_t size = 1 + protobuf_c_message_pack(&request->base, packed + 1);
+    uint8_t blocks[2][MAC_BYTES];
+    _Static_assert(sizeof *out <= sizeof blocks, "two blocks are enough");
+    for (packed[0] = 0; packed[0] < 2; packed[0]++) {
+        mac_compute(&service->pseudonym_key, KEY_DOMAIN, slice_of(packed, size),
+                    blocks[packed[0]]);
+    }
+    memcpy(out, blocks, sizeof *out);
+    free(packed);
+}
+
 RPC_INTAKE(CreateKey, key_call, call)
 {
     TRY(key_call_init(call, problem));
@@ -100,7 +134,16 @@ RPC_INTAKE(CreateKey, key_call, call)
     call->wanted =
         request->key != NULL ? *request->key : (api_key)SOUK__V1__API_KEY__INIT;
     TRY(api_key_complete(call->key, problem));
-    key_draw(&random, sizeof random);
+    const size_t id_size = strlen(request->request_id);
+    REJECT_IF(id_size > KEY_REQUEST_ID_BYTES_MAX ||
+                  (id_size > 0 && id_size < KEY_REQUEST_ID_BYTES_MIN),
+              "request_id", "expected %d to %d random characters, such as a UUID",
+              KEY_REQUEST_ID_BYTES_MIN, KEY_REQUEST_ID_BYTES_MAX);
+    if (id_size > 0) {
+        key_derive(service, request, &random);
+    } else {
+        key_draw(&random, sizeof random);
+    }
     key_draw(&call->visitor_secret, sizeof call->visitor_secret);
     key_text_make(&random, api_key_role(call->key) == ROLE_PUBLISHABLE, call->text);
     key_text_hash(slice_from_string(call->text), call->hash);

@@ -521,3 +521,17 @@ def a_call_waits_for_a_cluster_that_comes_back(client, cluster, _):
         client.begin("call", method="AdjustStock", request=adjustment(sku))
         time.sleep(1)
     assert client.result()["level"]["onHand"] == "1"
+
+
+@case
+def a_retried_create_key_makes_one_key(client, cluster, proxy):
+    client.connect(proxy.address)
+    proxy.faults = [cut(0, 1)]
+    made = client.call("CreateKey", key={"role": "analyst", "name": "retried"})
+    assert [key["keyId"] for key in cluster.call("ListKeys")["keys"] if key["name"] == "retried"] == [made["key"]["keyId"]]
+    request = {"key": {"role": "analyst"}, "requestId": str(uuid.uuid4())}
+    client.call("RevokeKey", keyId=client.call("CreateKey", **request)["key"]["keyId"])
+    assert client.failure("CreateKey", **request)["reason"] == "ALREADY_EXISTS"
+    assert not any(request["requestId"] in log.read_text() for log in cluster.directory.glob("*.audit"))
+    client.connect(cluster.addresses, api_key=made["secret"])
+    assert client.call("GetSku", skuId="MUG")
