@@ -22,6 +22,7 @@ NUMBERS = {
     "STALL_TIMEOUT_MS": 15_000,  # default for a stream's silence: three heartbeats of a watch
     "TIMER_MAX_MS": 2**31 - 1,  # longer waits overflow the timers of Node.js and gRPC
     "PAUSE_MIN_MS": 5,
+    "CALLS_MAX": 256,  # default for a client's unary calls in progress
     "PAUSE_FIRST_MS": 40,  # ceiling of the first pause; it doubles with each attempt
     "PAUSE_MAX_MS": 1_000,
     "REFUSALS_MAX": 6,  # attempts that a healthy node may refuse without naming a delay

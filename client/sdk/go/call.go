@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 )
@@ -34,6 +35,28 @@ func (c *Client) attempt(ctx context.Context, m *method, request proto.Message, 
 	return response, m.checkItems(response)
 }
 
+// admit waits until fewer than MaxCalls calls are in progress.
+func (c *Client) admit(ctx context.Context, limit time.Duration) *Error {
+	select {
+	case c.calls <- struct{}{}:
+		return nil
+	default:
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	select {
+	case c.calls <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+	}
+	err := newError(codes.DeadlineExceeded, "not sent, because MaxCalls calls were in progress")
+	if errors.Is(ctx.Err(), context.Canceled) {
+		err = newError(codes.Canceled, err.Message)
+	}
+	err.cause = ctx.Err()
+	return err
+}
+
 // call makes a unary call with retries and failover.
 func call[Response proto.Message](ctx context.Context, c *Client, m *method, request proto.Message) (Response, error) {
 	request = copyOf(request)
@@ -42,6 +65,12 @@ func call[Response proto.Message](ctx context.Context, c *Client, m *method, req
 	if deadline, ok := ctx.Deadline(); ok {
 		retry.limit = time.Until(deadline)
 	}
+	if err := c.admit(ctx, retry.left()); err != nil {
+		var none Response
+		err.Request = request
+		return none, err
+	}
+	defer func() { <-c.calls }()
 	var last *Error
 	for uncertain := false; ; {
 		limit := retry.left()

@@ -36,6 +36,10 @@ type Options struct {
 	OutageTimeout time.Duration
 	// StallTimeout is how long a sender or watch waits for a silent node.
 	StallTimeout time.Duration
+	// MaxCalls limits the unary calls in progress. Further ones wait within their timeout.
+	MaxCalls uint
+	// DialOptions are added to each connection, for interceptors and stats handlers.
+	DialOptions []grpc.DialOption
 }
 
 // LoadTLS reads PEM files. Without an authority, the system's CAs verify the nodes.
@@ -68,6 +72,7 @@ func LoadTLS(authority, certificate, key string) (*tls.Config, error) {
 type Client struct {
 	options   Options
 	nodes     []*node
+	calls     chan struct{} // an element for each unary call in progress
 	closed    context.Context
 	setClosed context.CancelFunc
 
@@ -88,7 +93,7 @@ func NewClient(addresses string, options Options) (*Client, error) {
 	options.Timeout = cmp.Or(options.Timeout, policyTimeout)
 	options.OutageTimeout = cmp.Or(options.OutageTimeout, policyOutageTimeout)
 	options.StallTimeout = cmp.Or(options.StallTimeout, policyStallTimeout)
-	c := &Client{options: options}
+	c := &Client{options: options, calls: make(chan struct{}, cmp.Or(options.MaxCalls, policyCallsMax))}
 	c.closed, c.setClosed = context.WithCancel(context.Background())
 	for address := range strings.SplitSeq(addresses, ",") {
 		connection, err := dial(strings.TrimSpace(address), options)
@@ -114,11 +119,12 @@ func dial(address string, options Options) (*grpc.ClientConn, error) {
 	}
 	reconnect := grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: policyKeepaliveTimeout}
 	reconnect.Backoff.MaxDelay = policyReconnectMax
-	return grpc.NewClient("dns:///"+address, grpc.WithTransportCredentials(transport),
+	own := []grpc.DialOption{grpc.WithTransportCredentials(transport),
 		grpc.WithNoProxy(), grpc.WithDisableRetry(), grpc.WithDisableServiceConfig(),
 		grpc.WithConnectParams(reconnect),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: policyKeepalive, Timeout: policyKeepaliveTimeout}),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(policyResponseMaxBytes)))
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(policyResponseMaxBytes))}
+	return grpc.NewClient("dns:///"+address, append(own, options.DialOptions...)...)
 }
 
 // Close closes the connections, and cancels open calls and streams.

@@ -72,6 +72,28 @@ def hang(_, context):
 # --- Unary calls ---
 
 @case
+def an_interceptor_sees_every_attempt(client, _, proxy):
+    client.connect(proxy.address, marked=True)
+    proxy.faults = [cut(0)]
+    assert client.failure("GetSku", skuId="unknown")["reason"] == "NOT_FOUND"
+    assert [each.get("marked") for each in proxy.calls] == ["yes", "yes"]
+
+
+@case
+def calls_beyond_the_limit_wait_and_are_not_sent(client, _, proxy):
+    client.connect(proxy.address, max_calls=1)
+    released = threading.Event()
+    proxy.faults = [lambda responses, _: released.wait(fixture.WAIT_S) and responses]
+    client.do("start", after_ms=60_000)
+    fixture.until("the first call", lambda: proxy.calls)
+    error = client.error("call", method="AdjustStock", request=adjustment("MUG"), timeout_ms=200)
+    assert (error["reason"], error["outcome_unknown"], len(proxy.calls)) == ("TIMED_OUT", False, 1)
+    client.begin("call", method="GetSku", request={"skuId": "MUG"})
+    released.set()
+    assert client.result()["sku"]["skuId"] == "MUG"
+
+
+@case
 def a_lost_response_is_retried_with_the_same_key(client, cluster, proxy):
     [sku] = cluster.skus("lost")
     client.connect(proxy.address)

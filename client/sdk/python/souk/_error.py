@@ -71,7 +71,7 @@ def make_error(code: grpc.StatusCode, message: str, reason: str = "") -> SoukErr
 
 
 def from_grpc(failed: Any) -> SoukError:
-    trailers = dict(failed.trailing_metadata() or ())
+    trailers = dict(tuple(failed.trailing_metadata() or ()))
     error = make_error(failed.code(), failed.details() or "", trailers.get("souk-reason", ""))
     pushback = trailers.get("grpc-retry-pushback-ms", "")
     error.retry_after = int(pushback) / 1000 if pushback.isdecimal() else 0

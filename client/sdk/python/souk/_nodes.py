@@ -7,7 +7,8 @@ import random
 import re
 import threading
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from typing import Any
 
 import grpc
 
@@ -35,19 +36,20 @@ class Tls:
     key: str | os.PathLike[str] | None = None
 
 
-def _channel(address: str, tls: Tls | None) -> grpc.Channel:
+def open_channel(library: Any, address: str, tls: Tls | None, **more: Any) -> Any:
+    """`library` is grpc or grpc.aio."""
     if tls is None:
-        return grpc.insecure_channel(f"dns:///{address}", _CHANNEL_OPTIONS)
+        return library.insecure_channel(f"dns:///{address}", _CHANNEL_OPTIONS, **more)
     if bool(tls.certificate) != bool(tls.key):
         raise ValueError("a client certificate and its key must be given together")
     files = [pathlib.Path(path).read_bytes() if path else None
              for path in (tls.authority, tls.key, tls.certificate)]
-    return grpc.secure_channel(f"dns:///{address}", grpc.ssl_channel_credentials(*files), _CHANNEL_OPTIONS)
+    return library.secure_channel(f"dns:///{address}", grpc.ssl_channel_credentials(*files), _CHANNEL_OPTIONS, **more)
 
 
 @dataclasses.dataclass
 class Node:
-    channel: grpc.Channel
+    channel: Any
     avoid_until: float = 0
 
     def report(self, error: SoukError | None) -> None:
@@ -56,7 +58,8 @@ class Node:
 
 
 class Nodes:
-    def __init__(self, addresses: str | Sequence[str], tls: Tls | None, api_key: str | None) -> None:
+    def __init__(self, addresses: str | Sequence[str], tls: Tls | None, api_key: str | None,
+                 connect: Callable[[str], Any]) -> None:
         names = [name.strip() for name in (addresses.split(",") if isinstance(addresses, str) else addresses)]
         for name in names or [""]:
             if not re.fullmatch(policy.ADDRESS, name):
@@ -66,7 +69,7 @@ class Nodes:
         if api_key and not re.fullmatch(policy.API_KEY, api_key):
             raise ValueError("the API key must begin with souk_ and be printable ASCII without spaces")
         self.metadata = (("authorization", f"Bearer {api_key}"),) if api_key else ()
-        self.all = [Node(_channel(name, tls)) for name in names]
+        self.all = [Node(connect(name)) for name in names]
         self.closed = threading.Event()
         self._turn = random.randrange(len(names))
         self._lock = threading.Lock()
@@ -83,8 +86,3 @@ class Nodes:
             if node.avoid_until:  # one call finds out whether it is back
                 node.avoid_until = now + policy.AVOID_MS / 1000
             return node
-
-    def close(self) -> None:
-        self.closed.set()
-        for node in self.all:
-            node.channel.close()

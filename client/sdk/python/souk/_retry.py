@@ -25,11 +25,16 @@ class Retry:
             self._deadline = time.monotonic() + self._seconds
         return self._deadline - time.monotonic()
 
-    def pause(self, error: SoukError) -> bool:
-        """Waits until the next attempt is due. False if there is to be none."""
+    def delay(self, error: SoukError) -> float | None:
+        """Seconds until the next attempt is due. None if there is to be none."""
         self._refusals += not transient(error) and not error.retry_after
         pause = error.retry_after + random.uniform(policy.PAUSE_MIN_MS, self._ceiling_ms) / 1000
         self._ceiling_ms = min(2 * self._ceiling_ms, policy.PAUSE_MAX_MS)
         if not error.retryable or self._refusals >= policy.REFUSALS_MAX or pause >= self.left():
-            return False
-        return not self._closed.wait(pause)
+            return None
+        return pause
+
+    def pause(self, error: SoukError) -> bool:
+        """Waits until the next attempt is due. False if there is to be none."""
+        pause = self.delay(error)
+        return pause is not None and not self._closed.wait(pause)

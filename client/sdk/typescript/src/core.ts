@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Unary calls with retries and failover. The generated Client adds a method for each RPC.
 import { type DescMessage, fromBinary, type MessageInitShape, type MessageShape, toBinary } from "@bufbuild/protobuf";
+import { status } from "@grpc/grpc-js";
 
 import { fromGrpc, SoukError, transient } from "./error.js";
 import * as policy from "./gen/policy.js";
 import { addKeys, build, checkItems, type Method } from "./method.js";
 import { type ClientOptions, Nodes } from "./nodes.js";
 import { Retry } from "./retry.js";
+import { Slots } from "./slots.js";
 import { Stream } from "./stream.js";
 
 export interface StreamOptions {
@@ -25,11 +27,13 @@ function checkTimeouts(...timeouts: (number | undefined)[]): void {
 
 export class Core {
   readonly #nodes: Nodes;
+  readonly #slots: Slots;
   readonly #options: ClientOptions;
 
   constructor(addresses: string | readonly string[], options: ClientOptions) {
     checkTimeouts(options.timeoutMs, options.outageTimeoutMs, options.stallTimeoutMs);
     this.#nodes = new Nodes(addresses, options);
+    this.#slots = new Slots(options.maxCalls ?? policy.CALLS_MAX, this.#nodes);
     this.#options = { ...options };
   }
 
@@ -61,9 +65,19 @@ export class Core {
     checkTimeouts(options.timeoutMs);
     const request = build(method.request, given);
     addKeys(method, request);
-    const bytes = Buffer.from(toBinary(method.request, request));
     const wholeMs = options.timeoutMs ?? this.#options.timeoutMs ?? policy.TIMEOUT_MS;
     const retry = new Retry(wholeMs, this.#nodes, options.signal);
+    if (!(await this.#slots.take(retry.leftMs(), options.signal))) {
+      const code = this.#nodes.cancelled(options.signal) ? status.CANCELLED : status.DEADLINE_EXCEEDED;
+      throw Object.assign(new SoukError(code, "not sent, because maxCalls calls were in progress"), { request });
+    }
+    return this.#attempts(method, request, retry, wholeMs, options).finally(() => this.#slots.release());
+  }
+
+  async #attempts<I extends DescMessage, O extends DescMessage>(
+    method: Method<I, O>, request: MessageShape<I>, retry: Retry, wholeMs: number, options: CallOptions,
+  ): Promise<MessageShape<O>> {
+    const bytes = Buffer.from(toBinary(method.request, request));
     let last: SoukError | undefined;
     let uncertain = false;
     for (;;) {

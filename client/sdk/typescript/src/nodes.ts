@@ -24,6 +24,10 @@ export interface ClientOptions {
   outageTimeoutMs?: number;
   /** How long a sender or watch waits for a silent node. */
   stallTimeoutMs?: number;
+  /** Limits the unary calls in progress. Further ones wait within their timeout. */
+  maxCalls?: number;
+  /** They see every attempt and stream. */
+  interceptors?: grpc.Interceptor[];
 }
 
 const CHANNEL_OPTIONS: grpc.ChannelOptions = {
@@ -62,7 +66,7 @@ export class Nodes {
   #closed = false;
   #turn: number;
 
-  constructor(addresses: string | readonly string[], { tls, apiKey }: ClientOptions) {
+  constructor(addresses: string | readonly string[], { tls, apiKey, interceptors = [] }: ClientOptions) {
     const names = String(addresses).split(",").map((name) => name.trim());
     for (const name of names) {
       if (!policy.ADDRESS.test(name)) throw new TypeError(`the address "${name}" is not host:port`);
@@ -77,7 +81,8 @@ export class Nodes {
       this.metadata.set("authorization", `Bearer ${apiKey}`);
     }
     const secured = credentials(tls);
-    this.all = names.map((name) => new Node(new grpc.Client(`dns:///${name}`, secured, CHANNEL_OPTIONS)));
+    const options = { ...CHANNEL_OPTIONS, interceptors };
+    this.all = names.map((name) => new Node(new grpc.Client(`dns:///${name}`, secured, options)));
     this.#turn = Math.floor(Math.random() * names.length);
   }
 

@@ -8,6 +8,13 @@ import com.google.gson.JsonSerializer;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.lang.reflect.InvocationTargetException;
@@ -113,11 +120,36 @@ public final class Driver {
     }
   }
 
+  private static final class Mark implements ClientInterceptor {
+    @Override
+    public <I, O> ClientCall<I, O> interceptCall(MethodDescriptor<I, O> method, CallOptions options, Channel next) {
+      return new ForwardingClientCall.SimpleForwardingClientCall<>(next.newCall(method, options)) {
+        @Override
+        public void start(Listener<O> listener, Metadata headers) {
+          headers.put(Metadata.Key.of("marked", Metadata.ASCII_STRING_MARSHALLER), "yes");
+          super.start(listener, headers);
+        }
+      };
+    }
+  }
+
+  private Object start() {
+    Client limited = client.withTimeout(duration("after_ms").orElseThrow());
+    CompletableFuture.runAsync(() -> limited.getSku(souk.v1.Catalog.GetSkuRequest.newBuilder().setSkuId("MUG")));
+    return null;
+  }
+
   private void connect() {
     Options options = new Options().apiKey(text("api_key"));
     duration("timeout_ms").ifPresent(options::timeout);
     duration("outage_ms").ifPresent(options::outageTimeout);
     duration("stall_ms").ifPresent(options::stallTimeout);
+    if (command.has("marked")) {
+      options.interceptors(new Mark());
+    }
+    if (command.has("max_calls")) {
+      options.maxCalls(command.get("max_calls").getAsInt());
+    }
     if (command.has("authority")) {
       options.tls(path("authority"), path("certificate"), path("key"));
     }
@@ -184,6 +216,7 @@ public final class Driver {
         return switch (text("op")) {
           case "all" -> collect(invoke("All"));
           case "send" -> send();
+          case "start" -> start();
           case "send_together" -> sendTogether();
           case "next" -> messages.hasNext() ? messages.next() : null;
           case "stream" -> stream();

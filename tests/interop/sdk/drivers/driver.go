@@ -15,6 +15,8 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
@@ -31,7 +33,8 @@ type command struct {
 	After                                              time.Duration `json:"after_ms"`
 	What                                               string
 	Threads                                            int
-	Twice                                              bool
+	Twice, Marked                                      bool
+	MaxCalls                                           uint `json:"max_calls"`
 	Request                                            json.RawMessage
 	Requests, Updates                                  []json.RawMessage
 }
@@ -88,7 +91,13 @@ func limit(milliseconds time.Duration) time.Duration {
 
 func connect(c command) (err error) {
 	options := souk.Options{APIKey: c.APIKey, Timeout: limit(c.Timeout),
-		OutageTimeout: limit(c.Outage), StallTimeout: limit(c.Stall)}
+		OutageTimeout: limit(c.Outage), StallTimeout: limit(c.Stall), MaxCalls: c.MaxCalls}
+	if c.Marked {
+		options.DialOptions = []grpc.DialOption{grpc.WithUnaryInterceptor(func(ctx context.Context, method string,
+			request, reply any, connection *grpc.ClientConn, proceed grpc.UnaryInvoker, more ...grpc.CallOption) error {
+			return proceed(metadata.AppendToOutgoingContext(ctx, "marked", "yes"), method, request, reply, connection, more...)
+		})}
+	}
 	if c.Authority != "" {
 		if options.TLS, err = souk.LoadTLS(c.Authority, c.Certificate, c.Key); err != nil {
 			return err
@@ -153,6 +162,12 @@ func run(ctx context.Context, c command) (any, error) {
 			closed = sender.Interface().(interface{ Close() })
 		}
 		time.AfterFunc(c.After*time.Millisecond, closed.Close)
+	case "start":
+		go func() {
+			limited, cancel := context.WithTimeout(context.Background(), c.After*time.Millisecond)
+			defer cancel()
+			client.GetSku(limited, &v1.GetSkuRequest{SkuId: "MUG"})
+		}()
 	case "call":
 		if c.Timeout > 0 {
 			var cancel context.CancelFunc

@@ -8,6 +8,7 @@ import re
 import sys
 import threading
 
+import grpc
 import souk
 import souk.v1.hold_pb2_grpc  # programs with plain stubs still find them
 from google.protobuf import json_format
@@ -23,6 +24,13 @@ def seconds(command, **names):
             for option, name in names.items() if name in command}
 
 
+class Mark(grpc.UnaryUnaryClientInterceptor, grpc.StreamStreamClientInterceptor):
+    def intercept_unary_unary(self, proceed, details, request):
+        return proceed(details._replace(metadata=[("marked", "yes")]), request)
+
+    intercept_stream_stream = intercept_unary_unary
+
+
 class Driver:
     def method(self, command, suffix=""):
         return getattr(self.client, re.sub(r"(?<!^)(?=[A-Z])", "_", command["method"]).lower() + suffix)
@@ -34,6 +42,7 @@ class Driver:
         files = [command.get(name) for name in ("authority", "certificate", "key")]
         self.client = souk.Client(
             command["addresses"], api_key=command.get("api_key"), tls=souk.Tls(*files) if any(files) else None,
+            interceptors=[Mark()] if command.get("marked") else [], max_calls=command.get("max_calls", 99),
             **seconds(command, timeout="timeout_ms", outage_timeout="outage_ms", stall_timeout="stall_ms"))
 
     def close(self, command):
@@ -45,6 +54,9 @@ class Driver:
         if command.get("twice"):
             self.method(command)(request)
         return self.method(command)(request, **seconds(command, timeout="timeout_ms"))
+
+    def start(self, command):
+        concurrent.futures.ThreadPoolExecutor(1).submit(self.client.get_sku, sku_id="MUG", timeout=command["after_ms"] / 1000)
 
     def all(self, command):
         return list(self.method(command, "_all")(self.request(command)))

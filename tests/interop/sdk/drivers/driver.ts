@@ -3,18 +3,25 @@
 import { createInterface } from "node:readline";
 
 import { type DescMessage, fromJson, isMessage, type JsonValue, type Message, toJson } from "@bufbuild/protobuf";
+import { InterceptingCall, type Interceptor } from "@grpc/grpc-js";
 import { Client, type Sender, SoukError, type Stream } from "souk-client";
 import * as v1 from "souk-client/v1";
 
 type Command = Record<"op" | "method" | "addresses" | "api_key" | "authority" | "certificate" | "key" | "what", string> &
-  Record<"timeout_ms" | "outage_ms" | "stall_ms" | "after_ms" | "threads", number> &
-  { request: JsonValue; requests?: JsonValue[]; updates: JsonValue[]; twice?: boolean };
+  Record<"timeout_ms" | "outage_ms" | "stall_ms" | "after_ms" | "threads" | "max_calls", number> &
+  { request: JsonValue; requests?: JsonValue[]; updates: JsonValue[]; twice?: boolean; marked?: boolean };
 
 let client: Client;
 let sender: Sender<DescMessage>;
 let update: string;
 let messages: AsyncGenerator<Message>;
 
+const mark: Interceptor = (options, next) => new InterceptingCall(next(options), {
+  start(metadata, listener, proceed) {
+    metadata.set("marked", "yes");
+    proceed(metadata, listener);
+  },
+});
 const schema = (name: string) => (v1 as unknown as Record<string, DescMessage>)[`${name}Schema`];
 const request = (command: Command) => fromJson(schema(`${command.method}Request`), command.request);
 const limit = (ms?: number) => (ms === -1 ? Infinity : ms && Number(ms));
@@ -38,10 +45,15 @@ const operations: Record<string, (command: Command) => unknown> = {
       timeoutMs: limit(command.timeout_ms),
       outageTimeoutMs: limit(command.outage_ms),
       stallTimeoutMs: limit(command.stall_ms),
+      maxCalls: command.max_calls,
+      interceptors: command.marked ? [mark] : [],
     });
   },
   close(command) {
     setTimeout(() => (command.what === "sender" ? sender : client).close(), command.after_ms);
+  },
+  start(command) {
+    client.getSku({ skuId: "MUG" }, { timeoutMs: command.after_ms }).catch(() => {});
   },
   async call(command) {
     const message = request(command);

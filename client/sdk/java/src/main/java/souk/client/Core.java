@@ -4,21 +4,25 @@ package souk.client;
 import com.google.protobuf.Message;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** Unary calls with retries and failover. The generated Client adds a method for each RPC. */
 final class Core {
   private final Nodes nodes;
+  private final Semaphore calls;
   private final Duration outageTimeout;
   final Duration stallTimeout;
 
   Core(String addresses, Options options) {
     nodes = new Nodes(addresses, options);
+    calls = new Semaphore(options.maxCalls, true);
     outageTimeout = options.outageTimeout;
     stallTimeout = options.stallTimeout;
   }
@@ -40,6 +44,31 @@ final class Core {
   <I extends Message, O extends Message> O call(Method<I, O> method, I given, Duration timeout) {
     I request = method.withKeys(given);
     Retry retry = new Retry(timeout, nodes.closed);
+    admit(request, retry.leftMs());
+    try {
+      return attempts(method, request, timeout, retry);
+    } finally {
+      calls.release();
+    }
+  }
+
+  private void admit(Message request, long limitMs) {
+    SoukException error;
+    try {
+      if (calls.tryAcquire(limitMs, TimeUnit.MILLISECONDS)) {
+        return;
+      }
+      error = new SoukException(Status.Code.DEADLINE_EXCEEDED, "not sent, because maxCalls calls were in progress");
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      error = new SoukException(Status.Code.CANCELLED, "not sent, because the thread was interrupted");
+    }
+    error.request = request;
+    throw error;
+  }
+
+  private <I extends Message, O extends Message> O attempts(
+      Method<I, O> method, I request, Duration timeout, Retry retry) {
     SoukException last = null;
     boolean uncertain = false;
     while (true) {

@@ -26,6 +26,7 @@ final class Nodes {
 
     Node(String address, Options options) {
       channel = Grpc.newChannelBuilder("dns:///" + address, options.credentials)
+          .intercept(options.interceptors)
           .disableRetry()
           .disableServiceConfigLookUp()
           .proxyDetector(target -> null)

@@ -2,12 +2,14 @@
 package souk.client;
 
 import io.grpc.ChannelCredentials;
+import io.grpc.ClientInterceptor;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 
 /** Configures a client. The default is plain text. */
 public final class Options {
@@ -16,6 +18,8 @@ public final class Options {
   Duration timeout = Duration.ofMillis(Policy.TIMEOUT_MS);
   Duration outageTimeout = Duration.ofMillis(Policy.OUTAGE_TIMEOUT_MS);
   Duration stallTimeout = Duration.ofMillis(Policy.STALL_TIMEOUT_MS);
+  int maxCalls = Policy.CALLS_MAX;
+  List<ClientInterceptor> interceptors = List.of();
 
   /**
    * Reads PEM files; the key must be PKCS #8. If the authority is null, the JVM's CAs verify the
@@ -43,6 +47,21 @@ public final class Options {
   /** Sent as a bearer token. Needs TLS, unless every address is loopback. */
   public Options apiKey(String key) {
     apiKey = key == null ? "" : key;
+    return this;
+  }
+
+  /** They see every attempt and stream. As in gRPC, the last one runs first. */
+  public Options interceptors(ClientInterceptor... all) {
+    interceptors = List.of(all);
+    return this;
+  }
+
+  /** Limits the unary calls in progress. Further ones wait within their timeout. */
+  public Options maxCalls(int limit) {
+    if (limit < 1) {
+      throw new IllegalArgumentException("maxCalls must be at least 1");
+    }
+    maxCalls = limit;
     return this;
   }
 
