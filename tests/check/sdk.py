@@ -43,7 +43,7 @@ SOURCES = {
     "java": {EXAMPLES / "java/src/main/java/Shop.java": ".", DRIVERS / "Driver.java": "."},
 }
 PLANTED = {
-    "python": ("planted.py", 'import souk\nsouk.Client("").get_sku(timeout="")\n'),
+    "python": ("planted.py", 'import souk\nsouk.Client("").create_hold(linez=[])\n'),
     "typescript": ("src/planted.ts", 'import { Client } from "souk-client";\nnew Client("").getSku({ skuId: 1 });\n'),
     "go": ("planted/planted.go", 'package planted\n\nimport "souk"\n\nfunc f(c *souk.Client) { c.GetSku(nil, 1) }\n'),
     "java": ("planted.java", "class planted { int f(souk.client.Sender<?> s) { return s.position(); } }\n"),
@@ -80,7 +80,7 @@ def prepare(language, directory):
 def command_of(language, directory):
     if language == "python":
         (directory / "mypy.ini").write_text(MYPY_CONFIG)
-        return [tools.installed("mypy"), "--no-error-summary", *directory.glob("*.py"), *directory.glob("souk/*.py")]
+        return [tools.installed("mypy"), "--no-error-summary", *directory.glob("*.py"), "souk"]
     if language == "typescript":
         return ["node_modules/.bin/tsc", "--noEmit", "--declaration", "false", "--experimentalDecorators"]
     if language == "go":

@@ -380,7 +380,7 @@ def closing_a_sender_ends_its_send(client, _, proxy):
 
 
 @case
-@only("python", "java")
+@only("python", "asyncio", "java")
 def closing_a_watch_ends_its_loop(client, _, proxy):
     client.connect(proxy.address)
     proxy.faults = [hang]

@@ -21,8 +21,8 @@ CHECKOUT_LINES_MAX = 12
 # For each language: its heading in the manual, the example, a probe of its toolchain, and how its
 # driver is built and run in the example's directory.
 LANGUAGES = {
-    "python": ("Python", "shop.py", "python3 -c 'import ensurepip' && command -v grpc_python_plugin",
-               'cp "$DRIVERS/driver.py" .', "venv/bin/python driver.py"),
+    "python": ("Python", "shop.py", "python3 -c 'import ensurepip'",
+               'cp "$DRIVERS"/*.py .', "venv/bin/python driver.py"),
     "typescript": ("TypeScript", "shop.ts", "node -e 'process.exit(+(parseInt(process.versions.node) < 20))'",
                    'cp "$DRIVERS/driver.ts" . && npx tsc', "node driver.js"),
     "go": ("Go", "shop.go", f"go -C '{TOP}/client/sdk/go' list -m",
@@ -67,8 +67,10 @@ def run_samples(language, project, packages, cluster):
     print("ok - the installed package runs the samples", flush=True)
 
 
-def main(language, build, *wanted):
+def main(client_kind, build, *wanted):
+    language = "python" if client_kind == "asyncio" else client_kind
     probe, build_driver, run_driver = LANGUAGES[language][2:]
+    run_driver += f" {client_kind}"
     if subprocess.run(["bash", "-ec", probe], stdout=subprocess.DEVNULL, check=False).returncode:
         print(f"probe failed: {probe}; run deploy/install-deps")
         return 77
@@ -93,7 +95,7 @@ def main(language, build, *wanted):
             shell(build_driver, project, DRIVERS=str(HERE / "drivers"))
             failed = 0
             for case in (each for each in cases.CASES if not wanted or each.__name__ in wanted):
-                if language not in getattr(case, "languages", LANGUAGES):
+                if client_kind not in getattr(case, "languages", [client_kind]):
                     continue
                 started, verdict = time.monotonic(), "ok"
                 try:

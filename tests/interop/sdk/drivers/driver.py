@@ -2,6 +2,7 @@
 """Drives the Python package; ../README.md has the protocol."""
 import concurrent.futures
 import dataclasses
+import importlib
 import json
 import math
 import re
@@ -40,7 +41,7 @@ class Driver:
 
     def connect(self, command):
         files = [command.get(name) for name in ("authority", "certificate", "key")]
-        self.client = souk.Client(
+        self.client = (importlib.import_module("blocking").connect if sys.argv[1:] == ["asyncio"] else souk.Client)(
             command["addresses"], api_key=command.get("api_key"), tls=souk.Tls(*files) if any(files) else None,
             interceptors=[Mark()] if command.get("marked") else [], max_calls=command.get("max_calls", 99),
             **seconds(command, timeout="timeout_ms", outage_timeout="outage_ms", stall_timeout="stall_ms"))
