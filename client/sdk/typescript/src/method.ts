@@ -5,6 +5,7 @@ import { randomUUID } from "node:crypto";
 import { clone, create, type DescMessage, type MessageInitShape, type MessageShape } from "@bufbuild/protobuf";
 
 import { itemFailures, itemsFailed } from "./error.js";
+import { checkFields } from "./fields.js";
 import type { ItemStatus } from "./gen/v1.js";
 
 export interface Method<I extends DescMessage = DescMessage, O extends DescMessage = DescMessage> {
@@ -26,6 +27,7 @@ function uuid7(): string {
 
 /** Always a new message, so that the caller's own never gets a key or a token. */
 export function build<I extends DescMessage>(schema: I, given: MessageInitShape<I>): MessageShape<I> {
+  checkFields(schema, given);
   return clone(schema, create(schema, given));
 }
 

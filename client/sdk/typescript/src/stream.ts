@@ -4,6 +4,7 @@ import { create, type DescMessage, fromBinary, type MessageInitShape, type Messa
 import * as grpc from "@grpc/grpc-js";
 
 import { fromGrpc, SoukError } from "./error.js";
+import { checkFields } from "./fields.js";
 import type { Method } from "./method.js";
 import type { Node, Nodes } from "./nodes.js";
 
@@ -34,6 +35,7 @@ export class Stream<I extends DescMessage, O extends DescMessage> {
 
   /** Queues a message without waiting. An error shows when you receive. */
   send(request: MessageInitShape<I>): void {
+    checkFields(this.#method.request, request);
     this.#call.write(Buffer.from(toBinary(this.#method.request, create(this.#method.request, request))));
   }
 
@@ -43,7 +45,12 @@ export class Stream<I extends DescMessage, O extends DescMessage> {
   }
 
   sendLast(request: MessageInitShape<I>): this {
-    this.send(request);
+    try {
+      this.send(request);
+    } catch (error) {
+      this.close();
+      throw error;
+    }
     this.closeSend();
     return this;
   }
