@@ -62,8 +62,11 @@ def needs(directory, *command):
 def prepare(language, directory):
     if missing := stage.missing_programs(language):
         tools.installed(missing[0])
-    shutil.copytree(common.TOP / "client/sdk" / language, directory, dirs_exist_ok=True)
+    shutil.copytree(common.TOP / "client/sdk" / language, directory, dirs_exist_ok=True,
+                    ignore=shutil.ignore_patterns("backend.py"))
     if language == "typescript":
+        manifest = json.loads((common.TOP / "package.json").read_text())
+        (directory / "package.json").write_text(json.dumps(manifest | {"type": "module", "scripts": {}}))
         needs(directory, "npm", "install", "--no-audit", "--no-fund", "--prefer-offline", "--fetch-retries=1")
         # Beside the plugin's sources, where the package itself cannot resolve it.
         vendure = json.loads((PLUGIN / "package.json").read_text())["devDependencies"]["@vendure/core"]

@@ -103,8 +103,8 @@ def error_classes(api: Api) -> list[str]:
 
 def generate(api: Api, stage: pathlib.Path) -> None:
     # The gRPC stubs are for programs that already import them, which this package would hide.
-    facts.protoc(f"--python_out={stage}", f"--pyi_out={stage}", f"--grpc_python_out={stage}",
-                 f"--plugin=protoc-gen-grpc_python={shutil.which('grpc_python_plugin')}", *api.files)
+    plugin = [] if facts.HAS_GRPC_TOOLS else [f"--plugin=protoc-gen-grpc_python={shutil.which('grpc_python_plugin')}"]
+    facts.protoc(f"--python_out={stage}", f"--pyi_out={stage}", f"--grpc_python_out={stage}", *plugin, *api.files)
     messages = [f"from .{pathlib.Path(file).stem}_pb2 import *" for file in api.files]
     (stage / "souk/py.typed").touch()
     for name, lines in {"_client.py": client(api, False), "_client.pyi": client(api, True), "_policy.py": policy(api),

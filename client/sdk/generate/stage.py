@@ -10,7 +10,7 @@ GENERATORS = {"python": python.generate, "typescript": typescript.generate, "go"
               "java": java.generate}
 # The programs that a language needs besides protoc.
 PROGRAMS = {"python": ["grpc_python_plugin"], "typescript": ["npm"], "go": ["go"], "java": ["mvn", "javac"]}
-MANIFESTS = ("pyproject.toml", "package.json", "pom.xml")
+MANIFESTS = ("pyproject.toml", "pom.xml")
 
 
 def missing_programs(language: str) -> list[str]:
@@ -19,7 +19,7 @@ def missing_programs(language: str) -> list[str]:
 
 def stage(api: Api, language: str, directory: pathlib.Path) -> None:
     shutil.copytree(TOP / "client/sdk" / language, directory, dirs_exist_ok=True,
-                    ignore=shutil.ignore_patterns("__pycache__", "node_modules", "target"))
+                    ignore=shutil.ignore_patterns("__pycache__", "node_modules", "target", "backend.py"))
     shutil.copy(TOP / "LICENSE", directory)
     for manifest in (directory / name for name in MANIFESTS):
         if manifest.exists():

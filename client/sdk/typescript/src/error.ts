@@ -19,6 +19,8 @@ export interface ItemFailure {
   field: string;
 }
 
+const BRAND = Symbol.for("souk.SoukError");
+
 /** A failed call. Branch on `reason`. */
 export class SoukError extends Error {
   override readonly name = "SoukError";
@@ -43,6 +45,16 @@ export class SoukError extends Error {
     super(`${reason}: ${message}`);
     this.code = code;
     this.reason = reason;
+  }
+
+  static {
+    Object.defineProperty(this.prototype, BRAND, { value: true });
+    // One program may load the package both as an ES module and as CommonJS.
+    Object.defineProperty(this, Symbol.hasInstance, {
+      value(this: unknown, other: unknown) {
+        return this === SoukError ? BRAND in Object(other) : Function.prototype[Symbol.hasInstance].call(this, other);
+      },
+    });
   }
 
   /** Whether the same request may succeed later. */
