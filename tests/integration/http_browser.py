@@ -2,7 +2,6 @@
 """The cases of http_browser.sh."""
 import json
 import pathlib
-import runpy
 import subprocess
 import sys
 import time
@@ -68,22 +67,11 @@ def cannot_write_from_another_origin(page):
 
 
 def shops_with_a_publishable_key(page):
-    markup = '<img src=x onerror="window.injected=1"> teapot'
-    souk("sku", "put", "POT", "--name", markup)
-    souk("stock", "set", "POT", "berlin", "3")
-    config = {"urls": [URL]}
-    origin = runpy.run_path(pathlib.Path(__file__).parents[2] / "deploy/tour/tour_shop.py")["serve"](lambda: config)
-    config["key"] = souk("key", "create", "--role", "publishable", "--origin", origin)["secret"]
-    visit(page, f"{origin}/")
-    page.wait_for("#yours button", markup + "in stock")
-    page.evaluate("document.forms[0].elements.query.value = '<img> teapot'; document.forms[0].requestSubmit()")
-    page.wait_for("#found h2", "Results for <img> teapot")
-    page.evaluate("document.querySelector('#found button').click()")
-    page.wait_for("#found h2", f"Similar to {markup}")
-    assert page.evaluate("[document.images.length, document.querySelector('#error').textContent]") == [0, ""]
-    assert len(souk("customer", "export", page.evaluate("localStorage.visitorId"), "--visitor")["events"]) == 1
+    origin = f"http://127.0.0.1:{ADMIN_PORT}"
+    key = souk("key", "create", "--role", "publishable", "--origin", origin)["secret"]
+    visit(page, f"{origin}/health/live")
     assert run(page, f"""
-        const keyed = {{headers: {{authorization: "Bearer {config["key"]}"}}, timeoutMs: 20000}};
+        const keyed = {{headers: {{authorization: "Bearer {key}"}}, timeoutMs: 20000}};
         const {{stock: flags}} = (await client("RecommendService").recommend({{}}, keyed)).items[0];
         return [flags.inStock, String(flags.available),
                 await failure(client("CustomerService").getCustomer({{customerId: "ann"}}, keyed))];

@@ -4,7 +4,7 @@
 # timeout: 300
 # parallel: yes
 # all: only
-# The stock Connect client and the example shop in headless Chromium. SOUK_CHROMIUM names another browser program.
+# The stock Connect client in headless Chromium. SOUK_CHROMIUM names another browser program.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"
 top=$(cd "$(dirname "$0")/../.." && pwd)

@@ -2,9 +2,10 @@
 """docs/http.md"""
 import http.client
 import json
+import threading
 from typing import Any
 
-import tour_shop
+from shop.backend import Shop
 from tour_node import check
 
 NAME = "example-shop"
@@ -21,12 +22,14 @@ def step(tour: Any) -> None:
     for key in tour.souk.ask("key", "list")["keys"]:
         if key.get("name") == NAME and "revoke_time" not in key:  # of an earlier run
             tour.souk.ask("key", "revoke", key["key_id"])
-    secret = ""
-    tour.shop = tour_shop.serve(lambda: {
-        "key": secret, "urls": [f"http://127.0.0.1:{port}" for node in tour.nodes if (port := node.port("http"))]})
-    words = ("key", "create", "--role", "publishable", "--name", NAME, "--origin", tour.shop)
+    shop = Shop(lambda: [f"http://127.0.0.1:{port}" for node in tour.nodes if (port := node.port("http"))])
+    tour.shop = shop.origin
+    words = ("key", "create", "--role", "publishable", "--name", NAME, "--origin", tour.shop,
+             "--attribute", "image,description")
     tour.show(*words)
-    secret = tour.souk.ask(*words)["secret"]
+    secret = shop.publishable_key = tour.souk.ask(*words)["secret"]
+    shop.storefront_key = tour.souk.ask("key", "create", "--role", "storefront", "--name", NAME)["secret"]
+    threading.Thread(target=shop.serve_forever, daemon=True).start()
     visitor = post("KeyService/CreateVisitor")["visitorId"]
     items = post("RecommendService/Recommend", visitorId=visitor, count=3)["items"]
     check(all(item["stock"] == {"inStock": True} for item in items), f"the page sees {items}")

@@ -1,0 +1,177 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The cases of example_shop.sh."""
+import base64
+import contextlib
+import json
+import os
+import pathlib
+import socket
+import subprocess
+import sys
+import threading
+
+import backend
+from browser import Browser
+
+SOUK, ADDRESS, HTTP_PORT, FOLDER = sys.argv[1:]
+
+
+def souk(*words):
+    done = subprocess.run([SOUK, "--address", ADDRESS, *words, "-o", "json"], check=True, stdout=subprocess.PIPE)
+    return json.loads(done.stdout)
+
+
+def sell(sku, name, *options, **units):
+    souk("sku", "put", sku, "--name", name, "--price", "20 EUR", *options)
+    for city, count in units.items():
+        souk("stock", "set", sku, f"{city}-store", str(count))
+
+
+def sold(sku):
+    return sum(level["committed"] for level in souk("stock", "get", sku)["levels"])
+
+
+def visit(page, query=""):
+    page.evaluate("document.querySelector('main')?.remove()")
+    page.send("Page.navigate", url=f"{shop.origin}/?{query}")
+    page.wait_for("main > *", "")
+
+
+def screenshot(page, name, width=1280, height=800):
+    page.send("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=True)
+    assert page.evaluate("document.documentElement.scrollWidth") <= width, f"{name} is too wide"
+    if directory := os.environ.get("SOUK_SCREENSHOTS"):
+        pathlib.Path(directory, f"{name}.png").write_bytes(base64.b64decode(page.send("Page.captureScreenshot")["data"]))
+
+
+def put_in_cart(page, sku, units=1):
+    visit(page, f"sku={sku}")
+    for _ in range(units):
+        page.click(".product button", "Add")
+    visit(page, "cart")
+
+
+def pages_have_distinct_products_with_reasons():
+    visit(ann)
+    assert len(set(ann.texts(".card h3"))) == 18 and all(ann.texts(".card > small"))
+    first = ann.texts(".card h3")[0]
+    ann.click(".card a", first)
+    ann.wait_for(".product h1", first)
+    assert len(set(ann.texts(".card h3")) - {first}) == 12
+    screenshot(ann, "product")
+    visitor = ann.evaluate("import('./api.js').then((api) => api.visitorId)")
+    [click] = souk("customer", "export", visitor, "--visitor")["events"]
+    assert click["answer_id"]
+    ann.click(".product button", "Add")
+    visit(ann)
+    assert first not in ann.texts(".card h3")
+    screenshot(ann, "home")
+    visit(ann, "cart")
+    ann.click(".line button", "Remove")
+    ann.wait_for("h1", "empty")
+
+
+def search_has_facets_an_order_and_pages():
+    visit(ann, "q=cofee")
+    ann.wait_for("#total", "“coffee” instead of “cofee”")
+    screenshot(ann, "search-phone", 390)
+    screenshot(ann, "search")
+    count = int(ann.texts("#brand small")[0])
+    ann.click("#brand a", "")
+    ann.wait_for("#brand [aria-current]", "")
+    assert ann.texts("#total")[0].startswith(f"{count} products")
+    ann.evaluate("{ const sort = document.querySelector('select'); sort.value = 'price';"
+                 "document.querySelector('main').remove(); sort.dispatchEvent(new Event('change')); }")
+    names, prices = [], []
+    while True:
+        ann.wait_for(".card", "")
+        names += ann.texts(".card h3")
+        prices += [float(text.lstrip("€")) for text in ann.texts(".price b")]
+        if "Next" not in ann.texts(".chips a"):
+            break
+        ann.evaluate("document.querySelector('.grid').remove()")
+        ann.click(".chips a", "Next")
+    assert len(set(names)) == len(names) == count > 24 and prices == sorted(prices)
+
+
+def the_last_unit_leaves_the_other_browser():
+    sell("LAST", "Brass samovar", berlin=1)
+    visit(bob)
+    assert "Brass samovar" in bob.texts(".card h3")
+    put_in_cart(bob, "LAST")
+    put_in_cart(ann, "LAST")
+    ann.click("#order", "Place order")
+    ann.wait_for("main p", "for €20.00 is placed")
+    bob.click("#order", "Place order")
+    bob.wait_for(".line", "Sold out")
+    assert "Nothing was ordered" in bob.texts("#error")[0] and sold("LAST") == 1
+    screenshot(bob, "cart-phone", 390)
+    bob.click(".line button", "Remove")
+    for query in ("", "q=samovar", "sku=LAST"):
+        visit(bob, query)
+        assert "Brass samovar" not in bob.texts("h1, h3"), query
+
+
+def a_lost_response_places_one_order():
+    def lose_response(order):
+        backend.Shop.checkout(shop, order)
+        raise ConnectionError
+
+    sell("JUG", "Stone jug", berlin=2, hamburg=2)
+    put_in_cart(ann, "JUG", 3)
+    screenshot(ann, "cart")
+    shop.checkout = lose_response
+    ann.click("#order", "Place order")
+    ann.wait_for("main button", "Try again")
+    del shop.checkout
+    visit(ann, "cart")
+    ann.wait_for("main p", "for €60.00 is placed")
+    assert (sold("JUG"), ann.texts("#count")) == (3, ["0"])
+
+
+def a_changed_order_is_refused():
+    sell("CUP", "Tin cup", berlin=9)
+    assert ann.evaluate("""import("./api.js").then(async ({post, visitorId}) => {
+        const {order} = await post("quote", {visitorId, lines: [{skuId: "CUP", quantity: 1}]});
+        return Promise.all([{quoteToken: ""}, {lines: [{skuId: "CUP", quantity: 2}]}, {lines: 1}].map((change) =>
+            post("checkout", {...order, ...change}).catch((error) => error.reason)));
+    })""") == ["INVALID"] * 3
+    assert sold("CUP") == 0
+
+
+def a_reduction_shows_the_prior_price():
+    sell("BELL", "Ship's bell", berlin=1)
+    souk("sku", "put", "BELL", "--price", "15 EUR")
+    visit(ann, "sku=BELL")
+    assert ann.texts(".product .price > *") == ["€15.00", "€20.00"]
+
+
+def markup_and_quotes_stay_text():
+    markup = '<img src=x onerror="window.injected=1"> zither\\'
+    sell("ZITHER", markup, "--brand", markup, berlin=3)
+    visit(ann, "q=<img>+zither")
+    ann.click("#brand a", markup)
+    ann.wait_for("#brand [aria-current]", markup)
+    assert (ann.texts("h1, h3"), ann.texts("img")) == (["Results for “<img> zither”", markup], [])
+    put_in_cart(ann, "ZITHER")
+    assert (ann.texts(".line a"), ann.texts("img")) == ([markup], [])
+
+
+for file in souk("demo", "store", f"{FOLDER}/store", "--events", "20000")["files"]:
+    souk("import", file["kind"], file["path"])
+with (socket.socket() as down, contextlib.closing(Browser(f"{FOLDER}/ann")) as ann,
+      contextlib.closing(Browser(f"{FOLDER}/bob")) as bob):
+    down.bind(("127.0.0.1", 0))  # the first node refuses connections
+    shop = backend.Shop(lambda: [f"http://127.0.0.1:{port}" for port in (down.getsockname()[1], HTTP_PORT)])
+    shop.publishable_key = souk("key", "create", "--role", "publishable", "--origin", shop.origin,
+                                "--attribute", "image,description", "--address-rate", "100")["secret"]
+    shop.storefront_key = souk("key", "create", "--role", "storefront")["secret"]
+    threading.Thread(target=shop.serve_forever, daemon=True).start()
+    for browser in ann, bob:
+        browser.send("Emulation.setLocaleOverride", locale="en_US")
+    for case in (pages_have_distinct_products_with_reasons, search_has_facets_an_order_and_pages,
+                 the_last_unit_leaves_the_other_browser, a_lost_response_places_one_order, a_changed_order_is_refused,
+                 markup_and_quotes_stay_text, a_reduction_shows_the_prior_price):
+        case()
+        assert not ann.problems + bob.problems, ann.problems + bob.problems
+        print("ok -", case.__name__)
