@@ -198,7 +198,7 @@ static const struct public_field recommend_request[] = {
 
 static const struct public_field recommend_response[] = {
     {"items", FIELDS(
-        {"sku_id"}, {"rank"}, {"name"}, {"price", money}, {"partial_match"}, {"product_id"},
+        {"sku_id"}, {"rank"}, {"name"}, {"price", money}, {"prior_price", money}, {"partial_match"}, {"product_id"},
         {"attributes", FIELDS({"name"}, {"text"}, {"number"}, {"flag"})},
         {"reasons", FIELDS({"kind"}, {"fallback"}), .keep = keep_reason},
         {"stock", FIELDS({"in_stock", .derive = derive_in_stock})},

@@ -310,14 +310,15 @@ TEST(public_table, leaves_rules_counts_and_purchases_out_of_a_response)
         "AGAIN'},"
         "{'kind':'REASON_KIND_ALSO_BOUGHT','relatedSkuId':'b','evidenceCount':3}],"
         "'offer':{'offeredPrice':{'units':4},'promotion':'p','why':'w','floored':true}},{"
-        "'stock':{}}],"
+        "'stock':{},'priorPrice':{'units':5}}],"
         "'rules':[{'rule':'r'}],'experiment':{'variant':'v'},'coverage':{'fraction':1,'"
         "ranges':[{}]}}");
     const ProtobufCMessage *wanted = parse(
         type,
         "{'items':[{'skuId':'a','stock':{'inStock':true},'reasons':[{'kind':'REASON_KIND_"
         "ALSO_BOUGHT'}],"
-        "'offer':{'offeredPrice':{'units':4}}},{'stock':{}}],'coverage':{'fraction':1}}");
+        "'offer':{'offeredPrice':{'units':4}}},{'stock':{},'priorPrice':{'units':5}}],"
+        "'coverage':{'fraction':1}}");
     const ProtobufCMessage *shown =
         public_message_redact(public_table_find(RECOMMEND)->response, full, &arena);
     EXPECT_STRING(message_json_text(shown, 0, &arena),
