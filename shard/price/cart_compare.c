@@ -87,6 +87,7 @@ struct comparison {
     struct trial trials[TRIALS_MAX];
     uint32_t trial_count;
     uint32_t trials_max;
+    struct cart whole;             /* of trial 0 */
     bool applied[CART_OFFERS_MAX]; /* in the last trial, by id */
 };
 
@@ -152,18 +153,23 @@ static int64_t discount_below(const struct comparison *comparison,
 }
 
 /* A promotion never gives way to those of a lower priority: the trial must be cheaper without counting them. */
-static bool trial_respects_priorities(const struct comparison *comparison, uint32_t index,
-                                      const struct cart *tried, const struct cart *whole)
+static bool may_omit(const struct comparison *comparison, const struct cart_offer *offer,
+                     const struct cart *tried)
 {
-    for (uint32_t at = index; at != 0; at = comparison->trials[at].parent) {
-        const struct cart_terms *terms = comparison->trials[at].omitted->terms;
-        if (terms->of_cart &&
-            cart_cost(tried) + discount_below(comparison, tried, terms->priority) >=
-                cart_cost(whole) + discount_below(comparison, whole, terms->priority)) {
-            return false;
-        }
+    const struct cart *whole = &comparison->whole;
+    const int32_t priority = offer->terms->priority;
+    return !offer->terms->of_cart ||
+           cart_cost(tried) + discount_below(comparison, tried, priority) <
+               cart_cost(whole) + discount_below(comparison, whole, priority);
+}
+
+static bool trial_respects_priorities(const struct comparison *comparison, uint32_t index,
+                                      const struct cart *tried)
+{
+    while (index != 0 && may_omit(comparison, comparison->trials[index].omitted, tried)) {
+        index = comparison->trials[index].parent;
     }
-    return true;
+    return index == 0;
 }
 
 static uint32_t trials_allowed(uint32_t line_work, const struct cart_offer *offers,
@@ -179,46 +185,100 @@ static uint32_t trials_allowed(uint32_t line_work, const struct cart_offer *offe
     return 1; /* promotions on the unit price cannot hinder each other */
 }
 
-static struct cart compare_within(const struct cart_line *lines, uint32_t line_count,
-                                  const struct cart_offer *offers, uint32_t offer_count,
-                                  uint32_t work, struct arena *arena)
+static struct cart comparison_run(struct comparison *comparison, uint32_t work,
+                                  struct arena *arena)
 {
-    struct comparison comparison = {
-        .lines = lines,
-        .line_count = line_count,
-        .offers = offers,
-        .offer_count = offer_count,
-        .trial_count = 1,
-        .trials_max = trials_allowed(work / line_count, offers, offer_count)};
-    const struct cart whole = trial_run(&comparison, 0, arena);
-    int64_t least = cart_cost(&whole);
+    comparison->trial_count = 1;
+    comparison->trials_max = trials_allowed(work / comparison->line_count,
+                                            comparison->offers, comparison->offer_count);
+    comparison->whole = trial_run(comparison, 0, arena);
+    int64_t least = cart_cost(&comparison->whole);
     uint32_t best = 0;
     struct arena scratch;
     arena_init(&scratch, NULL, 0, 0);
-    trial_branch(&comparison, 0);
-    for (uint32_t i = 1; i < comparison.trial_count; i++) {
-        const struct cart tried = trial_run(&comparison, i, &scratch);
+    trial_branch(comparison, 0);
+    for (uint32_t i = 1; i < comparison->trial_count; i++) {
+        const struct cart tried = trial_run(comparison, i, &scratch);
         if (cart_cost(&tried) < least &&
-            trial_respects_priorities(&comparison, i, &tried, &whole)) {
+            trial_respects_priorities(comparison, i, &tried)) {
             least = cart_cost(&tried);
             best = i;
         }
-        trial_branch(&comparison, i);
+        trial_branch(comparison, i);
         arena_reset(&scratch);
     }
     arena_close(&scratch);
-    return best == 0 ? whole : trial_run(&comparison, best, arena);
-}
-
-struct cart cart_compare(const struct cart_line *lines, uint32_t line_count,
-                         const struct cart_offer *offers, uint32_t offer_count,
-                         struct arena *arena)
-{
-    return compare_within(lines, line_count, offers, offer_count, TRIAL_WORK, arena);
+    return best == 0 ? comparison->whole : trial_run(comparison, best, arena);
 }
 
 struct cart cart_total_item(const struct cart_line *line, const struct cart_offer *offers,
                             uint32_t offer_count, struct arena *arena)
 {
-    return compare_within(line, 1, offers, offer_count, ITEM_TRIAL_WORK, arena);
+    struct comparison comparison = {
+        .lines = line, .line_count = 1, .offers = offers, .offer_count = offer_count};
+    return comparison_run(&comparison, ITEM_TRIAL_WORK, arena);
+}
+
+/* --- Leaving whole kinds out, when the trials did not cover every combination --------------- */
+
+enum offer_kind {
+    OFFERS_PUBLIC,
+    OFFERS_OF_CART,
+    OFFERS_WITH_THRESHOLD,
+    OFFER_KINDS,
+};
+
+static bool offer_is(const struct cart_offer *offer, enum offer_kind kind)
+{
+    return kind == OFFERS_PUBLIC    ? !offer->personal
+           : kind == OFFERS_OF_CART ? offer->terms->of_cart
+                                    : offer->terms->min_subtotal != 0;
+}
+
+static bool kind_respects_priorities(const struct comparison *comparison,
+                                     enum offer_kind kind, const struct cart *tried)
+{
+    for (uint32_t i = 0; i < comparison->offer_count; i++) {
+        const struct cart_offer *offer = &comparison->offers[i];
+        if (!offer_is(offer, kind) && cart_uses(&comparison->whole, offer->id) &&
+            !may_omit(comparison, offer, tried)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): once, for exactly what a stranger pays. */
+struct cart cart_compare(const struct cart_line *lines, uint32_t line_count,
+                         const struct cart_offer *offers, uint32_t offer_count,
+                         struct arena *arena)
+{
+    struct comparison comparison = {.lines = lines,
+                                    .line_count = line_count,
+                                    .offers = offers,
+                                    .offer_count = offer_count};
+    struct cart best = comparison_run(&comparison, TRIAL_WORK, arena);
+    if (comparison.trials_max == 1 || comparison.trial_count < comparison.trials_max) {
+        return best;
+    }
+    struct cart_offer *kept = arena_alloc(arena, offer_count * sizeof *kept);
+    for (enum offer_kind kind = 0; kind < OFFER_KINDS; kind++) {
+        uint32_t count = 0;
+        for (uint32_t i = 0; i < offer_count; i++) {
+            kept[count] = offers[i];
+            count += offer_is(&offers[i], kind);
+        }
+        if (count == 0 || count == offer_count) {
+            continue;
+        }
+        const struct cart tried =
+            kind == OFFERS_PUBLIC ? cart_compare(lines, line_count, kept, count, arena)
+                                  : cart_weigh_exclusive(lines, line_count, kept, count,
+                                                         comparison.applied, arena);
+        if (cart_cost(&tried) < cart_cost(&best) &&
+            kind_respects_priorities(&comparison, kind, &tried)) {
+            best = tried;
+        }
+    }
+    return best;
 }
