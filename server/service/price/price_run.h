@@ -67,7 +67,7 @@ struct price_run {
     struct promotion_set in_order; /* the order that gets the lines has a use of these */
     bool level_4;    /* of a quote: the promotions of `in_order` need no targeting */
     bool order_only; /* it has a price that only this order may get */
-    const struct price_code *codes;
+    struct price_code *codes;
     uint32_t code_count;
     bool spends_vouchers;
     uint64_t shopper_work; /* segments_work of the visit's shopper */

@@ -79,7 +79,7 @@ static void quote_priced(struct price_run *run)
     struct problem problem;
     if (quote_check_limits_read(quote, &problem) != STATUS_OK) {
         quote_fail(quote, &problem);
-    } else if (quote_try_public_prices(quote)) {
+    } else if (quote_try_next_codes(quote) || quote_try_public_prices(quote)) {
         price_run_start(run);
     } else if (quote->request->for_hold && run->is_customer &&
                !buyer_known(run->buyer.own) && price_run_has_uses(run)) {

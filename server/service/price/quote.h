@@ -68,6 +68,8 @@ MUST_USE enum status quote_set_terms(struct quote *quote, struct problem *proble
 MUST_USE enum status quote_price_lines(struct quote *quote, struct problem *problem);
 
 /* --- quote_compare.c ------------------------------------------------------------------------ */
+/* After a run. True: a used code has given way to another of its promotion, and the run must start again. */
+bool quote_try_next_codes(struct quote *quote);
 /* After a run. True: it has other list prices, and must start again. False: it has the cheapest result. */
 bool quote_try_public_prices(struct quote *quote);
 

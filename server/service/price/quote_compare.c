@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
+ * The cases in which a quote is priced again.
+ *
  * A segment's list price may lose a promotion that the public gets, by missing its threshold or its condition. So such a
  * cart is also priced at the public list prices, and then with those of them that gave the lower offers.
  */
@@ -80,4 +82,42 @@ bool quote_try_public_prices(struct quote *quote)
     quote->cheapest->scatter = run->scatter;
     *run = *quote->cheapest;
     return false;
+}
+
+/* Marks the code as used up. False: the shopper has entered no other for its promotion. */
+static bool code_give_way(struct quote *quote, struct price_code *code)
+{
+    const uint64_t used = code->id;
+    bool was_entered = false;
+    for (size_t i = 0; i < quote->request->n_codes; i++) {
+        struct entered_code *entered = &quote->entered[i];
+        if (entered->status != SOUK__V1__CODE_STATUS__CODE_STATUS_NOT_APPLICABLE ||
+            !promotion_set_has(&entered->promotions, code->promotion)) {
+            continue;
+        }
+        if (entered->id == used) {
+            entered->status = SOUK__V1__CODE_STATUS__CODE_STATUS_USED_UP;
+            was_entered = true;
+        } else if (was_entered && code->id == used) {
+            *code = (struct price_code){code->promotion, slice_from_string(entered->text),
+                                        entered->id, entered->tied};
+        }
+    }
+    return code->id != used;
+}
+
+bool quote_try_next_codes(struct quote *quote)
+{
+    struct price_run *run = &quote->run;
+    bool again = false;
+    for (uint32_t i = 0; i < run->code_count; i++) {
+        if (run->codes[i].id != 0 &&
+            promotion_set_has(&run->exhausted, run->codes[i].promotion)) {
+            again = code_give_way(quote, &run->codes[i]) || again;
+        }
+    }
+    if (again) {
+        price_run_reset(run);
+    }
+    return again;
 }
