@@ -13,7 +13,6 @@ struct buyer_check {
     struct hold_parties parties;
     struct order_place order;
     struct hash128 actor;
-    bool visitor;
     bool owner_asked;
     void (*done)(void *user, enum status status);
     void *user;
@@ -29,7 +28,6 @@ static void buyer_got_keys(struct scatter *scatter)
     if (!passes && buyer_known(keys.owner) && !check->owner_asked) {
         check->actor = keys.owner;
         check->owner_asked = true;
-        check->visitor = false;
         (void)price_buyer_ask(scatter, check->actor);
         scatter_run(scatter, buyer_got_keys);
         return;
@@ -37,7 +35,7 @@ static void buyer_got_keys(struct scatter *scatter)
     for (uint32_t i = 0; i < keys.merged_count; i++) {
         passes = passes || buyer_kept_bits(keys.merged[i]) == quoted;
     }
-    check->done(check->user, passes || check->visitor ? STATUS_OK : STATUS_INVALID);
+    check->done(check->user, passes ? STATUS_OK : STATUS_INVALID);
 }
 
 /* A sealed id begins with its kind. */
@@ -46,7 +44,6 @@ static void buyer_ask_keys(struct buyer_check *check, uint64_t actor_high,
 {
     uint8_t *plain = arena_copy(check->scatter.arena, sealed_id.data, sealed_id.size);
     service_seal(check->edge.service, actor_high, plain, sealed_id.size);
-    check->visitor = plain[0] == SERVICE_ACTOR_VISITOR;
     check->actor = service_pseudonym(check->edge.service, (enum service_actor)plain[0],
                                      slice_of(plain + 1, sealed_id.size - 1));
     (void)price_buyer_ask(&check->scatter, check->actor);

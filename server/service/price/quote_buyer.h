@@ -6,8 +6,8 @@
 #include "server/service/call/scatter.h"
 #include "shard/inventory/command.h"
 
-/* For a new hold, an edit or a commit with such a price. `done` runs once, on any thread. Its status is INVALID if the buyer is
- * another customer, or a visitor of one. If a customer shard is down, the checkout goes ahead. */
+/* For a new hold, an edit or a commit with such a price. `done` runs once, on any thread. Its status is INVALID unless the buyer is
+ * that customer, or a visitor of hers. If a customer shard is down, the checkout goes ahead. */
 void quote_buyer_check(const struct edge *edge, const struct inventory_command *command,
                        void (*done)(void *user, enum status status), void *user);
 
