@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/price/code.h"
 
+#include <utf8proc.h>
+
 #include "shard/base/hash.h"
 
 __extension__ typedef unsigned __int128 code_bits;
@@ -39,6 +41,15 @@ bool code_normalize(struct slice text, char out[static CODE_TEXT_BYTES])
         out[i] = capital(text.data[i]);
         out[i + 1] = '\0';
         valid = text.data[i] >= ' ' && text.data[i] != 0x7f;
+    }
+    for (size_t i = 0; valid && i < text.size; i++) {
+        int32_t point;
+        uint8_t upper[4];
+        const utf8proc_ssize_t size =
+            utf8proc_iterate(text.data + i, (utf8proc_ssize_t)(text.size - i), &point);
+        if (size > 1 && utf8proc_encode_char(utf8proc_toupper(point), upper) == size) {
+            memcpy(out + i, upper, (size_t)size);
+        }
     }
     return valid;
 }

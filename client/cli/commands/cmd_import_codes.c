@@ -10,6 +10,7 @@
 #include "client/cli/reader/reader_cli.h"
 
 enum {
+    CODE_FILE_DAY_MS = 24 * 60 * 60 * 1000,
     CODE_FILE_ROWS_MAX = 2000000,
     CODE_FILE_ROWS_PER_CALL = 1000,
     CODE_FILE_BYTES_MIN = 3,
@@ -44,12 +45,24 @@ static bool code_row_used(struct row *row, bool *out_used)
     return row_flag(row, "used", out_used);
 }
 
+/* A date without a time lasts through that day. */
+static bool code_row_expiry(struct row *row, int64_t *out_ms)
+{
+    const char *text = row_value(row, "expire_time");
+    if (!row_expiry(row, out_ms)) {
+        return false;
+    }
+    *out_ms +=
+        text != NULL && notation_is_date(row->notation, text) ? CODE_FILE_DAY_MS : 0;
+    return true;
+}
+
 static bool code_row_take(struct code_file *file, struct row *row)
 {
     struct code_entry read = {.customer_id = ""};
     if (!row_id(row, "code", true, &read.code) ||
         !row_id(row, "customer_id", false, &read.customer_id) ||
-        !row_expiry(row, &read.expire_ms) || !code_row_used(row, &read.used)) {
+        !code_row_expiry(row, &read.expire_ms) || !code_row_used(row, &read.used)) {
         return false;
     }
     char *code = arena_string(&file->row, read.code);

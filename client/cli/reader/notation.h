@@ -56,5 +56,7 @@ bool notation_month_end(const struct notation *notation, const char *text,
                         int64_t *out_time_ms);
 /* Ends a pass. True if it has learnt something that a further pass would use. */
 bool notation_learn(struct notation *notation);
+/* Whether it is a day without a time. */
+bool notation_is_date(struct notation *notation, const char *text);
 
 #endif

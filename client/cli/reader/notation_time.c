@@ -227,6 +227,12 @@ static bool time_join(const struct notation *notation, const struct time_parts *
     return *out_ms >= 0;
 }
 
+bool notation_is_date(struct notation *notation, const char *text)
+{
+    struct time_parts parts = {0};
+    return time_date(notation, &text, &parts) != NOTATION_INVALID && *text == '\0';
+}
+
 enum notation_result notation_time(struct notation *notation, const char *text,
                                    int64_t *out_time_ms)
 {
