@@ -1,10 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The commands for API keys. */
-#include "client/cli/commands/rows/rows.h"
+#include <inttypes.h>
+#include <sys/random.h>
 
-static bool check_role(struct cli *cli, json_t *request)
+#include "client/cli/commands/rows/rows.h"
+#include "shard/base/assert.h"
+
+static bool prepare_create(struct cli *cli, json_t *request)
 {
-    (void)request;
+    /* With it a retry makes no second key. It must be as hard to guess as the key. */
+    uint64_t id[2];
+    const ssize_t drawn = getrandom(id, sizeof id, 0);
+    ASSERT(drawn == (ssize_t)sizeof id);
+    json_object_set_new(request, "request_id",
+                        json_sprintf("%016" PRIx64 "%016" PRIx64, id[0], id[1]));
     if (cli_option(cli, "role") == NULL) {
         cli_usage(cli, "--role is required: storefront, warehouse, analyst, support, "
                        "operator or publishable");
@@ -40,10 +49,10 @@ static const struct command rows[] = {
       {"name", "NAME", "the caller's name in the audit log; it also identifies a warehouse", BIND("key.name")},
       {"location", "ID,ID...", "the only locations at which a warehouse may change stock", BIND("key.location_ids", bind_ids, 1, 64)},
       {"origin", "URL,URL...", "publishable: the origins of the pages that may use it", BIND("key.origins", bind_items)},
-      {"attribute", "NAME,...", "publishable: the attributes that its filters may name (none)", BIND("key.attributes", bind_ids, 1, 64)},
+      {"attribute", "NAME,...", "publishable: the attributes that it may search, filter and read (none)", BIND("key.attributes", bind_ids, 1, 64)},
       {"rate", "N", "publishable: requests a second on each node (1000)", BIND("key.requests_per_s", bind_number, 1, 1000000)},
       {"address-rate", "N", "publishable: those from one client address (10)", BIND("key.address_requests_per_s", bind_number, 1, 1000000)}},
-     RPC("KeyService/CreateKey", NULL, &key_created_view, .check = check_role, .show = show_created)},
+     RPC("KeyService/CreateKey", NULL, &key_created_view, .check = prepare_create, .show = show_created)},
     {"key list", "", 0, 0, "list the API keys, without their secrets", NULL, "  souk key list\n", {{NULL, NULL, NULL}},
      RPC("KeyService/ListKeys", "keys", &key_view, "keys")},
     {"key revoke", "ID", 1, 1, "revoke an API key on every node",
