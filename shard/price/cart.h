@@ -98,9 +98,12 @@ struct code_effect {
     uint32_t displaced_count;
 };
 
-static inline bool voucher_is_worthwhile(wide_money saving, wide_money spent)
+/* A fixed amount must save half of what is spent of it, and a percentage a tenth. */
+static inline bool voucher_is_worthwhile(const struct cart_terms *terms,
+                                         wide_money saving, wide_money spent)
 {
-    return saving >= spent - saving;
+    return saving * ((terms->order_amount | terms->discount.amount) != 0 ? 2 : 10) >=
+           spent;
 }
 
 struct cart {

@@ -35,7 +35,12 @@ static struct code_effect code_effect_of(const struct cart_offer *code,
             effect.displaced[effect.displaced_count++] = offers[i].id;
         }
     }
-    effect.held_back = code->voucher && !voucher_is_worthwhile(saving, spent);
+    if (spent > saving && code->terms->order_amount != 0) {
+        /* What a small order leaves of the amount is lost as well. */
+        spent += code->terms->order_amount / with->minor_unit - gained[code->id];
+    }
+    effect.held_back =
+        code->voucher && !voucher_is_worthwhile(code->terms, saving, spent);
     return effect;
 }
 

@@ -50,6 +50,32 @@ def a_member_never_pays_more_than_a_stranger():
         assert Decimal(total(cart, **MEMBER)) <= Decimal(total(cart)), seed
 
 
+def many_small_discounts_do_not_lose_a_threshold():
+    for number in range(20):
+        sell(f"Z{number}", "10")
+    for seed in range(12):
+        rng = random.Random(seed)
+        cart = {f"Z{number}": 1 for number in range(rng.randint(7, 20))}
+        threshold = {"name": "threshold", "order_amount": "20", "min_subtotal": str(10 * len(cart)),
+                     "stacking": "STACKING_STACK", **EUR}
+        kinds = [{}, {"segments": ["club"]}, {"segments": ["club"], "min_quantity": 1}, {"min_quantity": 1}]
+        apply(segments=CLUB, promotions=[threshold, *(
+            {"name": sku, "percent": "5", "items": f"sku_id = {sku}", **(kinds[seed] if seed < 4 else rng.choice(kinds))}
+            for sku in cart)])
+        assert total(cart, **MEMBER) == total(cart) == f"{10 * len(cart) - 20}.00", seed
+
+
+def a_spent_code_gives_way_to_the_next():
+    apply(promotions=[{"name": "next", "amount": "20", "code_prefix": "NEXT", **EUR}])
+    codes = [each.code for each in shop.IssueCodes(promotion="next", count=3).codes]
+    for spent, totals in enumerate((True, False, True)):
+        quoted = quote({"DESK": 1}, codes=codes, totals=totals)
+        assert [each.status for each in quoted.codes[:spent + 1]] == (
+            [CodeStatus.CODE_STATUS_USED_UP] * spent + [CodeStatus.CODE_STATUS_APPLIED])
+        hold({"DESK": 1}, quoted)
+    assert total({"DESK": 1}, codes=codes) == "100.00"
+
+
 def a_contract_price_needs_no_consent():
     contract = [{"name": "two", "segments": ["club"], "contract": True, **EUR}]
     apply(segments=CLUB, price_lists=contract, promotions=[{"name": "own", "percent": "50", "segments": ["club"]}])
@@ -63,7 +89,7 @@ def a_contract_price_needs_no_consent():
 
 
 def a_voucher_is_not_spent_unnoticed():
-    for field, totals in ("order_amount", True), ("amount", True), ("amount", False):
+    for field, totals in ("order_amount", True), ("amount", True), ("amount", False), ("percent", True), ("percent", False):
         apply(promotions=[{"name": "sale", "percent": "19", "items": "sku_id = DESK"},
                           {"name": "gift", field: "20", "code_prefix": "GIFT", **EUR}])
         entered = {"codes": [shop.IssueCodes(promotion="gift", count=1).codes[0].code], "totals": totals}
@@ -72,10 +98,12 @@ def a_voucher_is_not_spent_unnoticed():
         assert kept.codes[0].reason == CodeReason.CODE_REASON_SMALL_SAVING
         assert (amount(kept.codes[0].saving), kept.codes[0].displaced_promotions) == ("1.00", ["sale"])
         assert amount(hold({"DESK": 1}, kept).prices[0].offered_price) == "81.00"
-        [whole] = quote({"BAG": 1}, **entered).codes
+        [whole] = quote({"CAP": 10} if field == "percent" else {"BAG": 1}, **entered).codes
         assert (whole.status, amount(whole.saving)) == (CodeStatus.CODE_STATUS_APPLIED, "20.00")
         hold({"DESK": 1}, quote({"DESK": 1}, spend_vouchers=True, **entered))
         assert quote({"DESK": 1}, **entered).codes[0].status == CodeStatus.CODE_STATUS_USED_UP
+    apply(promotions=[{"name": "sale", "percent": "50"}, {"name": "gift", "order_amount": "20", "code_prefix": "GIFT", **EUR}])
+    assert status(shop.IssueCodes(promotion="gift", count=1).codes[0].code, {"CAP": 1}) == "NOT_APPLICABLE"
 
 
 def each_unit_has_the_markdown_of_its_lot():
@@ -125,7 +153,7 @@ def a_kit_without_a_cost_has_that_of_its_parts():
 
 def an_imported_code_is_used_once():
     apply(promotions=[{"name": name, "percent": "50", "imported_codes": True} for name in ("old", "other")])
-    codes = [{"code": "ab#1"}, {"code": "SPENT", "used": True}, {"code": "LATE", "expire_time": in_days(-1)},
+    codes = [{"code": "grün#1"}, {"code": "SPENT", "used": True}, {"code": "LATE", "expire_time": in_days(-1)},
              {"code": "HERS", **MEMBER}]
     assert [shop.ImportCodes(promotion="old", codes=codes).changed for _ in range(2)] == [4, 0]
     assert shop.ImportCodes(promotion="old", codes=[{"code": "SPENT"}]).changed == 0
@@ -135,7 +163,7 @@ def an_imported_code_is_used_once():
     assert [status(each["code"].upper(), cart) for each in codes] == ["APPLIED", "USED_UP", "EXPIRED", "UNKNOWN"]
     assert "HERS" not in str(hold(cart, quote(cart, codes=["hers"], totals=True, **MEMBER)))
     assert status("HERS", cart, **MEMBER) == "USED_UP"
-    quoted = quote(cart, codes=["ab#1"])
+    quoted = quote(cart, codes=["grün#1"])
     assert ["'old'" in error_of(hold, cart=cart, quoted=quoted) for _ in range(2)] == [False, True]
     assert shop.ImportCodes(promotion="old", codes=codes, remove=True).changed == 4
     assert status("LATE", cart) == "UNKNOWN"
@@ -170,6 +198,9 @@ def a_limit_binds_the_buyer_and_nobody_else():
             assert not error if asker.startswith(name) else "quote for this buyer" in error, (seed, asker, error)
             discounts += not error and quoted.prices[0].promotion == "once"
         assert discounts == 1, seed
+    for way in "create", "commit", "replace", "edit":
+        assert "quote for this buyer" in error_of(buy, way=way, quoted=quote({"CAP": 1}, customer_id=way),
+                                                  buyer={"visitor_id": "guest"})
 
 
 def a_linked_guests_discount_is_the_customers():
@@ -258,6 +289,8 @@ shop.UpsertCustomer(customer={**MEMBER, "attributes": [{"name": "club", "flag": 
 for case in (a_page_has_the_prior_price_of_a_lowered_list_price,
              a_reduced_list_hides_no_lower_price,
              a_member_never_pays_more_than_a_stranger,
+             many_small_discounts_do_not_lose_a_threshold,
+             a_spent_code_gives_way_to_the_next,
              a_contract_price_needs_no_consent,
              a_voucher_is_not_spent_unnoticed,
              each_unit_has_the_markdown_of_its_lot,

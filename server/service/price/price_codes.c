@@ -9,8 +9,7 @@ bool price_run_is_voucher(const struct price_run *run, uint32_t promotion)
     return code != NULL && !run->spends_vouchers &&
            !promotion_set_has(&run->in_order, promotion) &&
            (code->id != 0 || entry->limits[PROMOTION_USES_BY_BUYER] == 1 ||
-            entry->limits[PROMOTION_USES] == 1) &&
-           (entry->terms.order_amount | entry->terms.discount.amount) != 0;
+            entry->limits[PROMOTION_USES] == 1);
 }
 
 const struct code_effect *price_run_effect(const struct price_run *run,
@@ -65,7 +64,8 @@ static struct code_effect code_weigh(struct price_run *run, uint32_t promotion,
         effect.saving = money_of(other.currency, saving);
     }
     effect.held_back =
-        price_run_is_voucher(run, promotion) && !voucher_is_worthwhile(saving, spent);
+        price_run_is_voucher(run, promotion) &&
+        !voucher_is_worthwhile(&promotions->all[promotion].terms, saving, spent);
     return effect;
 }
 

@@ -29,7 +29,7 @@ static const struct command rows[] = {
       {"public-fallback", NULL, "accept the public prices if the shopper's shard is down", BIND("allow_public_fallback", bind_switch)},
       {"totals", NULL, "apply cart promotions, and show line and order totals", BIND("totals", bind_switch)},
       {"code", "CODE", "a code that the shopper entered; may be repeated", BIND("codes", bind_each, .repeats = true)},
-      {"spend-vouchers", NULL, "apply a voucher even if it saves less than half of its amount", BIND("spend_vouchers", bind_switch)},
+      {"spend-vouchers", NULL, "apply a voucher even if it displaces other discounts and saves little", BIND("spend_vouchers", bind_switch)},
       {"shopper-address", "IP", "where the shopper connects from, to limit the guessing of codes", BIND("shopper_address")},
       {"lowest", NULL, "show the lowest public price of the last 30 days, and of the 30 before the present price", BIND("lowest_prices", bind_switch)},
       {"order", "HOLD", "the order to which an edit or exchange will add the lines", BIND("order_id")},
