@@ -14,6 +14,9 @@ const recordBackup = { path: "/souk.v1.BackupService/RecordBackup", request: v1.
 const readJournal = { path: "/souk.v1.BackupService/ReadJournal", request: v1.ReadJournalRequestSchema, response: v1.ReadJournalResponseSchema, key: "", keyList: "", failures: "" };
 const recordJournal = { path: "/souk.v1.BackupService/RecordJournal", request: v1.RecordJournalRequestSchema, response: v1.RecordJournalResponseSchema, key: "", keyList: "", failures: "" };
 const replayJournal = { path: "/souk.v1.BackupService/ReplayJournal", request: v1.ReplayJournalRequestSchema, response: v1.ReplayJournalResponseSchema, key: "", keyList: "", failures: "" };
+const listLots = { path: "/souk.v1.LotService/ListLots", request: v1.ListLotsRequestSchema, response: v1.ListLotsResponseSchema, key: "", keyList: "", failures: "" };
+const blockLot = { path: "/souk.v1.LotService/BlockLot", request: v1.BlockLotRequestSchema, response: v1.BlockLotResponseSchema, key: "requestId", keyList: "", failures: "" };
+const unblockLot = { path: "/souk.v1.LotService/UnblockLot", request: v1.UnblockLotRequestSchema, response: v1.UnblockLotResponseSchema, key: "requestId", keyList: "", failures: "" };
 const getStockLevel = { path: "/souk.v1.StockService/GetStockLevel", request: v1.GetStockLevelRequestSchema, response: v1.GetStockLevelResponseSchema, key: "", keyList: "", failures: "" };
 const batchGetStockLevels = { path: "/souk.v1.StockService/BatchGetStockLevels", request: v1.BatchGetStockLevelsRequestSchema, response: v1.BatchGetStockLevelsResponseSchema, key: "", keyList: "", failures: "" };
 const listStockLevels = { path: "/souk.v1.StockService/ListStockLevels", request: v1.ListStockLevelsRequestSchema, response: v1.ListStockLevelsResponseSchema, key: "", keyList: "", failures: "" };
@@ -113,7 +116,6 @@ const reviewStock = { path: "/souk.v1.ForecastService/ReviewStock", request: v1.
 const upsertLocation = { path: "/souk.v1.LocationService/UpsertLocation", request: v1.UpsertLocationRequestSchema, response: v1.UpsertLocationResponseSchema, key: "requestId", keyList: "", failures: "" };
 const getLocation = { path: "/souk.v1.LocationService/GetLocation", request: v1.GetLocationRequestSchema, response: v1.GetLocationResponseSchema, key: "", keyList: "", failures: "" };
 const listLocations = { path: "/souk.v1.LocationService/ListLocations", request: v1.ListLocationsRequestSchema, response: v1.ListLocationsResponseSchema, key: "", keyList: "", failures: "" };
-const listLots = { path: "/souk.v1.LotService/ListLots", request: v1.ListLotsRequestSchema, response: v1.ListLotsResponseSchema, key: "", keyList: "", failures: "" };
 const importRows = { path: "/souk.v1.ImportService/ImportRows", request: v1.ImportRowsRequestSchema, response: v1.ImportRowsResponseSchema, key: "", keyList: "", failures: "" };
 const getInsights = { path: "/souk.v1.InsightService/GetInsights", request: v1.GetInsightsRequestSchema, response: v1.GetInsightsResponseSchema, key: "", keyList: "", failures: "" };
 const createKey = { path: "/souk.v1.KeyService/CreateKey", request: v1.CreateKeyRequestSchema, response: v1.CreateKeyResponseSchema, key: "requestId", keyList: "", failures: "" };
@@ -174,6 +176,14 @@ export class Client {
   recordJournal(request: MessageInitShape<typeof v1.RecordJournalRequestSchema> = {}, options: CallOptions = {}): Promise<v1.RecordJournalResponse> { return this.#core.call(recordJournal, request, options); }
   /** ReplayJournal applies one page to a restored cluster that awaits its journal, for `souk backup replay`. A step that has been applied changes nothing. */
   replayJournal(request: MessageInitShape<typeof v1.ReplayJournalRequestSchema> = {}, options: CallOptions = {}): Promise<v1.ReplayJournalResponse> { return this.#core.call(replayJournal, request, options); }
+  /** ListLots lists the lots or serial numbers in stock, of SKUs with lot_tracking. A warehouse that is bound to locations gets only those at its own. Needs feature level 3. */
+  listLots(request: MessageInitShape<typeof v1.ListLotsRequestSchema> = {}, options: CallOptions = {}): Promise<v1.ListLotsResponse> { return this.#core.call(listLots, request, options); }
+  /** ListLots lists the lots or serial numbers in stock, of SKUs with lot_tracking. A warehouse that is bound to locations gets only those at its own. Needs feature level 3. */
+  listLotsAll(request: MessageInitShape<typeof v1.ListLotsRequestSchema> = {}, options: CallOptions = {}): AsyncGenerator<v1.Lot, void> { return this.#core.pages(listLots, request, options, (page) => page.lots); }
+  /** BlockLot stops a lot from being sold or shipped, at every location. Its sellable units move to quality_control, now and whenever more appear. The lot need not be in stock. Needs feature level 4. */
+  blockLot(request: MessageInitShape<typeof v1.BlockLotRequestSchema> = {}, options: CallOptions = {}): Promise<v1.BlockLotResponse> { return this.#core.call(blockLot, request, options); }
+  /** UnblockLot lifts the block of a lot. It fails with NOT_FOUND if there is none. Needs feature level 4. */
+  unblockLot(request: MessageInitShape<typeof v1.UnblockLotRequestSchema> = {}, options: CallOptions = {}): Promise<v1.UnblockLotResponse> { return this.#core.call(unblockLot, request, options); }
   /** GetStockLevel returns the level of one SKU at one location. */
   getStockLevel(request: MessageInitShape<typeof v1.GetStockLevelRequestSchema> = {}, options: CallOptions = {}): Promise<v1.GetStockLevelResponse> { return this.#core.call(getStockLevel, request, options); }
   /** BatchGetStockLevels returns the levels of up to 1,000 SKUs. Unknown SKUs are listed in the response and are not an error. */
@@ -296,7 +306,7 @@ export class Client {
   setPreference(request: MessageInitShape<typeof v1.SetPreferenceRequestSchema> = {}, options: CallOptions = {}): Promise<v1.SetPreferenceResponse> { return this.#core.call(setPreference, request, options); }
   /** DeletePreference deletes a preference. Fails with NOT_FOUND if there is none of that name. */
   deletePreference(request: MessageInitShape<typeof v1.DeletePreferenceRequestSchema> = {}, options: CallOptions = {}): Promise<v1.DeletePreferenceResponse> { return this.#core.call(deletePreference, request, options); }
-  /** DeleteSubProfile erases a sub-profile with its events and preferences. Its orders stay listed for the customer, but leave their spend. Fails with NOT_FOUND if there is none of that id. */
+  /** DeleteSubProfile erases a sub-profile with its events and preferences. Its orders stay listed for the customer, and its purchases stay in their spend without naming the items. Fails with NOT_FOUND if there is none of that id. */
   deleteSubProfile(request: MessageInitShape<typeof v1.DeleteSubProfileRequestSchema> = {}, options: CallOptions = {}): Promise<v1.DeleteSubProfileResponse> { return this.#core.call(deleteSubProfile, request, options); }
   /** CreateHold reserves all lines atomically, across shards if necessary, or fails with INSUFFICIENT_STOCK. The first shard that rejects the hold decides the error, so it names at least one short line but not necessarily all, and its lines_omitted counts only that shard's lines. Use CheckAvailability for a result per line. */
   createHold(request: MessageInitShape<typeof v1.CreateHoldRequestSchema> = {}, options: CallOptions = {}): Promise<v1.CreateHoldResponse> { return this.#core.call(createHold, request, options); }
@@ -340,9 +350,9 @@ export class Client {
   releaseOrphans(request: MessageInitShape<typeof v1.ReleaseOrphansRequestSchema> = {}, options: CallOptions = {}): Promise<v1.ReleaseOrphansResponse> { return this.#core.call(releaseOrphans, request, options); }
   /** ReleaseOrphans ends the orphans of one page, records the movements in the ledger and returns them. It never touches what a hold accounts for, so it is safe to repeat. Needs feature level 3. */
   releaseOrphansAll(request: MessageInitShape<typeof v1.ReleaseOrphansRequestSchema> = {}, options: CallOptions = {}): AsyncGenerator<v1.Orphan, void> { return this.#core.pages(releaseOrphans, request, options, (page) => page.orphans); }
-  /** ListOrders lists the orders of a buyer, newest first, for 400 days after their last change. A customer's include those of their sub-profiles and linked visitors. Needs feature level 3. */
+  /** ListOrders lists the orders of a buyer, newest first. A customer's include those of their sub-profiles and linked visitors. Needs feature level 3. */
   listOrders(request: MessageInitShape<typeof v1.ListOrdersRequestSchema> = {}, options: CallOptions = {}): Promise<v1.ListOrdersResponse> { return this.#core.call(listOrders, request, options); }
-  /** ListOrders lists the orders of a buyer, newest first, for 400 days after their last change. A customer's include those of their sub-profiles and linked visitors. Needs feature level 3. */
+  /** ListOrders lists the orders of a buyer, newest first. A customer's include those of their sub-profiles and linked visitors. Needs feature level 3. */
   listOrdersAll(request: MessageInitShape<typeof v1.ListOrdersRequestSchema> = {}, options: CallOptions = {}): AsyncGenerator<v1.Hold, void> { return this.#core.pages(listOrders, request, options, (page) => page.orders); }
   /** SearchOrders finds committed, fulfilled and cancelled holds. An order that changes while the pages are read may be listed twice. Ended orders are kept for as long as the ledger. Needs feature level 3. */
   searchOrders(request: MessageInitShape<typeof v1.SearchOrdersRequestSchema> = {}, options: CallOptions = {}): Promise<v1.SearchOrdersResponse> { return this.#core.call(searchOrders, request, options); }
@@ -408,10 +418,6 @@ export class Client {
   listLocations(request: MessageInitShape<typeof v1.ListLocationsRequestSchema> = {}, options: CallOptions = {}): Promise<v1.ListLocationsResponse> { return this.#core.call(listLocations, request, options); }
   /** ListLocations lists all locations. */
   listLocationsAll(request: MessageInitShape<typeof v1.ListLocationsRequestSchema> = {}, options: CallOptions = {}): AsyncGenerator<v1.Location, void> { return this.#core.pages(listLocations, request, options, (page) => page.locations); }
-  /** ListLots lists the lots or serial numbers in stock, of SKUs with lot_tracking. A warehouse that is bound to locations gets only those at its own. Needs feature level 3. */
-  listLots(request: MessageInitShape<typeof v1.ListLotsRequestSchema> = {}, options: CallOptions = {}): Promise<v1.ListLotsResponse> { return this.#core.call(listLots, request, options); }
-  /** ListLots lists the lots or serial numbers in stock, of SKUs with lot_tracking. A warehouse that is bound to locations gets only those at its own. Needs feature level 3. */
-  listLotsAll(request: MessageInitShape<typeof v1.ListLotsRequestSchema> = {}, options: CallOptions = {}): AsyncGenerator<v1.Lot, void> { return this.#core.pages(listLots, request, options, (page) => page.lots); }
   /** ImportRows applies each row exactly once. Send Open, then batches of rows with increasing line numbers. The server sends one Ack per batch, in order. */
   importRows(options: StreamOptions = {}): Stream<typeof v1.ImportRowsRequestSchema, typeof v1.ImportRowsResponseSchema> { return this.#core.stream(importRows, options.signal); }
   /** GetInsights returns the recency, frequency, spend, favourites, funnel stage, churn risk and lifetime value of a customer, with their linked visitors and sub-profiles, or of one visitor. Fails with NOT_FOUND if nothing is stored under the id, as after an erasure. */
