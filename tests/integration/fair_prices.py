@@ -5,7 +5,21 @@ from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
 
 from nodes import given, once, run, until
-from pricing import amount, apply, error_of, hold, in_days, lines, money, offered, quote, sell, shop, status, total
+from pricing import (
+    amount,
+    apply,
+    error_of,
+    hold,
+    in_days,
+    lines,
+    money,
+    offered,
+    quote,
+    sell,
+    shop,
+    status,
+    total,
+)
 from souk.v1.price_pb2 import CodeReason, CodeStatus
 
 CLUB = [{"name": "club", "when": "customer.attributes.club = true"}]

@@ -2,7 +2,6 @@
 """The cases of totals.sh."""
 import itertools
 import random
-import time
 from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
 
@@ -29,7 +28,7 @@ from pricing import (
     total,
 )
 from souk.v1.hold_pb2 import HoldState
-from souk.v1.price_pb2 import CodeReason, CodeStatus
+from souk.v1.price_pb2 import CodeReason
 
 
 def overstock_spares_untracked_skus_and_counts_the_carts_own_units():
