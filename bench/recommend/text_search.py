@@ -98,9 +98,10 @@ def cases(context: Context, short: bool) -> list[Case]:
                 "a word and a price range": ["--query", words[0], "--filter", "price < 20"]}
     made = [Case(f"search, {name}", "us of CPU", measure(store, "--placement", "search", *arguments),
                  bar=SEARCH_BAR) for name, arguments in searches.items()]
-    pages = {"a word of 13% of the SKUs": {"query": words[0]},
-             "a category of 14%": {"filter": "category = x1"},
-             "that category by price, third page": {"filter": "category = x1", "sort": "price", "offset": 40}}
+    pages: dict[str, dict[str, Any]] = {
+        "a word of 13% of the SKUs": {"query": words[0]},
+        "a category of 14%": {"filter": "category = x1"},
+        "that category by price, third page": {"filter": "category = x1", "sort": "price", "offset": 40}}
     made += [Case(f"three facets, {name}", "us of CPU", measure_page(store, {**request, "facets": FACETS}),
                   bar=FACETS_BAR) for name, request in pages.items()]
     made.append(Case("three facets, the whole catalogue", "us of CPU", measure_page(store, {"facets": FACETS})))

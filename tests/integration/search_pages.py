@@ -78,6 +78,12 @@ def pages_have_each_product_once(cluster):
            query="wool praka", filter="attributes.pockets > 0")
     expect(node, lambda _: False, filter="category = None")
     assert node.Recommend(placement="search", filter=WEAR, separate_variants=True).total == len(SKUS)
+    request = {"filter": WEAR, "offset": 30, "count": 5, "sort": "price", "facets": FACETS}
+    stream = node.BatchRecommend()
+    batched = stream.ask(requests=[request] * 3).results[2].answer
+    stream.outgoing.put(None)
+    for answer in batched, node.RecommendPage(placements=[request]).placements[0]:
+        assert [item.sku_id for item in answer.items] == shown(node, **request) and answer.total == len(items)
     for placement in "search", "new":
         item = node.Recommend(placement=placement, filter="sku_id = W1S", attributes=["pockets", "none"]).items[0]
         assert (item.product_id, [each.name for each in item.attributes]) == ("W1", ["pockets"])
