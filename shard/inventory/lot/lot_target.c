@@ -82,14 +82,14 @@ static void targets_read(struct lot_targets *plan, const struct lots_value *valu
         int64_t buckets[STOCK_BUCKET_COUNT] = {0};
         memcpy(buckets, entry.buckets, sizeof entry.buckets);
         lot_conditions(buckets, units);
-        target->in_bulk |= buckets[STOCK_BUCKET_ON_HAND] > 0;
+        plan->in_bulk |= target->lot == target && buckets[STOCK_BUCKET_ON_HAND] > 0;
         for (unsigned c = 1; c < LOT_CONDITIONS_END; c++) {
             target->wanted[c] += units[c];
             rest[c] -= buckets[c];
         }
     }
     lot_conditions(rest, units);
-    plan->first->in_bulk |= rest[STOCK_BUCKET_ON_HAND] > 0;
+    plan->in_bulk |= rest[STOCK_BUCKET_ON_HAND] > 0;
     for (unsigned c = 1; c < LOT_CONDITIONS_END; c++) {
         plan->first->wanted[c] += units[c];
     }
@@ -107,7 +107,7 @@ static bool target_place_serial(struct lot_targets *plan, struct lot_target *tar
     const struct lot_serial *row =
         lot_serial_find(plan->inventory, plan->book, target->node.id);
     wide *sellable = &target->wanted[STOCK_BUCKET_ON_HAND];
-    if (*sellable < 0 && (target->lot->in_bulk || plan->first->in_bulk)) {
+    if (*sellable < 0 && plan->in_bulk) {
         target->lot->wanted[STOCK_BUCKET_ON_HAND]--;
     }
     *sellable = *sellable > 0;

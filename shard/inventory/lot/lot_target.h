@@ -12,7 +12,6 @@ struct lot_target {
     struct lot_target *next;
     struct lot_target *lot; /* of a serial number; a lot points to itself */
     int64_t expire_ms;      /* of a lot */
-    bool in_bulk;           /* of a lot: the snapshot has units without a serial number */
     bool has_units;         /* of a lot, with its serial numbers */
     wide stored[LOT_CONDITIONS_END];
     wide wanted[LOT_CONDITIONS_END];
@@ -24,6 +23,7 @@ struct lot_targets {
     struct lot_book *book;
     const struct lot_place *place; /* may be NULL */
     uint32_t mask;                 /* the buckets that the snapshot states */
+    bool in_bulk;                  /* it has units without a serial number */
     struct arena arena;
     struct table lots, serials;
     struct lot_target

@@ -277,10 +277,10 @@ struct slice choose_trade_lot(struct trade_choice *choice, unsigned sku);
 /* May name the lot and new serial numbers of arriving units. Returns the expiry. */
 int64_t choose_trade_receipt(struct trade_choice *choice, int64_t units,
                              struct inventory_trace *out_trace);
-/* A recent serial number, as a list; or none. */
 /* Sometimes divides a value into lots; else empty. */
 struct slice choose_trade_snapshot(struct trade_choice *choice, unsigned sku,
                                    int64_t units);
+/* A recent serial number, as a list; or none. */
 struct slice choose_trade_serial(struct trade_choice *choice);
 
 /* One movement at one level. */

@@ -114,6 +114,17 @@ static void good_and_expired(struct shop *shop)
     EXPECT_OK(adjust(shop, "B@L1", 6, "e", -1));
 }
 
+RECALL_TEST(a_count_in_bulk_loses_a_serial_number_that_left_since)
+{
+    EXPECT_OK(keep_by(shop, 'B', SKU_LOTS_SERIALS));
+    EXPECT_OK(adjust(shop, "B@L1", 1, "y:s1", 0));
+    count_begin(shop, 'B');
+    EXPECT_OK(count_line(shop, 'B', 3, packed(shop, "x=3")));
+    EXPECT_OK(adjust(shop, "B@L1", -1, "y:s1", 0));
+    EXPECT_OK(count_end(shop, 'B'));
+    EXPECT_LOTS('B', "x@L1=2");
+}
+
 RECALL_TEST(a_block_holds_everywhere_until_it_is_lifted)
 {
     stock(shop);
