@@ -25,6 +25,11 @@ struct lot_snapshot_entry {
 void lot_snapshot_append(struct buffer *out, struct lot_snapshot_entry entry);
 /* Takes the first entry off `rest`, and borrows from it. Returns false at the end, or if it is malformed. */
 bool lot_snapshot_next(struct slice *rest, struct lot_snapshot_entry *out);
+/* Appends the entries of `earlier` that `later` does not replace. An entry replaces its serial number or, without
+ * one, its whole lot. Returns the on_hand of those that it replaces. */
+int64_t lot_snapshot_keep(struct buffer *out, struct slice earlier, struct slice later);
+/* Appends the snapshot, with an entry for the part of `on_hand` that it leaves unnamed. */
+void lot_snapshot_complete(struct buffer *out, struct slice snapshot, int64_t on_hand);
 /* Adds a signed change of on_hand. To bound the size, it first leaves out serial numbers, and then new lots. */
 void lot_snapshot_add_change(struct buffer *changes, struct inventory_trace trace,
                              int64_t delta);

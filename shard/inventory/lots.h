@@ -118,7 +118,16 @@ void lots_block(struct inventory *inventory, const struct inventory_lot_block *c
 void lots_set_block(struct inventory *inventory, struct sku_row *sku, struct slice name,
                     struct slice reason);
 bool lots_have_blocks(const struct inventory *inventory, const struct sku_row *sku);
-/* Whether returned units may be of a blocked lot, because the shard no longer knows what their order shipped. */
+
+/* --- lot_suspect.c: units that may be of a blocked lot (level 4) -------------------------------- */
+/* The level's sellable units without a lot, if those that the change adds are suspect; else -1. */
+int64_t lots_suspect_baseline(const struct inventory *inventory,
+                              const struct level_row *level,
+                              const struct level_change *change);
+/* After the write: quarantines the units above that baseline, up to the rise of on_hand. */
+void lots_quarantine(struct inventory *inventory, struct level_row *level,
+                     const struct level_change *change, int64_t baseline, int64_t rise);
+/* Whether returned units may be of a blocked or expired lot that their line is not known to have shipped. */
 bool lots_return_suspect(const struct inventory *inventory, const struct sku_row *sku,
                          const struct level_change *change, int64_t units);
 
@@ -131,7 +140,7 @@ struct lots_value {
     struct slice changes;
     wide changed;
 };
-/* False: refused in `out`. */
+/* False: refused in `out`, whose alias may borrow the serial number at fault from its row. */
 bool lots_check_value(struct inventory *inventory, const struct stock_target *target,
                       const struct lots_value *value, struct inventory_outcome *out);
 /* In place of level_write. `buckets` become the sums of the lots. */
@@ -140,9 +149,13 @@ void lots_write_value(struct inventory *inventory, const struct stock_target *ta
                       struct level_change change);
 
 /* --- lot_discard.c: an absolute value without lots (level 4) ------------------------------------ */
-/* Before the value is written: discards unsellable units or brings them back, and updates `buckets`. */
+/* Before the value is written: discards unsellable units, and updates `buckets`. */
 void lots_presume(struct inventory *inventory, struct level_row *level,
                   int64_t buckets[STOCK_BUCKET_COUNT], const struct level_change *value);
+/* Before an arrival that a value includes: takes back the lots that the value restored in its place, and
+ * updates `buckets`. */
+void lots_unrestore(struct inventory *inventory, struct level_row *level,
+                    int64_t buckets[STOCK_BUCKET_COUNT], int64_t units);
 /* Before a decrease that a value includes: turns presumptions into guesses, which it can undo.
  * Returns whether there were any. `level` may be NULL. */
 bool lots_reconsider(struct inventory *inventory, struct level_row *level,

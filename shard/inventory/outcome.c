@@ -177,7 +177,8 @@ static const struct {
      "the order did not ship so many units of this lot from this location, or they are "
      "back; ListMovements shows what it shipped, and a line can name its location"},
     {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LOT,
-     "a level has at most 1,000 lots; take old ones out first"},
+     "a level has at most 1,000 lots, and its count 20,000 entries in 512 KiB; take old "
+     "lots out first, or count without serial numbers"},
     {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_SERIALS,
      "a SKU has at most 250,000 serial numbers; keep it by lot instead"},
     {STATUS_NOT_FOUND, INVENTORY_FIELD_SERIALS,
@@ -221,7 +222,14 @@ void inventory_outcome_problem(const struct inventory_outcome *outcome,
     const struct inventory_shortage *shortage = &outcome->shortages[0];
     char path[OUTCOME_PATH_BYTES];
     outcome_path(outcome, path);
-    if (outcome_sentence(outcome) != NULL) {
+    if (outcome->status == STATUS_ALREADY_EXISTS &&
+        outcome->field == INVENTORY_FIELD_SERIALS && outcome->has_alias) {
+        problem_set(out_problem, outcome->status, path,
+                    "the serial number '%.*s' is elsewhere or has shipped; use MoveStock "
+                    "or ReturnHold for it",
+                    (int)outcome->alias.identifier.size,
+                    (const char *)outcome->alias.identifier.data);
+    } else if (outcome_sentence(outcome) != NULL) {
         problem_set(out_problem, outcome->status, path, "%s", outcome_sentence(outcome));
     } else if (outcome->field == INVENTORY_FIELD_DELIVERY_QUANTITY) {
         problem_set(out_problem, outcome->status, path,

@@ -61,6 +61,7 @@ struct level_change {
     const struct lot_swap *swap;       /* all that the write does; may be NULL */
     const struct lot_targets *targets; /* likewise */
     bool discarded; /* the units go to, or come from, the place of lot_discard.c */
+    bool unnamed;   /* an empty trace.lot means the unnamed lot, not any lot */
     enum stock_bucket to_bucket; /* of a move; else 0 */
     bool writes_off;             /* an adjustment that lowers on_hand, and is included */
     bool on_hand_stays;          /* as of inventory_order */

@@ -104,7 +104,8 @@ def recall_and_count():
     for step in ("sku put JAM-lots --lot-tracking lots", "stock block JAM-lots absent", "stock set JAM-lots a 9",
                  "stock adjust JAM-lots a +5 --lot A --expires 2200-01-01", "stock block JAM-lots A", "stock block JAM-lots B",
                  "stock unblock JAM-lots A --release", "stock count start jam a",
-                 "stock count submit jam JAM-lots=4:A JAM-lots=3:B JAM-lots=2", "stock count close jam"):
+                 "stock count submit jam JAM-lots=4:A JAM-lots=3:B JAM-lots=2", "stock count close jam",
+                 "stock set JAM-lots a 4", "stock set JAM-lots a 9", "stock adjust JAM-lots a +1 --reason return"):
         souk_text(SHOP, *step.split())
 
 

@@ -266,7 +266,8 @@ static void import_name_holder(const struct inventory_outcome *outcome,
                                struct problem *problem)
 {
     const struct inventory_alias *alias = &outcome->alias;
-    if (outcome->status == STATUS_ALREADY_EXISTS && outcome->has_alias) {
+    if (outcome->status == STATUS_ALREADY_EXISTS && outcome->has_alias &&
+        outcome->field != INVENTORY_FIELD_SERIALS) {
         problem_set(problem, STATUS_ALREADY_EXISTS, FIELD_PATH("%s", problem->field),
                     "'%.*s' already belongs to the SKU '%.*s' and cannot be reassigned",
                     (int)alias->identifier.size, (const char *)alias->identifier.data,

@@ -214,6 +214,12 @@ static bool check_count_submit(const struct inventory_count_submit *command,
         if (command->lines[i].counted < 0) {
             return check_refuse(fault, INVENTORY_FIELD_QUANTITY, "counted", "below 0");
         }
+        for (uint32_t k = 0; command->lines[i].lots.size > 0 && k < i; k++) {
+            if (slice_equal(command->lines[k].sku_id, command->lines[i].sku_id)) {
+                return check_refuse(fault, INVENTORY_FIELD_OTHER, "lots",
+                                    "a SKU is on two lines; put its lots on one");
+            }
+        }
         const struct inventory_stock_set value = {.mask = 1u << STOCK_BUCKET_ON_HAND,
                                                   .buckets[STOCK_BUCKET_ON_HAND] =
                                                       command->lines[i].counted,

@@ -88,8 +88,8 @@ static const char *check_snapshot_entry(const struct lot_snapshot_entry *entry,
     const uint32_t before = serials->count;
     (void)hash_table_add(serials, sizeof(uint64_t), hash64(entry->serial, 0) | 1);
     return serials->count == before ||
-                   units[STOCK_BUCKET_ON_HAND] != 1 - units[STOCK_BUCKET_INCOMING]
-               ? "give each serial number once, with exactly one unit"
+                   units[STOCK_BUCKET_ON_HAND] > 1 - units[STOCK_BUCKET_INCOMING]
+               ? "give each serial number once, with at most one unit"
                : NULL;
 }
 

@@ -7,19 +7,6 @@ bool lots_have_blocks(const struct inventory *inventory, const struct sku_row *s
     return sku->lots != SKU_LOTS_NONE && lot_book(inventory, sku)->blocks.count > 0;
 }
 
-bool lots_return_suspect(const struct inventory *inventory, const struct sku_row *sku,
-                         const struct level_change *change, int64_t units)
-{
-    uint8_t bytes[LOT_ORDER_ID_BYTES];
-    if (change->trace.lot.size > 0 || !lots_have_blocks(inventory, sku)) {
-        return false;
-    }
-    const struct lot_place *order =
-        lot_place_find(inventory, lot_book(inventory, sku),
-                       lot_order_id(change->hold_id, change->shipped_from, bytes));
-    return lot_place_units(order, STOCK_BUCKET_ON_HAND, units) < units;
-}
-
 /* A prepared shipment can no longer be refused, so the block must not take the units that it needs. */
 static bool block_contended(const struct inventory *inventory, const struct sku_row *sku,
                             struct slice name)
@@ -123,9 +110,14 @@ void lots_block(struct inventory *inventory, const struct inventory_lot_block *c
     if (!block_allowed(inventory, sku, command, out)) {
         return;
     }
+    struct lot_book *book = lot_book(inventory, sku);
+    const bool is_new = lot_block_reason(inventory, book, command->lot).size == 0;
     lots_set_block(inventory, sku, command->lot, command->reason);
     for (uint32_t i = 0; command->release && i < sku->level_count; i++) {
         block_release(inventory, sku->levels[i], command->lot);
     }
     lots_withdraw(inventory, sku);
+    if (is_new) {
+        lot_quarantine_returns(inventory, book, command->lot);
+    }
 }

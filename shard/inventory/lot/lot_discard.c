@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A count that names no lots presumes that the missing units are expired or blocked ones that were discarded
+ * A value that names no lots presumes that the missing units are expired or blocked ones that were discarded
  * (feature level 4). They are remembered for some days, and come back if a later report contradicts that.
  */
 #include "shard/inventory/lot/lot_private.h"
@@ -18,19 +18,20 @@ static void discard_write(struct inventory *inventory, struct level_row *level,
     level_write(inventory, level, buckets, &change);
 }
 
-/* Expired units may be discarded one by one, but a blocked lot only as a whole. */
+/* A count may discard expired units one by one, and a blocked lot as a whole. Other values only discard a whole
+ * expired lot. */
 static const struct lot *discard_next(const struct inventory *inventory,
                                       const struct level_row *level, int64_t missing,
-                                      enum stock_bucket *out_condition)
+                                      bool counted, enum stock_bucket *out_condition)
 {
     const struct lot_place *place = lot_level_place(inventory, level);
     for (size_t i = 0; place != NULL && missing > 0 && i < place->count; i++) {
         const struct lot *lot = place->lots[i];
         const int64_t damaged = lot->units[STOCK_BUCKET_DAMAGED];
         const int64_t apart = damaged + lot->units[STOCK_BUCKET_QUALITY_CONTROL];
-        if ((damaged > 0 &&
+        if ((damaged > 0 && (counted || damaged <= missing) &&
              lot_too_old(place->book, lot->expire_ms, inventory->log_ms)) ||
-            (lot->blocked && apart > 0 && apart <= missing)) {
+            (counted && lot->blocked && apart > 0 && apart <= missing)) {
             *out_condition =
                 damaged > 0 ? STOCK_BUCKET_DAMAGED : STOCK_BUCKET_QUALITY_CONTROL;
             return lot;
@@ -61,6 +62,32 @@ static int64_t discard_guessed(const struct inventory *inventory,
                            STOCK_BUCKET_ON_HAND, INT64_MAX);
 }
 
+/* Earlier guesses must not pass for units that the present value took. */
+static void discard_shelve_guesses(struct inventory *inventory,
+                                   const struct level_row *level)
+{
+    const struct lot_place *guessed = lot_tagged_find(inventory, LOT_GUESSED_TAG, level);
+    if (guessed == NULL) {
+        return;
+    }
+    struct lot_place *earlier = lot_tagged_get(inventory, LOT_EARLIER_TAG, level);
+    for (size_t i = 0; i < guessed->count; i++) {
+        const struct lot *from = guessed->lots[i];
+        struct lot *to =
+            lot_credit(inventory, earlier, from, from->units[STOCK_BUCKET_ON_HAND]);
+        for (struct heap_node *node;
+             from->serials != NULL &&
+             (node = heap_peek(&from->serials[STOCK_BUCKET_ON_HAND])) != NULL;) {
+            const struct slice serial =
+                CONTAINER_OF(node, struct lot_serial, in_lot)->node.id;
+            lot_serial_store(inventory,
+                             lot_serial_put(inventory, to, STOCK_BUCKET_ON_HAND, serial));
+        }
+    }
+    lot_place_changed(inventory, earlier);
+    lot_tagged_drop(inventory, LOT_GUESSED_TAG, level);
+}
+
 void lots_presume(struct inventory *inventory, struct level_row *level,
                   int64_t buckets[STOCK_BUCKET_COUNT], const struct level_change *value)
 {
@@ -74,22 +101,17 @@ void lots_presume(struct inventory *inventory, struct level_row *level,
         .reason = value->reason, .reference = value->reference, .discarded = true};
     int64_t missing =
         level->buckets[STOCK_BUCKET_ON_HAND] - buckets[STOCK_BUCKET_ON_HAND];
-    if (missing < 0) {
-        /* The sellable units that a value took were the last to go, so they are the first to return. */
-        const int64_t owed =
-            discard_guessed(inventory, level) -
-            lot_anonymous(lot_find(lot_level_place(inventory, level), slice_of(NULL, 0)),
-                          STOCK_BUCKET_ON_HAND);
-        (void)discard_undo(inventory, level, -missing - (owed > 0 ? owed : 0), change);
-    }
+    const bool counted = value->reason == STOCK_REASON_COUNT;
+    /* A stream's value usually falls because of sales, and keeping sold units would oversell. */
+    const bool sold = value->reason == STOCK_REASON_SALE ||
+                      (inventory->apply.kind == INVENTORY_SOURCE_UPDATE && !counted);
     enum stock_bucket condition;
     for (const struct lot *lot;
-         value->reason == STOCK_REASON_COUNT &&
-         (lot = discard_next(inventory, level, missing, &condition)) != NULL;) {
+         !sold &&
+         (lot = discard_next(inventory, level, missing, counted, &condition)) != NULL;) {
         const int64_t units = lot_least(missing, lot->units[condition]);
-        /* Earlier guesses must not pass for units that this count took. */
         if (lot_tagged_find(inventory, LOT_DISCARDED_TAG, level) == NULL) {
-            lot_tagged_drop(inventory, LOT_GUESSED_TAG, level);
+            discard_shelve_guesses(inventory, level);
         }
         change.trace.lot = lot->name;
         discard_write(inventory, level, condition, -units, change);
@@ -97,6 +119,43 @@ void lots_presume(struct inventory *inventory, struct level_row *level,
     }
     buckets[STOCK_BUCKET_DAMAGED] = level->buckets[STOCK_BUCKET_DAMAGED];
     buckets[STOCK_BUCKET_QUALITY_CONTROL] = level->buckets[STOCK_BUCKET_QUALITY_CONTROL];
+}
+
+void lots_unrestore(struct inventory *inventory, struct level_row *level,
+                    int64_t buckets[STOCK_BUCKET_COUNT], int64_t units)
+{
+    struct lot_place *restored = lot_tagged_find(inventory, LOT_RESTORED_TAG, level);
+    if (restored == NULL || inventory->apply.cover == COVER_ALWAYS ||
+        level_sound(level->buckets) < 0) {
+        return;
+    }
+    units -= lot_anonymous(lot_find(lot_level_place(inventory, level), slice_of(NULL, 0)),
+                           STOCK_BUCKET_ON_HAND);
+    for (size_t i = 0; i < restored->count; i++) {
+        struct lot *noted = restored->lots[i];
+        for (enum stock_bucket c = 1; c < STOCK_BUCKET_INCOMING; c++) {
+            const struct lot *lot =
+                lot_find(lot_level_place(inventory, level), noted->name);
+            int64_t wrong = lot_least(units, noted->units[STOCK_BUCKET_ON_HAND]);
+            wrong = lot != NULL && !lot_has_pins(inventory, lot)
+                        ? lot_least(wrong, lot_least(lot->units[c], buckets[c]))
+                        : 0;
+            if (wrong <= 0 || wrong > INT64_MAX - level->buckets[STOCK_BUCKET_ON_HAND]) {
+                continue;
+            }
+            /* They become unnamed units, which the arrival then replaces. */
+            struct level_change change = {.reason = STOCK_REASON_CORRECTION,
+                                          .unnamed = true};
+            discard_write(inventory, level, STOCK_BUCKET_ON_HAND, wrong, change);
+            change.trace.lot = noted->name;
+            change.discarded = c != STOCK_BUCKET_ON_HAND;
+            discard_write(inventory, level, c, -wrong, change);
+            buckets[c] -= change.discarded ? wrong : 0;
+            noted->units[STOCK_BUCKET_ON_HAND] -= wrong;
+            units -= wrong;
+        }
+    }
+    lot_place_changed(inventory, restored);
 }
 
 bool lots_reconsider(struct inventory *inventory, struct level_row *level,

@@ -65,12 +65,26 @@ static bool flow_labels(const struct lot_flow *flow)
     return !flow_from_stock(flow);
 }
 
+/* Whether units come back from an order, and Souk has to choose their lot. */
+static bool flow_guesses_return(const struct lot_run *run, const struct lot_flow *flow)
+{
+    return flow->from.place != NULL && flow->from.place->node.id.data[0] == 0 &&
+           run->change->trace.lot.size == 0 && state_level_4(run->inventory) &&
+           run->inventory->apply.kind != INVENTORY_STOCK_REPLAY;
+}
+
 /* Of units that come from outside or from an order, the lot with an anonymous one that can get a new
  * serial number. */
 static struct lot *flow_blank(struct lot_run *run, const struct lot_flow *flow)
 {
     const struct lot_place *place = flow->from.place;
     const struct slice names[] = {run->change->trace.lot, slice_of(NULL, 0)};
+    for (size_t i = 0; flow_guesses_return(run, flow) && i < place->count; i++) {
+        if (lot_anonymous(place->lots[i], flow->from.condition) > 0 &&
+            lot_unsellable(run->inventory, place->lots[i])) {
+            return place->lots[i];
+        }
+    }
     for (size_t i = 0; i < 2; i++) {
         struct lot *lot = lot_find(place, names[i]);
         if (lot_anonymous(lot, flow->from.condition) > 0) {
@@ -205,6 +219,26 @@ static void flow_take_listed(struct lot_run *run, struct lot_flow *flow)
     }
 }
 
+/* Assumes the worst: an intact unit is of an unsellable lot, and a damaged one is not. */
+static void flow_take_returned(struct lot_run *run, struct lot_flow *flow)
+{
+    const struct lot_place *order = flow->from.place;
+    const bool intact = flow->to.condition != STOCK_BUCKET_DAMAGED;
+    for (size_t i = 0; i < 2 * order->count; i++) {
+        struct lot *lot = order->lots[i % order->count];
+        const int64_t before = flow->units;
+        if (i >= order->count || lot_unsellable(run->inventory, lot) == intact) {
+            lot_flow_take_lot(
+                run, flow, lot,
+                lot->units[STOCK_BUCKET_ON_HAND] - lot_pinned(run->inventory, lot), true);
+        }
+        if (intact) {
+            lot->units[LOT_RETURN_GUESSED] =
+                level_clip((wide)lot->units[LOT_RETURN_GUESSED] + before - flow->units);
+        }
+    }
+}
+
 void lot_flow_run(struct lot_run *run, struct lot_flow flow)
 {
     const struct slice name = run->change->trace.lot;
@@ -216,13 +250,16 @@ void lot_flow_run(struct lot_run *run, struct lot_flow flow)
         flow_take_serials(run, &flow);
     }
     /* A replayed movement without a lot has moved unnamed units. */
-    const bool named =
-        name.size > 0 || run->inventory->apply.kind == INVENTORY_STOCK_REPLAY;
+    const bool named = name.size > 0 || run->change->unnamed ||
+                       run->inventory->apply.kind == INVENTORY_STOCK_REPLAY;
     for (int pass = 0; pass < 2 && named; pass++) {
         lot_flow_take_lot(run, &flow, lot_find(from, name), INT64_MAX, pass == 0);
     }
     if (flow_labels(&flow) && name.size > 0) {
         lot_flow_take_lot(run, &flow, lot_find(from, slice_of(NULL, 0)), INT64_MAX, true);
+    }
+    if (flow_guesses_return(run, &flow)) {
+        flow_take_returned(run, &flow);
     }
     if (flow_from_stock(&flow) || name.size == 0) {
         lot_flow_take_any(run, &flow, true);

@@ -77,8 +77,9 @@ static void run_flows(struct lot_run *run, struct lot_ends *sources,
         }
     }
     for (const struct lot_end *to = sinks->ends; to < sinks->ends + sinks->count; to++) {
-        if (to->units > 0) {
-            lot_flow_run(run, (struct lot_flow){outside, *to, to->units});
+        const int64_t units = lot_guess_restore(run, *to);
+        if (units > 0) {
+            lot_flow_run(run, (struct lot_flow){outside, *to, units});
         }
     }
 }

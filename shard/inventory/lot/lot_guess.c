@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Corrects the lots that an absolute value guessed, when a change that it includes arrives. */
+/* Corrects the lots that an absolute value guessed, when a change that it includes or a higher value arrives. */
 #include "shard/inventory/lot/lot_run.h"
 
 void lot_guess_undo(struct lot_run *run, struct lot_place *guessed, int64_t units)
@@ -35,6 +35,58 @@ void lot_guess_undo(struct lot_run *run, struct lot_place *guessed, int64_t unit
     run->piece.reason = run->whole.reason;
     run->piece.hold_id = run->whole.hold_id;
     lot_place_changed(run->inventory, guessed);
+}
+
+static void guess_restore_from(struct lot_run *run, struct lot_flow *flow)
+{
+    struct inventory *inventory = run->inventory;
+    struct inventory_outcome conflict = {.status = STATUS_OK};
+    const struct lot_place *to = flow->to.place;
+    for (size_t i = flow->from.place->count; i-- > 0 && flow->units > 0;) {
+        struct lot *lot = flow->from.place->lots[i];
+        const int64_t units = lot_least(flow->units, lot->units[flow->from.condition]);
+        if (units == 0 || !lot_check_arrival(inventory, run->book, to->node.id, lot->name,
+                                             lot->expire_ms, &conflict)) {
+            continue;
+        }
+        lot_flow_take_lot(run, flow, lot, units, false);
+        if (lot->name.size > 0) {
+            struct lot_place *restored =
+                lot_tagged_get(inventory, LOT_RESTORED_TAG, to->level);
+            (void)lot_credit(inventory, restored, lot, units);
+            lot_place_changed(inventory, restored);
+        }
+    }
+}
+
+int64_t lot_guess_restore(struct lot_run *run, struct lot_end to)
+{
+    /* The last to go are the first to return. */
+    static const uint8_t tags[] = {LOT_GUESSED_TAG, LOT_DISCARDED_TAG, LOT_EARLIER_TAG};
+    const struct level_change *change = run->change;
+    struct lot_flow flow = {.to = to, .units = to.units};
+    if (!state_level_4(run->inventory) ||
+        !(change->values & 1u << STOCK_BUCKET_ON_HAND) || change->discarded ||
+        change->unnamed || change->reason == STOCK_REASON_RECEIPT ||
+        to.condition == STOCK_BUCKET_INCOMING ||
+        run->inventory->apply.kind == INVENTORY_STOCK_REPLAY) {
+        return to.units;
+    }
+    for (size_t i = 0; i < sizeof tags && flow.units > 0; i++) {
+        struct lot_place *taken =
+            lot_tagged_find(run->inventory, tags[i], to.place->level);
+        if (taken == NULL) {
+            continue;
+        }
+        flow.from = (struct lot_end){taken, to.condition, 0};
+        guess_restore_from(run, &flow);
+        flow.from.condition = STOCK_BUCKET_ON_HAND;
+        guess_restore_from(run, &flow);
+        if (taken != run->guessed) {
+            lot_place_changed(run->inventory, taken);
+        }
+    }
+    return flow.units;
 }
 
 /* Gives up units that a count has added to this lot or, without a name, to any. */

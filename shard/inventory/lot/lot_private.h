@@ -22,6 +22,10 @@ enum {
         4, /* units that snapshots have taken, perhaps for a late shipment */
     LOT_FOUND_TAG =
         5, /* units that counts have added to lots, perhaps for a late receipt */
+    LOT_EARLIER_TAG = 6,  /* guesses from before the units were discarded */
+    LOT_RESTORED_TAG = 7, /* units that higher values have brought back */
+    /* Level 4. In an order's place, this condition counts the returns that were guessed to be of the lot. */
+    LOT_RETURN_GUESSED = STOCK_BUCKET_QUALITY_CONTROL,
 };
 
 struct lot_book {
@@ -129,6 +133,9 @@ const struct lot *lot_find_in_stock(const struct inventory *inventory,
                                     const struct lot_book *book, struct slice name);
 struct lot *lot_add(struct inventory *inventory, struct lot_place *place,
                     struct slice name, int64_t expire_ms);
+/* Adds units to the place's lot of that name, which is created if necessary. */
+struct lot *lot_credit(struct inventory *inventory, struct lot_place *place,
+                       const struct lot *like, int64_t units);
 /* Its units that have no serial number; 0 for NULL. */
 int64_t lot_anonymous(const struct lot *lot, enum stock_bucket condition);
 /* Also one that is guessed to be gone. */
@@ -163,6 +170,13 @@ static inline int64_t lot_least(int64_t a, int64_t b)
 void lot_set_apart(struct inventory *inventory, struct level_row *level,
                    enum stock_bucket bucket, int64_t units,
                    const struct level_change *change);
+
+/* --- lot_suspect.c --------------------------------------------------------------------------- */
+/* Whether it is blocked or expired. Unlike lot_due, it works in any place. */
+bool lot_unsellable(const struct inventory *inventory, const struct lot *lot);
+/* For a new block: quarantines the returns that were guessed to be of other lots, and may be of this one. */
+void lot_quarantine_returns(struct inventory *inventory, struct lot_book *book,
+                            struct slice name);
 
 /* --- lot_named.c ----------------------------------------------------------------------------- */
 /* At most `most`; 0 for NULL. */

@@ -43,12 +43,9 @@ static void replace_add(struct replacement *replacement, const struct lot_target
                   units, target->lot != target ? target->node.id : slice_of(NULL, 0),
                   true);
     if (replacement->found != NULL && target->lot == target) {
-        struct lot *found = lot_find(replacement->found, name);
-        found = found != NULL ? found
-                              : lot_add(replacement->run->inventory, replacement->found,
-                                        name, target->expire_ms);
-        found->units[STOCK_BUCKET_ON_HAND] =
-            level_clip((wide)found->units[STOCK_BUCKET_ON_HAND] + units);
+        (void)lot_credit(replacement->run->inventory, replacement->found,
+                         &(struct lot){.name = name, .expire_ms = target->expire_ms},
+                         units);
     }
 }
 
@@ -260,6 +257,8 @@ void lots_write_value(struct inventory *inventory, const struct stock_target *ta
         change.always |= replace_differs(&plan);
         lot_tagged_drop(inventory, LOT_GUESSED_TAG, level);
         lot_tagged_drop(inventory, LOT_DISCARDED_TAG, level);
+        lot_tagged_drop(inventory, LOT_EARLIER_TAG, level);
+        lot_tagged_drop(inventory, LOT_RESTORED_TAG, level);
     }
     level_write(inventory, level, buckets, &change);
     lot_targets_close(&plan);

@@ -78,6 +78,8 @@ void lot_replace(struct lot_run *run);
 /* --- lot_guess.c ------------------------------------------------------------------------------ */
 /* Gives the level back what values took: the units that the change names, then the last that they took. */
 void lot_guess_undo(struct lot_run *run, struct lot_place *guessed, int64_t units);
+/* Level 4. If a value raises on_hand, brings back what recent values took. Returns the units that `to` still needs. */
+int64_t lot_guess_restore(struct lot_run *run, struct lot_end to);
 /* A value has counted these units already: it gives up the unnamed ones that it added, or else guesses. */
 void lot_guess_give_up(struct lot_run *run, struct lot_place *place, int64_t units);
 

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "shard/base/hash.h"
+#include "shard/base/hash_table.h"
 #include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
 
@@ -33,6 +35,47 @@ bool lot_snapshot_next(struct slice *rest, struct lot_snapshot_entry *out)
     snapshot_entry_wire(wire, out);
     *rest = wire_unread(wire);
     return wire_result(wire) == STATUS_OK;
+}
+
+static uint64_t snapshot_entry_key(struct slice lot, struct slice serial)
+{
+    return (serial.size > 0 ? hash64(serial, 1) : hash64(lot, 0)) | 1;
+}
+
+int64_t lot_snapshot_keep(struct buffer *out, struct slice earlier, struct slice later)
+{
+    struct hash_table named = {0};
+    struct lot_snapshot_entry entry;
+    wide replaced = 0;
+    while (lot_snapshot_next(&later, &entry)) {
+        (void)hash_table_add(&named, sizeof(uint64_t),
+                             snapshot_entry_key(entry.lot, entry.serial));
+    }
+    while (lot_snapshot_next(&earlier, &entry)) {
+        const uint64_t own = snapshot_entry_key(entry.lot, entry.serial);
+        const uint64_t whole =
+            entry.lot.size > 0 ? snapshot_entry_key(entry.lot, slice_of(NULL, 0)) : own;
+        if (hash_table_find(&named, sizeof own, own) != NULL ||
+            hash_table_find(&named, sizeof whole, whole) != NULL) {
+            replaced += entry.buckets[STOCK_BUCKET_ON_HAND];
+        } else {
+            lot_snapshot_append(out, entry);
+        }
+    }
+    hash_table_close(&named);
+    return level_clip(replaced);
+}
+
+void lot_snapshot_complete(struct buffer *out, struct slice snapshot, int64_t on_hand)
+{
+    buffer_append_slice(out, snapshot);
+    for (struct lot_snapshot_entry entry; lot_snapshot_next(&snapshot, &entry);) {
+        on_hand -= entry.buckets[STOCK_BUCKET_ON_HAND];
+    }
+    if (on_hand > 0) {
+        lot_snapshot_append(
+            out, (struct lot_snapshot_entry){.buckets[STOCK_BUCKET_ON_HAND] = on_hand});
+    }
 }
 
 void lot_snapshot_add_change(struct buffer *changes, struct inventory_trace trace,

@@ -214,6 +214,16 @@ struct lot *lot_add(struct inventory *inventory, struct lot_place *place,
     return lot;
 }
 
+struct lot *lot_credit(struct inventory *inventory, struct lot_place *place,
+                       const struct lot *like, int64_t units)
+{
+    struct lot *lot = lot_find(place, like->name);
+    lot = lot != NULL ? lot : lot_add(inventory, place, like->name, like->expire_ms);
+    lot->units[STOCK_BUCKET_ON_HAND] =
+        level_clip((wide)lot->units[STOCK_BUCKET_ON_HAND] + units);
+    return lot;
+}
+
 /* `erase`: from the store too. */
 static void lot_free(struct inventory *inventory, struct lot *lot, bool erase)
 {
@@ -335,7 +345,8 @@ void lot_tagged_drop(struct inventory *inventory, uint8_t tag,
 int64_t lot_recent_expiry(const struct inventory *inventory,
                           const struct level_row *level, struct slice name)
 {
-    static const uint8_t tags[] = {LOT_GUESSED_TAG, LOT_DISCARDED_TAG, LOT_MISSING_TAG};
+    static const uint8_t tags[] = {LOT_GUESSED_TAG, LOT_DISCARDED_TAG, LOT_MISSING_TAG,
+                                   LOT_EARLIER_TAG};
     const struct lot *lot = NULL;
     for (size_t i = 0; lot == NULL && i < sizeof tags; i++) {
         lot = lot_find(lot_tagged_find(inventory, tags[i], level), name);

@@ -119,6 +119,8 @@ static bool target_place_serial(struct lot_targets *plan, struct lot_target *tar
     if (row->lot->place != plan->place || (row->condition == STOCK_BUCKET_INCOMING &&
                                            !(plan->mask & 1u << STOCK_BUCKET_INCOMING))) {
         outcome_refuse(plan->refusal, STATUS_ALREADY_EXISTS, INVENTORY_FIELD_SERIALS);
+        plan->refusal->has_alias = true;
+        plan->refusal->alias.identifier = row->node.id;
         memset(target->wanted, 0, sizeof target->wanted);
     } else {
         target->stored[row->condition] = 1;

@@ -243,37 +243,105 @@ static struct count_row *count_find_at(const struct inventory *inventory,
     return foreign ? NULL : count;
 }
 
-/* `line` is NULL if the baseline is now. */
 static struct lots_value count_value(const struct count_line *line,
-                                     const struct level_row *level, int64_t counted,
-                                     struct slice lots)
+                                     const struct level_row *level)
 {
-    struct lots_value value = {.lots = lots,
+    struct lots_value value = {.lots = line->lots,
                                .mask = 1u << STOCK_BUCKET_ON_HAND,
-                               .buckets[STOCK_BUCKET_ON_HAND] = counted};
-    if (line != NULL && level != NULL) {
+                               .buckets[STOCK_BUCKET_ON_HAND] = line->counted};
+    if (level != NULL) {
         value.changes = line->changes;
         value.changed = level_balance(level, STOCK_BUCKET_ON_HAND) - line->baseline;
     }
     return value;
 }
 
-static bool count_check_lots(struct inventory *inventory, const struct count_row *count,
+/* A line as a submission would leave it. */
+struct count_draft {
+    struct count_line line; /* in no table; it may borrow from the buffers */
+    struct buffer lots, changes;
+    bool too_large;
+};
+
+/* Keeps the earlier lots that the submission does not name. */
+static void count_draft_merge(struct count_draft *draft, const struct count_line *old,
+                              const struct level_row *level)
+{
+    struct count_line *line = &draft->line;
+    struct buffer earlier = {0}, later = {0};
+    lot_snapshot_complete(&earlier, old->lots, old->counted);
+    lot_snapshot_complete(&later, line->lots, line->counted);
+    const wide counted =
+        (wide)line->counted + old->counted -
+        lot_snapshot_keep(&draft->lots, buffer_slice(&earlier), buffer_slice(&later));
+    if (old->count->at_submit && level != NULL && draft->lots.size > 0) {
+        /* Only the named lots get a new baseline. */
+        line->baseline = level_clip(
+            (wide)old->baseline +
+            lot_snapshot_keep(&draft->changes, old->changes, buffer_slice(&later)));
+        line->changes = buffer_slice(&draft->changes);
+    }
+    buffer_append_slice(&draft->lots, line->lots);
+    line->lots = buffer_slice(&draft->lots);
+    line->counted = level_clip(counted);
+    size_t entries = 0;
+    struct lot_snapshot_entry entry;
+    for (struct slice rest = line->lots; lot_snapshot_next(&rest, &entry);) {
+        entries++;
+    }
+    draft->too_large = counted > INT64_MAX || entries > LOT_SNAPSHOT_ENTRIES_MAX ||
+                       line->lots.size > LOT_SNAPSHOT_BYTES_MAX;
+    buffer_close(&earlier);
+    buffer_close(&later);
+}
+
+static void count_draft_open(struct count_draft *draft, const struct inventory *inventory,
+                             struct count_row *count,
+                             const struct inventory_count_line *counted)
+{
+    const struct count_line *old = count_line_find(inventory, count, counted->sku_id);
+    const struct level_row *level = state_level_find(
+        state_sku_find(inventory, counted->sku_id), count->location->node.id);
+    *draft = (struct count_draft){
+        .line = old != NULL ? *old : (struct count_line){.count = count}};
+    if (old == NULL || count->at_submit) {
+        count_line_begin(inventory, &draft->line, level);
+        draft->line.changes = slice_of(NULL, 0);
+    }
+    draft->line.counted = counted->counted;
+    draft->line.lots = counted->lots;
+    if (old != NULL && old->lots.size > 0 && counted->lots.size > 0) {
+        count_draft_merge(draft, old, level);
+    }
+}
+
+static void count_draft_close(struct count_draft *draft)
+{
+    buffer_close(&draft->lots);
+    buffer_close(&draft->changes);
+}
+
+static bool count_check_lots(struct inventory *inventory, struct count_row *count,
                              const struct inventory_count_line *counted,
                              struct inventory_outcome *out)
 {
     struct sku_row *sku = state_sku_find(inventory, counted->sku_id);
     const struct stock_target target = {sku, count->location,
                                         state_level_find(sku, count->location->node.id)};
-    const struct lots_value value = count_value(
-        count->at_submit ? NULL : count_line_find(inventory, count, counted->sku_id),
-        target.level, counted->counted, counted->lots);
-    return sku->lots == SKU_LOTS_NONE ||
-           lots_check_value(inventory, &target, &value, out);
+    struct count_draft draft;
+    count_draft_open(&draft, inventory, count, counted);
+    const struct lots_value value = count_value(&draft.line, target.level);
+    if (draft.too_large) {
+        outcome_refuse(out, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LOT);
+    } else if (sku->lots != SKU_LOTS_NONE) {
+        (void)lots_check_value(inventory, &target, &value, out);
+    }
+    count_draft_close(&draft);
+    return out->status == STATUS_OK;
 }
 
 /* Every SKU is here and known, and the count stays within its limit. */
-static bool count_may_submit(struct inventory *inventory, const struct count_row *count,
+static bool count_may_submit(struct inventory *inventory, struct count_row *count,
                              const struct inventory_count_submit *command,
                              struct inventory_outcome *out)
 {
@@ -312,20 +380,19 @@ static void count_submit_line(struct inventory *inventory, struct count_row *cou
                               const struct inventory_count_line *counted)
 {
     struct count_line *line = count_line_find(inventory, count, counted->sku_id);
-    bool known = line != NULL;
-    if (!known) {
+    struct count_draft draft;
+    count_draft_open(&draft, inventory, count, counted);
+    if (line == NULL) {
         line = count_line_add(inventory, count, counted->sku_id);
-    }
-    if (!known || count->at_submit) {
-        const struct sku_row *sku = state_sku_find(inventory, counted->sku_id);
-        count_line_begin(inventory, line,
-                         state_level_find(sku, count->location->node.id));
     }
     count->submitted += !line->submitted;
     line->submitted = true;
-    line->counted = counted->counted;
-    count_line_set_lots(inventory, line, counted->lots,
-                        count->at_submit ? slice_of(NULL, 0) : line->changes);
+    line->counted = draft.line.counted;
+    line->baseline = draft.line.baseline;
+    line->baseline_ms = draft.line.baseline_ms;
+    line->superseded = draft.line.superseded;
+    count_line_set_lots(inventory, line, draft.line.lots, draft.line.changes);
+    count_draft_close(&draft);
     count_line_dirty(inventory, line);
 }
 
@@ -340,6 +407,7 @@ void count_submit(struct inventory *inventory,
         return;
     }
     if (!count_may_submit(inventory, count, command, out)) {
+        out->alias.identifier = arena_slice(arena, out->alias.identifier);
         return;
     }
     for (uint32_t i = 0; i < command->line_count; i++) {
@@ -380,7 +448,7 @@ static void count_post_dated(struct inventory *inventory, struct sku_row *sku,
     stock_level_make(inventory, &target);
     struct level_row *level = target.level;
     lots_withdraw(inventory, sku);
-    const struct lots_value value = count_value(line, level, line->counted, line->lots);
+    const struct lots_value value = count_value(line, level);
     const uint64_t etag = level->etag;
     wide balance =
         level_balance(level, STOCK_BUCKET_ON_HAND) + line->counted - line->baseline;
@@ -399,6 +467,7 @@ static void count_post_dated(struct inventory *inventory, struct sku_row *sku,
     lots_presume(inventory, level, buckets, &change);
     change.always &= level->etag == etag;
     level_write(inventory, level, buckets, &change);
+    lots_withdraw(inventory, sku);
 }
 
 /* on_hand changes by counted - baseline, whatever it has become meanwhile; but no bucket is

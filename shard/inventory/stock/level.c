@@ -302,11 +302,18 @@ void level_write(struct inventory *inventory, struct level_row *level,
 {
     struct inventory_movement movement;
     ASSERT(inventory->apply.open);
+    int64_t after[STOCK_BUCKET_COUNT];
+    if (change->included[0] > 0 && !change->on_hand_stays) {
+        buckets = memcpy(after, buckets, sizeof after);
+        lots_unrestore(inventory, level, after, change->included[0]);
+    }
     movement = level_movement(inventory, level, change);
     memcpy(movement.before, level->buckets, sizeof movement.before);
     memcpy(movement.after, buckets, sizeof movement.after);
     bool has_lots = level->sku->lots != SKU_LOTS_NONE;
     int64_t deficit = has_lots ? lots_deficit(level) : 0;
+    const int64_t unnamed =
+        has_lots ? lots_suspect_baseline(inventory, level, change) : -1;
     if (has_lots) {
         lots_widen(inventory, level, movement.after, change);
     }
@@ -326,11 +333,21 @@ void level_write(struct inventory *inventory, struct level_row *level,
     if (has_lots) {
         lots_follow_deficit(inventory, level, level, change, deficit);
     }
+    if (unnamed >= 0) {
+        lots_quarantine(inventory, level, change, unnamed,
+                        movement.after[STOCK_BUCKET_ON_HAND] -
+                            movement.before[STOCK_BUCKET_ON_HAND]);
+    }
 }
 
 void level_write_pair(struct inventory *inventory, const struct level_target *from,
                       const struct level_target *to, const struct level_change *change)
 {
+    int64_t arrived[STOCK_BUCKET_COUNT];
+    memcpy(arrived, to->buckets, sizeof arrived);
+    if (change->included[1] > 0) {
+        lots_unrestore(inventory, to->level, arrived, change->included[1]);
+    }
     struct inventory_movement movement = level_movement(inventory, from->level, change);
     ASSERT(inventory->apply.open);
     ASSERT(from->level->sku == to->level->sku && from->level != to->level);
@@ -338,7 +355,7 @@ void level_write_pair(struct inventory *inventory, const struct level_target *fr
     memcpy(movement.after, from->buckets, sizeof movement.after);
     movement.to.location_id = to->level->location->node.id;
     memcpy(movement.to.before, to->level->buckets, sizeof movement.to.before);
-    memcpy(movement.to.after, to->buckets, sizeof movement.to.after);
+    memcpy(movement.to.after, arrived, sizeof movement.to.after);
     const int64_t deficits[] = {lots_deficit(from->level), lots_deficit(to->level)};
     (void)level_date_changes(inventory, from->level, movement.after, change);
     (void)level_date_changes(inventory, to->level, movement.to.after, change);

@@ -102,6 +102,11 @@ static void stock_adjust_included(struct inventory *inventory,
                                           .included = {included},
                                           .writes_off = included < 0});
     }
+    const struct level_change arrival = {.reason = command->reason};
+    if (command->bucket == STOCK_BUCKET_ON_HAND && !named &&
+        lots_suspect_baseline(inventory, target->level, &arrival) > 0) {
+        lots_quarantine(inventory, target->level, &arrival, 0, command->delta);
+    }
 }
 
 void stock_adjust(struct inventory *inventory,
@@ -202,6 +207,7 @@ void stock_set(struct inventory *inventory, const struct inventory_stock_set *co
     struct lots_value value = {.lots = command->lots, .mask = command->mask};
     memcpy(value.buckets, command->buckets, sizeof value.buckets);
     if (value.lots.size > 0 && !lots_check_value(inventory, &target, &value, out)) {
+        out->alias.identifier = arena_slice(arena, out->alias.identifier);
         return;
     }
     const struct level_change change = {

@@ -61,7 +61,7 @@ static enum status count_step(struct shop *shop, char sku,
     return world_apply(shop_world(shop, sku), command)->status;
 }
 
-static void count_begin(struct shop *shop, char sku)
+static void count_open(struct shop *shop, char sku, bool at_submit)
 {
     shards_later(&shop->shards, 1000);
     EXPECT_OK(
@@ -69,7 +69,12 @@ static void count_begin(struct shop *shop, char sku)
                    (struct inventory_command){
                        .kind = INVENTORY_COUNT_START,
                        .identity.anchor = shop_world(shop, sku)->options.range.start,
-                       .count_start = {S("C"), S("L1")}}));
+                       .count_start = {S("C"), S("L1"), .at_submit = at_submit}}));
+}
+
+static void count_begin(struct shop *shop, char sku)
+{
+    count_open(shop, sku, false);
 }
 
 static enum status count_line(struct shop *shop, char sku, int64_t counted,
@@ -192,6 +197,8 @@ SHOP_CASE(recall, FEATURE_LEVEL_3, level_3_keeps_its_rules)
     EXPECT_STATUS(snapshot(shop, "B@L1", 6, "x=6"), STATUS_INVALID);
     count(shop, 'B', 6, "");
     EXPECT_LOTS('B', "e@L1=6d6");
+    shop_set(shop, "B@L1", 12);
+    EXPECT_LOTS('B', "e@L1=6d6 @L1=6");
 }
 
 RECALL_TEST(a_lot_stops_selling_at_its_minimum_shelf_life)
@@ -221,9 +228,9 @@ RECALL_TEST(a_count_without_lots_takes_expired_units_first_and_a_recount_restore
     EXPECT_LOTS('B', "e@L1=3d3 x@L1=5");
     count(shop, 'B', 0, "");
     count(shop, 'B', 5, "");
-    EXPECT_LOTS('B', "@L1=5");
+    EXPECT_LOTS('B', "x@L1=5");
     count(shop, 'B', 8, "");
-    EXPECT_LOTS('B', "e@L1=3d3 @L1=5");
+    EXPECT_LOTS('B', "e@L1=3d3 x@L1=5");
 }
 
 RECALL_TEST(a_count_by_lot_keeps_what_happens_meanwhile_or_is_reported_late)
@@ -275,6 +282,123 @@ RECALL_TEST(a_snapshot_changes_all_or_nothing_and_releases_nothing)
     EXPECT_EQ(shop_level(shop, "B@L1").buckets[INSPECTED], 4);
     EXPECT_OK(snapshot(shop, "B@L1", 9, "x=5 w=4"));
     EXPECT_EQ(shop_level(shop, "B@L1").buckets[INSPECTED], 4);
+}
+
+static void arrive(struct shop *shop, enum stock_reason reason)
+{
+    struct inventory_command command = shop_adjust_command(shop, "B@L1", 1);
+    command.stock_adjust.reason = reason;
+    EXPECT_OK(shop_ask(shop, command));
+}
+
+RECALL_TEST(unnamed_units_that_turn_up_during_a_recall_are_quarantined)
+{
+    stock(shop);
+    EXPECT_OK(block(shop, 'B', "y", "glass"));
+    arrive(shop, STOCK_REASON_RETURN);
+    arrive(shop, STOCK_REASON_FOUND);
+    count(shop, 'B', 12, "");
+    arrive(shop, STOCK_REASON_RECEIPT);
+    EXPECT_LOTS('B', "y@L1=3q3 x@L1=5 @L1=5q3");
+    EXPECT_OK(MOVE("", "B@L1", INSPECTED, "L1", SOUND, 3));
+    EXPECT_LOTS('B', "y@L1=3q3 x@L1=5 @L1=5");
+    struct inventory_command included = shop_adjust_command(shop, "B@L1", 1);
+    included.stock_adjust.reason = STOCK_REASON_RETURN;
+    included.stock_adjust.occurred_ms = WORLD_START_MS + 500;
+    EXPECT_OK(shop_ask(shop, included));
+    EXPECT_LOTS('B', "y@L1=3q3 x@L1=5 @L1=5q1");
+}
+
+RECALL_TEST(a_return_is_quarantined_if_another_location_shipped_the_blocked_lot)
+{
+    stock(shop);
+    EXPECT_OK(adjust(shop, "B@L2", 1, "w", 0));
+    const struct inventory_hold_id id = shop_sell(shop, "B:2@L1 B:1@L2");
+    EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, id));
+    EXPECT_OK(shop_order(shop, id, "return B:1@L1"));
+    EXPECT_OK(block(shop, 'B', "w", "glass"));
+    EXPECT_EQ(shop_level(shop, "B@L1").buckets[INSPECTED], 1);
+    EXPECT_OK(shop_order(shop, id, "return B:1@L1"));
+    EXPECT_EQ(shop_level(shop, "B@L1").buckets[INSPECTED], 2);
+}
+
+RECALL_TEST(a_late_receipt_explains_a_rise_better_than_the_lots_that_came_back)
+{
+    stock(shop);
+    shop->reloads = true;
+    struct inventory_command dip = shop_set_command(shop, "B@L1", 0);
+    dip.stock_set.occurred_ms = WORLD_START_MS + 400;
+    shards_later(&shop->shards, 500);
+    EXPECT_OK(shop_ask(shop, dip));
+    (void)value_first(shop, "B@L1", 9);
+    EXPECT_OK(block(shop, 'B', "y", "glass"));
+    EXPECT_LOTS('B', "y@L1=3q3 x@L1=5 @L1=1");
+    late(shop, 9, "w");
+    EXPECT_OK(block(shop, 'B', "y", ""));
+    EXPECT_LOTS('B', "w@L1=9");
+}
+
+static void set_for(struct shop *shop, int64_t on_hand, enum stock_reason reason)
+{
+    struct inventory_command command = shop_set_command(shop, "B@L1", on_hand);
+    command.stock_set.reason = reason;
+    EXPECT_OK(shop_ask(shop, command));
+}
+
+RECALL_TEST(a_value_takes_an_expired_lot_only_as_a_whole_and_never_for_a_sale)
+{
+    good_and_expired(shop);
+    set_for(shop, 6, STOCK_REASON_UNSPECIFIED);
+    EXPECT_LOTS('B', "x@L1=6");
+    set_for(shop, 12, STOCK_REASON_IMPORT);
+    set_for(shop, 7, STOCK_REASON_IMPORT);
+    EXPECT_LOTS('B', "e@L1=6d6 x@L1=1");
+    set_for(shop, 12, STOCK_REASON_RECEIPT);
+    EXPECT_LOTS('B', "e@L1=6d6 x@L1=1 @L1=5");
+    set_for(shop, 6, STOCK_REASON_SALE);
+    EXPECT_LOTS('B', "e@L1=6d6");
+}
+
+RECALL_TEST(a_later_submission_replaces_only_what_it_names)
+{
+    stock(shop);
+    shop->reloads = true;
+    for (int at_submit = 0; at_submit < 2; at_submit++) {
+        EXPECT_OK(snapshot(shop, "B@L1", 9, "y=3 x=5"));
+        count_open(shop, 'B', at_submit);
+        EXPECT_OK(count_line(shop, 'B', 6, packed(shop, "y=3 w=2")));
+        EXPECT_OK(adjust(shop, "B@L1", -1, "y", 0));
+        EXPECT_OK(adjust(shop, "B@L1", -1, "x", 0));
+        EXPECT_OK(count_line(shop, 'B', 5 - at_submit,
+                             packed(shop, at_submit ? "x=4" : "x=5")));
+        EXPECT_OK(count_line(shop, 'B', 0, packed(shop, "w=0")));
+        EXPECT_STATUS(count_line(shop, 'B', INT64_MAX, packed(shop, "v=1")),
+                      STATUS_QUANTITY_LIMIT);
+        EXPECT_OK(count_end(shop, 'B'));
+        EXPECT_LOTS('B', "y@L1=2 x@L1=4 @L1=1");
+    }
+    count_begin(shop, 'C');
+    EXPECT_OK(count_line(shop, 'C', 2, packed(shop, "z:s1=1 z:s2=1")));
+    EXPECT_OK(count_line(shop, 'C', 1, packed(shop, "z:s3=1 :s2=0")));
+    EXPECT_OK(count_end(shop, 'C'));
+    EXPECT_LOTS('C', "z@L1=2:s1:s3");
+}
+
+TEST(recall, the_rows_of_guesses_keep_their_bytes)
+{
+    struct shop *shop = shop_open_at(1, FEATURE_LEVEL_4);
+    struct buffer rows = {0};
+    good_and_expired(shop);
+    const struct inventory_hold_id id = shop_sell(shop, "B:2");
+    EXPECT_OK(shop_order(shop, id, "ship B:2"));
+    EXPECT_OK(shop_order(shop, id, "return B:1"));
+    set_for(shop, 10, STOCK_REASON_IMPORT);
+    set_for(shop, 0, STOCK_REASON_IMPORT);
+    set_for(shop, 1, STOCK_REASON_IMPORT);
+    shards_encode_rows(&shop->shards, &rows);
+    golden_expect("golden/inventory/recall_guesses.bin", buffer_slice(&rows));
+    buffer_close(&rows);
+    shop_close(shop);
 }
 
 TEST(recall, the_rows_keep_their_bytes)
@@ -485,4 +609,80 @@ TEST(recall, a_recalled_or_expired_unit_never_ships)
         shop_close(shop);
     }
     EXPECT(shipped > 60);
+}
+
+static int64_t sellable(struct shop *shop)
+{
+    const struct inventory_level level = shop_level(shop, "B@L1");
+    return level.buckets[SOUND] - level.buckets[DAMAGED] - level.buckets[INSPECTED];
+}
+
+/* The lot x is good, and y is to be recalled. Either may expire first. */
+static struct shop *two_lots(struct rng *rng, int64_t good, int64_t bad)
+{
+    struct shop *shop = shop_open_at(1 + (unsigned)rng_below(rng, 3), FEATURE_LEVEL_4);
+    shop->reloads = rng_below(rng, 4) == 0;
+    EXPECT_OK(keep_by(shop, 'B', SKU_LOTS_LOTS));
+    EXPECT_OK(adjust(shop, "B@L1", good, "x", 5));
+    EXPECT_OK(adjust(shop, "B@L1", bad, "y", rng_below(rng, 2) ? 2 : 9));
+    return shop;
+}
+
+TEST(recall, only_returns_that_must_be_good_are_sellable)
+{
+    for (uint64_t seed = 1; seed <= 40; seed++) {
+        struct rng rng;
+        rng_init(&rng, seed);
+        const int64_t bad = 1 + (int64_t)rng_below(&rng, 4),
+                      block_at = (int64_t)rng_below(&rng, 6);
+        struct shop *shop = two_lots(&rng, 5 - bad, bad);
+        shop_set(shop, "A@L1", 9);
+        EXPECT_OK(shop_kit(shop, 'D', "A:1 B:1"));
+        EXPECT_OK(shop_ask(shop, seed % 2
+                                     ? shop_expand(shop, shop_hold_command(shop, "D:5"))
+                                     : shop_hold_command(shop, "B:5")));
+        const struct inventory_hold_id id = shop->outcome.hold.hold_id;
+        EXPECT_OK(shop_change(shop, INVENTORY_HOLD_COMMIT, id));
+        EXPECT_OK(shop_change(shop, INVENTORY_HOLD_FULFIL, id));
+        for (int64_t back = 0; back <= 5; back++) {
+            if (back > 0) {
+                EXPECT_OK(shop_order(shop, id,
+                                     seed % 2   ? "return D:1"
+                                     : seed % 4 ? "return B:1"
+                                                : "unship B:1"));
+            }
+            if (back == block_at) {
+                EXPECT_OK(block(shop, 'B', "y", "glass"));
+            }
+            const int64_t good = back < block_at ? back : back > bad ? back - bad : 0;
+            EXPECT(sellable(shop) <= good);
+            EXPECT(sellable(shop) == good || (block_at > 0 && back > block_at));
+        }
+        shop_close(shop);
+    }
+}
+
+TEST(recall, values_that_dip_and_recover_leave_the_lots_as_they_were)
+{
+    for (uint64_t seed = 1; seed <= 60; seed++) {
+        struct rng rng;
+        rng_init(&rng, seed);
+        struct shop *shop = two_lots(&rng, 4, 5);
+        EXPECT_OK(adjust(shop, "B@L1", 3, "e", -1));
+        for (uint64_t step = 0; step < 6; step++) {
+            struct inventory_command value = shop_set_command(
+                shop, "B@L1", step < 5 ? (int64_t)rng_below(&rng, 13) : 12);
+            value.stock_set.reason =
+                rng_below(&rng, 3) ? STOCK_REASON_IMPORT : STOCK_REASON_COUNT;
+            EXPECT_OK(shop_ask(shop, value));
+            if (step == seed % 6) {
+                EXPECT_OK(block(shop, 'B', "y", "glass"));
+            }
+        }
+        EXPECT_EQ(sellable(shop), 4);
+        EXPECT_OK(adjust(shop, "B@L1", -5, "y", 0));
+        EXPECT_OK(block(shop, 'B', "y", ""));
+        EXPECT_LOTS('B', "e@L1=3d3 x@L1=4");
+        shop_close(shop);
+    }
 }
