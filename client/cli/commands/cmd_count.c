@@ -14,6 +14,7 @@
 #include "client/cli/import/repeats.h"
 #include "client/cli/reader/reader_cli.h"
 #include "shard/base/arena.h"
+#include "shard/base/feature_level.h"
 #include "shard/base/memory.h"
 
 enum {
@@ -26,6 +27,7 @@ struct count_batch {
     struct cli *cli;
     struct arena arena; /* of the row at hand */
     uint64_t sent;
+    bool names_lots;
     const char *file;         /* NULL: arguments */
     enum command_exit result; /* of the row that ended the reading */
     struct import_rules rules;
@@ -41,6 +43,7 @@ struct count_total {
     struct count_total *lots;
     struct souk_import_lot units;
     bool asked, by_lot; /* whether the SKU has a lot_tracking */
+    bool named;         /* of a lot: it is sent as one, even if its name is empty */
 };
 
 struct count_slot {
@@ -83,6 +86,8 @@ static const char *count_note(struct count_batch *batch,
         return "is on an earlier row too; keep one row, or pass --repeated sum or "
                "--repeated last";
     }
+    lot->named |= units->lot != NULL || units->serial != NULL;
+    batch->names_lots |= lot->named;
     const int64_t more =
         units->on_hand -
         (batch->repeated == IMPORT_REPEATED_SUM ? 0 : lot->units.on_hand);
@@ -101,10 +106,10 @@ static json_t *count_line_json(const struct count_total *sku)
     output_text(line, "sku_id", sku->units.sku_id);
     output_number(line, "counted", sku->units.on_hand);
     for (const struct count_total *lot = sku->lots; lot != NULL; lot = lot->next) {
-        if (lot->units.lot[0] != '\0' || lot->units.serial[0] != '\0') {
+        if (lot->named) {
             json_t *entry = json_object();
             output_text(entry, "lot", lot->units.lot);
-            output_text(entry, "serial", lot->units.on_hand > 0 ? lot->units.serial : "");
+            output_text(entry, "serial", lot->units.serial);
             output_time(entry, "expire_time", lot->units.expire_time_ms);
             output_number(entry, "counted", lot->units.on_hand);
             json_array_append_new(lots, entry);
@@ -113,31 +118,34 @@ static json_t *count_line_json(const struct count_total *sku)
     return line;
 }
 
-/* Takes the request. During an upgrade, a file still counts by SKU. */
-static enum command_exit count_call(struct count_batch *batch, json_t *request)
+/* A node of release 0.3 would ignore the lots, and answer with success. */
+static bool count_lots_supported(struct cli *cli)
 {
-    static const char method[] = "StockService/SubmitCount";
-    struct cli *cli = batch->cli;
-    json_t *lines = json_object_get(request, "lines"), *response = NULL;
-    enum command_exit result = cli_rpc_try(cli, method, json_copy(request), &response);
-    if (result == COMMAND_FAILED && batch->file != NULL &&
-        strcmp(cli->error.reason, status_name(STATUS_UPGRADE_PENDING)) == 0) {
-        (void)fputs("souk: warning: the lots are left out, until souk cluster finalize "
-                    "ends the upgrade\n",
-                    stderr);
-        for (size_t i = 0; i < json_array_size(lines); i++) {
-            json_object_del(json_array_get(lines, i), "lots");
-        }
+    json_t *response = NULL;
+    bool supported;
+    if (cli_rpc_try(cli, "ClusterService/GetCluster", json_object(), &response) ==
+        COMMAND_OK) {
+        supported = field_number(response, "feature_level") >= FEATURE_LEVEL_4;
+    } else {
+        /* A warehouse may not read the level. An empty block changes nothing, and shows whether the node knows the RPC. */
         souk_error_clear(&cli->error);
-        result = cli_rpc_try(cli, method, json_copy(request), &response);
+        (void)cli_rpc_try(cli, "LotService/BlockLot", json_object(), &response);
+        supported = cli->error.code != SOUK_UNIMPLEMENTED &&
+                    strcmp(cli->error.reason, status_name(STATUS_UPGRADE_PENDING)) != 0;
+        souk_error_clear(&cli->error);
     }
-    json_decref(request);
     json_decref(response);
-    return result == COMMAND_FAILED ? cli_failed(cli) : result;
+    return supported;
 }
 
 static enum command_exit count_send(struct count_batch *batch)
 {
+    if (batch->names_lots && !count_lots_supported(batch->cli)) {
+        return cli_problem(
+            batch->cli,
+            "a count by lot or serial number needs a finished upgrade; run souk cluster "
+            "finalize, or submit each SKU's total. Nothing was submitted");
+    }
     enum command_exit result = COMMAND_OK;
     for (const struct count_total *sku = batch->first;
          sku != NULL && result == COMMAND_OK;) {
@@ -151,7 +159,9 @@ static enum command_exit count_send(struct count_batch *batch)
             json_array_append_new(lines, line);
             batch->sent++;
         }
-        result = count_call(batch, request);
+        json_t *response = NULL;
+        result = cli_rpc(batch->cli, "StockService/SubmitCount", request, &response);
+        json_decref(response);
     }
     return result;
 }

@@ -13,7 +13,7 @@ binding_reader bind_allotment;   /* CHANNEL=UNITS or CHANNEL=PERCENT% */
 rpc_command_check stock_check_list, stock_check_set, stock_check_movements;
 rpc_command_filter stock_is_at_location;
 rpc_command_show stock_show_list, stock_show_availability, stock_show_write,
-    stock_show_move, stock_show_allotments, stock_show_count;
+    stock_show_move, stock_show_allotments, stock_show_count, stock_show_block;
 void stock_explain_no_movements(struct cli *cli);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/import/import_job.h"
 
+#include "client/cli/core/field.h"
 #include "client/cli/core/text.h"
 
 #include <inttypes.h>
@@ -139,6 +140,7 @@ bool import_job_init(struct import_job *job, struct cli *cli, const char *path)
     pthread_mutex_init(&job->mutex, NULL);
     arena_init(&job->arena, NULL, 0, 0);
     job->extra = json_object();
+    job->refused_sums = json_object();
     job->start_us = progress_now_us();
     import_job_watch_start(job);
     return true;
@@ -153,6 +155,7 @@ void import_job_close(struct import_job *job)
     stream_texts_close(&job->texts);
     buffer_close(&job->text);
     json_decref(job->extra);
+    json_decref(job->refused_sums);
     pthread_mutex_destroy(&job->mutex);
 }
 
@@ -189,9 +192,18 @@ static void import_job_acked(void *context, const struct souk_import_ack *ack)
     for (size_t i = 0; i < ack->failure_count; i++) {
         char advice[TEXT_ADVICE_BYTES];
         text_advice(ack->failures[i].status.message, advice);
-        rejects_add(&job->rejects, ack->failures[i].line >> job->line_shift,
-                    ack->failures[i].status.reason, advice,
-                    import_job_text_of(job, ack->failures[i].line));
+        const uint64_t line = ack->failures[i].line;
+        const char *reason = ack->failures[i].status.reason,
+                   *text = import_job_text_of(job, line);
+        const uint64_t number =
+            rejects_add(&job->rejects, line >> job->line_shift, reason, advice, text);
+        if (text == NULL && job->reader != NULL && !import_job_pass(job)->derived &&
+            json_object_size(job->refused_sums) < REJECTS_SORTED_MAX) {
+            json_object_setn_new_nocheck(
+                job->refused_sums, (const char *)&line, sizeof line,
+                json_pack("{s:I,s:s,s:s}", "number", (json_int_t)number, "reason", reason,
+                          "message", advice));
+        }
     }
     (void)import_job_text_of(job, ack->through_line + 1);
     import_job_tally(import_job_pass(job), ack);
@@ -429,6 +441,29 @@ void import_job_reject_row(struct import_job *job, const struct row *row,
                 (const char *)job->text.data);
 }
 
+void import_job_reject_part(struct import_job *job, const struct row *row, uint64_t line)
+{
+    const json_t *refusal =
+        json_object_getn(job->refused_sums, (const char *)&line, sizeof line);
+    if (refusal == NULL) {
+        return;
+    }
+    buffer_clear(&job->text);
+    table_write_row(row->source, &job->text);
+    const char *text = (const char *)job->text.data;
+    if (row->skip != NULL ||
+        !rejects_set_row(&job->rejects, field_unsigned(refusal, "number"), text)) {
+        rejects_add(&job->rejects, row->line, field_text(refusal, "reason"),
+                    field_text(refusal, "message"), text);
+    }
+    for (size_t i = 0; row->skip != NULL && i < job->skip_count; i++) {
+        if (strcmp(job->skips[i].reason, row->skip) == 0) {
+            job->skips[i].count--;
+            job->bad++;
+        }
+    }
+}
+
 static json_t *import_job_passes(const struct import_job *job)
 {
     json_t *passes = json_array();
@@ -494,11 +529,22 @@ static void import_job_say(const struct import_job *job, const struct import_pas
         fprintf(stderr, "%s holds no rows below its first line\n", job->path);
         return;
     }
+    uint64_t added = 0;
+    for (size_t i = 0; i < job->skip_count; i++) {
+        added += strcmp(job->skips[i].reason, IMPORT_SKIP_ADDED) == 0
+                     ? job->skips[i].count
+                     : 0;
+    }
     fprintf(stderr,
-            "%llu %s = %llu applied + %llu known before + %llu refused + %llu skipped\n",
+            "%llu %s = %llu applied + %llu known before + %llu refused + %llu skipped",
             (unsigned long long)all->rows, all->rows == 1 ? "row" : "rows",
             (unsigned long long)all->applied, (unsigned long long)all->duplicates,
-            (unsigned long long)all->refused, (unsigned long long)skipped);
+            (unsigned long long)all->refused, (unsigned long long)(skipped - added));
+    if (added > 0) {
+        fprintf(stderr, " + %llu imported as part of another row",
+                (unsigned long long)added);
+    }
+    fputc('\n', stderr);
     if (job->rejects.count > all->refused) {
         fprintf(stderr, "souk: rows that were applied only in part: %llu\n",
                 (unsigned long long)(job->rejects.count - all->refused));

@@ -29,6 +29,8 @@ enum {
 
 /* Why a line with nothing in it is no row. */
 #define IMPORT_SKIP_EMPTY READER_SKIP_EMPTY
+/* The row is sent as part of another. */
+#define IMPORT_SKIP_ADDED "added to a later row"
 
 struct import_pass {
     const char *name; /* "events" */
@@ -91,6 +93,7 @@ struct import_job {
     bool counting_own; /* the records in flight are such records */
     struct stream_texts
         texts; /* of unacknowledged rows, each after its number; under `mutex` */
+    json_t *refused_sums; /* by line: refused records of several rows; under `mutex` */
     struct buffer text;
     size_t text_bytes; /* of the batch at hand */
 };
@@ -130,6 +133,8 @@ void import_job_reject(struct import_job *job, uint64_t line, const char *reason
                        const char *message);
 void import_job_reject_row(struct import_job *job, const struct row *row,
                            const char *reason);
+/* After sending: rejects the row, with its text, if the record that was sent for it under `line` was refused. */
+void import_job_reject_part(struct import_job *job, const struct row *row, uint64_t line);
 /*
  * Says and shows what came of it all; the exit code. The rows of the file are those
  * applied, known before, refused and skipped.

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "client/cli/import/import_job.h"
 #include "client/cli/import/repeats.h"
 
 enum {
@@ -415,7 +416,7 @@ bool import_merge_settle(const struct import_merge *merge, const struct merge_ro
                  import_is_kit_part(row) || item->record->kind == SOUK_IMPORT_LIST_PRICE;
     /* Other records write only some fields, so all of their rows are sent. */
     if (!last && whole) {
-        row->skip = group->added ? "added to a later row" : "replaced by a later row";
+        row->skip = group->added ? IMPORT_SKIP_ADDED : "replaced by a later row";
     } else if (import_is_kit_part(row)) {
         merge_take_parts(merge, row->arena, &item->record->record.kit);
     } else if (group->added && item->record->kind == SOUK_IMPORT_DELIVERY) {
@@ -423,4 +424,10 @@ bool import_merge_settle(const struct import_merge *merge, const struct merge_ro
                       "the latest of their times");
     }
     return group->added;
+}
+
+uint64_t import_merge_sent_line(const struct import_merge *merge, uint64_t key)
+{
+    const struct merge_group *group = merge_find(merge, key);
+    return group != NULL && group->added ? group->last_line : 0;
 }

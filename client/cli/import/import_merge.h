@@ -50,4 +50,7 @@ bool import_merge_settle(const struct import_merge *merge, const struct merge_ro
 bool import_merge_final(const struct import_merge *merge, uint64_t key,
                         struct souk_import_row *record);
 
+/* The line of the row that is sent for all rows of the key; 0 unless their units are added. */
+uint64_t import_merge_sent_line(const struct import_merge *merge, uint64_t key);
+
 #endif

@@ -226,6 +226,12 @@ static enum command_exit import_send(struct import *import, const char *kind)
         }
         import->reporting = false;
     }
+    const enum command_exit listed = json_object_size(job->refused_sums) > 0
+                                         ? import_pass(import, IMPORT_REJECT_PARTS)
+                                         : COMMAND_OK;
+    if (listed != COMMAND_OK) {
+        return listed;
+    }
     return import->personas > 0 ? import_pass_personas(import) : import_job_report(job);
 }
 

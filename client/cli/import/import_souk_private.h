@@ -18,7 +18,8 @@ enum import_phase {
     IMPORT_COMPARE,
     IMPORT_SEND,
     IMPORT_SEND_PERSONAS,
-    IMPORT_SEND_BLOCKS, /* of lots */
+    IMPORT_SEND_BLOCKS,  /* of lots */
+    IMPORT_REJECT_PARTS, /* the rows of the sums that the server refused */
 };
 
 /* The consent of existing customers. A thread reads ahead during the survey, and owns the first three until it is stopped. */

@@ -193,7 +193,7 @@ static bool import_send_row(struct import *import, struct row *row,
         record->line = row->line << job->line_shift | row->part;
         if (lane == import->lane) {
             job->text_bytes += import_lots_attach(&import->plans, record);
-            /* In the file of rejected rows, the last of several rows would pass for the whole record. */
+            /* If a sum is refused, a further pass finds the text of all its rows. */
             return import_consult_store(import, row, record) &&
                    (import->combined ? import_job_add(job, record)
                                      : import_job_add_row(job, record, row->source));
@@ -431,6 +431,19 @@ static bool import_implied_block(struct import *import, struct row *row,
     return import->phase != IMPORT_SEND_BLOCKS || import_job_add(import->job, &block);
 }
 
+static bool import_reject_part(struct import *import, const struct row *row,
+                               const struct souk_import_row *record)
+{
+    if (record != NULL && import->combined) {
+        const uint64_t sent =
+            import_merge_sent_line(&import->merge, import_identity_key(record));
+        import_job_reject_part(import->job, row,
+                               (sent >> IMPORT_PART_BITS) << import->job->line_shift |
+                                   (sent & ((UINT64_C(1) << IMPORT_PART_BITS) - 1)));
+    }
+    return import_job_drop(import->job);
+}
+
 bool import_row(void *context, struct row *row)
 {
     struct import *import = context;
@@ -457,6 +470,9 @@ bool import_row(void *context, struct row *row)
     if (import->phase == IMPORT_COLLECT_LOTS && record != NULL &&
         !import_lots_full(&import->plans)) {
         import_collect_lots(import, row, record);
+    }
+    if (import->phase == IMPORT_REJECT_PARTS) {
+        return import_reject_part(import, row, record);
     }
     if (import->phase == IMPORT_COMPARE) {
         return import_consult_store(import, row, record) && import_job_drop(import->job);

@@ -86,13 +86,23 @@ static bool lot_ships_before(const struct lot_entry *a, const struct lot_entry *
     return b->expire_ms == 0 || (a->expire_ms != 0 && a->expire_ms < b->expire_ms);
 }
 
-/* Without lots in the file, the server takes the units that expire first, and adds unnamed ones. */
-static void lot_plan_predict(struct lot_plan *plan)
+/* Without lots in the file, the server takes whole expired lots and then the units that expire first. It adds unnamed
+ * ones, unless it restores recent guesses, which no client can see. */
+static void lot_plan_predict(struct lot_plan *plan, int64_t now_ms)
 {
     int64_t surplus = -plan->stock.on_hand;
     for (struct lot_entry *entry = &plan->unnamed; entry != NULL; entry = entry->next) {
         memcpy(entry->wanted, entry->stored, sizeof entry->wanted);
         surplus += lot_units_on_hand(entry->stored);
+    }
+    for (struct lot_entry *entry = plan->unnamed.next;
+         entry != NULL && !plan->stock.set_damaged && !plan->stock.set_quality_control;
+         entry = entry->next) {
+        if (entry->expire_ms != 0 && entry->expire_ms <= now_ms &&
+            entry->wanted[LOT_DAMAGED] <= surplus) {
+            surplus -= entry->wanted[LOT_DAMAGED];
+            entry->wanted[LOT_DAMAGED] = 0;
+        }
     }
     while (surplus > 0) {
         struct lot_entry *first = NULL;
@@ -144,7 +154,7 @@ void lot_plan_stock(struct lot_plan *plan, struct arena *arena, int64_t now_ms)
 {
     struct souk_import_stock *stock = &plan->stock;
     if (!plan->by_lot) {
-        lot_plan_predict(plan);
+        lot_plan_predict(plan, now_ms);
         return;
     }
     lot_units_add(plan->unnamed.wanted,

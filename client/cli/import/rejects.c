@@ -144,8 +144,8 @@ static void rejects_write(struct rejects *rejects)
     rejects->kept_count = 0;
 }
 
-void rejects_add(struct rejects *rejects, uint64_t line, const char *reason,
-                 const char *message, const char *row)
+uint64_t rejects_add(struct rejects *rejects, uint64_t line, const char *reason,
+                     const char *message, const char *row)
 {
     pthread_mutex_lock(&rejects->mutex);
     if (rejects->count < REJECTS_TOLD_MAX) {
@@ -159,7 +159,21 @@ void rejects_add(struct rejects *rejects, uint64_t line, const char *reason,
                   (struct reject){line, rejects->count++, memory_string(reason),
                                   memory_string(message),
                                   row != NULL ? memory_string(row) : NULL});
+    const uint64_t number = rejects->count - 1;
     pthread_mutex_unlock(&rejects->mutex);
+    return number;
+}
+
+bool rejects_set_row(struct rejects *rejects, uint64_t number, const char *row)
+{
+    pthread_mutex_lock(&rejects->mutex);
+    const uint64_t first = rejects->count - rejects->kept_count;
+    if (number >= first) {
+        free(rejects->kept[number - first].row);
+        rejects->kept[number - first].row = memory_string(row);
+    }
+    pthread_mutex_unlock(&rejects->mutex);
+    return number >= first;
 }
 
 size_t rejects_retract(struct rejects *rejects,

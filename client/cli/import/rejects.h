@@ -45,8 +45,8 @@ const char *rejects_open(struct rejects *rejects);
 /* From here on rows come with their own text, of these columns (CSV). Before the first. */
 void rejects_columns(struct rejects *rejects, const char *columns);
 /* `row`: its own text, or NULL. */
-void rejects_add(struct rejects *rejects, uint64_t line, const char *reason,
-                 const char *message, const char *row);
+uint64_t rejects_add(struct rejects *rejects, uint64_t line, const char *reason,
+                     const char *message, const char *row);
 /* Takes back the rows for whose line `outdated` is true, unless they are written already, and
  * returns their number. */
 size_t rejects_retract(struct rejects *rejects,
@@ -58,5 +58,8 @@ size_t rejects_retract(struct rejects *rejects,
  * wrong with the file. Once more is harmless.
  */
 int rejects_close(struct rejects *rejects, bool whole);
+
+/* Gives the reject whose number rejects_add returned its text. Returns false if it is written already. */
+bool rejects_set_row(struct rejects *rejects, uint64_t number, const char *row);
 
 #endif

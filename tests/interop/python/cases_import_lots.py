@@ -68,6 +68,42 @@ def test_a_count_file_names_lots(world):
     same((lots(world, sku), level(world, plain, "on_hand")), ([("B", 7, 0, 0), ("Z", 2, 0, 2)], (3,)))
 
 
+def test_a_block_says_what_it_covers(world):
+    sku = stocked(world)
+    souk(world.shared, "stock", "adjust", sku, "main", "+2")
+    shown, said = souk(world.shared, "stock", "block", sku, "a-")[:2]
+    assert shown["blocked"] == 0 and "'A'" in said and "without a lot: 2" in said, said
+    same(souk(world.shared, "stock", "block", sku, "A")[0]["blocked"], 10)
+
+
+def test_a_file_discards_an_expired_lot_and_a_stream_does_not(world):
+    sku = new_sku(world, lot_tracking="lots")
+    assert "+ 0 skipped" in snapshot(world, sku, [f"{A},6,", "Z,2017-01-01,6,"])[1]
+    snapshot(world, sku, ["6"], head="qty")
+    same(lots(world, sku), [("A", 6, 0, 0)])
+    for units in 12, 6:
+        file = write(world, f"sku_id,location_id,on_hand\n{sku},main,{units}\n")
+        souk(world.shared, "stock", "stream", str(file), "--source", world.name("feed"))
+    same(lots(world, sku), [("Z", 6, 0, 6)])
+
+
+def test_a_shipped_serial_is_named_and_its_level_is_rejected_with_all_rows(world):
+    sku, count = new_sku(world, lot_tracking="serials"), world.name("count")
+    snapshot(world, sku, ["S1,1"], head="serial,qty")
+    hold = souk(world.shared, "hold", "create", sku)[0]["hold_id"]
+    for step in "commit", "fulfil":
+        souk(world.shared, "hold", step, hold)
+    done, said, file = snapshot(world, sku, ["S1,1", "S2,1"], head="serial,qty", code=1)
+    same((done["rows"], done["rejected"], "'S1'" in said), (2, 2, True))
+    same([row[-4:] for row in rejects_of(file).read_text().replace('"', "").splitlines()[1:]], ["S1,1", "S2,1"])
+    souk(world.shared, "stock", "count", "start", count, "main")
+    said = souk(world.shared, "stock", "count", "submit", count, f"{sku}=1:#S1", code=1)
+    for units in "1:#S2", "1:#S3", "2:", "0:#S2":
+        souk(world.shared, "stock", "count", "submit", count, f"{sku}={units}")
+    souk(world.shared, "stock", "count", "close", count)
+    same(("S1" in str(said), level(world, sku, "on_hand")), (True, (3,)))
+
+
 def test_a_pack_is_accepted_unless_the_sku_counts_something_else(world):
     for own, unit, units in (("", "pack", 5), ("", "Box", 5), ("carton", "Cartons", 5), ("bottle", "pack", 0), ("", "pack of 6", 0)):
         sku = new_sku(world, unit=own)

@@ -112,11 +112,11 @@ static const struct command rows[] = {
      RPC_LIST("LotService/ListLots", "lots", &lot_view, .arguments = {{"sku_id"}, {"location_id"}})},
     {"stock block", "SKU LOT", 2, 2, "stop a lot from being sold or shipped anywhere",
      "Moves the lot's sellable units to quality_control, now and whenever more arrive or return. The lot\n"
-     "need not be in stock, so check its spelling with souk stock lots --blocked.\n",
+     "need not be in stock, so check the number of blocked units that is printed.\n",
      "  souk stock block JAM L7 --reason 'glass found'\n  souk hold buyers --sku JAM --lot L7\n",
      {{"reason", "TEXT", "why it is blocked", BIND("block.reason")}, OPTION_REQUEST_ID},
      RPC("LotService/BlockLot", NULL, &deleted_view, .arguments = {{"block.sku_id"}, {"block.lot"}}, .echo = "sku_id",
-         .strict_text = true)},
+         .show = stock_show_block, .strict_text = true)},
     {"stock unblock", "SKU LOT", 2, 2, "lift the block of a lot",
      "Without --release, the lot's units stay in quality_control until you move them.\n",
      "  souk stock unblock JAM L7 --release\n",
@@ -183,7 +183,8 @@ static const struct command rows[] = {
      "unchanged. A number counts the SKU's smallest step, unless the file has a column unit, such as kg.\n"
      "\n"
      "To count by lot, write SKU=UNITS:LOT or SKU=1:LOT#SERIAL, or give the file the columns lot, serial\n"
-     "and expire_time. Submit all lots of a SKU together: those that are left out count as 0.\n",
+     "and expire_time. Such a submission replaces only the lots and serial numbers that it names. Those\n"
+     "that are never submitted count as 0.\n",
      "  souk stock count submit INV-26 MUG-RED=11 TEA-GREEN=0\n"
      "  souk stock count submit INV-26 --file counted.csv\n",
      {{"file", "FILE|-", "lines of SKU,UNITS; - is stdin"}, REPEATED_UNITS_OPTION, OPTION_REQUEST_ID, READER_OPTIONS}, cli_stock_count_submit},
