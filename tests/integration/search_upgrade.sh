@@ -42,6 +42,11 @@ waits rec --filter name:mug
 waits apply -f "$folder/m.yaml"
 echo "ok - old and new nodes search for all words, and pages and synonyms wait"
 
+for node in 1 3; do
+  { souk_at "$node" stock count submit C A1=1:L1 2>&1 || true; } | grep -q 'souk cluster finalize' || fail "a count by lot at $node"
+done
+echo "ok - a count by lot waits, at an old node too"
+
 upgrade 3
 souk_at 1 cluster finalize > /dev/null 2>&1 || fail "finalize"
 souk_at 1 apply -f "$folder/m.yaml" > /dev/null
