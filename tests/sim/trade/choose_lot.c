@@ -96,3 +96,22 @@ struct slice choose_trade_snapshot(struct trade_choice *choice, unsigned sku,
     buffer_close(&lots);
     return packed;
 }
+
+struct slice choose_trade_recount(struct trade_choice *choice,
+                                  const struct trade_count *count, struct slice snapshot)
+{
+    struct buffer lots = {0};
+    buffer_append_slice(&lots, snapshot);
+    for (unsigned i = 0; count->by_lot && snapshot.size > 0 && i < TRADE_LOTS; i++) {
+        if (count->named[i]) {
+            lot_snapshot_append(
+                &lots,
+                (struct lot_snapshot_entry){
+                    .lot = i > 0 ? name_of(choice->trade, 'B', i) : slice_of(NULL, 0),
+                    .expire_ms = i > 0 ? trade_lot_expiry(choice->trade, i) : 0});
+        }
+    }
+    const struct slice packed = arena_slice(&choice->trade->arena, buffer_slice(&lots));
+    buffer_close(&lots);
+    return packed;
+}

@@ -233,9 +233,13 @@ static void choose_count(struct trade_choice *choice)
             id, id, choice->call->location != TRADE_GUARDED};
     } else if (count->last == INVENTORY_COUNT_START || sim_percent(choice->rng, 20)) {
         const int64_t counted = between(choice, 0, VALUE_MOST);
-        const struct inventory_count_line line = {
+        struct inventory_count_line line = {
             trade_sku_id(choice->trade, count->sku), counted,
             choose_trade_snapshot(choice, count->sku, counted)};
+        /* There each submission has its own baseline, and check_arrival.c knows one for a level. */
+        if (choice->call->location != TRADE_GUARDED) {
+            line.lots = choose_trade_recount(choice, count, line.lots);
+        }
         choice->operation->kind = SIM_COUNT_SUBMIT;
         command->kind = INVENTORY_COUNT_SUBMIT;
         command->count_submit = (struct inventory_count_submit){

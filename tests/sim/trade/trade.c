@@ -5,6 +5,7 @@
 
 #include "shard/base/memory.h"
 #include "shard/inventory/kit.h"
+#include "shard/inventory/lot_snapshot.h"
 #include "tests/sim/trade/trade_private.h"
 
 enum {
@@ -261,6 +262,29 @@ static void order_decided(struct trade *trade, struct trade_call *call,
     }
 }
 
+/* A submission by lot keeps the earlier lots that it does not name. */
+static void count_submitted(struct trade_count *count, struct inventory_count_line line)
+{
+    const bool merges = count->by_lot && line.lots.size > 0;
+    int64_t units[TRADE_LOTS] = {line.counted};
+    bool named[TRADE_LOTS] = {false};
+    count->by_lot = line.lots.size > 0;
+    for (struct lot_snapshot_entry entry; lot_snapshot_next(&line.lots, &entry);) {
+        named[world_number(entry.lot)] = true;
+        units[world_number(entry.lot)] += entry.buckets[STOCK_BUCKET_ON_HAND];
+        units[0] -= entry.buckets[STOCK_BUCKET_ON_HAND];
+    }
+    named[0] |= units[0] > 0;
+    count->counted = 0;
+    for (unsigned i = 0; i < TRADE_LOTS; i++) {
+        if (named[i] || !merges) {
+            count->named[i] = named[i];
+            count->lots[i] = units[i];
+        }
+        count->counted += count->lots[i];
+    }
+}
+
 static void count_decided(struct trade *trade, struct trade_call *call,
                           const struct sim_result *result,
                           const struct inventory_outcome *outcome)
@@ -273,11 +297,11 @@ static void count_decided(struct trade *trade, struct trade_call *call,
     }
     count->last = kind != INVENTORY_COUNT_CLOSE ? kind : 0;
     if (kind == INVENTORY_COUNT_SUBMIT) {
-        count->counted = call->command.count_submit.lines[0].counted;
+        count_submitted(count, call->command.count_submit.lines[0]);
     }
     if (kind == INVENTORY_COUNT_START) {
         count->baseline_ms = outcome->count.start_ms;
-        count->baseline_vague = false;
+        count->baseline_vague = count->by_lot = false;
     } else if (kind == INVENTORY_COUNT_SUBMIT && call->location != TRADE_GUARDED) {
         count->baseline_ms = result->stamp.log_time_ms;
         count->baseline_vague = result->replayed;

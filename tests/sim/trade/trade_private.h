@@ -153,6 +153,9 @@ struct trade_count {
     bool busy;
     unsigned sku;
     int64_t counted, baseline_ms;
+    bool by_lot; /* the last submission named lots */
+    bool named[TRADE_LOTS];
+    int64_t lots[TRADE_LOTS];
     bool baseline_vague;
 };
 
@@ -277,6 +280,9 @@ struct slice choose_trade_lot(struct trade_choice *choice, unsigned sku);
 /* May name the lot and new serial numbers of arriving units. Returns the expiry. */
 int64_t choose_trade_receipt(struct trade_choice *choice, int64_t units,
                              struct inventory_trace *out_trace);
+/* Adds an empty entry for each lot that the count has, so that the snapshot replaces all of them. */
+struct slice choose_trade_recount(struct trade_choice *choice,
+                                  const struct trade_count *count, struct slice snapshot);
 /* Sometimes divides a value into lots; else empty. */
 struct slice choose_trade_snapshot(struct trade_choice *choice, unsigned sku,
                                    int64_t units);
