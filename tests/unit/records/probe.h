@@ -18,7 +18,7 @@
     X(alias, 0xffd871fd51b10a57, 0xb39856ade7e8373a)                                     \
     X(level, 0x9e772bc85f239978, 0xbc52bbd2bc2b1545)                                     \
     X(level_history, 0xb6fed5e3ffd5ae3e, 0x4da6ee6b2a3a80f0)                             \
-    X(hold, 0x4b66e223a3d53670, 0x8ecb6e5d272cd9a3)                                      \
+    X(hold, 0x4b66e223a3d53670, 0x0d6f112013e2a20e)                                      \
     X(part, 0xda8f61b0cfceed00, 0x9dcda195972f9dbb)                                      \
     X(order_step, 0xf0fb2f35942e5e99, 0x66e2a6117611b763)                                \
     X(count, 0x6f728975263f3cc1, 0xa23329efd88e7199)                                     \
