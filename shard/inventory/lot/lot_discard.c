@@ -18,8 +18,21 @@ static void discard_write(struct inventory *inventory, struct level_row *level,
     level_write(inventory, level, buckets, &change);
 }
 
-/* A count may discard expired units one by one, and a blocked lot as a whole. Other values only discard a whole
- * expired lot. */
+static int64_t discard_expired(const struct inventory *inventory,
+                               const struct level_row *level)
+{
+    const struct lot_place *place = lot_level_place(inventory, level);
+    int64_t units = 0;
+    for (size_t i = 0; place != NULL && i < place->count; i++) {
+        const struct lot *lot = place->lots[i];
+        if (lot_too_old(place->book, lot->expire_ms, inventory->log_ms)) {
+            units += lot->units[STOCK_BUCKET_DAMAGED];
+        }
+    }
+    return units;
+}
+
+/* Expired units may be discarded one by one, but a blocked lot only as a whole and by a count. */
 static const struct lot *discard_next(const struct inventory *inventory,
                                       const struct level_row *level, int64_t missing,
                                       bool counted, enum stock_bucket *out_condition)
@@ -29,7 +42,7 @@ static const struct lot *discard_next(const struct inventory *inventory,
         const struct lot *lot = place->lots[i];
         const int64_t damaged = lot->units[STOCK_BUCKET_DAMAGED];
         const int64_t apart = damaged + lot->units[STOCK_BUCKET_QUALITY_CONTROL];
-        if ((damaged > 0 && (counted || damaged <= missing) &&
+        if ((damaged > 0 &&
              lot_too_old(place->book, lot->expire_ms, inventory->log_ms)) ||
             (counted && lot->blocked && apart > 0 && apart <= missing)) {
             *out_condition =
@@ -102,9 +115,10 @@ void lots_presume(struct inventory *inventory, struct level_row *level,
     int64_t missing =
         level->buckets[STOCK_BUCKET_ON_HAND] - buckets[STOCK_BUCKET_ON_HAND];
     const bool counted = value->reason == STOCK_REASON_COUNT;
-    /* A stream's value usually falls because of sales, and keeping sold units would oversell. */
+    /* Other values usually fall because of sales, and keeping sold units would oversell. */
     const bool sold = value->reason == STOCK_REASON_SALE ||
-                      (inventory->apply.kind == INVENTORY_SOURCE_UPDATE && !counted);
+                      (!counted && (inventory->apply.kind == INVENTORY_SOURCE_UPDATE ||
+                                    missing != discard_expired(inventory, level)));
     enum stock_bucket condition;
     for (const struct lot *lot;
          !sold &&

@@ -351,6 +351,10 @@ RECALL_TEST(a_value_takes_an_expired_lot_only_as_a_whole_and_never_for_a_sale)
     set_for(shop, 6, STOCK_REASON_UNSPECIFIED);
     EXPECT_LOTS('B', "x@L1=6");
     set_for(shop, 12, STOCK_REASON_IMPORT);
+    set_for(shop, 16, STOCK_REASON_RECEIPT);
+    set_for(shop, 9, STOCK_REASON_IMPORT);
+    EXPECT_LOTS('B', "e@L1=6d6 @L1=3");
+    EXPECT_OK(snapshot(shop, "B@L1", 12, "e=6 x=6"));
     set_for(shop, 7, STOCK_REASON_IMPORT);
     EXPECT_LOTS('B', "e@L1=6d6 x@L1=1");
     set_for(shop, 12, STOCK_REASON_RECEIPT);
@@ -393,7 +397,7 @@ TEST(recall, the_rows_of_guesses_keep_their_bytes)
     EXPECT_OK(shop_order(shop, id, "ship B:2"));
     EXPECT_OK(shop_order(shop, id, "return B:1"));
     set_for(shop, 10, STOCK_REASON_IMPORT);
-    set_for(shop, 0, STOCK_REASON_IMPORT);
+    set_for(shop, 0, STOCK_REASON_COUNT);
     set_for(shop, 1, STOCK_REASON_IMPORT);
     shards_encode_rows(&shop->shards, &rows);
     golden_expect("golden/inventory/recall_guesses.bin", buffer_slice(&rows));
