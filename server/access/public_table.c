@@ -72,10 +72,10 @@ CHECK(check_filter)
     struct arena arena;
     arena_init(&arena, NULL, 0, 0);
     /* The handler reports a filter that cannot be parsed. */
-    bool other =
-        offer_filter_parse(text_of(value), &arena, &filter, &problem) == STATUS_OK &&
-        filter_reads_other_attribute(filter, caller->key->attributes,
-                                     caller->key->n_attributes);
+    bool other = offer_filter_parse(text_of(value), FILTER_ANY_TIME, &arena, &filter,
+                                    &problem) == STATUS_OK &&
+                 filter_reads_other_attribute(filter, caller->key->attributes,
+                                              caller->key->n_attributes);
     arena_close(&arena);
     return other ? "free of attributes that the key does not list" : NULL;
 }

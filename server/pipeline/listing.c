@@ -23,8 +23,8 @@ static void listing_add_condition(struct stage_listing *self, struct slice *all,
     struct arena arena;
     arena_init(&arena, NULL, 0, 0);
     if (self->query.eligible.condition_count < ELIGIBILITY_CONDITIONS_MAX &&
-        item_facts_parse(text, &arena, &filter) == STATUS_OK && filter != NULL &&
-        (filter_measure(filter).facts >> ITEM_FACT_COVER & 1) == 0) {
+        item_facts_parse(text, FILTER_ANY_TIME, &arena, &filter) == STATUS_OK &&
+        filter != NULL && (filter_measure(filter).facts >> ITEM_FACT_COVER & 1) == 0) {
         all[self->query.eligible.condition_count++] = text;
     } else {
         self->approximate = true;

@@ -53,7 +53,8 @@ static void preferences_push_down(struct stage_preferences *self,
         }
     }
     struct slice kept = arena_slice(arena, buffer_slice(&text));
-    if (kept.size > 0 && filter_parse(kept, arena, &filter, &problem) == STATUS_OK) {
+    if (kept.size > 0 &&
+        filter_parse_at(kept, FILTER_ANY_TIME, arena, &filter, &problem) == STATUS_OK) {
         self->filter_text = kept;
         self->filter_narrows = filter_measure(filter).narrows;
     }

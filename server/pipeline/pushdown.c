@@ -17,7 +17,8 @@ static void filter_narrow(struct buffer *text, const char *prefix, struct slice 
     buffer_append_slice(text, condition);
     buffer_append(text, ")", 1);
     arena_init(&arena, NULL, 0, 0);
-    if (filter_parse(buffer_slice(text), &arena, &filter, &problem) != STATUS_OK) {
+    if (filter_parse_at(buffer_slice(text), FILTER_ANY_TIME, &arena, &filter, &problem) !=
+        STATUS_OK) {
         text->size = size;
     }
     arena_close(&arena);

@@ -85,6 +85,10 @@ void visit_set_item(struct visit *visit, const struct inventory_sku *sku,
 {
     uint64_t used = visit->document != NULL ? visit->document->facts_used : 0;
     visit->facts[FACT_STOCK_AVAILABLE] = item_facts_available(available);
+    if ((used >> FACT_RULE_AGE & 1) != 0) {
+        visit->facts[FACT_RULE_AGE] =
+            filter_fact_number(filter_age_days(sku, visit->now_ms), 0);
+    }
     if ((used >> FACT_MARGIN & 1) != 0) {
         visit->facts[FACT_MARGIN] = item_facts_margin(sku);
     }

@@ -58,7 +58,8 @@ enum condition_scope {
     X(PRICE_AGE,        "age_days",             PRICE,   NUMBER)                         \
     /* From here on, feature level 4. */                                                 \
     X(CUSTOMER_YEAR_ORDERS,    "customer.orders_365d",            SHOPPER, NUMBER)       \
-    X(CUSTOMER_YEAR_SPEND,     "customer.spend_365d.",            SHOPPER, MONEY)
+    X(CUSTOMER_YEAR_SPEND,     "customer.spend_365d.",            SHOPPER, MONEY)        \
+    X(RULE_AGE,         "age_days",             DEMAND,  NUMBER)
 /* clang-format on */
 
 enum fact {

@@ -59,12 +59,11 @@ struct unit_price promotions_unit(const struct inventory_sku *sku, int64_t now_m
 struct unit_price promotions_visit(struct visit *visit, const struct priced_item *item)
 {
     const struct inventory_sku *sku = item->sku;
-    int64_t age_ms = visit->now_ms - inventory_sku_arrival_ms(sku);
     int64_t cover = price_sampled_cover(sku), left_ms = item->expire_ms - visit->now_ms;
     left_ms = left_ms > 0 ? left_ms : 0;
     visit_set_item(visit, sku, item->available);
     visit->facts[FACT_PRICE_AGE] =
-        filter_fact_number(age_ms > 0 ? age_ms / PRICE_DAY_MS : 0, 0);
+        filter_fact_number(filter_age_days(sku, visit->now_ms), 0);
     visit->facts[FACT_PRICE_COVER] =
         cover >= 0 ? filter_fact_number(cover, 0) : (struct filter_fact){0};
     visit->facts[FACT_PRICE_EXPIRY] =

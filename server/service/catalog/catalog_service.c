@@ -131,7 +131,11 @@ static enum status catalog_list_narrow(const struct edge *edge,
     const struct slice text = slice_from_string(request->filter);
     const struct filter *filter;
     struct intake_query query;
-    TRY(filter_parse(text, edge->arena, &filter, problem));
+    TRY(filter_parse_at(text, FILTER_ANY_TIME, edge->arena, &filter, problem));
+    if (filter_measure(filter).age) {
+        TRY(service_require_level(edge->service, FEATURE_LEVEL_4, "age_days in a filter",
+                                  problem));
+    }
     if (filter_measure(filter).options) {
         TRY(service_require_level(edge->service, FEATURE_LEVEL_2,
                                   "options.NAME in a filter", problem));

@@ -269,12 +269,17 @@ static enum status recommend_filter_text(struct recommend_run *run, const char *
     if (text[0] == '\0') {
         return STATUS_OK;
     }
-    TRY(offer_filter_parse(slice_from_string(text), run->edge.arena, &filter, problem));
+    TRY(offer_filter_parse(slice_from_string(text), service_now().wall_ms,
+                           run->edge.arena, &filter, problem));
     struct filter_measures measures = filter_measure(filter);
     run->plan.filter_narrows = measures.narrows && measures.facts == 0;
     if (measures.options) {
         TRY(service_require_level(run->edge.service, FEATURE_LEVEL_2,
                                   "options.NAME in a filter", problem));
+    }
+    if (measures.age) {
+        TRY(service_require_level(run->edge.service, FEATURE_LEVEL_4,
+                                  "age_days in a filter", problem));
     }
     if (measures.facts != 0) {
         run->plan.offer_filter = filter;

@@ -413,7 +413,7 @@ static enum status group_read(struct reading *reading, struct slice text,
     const struct filter *condition = NULL;
     bool exact = true;
     arena_reset(parsed);
-    TRY(item_facts_parse(text, parsed, &condition));
+    TRY(item_facts_parse(text, reading->scan.scope.now_ms, parsed, &condition));
     if (condition == NULL) {
         return STATUS_BAD_FILTER;
     }
@@ -509,7 +509,8 @@ static enum status eligibility_read(const struct inventory *inventory,
     ASSERT(reading.candidates != NULL);
     location_set_attach(&locations, inventory->options.hash_seed, &reading.stock);
     *out = (struct eligibility_slice){0};
-    enum status status = row_scan_init(&reading.scan, query->filter, query->price_scope);
+    enum status status =
+        row_scan_init(&reading.scan, query->filter, query->price_scope, query->now_ms);
     status =
         status == STATUS_OK ? row_scan_set_words(&reading.scan, query->words) : status;
     struct arena parsed;

@@ -257,10 +257,11 @@ static enum status filter_fail_field(struct filter_parser *parser)
     }
     bool sku = vocabulary->sku && similar == 0;
     const char *between = sku ? ", or " : "";
-    (void)snprintf(expected, sizeof expected, "one of %s",
+    (void)snprintf(expected, sizeof expected, "one of %s%s",
                    sku ? "sku_id, product_id, name, brand, category, price, "
                          "price.currency, options.NAME and attributes.NAME"
-                       : "");
+                       : "",
+                   sku && vocabulary->now_ms != 0 ? ", or age_days" : "");
     for (uint64_t left = similar != 0 ? similar : vocabulary->facts; left != 0;
          left &= left - 1) {
         const struct filter_fact_name *name = &vocabulary->names[__builtin_ctzll(left)];
@@ -306,8 +307,11 @@ static enum status filter_read_field(struct filter_parser *parser, struct filter
                                ? "a field such as price or attributes.colour, NOT or ("
                                : "a field, NOT or (");
     }
-    if (!(parser->vocabulary->sku && filter_find_sku_field(word, test)) &&
-        !filter_find_fact(parser->vocabulary, word, test)) {
+    test->now_ms = parser->vocabulary->now_ms;
+    if (test->now_ms != 0 && filter_is(parser, FILTER_WORD, "age_days")) {
+        test->field = FILTER_AGE;
+    } else if (!(parser->vocabulary->sku && filter_find_sku_field(word, test)) &&
+               !filter_find_fact(parser->vocabulary, word, test)) {
         return filter_fail_field(parser);
     }
     if (test->field == FILTER_FACT && test->fact_kind == FILTER_FACT_MONEY &&
@@ -367,7 +371,7 @@ static enum status filter_read_value(struct filter_parser *parser, struct filter
     if (fact && test->fact_kind == FILTER_FACT_FLAG && !value->is_flag) {
         return filter_fail(parser, at, "true or false");
     }
-    if ((test->field == FILTER_PRICE ||
+    if ((test->field == FILTER_PRICE || test->field == FILTER_AGE ||
          (fact && (test->fact_kind == FILTER_FACT_NUMBER ||
                    test->fact_kind == FILTER_FACT_MONEY))) &&
         !value->is_number) {
@@ -460,7 +464,13 @@ static enum status filter_read_expression(struct filter_parser *parser,
 enum status filter_parse(struct slice text, struct arena *arena,
                          const struct filter **out_filter, struct problem *problem)
 {
-    static const struct filter_vocabulary of_skus = {.sku = true};
+    return filter_parse_at(text, 0, arena, out_filter, problem);
+}
+
+enum status filter_parse_at(struct slice text, int64_t now_ms, struct arena *arena,
+                            const struct filter **out_filter, struct problem *problem)
+{
+    const struct filter_vocabulary of_skus = {.sku = true, .now_ms = now_ms};
     return filter_parse_facts(text, &of_skus, arena, out_filter, problem);
 }
 
@@ -684,6 +694,13 @@ static bool filter_fact(const struct filter *test, const struct filter_fact *fac
     UNREACHABLE();
 }
 
+int64_t filter_age_days(const struct inventory_sku *sku, int64_t now_ms)
+{
+    const int64_t day_ms = INT64_C(86400000),
+                  age_ms = now_ms - inventory_sku_arrival_ms(sku);
+    return age_ms > 0 ? age_ms / day_ms : 0;
+}
+
 static bool filter_test(const struct filter *test, const struct inventory_sku *sku,
                         const struct filter_fact *facts)
 {
@@ -710,6 +727,9 @@ static bool filter_test(const struct filter *test, const struct inventory_sku *s
         return filter_attribute(test, sku->attributes, sku->attribute_count);
     case FILTER_OPTION:
         return filter_attribute(test, sku->options, sku->option_count);
+    case FILTER_AGE:
+        return filter_number(
+            test, (struct filter_number){.units = filter_age_days(sku, test->now_ms)});
     case FILTER_FACT:
         ASSERT(facts != NULL);
         return filter_fact(test, &facts[test->fact]);

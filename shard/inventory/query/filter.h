@@ -9,7 +9,7 @@
  *     term        = [ "NOT" | "-" ] simple
  *     simple      = "(" expression ")" | field comparator value
  *     field       = "sku_id" | "product_id" | "name" | "brand" | "category" | "price"
- *                 | "price.currency" | "attributes." name | "options." name
+ *                 | "price.currency" | "age_days" | "attributes." name | "options." name
  *     comparator  = "=" | "!=" | "<" | "<=" | ">" | ">=" | ":"
  *     value       = quoted text | number | "true" | "false" | bare text | "*" (after ":")
  *     name        = bare text | quoted text
@@ -41,6 +41,7 @@ enum {
     FILTER_BYTES_MAX = 2048,
     FILTER_DEPTH_MAX = 16, /* parentheses in parentheses */
     FILTER_DECIMALS_MAX = 9,
+    FILTER_ANY_TIME = 1, /* the `now_ms` of a filter that is only checked or measured */
 };
 
 struct filter;
@@ -51,6 +52,13 @@ struct filter;
 MUST_USE enum status filter_parse(struct slice text, struct arena *arena,
                                   const struct filter **out_filter,
                                   struct problem *problem);
+/* The same for a filter that serves one request, and so may test the age_days of SKUs at `now_ms`. */
+MUST_USE enum status filter_parse_at(struct slice text, int64_t now_ms,
+                                     struct arena *arena,
+                                     const struct filter **out_filter,
+                                     struct problem *problem);
+/* Whole days since the SKU's release or creation; 0 before its release. */
+int64_t filter_age_days(const struct inventory_sku *sku, int64_t now_ms);
 /* NULL matches every SKU. */
 bool filter_match(const struct filter *filter, const struct inventory_sku *sku);
 
@@ -75,6 +83,7 @@ struct filter_vocabulary {
     bool sku;                             /* the fields of a SKU are allowed */
     const struct filter_fact_name *names; /* at most 64 */
     uint64_t facts;                       /* bit i: names[i] is allowed */
+    int64_t now_ms;                       /* unless 0, age_days is allowed */
 };
 
 /* A zeroed fact is missing. The member that counts is that of the fact's kind. */
@@ -120,6 +129,7 @@ struct filter_measures {
     bool options;   /* one of them is on options.NAME, which needs feature level 2 */
     bool narrows;   /* it requires a value that the SKU index can look up */
     bool price;     /* it reads the price */
+    bool age;       /* it reads age_days, which needs feature level 4 */
 };
 struct filter_measures filter_measure(const struct filter *filter);
 

@@ -70,7 +70,7 @@ static roaring_bitmap_t *bitmap_complement(const struct inventory *inventory,
 
 static bool test_is_equality(const struct filter *test)
 {
-    return test->compare == FILTER_EQUAL ||
+    return (test->compare == FILTER_EQUAL && test->field != FILTER_AGE) ||
            (test->compare == FILTER_HAS &&
             (test->field == FILTER_CATEGORY || test->field == FILTER_PRICE));
 }
@@ -120,12 +120,13 @@ static void test_price_range(const struct filter *test, const struct inventory *
     }
 }
 
-/* Of the facts, only a lower limit on the stock rules SKUs out. */
+/* Of the facts and the age, only a lower limit on the stock rules SKUs out. */
 static void test_fact(const struct filter *test, const struct inventory *inventory,
                       roaring_bitmap_t *bitmap)
 {
     int64_t units = test->value.number.units;
-    if (test->fact == ITEM_FACT_AVAILABLE && units > SKU_STOCK_BAND_UNITS &&
+    if (test->field == FILTER_FACT && test->fact == ITEM_FACT_AVAILABLE &&
+        units > SKU_STOCK_BAND_UNITS &&
         (test->compare == FILTER_GREATER || test->compare == FILTER_GREATER_EQUAL ||
          test->compare == FILTER_EQUAL)) {
         sku_index_unite_stocked(inventory->index, units, bitmap);
@@ -157,7 +158,7 @@ static roaring_bitmap_t *test_candidates(const struct filter *test,
 {
     const struct inventory *inventory = planning->inventory;
     roaring_bitmap_t *bitmap = bitmap_new();
-    if (test->field == FILTER_FACT) {
+    if (test->field == FILTER_FACT || test->field == FILTER_AGE) {
         test_fact(test, inventory, bitmap);
         *exact = false;
         return bitmap;
@@ -243,6 +244,7 @@ struct filter_measures filter_measure(const struct filter *filter)
         sum = (struct filter_measures){
             .tests = 1,
             .price = filter->field == FILTER_PRICE,
+            .age = filter->field == FILTER_AGE,
             .facts = (uint64_t)(filter->field == FILTER_FACT) << filter->fact,
             .options = filter->field == FILTER_OPTION,
             .narrows = test_is_equality(filter) || test_has_trigrams(filter)};
@@ -251,6 +253,7 @@ struct filter_measures filter_measure(const struct filter *filter)
         struct filter_measures measures = filter_measure(part);
         sum.tests += measures.tests;
         sum.price = sum.price || measures.price;
+        sum.age = sum.age || measures.age;
         sum.facts |= measures.facts;
         sum.options = sum.options || measures.options;
         sum.narrows = filter->kind == FILTER_OR ? sum.narrows && measures.narrows

@@ -19,6 +19,7 @@ enum filter_field {
     FILTER_CURRENCY,
     FILTER_ATTRIBUTE,
     FILTER_OPTION,
+    FILTER_AGE,
     FILTER_FACT,
 };
 
@@ -62,6 +63,7 @@ struct filter {
     enum filter_field field;
     enum filter_compare compare;
     struct slice name; /* ATTRIBUTE, OPTION, and a FACT of attributes */
+    int64_t now_ms;    /* AGE */
     uint32_t fact;
     enum filter_fact_kind fact_kind;
     struct filter_value value;

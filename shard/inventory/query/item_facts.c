@@ -53,7 +53,7 @@ void item_facts_of(const struct inventory_sku *sku, int64_t available,
     out[ITEM_FACT_COVER] = item_facts_cover(available, daily_demand);
 }
 
-enum status item_facts_parse(struct slice text, struct arena *arena,
+enum status item_facts_parse(struct slice text, int64_t now_ms, struct arena *arena,
                              const struct filter **out_filter)
 {
     static const struct filter_fact_name names[ITEM_FACTS] = {
@@ -62,8 +62,8 @@ enum status item_facts_parse(struct slice text, struct arena *arena,
         [ITEM_FACT_MARGIN_PERCENT] = {"margin_percent", FILTER_FACT_NUMBER, NULL},
         [ITEM_FACT_COVER] = {"stock.days_of_cover", FILTER_FACT_NUMBER, NULL},
     };
-    static const struct filter_vocabulary vocabulary = {
-        .sku = true, .names = names, .facts = (1U << ITEM_FACTS) - 1};
+    const struct filter_vocabulary vocabulary = {
+        .sku = true, .now_ms = now_ms, .names = names, .facts = (1U << ITEM_FACTS) - 1};
     struct problem problem;
     return filter_parse_facts(text, &vocabulary, arena, out_filter, &problem);
 }
@@ -73,13 +73,13 @@ enum {
     OFFER_FACT = ITEM_FACTS,
 };
 
-enum status offer_filter_parse(struct slice text, struct arena *arena,
+enum status offer_filter_parse(struct slice text, int64_t now_ms, struct arena *arena,
                                const struct filter **out_filter, struct problem *problem)
 {
     static const struct filter_fact_name names[] = {
         [OFFER_FACT] = {"offered_price", FILTER_FACT_NUMBER, NULL}};
-    static const struct filter_vocabulary vocabulary = {
-        .sku = true, .names = names, .facts = 1U << OFFER_FACT};
+    const struct filter_vocabulary vocabulary = {
+        .sku = true, .now_ms = now_ms, .names = names, .facts = 1U << OFFER_FACT};
     return filter_parse_facts(text, &vocabulary, arena, out_filter, problem);
 }
 

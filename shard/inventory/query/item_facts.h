@@ -31,15 +31,17 @@ struct filter_fact item_facts_margin_percent(const struct inventory_sku *sku);
 /* Missing if the demand is unknown. */
 struct filter_fact item_facts_cover(int64_t available, int64_t daily_demand);
 
-/* As filter_parse. The result's facts are indexed by enum item_fact. */
-MUST_USE enum status item_facts_parse(struct slice text, struct arena *arena,
+/* As filter_parse_at. The result's facts are indexed by enum item_fact. */
+MUST_USE enum status item_facts_parse(struct slice text, int64_t now_ms,
+                                      struct arena *arena,
                                       const struct filter **out_filter);
 
 void item_facts_of(const struct inventory_sku *sku, int64_t available,
                    int64_t daily_demand, struct filter_fact out[static ITEM_FACTS]);
 
-/* As filter_parse, for the filter of a recommendation. Its only fact is offered_price. */
-MUST_USE enum status offer_filter_parse(struct slice text, struct arena *arena,
+/* As filter_parse_at, for the filter of a recommendation. Its only fact is offered_price. */
+MUST_USE enum status offer_filter_parse(struct slice text, int64_t now_ms,
+                                        struct arena *arena,
                                         const struct filter **out_filter,
                                         struct problem *problem);
 bool offer_filter_match(const struct filter *filter, const struct inventory_sku *sku,

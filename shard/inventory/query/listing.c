@@ -288,8 +288,8 @@ enum status inventory_list(const struct inventory *inventory,
     run.number_end = sku_index_number_end(inventory->index);
     const struct arena mark = *run.arena;
     location_set_attach(&locations, inventory->options.hash_seed, &slice.stock);
-    enum status status =
-        row_scan_init(&slice.scan, (struct slice){0}, eligible->price_scope);
+    enum status status = row_scan_init(&slice.scan, (struct slice){0},
+                                       eligible->price_scope, eligible->now_ms);
     if (status == STATUS_OK) {
         status =
             run_advance(&slice, slicing != NULL ? FILTER_SLICE_WORK : UINT64_MAX, &done);

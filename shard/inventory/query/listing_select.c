@@ -47,8 +47,8 @@ enum status listing_tests_parse(struct listing_slice *slice)
     struct listing_run *run = slice->run;
     const struct filter *filter;
     struct problem problem;
-    TRY(offer_filter_parse(arena_slice(run->arena, query->filter), run->arena, &filter,
-                           &problem));
+    TRY(offer_filter_parse(arena_slice(run->arena, query->filter),
+                           slice->scan.scope.now_ms, run->arena, &filter, &problem));
     run->tests = arena_alloc(run->arena,
                              (filter_measure(filter).tests + query->condition_count + 1) *
                                  sizeof *run->tests);
@@ -59,8 +59,8 @@ enum status listing_tests_parse(struct listing_slice *slice)
         listing_test_add(run, filter, query->filter, false);
     }
     for (uint32_t i = 0; i < query->condition_count; i++) {
-        TRY(item_facts_parse(arena_slice(run->arena, query->conditions[i]), run->arena,
-                             &filter));
+        TRY(item_facts_parse(arena_slice(run->arena, query->conditions[i]),
+                             slice->scan.scope.now_ms, run->arena, &filter));
         if (filter == NULL) {
             return STATUS_BAD_FILTER;
         }

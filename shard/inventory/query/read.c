@@ -159,8 +159,8 @@ static enum status read_sku_page(struct read_page *page, struct row_scan *scan)
 static enum status read_sku_list(struct read_page *page)
 {
     struct row_scan scan;
-    enum status status =
-        row_scan_init(&scan, page->query->filter, page->query->price_scope);
+    enum status status = row_scan_init(&scan, page->query->filter,
+                                       page->query->price_scope, page->query->now_ms);
     status = status == STATUS_OK ? row_scan_set_words(&scan, page->query->words) : status;
     if (status == STATUS_OK) {
         status = read_sku_page(page, &scan);

@@ -14,7 +14,7 @@ enum {
 };
 
 enum status row_scan_init(struct row_scan *scan, struct slice filter,
-                          struct slice price_scope)
+                          struct slice price_scope, int64_t now_ms)
 {
     struct problem problem;
     scan->filter = NULL;
@@ -23,14 +23,15 @@ enum status row_scan_init(struct row_scan *scan, struct slice filter,
     scan->with_words = NULL;
     arena_init(&scan->parsed, NULL, 0, 0);
     arena_init(&scan->scratch, scan->block, sizeof scan->block, 0);
-    enum status status = filter_parse(filter, &scan->parsed, &scan->filter, &problem);
     scan->cost = (struct filter_cost){0};
     filter_cost_add(&scan->cost, filter);
-    scan->scope = (struct price_scope){0};
+    scan->scope = (struct price_scope){.now_ms = now_ms};
     scan->has_scope = price_scope.size > 0;
-    return status == STATUS_OK && scan->has_scope
-               ? price_scope_unpack(price_scope, &scan->parsed, &scan->scope)
-               : status;
+    if (scan->has_scope) {
+        TRY(price_scope_unpack(price_scope, &scan->parsed, &scan->scope));
+    }
+    return filter_parse_at(filter, scan->scope.now_ms, &scan->parsed, &scan->filter,
+                           &problem);
 }
 
 enum status row_scan_set_words(struct row_scan *scan, struct slice words)

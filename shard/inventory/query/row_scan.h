@@ -30,9 +30,10 @@ struct row_scan {
     _Alignas(16) uint8_t block[ROW_SCAN_SCRATCH_BYTES];
 };
 
-/* BAD_FILTER. Close the scan whatever this returns. */
+/* `now_ms` counts if there is no price scope, which has the request's time. BAD_FILTER.
+ * Close the scan whatever this returns. */
 MUST_USE enum status row_scan_init(struct row_scan *scan, struct slice filter,
-                                   struct slice price_scope);
+                                   struct slice price_scope, int64_t now_ms);
 /* A packed query (words.h), or none. INVALID. */
 MUST_USE enum status row_scan_set_words(struct row_scan *scan, struct slice words);
 void row_scan_close(struct row_scan *scan);

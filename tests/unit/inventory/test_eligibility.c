@@ -350,7 +350,7 @@ static uint64_t meet_one_by_one(struct world *world,
 {
     const struct filter *condition = NULL;
     uint64_t set = 0;
-    EXPECT_OK(item_facts_parse(text, &world->arena, &condition));
+    EXPECT_OK(item_facts_parse(text, 0, &world->arena, &condition));
     for (unsigned n = 0; n < SKUS; n++) {
         char name[ID_BYTES];
         struct slice id = S(sku_id(n, name));

@@ -493,12 +493,12 @@ static void answer_groups(struct world *world, const struct recommend_ask *ask,
     uint64_t *hashes = arena_alloc(&world->arena, (size_t)query->groups_max *
                                                       WORLD_SKUS_MAX * sizeof *hashes);
     const struct filter *filters[2];
-    EXPECT_OK(item_facts_parse(query->filter, &world->arena, &filters[0]));
+    EXPECT_OK(item_facts_parse(query->filter, 0, &world->arena, &filters[0]));
     for (uint32_t c = 0; c < query->condition_count && c < WORLD_SLICE_CONDITIONS &&
                          slice->group_count < query->groups_max;
          slice->conditions_read = ++c) {
         uint32_t count = 0;
-        EXPECT_OK(item_facts_parse(query->conditions[c], &world->arena, &filters[1]));
+        EXPECT_OK(item_facts_parse(query->conditions[c], 0, &world->arena, &filters[1]));
         for (unsigned i = 0; i < world->sku_count; i++) {
             if (shard_map_find(&world->map, SHARD_MAP_SKU, world->hashes[i]) ==
                     ask->shard &&
