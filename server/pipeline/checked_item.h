@@ -23,9 +23,10 @@ enum drop_cause {
 struct recommend_verdict {
     const uint16_t *rules; /* indexes into the document's, ascending */
     uint16_t rule_count;
-    bool excluded;  /* then `rules` has only the first that excludes it */
-    bool pinned;    /* then it has only the pin; otherwise its pins did not act */
-    int8_t steered; /* 1: moved up as overstock; -1: moved down as it sells out */
+    bool excluded;    /* then `rules` has only the first that excludes it */
+    bool pinned;      /* then it has only the pin; otherwise its pins did not act */
+    int8_t steered;   /* 1: moved up as overstock; -1: moved down as it sells out */
+    uint8_t explored; /* the position of the exploration slot that it fills; or 0 */
 };
 
 struct checked_item {

@@ -38,7 +38,7 @@ bool context_needs(const struct recommend_plan *plan, enum recommend_needs needs
             return true;
         }
     }
-    return false;
+    return needs == RECOMMEND_NEEDS_SEEDS && plan->placement->explored_count > 0;
 }
 
 enum recommend_actions context_actions_used(const struct recommend_plan *plan)

@@ -47,11 +47,9 @@ static enum status merge_gather(const struct stage_search *search,
     return STATUS_OK;
 }
 
-/* Each SKU is on one shard, so the rows are concatenated. */
-static enum status merge_content(const struct recommend_partial *const *parts,
-                                 size_t count, uint32_t related,
-                                 const struct stage_env *env,
-                                 struct recommend_partial *out)
+enum status merge_content(const struct recommend_partial *const *parts, size_t count,
+                          uint32_t related, const struct stage_env *env,
+                          struct recommend_partial *out)
 {
     size_t rows = 0;
     for (size_t i = 0; i < count; i++) {

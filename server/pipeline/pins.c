@@ -11,7 +11,9 @@ struct pin_cursor {
 uint32_t pins_position(const struct stage_pins *pins,
                        const struct recommend_shown *pinned)
 {
-    return pins->targeting->rules->entries[pinned->verdict.rules[0]].position;
+    return pinned->verdict.explored > 0
+               ? pinned->verdict.explored
+               : pins->targeting->rules->entries[pinned->verdict.rules[0]].position;
 }
 
 static bool position_taken(const struct stage_pins *self, uint32_t position)
@@ -105,6 +107,79 @@ static void pin_best(struct stage_pins *self, const struct stage_env *env, uint3
     }
 }
 
+/* Whether the item reaches this position without a slot. */
+static bool slot_is_needless(const struct stage_pins *self, uint64_t sku_hash,
+                             uint32_t position)
+{
+    for (uint32_t i = 0, at = self->list.count + 1;
+         i < self->verdicts->count && at < position; i++) {
+        if (self->verdicts->items[i].read->sku_hash == sku_hash) {
+            return !self->verdicts->items[i].read->fetched;
+        }
+        at += self->verdicts->items[i].cause == DROP_NONE;
+    }
+    return false;
+}
+
+/* Another size of a seed, or of a candidate that sells, is no discovery. */
+static bool slot_product_is_known(const struct stage_pins *self,
+                                  const struct stage_env *env,
+                                  const struct stock_item *read)
+{
+    const struct stock_batch *batch = &self->stock->first;
+    const struct stage_seeds *seeds = self->exploration->seeds;
+    if (env->plan->separate_variants || read->sku->product_id.size == 0) {
+        return false;
+    }
+    for (const struct stock_item *other = batch->items;
+         other < batch->items + batch->count; other++) {
+        if (other->sku != NULL &&
+            slice_equal(other->sku->product_id, read->sku->product_id) &&
+            (exploration_buyers(env, other->sku_hash) >= EXPLORATION_BUYERS ||
+             hash_list_has((struct hash_list){seeds->hashes, seeds->count},
+                           other->sku_hash))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum status slot_try(struct stage_pins *self, const struct stage_env *env,
+                            const struct recommend_ranked_item *candidate,
+                            uint8_t position)
+{
+    const struct stock_item *read = stock_reference(self->stock, candidate->sku_hash);
+    struct checked_item item;
+    if (read == NULL || shortlist_has(&self->list, read->sku_hash) ||
+        slot_is_needless(self, read->sku_hash, position)) {
+        return STATUS_OK;
+    }
+    TRY(reference_check(self, env, (uint32_t)(read - self->stock->first.items), &item));
+    if (item.factor >= 1 &&
+        shortlist_check(&self->list, env->plan, self->products, &item) == DROP_NONE &&
+        !slot_product_is_known(self, env, read)) {
+        struct recommend_shown *shown = &self->list.items[self->list.count];
+        shortlist_add(&self->list, env->plan, &item);
+        shown->item = candidate;
+        shown->fallback = false;
+        shown->verdict = (struct recommend_verdict){.explored = position};
+    }
+    return STATUS_OK;
+}
+
+static enum status pins_fill_slots(struct stage_pins *self, const struct stage_env *env)
+{
+    const struct placement *placement = env->plan->placement;
+    for (uint32_t slot = 0, next = 0; slot < placement->explored_count; slot++) {
+        const uint8_t position = placement->explored[slot];
+        while (next < self->exploration->count && position <= env->plan->count &&
+               !position_taken(self, position)) {
+            TRY(slot_try(self, env, &self->exploration->items[next++], position));
+        }
+    }
+    return STATUS_OK;
+}
+
 static enum status pins_start(void *stage, struct stage_env *env)
 {
     struct stage_pins *self = stage;
@@ -117,7 +192,9 @@ static enum status pins_start(void *stage, struct stage_env *env)
     TRY(stage_allocated(cursors));
     TRY(shortlist_init(&self->list, &(struct shortlist){0}, env));
     for (uint32_t i = 0;
-         (i = rule_set_next(rules, &self->targeting->selected, i)) < rules->count; i++) {
+         rules != NULL &&
+         (i = rule_set_next(rules, &self->targeting->selected, i)) < rules->count;
+         i++) {
         const struct rule *rule = &rules->entries[i];
         if (rule->action != RULE_PIN || position_taken(self, rule->position)) {
             continue;
@@ -128,7 +205,7 @@ static enum status pins_start(void *stage, struct stage_env *env)
             pin_best(self, env, i, cursors + batch->reference_count);
         }
     }
-    return STATUS_OK;
+    return pins_fill_slots(self, env);
 }
 
 const struct stage_ops stage_pins_ops = {.start = pins_start};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Fills the pinned positions from the first batch. Pins are chosen before all other items, which
- * therefore respect their products and diversity groups. */
+/* Fills the pinned positions and the exploration slots from the first batch. They are chosen before
+ * all other items, which therefore respect their products and diversity groups. */
 #ifndef SOUK_SERVER_PIPELINE_PINS_H
 #define SOUK_SERVER_PIPELINE_PINS_H
 
@@ -13,8 +13,9 @@ struct stage_pins {
     const struct stage_stock *stock;
     const struct stage_products *products;
     const struct stage_verdicts *verdicts;
+    const struct stage_exploration *exploration;
 
-    struct shortlist list; /* in the order of the rules */
+    struct shortlist list; /* in the order of the rules, then of the slots */
 };
 
 uint32_t pins_position(const struct stage_pins *pins,

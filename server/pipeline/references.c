@@ -13,15 +13,20 @@ static enum status references_start(void *stage, struct stage_env *env)
     struct stage_references *self = stage;
     const struct stage_seeds *seeds = self->seeds;
     const struct rules *rules = self->targeting->rules;
-    uint32_t pinned = self->targeting->has_pins && env->plan->given_count == 0
-                          ? REFERENCES_PINNED_MAX
-                          : 0;
-    TRY(STAGE_NEW(env, self->hashes, seeds->click_count + seeds->count + pinned));
+    uint32_t pinned =
+        rules != NULL && self->targeting->has_pins && env->plan->given_count == 0
+            ? REFERENCES_PINNED_MAX
+            : 0;
+    TRY(STAGE_NEW(env, self->hashes,
+                  seeds->click_count + seeds->count + self->exploration->count + pinned));
     for (uint32_t i = seeds->click_count; i-- > 0;) {
         reference_add(self, seeds->clicks[i]);
     }
     for (uint32_t i = 0; i < seeds->count; i++) {
         reference_add(self, seeds->hashes[i]);
+    }
+    for (uint32_t i = 0; i < self->exploration->count; i++) {
+        reference_add(self, self->exploration->items[i].sku_hash);
     }
     uint32_t end = self->count + pinned;
     for (uint32_t i = 0;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Lists the SKUs that reasons and pins may name. They are read with the first batch. */
+/* Lists the SKUs that reasons, pins and exploration slots may name.
+ * They are read with the first batch. */
 #ifndef SOUK_SERVER_PIPELINE_REFERENCES_H
 #define SOUK_SERVER_PIPELINE_REFERENCES_H
 
-#include "server/pipeline/seeds.h"
-#include "server/pipeline/targeting.h"
+#include "server/pipeline/exploration.h"
 
 enum {
     REFERENCES_PINNED_MAX = 256, /* of all pins of one request */
@@ -13,6 +13,7 @@ enum {
 struct stage_references {
     const struct stage_seeds *seeds;
     const struct stage_targeting *targeting;
+    const struct stage_exploration *exploration;
 
     uint64_t *hashes; /* each once */
     uint32_t count;

@@ -21,7 +21,7 @@ static bool pin_is_open(const struct stage_pins *pins, uint32_t index)
     const struct rule *rule = booster_rule(pins, index);
     for (uint32_t i = 0; i < pins->list.count; i++) {
         const struct recommend_shown *pinned = &pins->list.items[i];
-        if (pins_position(pins, pinned) == rule->position &&
+        if (pinned->verdict.pinned && pins_position(pins, pinned) == rule->position &&
             pinned->verdict.rules[0] <= index) {
             return false;
         }

@@ -36,7 +36,8 @@ enum stage_group {
     X(targeting,   PREPARE,   CONTEXT,   IN(fallback) IN(history) IN(preferences) \
                                          IN(plan)) \
     X(exclusions,  PREPARE,   CONTEXT,   IN(history) IN(seeds)) \
-    X(references,  PREPARE,   CONTEXT,   IN(seeds) IN(targeting)) \
+    X(exploration, PREPARE,   CONTEXT,   IN(seeds) IN(targeting) IN(exclusions)) \
+    X(references,  PREPARE,   CONTEXT,   IN(seeds) IN(targeting) IN(exploration)) \
     X(tokens,      RETRIEVE,  TOKENS,    IN(tier) IN(seeds)) \
     X(search,      RETRIEVE,  SEARCH,    IN(tier) IN(history) IN(seeds) IN(exclusions) \
                                          IN(tokens)) \
@@ -58,7 +59,8 @@ enum stage_group {
                                          IN(stock) IN(products) IN(impressions) \
                                          IN(match) IN(upsell)) \
     X(pins,        CHECK,     RANK,      IN(targeting) IN(exclusions) IN(candidates) \
-                                         IN(stock) IN(products) IN(verdicts)) \
+                                         IN(stock) IN(products) IN(verdicts) \
+                                         IN(exploration)) \
     X(selection,   SELECT,    RANK,      IN(targeting) IN(products) IN(verdicts) \
                                          IN(pins)) \
     X(pushdown,    ON_DEMAND, ELIGIBLE,  IN(preferences) IN(targeting) IN(products) \

@@ -171,6 +171,12 @@ static enum status targeting_start(void *stage, struct stage_env *env)
         self->plan->prices = (struct price_scope){.now_ms = env->wall_ms};
         memcpy(self->plan->prices.currency, plan->context.currency, 3);
     }
+    self->explores = plan->placement->explored_count > 0 &&
+                     plan->placement->explored[0] <= plan->count &&
+                     plan->given_count == 0 && !plan->is_search &&
+                     !plan->only_exclusions && !plan->degraded &&
+                     !stage_fills_slots(plan);
+    self->has_pins |= self->explores;
     /* Given items that fail a preference are not dropped, but reordered to the end. */
     self->reorders |=
         preferences->boosts != 0 || (preferences->count > 0 && plan->given_count > 0);

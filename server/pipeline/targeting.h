@@ -23,7 +23,8 @@ struct stage_targeting {
     struct promotion_set offers;     /* those that may price an item */
     const struct steering *steering; /* NULL: the placement has none */
     bool reorders;                   /* rules or preferences may change the order */
-    bool has_pins;
+    bool explores;                   /* the response has exploration slots */
+    bool has_pins;                   /* of rules, or those slots */
     bool has_caps;
     bool personal;           /* a selected rule depends on the actor */
     bool facts_missing;      /* segments could not be evaluated */

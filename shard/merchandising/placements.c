@@ -3,10 +3,39 @@
 
 #include "proto/souk/v1/merchandising.pb-c.h"
 #include "shard/merchandising/compiler.h"
+#include "shard/merchandising/rules.h"
 
 static bool is_search(const char *name)
 {
     return strcmp(name, placement_at(PLACEMENT_SEARCH)->name) == 0;
+}
+
+static enum status exploration_compile(struct compiler *compiler,
+                                       const Souk__V1__Exploration *spec,
+                                       struct placement *out)
+{
+    _Static_assert(RULE_POSITION_MAX <= UINT8_MAX, "a position is a byte");
+    bool searches = out->base == PLACEMENT_SEARCH;
+    bool valid = spec->n_positions > 0 && spec->n_positions <= PLACEMENT_EXPLORED_MAX;
+    for (uint32_t i = 0; i < out->source_count; i++) {
+        searches |= out->sources[i].source == RECOMMEND_SOURCE_QUERY;
+    }
+    if (searches) {
+        return compiler_fail(compiler, "exploration",
+                             "a search has no exploration slots; boost or pin 'age_days "
+                             "< 30' with a rule");
+    }
+    for (size_t i = 0; valid && i < spec->n_positions; i++) {
+        valid = spec->positions[i] > (i > 0 ? spec->positions[i - 1] : 0) &&
+                spec->positions[i] <= RULE_POSITION_MAX;
+        out->explored[out->explored_count++] = (uint8_t)spec->positions[i];
+    }
+    compiler->document->level_4_field = "exploration";
+    return valid ? STATUS_OK
+                 : compiler_fail(
+                       compiler, "exploration.positions",
+                       "expected 1 to %d ascending positions from 1 to %d, such as [4]",
+                       PLACEMENT_EXPLORED_MAX, RULE_POSITION_MAX);
 }
 
 static enum status placement_compile(struct compiler *compiler,
@@ -39,7 +68,9 @@ static enum status placement_compile(struct compiler *compiler,
             compiler->document->level_3_field = "the sources words and query";
         }
     }
-    return STATUS_OK;
+    return spec->exploration != NULL
+               ? exploration_compile(compiler, spec->exploration, &out->placement)
+               : STATUS_OK;
 }
 
 /* Whether the document refers to the built-in `search`, which earlier releases lack. */

@@ -107,6 +107,7 @@ enum placement_name {
 
 enum {
     PLACEMENT_SOURCES_MAX = 8,
+    PLACEMENT_EXPLORED_MAX = 8,
     PLACEMENT_WEIGHT_MAX = 1000, /* BLEND_WEIGHT_MAX */
 };
 
@@ -125,6 +126,9 @@ struct placement {
     bool learned;  /* a learned ranker may reorder its first tier */
     struct placement_source sources[PLACEMENT_SOURCES_MAX]; /* tiers ascending */
     uint32_t source_count;
+    uint8_t
+        explored[PLACEMENT_EXPLORED_MAX]; /* positions of exploration slots, ascending */
+    uint32_t explored_count;
 };
 
 /* Static storage. */

@@ -40,6 +40,12 @@ done
 waits rec --query mug --facet brand
 waits rec --filter name:mug
 waits apply -f "$folder/m.yaml"
+waits rec --placement new --filter 'age_days < 9'
+waits sku list --filter 'age_days < 9'
+for spec in 'rules: [{name: a, items: age_days < 9, boost: 2}]' \
+  'placements: [{name: a, extends: new, exploration: {positions: [1]}}]'; do
+  waits apply -f - <<< "{apiVersion: souk.dev/v1, kind: Merchandising, spec: {$spec}}"
+done
 echo "ok - old and new nodes search for all words, and pages and synonyms wait"
 
 for node in 1 3; do

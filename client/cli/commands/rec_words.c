@@ -128,15 +128,16 @@ static void rec_word_rules(json_t *item)
     size_t index;
     json_array_foreach(json_object_get(item, "reasons"), index, reason)
     {
-        if (field_is(reason, "kind", "overstocked") ||
-            field_is(reason, "kind", "selling_out")) {
+        const char *move =
+            field_is(reason, "kind", "overstocked")   ? "moved up: overstocked"
+            : field_is(reason, "kind", "selling_out") ? "moved down: selling out"
+            : field_is(reason, "kind", "exploration") ? "exploration slot"
+                                                      : NULL;
+        if (move != NULL) {
             json_object_set_new(item, "because",
                                 json_sprintf("%s%s%s",
                                              index > 0 ? field_text(item, "because") : "",
-                                             index > 0 ? "; " : "",
-                                             field_is(reason, "kind", "overstocked")
-                                                 ? "moved up: overstocked"
-                                                 : "moved down: selling out"));
+                                             index > 0 ? "; " : "", move));
         } else if (!field_is(reason, "rule", "")) {
             json_object_set_new(
                 item, "because",

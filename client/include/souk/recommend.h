@@ -72,6 +72,7 @@ enum souk_reason_kind {
     /* The placement's steering moved the item up, or down, for its days of cover. */
     SOUK_REASON_OVERSTOCKED = 18,
     SOUK_REASON_SELLING_OUT = 19,
+    SOUK_REASON_EXPLORATION = 20, /* new or unsold, in an exploration slot */
 };
 
 struct souk_reason {

@@ -101,13 +101,18 @@ static void recommend_rule_reasons(const struct recommend_flow *flow,
 }
 
 /* It has no count: a storefront may not know how fast a SKU sells. */
-static void recommend_steering_reason(int8_t steered, Souk__V1__RecommendedItem *message,
-                                      struct reply *reply)
+static void recommend_placement_reason(const struct recommend_verdict *verdict,
+                                       Souk__V1__RecommendedItem *message,
+                                       struct reply *reply)
 {
     Souk__V1__Reason *reason =
-        steered != 0 && !reply->failed ? recommend_reason(reply, message) : NULL;
+        (verdict->steered != 0 || verdict->explored > 0) && !reply->failed
+            ? recommend_reason(reply, message)
+            : NULL;
     if (reason != NULL) {
-        reason->kind = steered > 0 ? SOUK__V1__REASON_KIND__REASON_KIND_OVERSTOCKED
+        reason->kind =
+            verdict->explored > 0  ? SOUK__V1__REASON_KIND__REASON_KIND_EXPLORATION
+            : verdict->steered > 0 ? SOUK__V1__REASON_KIND__REASON_KIND_OVERSTOCKED
                                    : SOUK__V1__REASON_KIND__REASON_KIND_SELLING_OUT;
     }
 }
@@ -163,7 +168,7 @@ static Souk__V1__RecommendedItem *recommend_item(const struct recommend_run *run
     if (flow->plan.given_count == 0 && !shown->verdict.pinned) {
         recommend_no_evidence(message, reply);
     }
-    recommend_steering_reason(shown->verdict.steered, message, reply);
+    recommend_placement_reason(&shown->verdict, message, reply);
     recommend_rule_reasons(flow, shown, message, reply);
     if (shown->favours != 0) {
         recommend_preference_reasons(&flow->preferences, shown->favours, message, reply);
