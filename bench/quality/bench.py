@@ -5,6 +5,7 @@
 over the public API and judges the answers, at default settings, beside popularity and
 personal frequency. README.md describes the measures and the files' formats.
 """
+import collections
 import dataclasses
 import os
 import pathlib
@@ -26,6 +27,7 @@ IMPORT_S, TRAIN_S, EVALUATE_S = 900, 1800, 1800
 RANKER_CPU_RATIO_MAX = 1.35
 POPULARITY, FREQUENCY, HAND_SET = "popularity", "personal frequency", "hand-set weights"
 INVOICES_CPU_US_MAX = 2000
+MOST_SHOWN, DISCOVERY_CONCENTRATION_MAX = 20, 0.35
 
 
 def arguments(parser):
@@ -242,15 +244,18 @@ class Quality:
                                       self.set.count, "--judge", given, questions])[0]
 
     def discovery(self, answers):
-        """Recall of the targets that are new to the actor, and the share of the catalogue that
-        any answer shows."""
+        """Recall of the targets that are new to the actor, the share of the catalogue that
+        any answer shows, and the share of the positions that the most shown items take."""
         known = self.work.known
         pairs = [(question, items)
                  for question, items in zip(map(known.unseen, self.work.asked), answers)
                  if question[3]]
-        shown = {item for items in answers for item in items} & known.holders.keys()
+        counts = collections.Counter(item for items in answers for item in items)
+        shown = counts.keys() & known.holders.keys()
         return {"unseen": self.judge(*zip(*pairs))["recall"] if pairs else 0.0,
-                "coverage": len(shown) / len(known.holders)}
+                "coverage": len(shown) / len(known.holders),
+                "concentration": sum(count for _, count in counts.most_common(MOST_SHOWN))
+                / max(sum(counts.values()), 1)}
 
     def baseline(self, name):
         if self.work is None:
@@ -297,7 +302,7 @@ class Quality:
             extra["label"] = self.work.label or "test"
             if self.set.seeds > 1:
                 extra["seeds"] = values
-            worst = max if key == "cpu_us" else min
+            worst = max if key in ("cpu_us", "concentration") else min
             return Sample(worst(values), cpu_us=found[0]["cpu_us"], extra=extra)
 
         def peer(name, bar):
@@ -318,6 +323,9 @@ class Quality:
             return Case(name, "us", run, hand_set(f"ratio <= {RANKER_CPU_RATIO_MAX}" if optional else ""),
                         optional=optional,
                         bar=f"ours <= {INVOICES_CPU_US_MAX}" if by_date else "")
+        if key == "concentration":
+            bar = f"ours <= {DISCOVERY_CONCENTRATION_MAX}" if self.set.exclude_purchased else ""
+            return Case(name, "", run, [peer(POPULARITY, bar), *hand_set("")], optional=optional)
         least = self.set.bars.get(label) if own else None
         bar = f"ours >= {least:g}" if least else ""
         beats = "ratio >= 1" if by_date and label in self.set.measures else bar
@@ -332,6 +340,7 @@ class Quality:
     def cases(self):
         measures = self.set.measures | {f"unseen recall@{self.set.count}": "unseen",
                                         "catalogue coverage": "coverage",
+                                        "concentration": "concentration",
                                         "CPU per answer": "cpu_us"}
         return [self.case(label, key) for label, key in measures.items()]
 

@@ -14,8 +14,9 @@ enum {
 };
 
 _Static_assert(POOL_FOR_YOU + POOL_CLICKED + POOL_BOUGHT + POOL_POPULAR <=
-                   FOREST_ROWS_MAX,
-               "the pool fits");
+                       FOREST_ROWS_MAX &&
+                   POOL_SESSION + POOL_CLICKED == RERANK_SESSION_ROWS,
+               "the pools fit");
 
 struct reranking {
     const struct sources_input *in;
@@ -219,7 +220,7 @@ enum status rerank_blend(const struct sources_input *in, struct sources_output *
 
 uint32_t rerank_pool_max(enum ranker_task task)
 {
-    return task == RANKER_SESSION ? POOL_SESSION + POOL_CLICKED : FOREST_ROWS_MAX;
+    return task == RANKER_SESSION ? RERANK_SESSION_ROWS : FOREST_ROWS_MAX;
 }
 
 bool rerank_row(const struct rerank_pool *pool, uint64_t sku_hash, struct forest_row *out)

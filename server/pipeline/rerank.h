@@ -6,6 +6,10 @@
 
 #include "server/pipeline/rerank_features.h"
 
+enum {
+    RERANK_SESSION_ROWS = 64,
+};
+
 /* The tier's blend, reordered if a model applies to the request. The first pool of a request is kept
  * in `out`. TOO_LARGE, QUANTITY_OVERFLOW. */
 MUST_USE enum status rerank_blend(const struct sources_input *in,

@@ -182,27 +182,52 @@ static void set_relative(struct rerank_pool *pool, enum feature feature,
     }
 }
 
+/* Closeness sums the cubed cosines between an item's buyers and those of each seed. A best seller is
+ * loosely tied to every seed, which the cube makes count for little. */
+static double closeness_norm(const struct stage_env *env, uint64_t sku_hash)
+{
+    const double buyers =
+        3 + (double)degree_table_items(env->tables->degrees[RECOMMEND_DEGREES_CUSTOMERS],
+                                       sku_hash);
+    return 1 / (buyers * sqrt(buyers));
+}
+
 /* The walk's list ends before most of the popular candidates, so these features read its votes. Trees
  * learn a product slowly, so those with the trend are given. */
-static void vote_features(const struct merged_scores *scores, const double *trends,
+static void vote_features(const struct sources_input *in, const double *trends,
                           struct rerank_pool *pool)
 {
+    const struct merged_scores *scores = in->scores;
+    const bool close =
+        pool->task == RANKER_DISCOVERY && in->env->plan->feature_level >= FEATURE_LEVEL_4;
+    double closeness[FOREST_ROWS_MAX] = {0};
     double sums[FOREST_ROWS_MAX] = {0}, affinities[FOREST_ROWS_MAX] = {0};
     for (uint32_t seed = 0; seed < scores->walk.seed_count + scores->older_seeds;
          seed++) {
         const struct walk_votes *votes = &scores->walk.seeds[seed];
+        const double norm = close ? closeness_norm(in->env, in->seeds->hashes[seed]) : 0;
         for (uint32_t i = 0, row; i < votes->count; i++) {
             if (hash_index_find(&pool->index, votes->votes[i].sku_hash, &row)) {
-                sums[row] += walk_vote_weight(&votes->votes[i]);
+                const double weight = walk_vote_weight(&votes->votes[i]);
+                const double shared = weight * weight / votes->votes[i].evidence;
+                sums[row] += weight;
+                closeness[row] += shared * shared * shared * norm;
                 affinities[row] += walk_vote_affinity(&votes->votes[i]);
             }
         }
     }
+    for (uint32_t row = 0; row < pool->rows.count; row++) {
+        closeness[row] *=
+            closeness[row] > 0 ? closeness_norm(in->env, pool->hashes[row]) : 0;
+    }
+    set_relative(pool, FEATURE_CLOSENESS, closeness);
     set_relative(pool, FEATURE_AFFINITY, affinities);
     for (uint32_t row = 0; row < pool->rows.count; row++) {
         sums[row] *= trends[row];
+        closeness[row] *= trends[row];
         affinities[row] *= trends[row];
     }
+    set_relative(pool, FEATURE_CLOSENESS_TREND, closeness);
     set_relative(pool, FEATURE_WALK_TREND, sums);
     set_relative(pool, FEATURE_AFFINITY_TREND, affinities);
 }
@@ -344,6 +369,6 @@ void rerank_features(const struct sources_input *in, const struct sources_lists 
     click_features(in->seeds, pool);
     if (pool->task != RANKER_SESSION) {
         history_features(in->history, in->env->plan->buy_again.basket_ms, pool);
-        vote_features(in->scores, trends, pool);
+        vote_features(in, trends, pool);
     }
 }

@@ -56,7 +56,8 @@ static void shop_plan(struct past_shop *shop, const struct recommend_plan *plan)
     shop->plan = *plan;
     shop->plan.map = &shop->map;
     shop->plan.ranker = &shop->ranker;
-    shop->plan.feature_level = FEATURE_LEVEL_3;
+    shop->plan.feature_level =
+        plan->feature_level > FEATURE_LEVEL_3 ? plan->feature_level : FEATURE_LEVEL_3;
     shop->plan.count = DATASET_TOP;
     shop->plan.has_actor = true;
     shop->plan.soft_us = shop->plan.grace_us = UINT32_MAX; /* no time passes */
@@ -303,6 +304,7 @@ static enum status request_popularity(struct past_shop *shop, struct hash_list t
     for (uint32_t i = 0; i < popular.item_count; i++) {
         chosen[i] = hash_list_has_sorted(targets, popular.items[i].sku_hash);
     }
+    out->popular = popular;
     out->popularity = list_quality_of(chosen, popular.item_count, out->targets);
     return STATUS_OK;
 }
@@ -320,7 +322,8 @@ enum status past_shop_ask(struct past_shop *shop, const struct occasion *occasio
     arena_reset(&shop->arena);
     TRY(request_run(shop, occasion));
     const struct rerank_pool *pool = shop->flow.candidates.sources.pool;
-    *out = (struct past_request){.rows = pool != NULL ? pool->rows
+    *out = (struct past_request){.items = pool != NULL ? pool->hashes : NULL,
+                                 .rows = pool != NULL ? pool->rows
                                                       : (struct feature_rows){0}};
     for (uint32_t i = 0; i < targets.count; i++) {
         out->targets +=

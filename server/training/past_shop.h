@@ -14,10 +14,13 @@ struct past_shop;
 /* What a request just before an occasion had to choose from, and what the actor chose. */
 struct past_request {
     struct feature_rows rows;
+    const uint64_t *items; /* of the rows */
     bool chosen[FOREST_ROWS_MAX];
     uint32_t hits;
-    uint32_t targets;               /* 0: the request excluded all that the actor chose */
-    struct list_quality popularity; /* only if the occasion is held out */
+    uint32_t targets; /* 0: the request excluded all that the actor chose */
+    /* Only if the occasion is held out. */
+    struct recommend_ranked popular;
+    struct list_quality popularity;
 };
 
 /* `plan` has the options of the sources. All arguments are borrowed. The shop starts empty. */

@@ -5,14 +5,14 @@
 
 #include "server/training/sorted_history.h"
 #include "shard/ranker/boost.h"
+#include "shard/ranker/promotion.h"
+#include "shard/ranker/spread.h"
 
 enum {
     /* The indexes move on in so many steps, so an example's evidence may be a little old. */
     REPLAY_STEPS = 32,
 };
 
-/* A gain over the hand-set weights must exceed so many standard errors: one-sided, 95%. */
-static const double significance = 1.645;
 static const double replay_share = 0.6; /* of a run's time */
 
 static const struct task_row {
@@ -25,8 +25,9 @@ static const struct task_row {
 };
 
 /* The examples of all tasks are kept together, but one task is boosted at a time. */
-_Static_assert((FEATURES * RANKER_TASKS + DATASET_ROW_BYTES - FEATURES) *
-                       FOREST_ROWS_MAX * TRAINING_EXAMPLES_MIN <=
+_Static_assert((FEATURES * (RERANK_SESSION_ROWS + FOREST_ROWS_MAX) +
+                DATASET_ROW_BYTES * FOREST_ROWS_MAX) *
+                       TRAINING_EXAMPLES_MIN <=
                    TRAINING_EXAMPLE_BYTES_MIN,
                "the fewest examples fit");
 
@@ -36,6 +37,7 @@ struct run {
     struct occasions occasions;
     struct dataset training[RANKER_TASKS];
     struct dataset held_out[RANKER_TASKS];
+    struct shown_counts popular[RANKER_TASKS];
 };
 
 static enum status run_proceed(const struct run *run, double done)
@@ -70,6 +72,7 @@ static void run_plan(struct run *run, const struct sample *sample)
         uint32_t rows = run->occasions.task_counts[task] * rerank_pool_max(task);
         dataset_init(&run->training[task], rows);
         dataset_init(&run->held_out[task], rows);
+        run->held_out[task].catalogue = sample->skus.count;
     }
 }
 
@@ -92,13 +95,18 @@ static enum status run_example(struct run *run, struct past_shop *shop,
         result->held_out_examples++;
         result->popularity.ndcg += request.popularity.ndcg;
         result->popularity.hit_rate += request.popularity.hit_rate;
+        for (uint32_t i = 0; i < request.popular.item_count; i++) {
+            shown_counts_add(&run->popular[occasion->task],
+                             request.popular.items[i].sku_hash);
+        }
     } else {
         result->training_examples++;
     }
     if (occasion->held_out || request.hits > 0) {
         dataset_add(occasion->held_out ? &run->held_out[occasion->task]
                                        : &run->training[occasion->task],
-                    &request.rows, request.chosen, request.targets);
+                    &request.rows, occasion->held_out ? request.items : NULL,
+                    request.chosen, request.targets);
     }
     return STATUS_OK;
 }
@@ -126,18 +134,24 @@ static void run_judge(const struct run *run, enum ranker_task task)
     const struct dataset *held_out = &run->held_out[task];
     const struct forest *previous = run->options->current->forests[task];
     struct training_result *result = &run->results[task];
-    const struct comparison both = dataset_compare(held_out, &result->forest, &hand_set);
     result->popularity.ndcg /= result->held_out_examples;
     result->popularity.hit_rate /= result->held_out_examples;
+    if (task == RANKER_DISCOVERY) {
+        forest_spread(&result->forest, held_out,
+                      run->options->plan->feature_level >= FEATURE_LEVEL_4
+                          ? FEATURE_CLOSENESS
+                          : FEATURE_AFFINITY,
+                      result->popularity);
+    }
+    const struct comparison both = dataset_compare(held_out, &result->forest, &hand_set);
     result->trained = both.first;
     result->hand_set = both.second;
     if (previous != NULL) {
         result->previous = dataset_compare(held_out, previous, &hand_set).first;
     }
-    bool better =
-        result->trained.ndcg > result->hand_set.ndcg + significance * both.error &&
-        result->trained.ndcg > result->previous.ndcg;
-    result->outcome = better ? TRAINING_PROMOTED : TRAINING_NOT_BETTER;
+    result->objection =
+        ranking_objection(task, &both, result->popularity, result->previous);
+    result->outcome = result->objection == NULL ? TRAINING_PROMOTED : TRAINING_NOT_BETTER;
 }
 
 static enum status run_fit(struct run *run, enum ranker_task task)
@@ -172,6 +186,8 @@ enum status training_run(const struct sample *sample,
     enum status status = run_replay(&run, shop);
     past_shop_free(shop);
     for (unsigned task = 0; task < RANKER_TASKS; task++) {
+        shown_counts_finish(&run.popular[task], sample->skus.count,
+                            &out[task].popularity);
         status = status == STATUS_OK ? run_fit(&run, task) : status;
         dataset_close(&run.training[task]);
         dataset_close(&run.held_out[task]);

@@ -14,7 +14,8 @@ enum {
 struct training_options {
     struct session_rules rules;
     const struct settings *settings;
-    const struct recommend_plan *plan; /* has the options of the sources */
+    const struct recommend_plan
+        *plan; /* has the sources' options and the feature level */
     const struct placement_table *placements;
     const struct ranker *current; /* the models that a new one has to beat */
     uint64_t example_bytes;       /* for examples; at least TRAINING_EXAMPLE_BYTES_MIN */
@@ -39,6 +40,7 @@ struct training_result {
     /* If a model was trained. */
     struct forest forest;
     struct list_quality popularity, hand_set, previous, trained;
+    const char *objection; /* static; NULL if it is promoted */
 };
 
 /* The sample is sorted. CANCELLED; TOO_LARGE if a request needs more than its share of memory. */

@@ -54,7 +54,10 @@
     X(HISTORY_REPEATS, NULL)                                                             \
     X(AFFINITY, "also-bought")                                                           \
     X(AFFINITY_TREND, "also-bought-and-rising")                                          \
-    X(WALK_TREND, "also-bought-and-rising")
+    X(WALK_TREND, "also-bought-and-rising")                                              \
+    /* From here on, feature level 4. */                                                 \
+    X(CLOSENESS, "closely-related")                                                      \
+    X(CLOSENESS_TREND, "closely-related")
 
 enum feature {
 #define FEATURE_ENUM(name, text) FEATURE_##name,

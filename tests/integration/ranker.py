@@ -80,6 +80,8 @@ def all_nodes_rank_alike_and_explain_it():
     session = trained["evaluations"][0]
     assert session["outcome"] == "promoted" and trained["events"] == 4500
     assert session["trained"]["ndcg"] > session["hand_set"]["ndcg"] > session["popularity"]["ndcg"]
+    assert session["trained"]["coverage"] == 1 > session["popularity"]["coverage"] >= 1 / 6
+    assert 1 / 3 <= session["trained"]["concentration"] < 0.9 < session["popularity"]["concentration"]
     assert souk("rec", "evaluate") == trained
     for node in NODES:
         until(lambda node=node: model_run(node) == trained["run"])
@@ -92,7 +94,7 @@ def all_nodes_rank_alike_and_explain_it():
 def the_model_does_not_depend_on_the_shards():
     """The pseudonyms of another cluster differ, so this one is split."""
     before = train(NODES[0]).evaluations[0]
-    assert before.outcome == NOT_BETTER and before.previous == before.trained
+    assert before.outcome == NOT_BETTER and before.previous == before.trained and "previous model" in before.reason
     shard = next(each.shard_id for each in NODES[0].GetCluster().shards if each.table == 2)
     souk("shard", "split", str(shard))
     until(lambda: sum(each.table == 2 for each in NODES[0].GetCluster().shards) == 4)

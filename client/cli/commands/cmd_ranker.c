@@ -18,6 +18,57 @@ static enum command_exit ranker_get(struct cli *cli, json_t **out_response)
     return cli_rpc(cli, "RankerService/GetRanker", json_object(), out_response);
 }
 
+static json_t *quality_percent(const json_t *quality, const char *measure)
+{
+    return json_sprintf("%.1f%%",
+                        100 * json_number_value(json_object_get(quality, measure)));
+}
+
+/* The second table. `shown` has the same evaluations, as rendered. A run of release 0.3 has no rows. */
+static void exposure_show(struct cli *cli, const json_t *evaluations, const json_t *shown)
+{
+    static const char *const rankings[][2] = {{"popularity", "popularity"},
+                                              {"hand_set", "hand-set"},
+                                              {"previous", "previous"},
+                                              {"trained", "trained"}};
+    static const struct output_column columns[] = {
+        {"TASK", "task", false},
+        {"RANKING", "ranking", false},
+        {"COVERAGE", "coverage", true},
+        {"CONCENTRATION", "concentration", true},
+        {NULL, NULL, false}};
+    json_t *rows = json_array();
+    for (size_t i = 0; i < json_array_size(evaluations); i++) {
+        for (size_t r = 0; r < sizeof rankings / sizeof rankings[0]; r++) {
+            const json_t *quality =
+                json_object_get(json_array_get(evaluations, i), rankings[r][0]);
+            if (json_number_value(json_object_get(quality, "coverage")) > 0) {
+                json_array_append_new(
+                    rows, json_pack("{s:s,s:s,s:o,s:o}", "task",
+                                    field_text(json_array_get(shown, i), "task"),
+                                    "ranking", rankings[r][1], "coverage",
+                                    quality_percent(quality, "coverage"), "concentration",
+                                    quality_percent(quality, "concentration")));
+            }
+        }
+    }
+    if (json_array_size(rows) > 0) {
+        (void)fputc('\n', cli->output.data);
+        output_rows(&cli->output, "exposure", columns, json_incref(rows), NULL);
+        (void)fputs("coverage: the share of SKUs shown; concentration: the share of "
+                    "positions taken by the top 20\n",
+                    stderr);
+    }
+    json_decref(rows);
+    for (size_t i = 0; i < json_array_size(shown); i++) {
+        const json_t *each = json_array_get(shown, i);
+        if (!field_is(each, "reason", "")) {
+            (void)fprintf(stderr, "the %s model was not promoted: %s\n",
+                          field_text(each, "task"), field_text(each, "reason"));
+        }
+    }
+}
+
 /* Takes the response. */
 static enum command_exit evaluation_show(struct cli *cli, json_t *response)
 {
@@ -33,6 +84,10 @@ static enum command_exit evaluation_show(struct cli *cli, json_t *response)
     } else {
         json_t *shown = view_render(&cli->output, &ranker_training_view, last);
         view_print_member(&cli->output, &ranker_evaluation_view, "evaluations", shown);
+        if (cli->output.format == OUTPUT_TABLE) {
+            exposure_show(cli, json_object_get(last, "evaluations"),
+                          json_object_get(shown, "evaluations"));
+        }
         json_decref(shown);
     }
     if (result == COMMAND_OK && cli->output.format == OUTPUT_TABLE) {

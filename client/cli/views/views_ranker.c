@@ -46,6 +46,14 @@ static void format_quality(const struct view_cell *cell)
     view_set(cell, json_string(text));
 }
 
+/* A run of release 0.3 did not measure exposure. */
+static void format_measured(const struct view_cell *cell)
+{
+    if (json_number_value(cell->value) > 0) {
+        view_real(cell);
+    }
+}
+
 static void format_last_run(const struct view_cell *cell)
 {
     if (cell->value != NULL) {
@@ -57,7 +65,9 @@ static void format_last_run(const struct view_cell *cell)
 }
 
 /* clang-format off */
-static const struct view quality_view = {VIEW_FIELDS({"ndcg", view_real}, {"hit_rate", view_real})};
+static const struct view quality_view = {
+    VIEW_FIELDS({"ndcg", view_real}, {"hit_rate", view_real}, {"coverage", format_measured},
+                {"concentration", format_measured})};
 
 const struct view ranker_evaluation_view = {
     VIEW_FIELDS(
@@ -69,6 +79,7 @@ const struct view ranker_evaluation_view = {
         {"hand_set", format_quality, .view = &quality_view},
         {"previous", format_quality, .view = &quality_view},
         {"trained", format_quality, .view = &quality_view},
+        {"reason", view_value},
         {"outcome", view_enum, .text = "RANKER_OUTCOME_"}),
     VIEW_COLUMNS({"TASK", "task"}, {"EXAMPLES", "training_examples", true}, {"HELD OUT", "held_out_examples", true},
                  {"POPULARITY", "popularity", true}, {"HAND-SET", "hand_set", true}, {"PREVIOUS", "previous", true},

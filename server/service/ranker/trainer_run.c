@@ -113,6 +113,7 @@ static enum status run_train(struct run *run)
     sample_init(&sample);
     recommend_plan_init(&plan, service->map);
     source_options_set(&plan, service);
+    plan.feature_level = service_cluster_level(service);
     const uint64_t list_bytes = plan.lists.max_age_us > 0 ? bytes / RUN_LIST_PARTS : 0;
     struct settings settings = *service->settings;
     settings.walk_kept_max_bytes = (int64_t)list_bytes;
@@ -142,6 +143,8 @@ static Souk__V1__RankingQuality *report_quality(struct reply *reply,
     REPLY_BEGIN(reply, out, RankingQuality, ranking_quality);
     out->ndcg = quality.ndcg;
     out->hit_rate = quality.hit_rate;
+    out->coverage = quality.coverage;
+    out->concentration = quality.concentration;
     return out;
 }
 
@@ -155,6 +158,8 @@ static void report_task(const struct run *run, enum ranker_task task, struct rep
     out->training_examples = result->training_examples;
     out->held_out_examples = result->held_out_examples;
     if (result->outcome == TRAINING_PROMOTED || result->outcome == TRAINING_NOT_BETTER) {
+        out->reason =
+            reply_string(reply, result->objection != NULL ? result->objection : "");
         out->trees = result->forest.tree_count;
         out->popularity = report_quality(reply, result->popularity);
         out->hand_set = report_quality(reply, result->hand_set);

@@ -123,7 +123,7 @@ static void dataset_draw(struct dataset *dataset, uint32_t examples, bool signal
             best = signal ? best : (uint32_t)rng_below(rng, ROWS);
         } while (!signal && rng_below(rng, best + 1) != 0);
         chosen[best] = true;
-        dataset_add(dataset, &rows, chosen, 1);
+        dataset_add(dataset, &rows, NULL, chosen, 1);
     }
 }
 
