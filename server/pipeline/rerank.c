@@ -166,8 +166,7 @@ static enum status rerank_order(const struct reranking *self,
         self->in->arena, (pool->rows.count + blend->item_count - head) * sizeof *items);
     uint32_t count = 0;
     TRY(stage_allocated(items));
-    forest_score(pool->forest, &pool->rows, scores);
-    forest_order(scores, pool->rows.count, order);
+    forest_rank(pool->forest, &pool->rows, scores, order);
     order_keep_new(self, scores, order);
     for (; count < pool->rows.count; count++) {
         double odds =

@@ -110,8 +110,7 @@ static struct list_quality example_quality(const struct dataset *dataset,
     int32_t scores[FOREST_ROWS_MAX];
     uint8_t order[FOREST_ROWS_MAX];
     bool chosen[DATASET_TOP];
-    forest_score(forest, &rows, scores);
-    forest_order(scores, rows.count, order);
+    forest_rank(forest, &rows, scores, order);
     for (uint32_t i = 0; i < rows.count && i < DATASET_TOP; i++) {
         shown_counts_add(exposure, dataset->items[example->first + order[i]]);
         chosen[i] = dataset->chosen[example->first + order[i]];

@@ -83,6 +83,47 @@ void forest_order(const int32_t *scores, uint32_t count, uint8_t *out_rows)
     }
 }
 
+/* No row is above the highest bin, so no fitted tree has this share. */
+void forest_append_divider(struct forest *forest)
+{
+    forest->trees[forest->tree_count++] =
+        (struct tree){.thresholds = {UINT8_MAX}, .shares = {SHARE_ONE}};
+}
+
+static bool tree_is_divider(const struct tree *tree)
+{
+    return tree->thresholds[0] == UINT8_MAX && tree->shares[0] == SHARE_ONE;
+}
+
+void forest_rank(const struct forest *forest, const struct feature_rows *rows,
+                 int32_t *out_scores, uint8_t *out_rows)
+{
+    const uint32_t count = rows->count < FOREST_HEAD ? rows->count : FOREST_HEAD;
+    int32_t scores[FOREST_HEAD], predicted[FOREST_HEAD] = {0};
+    uint8_t head[FOREST_HEAD], order[FOREST_HEAD], leaves[FOREST_ROWS_MAX];
+    uint32_t t = 0;
+    forest_score(forest, rows, out_scores);
+    forest_order(out_scores, rows->count, out_rows);
+    for (uint32_t i = 0; i < count; i++) {
+        head[i] = out_rows[i];
+        scores[i] = predicted[i] = out_scores[head[i]];
+    }
+    while (t < forest->tree_count && !tree_is_divider(&forest->trees[t])) {
+        t++;
+    }
+    while (++t < forest->tree_count) {
+        tree_leaves(&forest->trees[t], rows, leaves);
+        for (uint32_t i = 0; i < count; i++) {
+            predicted[i] -= forest->trees[t].leaves[leaves[head[i]]];
+        }
+    }
+    forest_order(predicted, count, order);
+    for (uint32_t i = 0; i < count; i++) {
+        out_rows[i] = head[order[i]];
+        out_scores[out_rows[i]] = scores[i];
+    }
+}
+
 /* Each comparison is credited with what the row would lose if it came out as for a random row. */
 static void tree_credit(const struct tree *tree, const uint8_t bins[static FEATURES],
                         int32_t credits[static FEATURES])

@@ -19,6 +19,7 @@ enum {
     FOREST_UNIT = 4096, /* of a score, which is the logarithm of the odds */
     FOREST_ROWS_MAX = 192,
     FOREST_STRONGEST = 3,
+    FOREST_HEAD = 10, /* rows */
 };
 
 /* Bit d of a row's leaf is set if its bin of features[d] is above thresholds[d]. */
@@ -51,6 +52,12 @@ void forest_score(const struct forest *forest, const struct feature_rows *rows,
                   int32_t *out_scores);
 /* Row numbers by descending score; equal ones keep their order. */
 void forest_order(const int32_t *scores, uint32_t count, uint8_t *out_rows);
+/* Appends a tree that scores nothing. Those after it help to choose the FOREST_HEAD best rows, but
+ * not to order them. */
+void forest_append_divider(struct forest *forest);
+/* Scores and orders the rows. Within the head, rows trade their scores along with their places. */
+void forest_rank(const struct forest *forest, const struct feature_rows *rows,
+                 int32_t *out_scores, uint8_t *out_rows);
 struct forest_row forest_row_of(const struct feature_rows *rows, uint8_t number);
 /* The features that raise the row's score most above a typical candidate's, strongest first and
  * each name once. Returns how many. */

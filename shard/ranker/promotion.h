@@ -7,7 +7,7 @@
 #include "shard/ranker/ranker.h"
 
 /* Up to this concentration, a ranking loses no merit. */
-#define RANKING_FAIR_CONCENTRATION 0.25
+#define RANKING_FAIR_CONCENTRATION 0.28
 
 /* The NDCG, discounted for a high concentration and a low coverage. */
 double ranking_merit(enum ranker_task task, struct list_quality quality);

@@ -11,7 +11,7 @@ enum {
     RAMP_TREES = 2,
     RAMP_STEP_BINS = 3,
     RAMP_BINS_PER_DOUBLING = 8,
-    SPREAD_STRENGTHS = 12, /* in tenths */
+    SPREAD_STRENGTHS = 24, /* in twentieths */
     SPREAD_NDCG_KEPT_PERCENT = 75,
 };
 
@@ -63,17 +63,18 @@ void forest_spread(struct forest *forest, const struct dataset *held_out,
     static const struct forest hand_set;
     const struct ramp popular = ramp_of(&held_out->rows, FEATURE_RECENT),
                       close = ramp_of(&held_out->rows, closeness);
-    const uint32_t room = FOREST_TREES_MAX - 2 * RAMP_TREES;
+    const uint32_t room = FOREST_TREES_MAX - 2 * RAMP_TREES - 1;
     const uint32_t learned = forest->tree_count < room ? forest->tree_count : room;
     struct list_quality best = dataset_compare(held_out, forest, &hand_set).first;
     const double ndcg_min = best.ndcg * SPREAD_NDCG_KEPT_PERCENT / 100;
     struct forest *trial = memory_copy(forest, sizeof *forest);
-    for (int tenths = 1;
-         tenths <= SPREAD_STRENGTHS && best.concentration > RANKING_FAIR_CONCENTRATION;
-         tenths++) {
+    for (int strength = 1;
+         strength <= SPREAD_STRENGTHS && best.concentration > RANKING_FAIR_CONCENTRATION;
+         strength++) {
         trial->tree_count = learned;
-        ramp_append(&popular, -tenths / 10.0, trial);
-        ramp_append(&close, tenths / 20.0, trial);
+        forest_append_divider(trial);
+        ramp_append(&popular, -strength / 20.0, trial);
+        ramp_append(&close, strength / 60.0, trial);
         const struct comparison tried = dataset_compare(held_out, trial, &hand_set);
         if (tried.first.ndcg >= ndcg_min &&
             ranking_objection(RANKER_DISCOVERY, &tried, popularity, best) == NULL) {

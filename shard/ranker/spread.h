@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A model that only predicts purchases shows everybody the same best sellers. Spreading appends trees
- * that discount recent popularity and reward closeness to the shopper's own items. They are ordinary
- * trees, so scoring, storing and explaining need nothing else. */
+ * that discount recent popularity and reward closeness to the shopper's own items. They choose the
+ * first ten items, which the prediction alone then orders. */
 #ifndef SOUK_SHARD_RANKER_SPREAD_H
 #define SOUK_SHARD_RANKER_SPREAD_H
 

@@ -78,6 +78,24 @@ TEST(forest, scores_are_those_of_walking_each_tree)
     free(forest);
 }
 
+TEST(forest, trees_after_a_divider_choose_the_head_but_do_not_order_it)
+{
+    struct forest *forest = memory_zalloc(sizeof *forest);
+    uint8_t bins[FEATURES * STRIDE] = {1}, order[ROWS];
+    const struct feature_rows rows = {bins, STRIDE, ROWS};
+    int32_t scores[ROWS];
+    bins[STRIDE + 15] = 1;
+    forest_append_divider(forest);
+    forest->trees[forest->tree_count++] =
+        (struct tree){.features = {0, 1, 2, 2, 2, 2}, .leaves = {0, -30000, 30000}};
+    forest_rank(forest, &rows, scores, order);
+    EXPECT(order[0] == 1 && order[FOREST_HEAD - 1] == 15 && order[ROWS - 1] == 0);
+    for (uint32_t i = 1; i < ROWS; i++) {
+        EXPECT(scores[order[i]] < scores[order[i - 1]]);
+    }
+    free(forest);
+}
+
 TEST(forest, without_trees_the_order_stays)
 {
     for (uint32_t row = 1; row < FOREST_ROWS_MAX; row++) {
