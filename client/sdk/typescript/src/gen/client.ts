@@ -206,7 +206,7 @@ export class Client {
   allotStock(request: MessageInitShape<typeof v1.AllotStockRequestSchema> = {}, options: CallOptions = {}): Promise<v1.AllotStockResponse> { return this.#core.call(allotStock, request, options); }
   /** StartCount begins a cycle count at a location, which keeps selling meanwhile. It records the current on_hand values as the baseline, and CloseCount posts the differences from it. A location can have one open count; starting the same count again changes nothing. Count calls are applied shard by shard: if one fails partway, retry it with the same request_id. */
   startCount(request: MessageInitShape<typeof v1.StartCountRequestSchema> = {}, options: CallOptions = {}): Promise<v1.StartCountResponse> { return this.#core.call(startCount, request, options); }
-  /** SubmitCount records counted quantities of up to 1,000 SKUs. Submitting a SKU again replaces its earlier count. */
+  /** SubmitCount records counted quantities of up to 1,000 SKUs. A later line replaces the count of its SKU or lots. */
   submitCount(request: MessageInitShape<typeof v1.SubmitCountRequestSchema> = {}, options: CallOptions = {}): Promise<v1.SubmitCountResponse> { return this.#core.call(submitCount, request, options); }
   /** CloseCount posts the differences of a count to the ledger, or discards the count. */
   closeCount(request: MessageInitShape<typeof v1.CloseCountRequestSchema> = {}, options: CallOptions = {}): Promise<v1.CloseCountResponse> { return this.#core.call(closeCount, request, options); }
