@@ -30,8 +30,9 @@ bool lot_snapshot_next(struct slice *rest, struct lot_snapshot_entry *out);
 int64_t lot_snapshot_keep(struct buffer *out, struct slice earlier, struct slice later);
 /* Appends the snapshot, with an entry for the part of `on_hand` that it leaves unnamed. */
 void lot_snapshot_complete(struct buffer *out, struct slice snapshot, int64_t on_hand);
-/* Adds a signed change of on_hand. To bound the size, it first leaves out serial numbers, and then new lots. */
+/* Adds a signed change of on_hand, and the lot's expiry in case it runs out. To bound the size,
+ * it first leaves out serial numbers, and then new lots. */
 void lot_snapshot_add_change(struct buffer *changes, struct inventory_trace trace,
-                             int64_t delta);
+                             int64_t expire_ms, int64_t delta);
 
 #endif

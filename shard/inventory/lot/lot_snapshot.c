@@ -79,7 +79,7 @@ void lot_snapshot_complete(struct buffer *out, struct slice snapshot, int64_t on
 }
 
 void lot_snapshot_add_change(struct buffer *changes, struct inventory_trace trace,
-                             int64_t delta)
+                             int64_t expire_ms, int64_t delta)
 {
     struct lot_snapshot_entry entry;
     while (delta != 0 && trace.serials.size > 0 &&
@@ -92,19 +92,22 @@ void lot_snapshot_add_change(struct buffer *changes, struct inventory_trace trac
         delta -= entry.buckets[STOCK_BUCKET_ON_HAND];
     }
     struct slice rest = buffer_slice(changes);
-    for (size_t at = 0; delta != 0 && lot_snapshot_next(&rest, &entry);
+    for (size_t at = 0;
+         (delta != 0 || expire_ms != 0) && lot_snapshot_next(&rest, &entry);
          at = changes->size - rest.size) {
         if (entry.serial.size == 0 && slice_equal(entry.lot, trace.lot)) {
             delta = level_clip((wide)delta + entry.buckets[STOCK_BUCKET_ON_HAND]);
+            expire_ms = expire_ms != 0 ? expire_ms : entry.expire_ms;
             memmove(changes->data + at, changes->data + changes->size - rest.size,
                     rest.size);
             changes->size = at + rest.size;
             break;
         }
     }
-    if (delta != 0 && changes->size < CHANGES_BYTES_MAX) {
+    if ((delta != 0 || expire_ms != 0) && changes->size < CHANGES_BYTES_MAX) {
         lot_snapshot_append(
             changes, (struct lot_snapshot_entry){.lot = trace.lot,
+                                                 .expire_ms = expire_ms,
                                                  .buckets[STOCK_BUCKET_ON_HAND] = delta});
     }
 }

@@ -101,7 +101,8 @@ static void targets_read(struct lot_targets *plan, const struct lots_value *valu
     }
 }
 
-/* A serial number is one unit or none, and stays where it is if that is elsewhere. Returns whether it is new. */
+/* A serial number is one unit or none, and stays where it is if that is elsewhere. A count that closes
+ * cannot be refused, so it keeps that unit without a number. Returns whether it is new. */
 static bool target_place_serial(struct lot_targets *plan, struct lot_target *target)
 {
     const struct lot_serial *row =
@@ -121,6 +122,9 @@ static bool target_place_serial(struct lot_targets *plan, struct lot_target *tar
         outcome_refuse(plan->refusal, STATUS_ALREADY_EXISTS, INVENTORY_FIELD_SERIALS);
         plan->refusal->has_alias = true;
         plan->refusal->alias.identifier = row->node.id;
+        for (unsigned c = 1; c < STOCK_BUCKET_INCOMING; c++) {
+            target->lot->wanted[c] += target->wanted[c];
+        }
         memset(target->wanted, 0, sizeof target->wanted);
     } else {
         target->stored[row->condition] = 1;

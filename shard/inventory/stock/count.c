@@ -170,13 +170,17 @@ void count_follow_lot(struct inventory *inventory, const struct level_row *level
     count_capture(inventory, level);
     struct count_line *line =
         count_line_find(inventory, level->location->count, level->sku->node.id);
-    if (line == NULL ||
-        (movement->occurred_ms > 0 && movement->occurred_ms < line->baseline_ms)) {
+    if (line == NULL) {
         return;
     }
+    const bool late =
+        movement->occurred_ms > 0 && movement->occurred_ms < line->baseline_ms;
     struct buffer changes = {0};
     buffer_append_slice(&changes, line->changes);
-    lot_snapshot_add_change(&changes, movement->trace, delta);
+    lot_snapshot_add_change(
+        &changes, movement->trace,
+        lots_expiry_of(inventory, level->sku->node.id, movement->trace.lot),
+        late ? 0 : delta);
     count_line_set_lots(inventory, line, line->lots, buffer_slice(&changes));
     buffer_close(&changes);
     count_line_dirty(inventory, line);

@@ -130,6 +130,39 @@ RECALL_TEST(a_count_in_bulk_loses_a_serial_number_that_left_since)
     EXPECT_LOTS('B', "x@L1=2");
 }
 
+RECALL_TEST(a_lot_that_runs_out_during_a_count_keeps_its_expiry)
+{
+    EXPECT_OK(keep_by(shop, 'B', SKU_LOTS_LOTS));
+    EXPECT_OK(adjust(shop, "B@L1", 1, "x", 7));
+    EXPECT_OK(adjust(shop, "B@L1", 1, "y", 8));
+    count_begin(shop, 'B');
+    EXPECT_OK(count_line(shop, 'B', 4, packed(shop, "x=3 y=1")));
+    EXPECT_OK(adjust(shop, "B@L1", -1, "x", 0));
+    EXPECT_OK(adjust(shop, "B@L1", 1, "z", 9));
+    late(shop, -2, "");
+    EXPECT_OK(count_end(shop, 'B'));
+    EXPECT_LOTS('B', "x@L1=2 y@L1=1 z@L1=1");
+    for (int i = 0; i < 3; i++) {
+        EXPECT_EQ(lots_expiry_of(shop_world(shop, 'B')->inventory, shop_sku(shop, 'B'),
+                                 slice_of(&"xyz"[i], 1)),
+                  WORLD_START_MS + (7 + i) * HOUR_MS);
+    }
+}
+
+RECALL_TEST(a_count_keeps_units_whose_serial_numbers_a_late_transfer_took)
+{
+    struct inventory_command transfer = move_command(shop, "B@L1", SOUND, "L2", SOUND, 2);
+    transfer.stock_move.occurred_ms = WORLD_START_MS + 500;
+    EXPECT_OK(keep_by(shop, 'B', SKU_LOTS_SERIALS));
+    EXPECT_OK(adjust(shop, "B@L1", 1, "y:s1", 0));
+    count_begin(shop, 'B');
+    EXPECT_OK(count_line(shop, 'B', 1, packed(shop, "y:s1=1")));
+    EXPECT_OK(adjust(shop, "B@L1", 1, "y:s2", 0));
+    EXPECT_OK(move(shop, transfer, ""));
+    EXPECT_OK(count_end(shop, 'B'));
+    EXPECT_LOTS('B', "y@L1=2 y@L2=2:s1:s2");
+}
+
 RECALL_TEST(a_block_holds_everywhere_until_it_is_lifted)
 {
     stock(shop);
