@@ -58,11 +58,11 @@ static struct slice as_command(const struct inventory_command *command,
     return bytes;
 }
 
-static void expect_golden(struct slice bytes)
+static void expect_golden(const char *path, struct slice bytes)
 {
     const bool writes = getenv("SOUK_GOLDEN_WRITE") != NULL;
     uint8_t golden[ENVELOPE_BYTES_MAX];
-    FILE *file = fopen(test_source("golden/replica/envelope.bin"), writes ? "w+b" : "rb");
+    FILE *file = fopen(test_source(path), writes ? "w+b" : "rb");
     EXPECT(file != NULL);
     if (writes) {
         EXPECT_EQ(fwrite(bytes.data, 1, bytes.size, file), bytes.size);
@@ -96,7 +96,10 @@ TEST(envelope, carries_every_field_in_the_stored_bytes_and_notices_a_cut)
         EXPECT_EQ(count, (size >= first_size) + (size == all.size));
         EXPECT_EQ(reader.reader.failed, size != first_size && size != all.size);
     }
-    expect_golden(buffer_slice(&all));
+    expect_golden("golden/replica/envelope_expiries.bin", buffer_slice(&all));
+    sent[0].hold_message.expiries.size = 0;
+    EXPECT(envelope_make(&sent[0], &all) && envelope_join(&all, buffer_slice(&next)));
+    expect_golden("golden/replica/envelope.bin", buffer_slice(&all));
     buffer_close(&all);
     buffer_close(&next);
     arena_close(&arena);
