@@ -62,7 +62,7 @@ class Node:
                 return Stream(stub, request)
             if isinstance(stub, grpc.UnaryStreamMultiCallable):
                 return stub(request(**fields), timeout=60)
-            if "request_id" in method.input_type.fields_by_name:
+            if "request_time" in method.input_type.fields_by_name:
                 fields = {**once(), **fields}
             answer, ended = stub.with_call(request(**fields), timeout=timeout)
             self.token = dict(ended.trailing_metadata()).get("souk-session-bin", b"")
