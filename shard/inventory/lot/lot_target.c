@@ -133,6 +133,29 @@ static bool target_place_serial(struct lot_targets *plan, struct lot_target *tar
     return false;
 }
 
+/* A lot that orders were only assumed to have emptied still has its expiry there. */
+static void targets_date_from_orders(struct lot_targets *plan)
+{
+    for (const struct table_node *node = NULL;
+         (node = table_next(&plan->book->places, node)) != NULL;) {
+        const struct lot_place *place = CONTAINER_OF(node, const struct lot_place, node);
+        for (size_t i = 0; i < place->count; i++) {
+            const struct lot *lot = place->lots[i];
+            struct table_node *found =
+                lot->expire_ms == 0
+                    ? NULL
+                    : table_find(&plan->lots, state_hash(plan->inventory, lot->name),
+                                 lot->name);
+            struct lot_target *target =
+                found != NULL ? CONTAINER_OF(found, struct lot_target, node) : NULL;
+            /* If the name was used twice, the later lot is meant. */
+            if (target != NULL && target->undated && lot->expire_ms > target->expire_ms) {
+                target->expire_ms = lot->expire_ms;
+            }
+        }
+    }
+}
+
 static void target_set_apart(struct lot_target *target, unsigned condition, wide *pool,
                              wide most)
 {
@@ -250,6 +273,7 @@ void lot_targets_plan(struct lot_targets *plan, struct inventory *inventory,
         }
     }
     targets_read(plan, value);
+    bool undated = false;
     size_t serials = plan->book->serials.count;
     for (struct lot_target *target = plan->first; target != NULL; target = target->next) {
         if (target->lot != target) {
@@ -260,7 +284,12 @@ void lot_targets_plan(struct lot_targets *plan, struct inventory *inventory,
                    lot_find_in_stock(inventory, plan->book, target->node.id) == NULL) {
             target->expire_ms =
                 lot_recent_expiry(inventory, level->level, target->node.id);
+            target->undated = target != plan->first && target->expire_ms == 0;
+            undated |= target->undated;
         }
+    }
+    if (undated) {
+        targets_date_from_orders(plan);
     }
     for (unsigned c = STOCK_BUCKET_QUALITY_CONTROL; c >= STOCK_BUCKET_DAMAGED; c--) {
         if (!(plan->mask & 1u << c)) {

@@ -12,7 +12,8 @@ struct lot_target {
     struct lot_target *next;
     struct lot_target *lot; /* of a serial number; a lot points to itself */
     int64_t expire_ms;      /* of a lot */
-    bool has_units;         /* of a lot, with its serial numbers */
+    bool undated;   /* of a lot that is not in stock and comes without an expiry */
+    bool has_units; /* of a lot, with its serial numbers */
     wide stored[LOT_CONDITIONS_END];
     wide wanted[LOT_CONDITIONS_END];
     wide unplaced; /* scratch: units set apart that no target has yet */

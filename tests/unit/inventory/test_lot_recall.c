@@ -149,6 +149,18 @@ RECALL_TEST(a_lot_that_runs_out_during_a_count_keeps_its_expiry)
     }
 }
 
+RECALL_TEST(a_lot_that_was_thought_shipped_is_counted_with_its_expiry)
+{
+    EXPECT_OK(keep_by(shop, 'B', SKU_LOTS_LOTS));
+    EXPECT_OK(adjust(shop, "B@L1", 2, "x", 1));
+    EXPECT_OK(adjust(shop, "B@L1", 2, "y", 9));
+    EXPECT_OK(shop_order(shop, shop_sell(shop, "B:2"), "ship B:2"));
+    EXPECT_LOTS('B', "y@L1=2");
+    shards_later(&shop->shards, 2 * HOUR_MS);
+    count(shop, 'B', 2, "x=1 y=1");
+    EXPECT_LOTS('B', "x@L1=1d1 y@L1=1");
+}
+
 RECALL_TEST(a_count_keeps_units_whose_serial_numbers_a_late_transfer_took)
 {
     struct inventory_command transfer = move_command(shop, "B@L1", SOUND, "L2", SOUND, 2);
