@@ -238,13 +238,17 @@ static void change_sku(struct word_change *change, const struct inventory_sku *s
     struct word_id id;
     struct name_outline category, *name = &index->names[change->number];
     sku_words_each(sku, NULL, change_word, change);
-    name_analyze(sku->name, change_name_role, change, name);
+    bool accessory = false;
+    for (uint32_t i = 0; i < sku->category_count; i++) {
+        accessory |= category_has_accessories(sku->categories[i]);
+    }
+    name_analyze(sku->name, accessory, change_name_role, change, name);
     index->name_lengths[change->number] = name->word_count;
     word_id_of(sku->name, &id);
     name->key = (uint32_t)word_id_key(&id);
     if (sku->category_count > 0) {
-        name_analyze(sku->categories[sku->category_count - 1], change_category_role,
-                     change, &category);
+        name_analyze(sku->categories[sku->category_count - 1], false,
+                     change_category_role, change, &category);
     }
     for (uint32_t i = 0; i < sku->gtin_count + sku->alias_count; i++) {
         change_term(change, word_identifier_term(index, sku_identifier_key(sku, i)));

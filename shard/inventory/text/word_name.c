@@ -8,7 +8,7 @@
 enum {
     MARK_BYTES = 3,
     SUBJECT_BYTES_MIN = 3, /* a shorter word after a subject is a size or a unit */
-    LISTED_BYTES_MAX = 10,
+    LISTED_BYTES_MAX = 11,
 };
 
 /* The list has a space on both sides of each word. */
@@ -38,6 +38,30 @@ bool word_is_connective(struct slice word, struct slice text)
     return word_listed(word, " and of und et ") || word_relates(word, text);
 }
 
+/* Shops put a colour after the subject, as in "Camera Black". */
+static bool word_is_colour(struct slice word)
+{
+    return word_listed(word, " black white grey gray silver gold red green blue navy "
+                             "yellow pink purple brown beige "
+                             "dark schwarz weiss grau silber rot grun blau gelb braun ");
+}
+
+static void category_read_word(void *context, const struct word *word)
+{
+    int *votes = context;
+    *votes += word_listed(word->text,
+                          " accessories accessoires accesorios accessori zubehor ") -
+              word_listed(word->text, " and und et y e ");
+}
+
+bool category_has_accessories(struct slice category)
+{
+    int votes =
+        category.size > 0 && memchr(category.data, '&', category.size) != NULL ? -1 : 0;
+    words_split(category, category_read_word, &votes);
+    return votes > 0;
+}
+
 uint8_t name_word_mark(struct slice word)
 {
     word.size = word.size < MARK_BYTES ? word.size : MARK_BYTES;
@@ -53,7 +77,8 @@ struct name_walk {
     struct name_word {
         uint8_t text[WORD_BYTES_MAX];
         size_t size;
-    } subject, pending;
+    } subject, pending, number; /* the last word, if it is a number by itself */
+    bool accessory;
     bool after_number;
     bool closed; /* the first phrase has ended */
     bool related;
@@ -65,14 +90,25 @@ static void name_settle(struct name_walk *walk)
     walk->pending.size = 0;
 }
 
+static void name_visit_numbered(const struct name_walk *walk,
+                                const struct name_word *word)
+{
+    if (word->size > 0 && !walk->accessory) {
+        walk->visit(walk->context, NAME_NUMBERED, slice_of(word->text, word->size));
+    }
+}
+
 static void name_seek_subject(struct name_walk *walk, const struct word *word)
 {
     bool number = word->kind == WORD_NUMBER;
-    if (number && walk->pending.size > 0) {
-        walk->visit(walk->context, NAME_NUMBERED,
-                    slice_of(walk->pending.text, walk->pending.size));
-        walk->pending.size = word->after_space ? walk->pending.size : 0;
+    if (number && word->after_space) {
+        name_visit_numbered(walk, &walk->pending);
+        name_visit_numbered(walk, &walk->number);
+        memcpy(walk->number.text, word->text.data, word->text.size);
+    } else if (number) {
+        walk->pending.size = 0;
     }
+    walk->number.size = number && word->after_space ? word->text.size : 0;
     name_settle(walk);
     /* A single word before a dash is mostly the brand. */
     bool ends =
@@ -82,7 +118,9 @@ static void name_seek_subject(struct name_walk *walk, const struct word *word)
         (word->after_space && !walk->after_number && word_listed(word->text, " in by "));
     walk->closed = ends && walk->subject.size > 0;
     if (!walk->closed && !number && (word->after_space || !walk->after_number) &&
-        (word->text.size >= SUBJECT_BYTES_MIN || walk->subject.size == 0)) {
+        (walk->subject.size == 0 ||
+         ((word->text.size >= SUBJECT_BYTES_MIN || word_listed(word->text, " tv pc ")) &&
+          !word_is_colour(word->text)))) {
         memcpy(walk->pending.text, word->text.data, word->text.size);
         walk->pending.size = word->text.size;
     }
@@ -97,7 +135,7 @@ static void name_add_word(void *context, const struct word *word)
         return;
     }
     walk->related &= !word->after_break;
-    if (walk->related) {
+    if (walk->related || (walk->accessory && !walk->closed)) {
         walk->visit(walk->context, NAME_RELATED, word->text);
     }
     walk->related |= word->after_space &&
@@ -112,11 +150,14 @@ static void name_add_word(void *context, const struct word *word)
     }
 }
 
-void name_analyze(struct slice name, name_role_visit *visit, void *context,
-                  struct name_outline *out_outline)
+void name_analyze(struct slice name, bool accessory, name_role_visit *visit,
+                  void *context, struct name_outline *out_outline)
 {
-    struct name_walk walk = {
-        .name = name, .visit = visit, .context = context, .outline = out_outline};
+    struct name_walk walk = {.name = name,
+                             .accessory = accessory,
+                             .visit = visit,
+                             .context = context,
+                             .outline = out_outline};
     *out_outline = (struct name_outline){0};
     words_split(name, name_add_word, &walk);
     name_settle(&walk);

@@ -11,9 +11,9 @@ enum {
 };
 
 enum name_role {
-    NAME_SUBJECT,  /* the last word of the first phrase */
+    NAME_SUBJECT,  /* the last word of the first phrase, but for colours */
     NAME_NUMBERED, /* a word of that phrase before a number, as in "Drill 18 volt" */
-    NAME_RELATED,  /* a word after "for" or "with" */
+    NAME_RELATED, /* a word after "for" or "with", or in the first phrase of an accessory */
 };
 
 struct name_outline {
@@ -25,8 +25,10 @@ struct name_outline {
 
 typedef void name_role_visit(void *context, enum name_role role, struct slice word);
 /* Sets all of the outline but its key. */
-void name_analyze(struct slice name, name_role_visit *visit, void *context,
-                  struct name_outline *out_outline);
+void name_analyze(struct slice name, bool accessory, name_role_visit *visit,
+                  void *context, struct name_outline *out_outline);
+/* True for "Phone accessories", but not for "Phones & accessories". */
+bool category_has_accessories(struct slice category);
 /* A hash that inflection mostly leaves alone; never 0. */
 uint8_t name_word_mark(struct slice word);
 /* Whether this word of the text only connects others. */
