@@ -4,6 +4,8 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "shard/merchandising/synonyms.h"
+
 enum {
     WEIGHT_ONE = 1024,
     CONNECTIVE_DIVISOR = 8,
@@ -64,6 +66,7 @@ enum status listing_exclude(struct listing_query *query, struct hash_list hashes
 
 struct survey_sums {
     uint64_t sku_count;
+    uint64_t known;
     uint64_t frequencies[WORD_QUERY_TERMS_MAX];
     uint64_t groups[LISTING_ENOUGH];
     uint32_t group_count;
@@ -74,6 +77,7 @@ struct survey_sums {
 static void survey_add(struct survey_sums *sums, const struct listing_survey *part)
 {
     sums->sku_count += part->sku_count;
+    sums->known |= part->known;
     sums->identifies |= part->identifies;
     sums->spelling_count += part->spelling_count;
     for (uint32_t i = 0; i < part->term_count; i++) {
@@ -96,10 +100,14 @@ static uint64_t survey_misspelled(const struct word_query *words,
     uint64_t found = 0;
     for (uint32_t i = 0;
          i < words->count && __builtin_popcountll(found) < SURVEY_CORRECTIONS_MAX; i++) {
-        found |= (uint64_t)(sums->frequencies[i] == 0 && word_typos_max(words, i) > 0)
+        found |= (uint64_t)((sums->known >> i & 1) == 0 && word_typos_max(words, i) > 0)
                  << i;
     }
-    return sums->identifies || sums->group_count > 0 ? 0 : found;
+    /* Matches without some word are by a part of their id. */
+    for (uint32_t i = 0; sums->group_count > 0 && i < words->count; i++) {
+        found = (found >> i & 1) != 0 && sums->frequencies[i] == 0 ? 0 : found;
+    }
+    return sums->identifies || sums->group_count >= LISTING_ENOUGH ? 0 : found;
 }
 
 static int spelling_by_count(const void *left, const void *right)
@@ -110,17 +118,30 @@ static int spelling_by_count(const void *left, const void *right)
                : word_spelling_compare(a, b);
 }
 
-/* Of the spellings with the fewest typos, the common ones are used. Each shard sent its first in one order, so
- * the first of the union have complete counts. */
-static enum status survey_correct(struct stage_survey *self, const struct stage_env *env,
-                                  uint32_t word, struct word_spelling *all)
+static const struct synonyms *survey_synonyms(const struct stage_env *env)
 {
-    uint32_t count = 0, kept = 0;
+    return env->plan->merchandising != NULL ? env->plan->merchandising->synonyms : NULL;
+}
+
+/* Of the spellings with the fewest typos, the common ones are used. Each shard sent its first in one order, so
+ * the first of the union have complete counts. A word that has `matches` may only have lost a letter of one
+ * that has as many. */
+static enum status survey_correct(struct stage_survey *self, const struct stage_env *env,
+                                  uint32_t word, uint64_t matches,
+                                  struct word_spelling *all)
+{
+    const struct query_word *typed = &self->words->words[word];
+    uint32_t count = matches == 0 && survey_synonyms(env) != NULL &&
+                     synonyms_spelling(survey_synonyms(env), self->words, word, all),
+             kept = 0;
     for (uint32_t p = 0; p < self->replies.count; p++) {
         const struct listing_survey *part = &self->replies.pages[p].survey;
         for (uint32_t i = 0; i < part->spelling_count; i++) {
             all[count] = part->spellings[i];
-            count += part->spellings[i].word == word;
+            count += all[count].word == word &&
+                     (matches == 0 ||
+                      (all[count].typos == 1 && all[count].text.size > typed->size &&
+                       all[count].text.data[0] == typed->text[0]));
         }
     }
     qsort(all, count, sizeof *all, word_spelling_compare);
@@ -132,6 +153,7 @@ static enum status survey_correct(struct stage_survey *self, const struct stage_
         }
     }
     qsort(all, kept, sizeof *all, spelling_by_count);
+    kept = kept > 0 && all[0].sku_count >= matches ? kept : 0;
     for (uint32_t i = 0; i < stage_min(kept, SPELLINGS_USED) &&
                          all[i].sku_count * SPELLING_RARITY_MAX > all[0].sku_count;
          i++) {
@@ -142,6 +164,26 @@ static enum status survey_correct(struct stage_survey *self, const struct stage_
         self->corrections[self->correction_count++] = all[0];
     }
     return STATUS_OK;
+}
+
+static enum status survey_expand_corrections(struct stage_survey *self,
+                                             const struct stage_env *env)
+{
+    if (survey_synonyms(env) == NULL) {
+        return STATUS_OK;
+    }
+    struct word_query *corrected = arena_copy(env->arena, self->words, sizeof *corrected);
+    struct word_stemmer stemmer = {.language = self->words->language};
+    uint64_t words = 0;
+    TRY(stage_allocated(corrected));
+    for (uint32_t i = 0; i < self->correction_count; i++) {
+        const struct word_spelling *each = &self->corrections[i];
+        query_word_init(&corrected->words[each->word], each->text, false, &stemmer);
+        words |= word_span(each->word, 1);
+    }
+    word_stemmer_close(&stemmer);
+    return synonyms_expand(survey_synonyms(env), corrected, words,
+                           &self->query.eligible.words, env->arena);
 }
 
 /* --- The ranking ----------------------------------------------------------------------- */
@@ -270,12 +312,15 @@ static enum status survey_resume(void *stage, struct stage_env *env)
     }
     for (; self->rounds == 2 && misspelled != 0; misspelled &= misspelled - 1) {
         struct word_spelling *room;
-        TRY(STAGE_NEW(env, room, sums.spelling_count + 1));
-        TRY(survey_correct(self, env, (uint32_t)__builtin_ctzll(misspelled), room));
+        const uint32_t word = (uint32_t)__builtin_ctzll(misspelled);
+        TRY(STAGE_NEW(env, room, sums.spelling_count + 2));
+        TRY(survey_correct(self, env, word, sums.frequencies[word], room));
     }
-    return self->rounds == 2 && self->correction_count > 0
-               ? survey_ask(self, env, 0)
-               : survey_rank(self, env, &sums);
+    if (self->rounds != 2 || self->correction_count == 0) {
+        return survey_rank(self, env, &sums);
+    }
+    TRY(survey_expand_corrections(self, env));
+    return survey_ask(self, env, 0);
 }
 
 const struct stage_ops stage_survey_ops = {

@@ -85,6 +85,8 @@ struct word_spelling {
 int word_spelling_compare(const void *left, const void *right);
 /* 0 for a short word, a number and a part of a model number. */
 uint32_t word_typos_max(const struct word_query *query, uint32_t word);
+/* Above `most`, it is only a lower bound. */
+uint32_t word_typos(struct slice typed, struct slice word, uint32_t most);
 
 /* --- Matches --------------------------------------------------------------------------- */
 
@@ -163,6 +165,7 @@ struct listing_survey {
     uint64_t sku_count;          /* ACTIVE */
     const uint64_t *frequencies; /* how many of those have each term */
     uint32_t term_count;
+    uint64_t known;         /* word_search_known */
     const uint64_t *groups; /* up to LISTING_ENOUGH that match and are in stock */
     uint32_t group_count;
     bool identifies; /* the query is some SKU's id, alias or GTIN */

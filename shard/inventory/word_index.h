@@ -38,6 +38,8 @@ struct word_search *word_search_open(const struct word_index *index,
                                      const struct word_query *query);
 void word_search_close(struct word_search *search);
 uint64_t word_search_frequency(const struct word_search *search, uint32_t term);
+/* The terms that some SKU has, other than split in two, in a compound or with another last letter. */
+uint64_t word_search_known(const struct word_search *search);
 /* Whether the query is the id, an alias or a GTIN of some SKU. */
 bool word_search_identifies(const struct word_search *search);
 /* Removes the SKUs that do not match from `skus`. */

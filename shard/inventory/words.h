@@ -215,6 +215,9 @@ MUST_USE enum status word_query_loosen(struct slice *packed, uint64_t words,
 MUST_USE enum status word_query_parse(struct slice packed, struct word_query *out_query,
                                       struct problem *problem);
 
+/* The text is a word of letters. */
+void query_word_init(struct query_word *out, struct slice text, bool is_prefix,
+                     struct word_stemmer *stemmer);
 /* What follows the first `at` bytes of a word of letters. */
 void query_word_rest(const struct query_word *word, size_t at,
                      struct word_stemmer *stemmer, struct query_word *out_rest);

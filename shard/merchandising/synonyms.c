@@ -104,8 +104,8 @@ static bool phrase_is_at(const struct synonym_phrase *phrase,
 }
 
 enum status synonyms_expand(const struct synonyms *synonyms,
-                            const struct word_query *query, struct slice *packed,
-                            struct arena *arena)
+                            const struct word_query *query, uint64_t words,
+                            struct slice *packed, struct arena *arena)
 {
     struct word_stemmer stemmer = {.language = query->language};
     enum status status = STATUS_OK;
@@ -114,8 +114,10 @@ enum status synonyms_expand(const struct synonyms *synonyms,
         const struct synonym_phrase *phrase = synonyms->buckets[synonym_bucket(
             slice_of(query->words[at].text, query->words[at].size))];
         for (; phrase != NULL && forms < SYNONYM_FORMS_MAX; phrase = phrase->next) {
-            size_t count =
-                phrase_is_at(phrase, query, at, &stemmer) ? phrase->group->n_words : 0;
+            size_t count = (word_span(at, phrase->count) & words) != 0 &&
+                                   phrase_is_at(phrase, query, at, &stemmer)
+                               ? phrase->group->n_words
+                               : 0;
             for (size_t i = 0; status == STATUS_OK && i < count; i++) {
                 if (i != phrase->index && forms++ < SYNONYM_FORMS_MAX) {
                     status = word_query_add_form(
@@ -127,4 +129,28 @@ enum status synonyms_expand(const struct synonyms *synonyms,
     }
     word_stemmer_close(&stemmer);
     return status;
+}
+
+bool synonyms_spelling(const struct synonyms *synonyms, const struct word_query *query,
+                       uint32_t word, struct word_spelling *out)
+{
+    const struct slice typed = slice_of(query->words[word].text, query->words[word].size);
+    const uint32_t most = word_typos_max(query, word);
+    *out = (struct word_spelling){.word = word, .typos = most + 1, .sku_count = 1};
+    for (uint32_t i = 0; i <= word && i < WORD_PHRASE_WORDS_MAX; i++) {
+        const struct query_word *first = &query->words[word - i];
+        for (const struct synonym_phrase *phrase =
+                 synonyms->buckets[synonym_bucket(slice_of(first->text, first->size))];
+             phrase != NULL; phrase = phrase->next) {
+            const uint32_t typos =
+                i < phrase->count && word - i + phrase->count <= query->count
+                    ? word_typos(typed, phrase->words[i], most)
+                    : UINT32_MAX;
+            if (typos < out->typos) {
+                out->typos = typos;
+                out->text = phrase->words[i];
+            }
+        }
+    }
+    return out->typos > 0 && out->typos <= most;
 }

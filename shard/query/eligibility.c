@@ -134,7 +134,7 @@ CODEC(listing_spelling, ListingSpelling, struct word_spelling,
     (NUMBER, word) (NUMBER, typos) (BYTES, text) (NUMBER, sku_count))
 
 CODEC(listing_survey, ListingSurvey, struct listing_survey,
-    (NUMBER, sku_count) (NUMBER, identifies)
+    (NUMBER, sku_count) (NUMBER, identifies) (NUMBER, known)
     (NUMBERS, frequencies, frequencies, term_count, WORD_QUERY_TERMS_MAX)
     (NUMBERS, groups, groups, group_count, LISTING_ENOUGH)
     (LIST, spellings, spellings, spelling_count, UINT16_MAX, listing_spelling)

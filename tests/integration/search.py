@@ -176,6 +176,29 @@ def typos_are_corrected_but_not_in_numbers(cluster):
     assert shown(node, query="gx 407", all_words=True) == ["G1"] and shown(node, query="tisch") == ["T1"]
 
 
+def an_accidental_match_does_not_prevent_a_correction(cluster):
+    put(cluster, A1="Laser printer", A2="Tent footprint", A3="Apple corer", A4="Hub F5U237APLS", A5="Pan", A6="Pants",
+        A7="Platter", A8="Plant")
+    node = cluster.nodes[1]
+    assert shown(node, query="printr")[0] == "A1" and shown(node, query="aple")[0] == "A3"
+    assert shown(node, query="pans") == ["A5"] and shown(node, query="plat") == ["A7"]
+
+
+def a_colour_or_a_size_does_not_hide_what_a_thing_is(cluster):
+    cases = {"camera": ["Lumo R50 Mirrorless Camera Black", "Camera strap", "Acme camera strap black"],
+             "laptop": ["Lumo XS 13 Laptop Dark Grey", "Laptop sleeve"],
+             "fone 15": ["Lumo Fone 15 128GB Obsidian", "Fone 15 case", "Acme Fone 15 screen protector"],
+             "tv": ["Lumo 46 inch LCD TV Silver", "Antenna TV24775"],
+             "gamebox 5": ["Lumo Gamebox 5 Console"]}
+    cluster.UpsertSku(sku=sku("PAD", "Gamebox 5 controller", category_path=["Games", "Accessories"]))
+    for number, (query, names) in enumerate(cases.items()):
+        put(cluster, **{f"Q{number}-{index}": name for index, name in enumerate(names)})
+        assert shown(cluster.nodes[0], query=query)[0] == f"Q{number}-0", query
+    buy(cluster, "fay", "SHIRT-M")
+    assert shown(cluster.nodes[0], query="shirt size m", customer_id="fay")[0] == "SHIRT-M"
+    assert shown(cluster.nodes[0], query="shirt size l ", customer_id="fay")[0] == "SHIRT-L"
+
+
 def the_thing_comes_before_its_accessories(cluster):
     put(cluster, S1="Sander", S2="Acme cordless orbital sander 18V with case", S3="Sander belt", S4="Belt for sander",
         S5="Belt sander", H1="Grinding wheel", H2="Coffee, extra fine grind", M1="Milk chocolate bar",
@@ -202,6 +225,7 @@ def barcodes_aliases_and_synonyms_are_found(cluster):
     for placement in "search", "trending":
         assert shown(node, query="leather settees", placement=placement, all_words=True) == ["K1"]
         assert shown(node, query="usb sticks", placement=placement) == ["K2"] and shown(node, query="usb") == []
+    assert shown(node, query="setee") == ["K1"] and shown(node, query="usb stcik") == ["K2"]
     for words in ["sofa"], ["sofa", "?"]:
         assert refusal(node.ApplyMerchandising, spec={"synonyms": [{"words": words}]}) == "INVALID_ARGUMENT"
     cluster.ApplyMerchandising(spec={})
@@ -275,5 +299,7 @@ if __name__ == "__main__":
     run(partial_matches_follow_by_rarity, everybody)
     run(typos_are_corrected_but_not_in_numbers, everybody)
     run(the_thing_comes_before_its_accessories, everybody)
+    run(an_accidental_match_does_not_prevent_a_correction, everybody)
+    run(a_colour_or_a_size_does_not_hide_what_a_thing_is, everybody)
     run(barcodes_aliases_and_synonyms_are_found, everybody)
     run(results_are_the_same_after_a_split, everybody)

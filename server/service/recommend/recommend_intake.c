@@ -311,10 +311,10 @@ static enum status recommend_extend_query(struct recommend_run *run,
     const struct merchandising *document =
         merchandising_pin(run->edge.service->merchandising);
     struct slice packed = query->packed;
-    enum status status =
-        document != NULL && document->synonyms != NULL
-            ? synonyms_expand(document->synonyms, query->parsed, &packed, run->edge.arena)
-            : STATUS_OK;
+    enum status status = document != NULL && document->synonyms != NULL
+                             ? synonyms_expand(document->synonyms, query->parsed,
+                                               UINT64_MAX, &packed, run->edge.arena)
+                             : STATUS_OK;
     merchandising_unpin(document);
     if (status == STATUS_OK && access_is_public(run->edge.rpc)) {
         size_t count;

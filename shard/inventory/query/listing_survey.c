@@ -51,6 +51,7 @@ static enum status survey_words(const struct inventory *inventory,
                                                    out->eligible.not_sellable,
                                       .frequencies = groups + LISTING_ENOUGH,
                                       .term_count = words.term_count,
+                                      .known = word_search_known(search),
                                       .groups = groups,
                                       .identifies = word_search_identifies(search),
                                       .spellings = spellings};

@@ -162,8 +162,8 @@ static size_t root_size(struct slice word, struct slice stem)
     return head == 0 || size < head ? head : size;
 }
 
-static void query_word_init(struct query_word *out, struct slice text, bool is_prefix,
-                            struct word_stemmer *stemmer)
+void query_word_init(struct query_word *out, struct slice text, bool is_prefix,
+                     struct word_stemmer *stemmer)
 {
     struct slice stem = word_stem(stemmer, text);
     size_t head = word_head_size(text);
@@ -253,6 +253,14 @@ static uint64_t query_end_code(struct query_parser *parser, struct word_code *co
     return covers;
 }
 
+/* "Size XL" or "size 42". A SKU has only the second word, as an option. */
+static bool words_name_size(const struct query_word pair[static 2])
+{
+    return slice_equal(slice_of(pair[0].text, pair[0].size), slice_from_string("size")) &&
+           pair[1].size < WORD_BYTES_MAX &&
+           strspn((const char *)pair[1].text, "xsml0123456789.") == pair[1].size;
+}
+
 static void query_add(void *context, const struct word *word)
 {
     struct query_parser *parser = context;
@@ -276,6 +284,8 @@ static void query_add(void *context, const struct word *word)
     query_word_of(parser, word, word->ends_text, &query->words[at]);
     if (at > 0) {
         query_join(parser, at - 1);
+        query->connectives |= (uint64_t)(at > 1 && words_name_size(&query->words[at - 1]))
+                              << (at - 1);
         query->connectives |=
             (uint64_t)(!word->ends_text && word_is_connective(word->text, parser->text))
             << at;
@@ -441,7 +451,8 @@ bool query_word_ends(const struct query_word *wanted, struct slice word,
         size_t shared = tail.size < wanted->size ? tail.size : wanted->size;
         if (memcmp(tail.data, wanted->text, WORD_TAIL_BYTES_MIN) == 0 &&
             ((tail.size + wanted->size - 2 * shared <= TAIL_ENDING_BYTES_MAX &&
-              memcmp(tail.data, wanted->text, shared) == 0) ||
+              memcmp(tail.data, wanted->text, shared) == 0 &&
+              (wanted->size == shared || strchr("ens", wanted->text[shared]) != NULL)) ||
              query_word_match(wanted, tail, stemmer) == WORD_MATCH_WHOLE)) {
             return true;
         }

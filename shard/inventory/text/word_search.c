@@ -56,6 +56,7 @@ struct lookup {
     unsigned places;
     enum hit_quality quality; /* at best */
     bool is_tail;
+    bool doubtful; /* a typo may match this way by accident */
 };
 
 static bool hit_add(struct word_search *search, uint64_t term, enum word_place place,
@@ -73,6 +74,7 @@ static bool hit_add(struct word_search *search, uint64_t term, enum word_place p
         .skus = term_set_bitmap(set),
         .number = term_set_only(set),
         .place = place,
+        .doubtful = lookup.doubtful || lookup.is_tail,
         .quality = lookup.is_tail && place >= PLACE_SUBJECT ? HIT_NEAR : lookup.quality};
     return true;
 }
@@ -220,8 +222,10 @@ static void hits_of_relatives(struct word_search *search, const struct query_wor
             bool near = match == WORD_MATCH_WHOLE &&
                         (word.size > text.size ? word.size : text.size) <=
                             shorter + NEAR_BYTES_MAX * word_initial_size(text);
-            lookup.quality = near ? HIT_NEAR : HIT_FAR;
-            hits_of_word(search, word, lookup);
+            struct lookup own = lookup;
+            own.quality = near ? HIT_NEAR : HIT_FAR;
+            own.doubtful |= word.size == text.size;
+            hits_of_word(search, word, own);
         }
     }
 }
@@ -235,7 +239,9 @@ static void hits_find(struct word_search *search, const struct query_word *wante
     hits_of_word(search, text, lookup);
     if (wanted->is_prefix && wanted->is_short && (lookup.places & IN_NAME) != 0) {
         hit_add(search, sku_term_text(index->head_term, text), PLACE_NAME,
-                (struct lookup){.terms = lookup.terms, .quality = HIT_FAR});
+                (struct lookup){.terms = lookup.terms,
+                                .quality = HIT_FAR,
+                                .doubtful = lookup.doubtful});
     }
     if (index->buckets != NULL &&
         (wanted->root_size > 0 || (wanted->is_prefix && !wanted->is_short))) {
@@ -393,9 +399,9 @@ struct word_search *word_search_open(const struct word_index *index,
                 continue;
             }
             hits_find_split(search, wanted, at,
-                            (struct lookup){term, IN_NAME, HIT_NEAR, false});
+                            (struct lookup){term, IN_NAME, HIT_NEAR, .doubtful = true});
             hits_find_split(search, wanted, at,
-                            (struct lookup){term, ELSEWHERE, HIT_NEAR, false});
+                            (struct lookup){term, ELSEWHERE, HIT_NEAR, .doubtful = true});
         }
         search->of_term[i] = hits_unite(search, 0, term);
     }
@@ -418,6 +424,18 @@ void word_search_close(struct word_search *search)
 uint64_t word_search_frequency(const struct word_search *search, uint32_t term)
 {
     return roaring_bitmap_get_cardinality(search->of_term[term]);
+}
+
+uint64_t word_search_known(const struct word_search *search)
+{
+    uint64_t terms = 0;
+    for (size_t i = 0; i < search->hit_count; i++) {
+        const struct word_hit *hit = &search->hits[i];
+        terms |= hit->doubtful || (hit->owned && roaring_bitmap_is_empty(hit->skus))
+                     ? 0
+                     : hit->terms;
+    }
+    return terms;
 }
 
 bool word_search_identifies(const struct word_search *search)

@@ -22,6 +22,7 @@ struct word_hit {
     enum word_place place;
     enum hit_quality quality;
     bool owned;
+    bool doubtful;
 };
 
 struct word_search {

@@ -54,6 +54,14 @@ static uint32_t edit_distance(const struct letters *a, const struct letters *b,
     return rows[a->count % 3][b->count];
 }
 
+uint32_t word_typos(struct slice typed, struct slice word, uint32_t most)
+{
+    struct letters a, b;
+    letters_of(typed, &a);
+    letters_of(word, &b);
+    return edit_distance(&a, &b, most);
+}
+
 uint32_t word_typos_max(const struct word_query *query, uint32_t word)
 {
     const struct query_word *typed = &query->words[word];
