@@ -15,7 +15,7 @@ from . import v1
 from ._async_core import AsyncCore, AsyncStream
 from ._async_resume import AsyncSender, AsyncWatch
 from ._core import Core
-from ._method import Method, build
+from ._method import Method, Strings, build
 from ._sender import Sender
 from ._stream import Stream
 from ._watch import Watch
@@ -32,7 +32,9 @@ def annotation(field: Any) -> str:
     else:
         one = {field.TYPE_STRING: "str", field.TYPE_BYTES: "bytes", field.TYPE_BOOL: "bool", field.TYPE_FLOAT: "float",
                field.TYPE_DOUBLE: "float", field.TYPE_ENUM: "int | str"}.get(field.type, "int")
-    return f"Iterable[{one}]" if field in facts.lists(field.containing_type) else one
+    if field not in facts.lists(field.containing_type):
+        return one
+    return "Strings | Iterator[str]" if one == "str" else f"Iterable[{one}]"
 
 
 def parameters_of(message: Any, stub: bool, *options: str) -> str:

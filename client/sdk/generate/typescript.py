@@ -14,20 +14,21 @@ def method_lines(method: Method) -> list[str]:
     schemas = f"typeof v1.{method.request.name}Schema, typeof v1.{method.response.name}Schema"
     request = f"request: MessageInitShape<typeof v1.{method.request.name}Schema> = {{}}"
     response = f"v1.{method.response.name}"
+    signal = 'checkOptions("stream", options).signal'
 
     def define(name: str, parameters: str, result: str, body: str) -> list[str]:
         return [f"  /** {comment} */", f"  {name}({parameters}): {result} {{ return {body}; }}"]
 
     if method.kind == "watch":
         return define(name, f"{request}, options: StreamOptions = {{}}", f"AsyncGenerator<{response}, void>",
-                      f"watch(this.#core, {name}, request, options.signal)")
+                      f"watch(this.#core, {name}, request, {signal})")
     if method.update:
         update = f"v1.{method.update.name}Schema"
         return define(name, "open: MessageInitShape<typeof v1.StockStreamOpenSchema>, options: StreamOptions = {}",
                       f"Promise<Sender<typeof {update}>>",
-                      f"Sender.open(this.#core, {name}, {update}, open, options.signal)")
+                      f"Sender.open(this.#core, {name}, {update}, open, {signal})")
     if method.kind == "stream":
-        opened = f"this.#core.stream({name}, options.signal)"
+        opened = f"this.#core.stream({name}, {signal})"
         if method.client_streaming:
             return define(name, "options: StreamOptions = {}", f"Stream<{schemas}>", opened)
         return define(name, f"{request}, options: StreamOptions = {{}}", f"Stream<{schemas}>",
@@ -44,7 +45,7 @@ def method_lines(method: Method) -> list[str]:
 def client(api: Api) -> list[str]:
     lines = ['import type { MessageInitShape } from "@bufbuild/protobuf";',
              'import { type CallOptions, Core, type StreamOptions } from "../core.js";',
-             'import type { ClientOptions } from "../nodes.js";',
+             'import type { ClientOptions } from "../nodes.js";', 'import { checkOptions } from "../options.js";',
              'import { Sender } from "../sender.js";', 'import type { Stream } from "../stream.js";',
              'import { watch } from "../watch.js";', 'import * as v1 from "./v1.js";', ""]
     lines += [f'const {camel(m.name)} = {{ path: "{m.path}", request: v1.{m.request.name}Schema, '

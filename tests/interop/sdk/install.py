@@ -57,6 +57,33 @@ test.each([
   ["recommend", { actor: { customerId: "ann" } }, "must be { case, value }"],
   ["createHold", { requestTime: new Date() }, "google.protobuf.Timestamp"],
 ])("%s refuses %j", (method, request, message) => expect(client[method](request)).rejects.toThrow(message));
+test("a misspelled option throws", async () => {
+  expect(() => new Client(process.env.SOUK_ADDRESS, { api_key: "k" })).toThrow("write apiKey");
+  await expect(client.recommend({}, { timeout: 1 })).rejects.toThrow("write timeoutMs");
+});
+test("a shared configuration works, with one warning per name", async () => {
+  const warn = jest.spyOn(process, "emitWarning").mockImplementation(() => {});
+  for (const _ of [1, 2]) {
+    new Client(process.env.SOUK_ADDRESS, { database: "shop", timeout: 1, tls: { ca: "ca.pem" } }).close();
+    await client.recommend({}, { timeout: 9, timeoutMs: 9000 });
+    client.watchStock({}, { timeoutMs: 1 });
+  }
+  expect(warn.mock.calls.map(([text]) => text.match(/unknown (.*);/)[1])).toEqual([
+    "client option database", "client option timeout", "tls option ca", "call option timeout", "stream option timeoutMs"]);
+});
+"""
+STRINGS = """
+import os, pytest, souk
+def test_a_string_is_no_list() -> None:
+    with souk.Client(os.environ["SOUK_ADDRESS"]) as client:
+        with pytest.raises(TypeError, match="seeds is a repeated"):
+            client.recommend(seeds="MUG")  # type: ignore[arg-type]
+        with pytest.raises(TypeError, match="placements.0..stock.location_ids is a repeated"):
+            client.recommend_page(placements=iter([{"stock": {"location_ids": "berlin"}}]))
+        with pytest.raises(TypeError, match="category_path is a repeated"):
+            client.stream_catalog(source_id="erp", source_epoch=1).send([{"sku": {"category_path": "Mugs"}}])
+        page = client.recommend_page(placements=iter([{"seeds": ["MUG"]}]), seeds=iter(["MUG"]), cart={"A"}, session_items=["B"])
+        assert len(page.placements) == 1
 """
 
 
@@ -72,7 +99,7 @@ def main(work, cluster, proxy):
 
     checkout, warehouse = blocks("Python", "python")
     for name, text in {
-            "package.json": "{}", "shop.test.js": JEST, "traced.js": TRACED_NODE,
+            "package.json": "{}", "shop.test.js": JEST, "traced.js": TRACED_NODE, "test_strings.py": STRINGS,
             "test_shop.py": blocks("A node for your tests", "python")[0],
             "typo.py": 'import souk\nsouk.Client("").create_hold(linez=[])\n',
             "traced.py": TRACED_PYTHON.format(
@@ -83,8 +110,8 @@ def main(work, cluster, proxy):
     run(blocks("Installing from git", "sh")[0])
     print("ok - pip and npm install from a git URL without protoc", flush=True)
     run(blocks("Building a package", "console")[0].replace("$ souk", f"souk --address {cluster.addresses}"))
-    run("pip install -q pytest==8.4.2 mypy==1.18.2 opentelemetry-sdk opentelemetry-instrumentation-grpc")
-    run("pytest -q test_shop.py >&2")
+    run("pip install -q pytest==8.4.2 mypy==1.18.2 types-protobuf opentelemetry-sdk opentelemetry-instrumentation-grpc")
+    run("pytest -q test_shop.py test_strings.py >&2 && mypy --warn-unused-ignores test_strings.py >&2")
     assert 'Unexpected keyword argument "linez"' in run("! mypy typo.py")
     print("ok - the manual's fixture works, and mypy finds a misspelled field", flush=True)
     run("npm install --no-audit --no-fund --loglevel=error jest@29 @opentelemetry/api @opentelemetry/sdk-trace-node "

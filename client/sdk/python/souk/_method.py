@@ -4,7 +4,8 @@ import dataclasses
 import secrets
 import time
 import uuid
-from typing import Any
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any, Protocol
 
 from ._error import item_failure, items_failed
 
@@ -15,11 +16,37 @@ def uuid7() -> str:
     return str(uuid.UUID(int=bits))
 
 
+class Strings(Protocol):
+    """A collection of strings, but not a str, whose __contains__ does not accept every object."""
+
+    def __iter__(self) -> Iterator[str]: ...
+    def __contains__(self, value: object, /) -> bool: ...
+
+
+def checked(descriptor: Any, given: Any, path: str = "") -> Any:
+    """Rejects a string that protobuf would split into characters. Returns a copy, because it consumes iterators."""
+    if not isinstance(given, Mapping):
+        return given
+    fields = dict(given)
+    for name, value in given.items():
+        field = descriptor.fields_by_name.get(name)
+        if field is None:  # protobuf reports it
+            continue
+        repeated = field.is_repeated if hasattr(field, "is_repeated") else field.label == field.LABEL_REPEATED
+        if repeated and isinstance(value, str | bytes) and len(value) > 1:
+            raise TypeError(f"{path}{name} is a repeated field; pass a list, not a string")
+        if field.message_type and not repeated:
+            fields[name] = checked(field.message_type, value, f"{path}{name}.")
+        elif field.message_type and isinstance(value, Iterable) and not isinstance(value, Mapping):
+            fields[name] = [checked(field.message_type, each, f"{path}{name}[{index}].") for index, each in enumerate(value)]
+    return fields
+
+
 def build(message_type: Any, request: Any, fields: dict[str, Any]) -> Any:
     """Always a new message, so that the caller's own never gets a key or a token."""
     if request is not None and fields:
         raise TypeError("pass either a request message or its fields, not both")
-    message = message_type(**fields)
+    message = message_type(**checked(message_type.DESCRIPTOR, fields))
     if request is not None:
         message.CopyFrom(request)
     return message

@@ -11,7 +11,7 @@ import grpc
 from . import _policy as policy
 from ._core import Core
 from ._error import ItemFailure, SoukError, item_failure, items_failed, make_error
-from ._method import Method
+from ._method import Method, checked
 from ._stream import Stream
 
 Update = TypeVar("Update")
@@ -92,7 +92,7 @@ class Sender(Generic[Update]):
                 count = size = 0
             added = batches[-1].batch.updates
             if isinstance(update, Mapping):
-                added.add(**update)
+                added.add(**checked(batches[-1].batch.DESCRIPTOR.fields_by_name["updates"].message_type, update))
             else:
                 added.append(update)
             count, size = count + 1, size + added[-1].ByteSize()

@@ -7,6 +7,7 @@ import { fromGrpc, SoukError, transient } from "./error.js";
 import * as policy from "./gen/policy.js";
 import { addKeys, build, checkItems, type Method } from "./method.js";
 import { type ClientOptions, Nodes } from "./nodes.js";
+import { checkOptions } from "./options.js";
 import { Retry } from "./retry.js";
 import { Slots } from "./slots.js";
 import { Stream } from "./stream.js";
@@ -31,6 +32,8 @@ export class Core {
   readonly #options: ClientOptions;
 
   constructor(addresses: string | readonly string[], options: ClientOptions) {
+    checkOptions("client", options);
+    if (options.tls) checkOptions("tls", options.tls);
     checkTimeouts(options.timeoutMs, options.outageTimeoutMs, options.stallTimeoutMs);
     this.#nodes = new Nodes(addresses, options);
     this.#slots = new Slots(options.maxCalls ?? policy.CALLS_MAX, this.#nodes);
@@ -62,6 +65,7 @@ export class Core {
   async call<I extends DescMessage, O extends DescMessage>(
     method: Method<I, O>, given: MessageInitShape<I>, options: CallOptions,
   ): Promise<MessageShape<O>> {
+    checkOptions("call", options);
     checkTimeouts(options.timeoutMs);
     const request = build(method.request, given);
     addKeys(method, request);

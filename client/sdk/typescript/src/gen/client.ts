@@ -3,6 +3,7 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { type CallOptions, Core, type StreamOptions } from "../core.js";
 import type { ClientOptions } from "../nodes.js";
+import { checkOptions } from "../options.js";
 import { Sender } from "../sender.js";
 import type { Stream } from "../stream.js";
 import { watch } from "../watch.js";
@@ -213,7 +214,7 @@ export class Client {
   /** GetCount returns an open count and what closing it now would post. A closed count is NOT_FOUND; its movements have the count_id as their reference. */
   getCount(request: MessageInitShape<typeof v1.GetCountRequestSchema> = {}, options: CallOptions = {}): Promise<v1.GetCountResponse> { return this.#core.call(getCount, request, options); }
   /** StreamStockUpdates applies a warehouse system's updates exactly once. Send Open, then batches with consecutive sequence numbers. One Ack can cover several batches. After a failure, open a new stream and resume at Opened.last_sequence + 1; updates that are sent twice are applied once. */
-  streamStockUpdates(open: MessageInitShape<typeof v1.StockStreamOpenSchema>, options: StreamOptions = {}): Promise<Sender<typeof v1.StockUpdateSchema>> { return Sender.open(this.#core, streamStockUpdates, v1.StockUpdateSchema, open, options.signal); }
+  streamStockUpdates(open: MessageInitShape<typeof v1.StockStreamOpenSchema>, options: StreamOptions = {}): Promise<Sender<typeof v1.StockUpdateSchema>> { return Sender.open(this.#core, streamStockUpdates, v1.StockUpdateSchema, open, checkOptions("stream", options).signal); }
   /** ListStreamSources lists the sources of stock and catalogue streams, in no particular order. A warehouse that is bound to locations gets only its own. */
   listStreamSources(request: MessageInitShape<typeof v1.ListStreamSourcesRequestSchema> = {}, options: CallOptions = {}): Promise<v1.ListStreamSourcesResponse> { return this.#core.call(listStreamSources, request, options); }
   /** ListStreamSources lists the sources of stock and catalogue streams, in no particular order. A warehouse that is bound to locations gets only its own. */
@@ -221,7 +222,7 @@ export class Client {
   /** DeleteStreamSource ends a source's stream and frees its place under sources_max. Stock stays as it is. From then on, opening the source fails with NOT_FOUND unless source_epoch is higher, so old updates are not applied twice. Needs feature level 3. */
   deleteStreamSource(request: MessageInitShape<typeof v1.DeleteStreamSourceRequestSchema> = {}, options: CallOptions = {}): Promise<v1.DeleteStreamSourceResponse> { return this.#core.call(deleteStreamSource, request, options); }
   /** WatchStock streams a snapshot of the matching levels, then every movement. Changes of one level arrive in order and at least once; deduplicate by (shard_id, log_index, log_sub). A resume token works on any node. If the client reads too slowly, the stream ends with WATCH_TOO_SLOW and a resume token. */
-  watchStock(request: MessageInitShape<typeof v1.WatchStockRequestSchema> = {}, options: StreamOptions = {}): AsyncGenerator<v1.WatchStockResponse, void> { return watch(this.#core, watchStock, request, options.signal); }
+  watchStock(request: MessageInitShape<typeof v1.WatchStockRequestSchema> = {}, options: StreamOptions = {}): AsyncGenerator<v1.WatchStockResponse, void> { return watch(this.#core, watchStock, request, checkOptions("stream", options).signal); }
   /** ListMovements reads the ledger: newest first for one SKU, or for all SKUs, key range by key range in log order. */
   listMovements(request: MessageInitShape<typeof v1.ListMovementsRequestSchema> = {}, options: CallOptions = {}): Promise<v1.ListMovementsResponse> { return this.#core.call(listMovements, request, options); }
   /** ListMovements reads the ledger: newest first for one SKU, or for all SKUs, key range by key range in log order. */
@@ -257,7 +258,7 @@ export class Client {
   /** ListIdentifiers lists every GTIN and alias ever assigned, including those of deleted SKUs. An export needs them so that they stay reserved in the copy. */
   listIdentifiersAll(request: MessageInitShape<typeof v1.ListIdentifiersRequestSchema> = {}, options: CallOptions = {}): AsyncGenerator<v1.Identifier, void> { return this.#core.pages(listIdentifiers, request, options, (page) => page.identifiers); }
   /** StreamCatalog applies another system's catalogue changes exactly once and in order. It uses the protocol of StockService.StreamStockUpdates. Catalogue and stock streams have separate source ids. */
-  streamCatalog(open: MessageInitShape<typeof v1.StockStreamOpenSchema>, options: StreamOptions = {}): Promise<Sender<typeof v1.CatalogUpdateSchema>> { return Sender.open(this.#core, streamCatalog, v1.CatalogUpdateSchema, open, options.signal); }
+  streamCatalog(open: MessageInitShape<typeof v1.StockStreamOpenSchema>, options: StreamOptions = {}): Promise<Sender<typeof v1.CatalogUpdateSchema>> { return Sender.open(this.#core, streamCatalog, v1.CatalogUpdateSchema, open, checkOptions("stream", options).signal); }
   /** GetCluster returns the nodes, shards, replicas and totals of the cluster. */
   getCluster(request: MessageInitShape<typeof v1.GetClusterRequestSchema> = {}, options: CallOptions = {}): Promise<v1.GetClusterResponse> { return this.#core.call(getCluster, request, options); }
   /** GetNodeActivity returns the counters of the responding node since it started. Call it twice to compute rates. */
@@ -287,7 +288,7 @@ export class Client {
   /** RecordEvents stores up to 1,000 events. An event whose event_id was recorded for the same actor in the last 7 days is a duplicate and is ignored, so a batch is safe to retry. */
   recordEvents(request: MessageInitShape<typeof v1.RecordEventsRequestSchema> = {}, options: CallOptions = {}): Promise<v1.RecordEventsResponse> { return this.#core.call(recordEvents, request, options); }
   /** StreamEvents is RecordEvents over a stream, with one response per message, in order. */
-  streamEvents(options: StreamOptions = {}): Stream<typeof v1.StreamEventsRequestSchema, typeof v1.StreamEventsResponseSchema> { return this.#core.stream(streamEvents, options.signal); }
+  streamEvents(options: StreamOptions = {}): Stream<typeof v1.StreamEventsRequestSchema, typeof v1.StreamEventsResponseSchema> { return this.#core.stream(streamEvents, checkOptions("stream", options).signal); }
   /** ListEvents lists all events for export, actor by actor, most recently recorded first. Every event stored before the first page appears exactly once, unless its actor is erased meanwhile. Later events may also appear. */
   listEvents(request: MessageInitShape<typeof v1.ListEventsRequestSchema> = {}, options: CallOptions = {}): Promise<v1.ListEventsResponse> { return this.#core.call(listEvents, request, options); }
   /** ListEvents lists all events for export, actor by actor, most recently recorded first. Every event stored before the first page appears exactly once, unless its actor is erased meanwhile. Later events may also appear. */
@@ -313,7 +314,7 @@ export class Client {
   /** BatchCreateHolds creates up to 1,000 independent holds. Each has its own request_id and its own result. */
   batchCreateHolds(request: MessageInitShape<typeof v1.BatchCreateHoldsRequestSchema> = {}, options: CallOptions = {}): Promise<v1.BatchCreateHoldsResponse> { return this.#core.call(batchCreateHolds, request, options); }
   /** StreamHolds creates independent holds over one stream. Results may arrive in any order, and a rejected hold does not end the stream. The server stops reading while stream_holds_max holds are in flight. If the stream ends, resend unanswered requests on a new stream with the same request_id. */
-  streamHolds(options: StreamOptions = {}): Stream<typeof v1.StreamHoldsRequestSchema, typeof v1.StreamHoldsResponseSchema> { return this.#core.stream(streamHolds, options.signal); }
+  streamHolds(options: StreamOptions = {}): Stream<typeof v1.StreamHoldsRequestSchema, typeof v1.StreamHoldsResponseSchema> { return this.#core.stream(streamHolds, checkOptions("stream", options).signal); }
   /** GetHold returns one hold. An ended hold is kept for 24 hours (less if memory is short) and is NOT_FOUND after that, unless it shipped units at feature level 2: such an order is kept for as long as the ledger. */
   getHold(request: MessageInitShape<typeof v1.GetHoldRequestSchema> = {}, options: CallOptions = {}): Promise<v1.GetHoldResponse> { return this.#core.call(getHold, request, options); }
   /** ListHolds lists the holds of one owner. */
@@ -341,7 +342,7 @@ export class Client {
   /** MergeHolds moves all lines of one HELD hold into another, for example a guest's cart into the customer's at sign-in. The units stay reserved throughout. Needs feature level 2. */
   mergeHolds(request: MessageInitShape<typeof v1.MergeHoldsRequestSchema> = {}, options: CallOptions = {}): Promise<v1.MergeHoldsResponse> { return this.#core.call(mergeHolds, request, options); }
   /** WatchHolds streams a snapshot of the matching holds, then every change to them. Changes of one hold arrive in order and at least once; deduplicate by (shard_id, log_index, log_sub). A resume token works on any node. If the client reads too slowly, the stream ends with WATCH_TOO_SLOW and a resume token. */
-  watchHolds(request: MessageInitShape<typeof v1.WatchHoldsRequestSchema> = {}, options: StreamOptions = {}): AsyncGenerator<v1.WatchHoldsResponse, void> { return watch(this.#core, watchHolds, request, options.signal); }
+  watchHolds(request: MessageInitShape<typeof v1.WatchHoldsRequestSchema> = {}, options: StreamOptions = {}): AsyncGenerator<v1.WatchHoldsResponse, void> { return watch(this.#core, watchHolds, request, checkOptions("stream", options).signal); }
   /** ListOrphans lists what shards still reserve for holds that no longer account for it. Only a recovery that lost writes leaves orphans. The result is exact under live traffic. */
   listOrphans(request: MessageInitShape<typeof v1.ListOrphansRequestSchema> = {}, options: CallOptions = {}): Promise<v1.ListOrphansResponse> { return this.#core.call(listOrphans, request, options); }
   /** ListOrphans lists what shards still reserve for holds that no longer account for it. Only a recovery that lost writes leaves orphans. The result is exact under live traffic. */
@@ -375,7 +376,7 @@ export class Client {
   /** StrikePrice removes a mistaken past price from a SKU's price history. The price before it takes its place, and the audit log records the call. It fails with NOT_FOUND if no such price has ended. Needs feature level 4. */
   strikePrice(request: MessageInitShape<typeof v1.StrikePriceRequestSchema> = {}, options: CallOptions = {}): Promise<v1.StrikePriceResponse> { return this.#core.call(strikePrice, request, options); }
   /** WatchTriggers streams the triggers of the last 30 days and then each new one. Every watcher gets all of them, and one customer's arrive in order. A trigger is no longer delivered once its customer is erased or withdraws consent to marketing or personalization, and neither is an ABANDONED_CART after a purchase.  After any failure, call again with the last resume_token, on any node: nothing is lost, and a trigger that arrives again has the same trigger_id. A token that is more than 30 days behind fails with RESUME_POINT_COMPACTED. */
-  watchTriggers(request: MessageInitShape<typeof v1.WatchTriggersRequestSchema> = {}, options: StreamOptions = {}): AsyncGenerator<v1.WatchTriggersResponse, void> { return watch(this.#core, watchTriggers, request, options.signal); }
+  watchTriggers(request: MessageInitShape<typeof v1.WatchTriggersRequestSchema> = {}, options: StreamOptions = {}): AsyncGenerator<v1.WatchTriggersResponse, void> { return watch(this.#core, watchTriggers, request, checkOptions("stream", options).signal); }
   /** UpsertCustomer creates or replaces a profile, or the fields named in update_mask. If an etag is set, it must match. */
   upsertCustomer(request: MessageInitShape<typeof v1.UpsertCustomerRequestSchema> = {}, options: CallOptions = {}): Promise<v1.UpsertCustomerResponse> { return this.#core.call(upsertCustomer, request, options); }
   /** GetCustomer returns a customer's profile. */
@@ -385,7 +386,7 @@ export class Client {
   /** ListCustomers lists all profiles with their consent, in no particular order. A profile that exists throughout the listing appears once. */
   listCustomersAll(request: MessageInitShape<typeof v1.ListCustomersRequestSchema> = {}, options: CallOptions = {}): AsyncGenerator<v1.Customer, void> { return this.#core.pages(listCustomers, request, options, (page) => page.customers); }
   /** ExportCustomer streams everything stored for a customer or visitor: the profile, then the events, most recently recorded first, then those of each sub-profile and linked visitor. Events recorded after the first message are not included. Fails with NOT_FOUND if nothing is stored or the customer is erased meanwhile. */
-  exportCustomer(request: MessageInitShape<typeof v1.ExportCustomerRequestSchema> = {}, options: StreamOptions = {}): Stream<typeof v1.ExportCustomerRequestSchema, typeof v1.ExportCustomerResponseSchema> { return this.#core.stream(exportCustomer, options.signal).sendLast(request); }
+  exportCustomer(request: MessageInitShape<typeof v1.ExportCustomerRequestSchema> = {}, options: StreamOptions = {}): Stream<typeof v1.ExportCustomerRequestSchema, typeof v1.ExportCustomerResponseSchema> { return this.#core.stream(exportCustomer, checkOptions("stream", options).signal).sendLast(request); }
   /** EraseCustomer deletes the profile, consent, events and derived data of a customer or visitor. After it returns, no read finds the history and no new recommendation uses it. Erasing a customer also erases their sub-profiles, preferences and linked visitors; erasing a linked visitor erases only that visitor and the link.  Erasing an unknown or already erased id succeeds, with a proof that nothing was removed. A retry with the same request_id returns the original proof.  Afterwards the id counts as a new customer. Events recorded under it are stored even if their event_id was used before the erasure, so stop all senders first. Import rows that were already applied remain duplicates.  The following data remains: - For 24 hours, the request ids of the customer's profile writes and erasures, each with 64 bits of the pseudonym, a 64-bit request fingerprint and an erasure's counts. They keep a late retry from recreating the customer. Someone with the data directory who guesses the id can tell that it was written or erased. - Unreachable bytes in each node's files, for up to erase_purge_s (an hour by default) or until PurgeErased. You must delete your own backups and copies of the data directory. - Ids of SKUs that only this customer referred to, with no link to the customer. - Ids that you passed to other services: hold owners, and references in holds and the ledger. */
   eraseCustomer(request: MessageInitShape<typeof v1.EraseCustomerRequestSchema> = {}, options: CallOptions = {}): Promise<v1.EraseCustomerResponse> { return this.#core.call(eraseCustomer, request, options); }
   /** UpsertDelivery creates a delivery, or changes its quantity or time. The level's `incoming` follows. A level has at most 256 deliveries, and a reference 10,000 in each shard; more fail with QUANTITY_LIMIT. */
@@ -419,7 +420,7 @@ export class Client {
   /** ListLocations lists all locations. */
   listLocationsAll(request: MessageInitShape<typeof v1.ListLocationsRequestSchema> = {}, options: CallOptions = {}): AsyncGenerator<v1.Location, void> { return this.#core.pages(listLocations, request, options, (page) => page.locations); }
   /** ImportRows applies each row exactly once. Send Open, then batches of rows with increasing line numbers. The server sends one Ack per batch, in order. */
-  importRows(options: StreamOptions = {}): Stream<typeof v1.ImportRowsRequestSchema, typeof v1.ImportRowsResponseSchema> { return this.#core.stream(importRows, options.signal); }
+  importRows(options: StreamOptions = {}): Stream<typeof v1.ImportRowsRequestSchema, typeof v1.ImportRowsResponseSchema> { return this.#core.stream(importRows, checkOptions("stream", options).signal); }
   /** GetInsights returns the recency, frequency, spend, favourites, funnel stage, churn risk and lifetime value of a customer, with their linked visitors and sub-profiles, or of one visitor. Fails with NOT_FOUND if nothing is stored under the id, as after an erasure. */
   getInsights(request: MessageInitShape<typeof v1.GetInsightsRequestSchema> = {}, options: CallOptions = {}): Promise<v1.GetInsightsResponse> { return this.#core.call(getInsights, request, options); }
   /** CreateKey creates an API key and returns its secret, which cannot be read again. It needs TLS or a loopback connection. From the first key on, the HTTP port denies calls without a key or a client certificate. Without a request_id, repeating it creates another key. Fails with TOO_LARGE at 1,000 active keys. */
@@ -463,7 +464,7 @@ export class Client {
   /** Recommend returns SKUs for a customer, session or seed items; by default only SKUs in stock. Unknown SKUs and customers are not errors: fallback sources fill the response, and the reasons say so. An unknown placement fails with NOT_FOUND, and an invalid filter with BAD_FILTER and the column of the error. If the budget runs out, the response holds the results found so far and `coverage` says how complete they are. */
   recommend(request: MessageInitShape<typeof v1.RecommendRequestSchema> = {}, options: CallOptions = {}): Promise<v1.RecommendResponse> { return this.#core.call(recommend, request, options); }
   /** BatchRecommend serves many independent requests over one stream, at a lower cost each than Recommend. A request's budget starts when work on it starts. Responses keep the order of messages, and results the order of requests; the server stops reading while four messages are in flight. An invalid request, or a result that does not fit in the response (TOO_LARGE), fails alone. A message with no or too many requests ends the stream after all earlier messages are answered. Read while you send: some gRPC clients drop unread responses when a stream ends with an error. */
-  batchRecommend(options: StreamOptions = {}): Stream<typeof v1.BatchRecommendRequestSchema, typeof v1.BatchRecommendResponseSchema> { return this.#core.stream(batchRecommend, options.signal); }
+  batchRecommend(options: StreamOptions = {}): Stream<typeof v1.BatchRecommendRequestSchema, typeof v1.BatchRecommendResponseSchema> { return this.#core.stream(batchRecommend, checkOptions("stream", options).signal); }
   /** RecommendPage fills several placements and content slots for one shopper within one budget. No product appears twice: content is chosen first, and each placement omits the featured products and those of the placements before it. It fails as a whole if any part fails. Needs feature level 3. */
   recommendPage(request: MessageInitShape<typeof v1.RecommendPageRequestSchema> = {}, options: CallOptions = {}): Promise<v1.RecommendPageResponse> { return this.#core.call(recommendPage, request, options); }
   /** RankItems orders up to 500 given SKUs as a placement would. It drops none: SKUs that the placement would omit come last. Variants are not grouped. */
