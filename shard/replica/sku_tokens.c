@@ -15,8 +15,9 @@ enum {
     SKU_NUMBER_BYTES = 24,
     SKU_WORD_TOKENS_MAX = 24,
     SKU_CACHED_STEMS = 1 << 15,
-    SKU_WORD_DIGITS_MAX =
-        4, /* a longer number is a code, which says nothing about likeness */
+    /* A shorter number is a size or a count, and a longer one is a code. */
+    SKU_WORD_DIGITS_MIN = 3,
+    SKU_WORD_DIGITS_MAX = 4,
 };
 
 struct token_list {
@@ -104,12 +105,23 @@ static uint64_t sku_word_token(struct sku_tokens *tokens, const struct word *wor
     return stem->stemmed;
 }
 
+static bool sku_word_is_descriptive(const struct word *word)
+{
+    size_t characters = 0;
+    for (size_t i = 0; i < word->text.size; i++) {
+        characters += (word->text.data[i] & 0xc0) != 0x80;
+    }
+    if (word->kind == WORD_NUMBER) {
+        return characters >= SKU_WORD_DIGITS_MIN && characters <= SKU_WORD_DIGITS_MAX;
+    }
+    return word->kind == WORD_LETTERS ? characters > 1 : word->kind != WORD_CHARACTER;
+}
+
 static void sku_word_add(void *context, const struct word *word)
 {
     struct word_collector *collector = context;
     struct token_list *list = collector->list;
-    if (list->count == SKU_WORD_TOKENS_MAX || word->kind == WORD_CHARACTER ||
-        (word->kind == WORD_NUMBER && word->text.size > SKU_WORD_DIGITS_MAX)) {
+    if (list->count == SKU_WORD_TOKENS_MAX || !sku_word_is_descriptive(word)) {
         return;
     }
     uint64_t token = sku_word_token(collector->tokens, word);

@@ -122,9 +122,23 @@ def bad_slots_are_refused(cluster):
         assert refusal(cluster.ApplyMerchandising, spec={"placements": [HOME | change]}) == "INVALID_ARGUMENT"
 
 
+def short_numbers_and_single_letters_make_nothing_similar(cluster):
+    names = {"SEED": "Hoodie 5 42 X я 501 茶", "DIGIT": "PlayStation 5", "JOINED": "style42", "LETTER": "Xbox X",
+             "CYRILLIC": "Книга я", "MODEL": "Jeans 501", "WORD": "Hoodies", "IDEOGRAPH": "Sencha 茶"}
+    apply(cluster)
+    load(cluster, "short", [sku(*each) for each in names.items()])
+
+    def similar():
+        return {item.sku_id for item in cluster.Recommend(placement="similar", seeds=["SEED"]).items
+                if any(why.kind == SIMILAR_WORDS for why in item.reasons)}
+
+    until(lambda: similar() >= {"MODEL", "WORD", "IDEOGRAPH"})
+    assert len(similar()) == 3, similar()
+
+
 CLUSTER = Cluster(given())
 fill(CLUSTER)
 for case in (filters_and_rules_know_the_age, bad_slots_are_refused, the_third_volume_reaches_the_buyer_of_the_first_two,
              other_shoppers_share_the_arrivals, a_slot_obeys_what_other_items_obey,
-             only_its_variant_of_an_experiment_explores):
+             only_its_variant_of_an_experiment_explores, short_numbers_and_single_letters_make_nothing_similar):
     run(case, CLUSTER)
