@@ -177,6 +177,7 @@ static bool derive_in_stock(const ProtobufCMessage *message)
 /* clang-format off */
 static const struct public_field nothing[] = {{NULL}};
 static const struct public_field money[] = {{"currency"}, {"units"}, {"nanos"}, {NULL}};
+static const struct public_field named_value[] = {{"name"}, {"text"}, {"number"}, {"flag"}, {NULL}};
 static const struct public_field coverage[] = {{"fraction"}, {NULL}};
 
 /* Of Recommend, RecommendPage and RankItems. */
@@ -199,7 +200,7 @@ static const struct public_field recommend_request[] = {
 static const struct public_field recommend_response[] = {
     {"items", FIELDS(
         {"sku_id"}, {"rank"}, {"name"}, {"price", money}, {"prior_price", money}, {"partial_match"}, {"product_id"},
-        {"attributes", FIELDS({"name"}, {"text"}, {"number"}, {"flag"})},
+        {"attributes", named_value}, {"options", named_value},
         {"reasons", FIELDS({"kind"}, {"fallback"}), .keep = keep_reason},
         {"stock", FIELDS({"in_stock", .derive = derive_in_stock})},
         {"offer", FIELDS({"list_price", money}, {"offered_price", money}, {"personalized"}, {"description"})})},

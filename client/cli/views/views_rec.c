@@ -102,6 +102,7 @@ static const struct view item_view = {
         {"score", view_real},
         {"partial_match", view_value},
         {"product_id", view_value},
+        {"options", format_attributes},
         {"attributes", format_attributes},
         {"stock", format_stock, .view = &item_stock_view},
         {"reasons", format_because, "because"},

@@ -154,6 +154,10 @@ void recommend_listing_item(const struct recommend_plan *plan,
         count += wanted;
     }
     item->product_id = reply_text(reply, sku->product_id);
+    if (sku->option_count > 0) {
+        item->options =
+            reply_attributes(reply, sku->options, sku->option_count, &item->n_options);
+    }
     if (count > 0) {
         item->attributes = reply_attributes(reply, chosen, count, &item->n_attributes);
     }
