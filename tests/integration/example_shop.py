@@ -2,6 +2,7 @@
 """The cases of example_shop.sh."""
 import base64
 import contextlib
+import http.client
 import json
 import os
 import pathlib
@@ -157,6 +158,63 @@ def markup_and_quotes_stay_text():
     assert (ann.texts(".line a"), ann.texts("img")) == ([markup], [])
 
 
+def the_shopper_chooses_a_variant():
+    export = pathlib.Path(FOLDER, "products_export.csv")
+    export.write_text("Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price,Image Src,Variant Image\n"
+                      f"hood,Alpine hoodie,Size,S,H-S,40,{shop.origin}/h.jpg,\nhood,,,M,H-M,42,,\nhood,,,L,H-L,44,,\n")
+    souk("import", "catalog", export, "--set", "currency=EUR", "--map", "attributes.image=Variant Image|Image Src")
+    for sku in "H-M", "H-L":
+        souk("stock", "set", sku, "berlin-store", "1")
+    assert souk("rec", "--query", "hoodie", "--sort", "price")["items"][0]["options"] == {"Size": "M"}
+    visit(bob, "q=hoodie&sort=price")
+    bob.wait_for(".card", "Size: M")
+    screenshot(bob, "variant-card")
+    bob.click(".card a", "Choose")
+    bob.click(".variants a", "Size: L€44.00")
+    bob.wait_for(".variants [aria-current]", "Size: L")
+    assert bob.evaluate("document.querySelector('.product img').src") == f"{shop.origin}/h.jpg"
+    screenshot(bob, "variants-phone", 390)
+    bob.click(".product button", "Add")
+    visit(bob, "cart")
+    bob.wait_for(".line", "Size: L")
+    bob.click("#order", "Place order")
+    bob.wait_for("main p", "for €44.00 is placed")
+    visit(bob, "sku=H-L")
+    assert bob.texts(".variants a") == ["Size: SSold out", "Size: M€42.00 ", "Size: LSold out"]
+    assert not bob.texts(".product button")
+
+
+def a_line_that_is_no_longer_sold_is_marked():
+    put_in_cart(bob, "H-M")
+    for state in "retired", "draft", "deleted":
+        sell(state, "Old vase", berlin=1)
+        put_in_cart(bob, state)
+        if state == "deleted":
+            souk("stock", "set", state, "berlin-store", "0")
+            souk("sku", "delete", state)
+        else:
+            souk("sku", "put", state, "--state", state)
+        bob.click("#order", "Place order")
+        bob.wait_for(".line", "Old vaseNo longer sold")
+        assert "no longer sold" in bob.texts("#error")[0]
+        assert bob.texts("#total, #order:disabled") == ["Total €42.00", "Place order"]
+        screenshot(bob, "cart-withdrawn")
+        bob.click(".line:has(.alert) button", "Remove")
+        bob.wait_for("#order:enabled", "")
+    souk("sku", "put", "H-M", "--state", "retired")
+    visit(bob, "cart")
+    assert not bob.texts("#order")
+    bob.click(".line:has(.alert) button", "Remove")
+    bob.wait_for("h1", "empty")
+
+
+def localhost_is_redirected_to_the_origin_of_the_key():
+    with contextlib.closing(http.client.HTTPConnection(*shop.server_address)) as connection:
+        connection.request("GET", "/?q=mug", headers={"Host": f"localhost:{shop.server_port}"})
+        response = connection.getresponse()
+        assert (response.status, response.headers["Location"]) == (307, f"{shop.origin}/?q=mug")
+
+
 for file in souk("demo", "store", f"{FOLDER}/store", "--events", "20000")["files"]:
     souk("import", file["kind"], file["path"])
 with (socket.socket() as down, contextlib.closing(Browser(f"{FOLDER}/ann")) as ann,
@@ -171,7 +229,8 @@ with (socket.socket() as down, contextlib.closing(Browser(f"{FOLDER}/ann")) as a
         browser.send("Emulation.setLocaleOverride", locale="en_US")
     for case in (pages_have_distinct_products_with_reasons, search_has_facets_an_order_and_pages,
                  the_last_unit_leaves_the_other_browser, a_lost_response_places_one_order, a_changed_order_is_refused,
-                 markup_and_quotes_stay_text, a_reduction_shows_the_prior_price):
+                 markup_and_quotes_stay_text, a_reduction_shows_the_prior_price, the_shopper_chooses_a_variant,
+                 a_line_that_is_no_longer_sold_is_marked, localhost_is_redirected_to_the_origin_of_the_key):
         case()
         assert not ann.problems + bob.problems, ann.problems + bob.problems
         print("ok -", case.__name__)

@@ -30,7 +30,7 @@ class Shop(http.server.ThreadingHTTPServer):
     def __init__(self, nodes: Callable[[], list[str]], port: int = 0) -> None:
         super().__init__(("127.0.0.1", port), Handler)
         self.nodes = nodes  # returns their URLs
-        self.origin = f"http://127.0.0.1:{self.server_port}"
+        self.origin = f"http://127.0.0.1:{self.server_port}".removesuffix(":80")
 
     def call(self, method: str, **request: Any) -> Json:
         """Tries the nodes in turn. A write has an idempotency key, so it is safe to repeat."""
@@ -49,15 +49,21 @@ class Shop(http.server.ThreadingHTTPServer):
         raise SoukError(503, "UNAVAILABLE")
 
     def quote(self, cart: Json) -> Json:
-        """Returns what the shopper may see, and the order that buys the cart at these prices."""
+        """Returns what the shopper may see, and an order at these prices. Omits lines that are no longer sold."""
         lines, visitor = lines_of(cart), cart["visitorId"]
+        stock = self.call("StockService/CheckAvailability", lines=lines)["results"]
+        available = {line["skuId"]: min(int(line["quantity"]), int(result.get("available", 0)))
+                     for line, result in zip(lines, stock, strict=True)
+                     if result.get("status", {}).get("reason") not in ("NOT_FOUND", "SKU_NOT_ACTIVE")}
+        lines = [line for line in lines if line["skuId"] in available]
+        if not lines:
+            return {"lines": []}
         quote = self.call("PriceService/QuotePrices", lines=lines, visitorId=visitor, totals=True, forHold=True)
-        stock = self.call("StockService/CheckAvailability", lines=lines)
         return {
             "totals": quote["totals"],
-            "lines": [{"total": price["totals"]["total"], "personalized": price.get("personalized", False),
-                       "available": min(int(line["quantity"]), int(result.get("available", 0)))}
-                      for line, price, result in zip(lines, quote["prices"], stock["results"], strict=True)],
+            "lines": [{"skuId": line["skuId"], "available": available[line["skuId"]],
+                       "total": price["totals"]["total"], "personalized": price.get("personalized", False)}
+                      for line, price in zip(lines, quote["prices"], strict=True)],
             "order": {"lines": lines, "visitorId": visitor, "quoteToken": quote["quoteToken"],
                       "id": str(uuid.uuid4()), "time": datetime.datetime.now(datetime.UTC).isoformat()}}
 
@@ -92,7 +98,11 @@ class Handler(http.server.SimpleHTTPRequestHandler):
             super().handle()
 
     def do_GET(self) -> None:
-        if self.path == "/config.json":
+        if f"http://{self.headers['Host']}" != self.server.origin:  # such as localhost, which the key does not list
+            self.send_response(307)
+            self.send_header("Location", f"{self.server.origin}/{self.path.lstrip('/')}")
+            self.end_headers()
+        elif self.path == "/config.json":
             self.respond(200, {"key": self.server.publishable_key, "urls": self.server.nodes()})
         else:
             super().do_GET()

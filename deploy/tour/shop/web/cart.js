@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cart is kept in the browser and reserves nothing. The backend prices it and places the order.
 import { post, record, visitorId } from "./api.js";
-import { amount, element, format, link, show, warn } from "./view.js";
+import { amount, element, format, link, show, variant, warn } from "./view.js";
 
 /** @typedef {import("./api.js").Json} Json */
-/** @typedef {{skuId: string, name: string, quantity: number}} Line */
+/** @typedef {{skuId: string, name: string, options?: Json[], quantity: number}} Line */
 
+const WITHDRAWN = "Something in your cart is no longer sold. Nothing was ordered.";
 const REFUSALS = {
+  SKU_NOT_ACTIVE: WITHDRAWN,
+  NOT_FOUND: WITHDRAWN,
   INSUFFICIENT_STOCK: "Something in your cart has just sold out. Nothing was ordered.",
   QUOTE_EXPIRED: "Please check the current prices and order again.",
   PROMOTION_EXHAUSTED: "An offer has just ended. Please check the new total.",
@@ -20,9 +23,9 @@ export function showCount() {
 }
 
 /** @type {(item: Json, units: number) => void} */
-function add({ skuId, name = skuId }, units) {
+function add({ skuId, name = skuId, options }, units) {
   const lines = cartLines();
-  if (!lines.some((line) => line.skuId === skuId)) lines.push({ skuId, name, quantity: 0 });
+  if (!lines.some((line) => line.skuId === skuId)) lines.push({ skuId, name, options, quantity: 0 });
   lines.find((line) => line.skuId === skuId).quantity += units;
   localStorage.cart = JSON.stringify(lines.filter((line) => line.quantity > 0));
   showCount();
@@ -59,8 +62,9 @@ async function placeOrder(order) {
   }
 }
 
-/** @type {(line: Line, quoted?: Json) => HTMLElement} */
-function cartLine(line, quoted) {
+/** @type {(line: Line, quote: Json | null) => HTMLElement} */
+function cartLine(line, quote) {
+  const quoted = quote?.lines.find(({ skuId }) => skuId === line.skuId);
   /** @type {(quantity: number) => void} */
   const change = (quantity) => {
     const units = quantity - line.quantity;
@@ -72,6 +76,8 @@ function cartLine(line, quoted) {
   };
   return element("div.line", {},
     element("div", {}, element("a", { href: link({ sku: line.skuId }) }, line.name),
+      line.options && element("small", {}, variant(line)),
+      quote && !quoted && element("small.alert", {}, "No longer sold. Please remove it."),
       quoted?.personalized && element("small", {}, "Your personal price"),
       quoted?.available < line.quantity &&
         element("small.alert", {}, quoted.available > 0 ? `Only ${quoted.available} left` : "Sold out")),
@@ -88,16 +94,16 @@ export async function cartPage() {
   const lines = cartLines();
   if (lines.length === 0) return show(element("h1", {}, "Your cart is empty"));
   document.querySelector("#order")?.setAttribute("disabled", "");
-  // Without a quote the lines are still shown, so that one which is no longer sold can be removed.
+  // Without a quote the lines are still shown, so that one which has lost its price can be removed.
   const quote = await post("quote", { lines, visitorId }).catch((error) => { warn(error.message); return null; });
   if (cart !== localStorage.cart) return cartPage();
   show(element("div.cart", {}, element("h1", {}, "Your cart"),
-    lines.map((line, index) => cartLine(line, quote?.lines[index])),
-    amount(quote?.totals.discount) > 0 && element("p", {}, `Includes a discount of ${format(quote.totals.discount)}`),
-    quote && element("p.row", {}, element("b", { id: "total" }, `Total ${format(quote.totals.total)}`),
+    lines.map((line) => cartLine(line, quote)),
+    amount(quote?.totals?.discount) > 0 && element("p", {}, `Includes a discount of ${format(quote.totals.discount)}`),
+    quote?.order && element("p.row", {}, element("b", { id: "total" }, `Total ${format(quote.totals.total)}`),
       element("button", {
         id: "order",
-        disabled: lines.some((line, index) => quote.lines[index].available < line.quantity),
+        disabled: quote.lines.length < lines.length || lines.some((line, index) => quote.lines[index].available < line.quantity),
         // Another tab may have changed or ordered the cart.
         onclick: () => cart === localStorage.cart && !localStorage.order ? placeOrder(quote.order) : cartPage(),
       }, "Place order"))));

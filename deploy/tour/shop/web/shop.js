@@ -3,7 +3,7 @@
 import { equals, identify, recommendPage, record, search } from "./api.js";
 import { addButton, cartLines, cartPage, showCount } from "./cart.js";
 import { searchPage } from "./search.js";
-import { attribute, element, grid, link, picture, price, show, warn } from "./view.js";
+import { amount, attribute, element, grid, link, picture, price, show, variant, warn } from "./view.js";
 
 /** @typedef {import("./api.js").Json} Json */
 
@@ -31,6 +31,22 @@ async function homePage() {
     shelf("For you", yours), shelf("Trending", trending), shelf("New arrivals", arrivals));
 }
 
+/**
+ * Links to all variants of the SKU's product, also if the SKU is sold out and so has no `item`.
+ * @type {(sku: string, item?: Json) => Promise<HTMLElement | false>}
+ */
+async function variantChooser(sku, item) {
+  /** @type {(filter: string) => Promise<Json[]>} */
+  const list = async (filter) =>
+    (await search({ filter, separateVariants: true, count: 200, stock: { mode: "STOCK_MODE_NONE" } })).items ?? [];
+  const { productId } = item ?? (await list(equals("sku_id", sku)))[0] ?? {};
+  const variants = productId ? await list(equals("product_id", productId)) : [];
+  variants.sort((a, b) => amount(a.price) - amount(b.price) || a.skuId.localeCompare(b.skuId, "en", { numeric: true }));
+  return variants.length > 1 && element("nav.chips.variants", { ariaLabel: "Variants" }, variants.map((each) =>
+    element("a", { href: link({ sku: each.skuId }), ariaCurrent: each.skuId === sku ? "true" : null },
+      variant(each) ?? each.name ?? each.skuId, each.stock?.inStock ? price(each) : element("div.alert", {}, "Sold out"))));
+}
+
 /** @type {(state: Json) => Promise<void>} */
 async function productPage({ sku, from }) {
   history.replaceState(null, "", link({ sku })); // a reload is not a second click
@@ -39,10 +55,11 @@ async function productPage({ sku, from }) {
       { placement: "also-bought", seeds: [sku], ...VARIED }, { placement: "similar", seeds: [sku], ...SHELF }),
     record(from ? "CLICK" : "VIEW", { skuId: sku, answerId: from })]);
   const item = found.items?.[0];
+  const chooser = await variantChooser(sku, item);
   show(
     item ? element("div.product", {}, picture(item), element("div", {}, element("h1", {}, item.name ?? sku), price(item),
-      element("p", {}, attribute(item, "description")), addButton(item)))
-      : element("h1", {}, "This product is not in stock"),
+      element("p", {}, attribute(item, "description")), chooser || element("p", {}, variant(item)), addButton(item)))
+      : [element("h1", {}, `This ${chooser ? "variant" : "product"} is not in stock`), chooser],
     shelf("Others also bought", together), shelf("You may also like", similar));
 }
 

@@ -46,6 +46,10 @@ export const format = (money) => amount(money).toLocaleString(undefined, { style
 /** @type {(item: Json, name: string) => string | undefined} */
 export const attribute = (item, name) => item.attributes?.find((each) => each.name === name)?.text;
 
+/** @type {(item: Json) => string | undefined} */
+export const variant = (item) =>
+  item.options?.map(({ name, text, number, flag }) => `${name}: ${text ?? number ?? (flag ? "yes" : "no")}`).join(", ");
+
 /**
  * A reduction is shown against the lowest price of the 30 days before it, as the EU requires.
  * @type {(item: Json) => HTMLElement}
@@ -73,5 +77,7 @@ export function picture(item) {
 export const grid = ({ items = [], answerId }, action) => element("div.grid", {}, items.map((item) =>
   element("article.card", {},
     element("a", { href: link({ sku: item.skuId, from: answerId }) }, picture(item), element("h3", {}, item.name ?? item.skuId)),
+    item.options && element("div", {}, variant(item)),
     element("small", {}, item.partialMatch ? "Matches some of your words" : REASONS[item.reasons?.[0].kind]),
-    element("div.row", {}, price(item), action(item, answerId)))));
+    element("div.row", {}, price(item), item.options
+      ? element("a.choose", { href: link({ sku: item.skuId, from: answerId }) }, "Choose") : action(item, answerId)))));
