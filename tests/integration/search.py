@@ -243,6 +243,7 @@ def an_upsell_without_a_category_shows_only_similar_skus(cluster):
 
 
 def a_new_sku_finds_its_like_and_their_buyers(cluster):
+    put(cluster, **{f"RANGE{n}": "Regency chair" for n in range(12)})  # the name of a range says little
     fresh = sku("TIER2", "REGENCY CAKESTAND 2 TIER", 8)
     del fresh["release_time"]
     cluster.UpsertSku(sku=fresh)
