@@ -57,10 +57,6 @@ test.each([
   ["recommend", { actor: { customerId: "ann" } }, "must be { case, value }"],
   ["createHold", { requestTime: new Date() }, "google.protobuf.Timestamp"],
 ])("%s refuses %j", (method, request, message) => expect(client[method](request)).rejects.toThrow(message));
-test("a misspelled option throws", async () => {
-  expect(() => new Client(process.env.SOUK_ADDRESS, { api_key: "k" })).toThrow("write apiKey");
-  await expect(client.recommend({}, { timeout: 1 })).rejects.toThrow("write timeoutMs");
-});
 test("a shared configuration works, with one warning per name", async () => {
   const warn = jest.spyOn(process, "emitWarning").mockImplementation(() => {});
   for (const _ of [1, 2]) {
@@ -70,6 +66,7 @@ test("a shared configuration works, with one warning per name", async () => {
   }
   expect(warn.mock.calls.map(([text]) => text.match(/unknown (.*);/)[1])).toEqual([
     "client option database", "client option timeout", "tls option ca", "call option timeout", "stream option timeoutMs"]);
+  expect(warn.mock.calls[1][0]).toContain("write timeoutMs");
 });
 """
 STRINGS = """

@@ -23,7 +23,7 @@ function warnOnce(message: string): void {
 
 const normalize = (name: string): string => name.toLowerCase().replace(/[_-]|ms$/g, "");
 
-/** Throws for a misspelled option. An object with unrelated members may be shared with other code, so it only gets warnings. */
+/** Only warns, because the object may be shared with other code. */
 export function checkOptions<Options extends object>(kind: keyof typeof NAMES, options: Options): Options {
   const known = NAMES[kind];
   if (typeof options !== "object") {
@@ -34,9 +34,7 @@ export function checkOptions<Options extends object>(kind: keyof typeof NAMES, o
   const meant = unknown.map((name) => known.find((each) => normalize(each) === normalize(name) && !(each in options)));
   unknown.forEach((name, index) => {
     const advice = meant[index] ? `write ${meant[index]}` : `the options are ${known.join(", ")}`;
-    const message = `unknown ${kind} option ${name}; ${advice}`;
-    if (meant.every(Boolean)) throw new TypeError(message);
-    warnOnce(message);
+    warnOnce(`unknown ${kind} option ${name}; ${advice}`);
   });
   return options;
 }
