@@ -95,7 +95,8 @@ def command_of(language, directory):
 
 
 def judge(output, planted):
-    lines = [line for line in output.splitlines() if line[:1].strip("# \t") and line != "1 error"]
+    lines = [line for line in output.splitlines() if line[:1].strip("# \t") and line != "1 error"
+             and not line.endswith(" defined here")]  # mypy's note beside an error
     others = [line for line in lines if f"{planted}:" not in line and f"{planted}(" not in line]
     return others + ([] if len(others) < len(lines) else [f"the error in {planted} was not found"])
 
