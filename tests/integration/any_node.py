@@ -535,10 +535,11 @@ def linked_visitors_and_sub_profiles_follow_their_customer(node):
     node.UnlinkIdentity(visitor_id="cookie-S5", **lia)
     node.EraseCustomer(visitor_id="cookie-S4")
     parts = list(node.ExportCustomer(**lia))
-    events = {(each.event.sku_id, each.event.visitor_id or each.event.profile_id)
+    events = {(each.event.sku_id.partition(":")[0], each.event.visitor_id or each.event.profile_id)
               for part in parts for each in part.events}
-    assert events == {("S6", "cookie-S0"), ("S7", "mia"), *((sku, f"cookie-{sku}") for sku in SKUS[:4])}
-    assert parts[0].event_count == 6 and len(parts[0].persona.links) == 4
+    kept = ("souk-deleted", "")  # the deleted sub-profile's spend, without its SKU or its name
+    assert events == {kept, ("S6", "cookie-S0"), ("S7", "mia"), *((sku, f"cookie-{sku}") for sku in SKUS[:4])}, events
+    assert parts[0].event_count == 7 and len(parts[0].persona.links) == 4
     assert node.GetInsights(**lia).insights.purchase_days > 0
     buy("S9", customer_id="lia-at-work")
     node.MergeCustomers(merged_customer_id="lia-at-work", **lia)
@@ -549,7 +550,7 @@ def linked_visitors_and_sub_profiles_follow_their_customer(node):
     assert node.GetInsights(visitor_id="cookie-S1").personalization_withdrawn
     request = once()
     proof = node.EraseCustomer(**request, **lia).proof
-    assert proof.events_removed == node.EraseCustomer(**request, **lia).proof.events_removed == 7
+    assert proof.events_removed == node.EraseCustomer(**request, **lia).proof.events_removed == 8
     known = [visitor for visitor in visitors if not refusal(node.GetInsights, visitor_id=visitor)]
     assert known == ["cookie-S5"] and refusal(node.GetInsights, **lia) == "NOT_FOUND"
 
