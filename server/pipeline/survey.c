@@ -4,6 +4,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "shard/merchandising/document.h"
 #include "shard/merchandising/synonyms.h"
 
 enum {
