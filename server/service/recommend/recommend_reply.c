@@ -82,21 +82,35 @@ static void recommend_no_evidence(Souk__V1__RecommendedItem *message, struct rep
     }
 }
 
+static Souk__V1__Reason *recommend_rule_reason(const struct rule *rule, double weight,
+                                               struct reply *reply)
+{
+    REPLY_BEGIN(reply, reason, Reason, reason);
+    reason->kind = (Souk__V1__ReasonKind)rule->action;
+    reason->rule = reply_text(reply, rule->name);
+    reason->weight = weight;
+    return reason;
+}
+
+/* Items share one message per rule, in `by_rule`: 200 items can each match 1,000 rules. */
 static void recommend_rule_reasons(const struct recommend_flow *flow,
                                    const struct recommend_shown *shown,
+                                   Souk__V1__Reason **by_rule,
                                    Souk__V1__RecommendedItem *message,
                                    struct reply *reply)
 {
     for (uint32_t i = 0; i < shown->verdict.rule_count && !reply->failed; i++) {
-        const struct rule *rule =
-            &flow->targeting.rules->entries[shown->verdict.rules[i]];
-        Souk__V1__Reason *reason =
-            rule_acted(rule, &shown->verdict) ? recommend_reason(reply, message) : NULL;
-        if (reason != NULL) {
-            reason->kind = (Souk__V1__ReasonKind)rule->action;
-            reason->rule = reply_text(reply, rule->name);
-            reason->weight = shown->verdict.pinned && message->n_reasons == 1;
+        const uint16_t index = shown->verdict.rules[i];
+        const struct rule *rule = &flow->targeting.rules->entries[index];
+        if (!rule_acted(rule, &shown->verdict)) {
+            continue;
         }
+        const bool sole_cause = shown->verdict.pinned && message->n_reasons == 0;
+        if (!sole_cause && by_rule[index] == NULL) {
+            by_rule[index] = recommend_rule_reason(rule, 0, reply);
+        }
+        message->reasons[message->n_reasons++] =
+            sole_cause ? recommend_rule_reason(rule, 1, reply) : by_rule[index];
     }
 }
 
@@ -151,7 +165,9 @@ static void recommend_item_stock(const struct recommend_flow *flow,
 }
 
 static Souk__V1__RecommendedItem *recommend_item(const struct recommend_run *run,
-                                                 uint32_t place, struct reply *reply)
+                                                 uint32_t place,
+                                                 Souk__V1__Reason **by_rule,
+                                                 struct reply *reply)
 {
     const struct recommend_flow *flow = &run->flow;
     const struct recommend_shown *shown = &flow->answer.items[place];
@@ -169,7 +185,7 @@ static Souk__V1__RecommendedItem *recommend_item(const struct recommend_run *run
         recommend_no_evidence(message, reply);
     }
     recommend_placement_reason(&shown->verdict, message, reply);
-    recommend_rule_reasons(flow, shown, message, reply);
+    recommend_rule_reasons(flow, shown, by_rule, message, reply);
     if (shown->favours != 0) {
         recommend_preference_reasons(&flow->preferences, shown->favours, message, reply);
     }
@@ -196,8 +212,11 @@ static Souk__V1__RecommendedItem **recommend_reply_items(const struct recommend_
     }
     Souk__V1__RecommendedItem **items =
         reply_alloc(reply, (run->flow.answer.count + 1) * sizeof *items);
+    const struct rules *rules = run->flow.targeting.rules;
+    Souk__V1__Reason **by_rule =
+        reply_alloc(reply, (rules != NULL ? rules->count + 1 : 1) * sizeof *by_rule);
     for (uint32_t i = 0; i < run->flow.answer.count && !reply->failed; i++) {
-        items[i] = recommend_item(run, i, reply);
+        items[i] = recommend_item(run, i, by_rule, reply);
         if (items[i] != NULL && items[i]->sku_id[0] == '\0' &&
             run->plan.given_count > 0) {
             items[i]->sku_id =
