@@ -14,7 +14,7 @@ broker_begin
 node_up 1
 souk_at 1 location put berlin > /dev/null
 kafka create dead:1 again:1 cut:1 passed:1 unread:1 skipped:1 \
-  compact:1:cleanup.policy=compact:segment.ms=1:min.cleanable.dirty.ratio=0
+  {compact,single}:1:cleanup.policy=compact:segment.ms=1:min.cleanable.dirty.ratio=0 markers:1:cleanup.policy=compact
 
 # Each topic has the SKU of its name.
 input() { document <<< "inputs: [{topic: $1, kind: stock, onMissing: create, set: {sku_id: $1, location_id: berlin}${2:+, $2}}]"; }
@@ -77,10 +77,21 @@ receipts compact 1
 same "a compacted topic" "$(counts)" '[[1,1,0,0]]'
 receipts compact 5
 receipts compact 1
-compacted() { [ "$(kafka consume compact | wc -l)" = 2 ]; }
-await "compaction" 60 compacted
+compacted() { [ "$(kafka consume "$1" | wc -l)" = 2 ]; }
+await "compaction" 60 compacted compact
 stops "compaction may have removed offsets 1 to 4" --once
 same "what is left" "$(counts --skip-deleted)" '[[2,2,0,0]]'
+
+input single
+receipts single 1
+same "another compacted topic" "$(counts)" '[[1,1,0,0]]'
+receipts single 2
+receipts single 1
+await "compaction" 60 compacted single
+stops "compaction may have removed offsets 1 to 1" --once
+input markers
+printf '%b\n' 'a\t{"delta": 1}' commit 'b\t{"delta": 1}' commit 'c\t{"delta": 1}' commit | kafka produce markers transactions
+same "transaction markers are no loss" "$(counts)" '[[3,3,0,0]]'
 
 # --- A broker loses the end of its log, which then grows past the position.
 receipts cut 2

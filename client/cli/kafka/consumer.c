@@ -209,9 +209,9 @@ static bool consumer_follows(struct kafka_consumer *consumer,
 }
 
 /* Compaction loses deltas and events, because the record that it keeps does not include them. The end of a
- * transaction takes one offset too, so a gap of one proves nothing. */
+ * transaction takes one offset too, so in a partition with transactions a gap of one proves nothing. */
 static bool consumer_accepts_gap(struct kafka_consumer *consumer,
-                                 const struct kafka_partition *partition, int64_t first,
+                                 struct kafka_partition *partition, int64_t first,
                                  int64_t offset)
 {
     struct kafka_input *input = partition->input;
@@ -220,7 +220,13 @@ static bool consumer_accepts_gap(struct kafka_consumer *consumer,
             KAFKA_CLEANUP_COMPACT) {
         return true;
     }
-    if (first == 0 || offset - first == 1 || consumer->task.run->skip_deleted) {
+    const bool single = offset - first == 1;
+    if (single && !partition->transactional &&
+        !witness_find_marker(&consumer->witness, partition, first)) {
+        return false;
+    }
+    if (first == 0 || (single && partition->transactional) ||
+        consumer->task.run->skip_deleted) {
         char text[WARNING_BYTES];
         (void)snprintf(text, sizeof text,
                        "%.128s is compacted and lacks offsets, so deltas or events may "

@@ -53,6 +53,7 @@ static const struct {
     {KAFKA_ROLE_WITNESS,      "fetch.error.backoff.ms",    "10"},
     {KAFKA_ROLE_WITNESS,      "fetch.queue.backoff.ms",    "10"}, /* from librdkafka 2.2 on */
     {KAFKA_ROLE_WITNESS,      "enable.auto.offset.store",  "false"},
+    {KAFKA_ROLE_WITNESS,      "consume.callback.max.messages", "1"},
     {KAFKA_ROLE_DEAD_LETTERS, "enable.idempotence",        "false"},
     {KAFKA_ROLE_DEAD_LETTERS, "max.in.flight",             "1"},
 };

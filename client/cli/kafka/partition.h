@@ -79,6 +79,9 @@ struct kafka_partition {
     uint64_t stored;  /* the checkpointed sequence */
     uint64_t acked;   /* the acknowledged one; under the mutex */
     bool wide;        /* see start.h */
+    int64_t
+        narrow_until; /* the records below it were numbered narrowly before an unclean exit */
+    bool transactional;       /* a transaction's marker was seen */
     rd_kafka_message_t *held; /* waits for the checkpoint that makes the numbering wide */
     int64_t next;             /* the offset after the last record that was taken */
     int64_t marked;           /* the offset after the record that `mark` is of */

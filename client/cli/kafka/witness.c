@@ -175,6 +175,47 @@ static void witness_drop_late(const struct kafka_witness *witness,
     }
 }
 
+static void witness_note_delivery(rd_kafka_message_t *message, void *delivered)
+{
+    (void)message;
+    *(bool *)delivered = true;
+}
+
+static int64_t witness_position(const struct kafka_witness *witness,
+                                const struct kafka_partition *partition)
+{
+    rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(1);
+    rd_kafka_topic_partition_list_add(list, partition->input->route->topic,
+                                      partition->id);
+    (void)rd_kafka_position(witness->handle.kafka, list);
+    const int64_t position = list->elems[0].offset;
+    rd_kafka_topic_partition_list_destroy(list);
+    return position;
+}
+
+/* librdkafka delivers no marker, but moves the position past it. So the fetched entries are
+ * served one at a time (consume.callback.max.messages), until one is delivered or has that effect. */
+bool witness_find_marker(struct kafka_witness *witness, struct kafka_partition *partition,
+                         int64_t offset)
+{
+    const char *name = partition->input->route->topic;
+    rd_kafka_topic_t *topic = witness_topic(witness, partition->input);
+    bool delivered = false;
+    int served = 1;
+    if (rd_kafka_consume_start(topic, partition->id, offset) != 0) {
+        return kafka_check(&witness->handle, rd_kafka_last_error(), name);
+    }
+    while (served > 0 && !delivered && !partition->transactional) {
+        served = rd_kafka_consume_callback(topic, partition->id, KAFKA_REQUEST_MS,
+                                           witness_note_delivery, &delivered);
+        partition->transactional =
+            !delivered && witness_position(witness, partition) == offset + 1;
+    }
+    (void)rd_kafka_consume_stop(topic, partition->id);
+    return served > 0 ||
+           kafka_check(&witness->handle, RD_KAFKA_RESP_ERR__TIMED_OUT, name);
+}
+
 static struct witness_fetch witness_plan(const struct kafka_witness *witness,
                                          struct kafka_partition *partition)
 {

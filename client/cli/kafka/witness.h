@@ -31,6 +31,9 @@ void witness_close(struct kafka_witness *witness);
 /* Checks the active partitions whose last check is no longer valid, or with `all` every one. */
 bool witness_check(struct kafka_witness *witness, struct kafka_partition *partitions,
                    size_t count, bool all);
+/* Sets partition->transactional if the offset holds a transaction's marker. */
+bool witness_find_marker(struct kafka_witness *witness, struct kafka_partition *partition,
+                         int64_t offset);
 /* Reports a partition that ends before the records that were taken. */
 bool witness_fail_shorter(const struct kafka_partition *partition, int64_t high);
 
