@@ -91,6 +91,7 @@ static void source_opened(struct source_stream *stream,
         stream->last_sequence = opened->last_sequence;
         stream->mark = opened->mark;
         stream->marked_sequence = opened->marked_sequence;
+        stream->decided_sequence = opened->decided_sequence;
     } else if (opened->last_sequence < stream->last_sequence) {
         window_refuse(&stream->window, STATUS_SEQUENCE_GAP,
                       "the store has fewer updates than when the stream was opened, as "

@@ -34,9 +34,10 @@ struct source_stream {
     uint64_t next;                  /* the sender's */
     uint64_t barrier_id;            /* likewise */
     _Atomic(uint64_t) acked;
-    uint64_t last_sequence; /* of the first Opened, as the two that follow */
+    uint64_t last_sequence; /* of the first Opened, as the three that follow */
     uint64_t mark;
     uint64_t marked_sequence;
+    uint64_t decided_sequence;
     char cluster_id[SOUK_IMPORT_CLUSTER_ID_BYTES]; /* the latest that a node has told */
     bool greeted;
     _Atomic(bool) takes_ids; /* the latest Opened.update_ids */

@@ -248,6 +248,11 @@ uint64_t souk_catalog_stream_mark(const struct souk_catalog_stream *stream,
     return stream->source.mark;
 }
 
+uint64_t souk_catalog_stream_decided(const struct souk_catalog_stream *stream)
+{
+    return stream->source.decided_sequence;
+}
+
 enum souk_code souk_catalog_stream_barrier(struct souk_catalog_stream *stream,
                                            uint64_t mark, struct souk_error *out_error)
 {

@@ -199,6 +199,11 @@ uint64_t souk_stock_stream_mark(const struct souk_stock_stream *stream,
     return stream->source.mark;
 }
 
+uint64_t souk_stock_stream_decided(const struct souk_stock_stream *stream)
+{
+    return stream->source.decided_sequence;
+}
+
 enum souk_code souk_stock_stream_barrier(struct souk_stock_stream *stream, uint64_t mark,
                                          struct souk_error *out_error)
 {

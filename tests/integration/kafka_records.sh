@@ -41,7 +41,7 @@ node_up 1 --message-max-bytes 65536
 souk location put berlin > /dev/null
 for sku in A B C D E F G H; do souk sku put $sku --name $sku > /dev/null; done
 kafka create dead:1:max.message.bytes=3000:cleanup.policy=compact counts:1 levels:1 items:1 cloud:2 prices:1 web:1 \
-  receipts:1 orders:1 tiny:1:max.message.bytes=100
+  receipts:1 unclean:1 orders:1 tiny:1:max.message.bytes=100
 berlin='set: {location_id: berlin}'
 input counts stock "$berlin"
 password wrong
@@ -100,6 +100,16 @@ note G
 same "the corrected list" "$(counts) $(on_hand G)" '[[1,1,0,0]] 7'
 put receipts 'n\t{"note": 7, "lines": [{"sku": "G", "delta": 1}, {"sku": "G", "delta": 9}, {"sku": "G", "delta": 4}]}'
 same "a changed amount" "$(counts) $(on_hand G)" '[[1,0,0,0]] 7'
+
+# --- The last run applied the record after a list that it rejected, and ended before its checkpoint.
+put unclean 'k\t{"lines": [{"sku": "G", "delta": 100}, {"sku": "G", "delta": 200}]}' 'k\t{"lines": [{"sku": "G", "delta": 1}]}' \
+  'k\t{"lines": [{"sku": "G", "delta": 10}, {"sku": "G", "delta": 20}]}'
+souk call StockService/StreamStockUpdates - > /dev/null << EOF
+{"open": {"source_id": "shop:unclean:0", "allow_gaps": true, "manual_checkpoints": true}}
+{"batch": {"sequences": [2], "updates": [{"sku_id": "G", "location_id": "berlin", "delta": 1}]}}
+EOF
+input unclean stock "$berlin, expand: lines"
+same "another expand after an unclean exit" "$(counts) $(on_hand G)" '[[3,2,0,1]] 38'
 
 # --- An order's units leave at the record's time, so a later count includes them.
 put orders "$(cloud o sold 1 '{"source": "till", "order_number": "1", "version": 1, "lines": [{"sku_id": "H", "quantity": 2, "shipped": 2}]}')"

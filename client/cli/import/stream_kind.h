@@ -29,6 +29,8 @@ struct stream_kind {
     enum souk_code (*drain)(void *stream, struct souk_error *out_error);
     enum souk_code (*barrier)(void *stream, uint64_t mark, struct souk_error *out_error);
     uint64_t (*mark)(const void *stream, uint64_t *out_sequence);
+    /* NULL for the kinds whose records carry their own identity. */
+    uint64_t (*decided)(const void *stream);
     enum souk_code (*status)(void *stream, struct souk_error *out_error);
     void (*close)(void *stream);
 };

@@ -83,6 +83,11 @@ static uint64_t sku_mark(const void *stream, uint64_t *out_sequence)
     return souk_catalog_stream_mark(stream, out_sequence);
 }
 
+static uint64_t sku_decided(const void *stream)
+{
+    return souk_catalog_stream_decided(stream);
+}
+
 static enum souk_code sku_status(void *stream, struct souk_error *out_error)
 {
     return souk_catalog_stream_status(stream, out_error);
@@ -104,7 +109,8 @@ static void sku_describe(struct schema *out_schema, struct import_rules *out_rul
 /* SKUs and prices travel on the same kind of stream. */
 #define CATALOG_STREAM_CALLS                                                             \
     .open = sku_open, .set_ids = sku_set_ids, .skip = sku_skip, .drain = sku_drain,      \
-    .barrier = sku_barrier, .mark = sku_mark, .status = sku_status, .close = sku_close
+    .barrier = sku_barrier, .mark = sku_mark, .decided = sku_decided,                    \
+    .status = sku_status, .close = sku_close
 
 const struct stream_kind stream_skus = {
     .update_size = sizeof(struct souk_catalog_tracked_update),

@@ -53,6 +53,11 @@ static uint64_t stock_mark(const void *stream, uint64_t *out_sequence)
     return souk_stock_stream_mark(stream, out_sequence);
 }
 
+static uint64_t stock_decided(const void *stream)
+{
+    return souk_stock_stream_decided(stream);
+}
+
 static enum souk_code stock_status(void *stream, struct souk_error *out_error)
 {
     return souk_stock_stream_status(stream, out_error);
@@ -81,6 +86,7 @@ const struct stream_kind stream_stock = {
     .drain = stock_drain,
     .barrier = stock_barrier,
     .mark = stock_mark,
+    .decided = stock_decided,
     .status = stock_status,
     .close = stock_close,
 };

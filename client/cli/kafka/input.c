@@ -273,6 +273,16 @@ static bool input_row(void *context, struct row *row)
     partition->deleted_key =
         record->change == ROW_DELETED && !row->bad ? input_key_hash(input) : 0;
     reading->needs_wide = record->several && !partition->wide && !reading->applied;
+    if (reading->needs_wide && reading->message->offset < partition->narrow_until) {
+        /* Numbering it widely would apply the records after it a second time. */
+        reading->needs_wide = false;
+        partition->deleted_key = 0;
+        input_pass_over(
+            input, 0,
+            "the connector read this record as a single row before an unclean "
+            "exit, and now finds several; produce it again if that row was rejected");
+        return false;
+    }
     if (reading->needs_wide) {
         return false;
     }

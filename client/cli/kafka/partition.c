@@ -80,6 +80,9 @@ bool kafka_partition_open(struct kafka_partition *partition, struct kafka_input 
     }
     partition->wide = kafka_sequence_is_wide(partition->stored);
     partition->next = partition->position = kafka_sequence_position(partition->stored);
+    const uint64_t decided =
+        input->kind->decided != NULL ? input->kind->decided(partition->stream) : 0;
+    partition->narrow_until = kafka_sequence_is_wide(decided) ? 0 : (int64_t)decided;
     const uint64_t mark = input->kind->mark(partition->stream, &marked);
     partition->marked = kafka_sequence_position(marked);
     partition->mark = marked <= partition->stored ? mark : 0;

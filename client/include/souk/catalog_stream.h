@@ -77,6 +77,7 @@ SOUK_API enum souk_code souk_catalog_stream_barrier(struct souk_catalog_stream *
                                                     struct souk_error *out_error);
 SOUK_API uint64_t souk_catalog_stream_mark(const struct souk_catalog_stream *stream,
                                            uint64_t *out_sequence);
+SOUK_API uint64_t souk_catalog_stream_decided(const struct souk_catalog_stream *stream);
 /* The error that has ended the stream, or SOUK_OK; does not wait. After the reason SEQUENCE_GAP,
  * a restore has lost updates: open a new stream with acked_sequence 0 and resend. */
 SOUK_API enum souk_code souk_catalog_stream_status(struct souk_catalog_stream *stream,

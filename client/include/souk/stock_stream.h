@@ -131,6 +131,9 @@ SOUK_API enum souk_code souk_stock_stream_barrier(struct souk_stock_stream *stre
  * else than was taken, and is about to have something new skipped. */
 SOUK_API uint64_t souk_stock_stream_mark(const struct souk_stock_stream *stream,
                                          uint64_t *out_sequence);
+/* The highest sequence that any shard had applied or rejected when the stream was opened. After an
+ * unclean exit it can exceed *out_last_sequence. 0 from release 0.3 and earlier. */
+SOUK_API uint64_t souk_stock_stream_decided(const struct souk_stock_stream *stream);
 /* The error that has ended the stream, or SOUK_OK; does not wait. After the reason SEQUENCE_GAP,
  * a restore has lost updates: open a new stream with acked_sequence 0 and resend. */
 SOUK_API enum souk_code souk_stock_stream_status(struct souk_stock_stream *stream,

@@ -25,6 +25,7 @@ static void source_opened(struct source_run *run, struct moment now)
     opened.update_ids = service_cluster_level(run->service) >= FEATURE_LEVEL_4;
     opened.mark = run->mark;
     opened.marked_sequence = run->marked;
+    opened.decided_sequence = run->decided;
     response.message_case = SOUK__V1__STREAM_STOCK_UPDATES_RESPONSE__MESSAGE_OPENED;
     response.opened = &opened;
     status = run->kind->send(run->stream, &response);
@@ -159,6 +160,7 @@ static void source_open_mark(struct source_run *run,
         run->mark = lane->mark;
         run->marked = lane->marked;
     }
+    run->decided = lane->last > run->decided ? lane->last : run->decided;
 }
 
 /* False: the sender's position is from another store. A restored one has checked it by now. */

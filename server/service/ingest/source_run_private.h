@@ -65,6 +65,7 @@ struct source_run {
     struct source_ask log;
     uint64_t log_value;
     uint64_t mark, marked; /* the newest that a shard had at the opening */
+    uint64_t decided;      /* the highest sequence that a shard had then */
     bool restored; /* the store was; the worker reads these three once it is open */
     struct runtime_timer timer;
     uint64_t heard_us;      /* when a message came last, or nothing was owed any more */
