@@ -130,11 +130,10 @@ refuses "NOT_FOUND.*no location 'nope'" hold find --location nope --sku K
 refuses ': a kit has no lot or serial numbers' hold fulfil "$order" K --serials k2
 does hold fulfil "$order" A:2
 refuses "a part of the kit has shipped.*souk hold cancel $order " hold cancel "$order" K
-refuses "only cancelled with its kit.*souk hold cancel $order " hold cancel "$order" B
 does stock set B b 9
 does location put b --disabled yes
 refuses 'available 0.*disabled.*souk location get b ' hold move "$order" --to b
 refuses 'available 0.*disabled' hold move "$order" B --to b
-does hold cancel "$order"
+does hold cancel "$order" B
 lists kit hold find --sku K --location a
 echo "ok - kits are found where their parts are, and refusals name their cause"

@@ -478,6 +478,9 @@ static void apply_one(struct log_maker *maker)
     if (maker->feature_level >= FEATURE_LEVEL_3) {
         apply_level_3(maker);
     }
+    if (maker->feature_level >= FEATURE_LEVEL_4) {
+        apply_level_4(maker);
+    }
     if (pick(maker, 4)) { /* else later, so that some ask what became of a hold */
         shards_talk(maker);
     }
@@ -543,9 +546,7 @@ int main(void)
     shards_open(&maker);
     source_open(&maker);
     for (int step = 1; step <= ENTRIES; step++) {
-        maker.feature_level = step <= ENTRIES / 3       ? FEATURE_LEVEL_1
-                              : step <= 2 * ENTRIES / 3 ? FEATURE_LEVEL_2
-                                                        : FEATURE_LEVEL_3;
+        maker.feature_level = FEATURE_LEVEL_1 + (uint32_t)(step - 1) / (ENTRIES / 4);
         apply_one(&maker);
         for (int s = 0; s < SHARDS && step % 1000 == 0; s++) {
             printf("%d %d %016" PRIx64 "\n", step, s,

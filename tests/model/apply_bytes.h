@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The log generator that apply_bytes.c and apply_bytes_level3.c share. */
+/* The log generator that the files apply_bytes*.c share. */
 #ifndef SOUK_TESTS_MODEL_APPLY_BYTES_H
 #define SOUK_TESTS_MODEL_APPLY_BYTES_H
 
@@ -7,9 +7,11 @@
 #include "shard/inventory/inventory.h"
 
 enum {
-    ENTRIES = 30000, /* a third at each feature level */
+    ENTRIES = 40000, /* a quarter at each feature level */
     SKUS = 8,
     PLACES = 3,
+    LOT_SKUS = 4, /* K0 to K3 */
+    LOTS = 6,
     CHANNELS = 2,
     HOLDS = 6, /* the newest: others have expired */
     START_MS = 1700000000,
@@ -54,7 +56,12 @@ void shard_apply(struct log_maker *maker, struct shard *shard,
                  const struct inventory_command *command, struct inventory_outcome *out);
 void shards_talk(struct log_maker *maker);
 
-/* One random operation of feature level 3. */
+/* Applies a client's request at the shard that it is routed to. */
+struct inventory_outcome request(struct log_maker *maker,
+                                 struct inventory_command *command);
+
+/* One random operation of that feature level. */
 void apply_level_3(struct log_maker *maker);
+void apply_level_4(struct log_maker *maker);
 
 #endif

@@ -5,15 +5,12 @@
 #include "tests/model/apply_bytes.h"
 
 enum {
-    LOT_SKUS = 4, /* K0 to K3 */
-    LOTS = 6,
     REFERENCES = 3,
     LIFE_MS = 60000,
 };
 
-/* Applies a client's request at the shard that it is routed to. */
-static struct inventory_outcome request(struct log_maker *maker,
-                                        struct inventory_command *command)
+struct inventory_outcome request(struct log_maker *maker,
+                                 struct inventory_command *command)
 {
     struct inventory_outcome outcome;
     make_identity(maker, command);

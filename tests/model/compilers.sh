@@ -22,7 +22,7 @@ done
 sources=("$top"/shard/inventory/*.c "$top"/shard/inventory/*/*.c
     "$top"/shard/base/*.c "$top/shard/storage/key.c" "$top/shard/storage/ancestry.c"
          "$top/shard/storage/store_batch.c" "$top/tests/lib/memory_store.c"
-         "$top/tests/model/apply_bytes.c" "$top/tests/model/apply_bytes_level3.c")
+         "$top"/tests/model/apply_bytes*.c)
 
 # build NAME COMPILER...: the program's output is $work/NAME.
 build() {
