@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cases of http_browser.sh."""
+import http.server
 import json
 import pathlib
 import subprocess
 import sys
+import threading
 import time
 
 from browser import WAIT_S, Browser
 
-SOUK, ADDRESS, HTTP_PORT, ADMIN_PORT, FOLDER = sys.argv[1:]
+SOUK, ADDRESS, HTTP_PORT, FOLDER = sys.argv[1:]
 URL = f"http://127.0.0.1:{HTTP_PORT}"
 HELPERS = f"""
 var registry = stock.createFileRegistry(stock.fromBinary(stock.FileDescriptorSetSchema,
@@ -19,6 +21,20 @@ var once = () => ({{requestId: crypto.randomUUID(), requestTime: stock.timestamp
 var failure = (call) => call.then(() => null, (error) => ({{code: stock.Code[error.code],
     reason: error.findDetails(registry.getMessage("google.rpc.ErrorInfo"))[0]?.reason}}));
 """
+
+
+class BlankPage(http.server.BaseHTTPRequestHandler):
+    """A shop's page. Souk's own admin pages forbid requests to other origins."""
+
+    def do_GET(self):
+        self.send_response(200)
+        self.send_header("Content-Type", "text/html")
+        self.end_headers()
+
+
+SHOP = http.server.ThreadingHTTPServer(("127.0.0.1", 0), BlankPage)
+ORIGIN = f"http://127.0.0.1:{SHOP.server_port}"
+threading.Thread(target=SHOP.serve_forever, daemon=True).start()
 
 
 def souk(*words):
@@ -56,7 +72,7 @@ def checks_out_on_its_own_origin(page):
 
 
 def cannot_write_from_another_origin(page):
-    visit(page, f"http://127.0.0.1:{ADMIN_PORT}/health/live")
+    visit(page, f"{ORIGIN}/")
     assert run(page, f"""
         await fetch("{URL}/souk.v1.LocationService/UpsertLocation", {{method: "POST", mode: "no-cors",
             body: JSON.stringify({{...once(), requestTime: new Date(), location: {{locationId: "a"}}}})}})
@@ -67,9 +83,8 @@ def cannot_write_from_another_origin(page):
 
 
 def shops_with_a_publishable_key(page):
-    origin = f"http://127.0.0.1:{ADMIN_PORT}"
-    key = souk("key", "create", "--role", "publishable", "--origin", origin)["secret"]
-    visit(page, f"{origin}/health/live")
+    key = souk("key", "create", "--role", "publishable", "--origin", ORIGIN)["secret"]
+    visit(page, f"{ORIGIN}/")
     assert run(page, f"""
         const keyed = {{headers: {{authorization: "Bearer {key}"}}, timeoutMs: 20000}};
         const {{stock: flags}} = (await client("RecommendService").recommend({{}}, keyed)).items[0];

@@ -22,4 +22,4 @@ printf 'export * from "%s";\n' @connectrpc/connect @connectrpc/connect-web @bufb
   souk/v1/*.proto google/rpc/error_details.proto)
 node_up 1 --http-port 0
 /usr/bin/python3 -B -u "$top/tests/integration/http_browser.py" "$bin/souk" "$(address 1)" \
-  "$(port 1 http)" "$(port 1 admin)" "$folder" || fail http_browser.py
+  "$(port 1 http)" "$folder" || fail http_browser.py
