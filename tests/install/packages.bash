@@ -25,7 +25,7 @@ man soukd | grep > /dev/null -- --scrub-interval-s
 man souk-load | grep > /dev/null -- --rate
 [ -s /usr/share/doc/souk-cli/docs/backup.md ]
 [ -s /usr/share/doc/souk-cli/docs/../proto/souk/v1/backup.proto ]
-[ -s /usr/share/souk/tour/shop/index.html ]
+[ -s /usr/share/souk/tour/shop/web/index.html ]
 echo "ok - the manual, the man pages and the demo's shop are installed"
 
 systemd-analyze verify "$unit" "$backup" "$journal" "${backup%.*}.timer" > verify.txt 2>&1

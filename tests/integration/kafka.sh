@@ -161,9 +161,9 @@ spec: {triggers: {abandonedCartDuration: 100ms, scanDuration: 100ms}}
 EOF
 souk sku put MUG --state active > /dev/null
 kafka create triggers:1 carts:1
-document <<< 'outputs: [{topic: triggers, kind: triggers}, {topic: carts, kind: holds, owner: ann}]'
-souk hold create MUG --owner ben > /dev/null
-cart=$(souk hold create MUG --owner ann -o json | jq -r .hold_id)
+document <<< 'outputs: [{topic: triggers, kind: triggers}, {topic: carts, kind: holds, owner: cart-1}]'
+souk hold create MUG --owner cart-2 > /dev/null
+cart=$(souk hold create MUG --owner cart-1 -o json | jq -r .hold_id)
 expected=""
 for customer in ann ben; do
   souk customer consent $customer marketing granted > /dev/null
