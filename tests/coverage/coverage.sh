@@ -6,7 +6,7 @@
 # parallel: yes
 # all: only
 # How many lines of the consensus core and of the replica the worlds reach: sixty of `all`
-# with three nodes, ten each with one and with five, and six of `split`.
+# with three nodes, ten each with one and with five, six of `split` and three of `readers`.
 set -u
 build=${SOUK_BUILD_ROOT:-$(dirname "$1")}/coverage
 sim=$build/bin/souk-sim
@@ -22,6 +22,7 @@ find "$build/shard" -name '*.gcda' -delete
 "$sim" --seeds 1-10 --nodes 1 --failures "$work" > /dev/null 2>&1 || exit 1
 "$sim" --seeds 1-10 --nodes 5 --failures "$work" > /dev/null 2>&1 || exit 1
 "$sim" --seeds 1-6 --profile split --failures "$work" > /dev/null 2>&1 || exit 1
+"$sim" --seeds 1-3 --profile readers --failures "$work" > /dev/null 2>&1 || exit 1
 
 failed=0
 for folder in shard/raft shard/replica; do

@@ -145,6 +145,10 @@ static bool order_upset(const struct group *directory)
                                                    .size_count = 1});
     case 2:
         return members_order_keys(directory, hash_mix(world->now_us) % 3 == 0);
+    case 3:
+        return members_order_retention(directory);
+    case 4:
+        return members_order_token_key(directory);
     default:
         return false;
     }

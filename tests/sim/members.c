@@ -4,8 +4,10 @@
 #include <stdio.h>
 
 #include "shard/base/assert.h"
+#include "shard/replica/cluster_limits.h"
 #include "shard/replica/command.h"
 #include "shard/replica/document_row.h"
+#include "shard/replica/token_keys.h"
 #include "tests/sim/atlas.h"
 #include "tests/sim/members_private.h"
 
@@ -165,6 +167,33 @@ bool members_order_keys(const struct group *directory, bool stale)
     return order_submit(
         directory->world, call,
         document_row_command(DOCUMENT_API_KEYS, &next, &call->arena, &call->command));
+}
+
+bool members_order_retention(const struct group *directory)
+{
+    const uint64_t draw = hash_mix(directory->world->now_us);
+    const struct cluster_limit_change change = {
+        .name = slice_from_string("ledger_retention_s"),
+        .value = (int64_t)(draw % 4) * 86400,
+        .delay_from_ms = draw / 4 % 2 ? SIM_WALL_START_MS : 0};
+    struct node_call *call = node_call_take(directory->leader);
+    struct problem problem;
+    enum cluster_limit limit;
+    return call != NULL &&
+           order_submit(directory->world, call,
+                        cluster_limits_command(change, &call->arena, &problem, &limit,
+                                               &call->command));
+}
+
+bool members_order_token_key(const struct group *directory)
+{
+    const uint64_t draw = hash_mix(directory->world->now_us);
+    struct node_call *call = node_call_take(directory->leader);
+    struct secret secret;
+    memset(&secret, 1 + (int)(draw % 5), sizeof secret);
+    return call != NULL && order_submit(directory->world, call,
+                                        token_keys_command(&secret, draw / 5 % 2,
+                                                           &call->arena, &call->command));
 }
 
 bool members_order_join(const struct group *directory, const struct sim_node *node)

@@ -25,6 +25,9 @@ bool members_order(const struct group *directory,
                    const struct directory_command *command);
 /* Replaces the document of API keys, which replicas do not interpret. A stale version must lose. */
 bool members_order_keys(const struct group *directory, bool stale);
+/* These two change rows of the metadata group that no simulated node reads, but that its replicas must agree on. */
+bool members_order_retention(const struct group *directory);
+bool members_order_token_key(const struct group *directory);
 bool members_order_init(const struct group *directory);
 bool members_order_join(const struct group *directory, const struct sim_node *node);
 /* Starts a node whose join the directory has applied; false if it has not. */
