@@ -66,7 +66,7 @@ MUST_USE enum status lots_load(struct inventory *inventory, struct sku_row *sku,
 uint64_t lots_digest(const struct inventory *inventory, struct digest_part part);
 
 /* --- lot_follow.c, lot_named.c: writes of a level --------------------------------------------- */
-/* Named units that leave on_hand while they are set apart leave that bucket too. */
+/* Units that leave or rejoin on_hand while they are set apart do so in that bucket too. */
 void lots_widen(struct inventory *inventory, const struct level_row *level,
                 int64_t buckets[STOCK_BUCKET_COUNT], const struct level_change *change);
 /* Moves the lots, and writes the movement as one for each lot; it is left as the last of them. `to` is

@@ -13,13 +13,18 @@ static bool block_contended(const struct inventory *inventory, const struct sku_
 {
     for (uint32_t i = 0; i < sku->level_count; i++) {
         const struct level_row *level = sku->levels[i];
-        const struct lot *lot = lot_find(lot_level_place(inventory, level), name);
-        if (lot != NULL && lot->units[STOCK_BUCKET_ON_HAND] > 0 &&
-            level->orders != NULL &&
-            (lot_has_pins(inventory, lot) ||
-             level->orders->shipping >
-                 level_sound(level->buckets) - lot->units[STOCK_BUCKET_ON_HAND])) {
-            return true;
+        const struct lot_place *place = lot_level_place(inventory, level);
+        wide left = level_sound(level->buckets);
+        for (size_t k = 0; level->orders != NULL && place != NULL && k < place->count;
+             k++) {
+            const struct lot *lot = place->lots[k];
+            const int64_t units =
+                lot_names_alike(lot->name, name) ? lot->units[STOCK_BUCKET_ON_HAND] : 0;
+            left -= units;
+            if (units > 0 &&
+                (lot_has_pins(inventory, lot) || level->orders->shipping > left)) {
+                return true;
+            }
         }
     }
     return false;
@@ -48,25 +53,36 @@ void lots_set_block(struct inventory *inventory, struct sku_row *sku, struct sli
                     struct slice reason)
 {
     struct lot_book *book = lot_book(inventory, sku);
-    if (!slice_equal(lot_block_reason(inventory, book, name), reason)) {
+    const struct lot_block *old = lot_block_find(inventory, book, name);
+    if (!slice_equal(old != NULL ? old->reason : slice_of(NULL, 0), reason)) {
+        if (old != NULL && !slice_equal(old->node.id, name)) {
+            lot_block_store(inventory, book, old->node.id, slice_of(NULL, 0));
+        }
         lot_block_put(inventory, book, name, reason);
         lot_block_store(inventory, book, name, reason);
         block_record(inventory, sku, name, reason);
     }
 }
 
+/* A release keeps every lot in its place, so the loop may write. */
 static void block_release(struct inventory *inventory, struct level_row *level,
                           struct slice name)
 {
-    const struct lot *lot = lot_find(lot_level_place(inventory, level), name);
-    int64_t buckets[STOCK_BUCKET_COUNT];
-    memcpy(buckets, level->buckets, sizeof buckets);
-    buckets[STOCK_BUCKET_QUALITY_CONTROL] -=
-        lot != NULL ? lot->units[STOCK_BUCKET_QUALITY_CONTROL] : 0;
-    level_write(inventory, level, buckets,
+    const struct lot_place *place = lot_level_place(inventory, level);
+    for (size_t i = 0; place != NULL && i < place->count; i++) {
+        const struct lot *lot = place->lots[i];
+        if (lot_names_alike(lot->name, name)) {
+            int64_t buckets[STOCK_BUCKET_COUNT];
+            memcpy(buckets, level->buckets, sizeof buckets);
+            buckets[STOCK_BUCKET_QUALITY_CONTROL] -=
+                lot->units[STOCK_BUCKET_QUALITY_CONTROL];
+            level_write(
+                inventory, level, buckets,
                 &(struct level_change){.reason = STOCK_REASON_MOVE,
                                        .reference = slice_from_string("unblocked"),
-                                       .trace.lot = name});
+                                       .trace.lot = lot->name});
+        }
+    }
 }
 
 static bool block_allowed(const struct inventory *inventory, const struct sku_row *sku,

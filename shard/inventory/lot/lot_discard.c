@@ -75,29 +75,37 @@ static int64_t discard_guessed(const struct inventory *inventory,
                            STOCK_BUCKET_ON_HAND, INT64_MAX);
 }
 
+static void discard_shelve(struct inventory *inventory, const struct lot *from,
+                           enum stock_bucket condition, struct lot_place *place)
+{
+    struct lot *to = lot_credit(inventory, place, from, 0);
+    to->units[condition] =
+        level_clip((wide)to->units[condition] + from->units[condition]);
+    for (struct heap_node *node; from->serials != NULL &&
+                                 (node = heap_peek(&from->serials[condition])) != NULL;) {
+        const struct slice serial =
+            CONTAINER_OF(node, struct lot_serial, in_lot)->node.id;
+        lot_serial_store(inventory, lot_serial_put(inventory, to, condition, serial));
+    }
+}
+
 /* Earlier guesses must not pass for units that the present value took. */
 static void discard_shelve_guesses(struct inventory *inventory,
                                    const struct level_row *level)
 {
     const struct lot_place *guessed = lot_tagged_find(inventory, LOT_GUESSED_TAG, level);
-    if (guessed == NULL) {
-        return;
-    }
-    struct lot_place *earlier = lot_tagged_get(inventory, LOT_EARLIER_TAG, level);
-    for (size_t i = 0; i < guessed->count; i++) {
-        const struct lot *from = guessed->lots[i];
-        struct lot *to =
-            lot_credit(inventory, earlier, from, from->units[STOCK_BUCKET_ON_HAND]);
-        for (struct heap_node *node;
-             from->serials != NULL &&
-             (node = heap_peek(&from->serials[STOCK_BUCKET_ON_HAND])) != NULL;) {
-            const struct slice serial =
-                CONTAINER_OF(node, struct lot_serial, in_lot)->node.id;
-            lot_serial_store(inventory,
-                             lot_serial_put(inventory, to, STOCK_BUCKET_ON_HAND, serial));
+    for (enum stock_bucket c = 1; c < STOCK_BUCKET_INCOMING; c++) {
+        if (lot_place_units(guessed, c, 1) == 0) {
+            continue;
         }
+        struct lot_place *place = lot_tagged_get(
+            inventory, c == STOCK_BUCKET_ON_HAND ? LOT_EARLIER_TAG : LOT_WRITTEN_OFF_TAG,
+            level);
+        for (size_t i = 0; i < guessed->count; i++) {
+            discard_shelve(inventory, guessed->lots[i], c, place);
+        }
+        lot_place_changed(inventory, place);
     }
-    lot_place_changed(inventory, earlier);
     lot_tagged_drop(inventory, LOT_GUESSED_TAG, level);
 }
 

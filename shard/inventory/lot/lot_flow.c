@@ -15,7 +15,7 @@ static struct lot *run_lot(struct lot_run *run, struct lot_place *place)
         name.size > 0 ? lot_find_in_stock(run->inventory, run->book, name) : NULL;
     int64_t expire_ms = known != NULL ? known->expire_ms : run->change->expire_ms;
     if (known == NULL && expire_ms == 0 && state_level_4(run->inventory)) {
-        expire_ms = lot_recent_expiry(run->inventory, run->places[0]->level, name);
+        expire_ms = lot_former_expiry(run->inventory, run->places[0]->level, name);
     }
     return lot_add(run->inventory, place, name, expire_ms);
 }
@@ -30,6 +30,10 @@ void lot_flow_move(struct lot_run *run, struct lot_flow *flow, struct lot *from,
     } else if (flow->to.place != NULL &&
                (to = lot_find(flow->to.place, from->name)) == NULL) {
         to = lot_add(inventory, flow->to.place, from->name, from->expire_ms);
+    }
+    if (from != NULL && from->place->level != NULL &&
+        (to == NULL || (to->place->level == NULL && to->place->node.id.data[0] != 0))) {
+        lot_remember_expiry(inventory, from);
     }
     lot_piece_add(run, flow,
                   to != NULL     ? to->name

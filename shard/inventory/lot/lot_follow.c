@@ -40,15 +40,24 @@ static void ends_add(struct lot_place *place, const int64_t before[STOCK_BUCKET_
 static struct lot_end run_exit(struct lot_run *run, const struct lot_end *from,
                                struct lot_end outside)
 {
-    /* Units that are set apart are a guess too, unless their own bucket falls. */
-    bool guess = (run->correcting || run->change->values & 1u << STOCK_BUCKET_ON_HAND) &&
-                 (from->condition == STOCK_BUCKET_ON_HAND ||
-                  (from->condition != STOCK_BUCKET_INCOMING &&
-                   (run->correcting || run->whole.after[from->condition] >=
-                                           run->whole.before[from->condition])));
+    const uint32_t values = run->change->values;
+    const bool apart = from->condition != STOCK_BUCKET_ON_HAND &&
+                       from->condition != STOCK_BUCKET_INCOMING;
+    const bool falls =
+        run->whole.after[from->condition] < run->whole.before[from->condition];
+    const bool unbound = apart && outside.place == NULL && state_level_4(run->inventory);
+    /* Units that are set apart are a guess too, unless the change itself lowers their bucket. */
+    const bool guess = (run->correcting || values & 1u << STOCK_BUCKET_ON_HAND) &&
+                       (from->condition == STOCK_BUCKET_ON_HAND ||
+                        (apart && (run->correcting || !falls)) ||
+                        (unbound && !(values & 1u << from->condition)));
     if (guess) {
         outside.place = run->guessed =
             lot_tagged_get(run->inventory, LOT_GUESSED_TAG, from->place->level);
+        outside.condition = from->condition;
+    } else if (unbound && falls && values == 0 && !run->change->writes_off) {
+        outside.place = run->written_off =
+            lot_tagged_get(run->inventory, LOT_WRITTEN_OFF_TAG, from->place->level);
         outside.condition = from->condition;
     }
     return outside;
@@ -290,7 +299,8 @@ void lots_follow(struct inventory *inventory, struct level_row *level,
     buffer_close(&run.piece_serials);
     movement->position = run.piece.position;
     movement->sequence = run.piece.sequence;
-    struct lot_place *changed[] = {run.places[0], run.places[1], order, run.guessed};
+    struct lot_place *changed[] = {run.places[0], run.places[1], order, run.guessed,
+                                   run.written_off};
     for (size_t i = 0; i < sizeof changed / sizeof changed[0]; i++) {
         if (changed[i] != NULL) {
             lot_place_changed(inventory, changed[i]);

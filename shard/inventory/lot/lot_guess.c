@@ -62,14 +62,11 @@ static void guess_restore_from(struct lot_run *run, struct lot_flow *flow)
 int64_t lot_guess_restore(struct lot_run *run, struct lot_end to)
 {
     /* The last to go are the first to return. */
-    static const uint8_t tags[] = {LOT_GUESSED_TAG, LOT_DISCARDED_TAG, LOT_EARLIER_TAG};
-    const struct level_change *change = run->change;
+    static const uint8_t tags[] = {LOT_WRITTEN_OFF_TAG, LOT_GUESSED_TAG,
+                                   LOT_DISCARDED_TAG, LOT_EARLIER_TAG};
     struct lot_flow flow = {.to = to, .units = to.units};
-    if (!state_level_4(run->inventory) ||
-        !(change->values & 1u << STOCK_BUCKET_ON_HAND) || change->discarded ||
-        change->unnamed || change->reason == STOCK_REASON_RECEIPT ||
-        to.condition == STOCK_BUCKET_INCOMING ||
-        run->inventory->apply.kind == INVENTORY_STOCK_REPLAY) {
+    if (!lot_value_restores(run->inventory, run->change) ||
+        to.condition == STOCK_BUCKET_INCOMING) {
         return to.units;
     }
     for (size_t i = 0; i < sizeof tags && flow.units > 0; i++) {

@@ -86,7 +86,8 @@ static bool walk_blocks(struct lot_walk *walk, const struct lot_book *book,
     }
     const struct table_node *node = table_seek(
         &book->blocks,
-        after->name.size > 0 ? state_hash(walk->inventory, after->name) : 0, after->name);
+        after->name.size > 0 ? lot_block_hash(walk->inventory, after->name) : 0,
+        after->name);
     for (; node != NULL; node = table_next(&book->blocks, node)) {
         if (slice_equal(node->id, after->name)) {
             continue;

@@ -102,13 +102,18 @@ void lots_widen(struct inventory *inventory, const struct level_row *level,
                         ? 0
                         : level_clip((wide)level->buckets[STOCK_BUCKET_ON_HAND] -
                                      buckets[STOCK_BUCKET_ON_HAND]);
-    if (!inventory_trace_given(&change->trace) || change->discarded ||
-        inventory->apply.kind == INVENTORY_STOCK_MOVE ||
-        inventory->apply.kind == INVENTORY_STOCK_REPLAY || units <= 0) {
+    if (change->discarded || inventory->apply.kind == INVENTORY_STOCK_MOVE ||
+        inventory->apply.kind == INVENTORY_STOCK_REPLAY) {
         return;
     }
-    named_units(inventory, level, change, units, named);
-    for (unsigned c = STOCK_BUCKET_DAMAGED; c < STOCK_BUCKET_INCOMING; c++) {
-        buckets[c] -= named[c] < buckets[c] ? named[c] : buckets[c];
+    if (!inventory_trace_given(&change->trace)) {
+        lot_apart_follow(inventory, level, buckets, change);
+    } else if (units > 0) {
+        named_units(inventory, level, change, units, named);
+        for (enum stock_bucket c = STOCK_BUCKET_DAMAGED; c < STOCK_BUCKET_INCOMING; c++) {
+            const int64_t gone =
+                change->writes_off ? lot_apart_taken(inventory, level, c) : 0;
+            buckets[c] -= lot_least(named[c] - lot_least(named[c], gone), buckets[c]);
+        }
     }
 }

@@ -24,6 +24,11 @@ enum {
         5, /* units that counts have added to lots, perhaps for a late receipt */
     LOT_EARLIER_TAG = 6,  /* guesses from before the units were discarded */
     LOT_RESTORED_TAG = 7, /* units that higher values have brought back */
+    LOT_WRITTEN_OFF_TAG =
+        8, /* units set apart that adjustments or earlier values have removed */
+    LOT_EXPIRIES_TAG =
+        9, /* one unit for each lot that left without an order, for its expiry */
+    LOT_TAGS_END,
     /* Level 4. In an order's place, this condition counts the returns that were guessed to be of the lot. */
     LOT_RETURN_GUESSED = STOCK_BUCKET_QUALITY_CONTROL,
 };
@@ -39,7 +44,7 @@ struct lot_book {
 };
 
 struct lot_block {
-    struct table_node node; /* the lot's name */
+    struct table_node node; /* the lot's name, by lot_block_hash */
     struct slice reason;
 };
 
@@ -108,12 +113,15 @@ struct lot_place *lot_tagged_get(struct inventory *inventory, uint8_t tag,
                                  const struct level_row *level);
 void lot_tagged_drop(struct inventory *inventory, uint8_t tag,
                      const struct level_row *level);
-/* Of a lot that a recent value has taken from the level; 0 if there is none. */
-int64_t lot_recent_expiry(const struct inventory *inventory,
-                          const struct level_row *level, struct slice name);
 /* NULL if the level is empty. */
 struct lot_place *lot_level_place(const struct inventory *inventory,
                                   const struct level_row *level);
+/* A block holds for its lot's name in any case of the ASCII letters. */
+bool lot_names_alike(struct slice a, struct slice b);
+uint64_t lot_block_hash(const struct inventory *inventory, struct slice name);
+/* NULL unless the lot is blocked. */
+struct lot_block *lot_block_find(const struct inventory *inventory,
+                                 const struct lot_book *book, struct slice name);
 /* Empty unless the lot is blocked. */
 struct slice lot_block_reason(const struct inventory *inventory,
                               const struct lot_book *book, struct slice name);
@@ -170,6 +178,25 @@ static inline int64_t lot_least(int64_t a, int64_t b)
 void lot_set_apart(struct inventory *inventory, struct level_row *level,
                    enum stock_bucket bucket, int64_t units,
                    const struct level_change *change);
+
+/* --- lot_former.c ---------------------------------------------------------------------------- */
+/* Before units of a lot at a level leave the stock other than by a shipment. */
+void lot_remember_expiry(struct inventory *inventory, const struct lot *lot);
+/* Of a lot that is no longer in stock; 0 if it is not remembered. */
+int64_t lot_former_expiry(const struct inventory *inventory,
+                          const struct level_row *level, struct slice name);
+
+/* --- lot_apart.c ----------------------------------------------------------------------------- */
+/* Whether the change is a value that brings back what recent values and write-offs took. */
+bool lot_value_restores(const struct inventory *inventory,
+                        const struct level_change *change);
+/* Units in this condition that values have taken, and that its bucket no longer counts. */
+int64_t lot_apart_taken(const struct inventory *inventory, const struct level_row *level,
+                        enum stock_bucket condition);
+/* Makes `damaged` and `quality_control` follow a change of on_hand that names no lot. */
+void lot_apart_follow(const struct inventory *inventory, const struct level_row *level,
+                      int64_t buckets[STOCK_BUCKET_COUNT],
+                      const struct level_change *change);
 
 /* --- lot_suspect.c --------------------------------------------------------------------------- */
 /* Whether it is blocked or expired. Unlike lot_due, it works in any place. */

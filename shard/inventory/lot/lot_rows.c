@@ -116,7 +116,7 @@ static enum status place_load(struct inventory *inventory, struct lot_book *book
     lot_place_schedule(inventory, place);
     if (place->level == NULL) {
         bool of_order = id.size >= LOT_ORDER_PREFIX_BYTES && id.data[0] == 0;
-        bool tagged = id.data[0] >= LOT_GUESSED_TAG && id.data[0] <= LOT_RESTORED_TAG;
+        bool tagged = id.data[0] >= LOT_GUESSED_TAG && id.data[0] < LOT_TAGS_END;
         return of_order || tagged ? STATUS_OK : STATUS_CHECKSUM;
     }
     lot_conditions(place->level->buckets, expected);

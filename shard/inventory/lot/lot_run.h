@@ -23,8 +23,9 @@ struct lot_run {
     struct lot_book *book;
     const struct level_change *change;
     struct inventory_movement whole;
-    struct lot_place *guessed;   /* if it gets units */
-    struct lot_place *places[2]; /* of the movement's levels; the second may be NULL */
+    struct lot_place *guessed;     /* if it gets units */
+    struct lot_place *written_off; /* likewise */
+    struct lot_place *places[2];   /* of the movement's levels; the second may be NULL */
     /* Which of the change's serial numbers are in a piece. */
     bool told[INVENTORY_SERIALS_MAX];
     /* The next movement. Its `after` is where the pieces so far have led. */

@@ -11,8 +11,12 @@ bool lot_unsellable(const struct inventory *inventory, const struct lot *lot)
 
 static int64_t suspect_units(const struct lot_place *place, struct slice name)
 {
-    const struct lot *lot = lot_find(place, name);
-    return lot != NULL ? lot->units[STOCK_BUCKET_ON_HAND] : 0;
+    wide units = 0;
+    for (size_t i = 0; place != NULL && i < place->count; i++) {
+        const struct lot *lot = place->lots[i];
+        units += lot_names_alike(lot->name, name) ? lot->units[STOCK_BUCKET_ON_HAND] : 0;
+    }
+    return level_clip(units);
 }
 
 static void suspect_set_apart(struct inventory *inventory, struct level_row *level,

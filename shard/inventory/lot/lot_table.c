@@ -342,18 +342,6 @@ void lot_tagged_drop(struct inventory *inventory, uint8_t tag,
     }
 }
 
-int64_t lot_recent_expiry(const struct inventory *inventory,
-                          const struct level_row *level, struct slice name)
-{
-    static const uint8_t tags[] = {LOT_GUESSED_TAG, LOT_DISCARDED_TAG, LOT_MISSING_TAG,
-                                   LOT_EARLIER_TAG};
-    const struct lot *lot = NULL;
-    for (size_t i = 0; lot == NULL && i < sizeof tags; i++) {
-        lot = lot_find(lot_tagged_find(inventory, tags[i], level), name);
-    }
-    return lot != NULL ? lot->expire_ms : 0;
-}
-
 struct lot_place *lot_level_place(const struct inventory *inventory,
                                   const struct level_row *level)
 {
@@ -427,7 +415,7 @@ static void book_reschedule(struct inventory *inventory, const struct lot_book *
             continue;
         }
         for (size_t k = 0; k < place->count; k++) {
-            if (name.size == 0 || slice_equal(place->lots[k]->name, name)) {
+            if (name.size == 0 || lot_names_alike(place->lots[k]->name, name)) {
                 lot_derive(inventory, place->lots[k]);
             }
         }
@@ -445,15 +433,47 @@ void lots_set_shelf_life(struct inventory *inventory, const struct sku_row *sku,
     }
 }
 
+static uint8_t upper_case(uint8_t byte)
+{
+    return byte >= 'a' && byte <= 'z' ? (uint8_t)(byte - 'a' + 'A') : byte;
+}
+
+bool lot_names_alike(struct slice a, struct slice b)
+{
+    bool alike = a.size == b.size;
+    for (size_t i = 0; alike && i < a.size; i++) {
+        alike = upper_case(a.data[i]) == upper_case(b.data[i]);
+    }
+    return alike;
+}
+
+uint64_t lot_block_hash(const struct inventory *inventory, struct slice name)
+{
+    uint8_t folded[INVENTORY_ID_BYTES_MAX];
+    const size_t size = name.size < sizeof folded ? name.size : sizeof folded;
+    for (size_t i = 0; i < size; i++) {
+        folded[i] = upper_case(name.data[i]);
+    }
+    return state_hash(inventory, slice_of(folded, size));
+}
+
+struct lot_block *lot_block_find(const struct inventory *inventory,
+                                 const struct lot_book *book, struct slice name)
+{
+    struct table_node *node =
+        book->blocks.count > 0
+            ? table_find_hash(&book->blocks, lot_block_hash(inventory, name))
+            : NULL;
+    return node != NULL && lot_names_alike(node->id, name)
+               ? CONTAINER_OF(node, struct lot_block, node)
+               : NULL;
+}
+
 struct slice lot_block_reason(const struct inventory *inventory,
                               const struct lot_book *book, struct slice name)
 {
-    const struct table_node *node =
-        book->blocks.count > 0
-            ? table_find(&book->blocks, state_hash(inventory, name), name)
-            : NULL;
-    return node != NULL ? CONTAINER_OF(node, const struct lot_block, node)->reason
-                        : slice_of(NULL, 0);
+    const struct lot_block *block = lot_block_find(inventory, book, name);
+    return block != NULL ? block->reason : slice_of(NULL, 0);
 }
 
 static void book_free_block(struct inventory *inventory, struct lot_book *book,
@@ -468,14 +488,14 @@ static void book_free_block(struct inventory *inventory, struct lot_book *book,
 void lot_block_put(struct inventory *inventory, struct lot_book *book, struct slice name,
                    struct slice reason)
 {
-    struct table_node *old = table_find(&book->blocks, state_hash(inventory, name), name);
+    struct lot_block *old = lot_block_find(inventory, book, name);
     if (old != NULL) {
-        book_free_block(inventory, book, old);
+        book_free_block(inventory, book, &old->node);
     }
     if (reason.size > 0) {
         struct lot_block *block = memory_zalloc(sizeof *block + name.size + reason.size);
         block->node.id = name_behind(block + 1, name);
-        block->node.hash = state_hash(inventory, name);
+        block->node.hash = lot_block_hash(inventory, name);
         block->reason = name_behind((uint8_t *)(block + 1) + name.size, reason);
         table_insert(&book->blocks, &block->node);
         inventory->row_bytes += BLOCK_BYTES + name.size + reason.size;

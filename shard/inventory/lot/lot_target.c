@@ -283,7 +283,7 @@ void lot_targets_plan(struct lot_targets *plan, struct inventory *inventory,
         } else if (target->expire_ms == 0 && level->level != NULL &&
                    lot_find_in_stock(inventory, plan->book, target->node.id) == NULL) {
             target->expire_ms =
-                lot_recent_expiry(inventory, level->level, target->node.id);
+                lot_former_expiry(inventory, level->level, target->node.id);
             target->undated = target != plan->first && target->expire_ms == 0;
             undated |= target->undated;
         }

@@ -11,9 +11,16 @@
 #include "tests/lib/test.h"
 #include "tests/unit/inventory/shop.h"
 
-#define HOUR_MS                INT64_C(3600000)
-#define SHOP_TEST(name)        SHOP_CASE(lot, FEATURE_LEVEL_3, name)
-#define EXPECT_LOTS(sku, text) EXPECT_SLICE(described(shop, sku), S(text))
+#define HOUR_MS         INT64_C(3600000)
+#define SHOP_TEST(name) SHOP_CASE(lot, FEATURE_LEVEL_3, name)
+#define EXPECT_LOTS(sku, text)                                                           \
+    do {                                                                                 \
+        const struct slice lots_ = described(shop, sku);                                 \
+        if (!slice_equal(lots_, S(text))) {                                              \
+            test_fail(__FILE__, __LINE__, "the lots are \"%.*s\", not \"%s\"",           \
+                      (int)lots_.size, (const char *)lots_.data, text);                  \
+        }                                                                                \
+    } while (0)
 #define EXPECT_REFUSED(call, status, name)                                               \
     do {                                                                                 \
         EXPECT_STATUS(call, STATUS_##status);                                            \

@@ -408,6 +408,84 @@ RECALL_TEST(a_value_takes_an_expired_lot_only_as_a_whole_and_never_for_a_sale)
     EXPECT_LOTS('B', "e@L1=6d6");
 }
 
+static void write_off(struct shop *shop, int64_t units, const char *lot)
+{
+    struct inventory_command command = shop_adjust_command(shop, "B@L1", -units);
+    command.stock_adjust.trace = trace(shop, lot);
+    command.stock_adjust.reason = STOCK_REASON_LOSS;
+    EXPECT_OK(shop_ask(shop, command));
+}
+
+RECALL_TEST(units_that_a_low_value_took_do_not_spoil_the_next_receipt)
+{
+    good_and_expired(shop);
+    EXPECT_OK(adjust(shop, "B@L1", 3, "y", 8));
+    EXPECT_OK(block(shop, 'B', "y", "glass"));
+    set_for(shop, 2, STOCK_REASON_IMPORT);
+    EXPECT_EQ(shop_level(shop, "B@L1").buckets[DAMAGED], 2);
+    EXPECT_EQ(shop_level(shop, "B@L1").buckets[INSPECTED], 0);
+    EXPECT_OK(adjust(shop, "B@L1", 5, "w", 20));
+    EXPECT_LOTS('B', "y@=0 e@L1=2d2 w@L1=5");
+    set_for(shop, 15, STOCK_REASON_IMPORT);
+    EXPECT_LOTS('B', "e@L1=6d6 y@L1=3q3 x@L1=1 w@L1=5");
+}
+
+RECALL_TEST(a_late_write_off_of_units_that_a_value_took_frees_no_others)
+{
+    good_and_expired(shop);
+    shards_later(&shop->shards, 1000);
+    struct inventory_command value = shop_set_command(shop, "B@L1", 2);
+    value.stock_set.reason = STOCK_REASON_IMPORT;
+    value.stock_set.occurred_ms = WORLD_START_MS + 900;
+    EXPECT_OK(shop_ask(shop, value));
+    late(shop, -3, "e");
+    EXPECT_LOTS('B', "e@L1=2d2");
+    late(shop, -3, "e");
+    EXPECT_LOTS('B', "x@L1=2");
+}
+
+RECALL_TEST(a_write_off_without_a_lot_takes_the_expired_units_that_it_must_mean)
+{
+    good_and_expired(shop);
+    write_off(shop, 6, "");
+    EXPECT_LOTS('B', "x@L1=6");
+    EXPECT_OK(adjust(shop, "B@L1", 2, "e", -1));
+    write_off(shop, 7, "");
+    EXPECT_OK(adjust(shop, "B@L1", 5, "w", 20));
+    EXPECT_LOTS('B', "e@L1=1d1 w@L1=5");
+}
+
+RECALL_TEST(a_stale_value_brings_written_off_units_back_unsellable)
+{
+    good_and_expired(shop);
+    EXPECT_OK(block(shop, 'B', "x", "glass"));
+    write_off(shop, 6, "x");
+    write_off(shop, 6, "e");
+    set_for(shop, 13, STOCK_REASON_IMPORT);
+    EXPECT_LOTS('B', "e@L1=6d6 x@L1=6q6 @L1=1");
+}
+
+RECALL_TEST(a_lot_that_turns_up_after_months_has_its_expiry)
+{
+    good_and_expired(shop);
+    write_off(shop, 6, "e");
+    set_for(shop, 0, STOCK_REASON_IMPORT);
+    shards_later(&shop->shards, (int64_t)90 * 24 * HOUR_MS);
+    count(shop, 'B', 2, "e=2");
+    EXPECT_OK(adjust(shop, "B@L2", 1, "x", 0));
+    EXPECT_LOTS('B', "e@L1=2d2 x@L2=1d1");
+}
+
+RECALL_TEST(a_block_holds_for_its_lot_in_any_case)
+{
+    good_and_expired(shop);
+    EXPECT_OK(block(shop, 'B', "X", "glass"));
+    EXPECT_OK(adjust(shop, "B@L2", 1, "X", 0));
+    EXPECT_LOTS('B', "e@L1=6d6 x@L1=6q6 X@L2=1q1");
+    EXPECT_OK(block(shop, 'B', "x", ""));
+    EXPECT_LOTS('B', "e@L1=6d6 x@L1=6 X@L2=1");
+}
+
 RECALL_TEST(a_later_submission_replaces_only_what_it_names)
 {
     stock(shop);
@@ -444,6 +522,8 @@ TEST(recall, the_rows_of_guesses_keep_their_bytes)
     set_for(shop, 10, STOCK_REASON_IMPORT);
     set_for(shop, 0, STOCK_REASON_COUNT);
     set_for(shop, 1, STOCK_REASON_IMPORT);
+    EXPECT_OK(adjust(shop, "B@L1", 2, "e", 0));
+    write_off(shop, 2, "e");
     shards_encode_rows(&shop->shards, &rows);
     golden_expect("golden/inventory/recall_guesses.bin", buffer_slice(&rows));
     buffer_close(&rows);
