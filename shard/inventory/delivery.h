@@ -18,10 +18,11 @@ enum {
     DELIVERY_LIST_BYTES_MAX = 32 << 10,  /* of a packing list */
 };
 
-/* Deliveries that were expected before the result are overdue. From level 4 on, one has its whole UTC day. */
+/* Deliveries that were expected before the result are overdue. From level 4 on, one has 24 hours,
+ * so that a date lasts through its day in any time zone. */
 static inline int64_t delivery_due_from_ms(int64_t now_ms, bool level_4)
 {
-    return level_4 ? now_ms - now_ms % (INT64_C(24) * 60 * 60 * 1000) : now_ms;
+    return level_4 ? now_ms - INT64_C(24) * 60 * 60 * 1000 + 1 : now_ms;
 }
 
 /* Where a delivery's units get their lots. */

@@ -409,13 +409,13 @@ SHOP_CASE(delivery, FEATURE_LEVEL_3, an_order_from_the_ledger_is_still_a_preorde
 
 SHOP_CASE(delivery, FEATURE_LEVEL_4, preorders_last_until_the_delivery_day_ends)
 {
-    const int64_t today_ms = WORLD_START_MS - WORLD_START_MS % DAY_MS;
+    const int64_t today_ms = WORLD_START_MS - DAY_MS + 60000; /* a midnight somewhere */
     shop->reloads =
         false; /* a reloaded fixture has no feature level until its next entry */
     EXPECT_OK(shop_ask(shop, shop_delivery_command(shop, INVENTORY_DELIVERY_PUT, "X",
                                                    "B@L1", 5, today_ms)));
     EXPECT_OK(shop_ask(shop, shop_delivery_command(shop, INVENTORY_DELIVERY_PUT, "Y",
-                                                   "B@L1", 9, today_ms - 1)));
+                                                   "B@L1", 9, WORLD_START_MS - DAY_MS)));
     EXPECT_EQ(check(shop, 5, true).promise_ms, today_ms);
     EXPECT_STATUS(preorder(shop, "B:6", ""), STATUS_INSUFFICIENT_STOCK);
     const struct inventory_hold_id id = preordered(shop, "A:1 B:5");
