@@ -378,10 +378,14 @@ static void promotions_classify(struct promotions *promotions, uint32_t index,
     promotion_set_put(&promotions->restricted, index,
                       with_code || promotion->targeting.personal);
     promotion_set_put(&promotions->excluding_sales, index, promotion->excludes_sale);
-    promotion_set_put(&promotions->sales, index,
-                      !needs_more && !with_code && !promotion->targeting.personal &&
-                          !promotion->excludes_sale && !promotion->qualifies_others &&
-                          (terms->order_amount | terms->min_subtotal) == 0);
+    const bool sale = !needs_more && !with_code && !promotion->targeting.personal &&
+                      !promotion->excludes_sale && !promotion->qualifies_others &&
+                      (terms->order_amount | terms->min_subtotal) == 0;
+    const bool limited_sale = sale && promotion_is_per_order(promotion);
+    promotion_set_put(&promotions->sales, index, sale && !limited_sale);
+    promotions->all[index].terms.role = limited_sale               ? CART_LIMITED_SALE
+                                        : promotion->excludes_sale ? CART_SPARES_SALES
+                                                                   : 0;
     promotions_note_condition(promotions, index, promotion->items);
     promotions_note_condition(promotions, index, promotion->qualifying);
     for (uint32_t i = 0; i < promotion->step_count; i++) {

@@ -48,6 +48,7 @@ static void piece_clear(struct cart_piece *piece)
     piece->total = piece->subtotal;
     piece->share_count = 0;
     piece->floor = 0;
+    piece->roles = 0;
 }
 
 static void piece_discount(const struct cart *cart, struct cart_piece *piece,
@@ -144,6 +145,7 @@ static void line_discount(struct cart *cart, uint32_t line,
         }
     }
     if (chosen != NULL) {
+        cart->pieces[line].roles = chosen->terms->role;
         piece_discount(cart, &cart->pieces[line],
                        (struct cart_share){chosen->id, best.floored, best.amount, units},
                        best.floor);
@@ -191,6 +193,7 @@ static void plan_commit(struct cart *cart, struct plan *plan, uint32_t pieces_ma
             piece_clear(piece);
         }
         piece->taken = true;
+        piece->roles |= plan->offer->terms->role;
         piece_discount(cart, piece,
                        (struct cart_share){plan->offer->id, part->floored, part->amount,
                                            part->counted},

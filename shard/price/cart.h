@@ -24,6 +24,12 @@ enum cart_stacking {
     CART_EXCLUSIVE = 3,
 };
 
+/* A sale that an order gets only so much of makes sale items of just the units that it reduces. No unit gets both roles. */
+enum cart_role {
+    CART_LIMITED_SALE = 1,
+    CART_SPARES_SALES = 2,
+};
+
 /* A promotion's terms. Amounts are in nanos, and 0 means none. */
 struct cart_terms {
     struct discount discount;
@@ -37,6 +43,7 @@ struct cart_terms {
     int64_t get;
     int64_t max_discount;
     uint32_t group; /* up to CART_OFFERS_MAX */
+    uint8_t role;   /* enum cart_role, or 0 */
 };
 
 /* Whether fewer units might not earn it. */
@@ -79,8 +86,9 @@ struct cart_share {
 
 struct cart_piece {
     uint32_t line;
-    uint64_t key; /* of the line */
-    bool taken;   /* by a cart promotion */
+    uint64_t key;  /* of the line */
+    bool taken;    /* by a cart promotion */
+    uint8_t roles; /* of its discounts */
     int64_t quantity;
     int64_t subtotal;
     int64_t total;

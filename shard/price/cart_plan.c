@@ -120,8 +120,10 @@ static void plan_gather(const struct cart *cart, struct plan *plan, unsigned mar
     plan->part_count = 0;
     for (uint32_t i = 0; i < cart->piece_count; i++) {
         const struct cart_piece *piece = &cart->pieces[i];
+        const bool clashes = (piece->roles | plan->offer->terms->role) ==
+                             (CART_LIMITED_SALE | CART_SPARES_SALES);
         if (piece_has(cart, plan->offer, i, marks) &&
-            (plan_stacks(plan) || !piece->taken) &&
+            (plan_stacks(plan) ? !clashes : !piece->taken) &&
             (!undiscounted || piece->share_count == 0)) {
             plan->parts[plan->part_count++] = (struct plan_part){
                 .piece = i, .units = piece->quantity, .counted = piece->quantity};
