@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cases of fair_prices.sh."""
 import random
+import time
 from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
 
@@ -292,6 +293,41 @@ def the_prior_price_is_what_the_public_could_pay():
     assert prior("MUG1", {"market": "fr"}) == "100.00"
 
 
+def a_sale_that_sells_out_or_ends_at_once_is_a_prior_price():
+    for sku in "TV", "RADIO":
+        sell(sku, "100")
+    start = time.time_ns() + 2 * 10**9
+
+    def after(ms):
+        return dict(zip(("seconds", "nanos"), divmod(start + ms * 10**6, 10**9), strict=True))
+
+    apply(promotions=[
+        {"name": "flash", "percent": "50", "items": "sku_id = TV", "limit_units": 2, "schedule": {"start_time": after(0)}},
+        {"name": "blink", "percent": "40", "items": "sku_id = RADIO",
+         "schedule": {"start_time": after(300), "end_time": after(301)}}])
+    until(lambda: total({"TV": 2}) == "100.00")
+    hold({"TV": 2}, quote({"TV": 2}, totals=True))
+    await_lowest("TV", {}, "50.00")
+    await_lowest("RADIO", {}, "60.00")
+    past = (time.time_ns() - start) // 10**6
+    apply(promotions=[{"name": "deeper", "percent": "60", "items": "sku_id = TV"},
+                      {"name": "never", "percent": "90", "items": "sku_id = RADIO", "schedule": {
+                          "start_time": after(past - 2), "end_time": after(past - 1)}}])
+    await_lowest("TV", {}, "40.00")
+    await_lowest("RADIO", {}, "60.00")
+
+
+def a_limited_offer_does_not_cost_a_better_one_that_spares_sale_items():
+    sell("SOFA", "100")
+    for stacking in {}, {"stacking": "STACKING_STACK"}:
+        spares = {"name": "fifth", "percent": "20", "exclude_sale_items": True, **stacking}
+        for limited, least in (({"percent": "10", "max_discount": "5", **EUR}, "320.00"),
+                               ({"percent": "50", "limit_units_per_order": 1}, "290.00")):
+            for own_stacking in {}, {"stacking": "STACKING_STACK"}:
+                apply(promotions=[spares, {"name": "limited", **limited, **own_stacking}])
+                assert Decimal(least) <= Decimal(total({"SOFA": 4})) <= 320, (stacking, limited, own_stacking)
+
+
 def a_page_has_the_prior_price_of_a_lowered_list_price():
     for price in "100", "80":
         sell("STOOL", price)
@@ -315,5 +351,7 @@ for case in (a_page_has_the_prior_price_of_a_lowered_list_price,
              a_linked_guests_discount_is_the_customers,
              the_exhausted_promotion_is_named,
              a_burst_of_guesses_gets_no_valid_code_refused,
+             a_limited_offer_does_not_cost_a_better_one_that_spares_sale_items,
+             a_sale_that_sells_out_or_ends_at_once_is_a_prior_price,
              the_prior_price_is_what_the_public_could_pay):
     run(case)

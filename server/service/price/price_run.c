@@ -110,7 +110,8 @@ static struct offer run_mark(struct price_run *run, struct priced_item *item,
         }
         lowers |= (run->marks != NULL || promotion->terms.of_cart) &&
                   (mark & CART_MARK_DISCOUNTED) != 0;
-        if (lowers && promotion_set_has(&promotions->limited, i)) {
+        if (lowers && promotion_set_has(&promotions->limited, i) &&
+            !promotion_set_has(&run->unlimited, i)) {
             promotion_set_put(&run->candidates, i, true);
         }
     }

@@ -63,8 +63,9 @@ struct price_run {
     bool any_context; /* public promotions need only their schedule */
     const struct price_scope
         *history; /* not NULL: the lines get their past prices in this scope */
-    struct promotion_set withheld; /* from this actor or order */
-    struct promotion_set in_order; /* the order that gets the lines has a use of these */
+    struct promotion_set withheld;  /* from this actor or order */
+    struct promotion_set unlimited; /* their limits are not read */
+    struct promotion_set in_order;  /* the order that gets the lines has a use of these */
     bool level_4;    /* of a quote: the promotions of `in_order` need no targeting */
     bool order_only; /* it has a price that only this order may get */
     struct price_code *codes;

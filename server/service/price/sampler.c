@@ -13,6 +13,7 @@
 #include "shard/base/metric.h"
 #include "shard/inventory/kit.h"
 #include "shard/merchandising/price_probes.h"
+#include "shard/merchandising/sale_watch.h"
 #include "shard/replica/command.h"
 
 enum {
@@ -44,6 +45,8 @@ struct price_sampler {
     uint64_t
         version; /* of the document of the last complete pass; 0: none while leading */
     uint64_t retry_us;
+    struct sale_watch watch;
+    struct sale_pass pass;
     const struct merchandising *document;
     /* One page. */
     struct slice next_token;
@@ -100,6 +103,9 @@ static void pass_end(struct paced_scan *scan, enum status status)
     const bool complete = status == STATUS_OK;
     if (!document_has_offers(sampler->document)) {
         scan->due_us = UINT64_MAX;
+    }
+    if (complete) {
+        sale_watch_note(&sampler->watch, sampler->document, &sampler->pass);
     }
     sampler->retry_us = complete ? 0 : service_now().monotonic_us + RETRY_US;
     sampler->version = complete ? sampler->document->version : 0;
@@ -282,6 +288,7 @@ static void series_price(struct price_sampler *sampler)
                            .document = sampler->document,
                            .visit = &sampler->visit,
                            .withheld = probe->withheld,
+                           .unlimited = sampler->pass.first,
                            .reach = signed_in ? PRICE_REACH_ALL : PRICE_REACH_ADVERTISED,
                            .any_context = probe->kind == PROBE_ANY_CONTEXT,
                            .is_customer = signed_in,
@@ -290,8 +297,7 @@ static void series_price(struct price_sampler *sampler)
                            .line_count = sampler->count,
                            .finish = series_priced};
     scatter_reset(&run->scatter);
-    visit_init(&sampler->visit, sampler->document, &probe->context,
-               service_now().wall_ms);
+    visit_init(&sampler->visit, sampler->document, &probe->context, sampler->pass.at_ms);
     run->status = price_lists_scope(&sampler->visit, run->scatter.arena, &sampler->scope);
     for (uint32_t i = 0; i < sampler->count; i++) {
         struct sampled_sku *sku = &sampler->skus[i];
@@ -346,7 +352,7 @@ static void page_price(struct price_sampler *sampler)
     }
     struct buffer probes = {0};
     price_probes_list(sampler->document, sampler->series, sampler->series_count,
-                      service_now().wall_ms, &probes);
+                      sampler->pass.at_ms, &probes);
     sampler->probe = arena_copy(sampler->scatter.arena, probes.data, probes.size);
     sampler->probes_end = sampler->probe + probes.size / sizeof *sampler->probe;
     buffer_close(&probes);
@@ -452,15 +458,18 @@ static bool pass_begin(struct paced_scan *scan, struct moment now)
     if (!runtime_leads(service->runtime, DIRECTORY_SHARD_ID) ||
         service_cluster_level(service) < FEATURE_LEVEL_3) {
         sampler->version = 0;
+        sampler->watch.last.at_ms = 0;
         return false;
     }
     const struct merchandising *document = merchandising_pin(service->merchandising);
     if (document == NULL || now.monotonic_us < sampler->retry_us ||
-        (document->version == sampler->version && now.monotonic_us < scan->due_us)) {
+        (document->version == sampler->version && now.monotonic_us < scan->due_us &&
+         !sale_watch_due(&sampler->watch, document, now.wall_ms))) {
         merchandising_unpin(document);
         return false;
     }
     sampler->document = document;
+    sampler->pass = sale_watch_plan(&sampler->watch, document, now.wall_ms);
     return true;
 }
 
