@@ -11,7 +11,7 @@
 
 static inline void golden_expect(const char *path, struct slice bytes)
 {
-    uint8_t wanted[4096];
+    uint8_t wanted[8192];
     FILE *file = fopen(test_source(path), "rb");
     if (file == NULL && getenv("SOUK_GOLDEN_WRITE") != NULL) {
         file = fopen(test_source(path), "wb");
