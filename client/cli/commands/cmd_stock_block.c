@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "client/cli/commands/cmd_stock.h"
 #include "client/cli/core/field.h"
@@ -41,7 +42,10 @@ static int64_t block_survey(const json_t *lots, const char *name)
         const json_t *row = json_array_get(lots, i);
         const char *lot = field_text(row, "lot");
         const int64_t on_hand = field_number(row, "on_hand");
-        if (strcmp(lot, name) == 0) {
+        if (strcasecmp(lot, name) == 0) {
+            if (strcmp(lot, name) != 0) {
+                json_object_set_new(alike, lot, json_false());
+            }
             blocked =
                 block_sum(blocked, block_sum(on_hand, field_number(row, "incoming")));
         } else if (lot[0] == '\0') {
@@ -60,10 +64,12 @@ static int64_t block_survey(const json_t *lots, const char *name)
     }
     for (void *at = json_object_iter(alike); at != NULL;
          at = json_object_iter_next(alike, at)) {
-        (void)fprintf(
-            stderr,
-            "souk: warning: the similar lot '%s' is in stock and is not blocked\n",
-            json_object_iter_key(at));
+        (void)fprintf(stderr,
+                      "souk: warning: the similar lot '%s' is in stock and is %s\n",
+                      json_object_iter_key(at),
+                      json_is_true(json_object_iter_value(at))
+                          ? "not blocked"
+                          : "blocked too; list its buyers under that spelling");
     }
     if (unnamed > 0) {
         (void)fprintf(
