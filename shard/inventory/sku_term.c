@@ -187,10 +187,10 @@ void sku_terms_each(uint64_t seed, const struct inventory_sku *sku, sku_term_vis
         }
     }
     list_price_terms(seed, sku, visit, context);
+    uint64_t beginning = category;
     for (uint32_t i = 0; i < sku->category_count; i++) {
-        if (i == 0) {
-            visit(context, category);
-        }
+        beginning = sku_term_text(beginning, sku->categories[i]);
+        visit(context, i == 0 ? category : beginning);
         visit(context, sku_term_text(category, sku->categories[i]));
     }
     for (uint32_t i = 0; i < sku->attribute_count + sku->option_count; i++) {

@@ -17,7 +17,7 @@ enum sku_term_field {
     SKU_TERM_PRODUCT = 1,
     SKU_TERM_NAME = 2,
     SKU_TERM_BRAND = 3,
-    SKU_TERM_CATEGORY = 4,      /* one element of the path */
+    SKU_TERM_CATEGORY = 4,      /* one element of the path, or several from its root on */
     SKU_TERM_CATEGORY_PATH = 5, /* the whole path */
     SKU_TERM_PRICE = 6,
     SKU_TERM_CURRENCY = 7,

@@ -638,7 +638,8 @@ static bool filter_attribute(const struct filter *test,
 static bool filter_list(const struct filter *test, const struct slice *texts,
                         uint32_t count)
 {
-    bool any = false;
+    bool any = test->field == FILTER_CATEGORY &&
+               filter_path_begins(test->value.text, texts, count);
     for (uint32_t i = 0; i < count; i++) {
         any = any || slice_equal(texts[i], test->value.text);
     }

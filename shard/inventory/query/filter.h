@@ -27,7 +27,8 @@
  *     (so != is true) and have no order, except that < <= > >= compare a bare number with an
  *     attribute or option whose text is a number by value.
  *   - price compares amounts, whatever the currency. category is the path from the root:
- *     = and : are true when one of its names is the value, != when none is.
+ *     = and : are true when one of its names is the value, or when it begins with the value as a
+ *     path ("Men > Shoes", "Men/Shoes"); != when neither holds.
  *
  * Pure; any thread. No floating point.
  */

@@ -40,6 +40,9 @@ static void test_equal(const struct filter *test, const struct inventory *invent
         return;
     }
     sku_index_unite(inventory->index, sku_term_text(present, value->text), bitmap);
+    if (test->field == FILTER_CATEGORY && filter_is_path(value->text)) {
+        sku_index_unite(inventory->index, filter_path_term(value->text, present), bitmap);
+    }
     if (value->is_number) {
         sku_index_unite(
             inventory->index,
@@ -292,7 +295,8 @@ static unsigned test_text_field(const struct filter *test)
     };
     bool typed =
         test->field == FILTER_ATTRIBUTE && (test->value.is_number || test->value.is_flag);
-    return test_is_equality(test) && !typed ? fields[test->field] : 0;
+    bool path = test->field == FILTER_CATEGORY && filter_is_path(test->value.text);
+    return test_is_equality(test) && !typed && !path ? fields[test->field] : 0;
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): bounded by FILTER_DEPTH_MAX */

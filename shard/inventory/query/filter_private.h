@@ -69,6 +69,13 @@ struct filter {
     struct filter_value value;
 };
 
+/* A category's value may be a path such as "Men > Shoes" or "Men/Shoes". False if it has a single name. */
+bool filter_is_path(struct slice value);
+/* Whether the value is a path, with which these names begin. */
+bool filter_path_begins(struct slice value, const struct slice *names, uint32_t count);
+/* The term of the SKUs whose categories begin with the path. `present` is that of SKU_TERM_CATEGORY. */
+uint64_t filter_path_term(struct slice value, uint64_t present);
+
 /* Returns a new bitmap (sku_index.h) that has every ACTIVE SKU that the filter matches.
  * Clears *exact if it may also have ACTIVE SKUs that do not match. */
 struct roaring_bitmap_s *filter_candidates(const struct filter *filter,

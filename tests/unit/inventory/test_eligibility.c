@@ -156,9 +156,9 @@ static void random_filter(struct rng *rng, char out[static FILTER_BYTES])
         "sku_id",       "product_id",   "name",      "brand",          "category",
         "attributes.a", "attributes.b", "options.a", "price.currency", "price"};
     static const char *const signs[] = {"=", "=", "=", "!=", ":", "<", ">="};
-    static const char *const values[] = {"42",         "41.5", "0",     "\"42\"", "red",
-                                         "'dark red'", "true", "false", "S7",     "ark",
-                                         "'k re'",     "EUR",  "\"\""};
+    static const char *const values[] = {
+        "42", "41.5", "0",      "\"42\"", "red",  "'dark red'",     "true",       "false",
+        "S7", "ark",  "'k re'", "EUR",    "\"\"", "'red/dark red'", "'red > red'"};
     static const char *const joins[] = {" AND ", " OR ", ") OR NOT (", ") AND NOT ("};
     size_t size = (size_t)snprintf(out, FILTER_BYTES, "(");
     for (uint64_t left = 1 + rng_below(rng, 3); left > 0; left--) {

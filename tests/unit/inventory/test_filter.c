@@ -151,10 +151,13 @@ TEST(filter, takes_values_of_different_kinds_for_unequal_and_without_order)
 
 TEST(filter, knows_every_name_of_a_category_path)
 {
-    EXPECT_ROWS({"category = Kitchen", true}, {"category:Mugs", true},
-                {"category = Kit", false}, {"category != Garden", true},
-                {"category != Home", false}, {"category < Z", false},
-                {"category:*", true});
+    EXPECT_ROWS(
+        {"category = Kitchen", true}, {"category:Mugs", true}, {"category = Kit", false},
+        {"category != Garden", true}, {"category != Home", false},
+        {"category < Z", false}, {"category:*", true},
+        {"category = 'Home/Kitchen'", true}, {"category = 'Home > Kitchen > Mugs'", true},
+        {"category = 'Kitchen/Mugs'", false}, {"category != 'Home>Kitchen'", false},
+        {"category = 'Home/Kitchen/Mugs/Red'", false});
 }
 
 TEST(filter, binds_or_before_and_and_not_closest)
