@@ -163,7 +163,10 @@ CHECK(check_quantity)
 static bool keep_reason(const ProtobufCMessage *element)
 {
     const Souk__V1__Reason *reason = (const void *)element;
-    return kind_in(SHOWN_REASONS, (unsigned)reason->kind);
+    /* Without its count, a filler from the catalogue would pass for a best seller. */
+    const bool filler = reason->kind == SOUK__V1__REASON_KIND__REASON_KIND_POPULAR &&
+                        reason->evidence_count == 0;
+    return kind_in(SHOWN_REASONS, (unsigned)reason->kind) && !filler;
 }
 
 static bool derive_in_stock(const ProtobufCMessage *message)

@@ -310,7 +310,8 @@ TEST(public_table, leaves_rules_counts_and_purchases_out_of_a_response)
         "AGAIN'},"
         "{'kind':'REASON_KIND_ALSO_BOUGHT','relatedSkuId':'b','evidenceCount':3}],"
         "'offer':{'offeredPrice':{'units':4},'promotion':'p','why':'w','floored':true}},{"
-        "'stock':{},'priorPrice':{'units':5}}],"
+        "'stock':{},'priorPrice':{'units':5},'reasons':[{'kind':'REASON_KIND_POPULAR','"
+        "fallback':true}]}],"
         "'rules':[{'rule':'r'}],'experiment':{'variant':'v'},'coverage':{'fraction':1,'"
         "ranges':[{}]}}");
     const ProtobufCMessage *wanted = parse(

@@ -55,12 +55,13 @@ async function productPage({ sku, from }) {
       { placement: "also-bought", seeds: [sku], ...VARIED }, { placement: "similar", seeds: [sku], ...SHELF }),
     record(from ? "CLICK" : "VIEW", { skuId: sku, answerId: from })]);
   const item = found.items?.[0];
+  const bought = together.items?.some(({ reasons }) => reasons && !reasons[0].fallback);
   const chooser = await variantChooser(sku, item);
   show(
     item ? element("div.product", {}, picture(item), element("div", {}, element("h1", {}, item.name ?? sku), price(item),
       element("p", {}, attribute(item, "description")), chooser || element("p", {}, variant(item)), addButton(item)))
       : [element("h1", {}, `This ${chooser ? "variant" : "product"} is not in stock`), chooser],
-    shelf("Others also bought", together), shelf("You may also like", similar));
+    shelf(bought ? "Others also bought" : "More from the shop", together), shelf("You may also like", similar));
 }
 
 // The back button must not show a stored page with old stock.

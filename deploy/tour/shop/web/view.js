@@ -78,6 +78,6 @@ export const grid = ({ items = [], answerId }, action) => element("div.grid", {}
   element("article.card", {},
     element("a", { href: link({ sku: item.skuId, from: answerId }) }, picture(item), element("h3", {}, item.name ?? item.skuId)),
     item.options && element("div", {}, variant(item)),
-    element("small", {}, item.partialMatch ? "Matches some of your words" : REASONS[item.reasons?.[0].kind]),
+    element("small", {}, item.partialMatch ? "Matches some of your words" : REASONS[item.reasons?.[0].kind] ?? (!item.reasons && "In stock")),
     element("div.row", {}, price(item), item.options
       ? element("a.choose", { href: link({ sku: item.skuId, from: answerId }) }, "Choose") : action(item, answerId)))));
