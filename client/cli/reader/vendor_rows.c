@@ -473,8 +473,27 @@ static void vendor_woocommerce_descriptions(struct row *row)
     }
 }
 
+/* A variation's description adds to that of its product. */
+static void vendor_woocommerce_join(const struct vendor_parent *parent, struct row *row)
+{
+    int columns[VENDOR_INHERITED_MAX];
+    const int column = mapping_column(row->mapping, "Description");
+    for (size_t i = parent != NULL && column >= 0 ? vendor_inherited(row, columns) : 0;
+         i-- > 0;) {
+        const char *own = row->source->cells[column];
+        if (columns[i] == column && own[0] != '\0' &&
+            strstr(own, parent->cells[i]) == NULL) {
+            const size_t size = strlen(own) + strlen(parent->cells[i]) + 2;
+            char *both = arena_alloc(row->scratch, size);
+            (void)snprintf(both, size, "%s %s", own, parent->cells[i]);
+            row->source->cells[column] = both;
+        }
+    }
+}
+
 void vendor_woocommerce_sku(struct vendor_parents *parents, struct row *row)
 {
+    vendor_woocommerce_join(vendor_parent(parents, vendor_cell(row, "Parent")), row);
     const struct vendor_parent *parent =
         vendor_inherit(parents, row, vendor_cell(row, "Parent"));
     const char *number = vendor_woocommerce_id(row);
