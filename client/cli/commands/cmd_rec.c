@@ -195,7 +195,14 @@ void rec_print_items(struct cli *cli, json_t *shown, const json_t *why, bool ran
          {"CAN BE HAD", "sellable"},
          {"BECAUSE", "because"}},
     };
-    rec_word_items(cli, json_object_get(shown, "items"), why);
+    json_t *items = json_object_get(shown, "items");
+    rec_word_items(cli, items, why);
+    for (size_t i = 0; cli->output.format == OUTPUT_TABLE && i < json_array_size(items);
+         i++) {
+        if (field_number(json_array_get(items, i), "available") == INT64_MAX) {
+            output_text(json_array_get(items, i), "available", "untracked");
+        }
+    }
     view_print_member(&cli->output, &(struct view){.columns = columns[ranked]}, "items",
                       shown);
     if (cli->output.format == OUTPUT_TABLE && rec_has(shown, "total")) {

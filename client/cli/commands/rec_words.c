@@ -173,6 +173,8 @@ void rec_word_item(json_t *item, const json_t *names, const json_t *why)
                field_is(best, "kind", "matches_query")) {
         rec_add(words, "matches part of the query");
     } else if (best != NULL) {
+        rec_add(words, "%s",
+                field_flag(item, "partial_match") ? "matches part of the query; " : "");
         rec_reason_words(best, names, words);
     }
     if (rec_reason_after_query(item) != NULL) {
