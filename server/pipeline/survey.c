@@ -124,9 +124,26 @@ static const struct synonyms *survey_synonyms(const struct stage_env *env)
     return env->plan->merchandising != NULL ? env->plan->merchandising->synonyms : NULL;
 }
 
+/* Whether a word that has matches may still be this one, with a letter lost or two swapped. */
+static bool spelling_is_plausible(const struct query_word *typed,
+                                  const struct word_spelling *spelling)
+{
+    const struct slice text = spelling->text;
+    unsigned differences = 0;
+    if (spelling->typos != 1 || text.size < typed->size ||
+        text.data[0] != typed->text[0]) {
+        return false;
+    }
+    for (size_t i = 0; i < typed->size; i++) {
+        differences += text.data[i] != typed->text[i];
+    }
+    return text.size > typed->size ? differences > 0 || !typed->is_prefix
+                                   : differences == 2;
+}
+
 /* Of the spellings with the fewest typos, the common ones are used. Each shard sent its first in one order, so
- * the first of the union have complete counts. A word that has `matches` may only have lost a letter of one
- * that has as many. */
+ * the first of the union have complete counts. A word that has `matches` only gets a
+ * spelling that has as many. */
 static enum status survey_correct(struct stage_survey *self, const struct stage_env *env,
                                   uint32_t word, uint64_t matches,
                                   struct word_spelling *all)
@@ -140,9 +157,7 @@ static enum status survey_correct(struct stage_survey *self, const struct stage_
         for (uint32_t i = 0; i < part->spelling_count; i++) {
             all[count] = part->spellings[i];
             count += all[count].word == word &&
-                     (matches == 0 ||
-                      (all[count].typos == 1 && all[count].text.size > typed->size &&
-                       all[count].text.data[0] == typed->text[0]));
+                     (matches == 0 || spelling_is_plausible(typed, &all[count]));
         }
     }
     qsort(all, count, sizeof *all, word_spelling_compare);
@@ -224,7 +239,9 @@ static enum status survey_rank(struct stage_survey *self, const struct stage_env
                          : WEIGHT_ONE / 100 + (uint32_t)(rarity * WEIGHT_ONE) /
                                                   (connective ? CONNECTIVE_DIVISOR : 1);
         self->sufficient |=
-            (uint64_t)(weights[i] > 0 && !connective && words->words[i].size > 1) << i;
+            (uint64_t)(weights[i] > 0 && !connective && words->words[i].size > 1 &&
+                       !word_is_article(words, i))
+            << i;
     }
     for (uint32_t i = 0; i < self->correction_count; i++) {
         weights[self->corrections[i].word] /= CORRECTED_DIVISOR;

@@ -174,6 +174,7 @@ struct query_form {
     uint64_t covers; /* bit i: word i */
     uint8_t first;   /* in form_words; a SKU needs all of them */
     uint8_t count;
+    bool splits; /* its only word also matches two of a SKU */
 };
 
 /* A SKU matches if its id, an alias or a GTIN does, or if it has every word: as it is, split in two, or in
@@ -214,6 +215,9 @@ MUST_USE enum status word_query_loosen(struct slice *packed, uint64_t words,
 /* INVALID, with the field "query". */
 MUST_USE enum status word_query_parse(struct slice packed, struct word_query *out_query,
                                       struct problem *problem);
+
+/* Whether that word of the query is the English "the". */
+bool word_is_article(const struct word_query *query, uint32_t word);
 
 /* The text is a word of letters. */
 void query_word_init(struct query_word *out, struct slice text, bool is_prefix,

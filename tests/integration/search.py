@@ -182,12 +182,27 @@ def an_accidental_match_does_not_prevent_a_correction(cluster):
     node = cluster.nodes[1]
     assert shown(node, query="printr")[0] == "A1" and shown(node, query="aple")[0] == "A3"
     assert shown(node, query="pans") == ["A5"] and shown(node, query="plat") == ["A7"]
+    put(cluster, A9="Frog candle", A10="Black candelabra", A11="Red egg cup", A12="Blue eggcup", A13="The Throne")
+    assert shown(node, query="candel") == ["A9", "A10"] and not node.Recommend(query="candelabr").corrections
+    assert sorted(shown(node, query="egcgup")) == sorted(shown(node, query="eggcup")) == ["A11", "A12"]
+    assert shown(node, query="the xylophone") == [] and shown(node, query="the throne")[0] == "A13"
+
+
+def plurals_in_ves_and_category_paths_are_found(cluster):
+    put(cluster, V1="Steak knives", V2="Wall shelf")
+    for sku_id, path in ("V3", "Men/Shoes/Boots"), ("V4", "Women/Shoes"), ("V5", "Shoes/Care/Men"):
+        cluster.UpsertSku(sku=sku(sku_id, "Footwear", category_path=path.split("/")))
+    node = cluster.nodes[2]
+    assert shown(node, query="knife") == listed(node, query="knife") == ["V1"] and shown(node, query="shelves") == ["V2"]
+    for path in "Men/Shoes", "Men > Shoes":
+        assert shown(node, filter=f'category = "{path}"', offset=0) == ["V3"]
 
 
 def a_colour_or_a_size_does_not_hide_what_a_thing_is(cluster):
     cases = {"camera": ["Lumo R50 Mirrorless Camera Black", "Camera strap", "Acme camera strap black"],
              "laptop": ["Lumo XS 13 Laptop Dark Grey", "Laptop sleeve"],
              "fone 15": ["Lumo Fone 15 128GB Obsidian", "Fone 15 case", "Acme Fone 15 screen protector"],
+             "nebula s24": ["Lumo Nebula S24 smartphone", "Nebula S24 case", "Nebula S24 screen protector"],
              "tv": ["Lumo 46 inch LCD TV Silver", "Antenna TV24775"],
              "gamebox 5": ["Lumo Gamebox 5 Console"]}
     cluster.UpsertSku(sku=sku("PAD", "Gamebox 5 controller", category_path=["Games", "Accessories"]))
@@ -301,6 +316,7 @@ if __name__ == "__main__":
     run(typos_are_corrected_but_not_in_numbers, everybody)
     run(the_thing_comes_before_its_accessories, everybody)
     run(an_accidental_match_does_not_prevent_a_correction, everybody)
+    run(plurals_in_ves_and_category_paths_are_found, everybody)
     run(a_colour_or_a_size_does_not_hide_what_a_thing_is, everybody)
     run(barcodes_aliases_and_synonyms_are_found, everybody)
     run(results_are_the_same_after_a_split, everybody)

@@ -238,7 +238,7 @@ static void change_sku(struct word_change *change, const struct inventory_sku *s
     struct word_id id;
     struct name_outline category, *name = &index->names[change->number];
     sku_words_each(sku, NULL, change_word, change);
-    bool accessory = false;
+    bool accessory = name_is_of_accessory(sku->name);
     for (uint32_t i = 0; i < sku->category_count; i++) {
         accessory |= category_has_accessories(sku->categories[i]);
     }

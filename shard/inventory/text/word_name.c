@@ -150,6 +150,21 @@ static void name_add_word(void *context, const struct word *word)
     }
 }
 
+static void subject_judge(void *context, enum name_role role, struct slice word)
+{
+    *(bool *)context |= role == NAME_SUBJECT &&
+                        word_listed(word, " case cover protector sleeve skin strap "
+                                          "holder mount charger adapter refill ");
+}
+
+bool name_is_of_accessory(struct slice name)
+{
+    struct name_outline outline;
+    bool accessory = false;
+    name_analyze(name, false, subject_judge, &accessory, &outline);
+    return accessory;
+}
+
 void name_analyze(struct slice name, bool accessory, name_role_visit *visit,
                   void *context, struct name_outline *out_outline)
 {

@@ -27,6 +27,8 @@ typedef void name_role_visit(void *context, enum name_role role, struct slice wo
 /* Sets all of the outline but its key. */
 void name_analyze(struct slice name, bool accessory, name_role_visit *visit,
                   void *context, struct name_outline *out_outline);
+/* True for "Galaxy S24 case", which begins with what it is for. */
+bool name_is_of_accessory(struct slice name);
 /* True for "Phone accessories", but not for "Phones & accessories". */
 bool category_has_accessories(struct slice category);
 /* A hash that inflection mostly leaves alone; never 0. */

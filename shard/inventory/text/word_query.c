@@ -16,6 +16,7 @@ enum {
     SAFE_TAIL_BYTES =
         6, /* a shorter word ends too many others, as "table" does "portable" */
     TAIL_ENDING_BYTES_MAX = 1,
+    PLURAL_STEM_BYTES_MIN = 2,
     EXTENSION_HEAD_BYTES = 6,
 };
 
@@ -219,7 +220,7 @@ static struct query_word *form_add(struct word_query *query, uint64_t covers)
 {
     ASSERT(query->form_word_count < WORD_QUERY_FORMS_MAX);
     query->forms[query->form_count++] =
-        (struct query_form){covers, (uint8_t)query->form_word_count, 1};
+        (struct query_form){covers, (uint8_t)query->form_word_count, 1, false};
     return &query->form_words[query->form_word_count++];
 }
 
@@ -332,9 +333,9 @@ static void query_read_form(struct query_parser *parser, uint64_t covers,
     uint32_t first = parser->seen = query->form_word_count;
     words_split(phrase, phrase_add, parser);
     if (parser->seen > first && parser->seen <= WORD_QUERY_FORMS_MAX) {
-        query->forms[query->form_count++] =
-            (struct query_form){covers & word_span(0, query->count), (uint8_t)first,
-                                (uint8_t)(parser->seen - first)};
+        query->forms[query->form_count++] = (struct query_form){
+            covers & word_span(0, query->count), (uint8_t)first,
+            (uint8_t)(parser->seen - first), parser->seen == first + 1};
         query->form_word_count = parser->seen;
     }
 }
@@ -358,6 +359,40 @@ static bool query_read_extensions(struct query_parser *parser, struct slice rest
             slice_of(body.data + body.size, rest.size - EXTENSION_HEAD_BYTES - body.size);
     }
     return rest.size == 0;
+}
+
+static bool query_is_english(const struct word_query *query)
+{
+    return strcmp(query->language, "english") == 0 ||
+           strcmp(query->language, "en") == 0 || strcmp(query->language, "eng") == 0;
+}
+
+bool word_is_article(const struct word_query *query, uint32_t word)
+{
+    return query_is_english(query) &&
+           slice_equal(slice_of(query->words[word].text, query->words[word].size),
+                       slice_from_string("the"));
+}
+
+/* The English stemmer does not join "knife" and "knives". */
+static void query_add_plurals(struct query_parser *parser)
+{
+    static const char *const endings[] = {"ife", "ives",  "lf", "lves",
+                                          "arf", "arves", "af", "aves"};
+    const struct word_query *query = parser->query;
+    for (uint32_t i = 0; query_is_english(query) && i < query->count; i++) {
+        const struct query_word *word = &query->words[i];
+        for (size_t k = 0; k < sizeof endings / sizeof endings[0]; k++) {
+            const size_t size = strlen(endings[k]);
+            char other[WORD_BYTES_MAX + sizeof "arves"];
+            if (word->size >= size + PLURAL_STEM_BYTES_MIN &&
+                memcmp(word->text + word->size - size, endings[k], size) == 0) {
+                (void)snprintf(other, sizeof other, "%.*s%s", (int)(word->size - size),
+                               (const char *)word->text, endings[k ^ 1]);
+                query_read_form(parser, word_span(i, 1), slice_from_string(other));
+            }
+        }
+    }
 }
 
 static void query_apply_language(struct word_query *query, uint64_t loose)
@@ -401,6 +436,9 @@ enum status word_query_parse(struct slice packed, struct word_query *out_query,
         text.size <= WORD_QUERY_BYTES_MAX && parser.spaces < WORD_QUERY_WORDS_MAX &&
         parser.seen <= WORD_QUERY_TERMS_MAX &&
         query_read_extensions(&parser, slice_of(text.data + text.size, rest - text.size));
+    if (valid) {
+        query_add_plurals(&parser);
+    }
     word_stemmer_close(&parser.stemmer);
     if (!valid) {
         return problem_set(problem, STATUS_INVALID, "query",
@@ -562,7 +600,10 @@ bool word_query_matches(const struct word_query *query, const struct inventory_s
     sku_words_each(sku, &query->attributes, matcher_visit, &matcher);
     for (uint32_t i = 0; i < query->form_count; i++) {
         const struct query_form *form = &query->forms[i];
-        if (memchr(&matcher.has_form_word[form->first], false, form->count) == NULL) {
+        if (memchr(&matcher.has_form_word[form->first], false, form->count) == NULL ||
+            (form->splits && (matcher.missing & form->covers) != 0 &&
+             sku_has_split(sku, &query->attributes, &query->form_words[form->first],
+                           &matcher.stemmer))) {
             matcher.missing &= ~form->covers;
         }
     }

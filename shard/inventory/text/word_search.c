@@ -8,9 +8,10 @@
 #include "shard/inventory/text/word_search_private.h"
 
 enum {
-    NEAR_BYTES_MAX = 2,     /* by which a plural differs */
-    ARRAY_MERGE_MAX = 5000, /* numbers that a union copies before a bitset is faster */
-                            /* Sets of places. */
+    NEAR_BYTES_MAX = 2,        /* by which a plural differs */
+    DOUBTFUL_PREFIX_BYTES = 6, /* "candel" begins "candelabra" */
+    ARRAY_MERGE_MAX = 5000,    /* numbers that a union copies before a bitset is faster */
+                               /* Sets of places. */
     IN_NAME = 1 << PLACE_NAME,
     ELSEWHERE = 1 << PLACE_LABEL | 1 << PLACE_ATTRIBUTE | 1 << PLACE_DESCRIPTION,
     ANYWHERE = IN_NAME | ELSEWHERE,
@@ -224,7 +225,9 @@ static void hits_of_relatives(struct word_search *search, const struct query_wor
                             shorter + NEAR_BYTES_MAX * word_initial_size(text);
             struct lookup own = lookup;
             own.quality = near ? HIT_NEAR : HIT_FAR;
-            own.doubtful |= word.size == text.size;
+            own.doubtful |=
+                word.size == text.size ||
+                (match == WORD_MATCH_PREFIX && text.size >= DOUBTFUL_PREFIX_BYTES);
             hits_of_word(search, word, own);
         }
     }
@@ -294,6 +297,20 @@ static void hits_find_split(struct word_search *search, const struct query_word 
     }
 }
 
+static void hits_find_splits(struct word_search *search, const struct query_word *wanted,
+                             uint64_t terms)
+{
+    for (size_t at = 1; wanted->root_size > 0 && at < wanted->size; at++) {
+        if (vocabulary_may_have(search->index, slice_of(wanted->text, at))) {
+            hits_find_split(search, wanted, at,
+                            (struct lookup){terms, IN_NAME, HIT_NEAR, .doubtful = true});
+            hits_find_split(
+                search, wanted, at,
+                (struct lookup){terms, ELSEWHERE, HIT_NEAR, .doubtful = true});
+        }
+    }
+}
+
 /* A phrase counts where its last word is. */
 static void hits_find_form(struct word_search *search, const struct query_form *form)
 {
@@ -310,6 +327,9 @@ static void hits_find_form(struct word_search *search, const struct query_form *
         hits_find_among(search, &words[form->count - 1], lookup, skus);
     } else {
         hits_find(search, words, lookup);
+    }
+    if (form->splits) {
+        hits_find_splits(search, words, form->covers);
     }
 }
 
@@ -394,15 +414,7 @@ struct word_search *word_search_open(const struct word_index *index,
         const struct query_word *wanted = &query->words[i];
         const uint64_t term = word_span(i, 1);
         hits_find(search, wanted, (struct lookup){.terms = term, .places = ANYWHERE});
-        for (size_t at = 1; wanted->root_size > 0 && at < wanted->size; at++) {
-            if (!vocabulary_may_have(index, slice_of(wanted->text, at))) {
-                continue;
-            }
-            hits_find_split(search, wanted, at,
-                            (struct lookup){term, IN_NAME, HIT_NEAR, .doubtful = true});
-            hits_find_split(search, wanted, at,
-                            (struct lookup){term, ELSEWHERE, HIT_NEAR, .doubtful = true});
-        }
+        hits_find_splits(search, wanted, term);
         search->of_term[i] = hits_unite(search, 0, term);
     }
     return search;
