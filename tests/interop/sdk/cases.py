@@ -352,7 +352,8 @@ def a_sender_stays_failed_after_a_fatal_error(client, cluster, proxy):
     proxy.faults = [cut(1)] + [refuse(StatusCode.UNAVAILABLE, "QUORUM_LOST")] * 100
     client.do("open", method="StreamStockUpdates", request={"sourceId": "outage"})
     error = client.error("send", updates=deltas(["none"], 1))
-    assert (error["reason"], error["outcome_unknown"]) == ("QUORUM_LOST", True) and cluster.on_hand(sku) == 1
+    assert (error["reason"], error["outcome_unknown"]) == ("QUORUM_LOST", True), error
+    assert cluster.on_hand(sku) == 1
 
 
 @case

@@ -2,6 +2,7 @@
 """The nodes, a proxy that injects faults, and the driver of the package under test."""
 import concurrent.futures
 import contextlib
+import itertools
 import json
 import os
 import select
@@ -162,6 +163,8 @@ class Proxy(grpc.GenericRpcHandler):
         def handle(requests, context):
             self.calls.append({"time": time.monotonic(), "timeout_s": context.time_remaining(),
                                **dict(details.invocation_metadata)})
+            if self.faults:  # as Souk does, it reads the first message before it fails a call
+                requests = itertools.chain(list(itertools.islice(requests, 1)), requests)
             responses = forward(requests, context)
             return self.faults.pop(0)(responses, context) if self.faults else responses
 
