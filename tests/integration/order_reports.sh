@@ -50,6 +50,16 @@ lists 'vic wim' hold buyers --lot BAD
 lists 'vic wim' hold buyers --lot BAD --sku MILK
 lists una hold buyers --lot GOOD
 
+# A block ignores case, so its recall must too.
+does sku put JAM --lot-tracking lots
+for lot in una:AB1 vic:ab1 wim:Ab1; do
+  does stock adjust JAM a +1 --lot "${lot#*:}"
+  orders "${lot%:*}" JAM
+  does hold fulfil "$order"
+done
+lists 'una vic' hold buyers --lot AB1
+lists 'una vic wim' hold buyers --lot Ab1 --sku JAM
+
 does sku put PHONE --lot-tracking serials
 does stock adjust PHONE a +3 --serials s1,s2,s3
 orders una PHONE:2

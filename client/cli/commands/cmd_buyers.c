@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* souk hold buyers: from a lot or serial number to its orders, and from those to their buyers. */
+#include <ctype.h>
+
 #include "client/cli/commands/cmd_hold.h"
 
 enum {
@@ -58,14 +60,11 @@ static bool shipment_stands(const json_t *units, bool newest_first)
     return out > 0;
 }
 
-/* One row for each order and SKU that shipped such units, unless all of that was undone. */
-static enum command_exit shipments_list(struct cli *cli, json_t *filter, json_t *rows)
+/* Takes the filter. */
+static enum command_exit shipments_read(struct cli *cli, json_t *filter, json_t *orders)
 {
     struct cli_pager pager = {cli, "StockService/ListMovements", .request = filter};
     bool one_serial = field_text(filter, "serial")[0] != '\0';
-    bool newest_first = field_text(filter, "sku_id")[0] != '\0';
-    json_t *orders = json_object(), *row;
-    const char *key;
     output_number(filter, "page_size", CLI_PAGE_ROWS);
     while (cli_pager_next(&pager)) {
         const json_t *movements = json_object_get(pager.response, "movements");
@@ -77,6 +76,42 @@ static enum command_exit shipments_list(struct cli *cli, json_t *filter, json_t 
             }
         }
     }
+    enum command_exit result = pager.result;
+    cli_pager_close(&pager);
+    return result == COMMAND_FAILED ? cli_failed(cli) : result;
+}
+
+/* The name as given, in upper case and in lower case, as keys. The ledger finds only exact names. */
+static json_t *lot_spellings(const char *name)
+{
+    int (*const conversions[])(int) = {toupper, tolower};
+    json_t *spellings = json_pack("{s:n}", name);
+    struct buffer text = {0};
+    buffer_append(&text, name, strlen(name) + 1);
+    for (size_t i = 0; i < sizeof conversions / sizeof conversions[0]; i++) {
+        for (size_t at = 0; at < text.size; at++) {
+            text.data[at] = (uint8_t)conversions[i](text.data[at]);
+        }
+        json_object_set_new(spellings, (const char *)text.data, json_null());
+    }
+    buffer_close(&text);
+    return spellings;
+}
+
+/* One row for each order and SKU that shipped such units, unless all of that was undone. */
+static enum command_exit shipments_list(struct cli *cli, json_t *filter, json_t *rows)
+{
+    bool newest_first = field_text(filter, "sku_id")[0] != '\0';
+    json_t *spellings = lot_spellings(field_text(filter, "lot"));
+    json_t *orders = json_object(), *row;
+    enum command_exit result = COMMAND_OK;
+    const char *key;
+    for (void *at = json_object_iter(spellings); at != NULL && result == COMMAND_OK;
+         at = json_object_iter_next(spellings, at)) {
+        json_t *request = json_copy(filter);
+        output_text(request, "lot", json_object_iter_key(at));
+        result = shipments_read(cli, request, orders);
+    }
     json_object_foreach(orders, key, row)
     {
         if (shipment_stands(json_object_get(row, "units"), newest_first)) {
@@ -84,10 +119,10 @@ static enum command_exit shipments_list(struct cli *cli, json_t *filter, json_t 
             json_array_append(rows, row);
         }
     }
-    enum command_exit result = pager.result;
-    cli_pager_close(&pager);
     json_decref(orders);
-    return result == COMMAND_FAILED ? cli_failed(cli) : result;
+    json_decref(spellings);
+    json_decref(filter);
+    return result;
 }
 
 /* Adds the buyers to the rows from `first` on. */
