@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/merchandising/sale_watch.h"
 
+#include "shard/base/hash.h"
+#include "shard/merchandising/document.h"
+
 static uint32_t promotion_count(const struct merchandising *document)
 {
     return document->promotions != NULL ? document->promotions->count : 0;
