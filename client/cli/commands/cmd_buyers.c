@@ -3,6 +3,7 @@
 #include <ctype.h>
 
 #include "client/cli/commands/cmd_hold.h"
+#include "shard/base/buffer.h"
 
 enum {
     BUYERS_PER_CALL = 1000,
