@@ -176,6 +176,11 @@ int main(int argc, char **argv)
             ASSERT(test_tap != NULL);
         } else if (strncmp(argv[i], "--filter=", 9) == 0) {
             filter = argv[i] + 9;
+        } else if (strcmp(argv[i], "--list") == 0) {
+            for (struct test_case *test = test_cases; test != NULL; test = test->next) {
+                printf("%s: 1 test\n`-- %s\n", test->suite, test->name);
+            }
+            return 0;
         }
     }
     for (struct test_case *test = test_cases; test != NULL; test = test->next) {
