@@ -55,6 +55,7 @@
     X(delivery_outlasts_incoming, "a delivery stays open when incoming is lowered")     \
     X(late_change_counted, "a late change counts though a value includes it")           \
     X(count_misses_late_sale, "a count does not include what is reported while it is open") \
+    X(serial_changes_once, "a count in bulk takes one change of each serial number")    \
     X(history_unloaded,  "a level's dated updates are forgotten at a restart")          \
     X(kit_ships_early,   "a kit counts as shipped while a part is incomplete")          \
     X(lost_return_uncounted, "units that are returned as lost can be returned again")   \

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # presets: mutants
-# targets: souk-sim test_host test_inventory test_placement test_raft test_replica_cluster test_split
+# targets: souk-sim test_host test_inventory test_placement test_raft test_recall test_replica_cluster test_split
 # timeout: 180
 # parallel: yes
 # all: only

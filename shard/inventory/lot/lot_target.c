@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/inventory/lot/lot_target.h"
 
+#include "shard/base/mutant.h"
 #include "shard/inventory/lot_snapshot.h"
 
 static wide target_least(wide a, wide b)
@@ -82,6 +83,7 @@ static void targets_read(struct lot_targets *plan, const struct lots_value *valu
         int64_t buckets[STOCK_BUCKET_COUNT] = {0};
         memcpy(buckets, entry.buckets, sizeof entry.buckets);
         lot_conditions(buckets, units);
+        target->listed = true;
         plan->in_bulk |= target->lot == target && buckets[STOCK_BUCKET_ON_HAND] > 0;
         for (unsigned c = 1; c < LOT_CONDITIONS_END; c++) {
             target->wanted[c] += units[c];
@@ -108,8 +110,11 @@ static bool target_place_serial(struct lot_targets *plan, struct lot_target *tar
     const struct lot_serial *row =
         lot_serial_find(plan->inventory, plan->book, target->node.id);
     wide *sellable = &target->wanted[STOCK_BUCKET_ON_HAND];
-    if (*sellable < 0 && plan->in_bulk) {
-        target->lot->wanted[STOCK_BUCKET_ON_HAND]--;
+    /* A count in bulk ends with the total of one without lots, whatever order the changes came in. */
+    if (plan->in_bulk && (*sellable < 0 || !target->listed)) {
+        const wide rest = *sellable - (*sellable > 0);
+        target->lot->wanted[STOCK_BUCKET_ON_HAND] +=
+            MUTANT(serial_changes_once) ? -(rest < 0) : rest;
     }
     *sellable = *sellable > 0;
     const bool wanted =

@@ -12,6 +12,7 @@ struct lot_target {
     struct lot_target *next;
     struct lot_target *lot; /* of a serial number; a lot points to itself */
     int64_t expire_ms;      /* of a lot */
+    bool listed;            /* by the snapshot, and not only by later changes */
     bool undated;   /* of a lot that is not in stock and comes without an expiry */
     bool has_units; /* of a lot, with its serial numbers */
     wide stored[LOT_CONDITIONS_END];

@@ -175,6 +175,31 @@ RECALL_TEST(a_count_keeps_units_whose_serial_numbers_a_late_transfer_took)
     EXPECT_LOTS('B', "y@L1=2 y@L2=2:s1:s2");
 }
 
+/* The serial number moves twice in one direction after the baseline, and back before it. */
+static void count_around_late_report(struct shop *shop, int64_t delta)
+{
+    EXPECT_OK(keep_by(shop, 'B', SKU_LOTS_SERIALS));
+    EXPECT_OK(adjust(shop, "B@L1", 1, delta < 0 ? "x:s1" : "x:s2", 0));
+    count_begin(shop, 'B');
+    EXPECT_OK(count_line(shop, 'B', 3, packed(shop, "x=3")));
+    EXPECT_OK(adjust(shop, "B@L1", delta, "x:s1", 0));
+    late(shop, -delta, "x:s1");
+    EXPECT_OK(adjust(shop, "B@L1", delta, "x:s1", 0));
+    EXPECT_OK(count_end(shop, 'B'));
+}
+
+RECALL_TEST(a_count_in_bulk_subtracts_every_departure_of_a_serial_number)
+{
+    count_around_late_report(shop, -1);
+    EXPECT_LOTS('B', "x@L1=1");
+}
+
+RECALL_TEST(a_count_in_bulk_adds_every_arrival_of_a_serial_number)
+{
+    count_around_late_report(shop, 1);
+    EXPECT_LOTS('B', "x@L1=5:s1:s2");
+}
+
 RECALL_TEST(a_block_holds_everywhere_until_it_is_lifted)
 {
     stock(shop);
