@@ -445,8 +445,10 @@ static void item_add(struct inventory *inventory, const struct order_step *step,
     if (step->allow_backorder || !state_level_3(inventory)) {
         backorder_follow(inventory, line, STOCK_REASON_HOLD);
     }
-    if (step->allow_backorder && step->id != 0 && state_level_3(inventory)) {
-        backorder_yield(inventory, line); /* the step was prepared in an earlier entry */
+    /* Units may have arrived since the step was prepared, or an earlier item may have freed some. */
+    if (step->allow_backorder &&
+        (step->id != 0 ? state_level_3(inventory) : state_level_4(inventory))) {
+        backorder_yield(inventory, line);
     }
     backorder_follow(inventory, line, STOCK_REASON_COMMIT);
 }

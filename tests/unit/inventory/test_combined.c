@@ -115,6 +115,16 @@ TEST(combined, a_receipt_during_an_edit_goes_to_the_older_backorder)
     shop_close(shop);
 }
 
+SHOP_CASE(combined, FEATURE_LEVEL_4, units_that_an_edit_cancels_go_to_the_older_backorder)
+{
+    stock(shop, 2, 10);
+    const struct inventory_hold_id edited = sold(shop, cart(shop, "A:1 B:2", ""));
+    const struct inventory_hold_id waiting = sold(shop, cart(shop, "A:1 B:1", ""));
+    EXPECT_OK(shop_ask(shop, shop_order_command(shop, edited, "cancel B:2 add B:2")));
+    EXPECT_HOLD(waiting, "committed A:1@L1 B:1@L1");
+    EXPECT_HOLD(edited, "committed A:1@L1 B:2@L1 cancelled=2 B:2@L1 backordered=1");
+}
+
 /* --- Allotments and locations ---------------------------------------------------------------- */
 
 SHOP_TEST(backorders_from_before_an_allotment_use_it_up)
