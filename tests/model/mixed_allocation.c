@@ -60,7 +60,8 @@ static void place_inherit(struct mixed *mixed, const struct mixed_hold *source,
     if (count == 1 && only->waited && hold->backorder && !mixed_overlaps(mixed) &&
         line->units.open == mixed_sum_at(hold, level).open) {
         line->first = only->first;
-        line->last = only->last;
+        /* Units that it adds join the end of the queue. */
+        line->last = line->units.open <= only->units.open ? only->last : line->last;
         line->waited = true;
         SEEN(place_inherited, true);
     }
@@ -113,10 +114,14 @@ static void check_turn(struct mixed *mixed, int slot, const struct mixed_line *l
     }
 }
 
-/* A line that an edit adds is last in the queue, whatever happens while the edit is under way. */
+/* A line that an edit adds is last in the queue, whatever happens while the edit is under way. Feature
+ * level 3 lets it have the units that the same edit cancels. */
 static void check_added(struct mixed *mixed, int slot, int level)
 {
-    for (int i = 0; i < MIXED_SLOTS; i++) {
+    const struct mixed_units was = mixed_sum_at(&mixed->before.holds[slot], level);
+    const struct mixed_units is = mixed_sum_at(&mixed->after.holds[slot], level);
+    const bool swaps = is.cancelled > was.cancelled && ready(is) <= ready(was);
+    for (int i = 0; !swaps && i < MIXED_SLOTS; i++) {
         const struct mixed_hold *other = &mixed->after.holds[i];
         RULE(i == slot || other->channel != mixed->after.holds[slot].channel ||
                  mixed_sum_at(&mixed->before.holds[i], level).waiting == 0 ||

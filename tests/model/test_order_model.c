@@ -253,6 +253,10 @@ static void run_trim(struct run *run)
                           ? world->now_ms - allowance.ledger_retention_ms
                           : 0;
     int all = ledger_count(world, 0), young = ledger_count(world, from_ms);
+    /* Trimming waits until a movement is older by a 64th of the retention. */
+    int kept = ledger_count(world, from_ms - allowance.ledger_retention_ms / 64) == all
+                   ? all
+                   : young;
     world_tick(world); /* after a restart, an entry tells the feature level */
     inventory_allow(world->inventory, &allowance);
     for (int i = 0; inventory_tick_wanted(world->inventory, world->now_ms, &tick); i++) {
@@ -262,9 +266,8 @@ static void run_trim(struct run *run)
     inventory_allow(world->inventory,
                     &(struct inventory_allowance){.request_bytes = UINT64_MAX});
     EXPECT_EQ(ledger_count(world, from_ms), young);
-    EXPECT_EQ(ledger_count(world, 0),
-              young); /* time moves in jumps, so none is near the limit */
-    run->trimmed += all - young;
+    EXPECT_EQ(ledger_count(world, 0), kept);
+    run->trimmed += all - kept;
     run->ledger_from_ms = from_ms > run->ledger_from_ms ? from_ms : run->ledger_from_ms;
     run->squeezed_ms = allowance.ended_bytes > 0 ? world->now_ms : run->squeezed_ms;
 }

@@ -132,6 +132,8 @@ void shards_pull(struct shards *shards)
                                          .bounded_ms = shards->now_ms};
     for (unsigned i = 0; i < shards->count; i++) {
         struct inventory_command command;
+        inventory_raise_level(shards->worlds[i].inventory,
+                              shards->worlds[i].feature_level);
         while (inventory_take_parcel(shards->worlds[i].inventory, &now, &shards->arena,
                                      &command)) {
             shards_post(shards, &command);
