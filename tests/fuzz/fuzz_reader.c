@@ -51,6 +51,7 @@ static void convert(const struct heard *heard, struct row *row)
         ASSERT(record.record.sku.name == NULL ||
                text_clean(slice_from_string(record.record.sku.name)));
     }
+    json_decref(rules.items);
 }
 
 static bool hear_row(void *context, struct row *row)
