@@ -79,7 +79,7 @@ static enum status choice_walk(const struct stage_seeds *seeds,
     seeds_weigh(seeds, plan->walk.then_decay_percent, weights);
     for (uint32_t i = 0; i < count; i++) {
         if (directed && weights[i] * 100 < weights[0] * CHOICE_DIRECTED_PERCENT_MIN) {
-            out->omits_seeds = true;
+            out->partial = true;
         } else if ((seeds->listed >> i & 1) != 0) {
             out->lists[out->count++] = (struct wanted_list){
                 .key = {.seed = seeds->hashes[i], .variant = layout, .source = source},
@@ -156,6 +156,7 @@ static enum status choice_tokens(const struct stage_env *env,
             .degree = degree_table_items(degrees, CONTENT_TOKEN_SKUS),
             .first_key = check->count};
         list_token_query(list, search, env, &own);
+        out->partial |= source == RECOMMEND_SOURCE_CONTENT && own.reach < query->reach;
         for (uint32_t i = 0; i < seed->token_count; i++) {
             if (degree_table_items(degrees, seed->tokens[i]) <= own.reach) {
                 keys[check->count++] = seed->tokens[i];

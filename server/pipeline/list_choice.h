@@ -22,7 +22,8 @@ struct wanted_lists {
     struct wanted_list *lists;
     uint32_t count;
     uint32_t sources;
-    bool omits_seeds; /* that weigh too little */
+    /* They omit seeds that weigh too little, or tokens that a live search reaches. */
+    bool partial;
 };
 
 static inline enum shard_map_table list_table(const struct wanted_list *list)

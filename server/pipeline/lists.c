@@ -228,7 +228,7 @@ static enum status lists_join(struct stage_lists *self, const struct stage_env *
         arena_copy(env->arena, self->merge->scores, sizeof *scores);
     TRY(stage_allocated(scores));
     self->scores = scores;
-    scores->lists_truncated = self->search->wanted.omits_seeds;
+    scores->lists_truncated = self->search->wanted.partial;
     for (uint32_t left = self->search->wanted.sources; left != 0; left &= left - 1) {
         const enum recommend_source source = (enum recommend_source)__builtin_ctz(left);
         if ((SOURCES_BY_WALKS >> source & 1) != 0) {

@@ -277,6 +277,12 @@ def stock_and_erasure_act_at_once():
     assert {item.sku_id for item in found} == {*TEAS, "plain-3"} - {"tea-3"}
 
 
+def a_seed_with_only_common_attributes_still_has_similar_items():
+    """Its neighbour list is empty, because a list reaches fewer SKUs than a live search."""
+    for item in ask(placement="for-you", customer_id="newcomer", seeds=["plain-1"]):
+        assert item.sku_id in PLAIN, item
+
+
 def caught_up():
     answer = REMOTE.Recommend(placement="trending", filter="product_id = dress")
     return answer.coverage.fraction == 1 and answer.items[0].reasons[0].evidence_count == 10
@@ -299,3 +305,4 @@ run(a_cart_alone_is_the_seeds)
 run(aliases_and_gtins_name_their_sku)
 run(a_channel_that_no_location_serves_is_named)
 run(stock_and_erasure_act_at_once)
+run(a_seed_with_only_common_attributes_still_has_similar_items)
