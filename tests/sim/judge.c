@@ -532,6 +532,10 @@ static uint64_t judge_digest(const struct replica *replica, uint64_t index)
 void judge_state(struct sim_history *history, const struct sim_node *node,
                  const struct replica *replica, const struct replica_status *status)
 {
+    /* It may have stopped in the middle of an entry. node_failed judges whether it had a reason. */
+    if (replica_failed(replica) != STATUS_OK) {
+        return;
+    }
     struct history_event event = {
         .type = HISTORY_DIGEST,
         .replica = {.node = node->id,
