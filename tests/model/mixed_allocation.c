@@ -265,9 +265,14 @@ static void check_allotment(struct mixed *mixed, int level, int channel)
     bool renewed = request->source != MIXED_ANY || request->feature == FEATURE_edit ||
                    mixed_free(&mixed->after, level) < mixed_free(&mixed->before, level);
     int64_t waiting = mixed_waiting(&mixed->after, level, channel);
+    /* A lot may expire just before a hold does, so that lines wait only in between. */
+    int64_t lost = mixed_sound(&mixed->before.levels[level]) -
+                   mixed_sound(&mixed->after.levels[level]);
+    int64_t waited = mixed_waiting(&mixed->before, level, channel) +
+                     (request->command.kind == 0 && lost > 0 ? lost : 0);
     RULE(is->taken >= taken && is->taken >= waiting &&
              (is->taken == taken || is->taken == waiting || renewed ||
-              is->taken <= mixed_waiting(&mixed->before, level, channel)) &&
+              is->taken <= waited) &&
              is->left == (served ? is->units - mixed_least(is->units, is->taken) : 0),
          "a channel's holds and backorders use up its allotment, and nothing else does");
     SEEN(allotment_used, is->left < was->left);
