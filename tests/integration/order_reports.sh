@@ -57,8 +57,13 @@ for lot in una:AB1 vic:ab1 wim:Ab1; do
   orders "${lot%:*}" JAM
   does hold fulfil "$order"
 done
-lists 'una vic' hold buyers --lot AB1
-lists 'una vic wim' hold buyers --lot Ab1 --sku JAM
+lists 'una vic wim' hold buyers --lot AB1
+lists 'una vic wim' hold buyers --lot aB1 --sku JAM
+does stock adjust JAM a +1 --lot Strawberry-Harvest-7
+orders una JAM
+does hold fulfil "$order"
+lists una hold buyers --lot STRAWBERRY-HARVEST-7
+[[ $said =~ warning ]] || fail "a name with too many spellings gets no warning: $said"
 
 does sku put PHONE --lot-tracking serials
 does stock adjust PHONE a +3 --serials s1,s2,s3

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* souk hold buyers: from a lot or serial number to its orders, and from those to their buyers. */
-#include <ctype.h>
-
 #include "client/cli/commands/cmd_hold.h"
 #include "shard/base/buffer.h"
 
 enum {
     BUYERS_PER_CALL = 1000,
+    CASE_BIT = 'a' - 'A',
+    SPELLING_CHOICES_MAX = 8, /* each doubles the lookups */
 };
 
 static int64_t bucket_change(const json_t *movement, const char *bucket)
@@ -82,20 +82,65 @@ static enum command_exit shipments_read(struct cli *cli, json_t *filter, json_t 
     return result == COMMAND_FAILED ? cli_failed(cli) : result;
 }
 
-/* The name as given, in upper case and in lower case, as keys. The ledger finds only exact names. */
-static json_t *lot_spellings(const char *name)
+static bool is_letter(uint8_t byte)
 {
-    int (*const conversions[])(int) = {toupper, tolower};
-    json_t *spellings = json_pack("{s:n}", name);
+    return (byte | CASE_BIT) >= 'a' && (byte | CASE_BIT) <= 'z';
+}
+
+static void case_set(uint8_t *byte, bool upper)
+{
+    if (is_letter(*byte)) {
+        *byte = (uint8_t)(upper ? *byte & ~CASE_BIT : *byte | CASE_BIT);
+    }
+}
+
+/* Adds the name with every choice of case for its letters, or else for the initials of its words. */
+static bool spellings_add(json_t *spellings, const char *name, bool by_word)
+{
     struct buffer text = {0};
+    size_t places[SPELLING_CHOICES_MAX], count = 0;
+    bool complete = true;
     buffer_append(&text, name, strlen(name) + 1);
-    for (size_t i = 0; i < sizeof conversions / sizeof conversions[0]; i++) {
-        for (size_t at = 0; at < text.size; at++) {
-            text.data[at] = (uint8_t)conversions[i](text.data[at]);
+    for (size_t at = 0; at < text.size; at++) {
+        case_set(&text.data[at], false);
+        if (is_letter(text.data[at]) &&
+            !(by_word && at > 0 && is_letter(text.data[at - 1]))) {
+            complete = count < SPELLING_CHOICES_MAX;
+            if (complete) {
+                places[count++] = at;
+            }
+        }
+    }
+    for (unsigned choice = 0; complete && choice < 1U << count; choice++) {
+        for (size_t i = 0; i < count; i++) {
+            case_set(&text.data[places[i]], (choice >> i & 1) != 0);
         }
         json_object_set_new(spellings, (const char *)text.data, json_null());
     }
     buffer_close(&text);
+    return complete;
+}
+
+/* The names to look up, as keys. A block ignores case, but the ledger's index has exact names. */
+static json_t *lot_spellings(const char *name)
+{
+    json_t *spellings = json_pack("{s:n}", name);
+    if (spellings_add(spellings, name, false)) {
+        return spellings;
+    }
+    struct buffer upper = {0};
+    buffer_append(&upper, name, strlen(name) + 1);
+    for (size_t at = 0; at < upper.size; at++) {
+        case_set(&upper.data[at], true);
+    }
+    json_object_set_new(spellings, (const char *)upper.data, json_null());
+    buffer_close(&upper);
+    (void)spellings_add(spellings, name, true);
+    (void)fprintf(stderr,
+                  "souk: warning: a lot of over %d letters is not looked up in every mix "
+                  "of upper and lower case; "
+                  "check its spelling with souk stock movements\n",
+                  SPELLING_CHOICES_MAX);
     return spellings;
 }
 

@@ -64,12 +64,10 @@ static int64_t block_survey(const json_t *lots, const char *name)
     }
     for (void *at = json_object_iter(alike); at != NULL;
          at = json_object_iter_next(alike, at)) {
-        (void)fprintf(stderr,
-                      "souk: warning: the similar lot '%s' is in stock and is %s\n",
-                      json_object_iter_key(at),
-                      json_is_true(json_object_iter_value(at))
-                          ? "not blocked"
-                          : "blocked too; list its buyers under that spelling");
+        (void)fprintf(
+            stderr, "souk: warning: the similar lot '%s' is in stock and is %s\n",
+            json_object_iter_key(at),
+            json_is_true(json_object_iter_value(at)) ? "not blocked" : "blocked too");
     }
     if (unnamed > 0) {
         (void)fprintf(
