@@ -4,7 +4,8 @@
  *
  * Text is normalized (Unicode NFKC with case folding), and letters lose the accents, strokes and vowel
  * points that people do not type. A word is a run of letters or a number, such as 1.5 or 3/4. Scripts
- * without spaces give each pair of neighbouring characters instead.
+ * without spaces give each pair of neighbouring characters instead. The signs that end S24+, C++ and C#
+ * are the words "plus" and "sharp".
  *
  * Indexes hold unstemmed words. A query carries its own language and finds the words that have its
  * stems, so no node needs to know the shop's language in advance, and all shards use the same one.
@@ -49,6 +50,7 @@ enum word_kind {
 struct word {
     struct slice text; /* valid during the visit */
     enum word_kind kind;
+    bool is_sign; /* letters that spell out a sign; they belong to no code */
     bool ends_text;
     bool after_space;
     bool after_break;   /* a comma, a bracket or a dash has ended a phrase */

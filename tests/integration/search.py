@@ -227,6 +227,19 @@ def the_thing_comes_before_its_accessories(cluster):
     assert shown(node, query="milk chocolate") == shown(node, query="chocolate milk")[::-1] == ["M1", "M2"]
 
 
+def a_plus_or_sharp_sign_names_another_product(cluster):
+    put(cluster, N1="Orbit Z9", N2="Orbit Z9+", B1="C primer", B2="C++ primer", B3="C# primer", T1="Jigsaw 3+",
+        T2="Jigsaw mat")
+    for number in range(4):
+        buy(cluster, f"p{number}", "N1", "B3")
+    node = cluster.nodes[1]
+    until(lambda: node.Recommend(query="orbit z9").items[0].reasons[-1].evidence_count == 4)
+    for query, first in {"orbit z9+": "N2", "orbit z9 plus": "N2", "orbit z9": "N1", "c++ primer": "B2",
+                         "c primer": "B1", "c# primer": "B3", "jigsaw": "T1"}.items():
+        assert shown(node, query=query)[0] == first, query
+    assert listed(node, query="c++") == ["B2"]
+
+
 def barcodes_aliases_and_synonyms_are_found(cluster):
     long = "".join(chr(0x4e00 + 7 * n) for n in range(80))
     cluster.UpsertSku(sku=sku("K1", "Leather sofa", gtins=["036000291452"], aliases=["OLD-77/a"]))
@@ -318,5 +331,6 @@ if __name__ == "__main__":
     run(an_accidental_match_does_not_prevent_a_correction, everybody)
     run(plurals_in_ves_and_category_paths_are_found, everybody)
     run(a_colour_or_a_size_does_not_hide_what_a_thing_is, everybody)
+    run(a_plus_or_sharp_sign_names_another_product, everybody)
     run(barcodes_aliases_and_synonyms_are_found, everybody)
     run(results_are_the_same_after_a_split, everybody)

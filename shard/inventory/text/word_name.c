@@ -141,7 +141,7 @@ static void name_add_word(void *context, const struct word *word)
     walk->related |= word->after_space &&
                      (word_relates(word->text, walk->name) ||
                       word_listed(word->text, " fits compatible without ohne sans "));
-    if (!walk->closed) {
+    if (!walk->closed && !word->is_sign) {
         name_seek_subject(walk, word);
     }
     if (!word_is_connective(word->text, walk->name) &&

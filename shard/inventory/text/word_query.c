@@ -202,7 +202,7 @@ struct query_parser {
 static void query_word_of(struct query_parser *parser, const struct word *word,
                           bool is_prefix, struct query_word *out)
 {
-    if (word->kind == WORD_LETTERS) {
+    if (word->kind == WORD_LETTERS && !word->is_sign) {
         query_word_init(out, word->text, is_prefix, &parser->stemmer);
         return;
     }

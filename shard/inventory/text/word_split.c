@@ -168,12 +168,48 @@ static bool inside_number(struct slice text, size_t at)
            (mark != '/' || (at - before == 2 && after - at == 2));
 }
 
+/* How many signs from `at` on belong to the current run. Those in "red+mug" and "item#" only separate. */
+static size_t signs_at(const struct splitter *self, struct slice text, size_t at)
+{
+    const bool sharp =
+        text.data[at] == '#' && self->class == CLASS_LETTER && self->size == 1;
+    size_t end = at + sharp;
+    if (self->class != CLASS_LETTER && self->class != CLASS_DIGIT) {
+        return 0;
+    }
+    while (!sharp && end < text.size && text.data[end] == '+') {
+        end++;
+    }
+    int32_t next = 0;
+    if (end == at + 1 && end < text.size) {
+        (void)utf8proc_iterate(text.data + end, (utf8proc_ssize_t)(text.size - end),
+                               &next);
+    }
+    const enum character_class class = class_of(utf8proc_tolower(next));
+    return class == CLASS_LETTER || class == CLASS_DIGIT ? 0 : end - at;
+}
+
+static void splitter_add_sign(struct splitter *self, int32_t sign)
+{
+    const struct slice name = slice_from_string(sign == '+' ? "plus" : "sharp");
+    splitter_add(self, sign, CLASS_SEPARATOR);
+    self->visit(self->context,
+                &(struct word){.text = name, .kind = WORD_LETTERS, .is_sign = true});
+}
+
 void words_split(struct slice text, word_visit *visit, void *context)
 {
     struct splitter splitter = {.visit = visit, .context = context};
     uint8_t *folded = word_fold(&text);
     for (size_t at = 0, size; at < text.size; at += size) {
         int32_t code = text.data[at];
+        size = code == '+' || code == '#' ? signs_at(&splitter, text, at) : 0;
+        for (size_t i = 0; i < size; i++) {
+            splitter_add_sign(&splitter, code);
+        }
+        if (size > 0) {
+            continue;
+        }
         size = 1;
         if (code >= ASCII_END) {
             size = (size_t)utf8proc_iterate(text.data + at,
@@ -213,7 +249,8 @@ size_t word_head_size(struct slice word)
 
 bool word_code_continues(const struct word_code *code, const struct word *word)
 {
-    if (code->size == 0 || word->after_break || word->kind > WORD_NUMBER) {
+    if (code->size == 0 || word->after_break || word->is_sign ||
+        word->kind > WORD_NUMBER) {
         return false;
     }
     return !word->after_space ||
@@ -225,7 +262,7 @@ bool word_code_continues(const struct word_code *code, const struct word *word)
 void word_code_add(struct word_code *code, const struct word *word)
 {
     bool number = word->kind == WORD_NUMBER;
-    if (word->kind > WORD_NUMBER) {
+    if (word->is_sign || word->kind > WORD_NUMBER) {
         return;
     }
     if (code->size + word->text.size <= WORD_BYTES_MAX) {
