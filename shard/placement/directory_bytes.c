@@ -153,7 +153,7 @@ static uint8_t encode_all_records(const struct directory *directory, struct buff
                    directory->node_count > SPEC_NODES_MAX_LEVEL_2 ||
                    spec_needs_level_3(&directory->spec) != NULL;
     for (size_t i = 0; i < directory->place_count; i++) {
-        level_3 = level_3 || directory->places[i].reader;
+        level_3 = level_3 || directory->places[i].reader || directory->places[i].expired;
     }
     if (level_3) {
         return 3;
