@@ -3,7 +3,7 @@
 # Each folder is one library; its PUBLIC and PRIVATE links repeat the layer table of the
 # README, and tests/check refuses an include that the table does not allow.
 cmake_minimum_required(VERSION 3.22)
-project(souk VERSION 0.4.0 LANGUAGES C
+project(souk VERSION 0.5.0 LANGUAGES C
         DESCRIPTION "Distributed inventory and recommendation cluster over gRPC")
 
 option(SOUK_WERROR "Treat warnings as errors" OFF)

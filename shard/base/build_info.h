@@ -9,7 +9,7 @@ enum {
 
 /* Of any node; empty where it is not known. */
 struct build_info {
-    char version[BUILD_TEXT_BYTES]; /* "0.4.0" */
+    char version[BUILD_TEXT_BYTES]; /* "0.5.0" */
     char commit[BUILD_TEXT_BYTES];  /* abbreviated; "unknown" outside a git checkout */
 };
 

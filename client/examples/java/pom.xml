@@ -16,7 +16,7 @@
     <dependency>
       <groupId>souk</groupId>
       <artifactId>souk-client</artifactId>
-      <version>0.4.0</version>
+      <version>0.5.0</version>
     </dependency>
   </dependencies>
 </project>

@@ -65,7 +65,7 @@ typedef void souk_on_watch_wait(const struct souk_error *error, void *context);
 SOUK_API void souk_client_on_watch_wait(struct souk_client *client,
                                         souk_on_watch_wait *on_wait, void *context);
 
-/* "0.4.0" */
+/* "0.5.0" */
 SOUK_API const char *souk_version(void);
 
 /* grpc.health.v1: is the server, or one service of it, ready? */
