@@ -3,7 +3,6 @@
 # presets: coverage
 # targets: souk-sim
 # timeout: 900
-# parallel: yes
 # all: only
 # How many lines of the consensus core and of the replica the worlds reach: sixty of `all`
 # with three nodes, ten each with one and with five, six of `split` and three of `readers`.

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 240
-# parallel: yes
 # Sixty-four writers, the server killed with -9 in the middle, twenty times over one data
 # folder: no acknowledged write is lost, none is applied twice.
 set -eu

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # timeout: 300
-# parallel: yes
 # Imports against a real node: bad rows, a second run, another packing, a server that is
 # killed in the middle, and the exit codes that scripts rely on.
 set -eu

@@ -3,7 +3,6 @@
 # presets: mutants
 # targets: soukd souk
 # timeout: 400
-# parallel: yes
 # all: only
 # The walk can fail: with one planted fault at a time it ends with 1 and names the step.
 set -eu

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 600
-# parallel: yes
 # all: only
 # All examples of docs/recipes.md, with those that need scikit-learn. It is installed on first use.
 set -eu

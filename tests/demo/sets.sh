@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # timeout: 300
-# parallel: yes
 # Sets of sessions, histories and baskets against a real node: what a file's own faults
 # cost, a second run, another packing, stock that is there already, an import that is
 # killed in the middle and begun again.

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # timeout: 120
-# parallel: yes
 # Moves, checks, counts, the ledger's filters and the audit, as a person does them with souk
 # on a node of three SKU shards.
 set -eu

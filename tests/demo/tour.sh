@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # timeout: 900
-# parallel: yes
 # all: only
 # ci: always
 # The walk of deploy/demo passes, leaves no process behind, and answers bad arguments.

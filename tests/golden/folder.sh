@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 60
-# parallel: yes
 # Data folders written by an earlier version have to open, and to say what they said then:
 # killed.tar.xz was left by kill -9, so that most of it stands in the log alone;
 # stopped.tar.xz is the same store after SIGTERM.

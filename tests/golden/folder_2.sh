@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # Format 2 has to open in every later release, and say what it said: a data directory left by
 # kill -9, the same after SIGTERM, and a backup. folder.sh does this for format 1.
 format=2

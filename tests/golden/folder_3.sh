@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # What format 3 adds has to open in every later release, as in folder_2.sh: secrets, named and
 # deleted stream sources, and the marks of a restore.
 #     folder_3.sh BUILD --write    writes folder_3/

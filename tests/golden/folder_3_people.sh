@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # The rest of format 3, beside folder_3.sh: buyers, copies, merged accounts, consent and erasure markers.
 # Nothing here may depend on the date: markers and orders expire.
 #     folder_3_people.sh BUILD --write    writes folder_3_people/

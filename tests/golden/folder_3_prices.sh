@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk souk_faults
 # timeout: 120
-# parallel: yes
 # More of format 3: list prices and their history, totals, codes, limits in units, quoted edits and exchanges;
 # also an early receipt, a kit edit, API keys and the record of a backup. Nothing here may depend on the
 # date, so the orders that are read stay open, and only the present price of a history is compared.

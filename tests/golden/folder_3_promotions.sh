@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk souk_faults
 # timeout: 120
-# parallel: yes
 # The redemptions of format 3: uses in stripes and in the archive, which a later limit counts. Once the data is
 # 30 days old, opening it archives more of them, which must not change what it says.
 #     folder_3_promotions.sh BUILD --write    writes folder_3_promotions/

@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk souk_faults
 # timeout: 120
-# parallel: yes
 # Data written by release 0.3 (9ff58009): an early receipt, a kit edit, transfers of lots and serial numbers,
 # and API, idempotency and token keys. The backup and the killed node also have undecided staged holds.
 # The programs run on a fixed date, so no hold, key or quote ever expires.

@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk souk-load
 # timeout: 120
-# parallel: yes
 # The parallel commits of format 3. The backup and the killed node were taken during three-shard holds, so some
 # are undecided, and past their TTL by now. Opening the data must decide them and free their units.
 #     folder_3_staged.sh BUILD --write    writes folder_3_staged/

@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # The stock rows of format 3: routing, kits, moved orders, deliveries, preorders, lots, serial numbers
 # and deficits. Nothing here may depend on the date, so the orders stay open.
 #     folder_3_stock.sh BUILD --write    writes folder_3_stock/

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # Format 4: an order that bypassed a shard, and a private session.
 #     folder_4.sh BUILD --write    writes folder_4/
 format=4

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # Format 4: a struck price, a delayed retention, an order with several lines per shard, and a journal.
 #     folder_4_corrections.sh BUILD --write    writes folder_4_corrections/
 format=4_corrections

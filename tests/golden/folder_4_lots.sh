@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk souk_faults
 # timeout: 120
-# parallel: yes
 # Format 4: blocked lots, a minimum shelf life, a level imported with its lots, an open count by lot, and update ids.
 #     folder_4_lots.sh BUILD --write    writes folder_4_lots/
 format=4_lots

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # Format 4: recorded orders, the money and pricing context of lines, and an order that has changed its buyer.
 #     folder_4_orders.sh BUILD --write    writes folder_4_orders/
 format=4_orders

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # Format 4: imported codes, a line with two expiries, a sale for one market, and the newer fields of the document.
 #     folder_4_prices.sh BUILD --write    writes folder_4_prices/
 format=4_prices

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # Format 4: the purchases of a deleted sub-profile, a receipt with an excess, and a line that is split by distance.
 #     folder_4_profiles.sh BUILD --write    writes folder_4_profiles/
 format=4_profiles

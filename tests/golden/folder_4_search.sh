@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk souk_faults
 # timeout: 120
-# parallel: yes
 # Format 4: synonyms, an exploration slot, a rule on age, and the guessed lots of a return and of a stock value.
 #     folder_4_search.sh BUILD --write    writes folder_4_search/
 format=4_search

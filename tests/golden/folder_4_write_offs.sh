@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk souk_faults
 # timeout: 120
-# parallel: yes
 # Format 4: unsellable units that were written off, and the expiry of a lot that has left the stock.
 #     folder_4_write_offs.sh BUILD --write    writes folder_4_write_offs/
 format=4_write_offs

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # timeout: 60
-# parallel: yes
 # What cmake --install leaves behind serves a stranger's program: pkg-config finds libsouk,
 # C and C++ compile against its headers alone, and only souk_ symbols can be seen.
 set -eu

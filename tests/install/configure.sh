@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # presets: none
-# parallel: yes
 # Configuring names all missing libraries at once, and the manual and install-deps know each.
 set -eu
 cd "$(dirname "$0")/../.."

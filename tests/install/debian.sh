@@ -4,6 +4,7 @@
 # timeout: 7200
 # all: only
 # ci: never, because it builds and tests everything twice
+# alone: because it runs the build and the default tests on every core
 # The README's two commands and the Dockerfile, from a clone of HEAD in bare roots: as root on
 # Debian 12, and as a user with sudo on Debian 13. debian_images.bash then runs both images.
 # shellcheck source=tests/integration/cluster.bash

@@ -3,6 +3,7 @@
 # targets: soukd souk souk-load souk_shared souk_static souk_pages
 # timeout: 600
 # all: only
+# alone: because no other test may install packages beneath its overlay of this machine
 # Builds the Debian packages and installs them with dpkg into a throwaway overlay of this
 # machine, which has its own network and cannot see the checkout. packages.bash runs in there.
 set -eu

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk souk-load
-# parallel: yes
 # Every installed program prints its name and the same version.
 set -eu
 read -r _ version < <("$1/bin/souk" --version)

@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # Every call of proto/souk/v1 through a node that leads nothing; streams and watches stay open
 # while leaders change and die.
 . "$(dirname "$0")/cluster.bash"

@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk
 # timeout: 240
-# parallel: yes
 # A backup taken under load is restored; a cluster that lost its majority is recovered.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"

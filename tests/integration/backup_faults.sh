@@ -3,6 +3,7 @@
 # targets: soukd souk
 # timeout: 900
 # all: only
+# releases: 0.2
 # 49 backups in a row while leaders move, shards split and nodes are killed; then with release 0.2.
 # SOUK_BACKUP_COMMAND replaces `souk backup run`, to compare with it.
 # shellcheck source=tests/integration/cluster.bash

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 600
-# parallel: yes
 # all: only
 # Backups through rclone to a real S3 server (SeaweedFS), plain and encrypted; storage that fails.
 # shellcheck source=tests/integration/cluster.bash

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 120
-# parallel: yes
 # What plain gRPC stubs meet: rate limits, retry pushback and the age of connections.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk souk_faults
 # timeout: 180
-# parallel: yes
 # all: only
 # Steps of the system clock: brief ones leave nothing, a lasting one is followed, and a store whose
 # time is ahead can be repaired.

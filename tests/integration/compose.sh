@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 200
-# parallel: yes
 # all: only
 # The commands, volumes and health checks of deploy/compose.yaml, run without Docker.
 # shellcheck source=cluster.bash

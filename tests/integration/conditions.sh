@@ -3,8 +3,8 @@
 # presets: release
 # targets: soukd souk
 # timeout: 300
-# parallel: yes
 # all: only
+# releases: 0.2
 # souk status when writes fail, a standby beside one listed node, and require_peer_tls.
 #     conditions.sh BUILD [CASE...]
 # shellcheck source=tests/integration/cluster.bash

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 120
-# parallel: yes
 # The client port at its limits: too many connections, large metadata, a bare IPv6 address.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 90
-# parallel: yes
 # Who gets data from the console: a browser on the node's machine, or any role
 # through `souk console`. A request from 127.0.0.6 stands for one from another machine.
 # shellcheck source=cluster.bash

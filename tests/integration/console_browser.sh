@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 300
-# parallel: yes
 # all: only
 # The console of three nodes in headless Chromium. SOUK_CHROMIUM names another browser program.
 # shellcheck source=cluster.bash

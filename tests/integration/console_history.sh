@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 180
-# parallel: yes
 # all: only
+# releases: 0.2
 # GetClusterHistory has the requests and changes of all nodes, and says which nodes did not report.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk
 # timeout: 180
-# parallel: yes
 # all: only
 # An operator's mistakes: a shortened retention and a wrong price, across a split, a failover and a restore.
 # shellcheck source=tests/integration/cluster.bash

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 600
-# parallel: yes
 # all: only
+# releases: 0.1 0.2
 # Partial partitions: a cut link is routed around, also with an earlier release at one end, and a
 # node that cannot reach a leader is not ready.     cut_link.sh BUILD [CASE...]
 # shellcheck source=tests/integration/shoppers.bash

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 240
-# parallel: yes
 # all: only
 # A disk that fails to sync, one that is full, a flipped bit in the log and in the state: that
 # node says so and stops, hands over what it leads, or is made anew. The shoppers do not notice.

@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk
 # timeout: 180
-# parallel: yes
 # Recommendations under selective filters, with variants, carts and aliases. Every request goes
 # to a lone node with one SKU shard and to a node that has no replica of a cluster's four.
 # shellcheck source=cluster.bash

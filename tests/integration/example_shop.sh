@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 300
-# parallel: yes
 # all: only
 # The example shop in two headless Chromiums. SOUK_SCREENSHOTS names a directory for pictures of its pages.
 # shellcheck source=cluster.bash

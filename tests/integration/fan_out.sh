@@ -4,6 +4,7 @@
 # targets: soukd souk
 # timeout: 300
 # all: only
+# alone: because it counts requests between nodes, and a slow response adds a hedged one
 # Recommendations ask each node once per stage, however many shards and loops it has.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"

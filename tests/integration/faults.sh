@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 280
-# parallel: yes
 # Shoppers go on while the node that leads is killed, or all are; a node whose folder is lost is
 # replaced. A history that was tampered with does not pass. A session's token holds on every node.
 . "$(dirname "$0")/shoppers.bash"

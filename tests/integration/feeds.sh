@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # Feeds from a shell: watches with a token file, exports since a time, and the format of a file's name.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

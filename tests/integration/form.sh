@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 150
-# parallel: yes
 # A store of one node becomes a cluster with its data in place; every node takes every call;
 # what does not belong is refused with a sentence that helps.
 . "$(dirname "$0")/cluster.bash"

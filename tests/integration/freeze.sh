@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 120
-# parallel: yes
 # all: only
 # The leader stands still for ten seconds with its connections open. Its shoppers go elsewhere
 # within their deadline, and when it wakes it does nothing on the strength of its old term.

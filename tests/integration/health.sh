@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 120
-# parallel: yes
 # Both health checks mean "caught up and able to serve"; liveness answers from the start.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 120
-# parallel: yes
 # all: only
 # The node that leads all customers' histories hangs. Until another one leads, its replicas
 # answer searches in its place: recommendations are as complete as before, and in time.

@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk
 # timeout: 150
-# parallel: yes
 # A stream of carts goes on through the death of the node that it was sent to, and each cart is
 # held once. With one shard down a hold over several holds nothing, and says so in time.
 . "$(dirname "$0")/cluster.bash"

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 240
-# parallel: yes
 # all: only
 # Three machines that know each other by certificate, each a network of its own on this one:
 # who has none gets nowhere, and a leader that is cut off, wholly or so that it is heard no

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # JSON over HTTP, with curl: calls, errors, limits, other origins, and TLS with roles.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

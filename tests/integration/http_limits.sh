@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 180
-# parallel: yes
 # all: only
 # The HTTP port of a cluster: forwarding, a full port, deadlines and a stop without a quorum.
 # shellcheck source=cluster.bash

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # all: only
 # ci: always
 # deploy/nginx.conf in a real nginx, with the settings that docs/http.md gives.

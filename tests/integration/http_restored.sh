@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # A backup from before the first API key does not open the HTTP port.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

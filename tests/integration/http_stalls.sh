@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # Clients that stall in a TLS handshake or before a body neither occupy the HTTP thread nor the port.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

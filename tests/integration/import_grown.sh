@@ -4,6 +4,7 @@
 # targets: soukd souk
 # timeout: 900
 # all: only
+# releases: 0.2
 # Files of events that release 0.2 misread bring only their new rows once they have grown, before
 # and after the upgrade is finalized.
 set -eu

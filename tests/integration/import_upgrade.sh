@@ -3,6 +3,7 @@
 # presets: release
 # timeout: 900
 # all: only
+# releases: 0.1
 # Files that release 0.1 imported or streamed are still known as such, the rows that it rejected
 # come in once, and what needs feature level 2 waits for it without being lost.
 set -eu

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # all: only
 # A replay follows SKUs whose tracking changes, the orders of sub-profiles, and orders that compete for stock.
 # shellcheck source=tests/integration/cluster.bash

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 600
-# parallel: yes
 # all: only
+# ci: always
 # Every volume is destroyed under load. A backup and its journal bring the orders back.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"

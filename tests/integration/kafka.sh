@@ -4,6 +4,7 @@
 # targets: soukd souk
 # timeout: 600
 # all: only
+# ci: always
 # souk kafka with a real broker: every kind of input and output, dead letters, a restore, a new store, and topics
 # that grow, expire or are created again.
 # shellcheck source=cluster.bash

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # API keys on one node: roles, publishable keys, revocation, the audit log, restore and TLS.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

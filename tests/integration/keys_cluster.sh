@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 240
-# parallel: yes
 # all: only
 # API keys on three nodes: concurrent changes, and a node that misses a revocation.
 # shellcheck source=cluster.bash

@@ -5,6 +5,8 @@
 # timeout: 2400
 # all: only
 # ci: never, because it takes longer than a slice may
+# releases: 0.2
+# alone: because probes and leases of the control plane expire on a busy machine
 # The Helm chart on a real API server, scheduler and controllers. The test stands in for the
 # kubelet and runs each pod's command as a local process.
 #     kubernetes.sh BUILD [scale|upgrade|bad_image|at_once|eviction|readers|volumes|restore|journal]...

@@ -5,6 +5,8 @@
 # timeout: 2400
 # all: only
 # ci: never, because it takes longer than a slice may
+# releases: 0.2
+# alone: because probes and leases of the control plane expire on a busy machine
 # As kubernetes.sh, for the kustomize overlays.
 #     kubernetes_kustomize.sh BUILD [rollback|revocation|scale|restore]...
 # shellcheck source=deploy/kubernetes.bash

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 300
-# parallel: yes
 # all: only
 # Segments, promotions, rules, caps and cart triggers follow a customer's links across shards and nodes.
 # shellcheck source=cluster.bash

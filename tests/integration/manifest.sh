@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # souk diff and souk apply: exit codes, errors by line and column, and manual moves beside a
 # manifest. scale.sh has the long cases.
 # shellcheck source=tests/integration/cluster.bash

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
-# parallel: yes
 # Attribute paths of update masks, sent through plain stubs. See masks.py.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 240
-# parallel: yes
 # all: only
 # deploy/monitoring against a real Prometheus that scrapes three nodes: the alert rules, their
 # runbook, every query of the dashboard, and the lint of the metrics.

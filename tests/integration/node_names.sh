@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 200
-# parallel: yes
 # Commands take a node's name, and messages give it. A preview lists splits.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 180
-# parallel: yes
 # all: only
 # A node comes back from an old copy of its disk, under the leaders to which it acknowledged later entries.
 # shellcheck source=cluster.bash

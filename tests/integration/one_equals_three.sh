@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # The law 1 = N: a lone node with one shard of each table, and three nodes that share the lead
 # of several, recommend the same from the same data.
 . "$(dirname "$0")/cluster.bash"

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 90
-# parallel: yes
 # all: only
 # The recall list, the work list, and what refusals of orders say, with the SKUs on several shards.
 # shellcheck source=cluster.bash

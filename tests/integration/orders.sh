@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 90
-# parallel: yes
 # An order from cart to return through the CLI, with its SKUs on several shards.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk
 # timeout: 180
-# parallel: yes
 # all: only
 # The node that leads everything hangs: what the others recommend before one of them is elected.
 . "$(dirname "$0")/cluster.bash"

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 240
-# parallel: yes
 # all: only
 # Three nodes with one replica of each shard, so that a dead node takes only its own shards down.
 #     outage.sh BUILD [SIGKILL|SIGSTOP]

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 240
-# parallel: yes
 # all: only
 # outage.sh, with a node that keeps its connections and never responds.
 exec "$(dirname "$0")/outage.sh" "$1" SIGSTOP

@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # Requests that end badly: GetOutcome finds and fences them on any shard, and a short deadline or an
 # outage causes no false refusal and leaves nothing half done.
 . "$(dirname "$0")/cluster.bash"

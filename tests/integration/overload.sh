@@ -4,6 +4,7 @@
 # timeout: 720
 # all: only
 # ci: never, because it needs an idle machine
+# alone: because it measures what the nodes can take
 # Three times as many writes as three nodes take, one by one and fifty to a message, for ten
 # seconds each (--all: two minutes): see overload.py. It wants the machine for itself.
 . "$(dirname "$0")/cluster.bash"

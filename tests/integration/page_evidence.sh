@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # What a page with a publishable key can do to the evidence, and learn from it.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

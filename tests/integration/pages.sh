@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
-# parallel: yes
 # Rules that fetch their matches, whole pages and content slots, on three nodes. See pages.py.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 300
-# parallel: yes
 # all: only
 # Links, consent and erasure complete by themselves after the visitor's shard was down.
 # shellcheck source=cluster.bash

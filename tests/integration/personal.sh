@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk
 # timeout: 60
-# parallel: yes
 # Personal recommendations of one node at default settings: history beside a page view, returns,
 # exclude_purchased, the cap per actor, and weights that follow the shop's habits.
 # shellcheck source=cluster.bash

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 240
-# parallel: yes
 # all: only
+# ci: always
 # Customers are canaries: every file of three nodes is searched for them, before and after purges.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

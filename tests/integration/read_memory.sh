@@ -4,6 +4,7 @@
 # targets: soukd souk
 # timeout: 900
 # all: only
+# alone: because its holds are not retried, and a starved node sheds them
 # The costliest request of each read RPC on a node with the smallest memory budget: alone, and
 # hundreds at once beside holds. See read_memory.py.
 # shellcheck source=cluster.bash

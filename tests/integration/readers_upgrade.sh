@@ -4,6 +4,7 @@
 # targets: soukd souk
 # timeout: 900
 # all: only
+# releases: 0.2
 # A cluster that release 0.2 runs by manifest takes readers once the upgrade is finalized.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"

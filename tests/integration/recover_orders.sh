@@ -3,8 +3,8 @@
 # presets: release
 # targets: soukd souk
 # timeout: 300
-# parallel: yes
 # all: only
+# releases: 0.2
 # Orders and streams after a recovery that lost a shard, by this release and by 0.2.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 400
-# parallel: yes
 # all: only
 # Nodes that are wiped, removed, moved or started twice, under the names that they keep.
 # shellcheck source=cluster.bash

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 150
-# parallel: yes
 # all: only
 # A node is removed while it is down, comes back, and wins a shard that cannot do without it. The
 # directory has let it go, so it never hears that it is to hand over.

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 200
-# parallel: yes
 # all: only
 # Under writes a node loses a replica, gets another one without a restart, and answers for
 # the shard all the while. One that is to go serves until its group can do without it, through

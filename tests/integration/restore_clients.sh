@@ -3,8 +3,8 @@
 # presets: release
 # targets: soukd souk
 # timeout: 400
-# parallel: yes
 # all: only
+# releases: 0.2
 # Streams and imports that run across a restore, from this release and from 0.2.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -5,6 +5,7 @@
 # timeout: 600
 # all: only
 # ci: always
+# releases: 0.2
 # Backups of this release and of 0.2, and a recovery, are restored onto clusters, shard by shard.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 120
-# parallel: yes
 # The table of roles in docs/security.md, cell by cell; locations, revocation and the audit log.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -3,8 +3,8 @@
 # presets: release
 # targets: soukd souk
 # timeout: 240
-# parallel: yes
 # all: only
+# releases: 0.2
 # A bound warehouse's retries deduplicate through every stage of an upgrade from 0.2.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 180
-# parallel: yes
 # all: only
 # A damaged table file or log segment is found, on demand and in the background; the remedy works.
 # shellcheck source=tests/integration/cluster.bash

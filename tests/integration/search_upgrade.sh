@@ -4,6 +4,7 @@
 # targets: soukd souk
 # timeout: 900
 # all: only
+# releases: 0.3
 # Searches beside nodes of release 0.3, and what waits for the end of the upgrade.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 200
-# parallel: yes
 # Nodes with one seed list form one cluster by themselves, and the first never makes a second.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 300
-# parallel: yes
 # all: only
 # Requests work with very many shards, and with one.
 # shellcheck source=cluster.bash

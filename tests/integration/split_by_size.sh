@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 300
-# parallel: yes
 # all: only
 # One SKU shard splits as it grows, without and with a manifest, and is verified in parts under writes.
 # shellcheck source=cluster.bash

@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk souk_faults
 # timeout: 300
-# parallel: yes
 # all: only
 # A shard whose halves load for longer than elections take is paused, and has not lost its quorum.
 # shellcheck source=tests/integration/cluster.bash

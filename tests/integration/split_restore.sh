@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 300
-# parallel: yes
 # all: only
 # A store that began with one SKU shard keeps its size limit, so its manifest's count stays a minimum.
 # shellcheck source=cluster.bash

@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk
 # timeout: 180
-# parallel: yes
 # all: only
 # Forecasts and stock reviews from real orders and events, through a node that leads nothing.
 . "$(dirname "$0")/cluster.bash"

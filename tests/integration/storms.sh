@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 280
-# parallel: yes
 # all: only
 # Under writes: nodes killed at random, a leader whose clock is an hour wrong, every node
 # restarted in turn.

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 60
-# parallel: yes
 # A node with a certificate serves who trusts its authority and knows it by name; one that asks
 # for certificates serves who shows one of the right authority, in any language.
 . "$(dirname "$0")/cluster.bash"

@@ -4,5 +4,6 @@
 # targets: soukd souk
 # timeout: 900
 # all: only
+# alone: because twenty nodes need every core to keep their leaders
 # Twenty nodes reach a manifest under load, and shrink to three again.
 exec /usr/bin/python3 -B "$(dirname "$0")/placement.py" "$1" twenty

@@ -4,6 +4,7 @@
 # targets: soukd souk shoppers souk-check
 # timeout: 900
 # all: only
+# releases: 0.1
 # A cluster of an earlier release is upgraded, rolled back, upgraded and finalized, under load.
 #     upgrade.sh BUILD [0.1|0.2|0.3]
 # The checks of finalizing apply when this build has a higher feature level than the release.

@@ -5,5 +5,6 @@
 # timeout: 1200
 # all: only
 # ci: always
+# releases: 0.3
 # upgrade.sh, from release 0.3.
 exec "$(dirname "$0")/upgrade.sh" "$1" 0.3

@@ -1,7 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # timeout: 60
-# parallel: yes
 # A Python client, made by protoc from the .proto files alone, calls the echo server.
 set -u
 build=${1:?the build folder}

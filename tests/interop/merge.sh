@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: repack
 # timeout: 60
-# parallel: yes
 # Messages whose fields arrive in several parts decode as they do in Python's protobuf.
 set -eu
 build=${1:?the build directory}

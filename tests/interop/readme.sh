@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 60
-# parallel: yes
 # The client that docs/getting-started.md shows, run as it stands there against a fresh node.
 set -eu
 bin=$1/bin

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # timeout: 300
-# parallel: yes
 # all: only
 # One log, applied by binaries of gcc -O0, gcc -O2 and clang -O2, makes the same bytes:
 # every row, every digest on the way, every outcome.

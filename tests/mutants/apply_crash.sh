@@ -3,7 +3,6 @@
 # presets: mutants
 # targets: soukd souk
 # timeout: 300
-# parallel: yes
 # all: only
 # One event crashes every node that applies it.
 # shellcheck source=tests/integration/cluster.bash

@@ -3,7 +3,6 @@
 # presets: mutants
 # targets: souk-sim
 # timeout: 900
-# parallel: yes
 # all: only
 # The simulator catches each mutant of seeds.txt within 2,000 seeds, and passes the same seed
 # without it. SOUK_SLICE=K/N runs every Nth mutant, starting at the Kth.

@@ -3,7 +3,6 @@
 # presets: mutants
 # targets: souk-sim test_host test_inventory test_placement test_raft test_recall test_replica_cluster test_split
 # timeout: 180
-# parallel: yes
 # all: only
 # ci: always
 # Every saved schedule and every test in directed.txt fails with its mutant and passes without it.

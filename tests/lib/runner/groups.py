@@ -143,7 +143,7 @@ def script_jobs(group, preset, long):
         found.append(jobs.Job(
             group, path.stem, [str(path), str(build)], "script",
             timeout_s=float(header.get("timeout", places.TIMEOUT_S)) * (10 if long else 1),
-            environment=environment, alone=header.get("parallel") != "yes",
+            environment=environment, alone="alone" in header,
             tier=tiers.of_script(path, header),
             length_s=float(header.get("timeout", places.TIMEOUT_S)),
             needs=dict.fromkeys(presets, header.get("targets", "programs").split())))

@@ -270,7 +270,7 @@ def header_of(script):
     found = {}
     text = pathlib.Path(script).read_text(errors="replace")
     for line in text.splitlines()[:20]:
-        match = re.match(r"^# (presets|targets|timeout|parallel|all|ci): (.+)$", line)
+        match = re.match(r"^# (presets|targets|timeout|alone|releases|soak|all|ci): (.+)$", line)
         if match:
             found[match.group(1)] = match.group(2).strip()
     return found
