@@ -5,7 +5,7 @@
 # all: only
 # Under writes a node loses a replica, gets another one without a restart, and answers for
 # the shard all the while. One that is to go serves until its group can do without it, through
-# restarts. With --all: nodes restarted without a replica.
+# restarts. With --release: nodes restarted without a replica.
 . "$(dirname "$0")/shoppers.bash"
 cluster_begin "$1"
 cluster_form
@@ -69,7 +69,7 @@ souk_at 1 shard add-replica 1 3 > /dev/null || fail "shard add-replica"
 await "node 3 to vote again" 30 members_are 1 "1, 2, 3"
 echo "ok - a removal right after a death does not count on the dead"
 
-[ -n "${SOUK_TEST_LONG:-}" ] || exit 0
+[ -n "${SOUK_RELEASE_CHECK:-}${SOUK_TEST_LONG:-}" ] || exit 0
 
 # Without one, before and after a restart.
 souk_at 1 shard remove-replica 2 3 > /dev/null || fail "shard remove-replica"

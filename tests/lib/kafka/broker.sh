@@ -8,6 +8,8 @@ set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 jars=$(cd "$1" && pwd)/kafka
 if [ $# = 1 ]; then
+  exec 9> "$jars.lock" # several tests may start at once
+  flock 9
   "$here/../../../deploy/install-deps" --kafka
   if ! cmp -s "$here/pom.xml" "$jars/pom.xml"; then
     rm -rf "$jars"

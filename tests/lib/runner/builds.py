@@ -27,11 +27,15 @@ def run_shown(command, log_path):
     with open(log_path, "a", encoding="utf-8") as log, subprocess.Popen(
             command, env=environment, cwd=places.TOP, text=True, errors="replace",
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as process:
-        for line in process.stdout:
-            log.write(line)
-            if time.monotonic() - shown > PROGRESS_EVERY_S and line.startswith("["):
-                print("  " + line.rstrip()[:100], flush=True)
-                shown = time.monotonic()
+        try:
+            for line in process.stdout:
+                log.write(line)
+                if time.monotonic() - shown > PROGRESS_EVERY_S and line.startswith("["):
+                    print("  " + line.rstrip()[:100], flush=True)
+                    shown = time.monotonic()
+        except KeyboardInterrupt:
+            process.terminate()
+            raise
         return process.wait()
 
 
@@ -73,6 +77,16 @@ def build(preset, targets):
     return failure(preset, "ninja", code) if code else jobs.Result(f"build/{preset}", jobs.PASS, 0.0)
 
 
+def build_release(release):
+    print(f"== build release {release}", flush=True)
+    beside = places.folder_of("release")
+    beside.mkdir(parents=True, exist_ok=True)
+    done = subprocess.run([places.TESTS / "lib" / "released.sh", beside, release], text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+    result = {0: jobs.PASS, jobs.SCRIPT_SKIPPED: jobs.SKIP}.get(done.returncode, jobs.FAIL)
+    return jobs.Result(f"build/released-{release}", result, 0.0, done.stdout.strip())
+
+
 class Builds:
     """Configures each preset once, builds what jobs need, and remembers what failed."""
 
@@ -93,6 +107,15 @@ class Builds:
             if preset not in self.unusable:
                 targets = sorted({name for job in found for name in job.needs.get(preset, [])})
                 self.record(preset, *measured(build, preset, targets), final=True)
+        for release in sorted({release for job in found if self.can_run(job) for release in job.releases}):
+            result, cpu_s = measured(build_release, release)
+            # Without the history, each script skips the cases that need the release.
+            if result.result == jobs.FAIL:
+                self.unusable.add(release)
+            self.report.built(result, cpu_s, counted=True)
+
+    def can_run(self, job):
+        return self.unusable.isdisjoint([*job.needs, *job.releases])
 
     def record(self, preset, result, cpu_s, final):
         if result.result != jobs.PASS:

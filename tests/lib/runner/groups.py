@@ -26,7 +26,13 @@ LONG_UNDER_ASAN = {"test_crash", "test_raft_schedules", "test_sim", "test_sim_ch
 # The checks that read a build; the simulator links every library that must be pure.
 CHECK_TARGETS = {"symbols": ["souk-sim"], "lint": ["souk_proto"]}
 FUZZ_TOTAL_S = 40
-FUZZ_TOTAL_LONG_S = 600
+# Estimates for jobs without a recorded duration. The scripts of these groups compute; others mostly wait.
+BUSY_GROUPS = {"api", "coverage", "model", "mutants", "sim"}
+WAITING_CORES = 0.55
+LENGTH_PER_TIMEOUT = 0.1
+# Factors on timeouts.
+LONG_FACTOR = 10 if os.environ.get("SOUK_TEST_LONG") else 1
+PRESET_FACTORS = {"asan": 4, "tsan": 10}
 
 
 def executables(folder, pattern):
@@ -82,14 +88,14 @@ def check_jobs():
         timeout_s = places.TIMEOUT_S * (8 if path.stem in CI_CHECKS else 1)
         tier = tiers.CI if path.stem in CI_CHECKS else tiers.DEFAULT
         found.append(jobs.Job("check", path.stem, command, "script", needs=needs,
-                              timeout_s=timeout_s, length_s=timeout_s, tier=tier,
-                              background=tier == tiers.CI))
+                              timeout_s=timeout_s, length_s=timeout_s * LENGTH_PER_TIMEOUT, tier=tier,
+                              cores=places.JOBS if path.stem == "lint" else 1.0))
         found.append(jobs.Job("check", f"{path.stem}-can-fail", command + ["--self-test"],
                               "script", tier=tier))
     return found
 
 
-def unit_jobs(group, preset, quick, long):
+def unit_jobs(group, preset, quick):
     build = places.folder_of(preset)
     names = programs.declared(build, "tests")
     if group == "unit-tsan":
@@ -99,27 +105,26 @@ def unit_jobs(group, preset, quick, long):
     environment = {
         "ASAN_OPTIONS": "detect_leaks=1:detect_stack_use_after_return=1",
         "UBSAN_OPTIONS": "print_stacktrace=1",
-        "SOUK_TEST_LONG": "1" if long else "",
     }
     suppressions = places.TESTS / "tsan.suppressions"
     environment["TSAN_OPTIONS"] = "ignore_noninstrumented_modules=1" + (
         f":suppressions={suppressions}" if suppressions.exists() else "")
     return [jobs.Job(group, name, [str(build / "bin" / "tests" / name)], "unit",
-                     environment=environment, timeout_s=places.TIMEOUT_S * (10 if long else 2),
+                     environment=environment, timeout_s=places.TIMEOUT_S * max(2, LONG_FACTOR),
                      tier=tiers.SLICED if group == "unit-asan" and name in LONG_UNDER_ASAN
                      else GROUP_TIERS.get(group, tiers.DEFAULT),
                      needs={preset: [name]}) for name in names]
 
 
-def fuzz_jobs(long):
+def fuzz_jobs():
     build = places.folder_of("fuzz")
     names = programs.declared(build, "fuzz")
-    total = FUZZ_TOTAL_LONG_S if long else FUZZ_TOTAL_S
-    each = max(1, min(60 if long else 5, total * places.JOBS // max(1, len(names))))
+    each = max(1, min(5, FUZZ_TOTAL_S * places.JOBS // max(1, len(names))))
     return [jobs.Job("fuzz", name,
                      [str(build / "bin" / "fuzz" / name), f"-max_total_time={each}", "-timeout=10",
                       "-rss_limit_mb=2048"],
-                     "fuzz", timeout_s=each + 60, needs={"fuzz": [name]}, tier=GROUP_TIERS["fuzz"])
+                     "fuzz", timeout_s=each + 60, needs={"fuzz": [name]}, tier=GROUP_TIERS["fuzz"],
+                     cores=1.0, soak="yes")
             for name in names]
 
 
@@ -132,41 +137,50 @@ def corpus_jobs():
             for name in programs.declared(build, "fuzz")]
 
 
-def script_jobs(group, preset, long):
+def script_needs(header, preset):
+    """The targets by preset. A target without `PRESET:` is built in each of the script's presets."""
+    items = [item.rpartition(":") for item in header.get("targets", "programs").split()]
+    presets = header.get("presets", "" if all(owner for owner, _, _ in items) else "release").split()
+    needs = {}
+    for name in dict.fromkeys(presets + [owner for owner, _, _ in items if owner]):
+        if name != "none":
+            targets = [target for owner, _, target in items if owner == name or (not owner and name in presets)]
+            needs.setdefault(preset if name == "release" else name, []).extend(targets or ["programs"])
+    return needs
+
+
+def script_jobs(group, preset):
     found = []
-    build = places.folder_of(preset or "release")
-    environment = {"SOUK_BUILD_ROOT": str(places.BUILD), "SOUK_TEST_LONG": "1" if long else ""}
     for path in executables(places.TESTS / group, "*.sh"):
         header = jobs.header_of(path)
-        presets = [preset or "release" if name == "release" else name
-                   for name in header.get("presets", "release").split() if name != "none"]
+        timeout_s = float(header.get("timeout", places.TIMEOUT_S))
         found.append(jobs.Job(
-            group, path.stem, [str(path), str(build)], "script",
-            timeout_s=float(header.get("timeout", places.TIMEOUT_S)) * (10 if long else 1),
-            environment=environment, alone="alone" in header,
-            tier=tiers.of_script(path, header),
-            length_s=float(header.get("timeout", places.TIMEOUT_S)),
-            needs=dict.fromkeys(presets, header.get("targets", "programs").split())))
+            group, path.stem, [str(path), str(places.folder_of(preset))], "script",
+            timeout_s=timeout_s * LONG_FACTOR * PRESET_FACTORS.get(preset, 1),
+            environment={"SOUK_BUILD_ROOT": str(places.BUILD)}, alone="alone" in header,
+            tier=tiers.of_script(path, header), soak=header.get("soak", ""),
+            length_s=timeout_s * LENGTH_PER_TIMEOUT, cores=1.0 if group in BUSY_GROUPS else WAITING_CORES,
+            needs=script_needs(header, preset), releases=header.get("releases", "").split()))
     return found
 
 
 def bench_jobs():
     folders = sorted(path.parent.name for path in (places.TOP / "bench").glob("*/bench.py"))
     return [jobs.Job("bench", name, ["/usr/bin/python3", "-m", "runner.bench_smoke", name], "script",
-                     alone=True, needs={"release": ["all"]}, tier=GROUP_TIERS["bench"])
+                     length_s=20.0, cores=1.1, needs={"release": ["all"]}, tier=GROUP_TIERS["bench"])
             for name in folders]
 
 
-def jobs_of(group, preset=None, quick=False, long=False):
+def jobs_of(group, preset=None, quick=False):
     if group == "check":
         return check_jobs()
     if group in UNIT_PRESETS:
         wanted = preset if preset and group == "unit" else UNIT_PRESETS[group]
-        return unit_jobs(group, wanted, quick, long)
+        return unit_jobs(group, wanted, quick)
     if group == "fuzz":
-        return fuzz_jobs(long)
+        return fuzz_jobs()
     if group == "corpus":
         return corpus_jobs()
     if group == "bench":
         return bench_jobs()
-    return script_jobs(group, preset, long)
+    return script_jobs(group, preset or "release")

@@ -10,14 +10,15 @@ import signal
 import subprocess
 import time
 
-from . import places, tiers
+from . import failed_check, places, tiers
 
 PASS, FAIL, SKIP = "pass", "fail", "skip"
 SCRIPT_SKIPPED = 77
 TAIL_LINES = 40
 REPORT_BYTES_MAX = 6000
-# With autogroup scheduling, nice only ranks the processes of one session.
-LOWEST_PRIORITY = ["sh", "-c", 'echo 19 2> /dev/null > /proc/self/autogroup; exec nice -n 19 "$@"', "-"]
+CHECK_LINES = 4
+# Becomes readable, for every waiting thread, when the run is interrupted.
+KILL_EVENT = os.eventfd(0)
 
 TAP_LINE = re.compile(r"^(not )?ok\b\s*\d*\s*-?\s*(.*)$")
 TAP_SECONDS = re.compile(r"\s*\((\d+\.\d+)s\)\s*$")
@@ -31,6 +32,18 @@ class Result:
     result: str
     seconds: float
     why: str = ""
+    check: str = ""  # the few lines of a failure that the summary shows
+    log: str = ""  # the kept log of a job that failed
+
+
+@dataclasses.dataclass
+class Outcome:
+    results: list
+    seconds: float
+    cpu_s: float
+
+    def has(self, kind):
+        return any(result.result == kind for result in self.results)
 
 
 @dataclasses.dataclass
@@ -43,16 +56,19 @@ class Job:
     environment: dict = dataclasses.field(default_factory=dict)
     only: list = dataclasses.field(default_factory=list)  # names of single tests
     alone: bool = False  # wants the machine for itself
-    background: bool = False  # uses the CPU that jobs running alone leave idle
     needs: dict = dataclasses.field(default_factory=dict)  # targets to build, by preset
     tier: str = tiers.DEFAULT
-    length_s: float = 0.0  # rather too much; the longest start first
+    releases: list = dataclasses.field(default_factory=list)  # earlier releases to build
+    length_s: float = 5.0  # an estimate, unless the job's duration is recorded
+    cores: float = 0.7  # the CPU seconds that it uses per second; estimated likewise
+    soak: str = ""  # "yes" or "only" if it takes part in a soak
+    seed: int = 0  # set in a soak, where the job has its own name and log
     round: int = 0  # from 1 on when it is repeated: each has its own name and log
     cpu_s: float = 0.0  # what it took of the cores, known when it has ended
 
     @property
     def round_name(self):
-        return f"{self.name}@{self.round}" if self.round else self.name
+        return self.name + ("@soak" if self.seed else "") + (f"@{self.round}" if self.round else "")
 
     @property
     def full_name(self):
@@ -81,13 +97,17 @@ def end_group(process):
         pass
 
 
+def kill_all():
+    os.eventfd_write(KILL_EVENT, 1)
+
+
 def wait(process, timeout_s):
     """Waits for the end, then ends whatever is left of its group. Answers the exit code
     (None = timeout) and the processor time of it and of all that it waited for."""
     pidfd = os.pidfd_open(process.pid)
     ended = False
     try:
-        ended = bool(select.select([pidfd], [], [], timeout_s)[0])
+        ended = pidfd in select.select([pidfd, KILL_EVENT], [], [], timeout_s)[0]
     finally:
         os.close(pidfd)
         end_group(process)
@@ -107,8 +127,7 @@ def execute(job, command):
         name = f"{tool}_OPTIONS"
         extra = f"log_path={job.reports()}/{tool.lower()}"
         environment[name] = ":".join(filter(None, [environment.get(name), extra]))
-    if job.background:
-        command = LOWEST_PRIORITY + command
+    job.log().unlink(missing_ok=True)  # a job of a killed run may still be writing to it
     with open(job.log(), "wb") as log:
         process = subprocess.Popen(
             command, stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT,
@@ -117,11 +136,11 @@ def execute(job, command):
     return code
 
 
-def sanitizer_reports(job):
+def sanitizer_reports(job, bytes_max=REPORT_BYTES_MAX):
     found = ""
     for path in sorted(job.reports().glob("*")):
         if path.is_file() and path.stat().st_size > 0:
-            found += f"{path.name}:\n{path.read_text(errors='replace')[:REPORT_BYTES_MAX]}\n"
+            found += f"{path.name}:\n{path.read_text(errors='replace')[:bytes_max]}\n"
     return found
 
 
@@ -244,11 +263,27 @@ def run_fuzz(job):
                    f"exit {code}; failing inputs are kept in {artifacts}\n{tail(output)}")]
 
 
+def check_of(job, result):
+    """A test's own explanation, or else the failed check in the log, or else the log's last lines."""
+    output = job.log().read_text(errors="replace")
+    why = result.why.strip().splitlines()
+    if result.name == job.full_name:
+        found = failed_check.lines_in(output + "\n" + sanitizer_reports(job, None))
+        lines = why[:1] + (found or why[1:][-CHECK_LINES:])
+    elif result.why == tail(output):
+        lines = failed_check.lines_in(output) or why[-CHECK_LINES:]
+    else:
+        lines = why[:CHECK_LINES] + failed_check.lines_in(output)
+    return "\n".join(dict.fromkeys(lines + ([f"SOUK_SOAK_SEED={job.seed}"] if job.seed else [])))
+
+
 def run(job):
-    """The results, and the seconds that all of it took."""
     started = time.monotonic()
     results = {"unit": run_unit, "script": run_script, "fuzz": run_fuzz}[job.kind](job)
-    return results, time.monotonic() - started
+    for result in results:
+        if result.result == FAIL:
+            result.check = check_of(job, result)
+    return Outcome(results, time.monotonic() - started, job.cpu_s)
 
 
 def list_unit_tests(program):

@@ -7,10 +7,10 @@ TOP = pathlib.Path(__file__).resolve().parents[3]
 TESTS = TOP / "tests"
 BUILD = pathlib.Path(os.environ.get("SOUK_BUILD_ROOT") or TOP / "build").resolve()
 LOGS = BUILD / "test-logs"
+RESULTS = BUILD / "test-results"
+DURATIONS = TESTS / "durations.txt"
 
 JOBS = int(os.environ.get("SOUK_JOBS") or max(1, len(os.sched_getaffinity(0))))
-# Some jobs wait more than they work, so there is one more of them than cores.
-SIDE_BY_SIDE = JOBS + 1
 # A test that takes longer than this hangs.
 TIMEOUT_S = 300
 

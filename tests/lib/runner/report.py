@@ -4,16 +4,19 @@ import collections
 import json
 import time
 
-from . import jobs, places
+from . import jobs, schedule
 
 WHY_LINES = 60
-CLOSING_WHY_LINES = 4
+INTERRUPTED = 130
 
 
 class Report:
     def __init__(self, strict):
         self.strict = strict
         self.results = []
+        self.left_out = []  # the names of the jobs that --skip matched
+        self.jobs_done = self.jobs_total = 0
+        self.interrupted = False
         self.started = time.monotonic()
         self.group_seconds = collections.Counter()
         self.group_cpu_s = collections.Counter()
@@ -37,18 +40,23 @@ class Report:
         if counted:
             self.add(result)
 
-    def finished(self, job, outcome, done, total):
-        """One line for each program or script, whatever its tests said."""
-        results, seconds = outcome
+    def include(self, job, outcome):
+        """Counts a job of this run, or of the run that it resumes."""
+        self.jobs_done += 1
         # Of the whole machine: most jobs share it.
-        self.group_seconds[job.group] += seconds if job.alone else seconds / places.SIDE_BY_SIDE
-        self.group_cpu_s[job.group] += job.cpu_s
-        for result in results:
+        self.group_seconds[job.group] += outcome.seconds * schedule.demand(job) / schedule.CAPACITY
+        self.group_cpu_s[job.group] += outcome.cpu_s
+        for result in outcome.results:
             self.add(result)
+
+    def finished(self, job, outcome):
+        """One line for each program or script, whatever its tests said."""
+        self.include(job, outcome)
+        results = outcome.results
         passed = sum(1 for result in results if result.result == jobs.PASS)
         extra = results[0].why if len(results) == 1 and passed == 1 else ""
-        print(f"[{done}/{total}] {job.full_name}: {passed} of {len(results)} passed, "
-              f"{seconds:.1f} s, {job.cpu_s:.1f} of processor {extra}".rstrip(), flush=True)
+        print(f"[{self.jobs_done}/{self.jobs_total}] {job.full_name}: {passed} of {len(results)} passed, "
+              f"{outcome.seconds:.1f} s, {outcome.cpu_s:.1f} of processor {extra}".rstrip(), flush=True)
 
     def count(self, kind):
         return sum(1 for result in self.results if result.result == kind)
@@ -58,6 +66,8 @@ class Report:
             "passed": self.count(jobs.PASS),
             "failed": self.count(jobs.FAIL),
             "skipped": self.count(jobs.SKIP),
+            "left_out": self.left_out,
+            "interrupted": self.interrupted,
             "groups": {name: round(value, 2) for name, value in self.group_seconds.items()},
             "tests": [
                 {"name": result.name, "result": result.result,
@@ -80,10 +90,18 @@ class Report:
             print("\nfailed:")
             for result in failed:
                 print(f"  {result.name}")
-                for line in result.why.rstrip().splitlines()[-CLOSING_WHY_LINES:]:
+                for line in (result.check or jobs.tail(result.why, jobs.CHECK_LINES)).splitlines():
                     print(f"      {line[:300]}")
+                if result.log:
+                    print(f"      log: {result.log}")
+        if self.left_out:
+            print(f"\nleft out by --skip, for a later --resume: {' '.join(self.left_out)}")
+        if self.interrupted:
+            print(f"\ninterrupted after {self.jobs_done} of {self.jobs_total} jobs")
         if json_path:
             self.write_json(json_path)
         print(f"{self.count(jobs.PASS)} passed, {len(failed)} failed, "
               f"{self.count(jobs.SKIP)} skipped", flush=True)
+        if self.interrupted:
+            return INTERRUPTED
         return 1 if failed or not self.results else 0

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Decides which runs include a test. `tests/run --all` and a test's name select any tier."""
+"""Decides which runs include a test. `tests/run --release` and a test's name select any tier."""
 
 DEFAULT = "default"  # plain tests/run
 CI = "ci"  # every CI run
