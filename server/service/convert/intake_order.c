@@ -4,6 +4,7 @@
 #include "server/service/convert/order_convert.h"
 #include "server/service/service_state.h"
 #include "shard/base/currency.h"
+#include "shard/inventory/order_restate.h"
 
 enum {
     ORDER_LINES_MAX = 2000,
@@ -107,6 +108,20 @@ static enum status order_take_stated(const Souk__V1__OrderLine *line,
     return order_take_kit(line->kit_sku_id, order, out, problem);
 }
 
+/* Souk adds lines to an order, such as the parts of kits. An export has them all, each with its line_id. */
+static enum status order_check_line_count(const Souk__V1__Order *order,
+                                          struct problem *problem)
+{
+    bool exported = true;
+    for (size_t i = 0; i < order->n_lines; i++) {
+        exported = exported && order->lines[i]->line_id != 0;
+    }
+    return check_count("lines", order->n_lines, 1,
+                       exported && order->n_lines > 0 ? INVENTORY_HOLD_LINES_MAX
+                                                      : ORDER_LINES_MAX,
+                       problem);
+}
+
 enum status intake_order_key(const char *source, const char *number,
                              struct order_statement *out, struct problem *problem)
 {
@@ -148,7 +163,7 @@ enum status intake_order(const struct service *service,
     TRY(order_take_time("update_time", order->update_time, &out->update_ms, problem));
     TRY(order_take_time("end_time", order->end_time, &out->end_ms, problem));
     TRY(intake_buyer(service, order->buyer, arena, &out->buyer, problem));
-    TRY(check_count("lines", order->n_lines, 1, ORDER_LINES_MAX, problem));
+    TRY(order_check_line_count(order, problem));
     out->line_count = (uint32_t)order->n_lines;
     out->lines = arena_zalloc(arena, order->n_lines * sizeof *out->lines);
     for (uint32_t i = 0; i < out->line_count; i++) {
@@ -160,6 +175,7 @@ enum status intake_order(const struct service *service,
                                i, fault.message);
         }
     }
+    order_restate(out, arena);
     return order_statement_check(out, problem);
 }
 

@@ -6,6 +6,7 @@
 #include "server/service/convert/order_convert.h"
 #include "server/service/convert/reply_fields.h"
 #include "shard/base/currency.h"
+#include "shard/inventory/order_restate.h"
 #include "shard/inventory/prices.h"
 
 enum {
@@ -122,7 +123,13 @@ void reply_hold_details(struct reply *reply, const struct inventory_hold *hold,
             reply, details.end_ms > hold->create_ms ? details.end_ms : hold->create_ms);
     }
     for (uint32_t i = 0; i < hold->line_count; i++) {
+        const struct inventory_hold_line *line = &hold->lines[i];
         message->lines[i]->reference = reply_text(reply, details.lines[i].reference);
+        if (line->kit_role == KIT_ROLE_KIT) {
+            order_restate_kit(&details.lines[i],
+                              inventory_line_cancelled(line, hold->state),
+                              line->returned);
+        }
         if (sold) {
             reply_sold_line(reply, hold, &details, i, message->lines[i]);
         }

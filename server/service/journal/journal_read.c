@@ -7,7 +7,7 @@
 #include "server/service/convert/reply.h"
 #include "server/service/journal/journal_buyer.h"
 #include "shard/base/journal_page.h"
-#include "shard/inventory/order_statement.h"
+#include "shard/inventory/order_restate.h"
 #include "shard/query/orders.h"
 #include "shard/replica/command.h"
 
@@ -74,7 +74,7 @@ static enum status read_add_buyer(struct journal_read *read,
         return STATUS_OK;
     }
     struct slice *body = &read->page.changes[found->index].body;
-    TRY(order_statement_decode(*body, arena, &statement));
+    TRY(order_journal_decode(*body, arena, &statement));
     uint8_t *id = arena_copy(arena, found->sealed_id.data, found->sealed_id.size);
     service_seal(read->edge.service, found->actor.high, id, found->sealed_id.size);
     const struct sale_buyer buyer = {

@@ -12,7 +12,7 @@
 #include "shard/base/journal_page.h"
 #include "shard/base/log.h"
 #include "shard/inventory/journal.h"
-#include "shard/inventory/order_statement.h"
+#include "shard/inventory/order_restate.h"
 #include "shard/replica/command.h"
 
 enum {
@@ -341,8 +341,8 @@ static void orders_read(struct journal_replay *replay)
         part->query = INVENTORY_READ(ORDER, .hold_id = id);
         replay->orders[i].read = part;
         /* A malformed statement stays empty, and fails when it is checked. */
-        if (order_statement_decode(replay->page.changes[i].body, scatter->arena,
-                                   statement) == STATUS_OK &&
+        if (order_journal_decode(replay->page.changes[i].body, scatter->arena,
+                                 statement) == STATUS_OK &&
             statement->number.size > 0) {
             const struct inventory_hold_id key =
                 order_key(statement->source, statement->number,

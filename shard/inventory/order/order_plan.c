@@ -6,6 +6,7 @@
  */
 #include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/order_restate.h"
 
 static const uint32_t PLAN_NONE = UINT32_MAX;
 
@@ -91,6 +92,7 @@ struct order_statement order_statement_of(const struct inventory_hold *hold,
         statement.lines[i].trace =
             (struct inventory_trace){0}; /* its movements have that */
     }
+    order_restate(&statement, arena);
     return statement;
 }
 

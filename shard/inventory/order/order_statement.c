@@ -7,6 +7,7 @@
 #include "shard/base/identifier.h"
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/kit.h"
+#include "shard/inventory/order_restate.h"
 #include "shard/inventory/state/rows.h"
 
 enum {
@@ -133,7 +134,7 @@ static void stated_line_wire(struct wire *wire, struct stated_line *line)
     WIRE_BOUNDED(wire, line->kit_role, UINT16_MAX);
     WIRE_BOUNDED(wire, line->asked, INVENTORY_HOLD_LINES_MAX);
     wire_require(
-        wire, stated_line_fault(line).field == NULL && identifier_valid(line->sku_id) &&
+        wire, identifier_valid(line->sku_id) &&
                   (line->location_id.size == 0 || identifier_valid(line->location_id)));
 }
 
@@ -186,12 +187,36 @@ static void statement_wire(struct wire *wire, struct order_statement *statement)
     }
 }
 
+static enum status statement_unpack(struct slice bytes, struct arena *arena,
+                                    struct order_statement *out)
+{
+    WIRE_DECODER_BODY(struct order_statement, statement_wire, arena)
+}
+
 enum status order_statement_decode(struct slice bytes, struct arena *arena,
                                    struct order_statement *out)
-    WIRE_DECODER_BODY(struct order_statement, statement_wire, arena)
+{
+    struct order_statement statement;
+    TRY(statement_unpack(bytes, arena, &statement));
+    for (uint32_t i = 0; i < statement.line_count; i++) {
+        if (stated_line_fault(&statement.lines[i]).field != NULL) {
+            return STATUS_CHECKSUM;
+        }
+    }
+    *out = statement;
+    return STATUS_OK;
+}
 
-        struct slice
-    order_statement_pack(const struct order_statement *statement, struct arena *arena)
+enum status order_journal_decode(struct slice bytes, struct arena *arena,
+                                 struct order_statement *out)
+{
+    TRY(statement_unpack(bytes, arena, out));
+    order_restate(out, arena);
+    return STATUS_OK;
+}
+
+struct slice order_statement_pack(const struct order_statement *statement,
+                                  struct arena *arena)
 {
     struct buffer bytes = {0};
     statement_wire(WIRE_WRITER(&bytes), WIRE_MUTABLE(statement));
