@@ -53,10 +53,23 @@ test("calls work, and errors have their details", async () => {
 test.each([
   ["setStock", { skuId: "MUG", locationId: "berlin", expectedOnHandd: 1 }, "has no field expectedOnHandd"],
   ["createHold", { lines: [{ skuId: "MUG", quantty: 1 }] }, "lines[0] has no field quantty"],
+  ["createHold", { lines: [{ sku_id: "MUG" }] }, "write skuId"],
+  ["createHold", { lnies: [] }, "write lines"],
   ["recommend", { customerId: "ann" }, 'write actor: { case: "customerId"'],
   ["recommend", { actor: { customerId: "ann" } }, "must be { case, value }"],
   ["createHold", { requestTime: new Date() }, "google.protobuf.Timestamp"],
 ])("%s refuses %j", (method, request, message) => expect(client[method](request)).rejects.toThrow(message));
+test("other members of a cart line warn once, or throw under strict", async () => {
+  const warn = jest.spyOn(process, "emitWarning").mockImplementation(() => {});
+  const request = { lines: [{ skuId: "MUG", quantity: 1n, title: "Mug", sku_id: "MUG" }] };
+  for (const _ of [1, 2]) await client.releaseHold({ holdId: (await client.createHold(request)).hold.holdId });
+  expect(warn.mock.calls.map(([text]) => text.match(/no field (.*?),/)[1])).toEqual(["title", "sku_id"]);
+  warn.mockRestore();
+  const strict = new Client(process.env.SOUK_ADDRESS, { strict: true });
+  await expect(strict.createHold(request)).rejects.toThrow("lines[0] has no field title");
+  await expect(strict.watchStock({ title: "Mug" }).next()).rejects.toThrow("has no field title");
+  strict.close();
+});
 test("a shared configuration works, with one warning per name", async () => {
   const warn = jest.spyOn(process, "emitWarning").mockImplementation(() => {});
   for (const _ of [1, 2]) {
@@ -113,7 +126,7 @@ def main(work, cluster, proxy):
     print("ok - the manual's fixture works, and mypy finds a misspelled field", flush=True)
     run("npm install --no-audit --no-fund --loglevel=error jest@29 @opentelemetry/api @opentelemetry/sdk-trace-node "
         "@opentelemetry/instrumentation-grpc && npx jest shop.test.js")
-    print("ok - the npm package works under Jest, and refuses unknown fields", flush=True)
+    print("ok - the npm package works under Jest, and refuses misspelled fields", flush=True)
     traced("python traced.py")
     traced("node traced.js")
     print("ok - OpenTelemetry traces calls and streams in Python and Node.js")

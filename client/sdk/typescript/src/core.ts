@@ -40,6 +40,10 @@ export class Core {
     this.#options = { ...options };
   }
 
+  get strict(): boolean {
+    return this.#nodes.strict;
+  }
+
   close(): void {
     this.#nodes.close();
   }
@@ -67,7 +71,7 @@ export class Core {
   ): Promise<MessageShape<O>> {
     checkOptions("call", options);
     checkTimeouts(options.timeoutMs);
-    const request = build(method.request, given);
+    const request = build(method.request, given, this.strict);
     addKeys(method, request);
     const wholeMs = options.timeoutMs ?? this.#options.timeoutMs ?? policy.TIMEOUT_MS;
     const retry = new Retry(wholeMs, this.#nodes, options.signal);
@@ -108,7 +112,7 @@ export class Core {
   async *pages<I extends DescMessage, O extends DescMessage, Item>(
     method: Method<I, O>, given: MessageInitShape<I>, options: CallOptions, items: (page: MessageShape<O>) => Item[],
   ): AsyncGenerator<Item, void> {
-    const request = build(method.request, given);
+    const request = build(method.request, given, this.strict);
     for (;;) {
       const page = await this.call(method, request as MessageInitShape<I>, options);
       yield* items(page);

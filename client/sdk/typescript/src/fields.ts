@@ -2,6 +2,8 @@
 // Protobuf-ES drops members that it does not know. Without a type checker, a misspelled etag would make a write unconditional.
 import type { DescField, DescMessage, DescOneof } from "@bufbuild/protobuf";
 
+import { warnOnce } from "./options.js";
+
 const membersBySchema = new WeakMap<DescMessage, Map<string, DescField | DescOneof>>();
 
 function membersOf(schema: DescMessage): Map<string, DescField | DescOneof> {
@@ -10,38 +12,72 @@ function membersOf(schema: DescMessage): Map<string, DescField | DescOneof> {
   return members;
 }
 
-function advice(schema: DescMessage, name: string): string {
-  const meant = schema.fields.find((field) => field.localName.toLowerCase() === name.replaceAll("_", "").toLowerCase());
-  if (meant?.oneof) return `write ${meant.oneof.localName}: { case: "${meant.localName}", value }`;
-  return meant ? `write ${meant.localName}` : `its fields are ${[...membersOf(schema).keys()].join(", ")}`;
+const normalize = (name: string): string => name.toLowerCase().replace(/[_-]/g, "");
+
+/** Whether at most `edits` insertions, deletions, replacements or swaps of letters turn one name into the other. */
+function within(a: string, b: string, edits: number): boolean {
+  if (a === b) return true;
+  if (edits === 0 || Math.abs(a.length - b.length) > edits) return false;
+  if (a[0] === b[0]) return within(a.slice(1), b.slice(1), edits);
+  const after = (ofA: number, ofB: number) => within(a.slice(ofA), b.slice(ofB), edits - 1);
+  return after(1, 0) || after(0, 1) || after(1, 1) || (a[0] === b[1] && a[1] === b[0] && after(2, 2));
 }
 
-function checkValue(field: DescField, value: unknown, path: string): void {
+function isAbsent(member: DescField | DescOneof, given: object): boolean {
+  const oneof = member.kind === "oneof" ? member : member.oneof;
+  const value = oneof ? Reflect.get(given, oneof.localName)?.case : Reflect.get(given, member.localName);
+  return value === undefined || value === null;
+}
+
+/** Finds the closest field. A longer name may have more typos, and one of up to three letters none. */
+function nearest(schema: DescMessage, name: string): DescField | DescOneof | undefined {
+  const written = normalize(name);
+  for (const [edits, lengthMin] of [0, 4, 12].entries()) {
+    const found = [...schema.fields, ...schema.oneofs].find(
+      ({ localName }) => localName.length >= lengthMin && within(written, normalize(localName), edits));
+    if (found) return found;
+  }
+  return undefined;
+}
+
+function checkUnknown(schema: DescMessage, given: object, name: string, strict: boolean, path: string): void {
+  const meant = nearest(schema, name);
+  if (meant && isAbsent(meant, given)) {
+    const oneof = meant.kind === "field" && meant.oneof;
+    const spelling = oneof ? `${oneof.localName}: { case: "${meant.localName}", value }` : meant.localName;
+    throw new TypeError(`${path} has no field ${name}; write ${spelling}`);
+  }
+  const fields = `its fields are ${[...membersOf(schema).keys()].join(", ")}`;
+  if (strict) throw new TypeError(`${path} has no field ${name}; ${fields}`);
+  warnOnce(`${schema.name} has no field ${name}, so it is not sent; ${fields}`);
+}
+
+function checkValue(field: DescField, value: unknown, strict: boolean, path: string): void {
   if (field.fieldKind === "list" && !Array.isArray(value)) throw new TypeError(`${path} must be an array`);
-  if (field.fieldKind === "message") checkFields(field.message, value, path);
+  if (field.fieldKind === "message") checkFields(field.message, value, strict, path);
   else if (field.message) {
-    for (const [key, each] of Object.entries(value as object)) checkFields(field.message, each, `${path}[${key}]`);
+    for (const [key, each] of Object.entries(value as object)) checkFields(field.message, each, strict, `${path}[${key}]`);
   }
 }
 
-function checkOneof(oneof: DescOneof, given: { case?: string; value?: unknown }, path: string): void {
+function checkOneof(oneof: DescOneof, given: { case?: string; value?: unknown }, strict: boolean, path: string): void {
   const field = oneof.fields.find((each) => each.localName === given.case);
-  if (field && given.value !== undefined) checkValue(field, given.value, `${path}.value`);
+  if (field && given.value !== undefined) checkValue(field, given.value, strict, `${path}.value`);
   else if (typeof given !== "object" || Object.values(given).some((each) => each !== undefined)) {
     throw new TypeError(`${path} must be { case, value } with one of ${oneof.fields.map((each) => each.localName).join(", ")}`);
   }
 }
 
-/** Throws a TypeError for a value that would not be sent. */
-export function checkFields(schema: DescMessage, given: unknown, path = schema.name): void {
+/** Throws a TypeError for a misspelled field or a value of the wrong shape. Other members warn, unless `strict`. */
+export function checkFields(schema: DescMessage, given: unknown, strict: boolean, path = schema.name): void {
   if (Object.prototype.toString.call(given) !== "[object Object]") {
     throw new TypeError(`${path} must be an object with the fields of ${schema.typeName}`);
   }
   for (const [name, value] of Object.entries(given as object)) {
     if (value === undefined || value === null || name === "$typeName" || name === "$unknown") continue;
     const member = membersOf(schema).get(name);
-    if (!member) throw new TypeError(`${path} has no field ${name}; ${advice(schema, name)}`);
-    if (member.kind === "oneof") checkOneof(member, value, `${path}.${name}`);
-    else checkValue(member, value, `${path}.${name}`);
+    if (!member) checkUnknown(schema, given as object, name, strict, path);
+    else if (member.kind === "oneof") checkOneof(member, value, strict, `${path}.${name}`);
+    else checkValue(member, value, strict, `${path}.${name}`);
   }
 }

@@ -26,8 +26,8 @@ function uuid7(): string {
 }
 
 /** Always a new message, so that the caller's own never gets a key or a token. */
-export function build<I extends DescMessage>(schema: I, given: MessageInitShape<I>): MessageShape<I> {
-  checkFields(schema, given);
+export function build<I extends DescMessage>(schema: I, given: MessageInitShape<I>, strict: boolean): MessageShape<I> {
+  checkFields(schema, given, strict);
   return clone(schema, create(schema, given));
 }
 

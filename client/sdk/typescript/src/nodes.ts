@@ -28,6 +28,8 @@ export interface ClientOptions {
   maxCalls?: number;
   /** They see every attempt and stream. */
   interceptors?: grpc.Interceptor[];
+  /** Throws for every member of a request that is no field of its message, instead of warning. */
+  strict?: boolean;
 }
 
 const CHANNEL_OPTIONS: grpc.ChannelOptions = {
@@ -61,12 +63,14 @@ export class Node {
 
 export class Nodes {
   readonly all: Node[];
+  readonly strict: boolean;
   readonly metadata = new grpc.Metadata();
   readonly #cancels = new Set<() => void>();
   #closed = false;
   #turn: number;
 
-  constructor(addresses: string | readonly string[], { tls, apiKey, interceptors = [] }: ClientOptions) {
+  constructor(addresses: string | readonly string[], { tls, apiKey, interceptors = [], strict = false }: ClientOptions) {
+    this.strict = strict;
     const names = String(addresses).split(",").map((name) => name.trim());
     for (const name of names) {
       if (!policy.ADDRESS.test(name)) throw new TypeError(`the address "${name}" is not host:port`);

@@ -6,7 +6,7 @@ import type { ClientOptions, Tls } from "./nodes.js";
 const namesOf = <Options>(all: Record<keyof Options, 0>): string[] => Object.keys(all);
 const NAMES = {
   client: namesOf<ClientOptions>({
-    tls: 0, apiKey: 0, timeoutMs: 0, outageTimeoutMs: 0, stallTimeoutMs: 0, maxCalls: 0, interceptors: 0,
+    tls: 0, apiKey: 0, timeoutMs: 0, outageTimeoutMs: 0, stallTimeoutMs: 0, maxCalls: 0, interceptors: 0, strict: 0,
   }),
   tls: namesOf<Tls>({ authority: 0, certificate: 0, key: 0 }),
   call: namesOf<CallOptions>({ signal: 0, timeoutMs: 0 }),
@@ -15,7 +15,7 @@ const NAMES = {
 const WARNINGS_MAX = 100;
 const warned = new Set<string>();
 
-function warnOnce(message: string): void {
+export function warnOnce(message: string): void {
   if (warned.has(message) || warned.size === WARNINGS_MAX) return;
   warned.add(message);
   process.emitWarning(message, "SoukWarning");

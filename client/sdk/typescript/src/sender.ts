@@ -45,7 +45,7 @@ export class Sender<U extends DescMessage> {
   static async open<U extends DescMessage>(
     core: Core, method: Method, update: U, open: MessageInitShape<typeof StockStreamOpenSchema>, signal?: AbortSignal,
   ): Promise<Sender<U>> {
-    const sender = new Sender(core, method, update, build(StockStreamOpenSchema, open), signal);
+    const sender = new Sender(core, method, update, build(StockStreamOpenSchema, open, core.strict), signal);
     const retry = core.outage(signal);
     for (;;) {
       try {
@@ -69,7 +69,7 @@ export class Sender<U extends DescMessage> {
    * continue from its position.
    */
   async send(updates: Iterable<MessageInitShape<U>>): Promise<SendResult> {
-    const copies = Array.from(updates, (update) => build(this.update, update));
+    const copies = Array.from(updates, (update) => build(this.update, update, this.core.strict));
     const sent = this.#previous.then(() => this.#send(copies));
     this.#previous = sent.catch(() => {});
     return sent;

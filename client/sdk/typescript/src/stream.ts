@@ -11,6 +11,7 @@ import type { Node, Nodes } from "./nodes.js";
 /** A stream that is not retried. Iterate over it for the responses. */
 export class Stream<I extends DescMessage, O extends DescMessage> {
   readonly #method: Method<I, O>;
+  readonly #strict: boolean;
   readonly #node: Node;
   readonly #call: grpc.ClientDuplexStream<Buffer, Buffer>;
   readonly #stallTimeoutMs?: number;
@@ -20,6 +21,7 @@ export class Stream<I extends DescMessage, O extends DescMessage> {
   constructor(nodes: Nodes, method: Method<I, O>, signal?: AbortSignal, stallTimeoutMs?: number) {
     const same = (bytes: Buffer) => bytes;
     this.#method = method;
+    this.#strict = nodes.strict;
     this.#stallTimeoutMs = stallTimeoutMs;
     this.#node = nodes.pick(signal);
     this.#call = this.#node.channel.makeBidiStreamRequest(method.path, same, same, nodes.metadata.clone());
@@ -35,7 +37,7 @@ export class Stream<I extends DescMessage, O extends DescMessage> {
 
   /** Queues a message without waiting. An error shows when you receive. */
   send(request: MessageInitShape<I>): void {
-    checkFields(this.#method.request, request);
+    checkFields(this.#method.request, request, this.#strict);
     this.#call.write(Buffer.from(toBinary(this.#method.request, create(this.#method.request, request))));
   }
 

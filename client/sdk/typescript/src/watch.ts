@@ -11,7 +11,7 @@ import type { Stream } from "./stream.js";
 export async function* watch<I extends DescMessage, O extends DescMessage>(
   core: Core, method: Method<I, O>, given: MessageInitShape<I>, signal?: AbortSignal,
 ): AsyncGenerator<MessageShape<O>, void> {
-  const request = build(method.request, given);
+  const request = build(method.request, given, core.strict);
   const retry = core.outage(signal);
   for (;;) {
     const held: MessageShape<O>[] = [];
