@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One entry, one command: who may be decided, what is remembered. */
 #include "shard/base/mutant.h"
+#include "shard/inventory/invariants.h"
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/journal.h"
 #include "shard/inventory/line_order.h"
@@ -49,7 +50,7 @@ void inventory_entry_end(struct inventory *inventory)
     lots_forget_old(inventory);
     ledger_block_close(inventory);
     if (assert_invariants) {
-        holds_assert_invariants(inventory);
+        inventory_assert_invariants(inventory);
     }
     flush_stage_settled(inventory);
     inventory->apply.open = false;

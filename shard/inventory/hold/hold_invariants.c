@@ -1,17 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What is true of holds between log entries. Only the simulator and the unit tests check it. */
-#include "shard/inventory/inventory_private.h"
-
-enum {
-    /* A larger shard is checked as a whole less often, so that an entry costs about this many rows. */
-    INVARIANT_ROWS_PER_ENTRY = 32,
-};
-
-#define REQUIRE(condition)                                                               \
-    if (!(condition)) {                                                                  \
-        return #condition;                                                               \
-    }
-#define IMPLIES(premise, conclusion) (!(premise) || (conclusion))
+/* The invariants of holds, and of the units that they reserve. */
+#include "shard/inventory/invariants.h"
 
 static const char *line_violation(const struct hold_row *hold,
                                   const struct hold_line_row *line)
@@ -200,9 +189,7 @@ void holds_assert_invariants(struct inventory *inventory)
     const uint64_t rows = inventory->holds.count + inventory->parts.count +
                           inventory->skus.count + inventory->level_count;
     const char *broken =
-        inventory->apply.position.index % (1 + rows / INVARIANT_ROWS_PER_ENTRY) == 0
-            ? holds_violation(inventory)
-            : NULL;
+        invariants_due(inventory, rows) ? holds_violation(inventory) : NULL;
     for (struct list *node = inventory->dirty_holds.next;
          broken == NULL && node != &inventory->dirty_holds; node = node->next) {
         broken = hold_violation(LIST_ENTRY(node, struct hold_row, dirty));

@@ -18,4 +18,5 @@ souk_test(test_inventory
   LINKS souk_test_inventory)
 
 souk_test(test_order_lines SOURCES test_order_money.c test_order_record.c LINKS souk_test_inventory)
+souk_test(test_invariants SOURCES test_invariants.c test_order_restate.c LINKS souk_test_inventory)
 souk_test(test_recall SOURCES test_lot_recall.c LINKS souk_test_inventory)

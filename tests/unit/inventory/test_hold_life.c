@@ -1,18 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Every other test runs the invariants of holds. These prove that the invariants can fail. */
 #include "shard/inventory/inventory_private.h"
-#include "tests/lib/test.h"
+#include "tests/unit/inventory/expect_caught.h"
 #include "tests/unit/inventory/shop.h"
 
-#define EXPECT_CAUGHT(field, value, rule)                                                \
-    do {                                                                                 \
-        const __typeof__(field) before = (field);                                        \
-        (field) = (value);                                                               \
-        const char *broken = holds_violation(inventory);                                 \
-        (field) = before;                                                                \
-        EXPECT(broken != NULL && strstr(broken, rule) != NULL);                          \
-        EXPECT(holds_violation(inventory) == NULL);                                      \
-    } while (0)
+#define VIOLATION holds_violation(inventory)
 
 TEST(hold_life, damage_breaks_an_invariant)
 {
