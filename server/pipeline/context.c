@@ -195,7 +195,9 @@ static enum status context_take(struct stage_context *self, struct stage_env *en
     }
     if (!member && !self->owner_asked) {
         self->variant_key = persona_variant_key(&persona, env->plan->actor);
-        if (!env->plan->is_customer && persona.owned) {
+        /* The customer stays in a page's evidence. Otherwise the results with and without the visitor id
+         * would differ by exactly what the customer did. */
+        if (!env->plan->is_customer && persona.owned && !env->plan->is_public) {
             self->linked_to = persona.owner;
         }
         if (context_names_owner(env->plan, &persona)) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/pipeline/lists.h"
 
+#include "server/pipeline/public_evidence.h"
 #include <stdlib.h>
 
 #include "shard/recommend/walk_list.h"
@@ -164,6 +165,8 @@ static void lists_join_walk(struct stage_lists *self, const struct stage_env *en
         }
     }
     scores->older_seeds = directed ? scores->older_seeds : search->seeds->older_count;
+    public_evidence_filter_walk(env, joined.seeds,
+                                joined.seed_count + (directed ? 0 : scores->older_seeds));
     *walk = joined;
 }
 

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "server/pipeline/public_evidence.h"
+
 /* The shards' results, sorted by source. */
 struct merge_parts {
     const struct recommend_partial **neighbours, **content, **words;
@@ -97,12 +99,15 @@ static enum status merge_start(void *stage, struct stage_env *env)
     } else if ((sources & SOURCE_BIT(NEIGHBOURS)) != 0) {
         TRY(recommend_merge(parts.neighbours, parts.neighbours_count, arena,
                             &out->neighbours));
+        public_evidence_filter_sessions(env, &out->neighbours);
     }
     if ((sources & SOURCE_BIT(WALK)) != 0) {
         TRY(walk_merge(parts.walk, parts.walk_count, arena, &out->walk));
+        public_evidence_filter_walk(env, out->walk.seeds, out->walk.seed_count);
     }
     if ((sources & SOURCE_BIT(WALK_THEN)) != 0) {
         TRY(walk_merge(parts.walk_then, parts.walk_then_count, arena, &out->walk_then));
+        public_evidence_filter_walk(env, out->walk_then.seeds, out->walk_then.seed_count);
     }
     if ((sources & SOURCE_BIT(CONTENT)) != 0) {
         TRY(merge_content(parts.content, parts.content_count,

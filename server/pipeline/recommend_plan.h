@@ -139,6 +139,7 @@ struct recommend_plan {
     struct visit_context context;
     struct price_scope prices;              /* set by the stage `targeting` */
     const struct recommend_page_part *page; /* NULL: the request is not for a page */
+    bool is_public; /* the caller has a publishable key (public_evidence.h) */
     bool seeds_from_cart;
     bool only_exclusions;  /* other merchandising rules do not apply */
     uint32_t bucket_count; /* V of evidence and histories */

@@ -420,7 +420,8 @@ static enum status recommend_common(struct recommend_run *run,
     run->plan.seed_ids = seeds.ids;
     run->plan.seed_count = seeds.count;
     run->plan.feature_level = service_cluster_level(run->edge.service);
-    run->plan.work_max = access_is_public(run->edge.rpc) ? RECOMMEND_PUBLIC_WORK_MAX : 0;
+    run->plan.is_public = access_is_public(run->edge.rpc);
+    run->plan.work_max = run->plan.is_public ? RECOMMEND_PUBLIC_WORK_MAX : 0;
     recommend_chance(&run->plan);
     TRY(recommend_stock(run, common->stock, problem));
     run->plan.context.channel = run->plan.demand.channel;
