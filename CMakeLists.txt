@@ -23,6 +23,7 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
 include(GNUInstallDirs)
 include(deploy/cmake/dependencies.cmake)
+include(deploy/cmake/hardening.cmake)
 include(deploy/cmake/unity.cmake)
 
 # In depend mode, ccache does not run the preprocessor a second time on a miss.

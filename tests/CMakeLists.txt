@@ -15,7 +15,7 @@ add_custom_target(test_programs)
 function(souk_test name)
   cmake_parse_arguments(ARG "OPTIMIZED" "" "SOURCES;LINKS" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
-  target_compile_options(${name} PRIVATE $<IF:$<BOOL:${ARG_OPTIMIZED}>,-O1,-O0>)
+  target_compile_options(${name} PRIVATE $<IF:$<BOOL:${ARG_OPTIMIZED}>,-O1,-O0> -U_FORTIFY_SOURCE)
   target_link_libraries(${name} PRIVATE souk_warnings souk_test_lib ${ARG_LINKS})
   # Criterion's Test() macro declares what -Wpedantic and -Wmissing-prototypes dislike.
   target_compile_options(${name} PRIVATE -Wno-pedantic -Wno-missing-prototypes)
