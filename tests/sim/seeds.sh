@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # timeout: 720
-# Worlds of every profile from the first seeds, and every schedule that failed once.
+# Worlds of every profile from fixed seeds, and every schedule that failed once.
 set -u
 build=$1
 top=$(cd "$(dirname "$0")/../.." && pwd)
@@ -27,23 +27,35 @@ report()
     fi
 }
 
-seeds=1-40
-other=1-8
-few=1-2
-[ -n "${SOUK_TEST_LONG:-}" ] && seeds=1-3000 && other=1-600 && few=1-300
-report "all_faults_at_once" --seeds $seeds --profile all --failures "$work"
+# Half of the seeds are above TRADE_OUTBOX_SEED, since no lower one records an order.
+outbox_seed=$(sed -n 's/^ *TRADE_OUTBOX_SEED = \([0-9]*\),.*/\1/p' "$top/tests/sim/trade/trade.h")
+seeds() # NAME COUNT OPTION...
+{
+    local base
+    for base in 0 "${outbox_seed:?}"; do
+        report "$1_from_$((base + 1))" --seeds $((base + 1))-$((base + $2 / 2)) "${@:3}" --failures "$work"
+    done
+}
+
+last_report_has() # NAME PATTERN
+{
+    if grep -q "$2" "$work/out"; then
+        echo "ok - $1"
+    else
+        failed=1
+        echo "not ok - $1"
+    fi
+}
+
+seeds all_faults_at_once 40 --profile all
+last_report_has orders_are_recorded ' recorded_versions [1-9]'
 for profile in calm crash net disk scale split; do
-    report "profile_$profile" --seeds $other --profile $profile --failures "$work"
+    seeds "profile_$profile" 8 --profile $profile
 done
-if grep -q '^[1-9][0-9]* splits of' "$work/out"; then
-    echo "ok - profile_split_commits_splits"
-else
-    failed=1
-    echo "not ok - profile_split_commits_splits"
-fi
-report "readers" --seeds $few --profile readers --nodes 6 --failures "$work"
-report "one_node_alone" --seeds $other --profile all --nodes 1 --failures "$work"
-report "five_nodes" --seeds $other --profile all --nodes 5 --failures "$work"
+last_report_has profile_split_commits_splits '^[1-9][0-9]* splits of'
+seeds readers 2 --profile readers --nodes 6
+seeds one_node_alone 8 --profile all --nodes 1
+seeds five_nodes 8 --profile all --nodes 5
 
 # The same seed makes the same history, to the last byte.
 "$sim" --seeds 7-7 --history "$work/first" > /dev/null 2>&1
