@@ -3,14 +3,24 @@
 
 The peak is what 96 callers get who wait for their responses. A write counts if it succeeds within
 its deadline of two seconds. `offered` is the multiple of the peak that the client managed to send.
-"""
-from lib import Case, Peer, Sample
-from lib.context import Context
 
-TITLE = "goodput per server CPU second under 3x overload from plain gRPC stubs"
+The cases "three nodes" count writes per second of wall time, from clients with libsouk's retries.
+"""
+import sys
+
+from lib import Case, Peer, Sample
+from lib.context import TOP, Context
+
+sys.path.append(str(TOP / "bench" / "cluster"))
+import souk_cluster
+
+TITLE = "goodput under 3x overload: one node with plain gRPC stubs, three nodes with libsouk"
 ROUNDS = 3
 KEYS = 1000
 OVERLOAD = 3
+CALLERS = 96
+DEADLINE_S = 2
+BATCHES = (1, 50)
 
 
 class Storm:
@@ -45,7 +55,37 @@ class Storm:
         return self.send(int(OVERLOAD * self.peak_per_s), seconds)
 
 
+class ClusterStorm:
+    """Three nodes with a client each, and requests of one size."""
+
+    def __init__(self, cluster: souk_cluster.Cluster, batch: int) -> None:
+        self.cluster, self.batch = cluster, batch
+        self.peak_per_s = 0.0
+        self.peak(cluster.context.seconds)
+
+    def send(self, seconds: float, *options: object) -> tuple[float, float]:
+        """The writes per second that succeeded, and that failed."""
+        seen = self.cluster.on_all("souk-load", seconds, "--mix", "adjust", "--channels", 2,
+                                   "--batch", self.batch, *options)
+        return sum(one["ops"] for one in seen) / seconds, sum(one["failed"] for one in seen) / seconds
+
+    def peak(self, seconds: float) -> Sample:
+        good, _ = self.send(seconds, "--clients", CALLERS // souk_cluster.NODES)
+        self.peak_per_s = max(good, self.batch)
+        return Sample(good)
+
+    def overload(self, seconds: float) -> Sample:
+        rate = OVERLOAD * self.peak_per_s / self.batch / souk_cluster.NODES
+        good, failed = self.send(seconds, "--rate", rate, "--clients", int(rate * DEADLINE_S * 1.2),
+                                 "--warmup", DEADLINE_S, "--deadline-ms", DEADLINE_S * 1000)
+        return Sample(good, extra={"offered": (good + failed) / self.peak_per_s})
+
+
 def start(context: Context) -> list[Case]:
-    storms = [Storm(context, batch) for batch in (1, 50)]
-    return [Case(f"3x overload, {storm.batch} per request", "writes/CPU s", storm.overload,
-                 [Peer("souk at its peak", storm.peak, bar="ratio >= 0.7")]) for storm in storms]
+    storms = [Storm(context, batch) for batch in BATCHES]
+    cluster = souk_cluster.Cluster(context, KEYS)
+    cluster_storms = [ClusterStorm(cluster, batch) for batch in BATCHES]
+    return [*(Case(f"3x overload, {storm.batch} per request", "writes/CPU s", storm.overload,
+                   [Peer("souk at its peak", storm.peak, bar="ratio >= 0.7")]) for storm in storms),
+            *(Case(f"three nodes, {storm.batch} per request", "writes/s", storm.overload,
+                   [Peer("souk at its peak", storm.peak, bar="ratio >= 0.8")]) for storm in cluster_storms)]

@@ -6,7 +6,7 @@
 # ci: never, because it needs an idle machine
 # alone: because it measures what the nodes can take
 # Three times as many writes as three nodes take, one by one and fifty to a message, for ten
-# seconds each (--all: two minutes): see overload.py. It wants the machine for itself.
+# seconds each (two minutes with SOUK_TEST_LONG=1): see overload.py.
 . "$(dirname "$0")/cluster.bash"
 cluster_begin "$1"
 # Of 20 looks, how often something else ran or wanted to; this shell is one of those that run.
