@@ -9,6 +9,7 @@
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"
 cluster_begin "$1"
+[ -z "${SOUK_SANITIZED:-}" ] || skip "a sanitizer adds to the resident memory that this test measures"
 skus=400000
 
 gauges() { # NODE PATTERN: their sum

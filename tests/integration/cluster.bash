@@ -48,6 +48,12 @@ cluster_begin() {
   bin=$1/bin
   folder=$(mktemp -d "${TMPDIR:-/tmp}/souk-cluster-XXXXXX")
   trap cluster_end EXIT
+  if grep -qs '^SOUK_SANITIZE:[A-Z]*=.' "$1/CMakeCache.txt"; then
+    # Shadow memory and quarantined blocks are resident, so bounds on resident memory do not apply.
+    export SOUK_SANITIZED=1
+    # souk_faults.so looks at its caller's address, so it must precede ASan's interceptors.
+    export ASAN_OPTIONS=verify_asan_link_order=0:${ASAN_OPTIONS:-}
+  fi
 }
 
 # Unpacks the Debian packages of missing programs. Installing would start services on public ports.

@@ -3,6 +3,7 @@
 
 import collections
 import concurrent.futures
+import os
 import pathlib
 import sys
 import time
@@ -100,7 +101,7 @@ for read in (read for read in costly.READS if any(part in str(read) for part in 
     peak, outcomes = storm(read, request)
     print(f"# {size >> 10} KiB alone; {dict(outcomes)} at {peak} MiB", flush=True)
     assert set(outcomes) <= {"OK", "OVERLOADED", "CANCELLED"}, f"{read}: {outcomes}"
-    assert peak < BUDGET_MIB, f"{read}: {peak} MiB"
+    assert peak < BUDGET_MIB or os.environ.get("SOUK_SANITIZED"), f"{read}: {peak} MiB"
     hold()
     time.sleep(1.1)  # the gauge is sampled once a second
     memory_is_returned()
