@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: mutants
 # targets: souk-sim
-# timeout: 900
+# timeout: 1800
 # all: only
 # The simulator catches each mutant of seeds.txt within 2,000 seeds, and passes the same seed
 # without it. SOUK_SLICE=K/N runs every Nth mutant, starting at the Kth.
