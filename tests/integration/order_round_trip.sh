@@ -45,12 +45,17 @@ long {"lines":2001,"returned":0,"damaged":0,"total":0,"refund":0}
 END
 }
 
-journal_reaches() { # MILLISECONDS
-  souk 1 backup journal "$folder/vault" --once
-  [ "$(date -d "$(jq -r .complete_time "$folder/said")" +%s%3N)" -ge "$1" ]
-}
 # A round leaves out the orders whose buyer's shard has not replied yet.
-journal_all() { await "a complete journal" 20 journal_reaches "$(date +%s%3N)"; }
+journal_all() {
+  local start_ms
+  start_ms=$(date +%s%3N)
+  for _ in {1..100}; do
+    souk 1 backup journal "$folder/vault" --once
+    [ "$(date -d "$(jq -r .complete_time "$folder/said")" +%s%3N)" -lt "$start_ms" ] || return 0
+    sleep 0.2
+  done
+  fail "the journal did not catch up"
+}
 
 node_up 1
 stock_up 1
