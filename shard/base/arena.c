@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "shard/base/block_cache.h"
+#include "shard/base/sanitizer.h"
 #include "shard/base/working_memory.h"
 
 enum {
@@ -16,8 +17,8 @@ struct arena_block {
     _Alignas(ARENA_ALIGNMENT) uint8_t bytes[];
 };
 
-void arena_init(struct arena *arena, void *inline_block, size_t inline_size,
-                size_t limit_bytes)
+static inline void arena_start(struct arena *arena, void *inline_block,
+                               size_t inline_size, size_t limit_bytes)
 {
     uintptr_t start = (uintptr_t)inline_block;
     size_t skip = (ARENA_ALIGNMENT - start % ARENA_ALIGNMENT) % ARENA_ALIGNMENT;
@@ -28,6 +29,17 @@ void arena_init(struct arena *arena, void *inline_block, size_t inline_size,
         arena->next = arena->inline_start;
         arena->end = arena->next + arena->inline_size;
     }
+}
+
+void arena_init(struct arena *arena, void *inline_block, size_t inline_size,
+                size_t limit_bytes)
+{
+    arena_start(arena, ADDRESS_SANITIZER ? NULL : inline_block, inline_size, limit_bytes);
+}
+
+void arena_init_packed(struct arena *arena, void *block, size_t size)
+{
+    arena_start(arena, block, size, 0);
 }
 
 void arena_init_scratch(struct arena *scratch, const struct arena *of, void *inline_block,
@@ -119,7 +131,7 @@ static void arena_grow(struct arena *arena, size_t size)
                                 bytes * BLOCK_CACHE_FACTOR <= arena->used_bytes)))) {
         bytes *= BLOCK_CACHE_FACTOR;
     }
-    bytes = bytes < needed ? needed : bytes;
+    bytes = bytes < needed || ADDRESS_SANITIZER ? needed : bytes;
     struct arena_block *block = block_cache_take(bytes);
     if (arena->charged) {
         working_memory_add(bytes);
@@ -143,7 +155,9 @@ static __attribute__((noinline)) void *arena_alloc_checked(struct arena *arena,
     if (rounded < size || rounded > SIZE_MAX - sizeof(struct arena_block)) {
         return NULL;
     }
-    if (arena->next == NULL || (size_t)(arena->end - arena->next) < rounded) {
+    if (arena->next == NULL || (size_t)(arena->end - arena->next) < rounded ||
+        (ADDRESS_SANITIZER && arena->blocks != NULL)) {
+        rounded = ADDRESS_SANITIZER ? size : rounded;
         arena_grow(arena, rounded);
     }
     piece = arena->next;

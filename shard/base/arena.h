@@ -31,6 +31,9 @@ struct arena {
 /* `inline_block` (may be NULL) is used first and stays the caller's. limit 0 = none. */
 void arena_init(struct arena *arena, void *inline_block, size_t inline_size,
                 size_t limit_bytes);
+/* Packs the pieces into `block`, which has room for all of them, so the arena need not be closed.
+ * Under AddressSanitizer, every other arena gives each piece an allocation of its own. */
+void arena_init_packed(struct arena *arena, void *block, size_t size);
 /* For what a step of the work in `of` needs only while it runs; limited to what `of` has left. */
 void arena_init_scratch(struct arena *scratch, const struct arena *of, void *inline_block,
                         size_t inline_size);

@@ -6,15 +6,7 @@
 #include <stdlib.h>
 
 #include "shard/base/memory.h"
-
-/* AddressSanitizer has to see every free. */
-#if defined(__SANITIZE_ADDRESS__)
-#define BLOCK_CACHE_OFF 1
-#elif defined(__has_feature)
-#define BLOCK_CACHE_OFF __has_feature(address_sanitizer)
-#else
-#define BLOCK_CACHE_OFF 0
-#endif
+#include "shard/base/sanitizer.h"
 
 static struct block_stack {
     _Alignas(64) atomic_bool locked;
@@ -27,7 +19,7 @@ static struct block_stack *stack_lock(size_t size)
 {
     size_t cached = BLOCK_CACHE_BYTES_MIN;
     for (unsigned i = 0; i < BLOCK_CACHE_SIZES; i++, cached *= BLOCK_CACHE_FACTOR) {
-        if (size == cached && !BLOCK_CACHE_OFF) {
+        if (size == cached && !ADDRESS_SANITIZER) {
             return atomic_exchange_explicit(&stacks[i].locked, true, memory_order_acquire)
                        ? NULL
                        : &stacks[i];

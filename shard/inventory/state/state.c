@@ -393,7 +393,7 @@ void state_location_set(struct location_row *row, const struct inventory_locatio
     size_t size = location_clone_bytes(value);
     struct inventory_location *view = memory_alloc(sizeof *view + size);
     struct arena block;
-    arena_init(&block, view + 1, size, 0);
+    arena_init_packed(&block, view + 1, size);
     location_clone(value, &block, view);
     ASSERT(block.blocks == NULL);
     view->location_id = row->node.id;

@@ -2,8 +2,29 @@
 #include "shard/base/arena.h"
 
 #include "shard/base/rng.h"
+#include "shard/base/sanitizer.h"
 #include "shard/base/working_memory.h"
 #include "tests/lib/test.h"
+
+#if ADDRESS_SANITIZER
+#include <sanitizer/asan_interface.h>
+
+TEST(arena, the_sanitizer_sees_overruns_and_freed_pieces)
+{
+    _Alignas(16) uint8_t block[256];
+    struct arena arena;
+    arena_init(&arena, block, sizeof block, 0);
+    const uint8_t *first = arena_alloc(&arena, 16);
+    const struct arena mark = arena;
+    const uint8_t *second = arena_alloc(&arena, 5);
+    EXPECT(__asan_address_is_poisoned(first + 16) &&
+           __asan_address_is_poisoned(second + 5));
+    arena_rewind(&arena, &mark);
+    EXPECT(!__asan_address_is_poisoned(first) && __asan_address_is_poisoned(second));
+    arena_reset(&arena);
+    EXPECT(__asan_address_is_poisoned(first));
+}
+#endif
 
 TEST(arena, pieces_are_aligned_and_do_not_overlap)
 {
@@ -33,7 +54,8 @@ TEST(arena, takes_from_the_inline_block_first_and_again_after_reset)
     _Alignas(16) uint8_t block[256];
     struct arena arena;
     void *first;
-    arena_init(&arena, block, sizeof block, 0);
+    (ADDRESS_SANITIZER ? arena_init_packed(&arena, block, sizeof block)
+                       : arena_init(&arena, block, sizeof block, 0));
     first = arena_alloc(&arena, 100);
     EXPECT(first == block);
     EXPECT(arena_alloc(&arena, 4000) != NULL);
