@@ -6,6 +6,7 @@
 
 #include "proto/rpc/rpc_private.h"
 #include "shard/base/metric.h"
+#include "shard/base/sanitizer.h"
 #include "shard/base/utf8.h"
 #include "shard/base/wake.h"
 
@@ -53,7 +54,7 @@ static void call_free(struct rpc_call *call)
     struct rpc_worker *worker = rpc_worker_current();
     ASSERT(call->magic == RPC_CALL_MAGIC);
     rpc_memory_discharge(call);
-    if (worker == NULL || worker != call->worker ||
+    if (ADDRESS_SANITIZER || worker == NULL || worker != call->worker ||
         worker->pool_count >= RPC_WORKER_POOL_MAX) {
         call_destroy(call);
         return;
@@ -112,6 +113,7 @@ struct rpc_call *rpc_call_make(struct rpc_seat *seat, struct rpc_binding *bindin
     call->on_cancel = NULL;
     call->again = false;
     call->request = NULL;
+    call->handler_arena = &call->arena;
     call->trailer_count = 0;
     atomic_store_explicit(&call->request_id, NULL, memory_order_relaxed);
     call->outcome = STATUS_OK;
@@ -179,6 +181,10 @@ static void call_serve_unary(struct rpc_call *call, const ProtobufCMessage *requ
 {
     const struct rpc_binding *binding = call->binding;
     call->request = request;
+    if (ADDRESS_SANITIZER) {
+        call->handler_arena = arena_child(&call->arena, call->arena.limit_bytes);
+        call->handler_arena->used_bytes = call->arena.used_bytes;
+    }
     binding->method->thunk.unary(call, request, binding->handlers, binding->context);
 }
 
@@ -614,6 +620,29 @@ static bool call_claim(struct rpc_call *call)
     return false;
 }
 
+static void call_drop_handler(struct deferred *deferred)
+{
+    rpc_call_unref(CONTAINER_OF(deferred, struct rpc_call, ended));
+}
+
+/* Every answer ends here; rpc_call.h has the rule. `claimed` is the result of call_claim. */
+static void call_end(struct rpc_call *call, bool claimed)
+{
+    /* Until a claimed call is handed in, its worker holds exactly one reference. */
+    if (ADDRESS_SANITIZER && claimed && call->handler_arena != &call->arena &&
+        atomic_load(&call->refs) == 2) {
+        arena_reset(call->handler_arena);
+    }
+    if (claimed) {
+        call_hand_in(call);
+    }
+    if (ADDRESS_SANITIZER) {
+        rpc_call_unref(call);
+    } else {
+        deferred_add(&call->ended, call_drop_handler);
+    }
+}
+
 static grpc_byte_buffer *call_pack(const struct rpc_call *call,
                                    const ProtobufCMessage *response)
 {
@@ -630,27 +659,33 @@ static grpc_byte_buffer *call_pack(const struct rpc_call *call,
 
 void rpc_call_reply(struct rpc_call *call, const ProtobufCMessage *response)
 {
-    if (call_claim(call)) {
+    const bool claimed = call_claim(call);
+    if (claimed) {
         ASSERT(response->descriptor == call->method->response);
         call->response = call_pack(call, response);
         rpc_memory_charge(call, grpc_byte_buffer_length(call->response));
         call->ending = (struct rpc_ending){.status = STATUS_OK, .message = ""};
-        call_hand_in(call);
     }
-    rpc_call_unref(call);
+    call_end(call, claimed);
+}
+
+static void call_post_again(struct deferred *deferred)
+{
+    struct rpc_call *call = CONTAINER_OF(deferred, struct rpc_call, ended);
+    if (mailbox_post(&call->worker->answers, &call->answer_node)) {
+        wake_send(call_wake_worker, call);
+    }
 }
 
 void rpc_call_again(struct rpc_call *call)
 {
     ASSERT(call->request != NULL);
     if (!call_claim(call)) {
-        rpc_call_unref(call);
+        call_end(call, false);
         return;
     }
     call->again = true;
-    if (mailbox_post(&call->worker->answers, &call->answer_node)) {
-        wake_send(call_wake_worker, call);
-    }
+    deferred_add(&call->ended, call_post_again);
 }
 
 void rpc_call_fail_status(struct rpc_call *call, const struct rpc_status *status)
@@ -658,13 +693,13 @@ void rpc_call_fail_status(struct rpc_call *call, const struct rpc_status *status
     const struct rpc_status terse = {.status = status->status,
                                      .retry_after_ms = status->retry_after_ms};
     ASSERT(status->status != STATUS_OK);
-    if (call_claim(call)) {
+    const bool claimed = call_claim(call);
+    if (claimed) {
         bool redacted = call->pass.redact != NULL && call->request != NULL &&
                         status_code(status->status) != STATUS_CODE_INVALID_ARGUMENT;
         rpc_ending_make(&call->ending, redacted ? &terse : status, &call->arena);
-        call_hand_in(call);
     }
-    rpc_call_unref(call);
+    call_end(call, claimed);
 }
 
 void rpc_call_fail(struct rpc_call *call, const struct problem *problem)
@@ -701,7 +736,7 @@ void rpc_call_expire(struct rpc_call *call)
 
 struct arena *rpc_call_arena(struct rpc_call *call)
 {
-    return &call->arena;
+    return call->handler_arena;
 }
 
 const struct rpc_method *rpc_call_method(const struct rpc_call *call)

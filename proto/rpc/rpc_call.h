@@ -8,6 +8,11 @@
  * and the request (which lives in the arena) belong to whoever has to answer, on one
  * thread at a time; after it, only to holders of rpc_call_ref. A call that nobody wants
  * any more (cancelled, deadline passed) still has to be answered: the answer is dropped.
+ *
+ * Two mechanisms back that rule. The memory of an answered call is freed only once the answering
+ * thread is back in its event loop (deferred.h), so a handler that reads its state on the way
+ * out cannot reach freed memory. Under AddressSanitizer the handler's memory is instead freed
+ * by the answer itself, so that tests report such a read even if the caller is still waiting.
  */
 #ifndef SOUK_PROTO_RPC_RPC_CALL_H
 #define SOUK_PROTO_RPC_RPC_CALL_H

@@ -26,6 +26,7 @@
 #include "proto/rpc/rpc_threads.h"
 #include "shard/base/arena.h"
 #include "shard/base/assert.h"
+#include "shard/base/deferred.h"
 #include "shard/base/list.h"
 #include "shard/base/mailbox.h"
 #include "shard/base/memory.h"
@@ -274,6 +275,8 @@ struct rpc_call {
     struct rpc_ending ending;
     enum status outcome;
     const char *outcome_message; /* "" when OK */
+    struct deferred ended;       /* drops the handler's reference */
+    struct arena *handler_arena; /* `arena`, or under AddressSanitizer a child of it */
     struct arena arena;
     alignas(16) uint8_t inline_arena[RPC_CALL_ARENA_INLINE_BYTES];
 };

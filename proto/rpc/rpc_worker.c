@@ -197,7 +197,9 @@ static void *worker_run(void *argument)
             break;
         }
         if (event.type == GRPC_OP_COMPLETE) {
+            deferred_scope_begin();
             rpc_tag_run(event.tag, event.success != 0);
+            deferred_scope_end();
         }
         worker_let_go(worker, event.type == GRPC_QUEUE_TIMEOUT);
         worker_expire(worker);

@@ -6,6 +6,7 @@
 
 #include "server/runtime/thread.h"
 #include "shard/base/assert.h"
+#include "shard/base/deferred.h"
 #include "shard/base/memory.h"
 
 enum {
@@ -35,7 +36,9 @@ static void *job_pool_run(void *context)
     pthread_mutex_lock(&pool->lock);
     while ((job = job_pool_take(pool)) != NULL) {
         pthread_mutex_unlock(&pool->lock);
+        deferred_scope_begin();
         bool ended = job->run(job);
+        deferred_scope_end();
         pthread_mutex_lock(&pool->lock);
         if (ended) {
             atomic_fetch_sub(pool->pending, 1);

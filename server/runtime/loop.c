@@ -12,6 +12,7 @@
 #include "server/runtime/system_clock.h"
 #include "server/runtime/thread.h"
 #include "shard/base/assert.h"
+#include "shard/base/deferred.h"
 #include "shard/base/memory.h"
 #include "shard/base/wake.h"
 
@@ -504,7 +505,9 @@ static void loop_run_turns(struct loop *loop)
     for (unsigned turn = 0; turn < LOOP_TURNS_MAX; turn++) {
         loop->again = false;
         wake_hold();
+        deferred_scope_begin();
         loop_turn(loop);
+        deferred_scope_end();
         wake_release();
         if (!loop->again) {
             break;

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Layer 0: libc, pthread and xxhash only.
 souk_library(souk_base
-  SOURCES arena.c assert.c attribute_name.c base64.c block_cache.c buffer.c calendar.c currency.c encode.c epoch.c journal_page.c
+  SOURCES arena.c assert.c attribute_name.c base64.c block_cache.c buffer.c calendar.c currency.c deferred.c encode.c epoch.c journal_page.c
           digest_part.c exposition.c flat_map.c gtin.c hash.c hash_index.c hash_table.c heap.c histogram.c
           identifier.c import_lane.c log.c map.c memory.c metric.c mutant.c role.c sale.c setting.c status.c
           peer_clock.c steady_clock.c timeline.c uuid.c wake.c

@@ -158,11 +158,12 @@ void record_propose(struct recording *recording, struct inventory_command comman
 static bool record_run_failed(struct hold_run *run)
 {
     struct problem problem;
-    if (run->status != STATUS_OK) {
-        hold_run_problem(run, &problem);
-        edge_fail(&((struct recording *)run->user)->edge, &problem);
+    if (run->status == STATUS_OK) {
+        return false;
     }
-    return run->status != STATUS_OK;
+    hold_run_problem(run, &problem);
+    edge_fail(&((struct recording *)run->user)->edge, &problem);
+    return true;
 }
 
 static int64_t record_backordered(const struct inventory_hold *order)

@@ -8,6 +8,6 @@ target_link_libraries(souk_echo_service PUBLIC souk_echo_stubs PRIVATE souk_warn
 
 souk_test(test_rpc
   SOURCES echo_world.c test_rpc_burst.c test_rpc_call.c test_rpc_gate.c test_rpc_message.c
-          test_rpc_memory.c test_rpc_server.c test_rpc_status.c test_rpc_stream.c
+          test_rpc_lifetime.c test_rpc_memory.c test_rpc_server.c test_rpc_status.c test_rpc_stream.c
   LINKS souk_echo_service)
 souk_test(test_rpc_tls SOURCES echo_world.c test_rpc_tls.c LINKS souk_echo_service souk_cli OpenSSL::Crypto)
