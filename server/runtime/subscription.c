@@ -61,6 +61,9 @@ enum replica_erased subscription_take_erased(struct subscription *subscription,
 
 static void subscription_poll_free(struct subscription_poll *poll)
 {
+    if (poll->place->subscription.poll == poll) {
+        poll->place->subscription.poll = NULL;
+    }
     arena_close(&poll->arena);
     free(poll);
 }
