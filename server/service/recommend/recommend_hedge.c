@@ -73,8 +73,6 @@ static void hedge_ask(struct recommend_hedge *hedge, struct hedge_look *look,
     if (runtime_submit(run->edge.service->runtime, &look->call) == STATUS_OK) {
         hedge->open++;
         run->asks_open++;
-    } else {
-        look->call.status = STATUS_UNREACHABLE;
     }
 }
 
@@ -86,9 +84,10 @@ static void hedge_look_end(struct hedge_look *look)
     arena_close(&look->arena);
 }
 
+/* Reads only the copy that hedge_look_end makes: a call in flight belongs to its shard's loop. */
 static bool hedge_heard(const struct hedge_look *look)
 {
-    return look->call.status == STATUS_OK && look->status.replica_id != 0;
+    return look->status.replica_id != 0;
 }
 
 /* The one that has applied most; this node's of equal ones; not the late one's. Only a
