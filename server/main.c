@@ -17,9 +17,12 @@
 #include "server/node/node.h"
 #include "server/restore/restore.h"
 #include "server/runtime/system_clock.h"
+#include "shard/base/assert.h"
 #include "shard/base/build_info.h"
 #include "shard/base/log.h"
 #include "shard/base/mutant.h"
+#include "shard/base/sanitizer.h"
+#include "shard/base/working_memory.h"
 
 enum {
     MAIN_EXIT_FAILED = 1,
@@ -138,6 +141,7 @@ static int main_serve(const struct settings *settings, char **argv)
         pthread_detach(watcher);
     }
     node_stop(node);
+    DASSERT(working_memory_used() == 0);
     log_event(LOG_INFO, "stopped", LOG_U64("pid", (uint64_t)getpid()));
     return EXIT_SUCCESS;
 }
@@ -205,6 +209,7 @@ int main(int argc, char **argv)
         return EXIT_SUCCESS;
     }
     node_setup_log(&settings);
+    assert_invariants = ADDRESS_SANITIZER && getenv("SOUK_TEST_INVARIANTS") != NULL;
 #ifdef SOUK_MUTANTS
     if (!main_pick_mutant()) {
         return MAIN_EXIT_USAGE;

@@ -15,8 +15,8 @@ _Noreturn void assert_failed(const char *file, int line, const char *function,
 #define ASSERT(condition)                                                                \
     ((condition) ? (void)0 : assert_failed(__FILE__, __LINE__, __func__, #condition))
 
-/* Whether DASSERT checks anything. Only the simulator and the unit tests set it, before they start threads.
- * A server must not: an assertion that fails in apply fails on every replica, and stops the shard. */
+/* Whether DASSERT checks anything. Only tests set it, before they start threads. A production server
+ * must not: an assertion that fails in apply fails on every replica, and stops the shard. */
 extern bool assert_invariants;
 
 #define DASSERT(condition) ASSERT(!assert_invariants || (condition))

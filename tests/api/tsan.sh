@@ -1,0 +1,12 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# presets: tsan release
+# targets: tsan:soukd release:souk
+# timeout: 1200
+# all: only
+# ci: never, because it needs another build of the server
+# soak: yes
+# The whole API on a cluster under ThreadSanitizer.
+# shellcheck source=tests/api/rounds.bash
+. "$(dirname "$0")/rounds.bash"
+run_rounds "$1" tsan 150
