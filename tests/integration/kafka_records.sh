@@ -84,6 +84,10 @@ same "binary events" "$(counts) $(on_hand F)" '[[3,1,0,0]] 8'
 input prices prices 'set: {currency: USD}'
 put prices "$(cloud F set 1 '{"sku": "F", "price": 10}')" "$(cloud F set 2 '{"sku": "F", "price": 12}')" "$(cloud F set 1 '{"sku": "F", "price": 10}')"
 same "a late repeat of a price" "$(counts) $(rows prices 'map(.price)')" '[[3,2,0,0]] ["12.00"]'
+snapshot() { cloud F read 3 '{"op": "r", "after": {"sku": "F", "price": 9, "qty": '"$1"', "group": "Garden"}}'; }
+input prices prices 'set: {currency: USD}, vendor: none'
+put prices "$(snapshot 2)" "$(snapshot 5)" "$(snapshot 2)"
+same "a snapshot with one id and an unknown word" "$(counts) $(rows prices length)" '[[3,2,0,0]] 3'
 
 # --- Lists.
 order='c\t{"event": "Order Completed", "messageId": "m", "userId": "c", "properties": {"products": [{"sku": "A"}, {"sku": "B", "quantity": 3}]}}'

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "client/cli/core/text.h"
 #include "client/cli/import/import_job.h"
 #include "client/cli/import/repeats.h"
 
@@ -27,9 +28,8 @@ struct merge_group {
     int64_t time_ms; /* of an expiry or a delivery */
     uint32_t rows;
     uint8_t fault; /* enum merge_fault */
-    uint8_t
-        field; /* that differs; SCHEMA_FIELDS_MAX or more for an attribute or an option */
-    bool added; /* the units are those of several rows */
+    uint8_t field; /* that differs; SCHEMA_FIELDS_MAX for an option */
+    bool added;    /* the units are those of several rows */
 };
 
 struct merge_value {
@@ -232,7 +232,26 @@ static void merge_compare(struct import_merge *merge, struct merge_group *group,
     known->hash = hash;
 }
 
-/* Rows may repeat a value, or give different fields. */
+/* Returns one spelling for equal prices, such as "2.5" in "eur" and "2.50" in "EUR". */
+static const char *merge_value_of(const struct merge_row *item, const char *field,
+                                  char amount[TEXT_MONEY_BYTES])
+{
+    const char *text = row_value(item->row, field);
+    if (text == NULL || !schema_listed("price|currency", field)) {
+        return text;
+    }
+    const struct souk_money *price = item->record->kind == SOUK_IMPORT_LIST_PRICE
+                                         ? &item->record->record.list_price.price
+                                         : &item->record->record.sku.price;
+    if (strcmp(field, "currency") == 0) {
+        return price->currency[0] != '\0' ? price->currency : text;
+    }
+    text_money_format(price, amount);
+    return row_value(item->row, "currency") != NULL ? amount : text;
+}
+
+/* Rows may repeat a value, or give different fields. They may also differ in what only describes the record, as in a
+ * catalogue with a row for each bin or supplier. */
 static void merge_count_values(struct import_merge *merge, const struct merge_row *item)
 {
     struct row *row = item->row;
@@ -247,23 +266,22 @@ static void merge_count_values(struct import_merge *merge, const struct merge_ro
     }
     for (size_t i = 0; row->schema->fields[i].name != NULL; i++) {
         const char *field = row->schema->fields[i].name;
-        const char *text = row->values[i] != NULL ? row_value(row, field) : NULL;
-        if (strcmp(field, "souk_persona") == 0) {
-            continue; /* it only adds */
+        if (row->values[i] == NULL ||
+            schema_listed("attributes|brand|category|cost|cost_currency|gtins|aliases|"
+                          "embedding|address|souk_persona",
+                          field)) {
+            continue;
         }
+        char amount[TEXT_MONEY_BYTES];
+        const char *text = merge_value_of(item, field, amount);
         /* A blank cell clears most fields. */
         if (text != NULL ||
-            (row->values[i] != NULL &&
-             !schema_mentions(field,
-                              "name|state|type|_tracking|_consent|min_quantity"))) {
+            !schema_mentions(field, "name|state|type|_tracking|_consent|min_quantity")) {
             merge_compare(merge, group, i, (struct row_pair){field, text});
         }
     }
-    for (size_t i = 0; i < row->attribute_count; i++) {
-        merge_compare(merge, group, SCHEMA_FIELDS_MAX, row->attributes[i]);
-    }
     for (size_t i = 0; i < row->option_count; i++) {
-        merge_compare(merge, group, SCHEMA_FIELDS_MAX + 1, row->options[i]);
+        merge_compare(merge, group, SCHEMA_FIELDS_MAX, row->options[i]);
     }
 }
 
@@ -332,7 +350,7 @@ static void merge_reject(const struct merge_group *group, struct row *row)
                       key, group->rows,
                       group->field < SCHEMA_FIELDS_MAX
                           ? row->schema->fields[group->field].name
-                          : "attributes or options");
+                          : "options");
         break;
     case MERGE_OVERFLOW:
         (void)row_bad(row, field, "the rows of %s add up to more than 2^63 - 1", key);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The one rule for rows that share a key. Rows that count units, or that disagree, are all rejected unless
+ * The one rule for rows that share a key. Rows that count units, or that conflict, are all rejected unless
  * --repeated says otherwise. The lots and statuses of a level and the parts of a kit are different rows of one
  * record, which is sent with the last of them. Rows are counted in one pass and settled in later ones.
  */

@@ -171,6 +171,59 @@ static bool import_identifier_row(struct import_rules *rules, struct row *row,
            row_id(row, "sku_id", true, &out->record.identifier.sku_id);
 }
 
+/* Returns the name of the field's column, if that is a synonym such as "Unit cost". */
+static const char *import_synonym(const struct row *row, const char *field)
+{
+    const struct mapping_source *source =
+        &row->mapping->fields[schema_find(row->schema, field)];
+    return source->synonym && !source->cents ? row->mapping->names[source->columns[0]]
+                                             : NULL;
+}
+
+/* Like import_price, but a column that is only a synonym may also hold a text such as "On request". */
+static bool import_catalog_amount(struct import_rules *rules, struct row *row,
+                                  const char *field, const char *currency_field,
+                                  struct souk_money *out)
+{
+    const bool was_bad = row->bad;
+    if (import_price(rules, row, field, currency_field, out)) {
+        return true;
+    }
+    if (was_bad || row->ambiguous || import_synonym(row, field) == NULL) {
+        return false;
+    }
+    char text[WARNING_BYTES];
+    char value[TEXT_SHOWN_BYTES];
+    (void)snprintf(
+        text, sizeof text,
+        "'%.64s' is not an amount with a known currency, so the %s is left as it is",
+        import_synonym(row, field), field);
+    text_show(row_value(row, field), value);
+    warnings_add_value(row->warnings, row->line, text, value);
+    row->bad = false;
+    row->message[0] = '\0';
+    row_set(row, field, NULL);
+    *out = (struct souk_money){.units = 0};
+    return true;
+}
+
+/* "Unit price" is also an attribute, which filters may rely on. A blank cell clears only that. */
+static void import_keep_unit_price(struct row *row)
+{
+    const char *name = import_synonym(row, "price");
+    if (name == NULL || !row_has_column(row, "price")) {
+        return;
+    }
+    const char *text = row_value(row, "price");
+    if (row->mapping->vendor == NULL && row->attribute_count < ROW_ATTRIBUTES_MAX) {
+        row->attributes[row->attribute_count++] =
+            (struct row_pair){name, text != NULL ? text : ""};
+    }
+    if (text == NULL) {
+        row_set(row, "price", NULL);
+    }
+}
+
 static bool import_catalog_more(struct import_rules *rules, struct row *row,
                                 struct souk_sku *sku)
 {
@@ -189,7 +242,7 @@ static bool import_catalog_more(struct import_rules *rules, struct row *row,
         row->tolerated = true;
     }
     return row_id(row, "product_id", false, &sku->product_id) &&
-           import_price(rules, row, "cost", "cost_currency", &sku->cost) &&
+           import_catalog_amount(rules, row, "cost", "cost_currency", &sku->cost) &&
            row_text(row, "unit", &sku->unit) &&
            import_ids(row, "gtins", &sku->gtins, &sku->gtin_count) &&
            import_ids(row, "aliases", &sku->aliases, &sku->alias_count) &&
@@ -253,12 +306,13 @@ static bool import_catalog_row(struct import_rules *rules, struct row *row,
     struct souk_sku *sku = &out->record.sku;
     unsigned state = 0;
     import_implied_tracking(rules, row);
+    import_keep_unit_price(row);
     if (!row_id(row, "sku_id", true, &sku->sku_id) ||
         !import_catalog_kind(row, &out->kind) ||
         !row_choice(row, "state", states, &state) || !row_text(row, "name", &sku->name) ||
         !row_text(row, "brand", &sku->brand) ||
         !import_category(row, &sku->category_path, &sku->category_count) ||
-        !import_price(rules, row, "price", "currency", &sku->price) ||
+        !import_catalog_amount(rules, row, "price", "currency", &sku->price) ||
         !import_attributes(row, &sku->attributes, &sku->attribute_count) ||
         !import_catalog_more(rules, row, sku)) {
         return false;

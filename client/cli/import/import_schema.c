@@ -29,7 +29,7 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         ALSO("category", "category_path"), MAY("axes")}},
     {.kind = "catalog", .attributes = true, .fields = {
         MUST("sku_id", SCHEMA_SKU "|id"), ALSO("name", "title|product_name|item_name"), MAY("state"), MAY("brand"),
-        MAY("category"), ALSO("price", PRICE_IN_CENTS), MAY("currency"), MAY("product_id"),
+        MAY("category"), ALSO("price", PRICE_IN_CENTS "|unit_price"), MAY("currency"), MAY("product_id"),
         ALSO("cost", COST_NAMES), MAY("cost_currency"),
         MAY("unit"), MAY("unit_exponent"), MAY("gtins"), MAY("aliases"), MAY("attributes"), MAY("options"),
         MAY("embedding"), MAY("stock_tracking"), MAY("lot_tracking"), SKU_COLUMNS(SKU_COLUMN_FIELD)}},

@@ -24,7 +24,7 @@ enum {
 /* Options that change what any row means, and those that concern only tolerated rows. */
 static const char import_options_of_all[] = TRANSFORM_OPTIONS
     "|"
-    "map|set|ignore|skip|decimal|time-zone|encoding|sheet|grant-consent";
+    "map|set|ignore|skip|decimal|time-zone|encoding|sheet|vendor|grant-consent";
 static const char import_options_of_tolerated[] = "replace|date-order|negative|repeated";
 
 /* --- Passes ----------------------------------------------------------------------------- */

@@ -281,6 +281,7 @@ static const struct route_key {
     {"recordId",       ROW_INPUTS,         take_text,         "record-id"},
     {"binaryDecimal",  INPUTS,             take_pairs,        "binary-decimal"},
     {"negative",       KIND(IN_STOCK),     take_text,         "negative"},
+    {"vendor",         INPUTS,             take_text,         "vendor"},
     {"decimal",        INPUTS,             take_text,         "decimal"},
     {"dateOrder",      INPUTS,             take_text,         "date-order"},
     {"changesOnly",    OUTPUTS,            take_switch,       "changes-only"},

@@ -30,6 +30,7 @@ struct file_reader *file_reader_new(const struct schema *schema,
     reader->mapping.schema = schema;
     reader->mapping.rules = reader->options.rules;
     reader->mapping.rule_count = options->rule_count;
+    reader->mapping.no_vendor = options->no_vendor;
     reader->transform =
         transform_new(&reader->mapping, (struct transform_output){reader_row, reader});
     reader->mapping.transform = reader->transform;

@@ -21,6 +21,7 @@ struct reader_options {
     const char *sheet; /* of a workbook: its name, or its number from 1 */
     unsigned habits;   /* enum notation_habit */
     bool local_time;
+    bool no_vendor;
 };
 
 /* One pass. */

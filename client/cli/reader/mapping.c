@@ -353,6 +353,7 @@ static void mapping_try(struct mapping *mapping, size_t field, const char *list,
         int column = mapping_find(mapping, name, among);
         if (column >= 0) {
             mapping_feed_field(mapping, field, column, revised);
+            mapping->fields[field].synonym = true;
         }
     }
 }

@@ -41,6 +41,7 @@ struct mapping_source {
     bool formula; /* the value is the sum of the columns, divided by 10^shift */
     unsigned shift;
     bool cents;   /* only the column's name implies that formula */
+    bool synonym; /* the column was found by another name than the field's */
     bool assumed; /* the constant is a default */
     bool revised; /* release 0.2 did not read the columns, and took the constant */
 };
@@ -51,12 +52,13 @@ extern const char
     mapping_member[]; /* of a JSON object that is used whole, or such an object
                                        whose members are the columns */
 
-/* Zeroed but for the first four members before mapping_bind. */
+/* Zeroed but for the first five members before mapping_bind. */
 struct mapping {
     const struct schema *schema;
     const struct mapping_rule *rules;
     size_t rule_count;
     const struct transform *transform; /* may be NULL */
+    bool no_vendor;                    /* other systems' formats are not detected */
 
     const struct vendor *vendor; /* NULL: Souk's own names */
     const char *const *names;    /* of the columns; borrowed */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/reader/meaning.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -9,7 +10,7 @@
 #include "client/cli/reader/transform.h"
 #include "shard/base/hash.h"
 
-/* Which values of a column change the meaning of their row. */
+/* Which values of a column may change the meaning of their row. */
 enum meaning_test {
     MEANING_UNLISTED,        /* all but the listed words */
     MEANING_UNLISTED_WORD,   /* likewise, but no number does */
@@ -22,6 +23,25 @@ enum meaning_test {
     MEANING_FUTURE_DATE,
 };
 
+/* Which of those are known to change it. They refuse the row, and the others warn. */
+enum meaning_certainty {
+    KNOWN_ALL,
+    KNOWN_WORDS, /* those with one of the known words */
+    KNOWN_PARTS, /* those with a known part, as for schema_mentions */
+    KNOWN_FLAGS, /* likewise, and a yes, an amount, a date or one of the rule's names */
+};
+
+struct meaning_known {
+    enum meaning_certainty certainty;
+    const char *words; /* may be NULL */
+};
+
+enum meaning_verdict {
+    MEANING_NEUTRAL,
+    MEANING_UNKNOWN,
+    MEANING_CHANGED,
+};
+
 struct meaning {
     const char *kinds;
     const char *names;  /* for schema_mentions */
@@ -31,6 +51,7 @@ struct meaning {
     const char *effect; /* follows "may" in the message */
     const char *field;  /* that could take the column; may be NULL */
     bool open_only;     /* the rule is void if that field has a column */
+    struct meaning_known known;
 };
 
 /* clang-format off */
@@ -49,6 +70,7 @@ struct meaning {
     "not_sellable|non_sellable|gesperrt|sperrbestand|quarantäne|qualitätsprüfung|quarantaine|bloqué|cuarentena|bloqueado"
 #define MEANING_TRANSIT "in_transit|transit|incoming|inbound|on_order|unterwegs"
 #define MEANING_UNSELLABLE MEANING_DAMAGED "|" MEANING_QUARANTINED
+#define MEANING_SET_ASIDE MEANING_UNSELLABLE "|" MEANING_TRANSIT "|reserved|allocated"
 #define MEANING_EXPECTED "open|ordered|placed|issued|sent|submitted|confirmed|acknowledged|accepted|expected|scheduled|" \
     "pending|processing|in_progress|in_production|shipped|dispatched|delayed|late|overdue|on_time|backordered|purchase|" \
     "purchase_order|awaiting_delivery|pending_receipt|not_received|offen|bestellt|bestätigt|" MEANING_TRANSIT "|" MEANING_ACTIVE
@@ -68,8 +90,9 @@ struct meaning {
 /* Parts of values. */
 #define MEANING_NO_PRICE " discount| percent| pct | off $| markup| markdown| surcharge| rebate| reduction| formula| relative|" \
     " multipl| factor| margin| increase| decrease|rabatt|prozent| remise|aufschlag"
-#define MEANING_OTHER_PRICE MEANING_NO_PRICE "| cost | purchase| wholesale| dealer| reseller| trade | b2b | b2 b | member| staff |" \
-    " employee| contract| tier| volume | bulk "
+#define MEANING_BUYERS " wholesale| dealer| reseller|^ trade | b2b | b2 b | member| staff | employee| contract"
+#define MEANING_OTHER_PRICE MEANING_NO_PRICE "|" MEANING_BUYERS "| cost | purchase| tier| volume | bulk "
+#define MEANING_OTHER_AMOUNT MEANING_OTHER_PRICE "| promo| special | msrp | rrp | map $| fee $| deposit| coupon"
 
 /* Parts of names. */
 #define MEANING_OF_PEOPLE " by | user| approver| author| manager"
@@ -82,108 +105,132 @@ struct meaning {
     " sync| record | event| weight| dimension"
 #define MEANING_OF_RECORD "creat|updat|modif|chang|export|import|sync|generat|check|observ|scrap|seen|stamp| as of |erstellt|ändert|" \
     "^ date $|^ time $|^ datum $|^ stand $|^ ts $| event| occurred| sent "
+#define MEANING_END " end | ends | ende |enddat| until | till | thru | through | expir| closes | valid to | bis "
 #define MEANING_DELETED "mean that the row was deleted"
 #define MEANING_QUANTITIES "stock|lots|deliveries|counts"
+
+#define MEANING_REFUSES {KNOWN_ALL, NULL}
+#define MEANING_WARNS {KNOWN_WORDS, NULL}
+#define MEANING_IF_SET {KNOWN_FLAGS, NULL}
 
 /* A column gets the first rule that fits its name, and every telling one that does. */
 static const struct meaning meanings[] = {
     {"prices|kits|movements|adjustments|allotments|" MEANING_QUANTITIES, " delet| del flag| del ind|^ removed $| is removed| tombstone|lösch|loesch",
-     MEANING_OF_PEOPLE "| can | allow| deletable", MEANING_UNLISTED, MEANING_NO, MEANING_DELETED, "remove", false},
+     MEANING_OF_PEOPLE "| can | allow| deletable", MEANING_UNLISTED, MEANING_NO, MEANING_DELETED, "remove", false,
+     {KNOWN_FLAGS, "^ d $|^ l $" /* SAP's deletion indicator is L */}},
     {"catalog", " price type|pricetype| price kind| price mode| price method| pricing| compute price| amount type| value type| adjustment|"
      "preisart| customer group| price group| price level| price list|kundengruppe", NULL, MEANING_MENTIONED, MEANING_OTHER_PRICE,
-     "make the amount something other than the base price", NULL, false},
-    {"catalog", " is percent", NULL, MEANING_LISTED, MEANING_YES, "make the amount something other than the base price", NULL, false},
-    {"codes", " limit| max| remaining| left ", NULL, MEANING_UNLISTED, "1", "allow another number of uses than one", NULL, false},
+     "make the amount something other than the base price", NULL, false, MEANING_REFUSES},
+    {"catalog", " is percent", NULL, MEANING_LISTED, MEANING_YES, "make the amount something other than the base price", NULL, false,
+     MEANING_REFUSES},
+    {"codes", " limit| max| remaining| left ", NULL, MEANING_UNLISTED, "1", "allow another number of uses than one", NULL, false,
+     MEANING_REFUSES},
     {"codes", MEANING_STATUS "| active | enabled |^ valid $", NULL, MEANING_UNLISTED, MEANING_ACTIVE "|unused|open|available|issued|sent",
-     "mean that the code is not valid", NULL, false},
+     "mean that the code is not valid", NULL, false, MEANING_REFUSES},
     {"codes", " used | uses | usage| redeem| redempt| revoked| disabled| delet| cancel| expir| end | ends | until | to $| start| from |"
      " customer| email| amount| value| balance| percent| discount $| promotion| min", NULL, MEANING_UNLISTED, MEANING_NO,
-     "give the code other terms than those of its promotion", NULL, false},
+     "give the code other terms than those of its promotion", NULL, false, MEANING_REFUSES},
     {"kits", " optional| alternat| substitut| choice| option group| inactive| obsolete", NULL, MEANING_UNLISTED, MEANING_NO,
-     "mean that the kit does not always have the part", NULL, false},
+     "mean that the kit does not always have the part", NULL, false, MEANING_IF_SET},
     {"kits", " required $| mandatory| included $| active $| default $", NULL, MEANING_LISTED, MEANING_NO,
-     "mean that the kit does not always have the part", NULL, false},
+     "mean that the kit does not always have the part", NULL, false, MEANING_REFUSES},
 
     {"prices", " start| begin| since | effective date|^ effective $| valid from| from date| date from| launch| release", NULL,
-     MEANING_FUTURE_DATE, NULL, "delay the price", "start_time", true},
-    {"prices", " end | ends | ende |enddat| until | till | thru | through | expir| closes | valid to | bis ", NULL,
-     MEANING_UNLISTED, MEANING_NO "|never|open|9999-12-31|31.12.9999|12/31/9999", "end the price", "end_time", true},
-    {"prices", "discount| percent| pct | off |rabatt|remise|reduction|surcharge", " tax| vat | margin| max| group| allow",
-     MEANING_UNLISTED, MEANING_NO "|fixed|fixed_price", "make the amount a discount, or reduce it", NULL, false},
-    {"prices", "customer|kunde| client| group|gruppe| segment| member| role | account| company| contract| audience| channel|"
-     " market $| market id| market code| country| region| zone | website| store | shop | price level| price code|pricelist| list name| list code", MEANING_OF_GOODS "| by | manager| origin| url",
-     MEANING_UNLISTED, MEANING_EVERYONE, "limit the price to some buyers", "price_list", false},
+     MEANING_FUTURE_DATE, NULL, "delay the price", "start_time", true, MEANING_REFUSES},
+    {"prices", MEANING_END, NULL,
+     MEANING_UNLISTED, MEANING_NO "|never|open|9999-12-31|31.12.9999|12/31/9999", "end the price", "end_time", true, MEANING_IF_SET},
+    {"prices", "discount| percent| pct | off |rabatt|remise|reduction|surcharge", " tax| vat | margin| max| group| allow|able ",
+     MEANING_UNLISTED, MEANING_NO "|fixed|fixed_price", "make the amount a discount, or reduce it", NULL, false, MEANING_IF_SET},
+    {"prices", "customer|kunde| client| price level|pricelist| list name| list code",
+     MEANING_OF_GOODS "|" MEANING_OF_PEOPLE "| url| rating| review| note| comment| desc",
+     MEANING_UNLISTED, MEANING_EVERYONE, "limit the price to some buyers", "price_list", false, MEANING_REFUSES},
+    {"prices", " group|gruppe| segment| member| role | account| company| contract| audience| channel|"
+     " market $| market id| market code| country| region| zone | website| store | shop | price code", MEANING_OF_GOODS "| by | manager| origin| url",
+     MEANING_UNLISTED, MEANING_EVERYONE, "limit the price to some buyers", "price_list", false, {KNOWN_PARTS, MEANING_BUYERS}},
     {"prices", "type | typ | kind | method | mode ", MEANING_OF_GOODS "|pric|preis| amount| value| adjust| calc| rule| rate| condition| change| operation| action",
-     MEANING_MENTIONED, MEANING_OTHER_PRICE "| promo| special | msrp | rrp | map $| fee $| deposit| coupon",
-     "make the amount something other than a price", NULL, false},
+     MEANING_MENTIONED, MEANING_OTHER_AMOUNT,
+     "make the amount something other than a price", NULL, false, MEANING_REFUSES},
     {"prices", "type | typ | kind | method | mode | calculation| compute | operation | action |preisart", MEANING_OF_GOODS "| customer| list ",
      MEANING_UNLISTED, "fixed|fixed_price|fix|absolute|amount|price|unit_price|list|list_price|base|base_price|retail|sale|sales|sales_price|"
      "net|gross|simple|variable|variation|variant|product|set|add|insert|update|upsert|festpreis|" MEANING_ACTIVE,
-     "make the amount something other than a price", NULL, false},
+     "make the amount something other than a price", NULL, false, {KNOWN_PARTS, MEANING_OTHER_AMOUNT}},
     {"prices", MEANING_STATUS "| active | enabled | approved |^ valid $| aktiv ", MEANING_OF_GOODS "|" MEANING_OF_PEOPLE "| stock| from | to | date| at $| on $",
-     MEANING_UNLISTED, MEANING_ACTIVE, "mean that the price does not apply", NULL, false},
+     MEANING_UNLISTED, MEANING_ACTIVE, "mean that the price does not apply", NULL, false,
+     {KNOWN_WORDS, MEANING_NO "|" MEANING_ENDED "|expired|inactive|disabled|archived"}},
     {"prices", " inactive | disabled | cancel| archived | draft ", NULL, MEANING_UNLISTED, MEANING_NO,
-     "mean that the price does not apply", "remove", false},
+     "mean that the price does not apply", "remove", false, MEANING_IF_SET},
     {"prices", "^ per $| per $| price unit| pricing unit| price basis| price q| per q| base q|preiseinheit|^ pe $", NULL,
-     MEANING_UNLISTED, "0|1|" SCHEMA_EACH, "make it the price of several units", "unit", false},
-    {"prices", " tier| scale| break|staffel| threshold| moq | qty| quantit|menge| min $| minimum $| min order| minimum order| units $",
+     MEANING_UNLISTED, "0|1|" SCHEMA_EACH, "make it the price of several units", "unit", false, {KNOWN_FLAGS, MEANING_PACKS "| kg $"}},
+    {"prices", " tier| scale| break|staffel| threshold| moq | min $| minimum $| min order| minimum order| min q| from q| qty from",
+     " stock| inventory| unit $|einheit| price $|able ", MEANING_UNLISTED, "1|" MEANING_EVERYONE,
+     "limit the price to a quantity", "min_quantity", true, {KNOWN_FLAGS, MEANING_BUYERS}},
+    {"prices", " qty| quantit|menge| units $",
      " stock| hand| available| sold| inventory| pack| case| unit $|einheit| price $", MEANING_UNLISTED, "1|" MEANING_EVERYONE,
-     "limit the price to a quantity", "min_quantity", true},
+     "limit the price to a quantity", "min_quantity", true, MEANING_WARNS},
     {"prices|" MEANING_QUANTITIES, " unit $| uom | uo m |^ um $|^ u m $|^ me $| measure| unit code| unit name|einheit| unité| unidad",
      " weight| dimension| length| volume| size| business| per | base | handling| storage| keeping|gewicht",
-     MEANING_UNLISTED_WORD, SCHEMA_EACH, "be the unit of the row's numbers", "unit", true},
-    {"prices", "^", MEANING_OF_RECORD "| approv| reviewed", MEANING_DATE, NULL, "limit the price to a period", "end_time", true},
+     MEANING_UNLISTED_WORD, SCHEMA_EACH, "be the unit of the row's numbers", "unit", true, {KNOWN_WORDS, MEANING_PACKS}},
+    {"prices", "^", MEANING_OF_RECORD "| approv| reviewed", MEANING_DATE, NULL, "limit the price to a period", "end_time", true,
+     MEANING_WARNS},
 
     {"deliveries", MEANING_STATUS, MEANING_OF_GOODS "| pay| invoic| bill| ship to| address", MEANING_UNLISTED,
-     MEANING_EXPECTED, "mean that the units will not come", "status", true},
+     MEANING_EXPECTED, "mean that the units will not come", "status", true, {KNOWN_WORDS, MEANING_ENDED "|" MEANING_PARTIAL}},
     {"deliveries", MEANING_STATUS "|type | kind ", MEANING_OF_GOODS "| pay| invoic| bill| approv", MEANING_LISTED,
-     MEANING_ENDED "|return|return_to_vendor|rtv|credit|dropship|blanket|forecast|outbound", "mean that the units will not come", "status", false},
+     MEANING_ENDED "|return|return_to_vendor|rtv|credit|dropship|blanket|forecast|outbound", "mean that the units will not come", "status", false,
+     MEANING_REFUSES},
     {"deliveries", " cancel| void| closed | complete| draft | rejected |storn", " cancel date| after | by ",
-     MEANING_UNLISTED, MEANING_NO, "mean that units will not come", "status", false},
+     MEANING_UNLISTED, MEANING_NO, "mean that units will not come", "status", false, MEANING_IF_SET},
     {"deliveries", " approved $| confirmed $| active $|^ is open $", NULL, MEANING_LISTED, MEANING_NO,
-     "mean that the units will not come", "status", false},
+     "mean that the units will not come", "status", false, MEANING_REFUSES},
     {"deliveries", " outstanding| remaining| open q| qty open| quantity open|^ open $| balance $| offen|restmenge", " amount| value| days",
-     MEANING_OTHER_QUANTITY, "yes|y|true", "mean that units have arrived", "received", true},
+     MEANING_OTHER_QUANTITY, "yes|y|true", "mean that units have arrived", "received", true, MEANING_IF_SET},
     {"deliveries", "received| rcvd | recd | recv| delivered| arrived| receipt q| grn | gr q| qty gr | goods receipt $| goods in | receipted| put away| putaway| accepted q| qty accepted|"
      " booked in| fulfilled|wareneingang|geliefert|erhalten| reçu| recibid", " by | to ",
-     MEANING_UNLISTED, MEANING_NO, "mean that units have arrived", "received", true},
+     MEANING_UNLISTED, MEANING_NO, "mean that units have arrived", "received", true, MEANING_IF_SET},
 
     {"stock|lots", MEANING_STATUS "| stock type| inventory type|bestandsart", MEANING_OF_GOODS "|^ state $| location| warehouse| store| count | date| reorder| by | updated| changed",
-     MEANING_UNLISTED_STATUS, MEANING_SELLABLE "|finished_goods|finished|own|owned|stock|inventory", "mean that the units are not for sale", "status", true},
+     MEANING_UNLISTED_STATUS, MEANING_SELLABLE "|finished_goods|finished|own|owned|stock|inventory", "mean that the units are not for sale", "status", true,
+     {KNOWN_WORDS, MEANING_SET_ASIDE}},
     {"stock|lots|counts", "quarant| blocked| damage| defect| broken| expired | hold | qc | qa | inspection $| unsellable| non sellable| not sellable|"
-     " unavailable| recall| restricted|sperr", " date| by | status| result| passed", MEANING_UNLISTED, MEANING_NO "|ok|pass|passed|released",
-     "count units that are not for sale", "quality_control", false},
+     " unavailable| recall| restricted|sperr", " date| by | status| result| passed| age ", MEANING_UNLISTED, MEANING_NO "|ok|pass|passed|released",
+     "count units that are not for sale", "quality_control", false, MEANING_IF_SET},
     {"stock|lots|counts", " sellable $| saleable $| salable $| for sale $| released $| usable $| passed $", NULL, MEANING_LISTED, MEANING_NO,
-     "mean that the units are not for sale", "status", false},
+     "mean that the units are not for sale", "status", false, MEANING_REFUSES},
     {"stock|lots|counts", MEANING_STATUS "|type | kind | group | bucket| stock categor| quality| grade| result| zone | area | bin | availability", " sync",
-     MEANING_LISTED, MEANING_UNSELLABLE "|" MEANING_TRANSIT "|reserved|allocated|delta|adjustment", "mean that the units are not for sale", "status", false},
+     MEANING_LISTED, MEANING_SET_ASIDE "|delta|adjustment", "mean that the units are not for sale", "status", false, MEANING_REFUSES},
     {"movements|adjustments", MEANING_STATUS "| stock type", " sync", MEANING_LISTED, MEANING_UNSELLABLE "|" MEANING_TRANSIT,
-     "mean that the units are not for sale", "bucket", true},
+     "mean that the units are not for sale", "bucket", true, MEANING_REFUSES},
+    {"stock|lots", MEANING_END, NULL, MEANING_DATE, NULL, "be the lot's expiry", "expire_time", true, MEANING_REFUSES},
     {"lots", "^", MEANING_OF_RECORD "| rec| manuf| mfg| mfd| prod| made| pack| arriv| deliver| count| harvest|herstell|eingang",
-     MEANING_DATE, NULL, "be the lot's expiry", "expire_time", true},
+     MEANING_DATE, NULL, "be the lot's expiry", "expire_time", true, MEANING_WARNS},
     {"stock", "^", MEANING_OF_RECORD "| eta | next | restock| deliver| arriv| expected| count", MEANING_FUTURE_DATE, NULL,
-     "be the lot's expiry", "expire_time", true},
+     "be the lot's expiry", "expire_time", true, MEANING_WARNS},
 
     {"prices|kits|movements|adjustments|allotments|" MEANING_QUANTITIES, "^", MEANING_DESCRIPTIVE, MEANING_TELLING, "delete|deleted",
-     MEANING_DELETED, NULL, false},
-    {"prices|kits|movements|" MEANING_QUANTITIES, MEANING_ROW_ACTION, NULL, MEANING_TELLING, "d|del|delete|deleted", MEANING_DELETED, NULL, false},
-    {"catalog|products", MEANING_ROW_ACTION, NULL, MEANING_TELLING, "delete|deleted", MEANING_DELETED, NULL, false},
+     MEANING_DELETED, NULL, false, MEANING_REFUSES},
+    {"prices|kits|movements|" MEANING_QUANTITIES, MEANING_ROW_ACTION, NULL, MEANING_TELLING, "d|del|delete|deleted", MEANING_DELETED, NULL, false,
+     MEANING_REFUSES},
+    {"catalog|products", MEANING_ROW_ACTION, NULL, MEANING_TELLING, "delete|deleted", MEANING_DELETED, NULL, false, MEANING_REFUSES},
     {"prices", "^", MEANING_DESCRIPTIVE "| margin", MEANING_TELLING, "%|percent|percentage|percent_off|amount_off|discount|markup|surcharge|rabatt|prozent",
-     "make the amount something other than a price", NULL, false},
-    {"stock|lots|counts", MEANING_OPERATION, MEANING_DESCRIPTIVE, MEANING_TELLING, "add|plus|in|out|issue|receipt|receive|sale|return|adjust",
-     "make the quantity a change instead of a level", NULL, false},
+     "make the amount something other than a price", NULL, false, MEANING_REFUSES},
+    {"stock|lots|counts", MEANING_OPERATION, MEANING_DESCRIPTIVE, MEANING_TELLING,
+     MEANING_DECREASES "|delta|relative|zugang|add|plus|in|out|issue|receipt|receive|sale|return|adjust",
+     "make the quantity a change instead of a level", NULL, false, MEANING_REFUSES},
     {"stock|lots|counts", "^", MEANING_DESCRIPTIVE "| trend", MEANING_TELLING, MEANING_DECREASES "|increase|increment|delta|relative|zugang",
-     "make the quantity a change instead of a level", NULL, false},
+     "make the quantity a change instead of a level", NULL, false, {KNOWN_WORDS, "subtract|deduct|decrease|decrement|increase|increment"}},
     {"movements|adjustments", MEANING_OPERATION "|^ type $", MEANING_DESCRIPTIVE, MEANING_TELLING, MEANING_DECREASES "|out|outbound|issue",
-     "make the quantity a decrease", "delta", false},
-    {"kits|movements|adjustments|" MEANING_QUANTITIES, " pack| pkg| container| counted | count in| qty | quantity |^ per $| basis|verpackung|gebinde",
-     MEANING_DESCRIPTIVE, MEANING_TELLING, MEANING_PACKS, "be the unit of the row's numbers", "unit", true},
+     "make the quantity a decrease", "delta", false, MEANING_REFUSES},
+    {"kits|movements|adjustments|" MEANING_QUANTITIES, " counted | count in| qty | quantity |^ per $| basis",
+     MEANING_DESCRIPTIVE, MEANING_TELLING, MEANING_PACKS, "be the unit of the row's numbers", "unit", true, MEANING_REFUSES},
+    {"kits|movements|adjustments|" MEANING_QUANTITIES, " pack| pkg| container|verpackung|gebinde",
+     MEANING_DESCRIPTIVE, MEANING_TELLING, MEANING_PACKS, "be the unit of the row's numbers", "unit", true,
+     {KNOWN_WORDS, "case|cases|cs|pallet|pallets|dozen" /* a box or a carton may hold one */}},
     {"stock|lots", "^", MEANING_DESCRIPTIVE, MEANING_TELLING, "damaged|defective|expired|quarantine|quarantined|recalled|unsellable|not_for_sale|gesperrt",
-     "mean that the units are not for sale", "status", false},
+     "mean that the units are not for sale", "status", false, MEANING_REFUSES},
     {"deliveries", "^", MEANING_DESCRIPTIVE "| pay| invoic| bill", MEANING_TELLING, "cancelled|canceled|void|voided|storniert",
-     "mean that the units will not come", "status", false},
+     "mean that the units will not come", "status", false, MEANING_REFUSES},
     {"kits", "^", MEANING_DESCRIPTIVE, MEANING_TELLING, "optional|alternative|alternate|substitute|add_on",
-     "mean that the kit does not always have the part", NULL, false},
+     "mean that the kit does not always have the part", NULL, false, MEANING_REFUSES},
 };
 
 static const struct {
@@ -349,7 +396,7 @@ static bool meaning_describes_level(const char *status)
     return true;
 }
 
-static bool meaning_changes(const struct meaning *rule, const char *word)
+static bool meaning_may_change(const struct meaning *rule, const char *word)
 {
     char words[SCHEMA_WORDS_BYTES];
     switch (rule->test) {
@@ -374,6 +421,56 @@ static bool meaning_changes(const struct meaning *rule, const char *word)
         break;
     }
     return word[0] != '\0' && !schema_listed(rule->words, word);
+}
+
+/* Finds "damaged" in "Water damaged", but not in "Not damaged". */
+static bool meaning_has_word(const char *list, const char *value)
+{
+    char words[SCHEMA_WORDS_BYTES];
+    schema_words(value, words);
+    bool found = schema_listed(list, value);
+    if (!schema_mentions(words, " no | not | to be | pass| ok | approved | released ")) {
+        for (char *rest = words; rest != NULL && !found;) {
+            const char *word = strsep(&rest, " ");
+            found = strlen(word) > 1 && schema_listed(list, word);
+        }
+    }
+    return found;
+}
+
+/* True of "-10%" and "100 pcs", but not of a code such as "B2". */
+static bool meaning_is_amount(const char *value)
+{
+    while (*value != '\0' && !isalnum((unsigned char)*value)) {
+        value++;
+    }
+    return isdigit((unsigned char)*value) != 0;
+}
+
+static bool meaning_is_known(const struct meaning *rule, const char *value)
+{
+    const struct meaning_known *known = &rule->known;
+    if (known->certainty == KNOWN_WORDS) {
+        return meaning_has_word(known->words, value);
+    }
+    char words[SCHEMA_WORDS_BYTES];
+    schema_words(value, words);
+    if (known->certainty == KNOWN_ALL || schema_mentions(words, known->words)) {
+        return true;
+    }
+    return known->certainty == KNOWN_FLAGS &&
+           (schema_listed(MEANING_YES, value) || meaning_is_amount(value) ||
+            meaning_is_date_after(value, 0) ||
+            (schema_mentions(words, rule->names) &&
+             !schema_mentions(words, " no | not ")));
+}
+
+static enum meaning_verdict meaning_judge(const struct meaning *rule, const char *value)
+{
+    if (!meaning_may_change(rule, value)) {
+        return MEANING_NEUTRAL;
+    }
+    return meaning_is_known(rule, value) ? MEANING_CHANGED : MEANING_UNKNOWN;
 }
 
 static bool meaning_field_is(struct row *row, const char *field, const char *text)
@@ -422,9 +519,9 @@ static void meaning_check(struct mapping *mapping, const struct meaning *rule, i
         return;
     }
     if (!meaning_recall(mapping, cell, (uint64_t)(rule - meanings), &memo)) {
-        memo->verdict = meaning_changes(rule, dated ? cell : meaning_word(row, cell));
+        memo->verdict = meaning_judge(rule, dated ? cell : meaning_word(row, cell));
     }
-    if (memo->verdict == 0 || meaning_is_settled(rule, row, cell)) {
+    if (memo->verdict == MEANING_NEUTRAL || meaning_is_settled(rule, row, cell)) {
         return;
     }
     char name[TEXT_SHOWN_BYTES];
@@ -437,6 +534,13 @@ static void meaning_check(struct mapping *mapping, const struct meaning *rule, i
     } else if (rule->field != NULL && schema_find(mapping->schema, rule->field) >= 0) {
         (void)snprintf(remedy, sizeof remedy, "read it with --map '%s=%s'", rule->field,
                        name);
+    }
+    if (memo->verdict == MEANING_UNKNOWN) {
+        char text[WARNING_LIST_BYTES];
+        (void)snprintf(text, sizeof text, "'%s' is ignored; if it should %s, %s", name,
+                       rule->effect, remedy);
+        warnings_add_value(row->warnings, row->line, text, value);
+        return;
     }
     row->ambiguous = true;
     (void)row_bad(row, name, "'%s' may %s; %s, or pass --ignore '%s' if it does not",
@@ -479,6 +583,22 @@ static void meaning_read_status(struct mapping *mapping, struct row *row,
     text_show(source->column_count > 0 ? mapping->names[source->columns[0]] : "status",
               name);
     text_show(status, value);
+    const bool delivery = strcmp(mapping->schema->kind, "deliveries") == 0;
+    const char *choices =
+        delivery ? "open or closed" : "available, quarantine, damaged or incoming";
+    if (!meaning_recall(mapping, status, MEANING_RULES + 2, &memo)) {
+        memo->verdict = meaning_has_word(
+            delivery ? MEANING_ENDED "|" MEANING_PARTIAL : MEANING_SET_ASIDE, status);
+    }
+    if (needs == NULL && memo->verdict == 0) {
+        char text[WARNING_LIST_BYTES];
+        (void)snprintf(text, sizeof text,
+                       "'%s' has an unknown status, so the units are %s; to change that, "
+                       "pass --replace status:VALUE=WORD with %s",
+                       name, delivery ? "expected" : "for sale", choices);
+        warnings_add_value(row->warnings, row->line, text, value);
+        return;
+    }
     row->ambiguous = true;
     if (needs != NULL) {
         (void)row_bad(row, name,
@@ -489,11 +609,7 @@ static void meaning_read_status(struct mapping *mapping, struct row *row,
         (void)row_bad(row, name,
                       "'%s' is not a known status; pass --replace 'status:%s=WORD' with "
                       "%s, or --ignore '%s'",
-                      value, value,
-                      strcmp(mapping->schema->kind, "deliveries") == 0
-                          ? "open or closed"
-                          : "available, quarantine, damaged or incoming",
-                      name);
+                      value, value, choices, name);
     }
 }
 

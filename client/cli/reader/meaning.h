@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Columns that change what a price or a quantity means, such as a customer group or a stock status. The field
- * `status` is interpreted. An unused column makes its row ambiguous if both its name and its value suggest
- * such a change, so descriptions and neutral values need no option. Main thread.
+ * `status` is interpreted. An unused column makes its row ambiguous if its name and its value are known
+ * to make such a change. An unknown value only warns. Main thread.
  */
 #ifndef SOUK_CLIENT_CLI_READER_MEANING_H
 #define SOUK_CLIENT_CLI_READER_MEANING_H

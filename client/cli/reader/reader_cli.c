@@ -124,6 +124,12 @@ struct file_reader *file_reader_open(struct cli *cli, const struct schema *schem
     struct reader_options options = {.encoding = cli_option(cli, "encoding"),
                                      .sheet = cli_option(cli, "sheet"),
                                      .local_time = zone != NULL};
+    const char *vendor = cli_option(cli, "vendor");
+    if (vendor != NULL && strcmp(vendor, "auto") != 0 && strcmp(vendor, "none") != 0) {
+        cli_usage(cli, "--vendor is auto or none, not '%s'", vendor);
+        return NULL;
+    }
+    options.no_vendor = vendor != NULL && strcmp(vendor, "none") == 0;
     struct file_reader *reader;
     if (!reader_habit(cli, "decimal", marks, NOTATION_POINT, &options.habits) ||
         !reader_habit(cli, "date-order", orders, NOTATION_DAY_FIRST, &options.habits) ||

@@ -211,8 +211,15 @@ static const char *part_id(struct transform *transform, const struct record_part
         return NULL;
     }
     const char *source = field_text(part->record.attributes, "source");
-    char *both = arena_alloc(&transform->arena, strlen(id) + strlen(source) + sizeof "@");
-    (void)stpcpy(stpcpy(stpcpy(both, id), "@"), source);
+    /* Debezium's id is a log position, which the rows of a snapshot or of one statement share. */
+    char *row = part->record.change_event != NULL && !transform->events
+                    ? json_dumps(part->record.fields, JSON_COMPACT | JSON_SORT_KEYS)
+                    : NULL;
+    const char *content = row != NULL ? row : "";
+    char *both = arena_alloc(&transform->arena,
+                             strlen(id) + strlen(source) + strlen(content) + sizeof "@");
+    (void)stpcpy(stpcpy(stpcpy(stpcpy(both, id), "@"), source), content);
+    free(row);
     return both;
 }
 
@@ -302,6 +309,7 @@ static struct part_summary part_summarize(struct transform *transform,
         probe->schema = transform->mapping->schema;
         probe->rules = transform->mapping->rules;
         probe->rule_count = transform->mapping->rule_count;
+        probe->no_vendor = transform->mapping->no_vendor;
         probe->nested_count = source.nested_count;
         (void)mapping_bind(probe, source.names, source.count, true);
         transform->probe_hash = hash;

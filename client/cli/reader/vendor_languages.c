@@ -87,8 +87,8 @@ void vendor_translate(struct mapping *mapping)
                mapping_column(mapping, "SKU") == 2 &&
                mapping_column(mapping, vendor_published) >= 0 &&
                mapping_column(mapping, vendor_in_stock) >= 0;
-    localized = mapping->nested_count == 0 && (typed || numbered) &&
-                mapping_column(mapping, "Regular price") < 0 &&
+    localized = !mapping->no_vendor && mapping->nested_count == 0 &&
+                (typed || numbered) && mapping_column(mapping, "Regular price") < 0 &&
                 (mapping_column(mapping, vendor_published) >= 0 ||
                  mapping_column(mapping, vendor_in_stock) >= 0);
     for (size_t i = 0; localized && i < mapping->count; i++) {
@@ -107,7 +107,7 @@ void vendor_translate(struct mapping *mapping)
 
 void vendor_check_language(const struct mapping *mapping, struct row *row)
 {
-    bool mapped = false;
+    bool mapped = mapping->no_vendor;
     for (size_t i = 0; i < mapping->rule_count; i++) {
         mapped = mapped || mapping->rules[i].verb == MAPPING_MAP;
     }

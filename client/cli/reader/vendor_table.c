@@ -151,9 +151,27 @@ static const struct vendor vendors[] = {
 };
 /* clang-format on */
 
+/* Whether one column has the quantity, so that the others are not locations. */
+static bool vendor_has_quantity(const struct mapping *mapping)
+{
+    for (size_t i = 0; i < mapping->rule_count; i++) {
+        if (mapping->rules[i].verb == MAPPING_MAP &&
+            strcmp(mapping->rules[i].field, "on_hand") == 0) {
+            return true;
+        }
+    }
+    const int field = schema_find(mapping->schema, "on_hand");
+    const int column =
+        field >= 0 ? mapping_column(mapping, mapping->schema->fields[field].synonyms)
+                   : -1;
+    /* Shopify's export has titles, and may have a location called "Stock". */
+    return column >= 0 && (column != mapping_column(mapping, "Stock") ||
+                           mapping_column(mapping, "Title") < 0);
+}
+
 const struct vendor *vendor_recognise(const struct mapping *mapping)
 {
-    bool native = false;
+    bool native = mapping->no_vendor;
     for (size_t i = 0; i < mapping->count && !native; i++) {
         native = strcmp(mapping->names[i],
                         mapping->schema->personal ? "customer_id" : "sku_id") == 0;
@@ -165,7 +183,8 @@ const struct vendor *vendor_recognise(const struct mapping *mapping)
             matches = vendors[v].signature[i] == NULL ||
                       mapping_column(mapping, vendors[v].signature[i]) >= 0;
         }
-        if (matches) {
+        if (matches &&
+            (vendors[v].not_locations == NULL || !vendor_has_quantity(mapping))) {
             return &vendors[v];
         }
     }

@@ -30,6 +30,23 @@ void warnings_add(struct warnings *warnings, uint64_t line, const char *text)
     warnings->items[i].rows += line != 0;
 }
 
+void warnings_add_value(struct warnings *warnings, uint64_t line, const char *text,
+                        const char *value)
+{
+    if (warnings == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < warnings->count; i++) {
+        if (strncmp(warnings->items[i].text, text, strlen(text)) == 0) {
+            warnings->items[i].rows++;
+            return;
+        }
+    }
+    char whole[WARNING_LIST_BYTES];
+    (void)snprintf(whole, sizeof whole, "%s (first value: '%s')", text, value);
+    warnings_add(warnings, line, whole);
+}
+
 void warnings_print(struct warnings *warnings, bool end)
 {
     for (size_t i = 0; i < warnings->count; i++) {

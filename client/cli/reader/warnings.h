@@ -26,6 +26,9 @@ struct warnings {
 
 /* `line` 0 is the whole file. `warnings` may be NULL. */
 void warnings_add(struct warnings *warnings, uint64_t line, const char *text);
+/* Also shows the value of the first such row, so that a column of many values has one warning. */
+void warnings_add_value(struct warnings *warnings, uint64_t line, const char *text,
+                        const char *value);
 /* Prints to stderr those that were not printed before: those about the file, and at its
  * `end` also those about rows. */
 void warnings_print(struct warnings *warnings, bool end);

@@ -5,7 +5,7 @@ import json
 from cases_cli import souk
 from cases_import_cli import write
 from cases_import_files import attributes, bring, profile, rejects_of, stored
-from world import same
+from world import World, same
 
 
 def new_sku(world, **fields):
@@ -36,8 +36,11 @@ def test_a_column_that_may_change_the_meaning_needs_an_option_unless_its_value_i
     for kind, column, neutral, changing in (
             ("prices", "AdjustmentType", "Fixed", "Percent"), ("prices", "Kundengruppe", "ALL GROUPS", "Dealer"),
             ("prices", "Qty break", "1.0", "12"), ("prices", "Status", "Active", "Expired"),
-            ("prices", "Last day", "", "31.01.2022"), ("prices", "Effective date", "2020-01-01", "2090-01-01"),
-            ("prices", "Price unit", "1", "100"), ("stock", "Status", "In stock", "Z7"),
+            ("prices", "Offer ends", "", "31.01.2022"), ("prices", "Effective date", "2020-01-01", "2090-01-01"),
+            ("prices", "Price unit", "1", "100"), ("stock", "Status", "In stock", "Water damaged"),
+            ("stock", "Status", "QC passed", "Reserved"), ("stock", "Condition", "Not damaged", "Broken"),
+            ("stock", "Kind", "Kitchen", "Subtract"), ("prices", "Group", "Fair trade", "Wholesale buyers"),
+            ("prices", "Customer group", "Retail", "Gold"), ("deliveries", "Status", "Not yet received", "Cancelled by vendor"),
             ("stock", "Blocked qty", "0.00", "2"), ("stock", "Sellable", "yes", "no"), ("stock", "Sales UoM", "EA", "CS"),
             ("stock", "Unit", "pcs", "Carton"), ("lots", "Good thru", "", "2041-01-01"),
             ("deliveries", "Is cancelled", "false", "true"), ("deliveries", "Remaining", "3", "0"),
@@ -48,6 +51,69 @@ def test_a_column_that_may_change_the_meaning_needs_an_option_unless_its_value_i
         assert f"{column}: '{changing}'".lower() in said.lower(), said
         bring(world, kind, f"{text}{changing}\n", "--dry-run", "--ignore", column)
     same(list_prices(world, sku), [])
+
+
+def test_an_unknown_word_warns(world: World) -> None:
+    sku = new_sku(world)
+    rows = {"prices": ("sku,price,currency", f"{sku},3,EUR"), "stock": ("sku,location,qty", f"{sku},main,3"),
+            "deliveries": ("po,sku,location,qty,eta", f"P,{sku},main,4,2041-01-01")}
+    for kind, column, word in (
+            ("stock", "Status", "Z7"), ("stock", "Condition", "Mint"), ("stock", "Maker", "Delta"), ("stock", "Packaging", "Box"),
+            ("stock", "Status", "Available soon"), ("stock", "Status", "Low quality"),
+            ("stock", "Sales unit", "Bottle"), ("stock", "QC inspector", "Ann"), ("prices", "Group", "Garden"),
+            ("prices", "Country", "Italy"), ("prices", "Status", "Seasonal"), ("prices", "Price type", "Everyday"),
+            ("prices", "End use", "Outdoor"), ("prices", "Last sold", "2024-01-05"), ("prices", "Carton qty", "12"),
+            ("prices", "Discount class", "B2"), ("deliveries", "Status", "At sea"), ("deliveries", "Received at", "Dock 4")):
+        _, said, _ = bring(world, kind, f"{rows[kind][0]},{column}\n{rows[kind][1]},{word}\n")
+        assert any(f"'{column}'" in line and f"'{word}'" in line for line in said.splitlines()), said
+    same((level(world, sku, "available", "incoming"), list_prices(world, sku)), ((3, 4), [(0, 3, 0)]))
+    feed = write(world, "sku,price,currency,Group\n" + "".join(f"{sku},{n},EUR,Aisle {n}\n" for n in range(1, 51)))
+    said = souk(world.shared, "sku", "stream", str(feed), "--prices", "--source", sku)[1]
+    same((list_prices(world, sku), said.count("Aisle")), ([(0, 50, 0)], 1))
+
+
+def test_repeated_rows_may_differ_in_descriptions(world: World) -> None:
+    sku, who = world.name("sku"), world.name("who")
+    _, said, _ = bring(world, "catalog", f"sku,name,price,currency,Bin,Unit cost\n{sku},Peg,2.5,eur,A1,1\n{sku},Peg,2.50,EUR,B7,2\n")
+    assert attributes(stored(world.shared, sku)) == {"Bin": "B7"} and "overwrites" in said, said
+    assert "overwrites" in bring(world, "customers", f"id,city\n{who},Leeds\n{who},York\n")[1]
+    same(attributes(profile(world.shared, who)), {"city": "York"})
+    assert "differ in marketing_consent" in bring(world, "customers", f"id,newsletter\n{who},no\n{who},yes\n", code=1)[1]
+
+
+def test_a_unit_price_is_the_price_if_it_is_an_amount(world: World) -> None:
+    sku = world.name("sku")
+    for cells, kept in (("7,3,EUR", {"Unit price": "7"}), (",3,EUR", {}), ("On request,TBD,EUR", {"Unit price": "On request"})):
+        bring(world, "catalog", f"sku,name,Unit price,Unit cost,currency\n{sku},Peg,{cells}\n")
+        found = stored(world.shared, sku)
+        same((found.price.units, found.cost.units, attributes(found)), (7, 3, kept))
+
+
+def test_a_shops_own_file_may_resemble_a_vendors(world: World) -> None:
+    sku = new_sku(world)
+    for units, column, options in ((4, "Qty", ()), (5, "Stock", ()), (6, "Units", ("--map", "on_hand=Units"))):
+        bring(world, "stock", f"Handle,SKU,Option1 Value,Cost,{column}\npeg,{sku},S,9,{units}\n", "--set", "location_id=main", *options)
+        same(level(world, sku, "on_hand"), (units,))
+    shown = bring(world, "stock", f"Handle,Title,SKU,Option1 Value,Stock\npeg,Peg,{sku},S,9\n", "--dry-run")[0]
+    same(shown["sample"][0]["location_id"], "Stock")
+    for options, kept in (((), {}), (("--vendor", "none"), {"link": "p.html"})):
+        bring(world, "catalog", f"id,title,link\n{sku},Peg,p.html\n", *options)
+        same(attributes(stored(world.shared, sku)), kept)
+    assert "auto or none" in bring(world, "catalog", "sku,name\nA,a\n", "--vendor", "acme", code=2)[1]
+
+
+def test_the_rows_of_a_database_may_share_a_cloud_events_id(world: World) -> None:
+    def changes(op: str, *rows: dict[str, object]) -> str:
+        return "".join(json.dumps({"specversion": "1.0", "id": "lsn:7", "source": "erp", "iodebeziumop": op,
+                                   "data": {"after": row}}) + "\n" for row in rows)
+    for op in "rc":
+        sku = new_sku(world)
+        bring(world, "prices", changes(op, *({"sku": sku, "price": "3 EUR", "qty": n} for n in (2, 5))))
+        same(list_prices(world, sku), [(2, 3, 0), (5, 3, 0)])
+        same(bring(world, "customers", changes(op, *({"customer_id": world.name()} for _ in range(2))))[0]["applied"], 2)
+        moves = changes(op, *({"row": n, "sku": sku, "location": "main", "delta": 4} for n in (1, 2, 1)))
+        souk(world.shared, "stock", "stream", str(write(world, moves)), "--source", sku)
+        same(level(world, sku, "on_hand"), (8,))
 
 
 def test_the_statuses_and_lots_of_a_level_are_added(world):
@@ -86,7 +152,7 @@ def test_repeated_keys_have_one_rule(world):
             ("deliveries", "po,sku,location,eta,qty", f"P,{sku},main,2041-01-01", "sum"), ("kits", "kit,part,qty", f"{kit},{sku}", "sum"),
             ("prices", "sku,currency,price", f"{sku},EUR", "last"), ("catalog", "sku,currency,price", f"{sku},EUR", "last"),
             ("allotments", "sku,location,channel,allotted", f"{sku},main,web", "last"),
-            ("customers", "id,tier", name, "last"), ("products", "id,name", name, "last")):
+            ("products", "id,name", name, "last")):
         done, said, file = bring(world, kind, f"{head}\n{start},2\n{start},3\n", code=1)
         assert done["rejected"] == 2 and f"--repeated {rule}" in said, said
         souk(world.shared, "import", kind, str(file), "--repeated", rule)

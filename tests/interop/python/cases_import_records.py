@@ -142,5 +142,5 @@ def test_a_telling_value_needs_an_option(world):
 def test_a_description_needs_no_option(world):
     check_columns(world, (
         ("prices", "Approved by", "Ann", None), ("prices", "Approved on", "2024-01-05", None), ("stock", "Category", "Case", None),
-        ("prices", "Type", "Shoes", "Trade discount"), ("stock", "Status", "Reorder soon", "Available soon"),
-        ("stock", "Status", "Below minimum", "Low quality")))
+        ("prices", "Type", "Shoes", "Trade discount"), ("stock", "Status", "Reorder soon", None),
+        ("stock", "Status", "Below minimum", None)))

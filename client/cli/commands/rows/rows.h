@@ -96,6 +96,7 @@ COMMAND_AREAS(COMMAND_ROWS_DECLARE)
     {"expand", "PATH|none", "make a row of each item of this JSON list"}, \
     {"record-id", "COLUMN|none", "apply the records with the same value here only once"}, \
     {"binary-decimal", "COLUMN=SCALE", "read a Debezium decimal that comes without its schema"}, \
+    {"vendor", "auto|none", "detect the exports of shop systems by their header (auto)"}, \
     {"time-zone", "ZONE", "zone of times without an offset (UTC)"}, \
     {"sheet", "NAME", "sheet of an .xlsx workbook, by name or number"}, \
     NOTATION_OPTIONS

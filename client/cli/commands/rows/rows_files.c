@@ -28,7 +28,7 @@
     }
 
 /* clang-format off */
-#define REPEATED_OPTION {"repeated", "RULE", "for rows with the same key that differ: reject (default), last"}
+#define REPEATED_OPTION {"repeated", "RULE", "for rows with the same key that conflict: reject (default), last"}
 #define GUARD_OPTIONS \
     {"max-changes", "N|P%", "write nothing if more levels or prices would change"}, \
     {"max-drastic", "N|P%", "write nothing if more would change drastically, as to zero"}, \
