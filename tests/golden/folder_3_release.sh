@@ -17,12 +17,6 @@ faults_begin 1
 clients_in=${node_in[1]}
 set_clock() { faults_set 1 $(($(date -d $written +%s) + $1 - EPOCHSECONDS)) 0; } # SECONDS after $written
 
-expect() { # WANTED COMMAND...
-  local got
-  got=$("${@:2}" 2>&1) || true
-  [[ $got == *"$1"* ]] || fail "${*:2}: expected $1, got $got"
-}
-
 order() { souk hold list --owner ada -o json | jq -r '.holds[0].hold_id'; }
 receive_tea() { souk stock adjust TEA leipzig "$1" --request-id receipt-1 --request-time $written; }
 level() { souk stock get "$1" "$2" -o json | jq -c '[.on_hand, .incoming, .committed]'; }

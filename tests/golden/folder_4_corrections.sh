@@ -19,9 +19,7 @@ fill() {
   souk backup journal "$folder/backups" --once
   souk hold commit "$(held "${skus[@]}" --owner ada)" --customer ada
   souk stock set S2 main 9
-  souk backup journal "$folder/backups" --once
-  souk backup forget-journal
-  tar -C "$folder" --owner 0 --group 0 --numeric-owner -cJf "$golden/journal.tar.xz" backups
+  pack_journal
 }
 
 look() {
@@ -31,16 +29,6 @@ look() {
 }
 
 resume() { souk stock audit > /dev/null || fail "$1: the audit"; }
-
-check_journal() {
-  rm -r "$folder/node1"
-  tar -C "$folder" -xJf "$golden/journal.tar.xz"
-  node_up 1 --restore "$folder"/backups/*.souk
-  souk backup replay "$folder/backups" > /dev/null
-  look | diff -u "$golden/expected.txt" - >&2 || fail "the journal gives other data now"
-  resume journal
-  echo "ok - a journal of format 4 replays"
-}
 
 if [ "${2:-}" = --write ]; then
   write_format

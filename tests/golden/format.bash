@@ -20,11 +20,24 @@ first_watched_order() {
   return $status
 }
 
+expect() { # WANTED COMMAND...
+  local got
+  got=$("${@:2}" 2>&1) || true
+  [[ $got == *"$1"* ]] || fail "${*:2}: expected $1, got $got"
+}
+
 resume() { :; }
 
 pack() { # NAME; without the files that name directories or this machine
   tar -C "$folder/node1" --owner 0 --group 0 --numeric-owner --exclude ports.json --exclude clock \
     --exclude 'LOG*' --exclude 'OPTIONS-*' -cJf "$golden/$1.tar.xz" .
+}
+
+# Ends the journal that `fill` began in $folder/backups.
+pack_journal() {
+  souk backup journal "$folder/backups" --once
+  souk backup forget-journal
+  tar -C "$folder" --owner 0 --group 0 --numeric-owner -cJf "$golden/journal.tar.xz" backups
 }
 
 # Never again once the format is released.
@@ -57,4 +70,14 @@ check_format() {
     node_stop 1
     echo "ok - format $format, $name, opens and says what it said"
   done
+}
+
+check_journal() {
+  rm -r "$folder/node1"
+  tar -C "$folder" -xJf "$golden/journal.tar.xz"
+  node_up 1 --restore "$folder"/backups/*.souk
+  souk backup replay "$folder/backups" > /dev/null
+  look | diff -u "$golden/expected.txt" - >&2 || fail "the journal gives other data now"
+  resume journal
+  echo "ok - a journal of format $format replays"
 }

@@ -6,7 +6,7 @@
 # all: only
 # releases: 0.1
 # A cluster of an earlier release is upgraded, rolled back, upgraded and finalized, under load.
-#     upgrade.sh BUILD [0.1|0.2|0.3]
+#     upgrade.sh BUILD [0.1|0.2|0.3|0.4]
 # The checks of finalizing apply when this build has a higher feature level than the release.
 # shellcheck source=tests/integration/shoppers.bash
 . "$(dirname "$0")/shoppers.bash"
@@ -52,6 +52,22 @@ all_verified() {
   for shard in $(shard_ids 1); do verified "$1" "$shard"; done
 }
 
+# Each node records one version of an order, and both releases add to one journal.
+records_order() { # NUMBER
+  local node release
+  for node in 1 2 3; do
+    bin=$old souk_at "$node" call RecordOrder "$(jq -n --arg orderNumber "$1" --arg version "$node" '{order: {
+      source: "till", $orderNumber, $version, updateTime: (now | todate),
+      lines: [{skuId: ("PAN", "LID"), quantity: 3, shipped: $version}]}}')" \
+      > /dev/null || fail "node $node does not record an order"
+  done
+  souk_at 1 hold lookup till "$1" -o json | jq -e '.state == "fulfilled"' > /dev/null || fail "order $1 has not shipped"
+  for release in "$old" "$new"; do
+    bin=$release souk_at 2 backup journal "$folder/backups" --once > "$folder/journal.out" 2>&1 ||
+      fail "the journal of $release: $(cat "$folder/journal.out")"
+  done
+}
+
 # Events, recommendations and an erasure through every node, with the client of the release.
 shop_works() { # CUSTOMER
   local node
@@ -63,6 +79,7 @@ shop_works() { # CUSTOMER
       fail "node $node does not recommend"
   done
   bin=$old souk_at 3 customer erase "$1" --yes > /dev/null || fail "customer erase"
+  [ "$old_level" -lt 4 ] || records_order "$1"
 }
 
 refuses_to_finalize() { # NODE WORDS
@@ -86,6 +103,7 @@ bin=$old cluster_form
     souk_at 1 stock set TEA shop 5
 } > /dev/null
 for sku in CUP JUG POT; do souk_at 1 sku put $sku && souk_at 1 stock set $sku shop 5; done > /dev/null
+for sku in PAN LID; do souk_at 1 sku put $sku && souk_at 1 stock adjust $sku shop +50; done > /dev/null
 order=$(bin=$old souk_at 1 hold create CUP:2 JUG:2 POT:2 | awk '$1 == "hold_id" { print $2 }')
 bin=$old souk_at 1 hold commit "$order" > /dev/null || fail "hold commit"
 page=$(first_page 1)
@@ -142,7 +160,8 @@ if level_rises; then
   await_settled 1 "1, 2, 3" 1000
   restart_as "$new" 3
 fi
-! souk_at 1 limit set neighbour_list_max_age_s 60 2> /dev/null || fail "lists were enabled before finalizing"
+[ "$old_level" -ge 4 ] || ! souk_at 1 limit set neighbour_list_max_age_s 60 2> /dev/null ||
+  fail "lists were enabled before finalizing"
 finalize() { souk_at 2 cluster finalize > /dev/null || fail "cluster finalize"; }
 [ "$from" = 0.1 ] || earlier_quote=$(quote 1)
 while_shopping final finalize
@@ -179,6 +198,11 @@ await_settled 1 "1, 2, 3, 4"
 await "the new node to reach level $new_level" 10 level_is 5 "$new_level"
 await "the new node to have the secret" 10 holds_at 5 "$(quote 1)"
 echo "ok - a finalized cluster accepts a node of this release"
+if [ "$old_level" -ge 4 ]; then
+  souk_at 5 limit list | grep -Eq '^neighbour_list_max_age_s +[1-9]' || fail "the upgrade disabled neighbour lists"
+  echo "ok - an upgraded store keeps its neighbour lists"
+  exit
+fi
 souk_at 5 limit list | grep -Eq '^neighbour_list_max_age_s +0 ' || fail "the upgrade enabled neighbour lists"
 souk_at 5 limit set neighbour_list_max_age_s 60 > /dev/null || fail "neighbour lists cannot be enabled"
 echo "ok - an upgraded store has no neighbour lists until its operator enables them"

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Prints the directory that holds soukd and souk of a release, for compatibility tests.
-#     released.sh BUILD [0.1|0.2|0.3]     builds the release from git history beside BUILD, once
-# SOUK_RELEASED_BIN (0.1), SOUK_RELEASED_0_2_BIN and SOUK_RELEASED_0_3_BIN name existing builds instead.
+#     released.sh BUILD [0.1|0.2|0.3|0.4]     builds the release from git history beside BUILD, once
+# SOUK_RELEASED_BIN (0.1) and SOUK_RELEASED_0_N_BIN (0.N) name existing builds instead.
 # Exit 77: the history lacks the release.
 set -eu
 release=${2:-0.1}
@@ -12,6 +12,10 @@ case $release in
 0.1) commit=154885e existing=${SOUK_RELEASED_BIN:-} ;;
 0.2) commit=7e9ca7f0 existing=${SOUK_RELEASED_0_2_BIN:-} ;;
 0.3) commit=9ff58009 existing=${SOUK_RELEASED_0_3_BIN:-} ;;
+0.4)
+    commit=53c4fc31 existing=${SOUK_RELEASED_0_4_BIN:-}
+    options+=(-DSOUK_UNITY=ON)
+    ;;
 *)
     echo "released.sh: there is no release $release" >&2
     exit 2

@@ -36,10 +36,10 @@ def watch_readiness_at_deletion():
 
 
 def install():
-    tag = "0.2" if not stages or "upgrade" in stages else "0.4"
+    tag = "0.2" if not stages or "upgrade" in stages else "0.5"
     site.create_namespace()
     values = f"image.tag={tag},minReadySeconds=1,settings.sku_shards=12"  # the count of earlier charts
-    shell(manual("helm install", {"image.tag=0.4": values}))
+    shell(manual("helm install", {"image.tag=0.5": values}))
     site.await_pods(3)
     assert sorted(node["zone"] for node in site.members().values()) == ["a", "b", "c"]
     assert "ca.crl" not in site.secret("souk-server-tls")
@@ -80,8 +80,8 @@ def upgrade():
     verdict = site.souk("cluster", "can-stop", "souk-1", code=3)
     assert verdict["obstacles"] and not verdict["can_stop"]
     assert site.souk("cluster", "can-stop", "souk-0", "--wait=1m")["can_stop"]
-    upgrading = site.start(manual("--set image.tag=0.4\n", {"=0.4": "=0.4,settings.sku_shards=1"}))
-    site.await_controller("0.4", "not ready: souk-0")
+    upgrading = site.start(manual("--set image.tag=0.5\n", {"=0.5": "=0.5,settings.sku_shards=1"}))
+    site.await_controller("0.5", "not ready: souk-0")
     time.sleep(15)
     assert upgrading.poll() is None and not stops
     assert {pod.tag for pod in site.nodes().values()} == {"0.2"}
@@ -90,7 +90,7 @@ def upgrade():
 
     site.kubelet.down.clear()
     assert upgrading.wait(600) == 0
-    assert [pod.tag for pod in site.nodes().values()] == ["0.4"] * count
+    assert [pod.tag for pod in site.nodes().values()] == ["0.5"] * count
     assert len(stops) == count and not any(down for _, down in stops), stops
     assert site.souk("status")["feature_level"] == 2
     shell(manual("featureLevel=4"))
@@ -110,7 +110,7 @@ def bad_image():
 
     def return_as_they_were(*names):
         pods = site.recreate(*names)
-        assert [pod.tag for pod in pods] == ["0.4"] * len(names)
+        assert [pod.tag for pod in pods] == ["0.5"] * len(names)
         until(f"{names} to be ready", lambda: all(pod.ready for pod in pods))
         assert {settings(pod) for pod in pods} == {working}
         written = len(site.acknowledged())
@@ -151,7 +151,7 @@ def bad_image():
 def at_once():
     count = voters()
     shell(f"{UPGRADE} --set settings.slow_call_ms=888,minReadySeconds=3600")
-    site.await_controller("0.4", "less than minReadySeconds")
+    site.await_controller("0.5", "less than minReadySeconds")
     stops = site.watch_stops()
     before = site.nodes()
     shell(manual("working-revision=latest"))
@@ -178,7 +178,7 @@ def eviction():
     until("the evicted pod to go", lambda: site.nodes().get("souk-1") is not before["souk-1"])
     site.await_pods(len(before))
     site.kubectl("scale", "statefulset/souk", f"--replicas={voters() - 1}")
-    site.await_controller("0.4", f"scaling the StatefulSet souk to {len(before)} pods")
+    site.await_controller("0.5", f"scaling the StatefulSet souk to {len(before)} pods")
     site.await_pods(len(before))
     print("ok - one pod at a time may be evicted, and the controller undoes kubectl scale")
 
@@ -248,7 +248,7 @@ def restore():
     site.check_writes(written)
     assert site.souk("status")["cluster_id"] != old_cluster
     assert claims.items() < site.claims().items()
-    assert {pod.tag for pod in site.nodes().values()} == {"0.4"}
+    assert {pod.tag for pod in site.nodes().values()} == {"0.5"}
     failed = site.load.log.read_text().count("failed\n")
     print(f"ok - every volume is lost, and S3 restores all {len(written)} writes ({failed} failed)")
 
@@ -271,8 +271,8 @@ def restore():
 
     claims, certificate = site.claims(), site.secret("souk-client-tls")
     shell("helm uninstall souk -n souk")
-    values = f"image.tag=0.4,restore.generation=2,restore.backup={name}"
-    shell(manual("helm install", {"image.tag=0.4": values}))
+    values = f"image.tag=0.5,restore.generation=2,restore.backup={name}"
+    shell(manual("helm install", {"image.tag=0.5": values}))
     site.await_pods(3, prefix="souk-r2")
     site.check_writes(written)
     assert claims.items() < site.claims().items() and site.secret("souk-client-tls") == certificate

@@ -38,7 +38,7 @@ class Site:
         self.work = self.folder / "work"
         shutil.copytree(TOP / "deploy", self.work / "deploy", symlinks=True)
         shutil.copy(shutil.which("rclone"), self.network.bin)
-        images = {tag: self.folder / "images" / tag for tag in ("0.2", "0.4", "dev", "broken")}
+        images = {tag: self.folder / "images" / tag for tag in ("0.2", "0.5", "dev", "broken")}
         for image in images.values():
             image.mkdir(parents=True)
         for program in ("souk", "soukd"):
