@@ -18,11 +18,11 @@ FUTURE_TIMES = {"expire_time", "expected_time", "end_time", "release_time", "exp
 
 
 class Recent:
-    """The newest values of each kind that any caller has seen."""
+    """The newest values of each kind that were seen."""
 
-    def __init__(self):
+    def __init__(self, count=RECENT_MAX):
         self.lock = threading.Lock()
-        self.values = collections.defaultdict(lambda: collections.deque(maxlen=RECENT_MAX))
+        self.values = collections.defaultdict(lambda: collections.deque(maxlen=count))
 
     def add(self, kind, value):
         with self.lock:
@@ -33,13 +33,6 @@ class Recent:
         with self.lock:
             seen = self.values[kind]
             return seen[-1 - int(len(seen) * rng.random() ** 3)] if seen else None
-
-    def learn(self, message):
-        self.add(message.DESCRIPTOR.name, message)
-        for field, value in message.ListFields():
-            if field.name in values.LEARNED.values() and field.cpp_type == Field.CPPTYPE_STRING:
-                for each in value if is_repeated(field) else [value]:
-                    self.add((field.name, field.type), each)
 
 
 @functools.cache
@@ -58,6 +51,7 @@ def look_up(table, field):
 class Generator:
     def __init__(self, rng, recent):
         self.rng, self.recent = rng, recent
+        self.own = Recent(1)
         self.density = 0.0  # the probability of an optional field
         self.oddness = 0.0  # the probability of an extreme value
 
@@ -65,7 +59,20 @@ class Generator:
         return self.rng.random() < probability
 
     def pick(self, kind):
-        return self.recent.pick(self.rng, kind)
+        """Mostly what this caller saw in its current sequence of calls."""
+        own = self.own.pick(self.rng, kind)
+        return own if own is not None and self.chance(0.9) else self.recent.pick(self.rng, kind)
+
+    def remember(self, kind, value):
+        self.own.add(kind, value)
+        self.recent.add(kind, value)
+
+    def learn(self, message):
+        self.remember(message.DESCRIPTOR.name, message)
+        for field, value in message.ListFields():
+            if field.name in values.LEARNED.values() and field.cpp_type == Field.CPPTYPE_STRING:
+                for each in value if is_repeated(field) else [value]:
+                    self.remember((field.name, field.type), each)
 
     def unique(self):
         return f"{self.rng.getrandbits(128):032x}"

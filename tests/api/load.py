@@ -27,9 +27,8 @@ EXEMPT = {
     "ReplayJournal": "only a restored cluster accepts it, which whole_api.bash checks",
 }
 # How often an RPC is called, relative to one that is not listed.
-WEIGHTS = {"RecordOrder": 14, "CreateHold": 10, "Recommend": 8, "CommitHold": 6, "FulfilHold": 5,
-           "QuotePrices": 5, "RecordEvents": 4, "AdjustStock": 4, "ReturnHold": 4, "EditHold": 3,
-           "MergeHolds": 2, "MoveHold": 2, "SplitShard": 0.05, "RotateSecret": 0.05, "BeginBackup": 0.1,
+WEIGHTS = {"RecordOrder": 12, "CreateHold": 10, "Recommend": 12, "RecordEvents": 4, "AdjustStock": 4,
+           "ReadBackup": 0.1, "SplitShard": 0.05, "RotateSecret": 0.05, "BeginBackup": 0.1,
            "TrainRanker": 0.2, "RebuildEvidence": 0.2, "PurgeErased": 0.1, "Scrub": 0.1, "VerifyShard": 0.2,
            "AddReplica": 0.2, "RemoveReplica": 0.1, "TransferLeader": 0.3, "RevokeKey": 0.3, "EraseCustomer": 0.5}
 SERVER_FAULTS = {code.value[0]: code.name for code in (grpc.StatusCode.INTERNAL, grpc.StatusCode.DATA_LOSS)}
@@ -70,15 +69,15 @@ class Load:
     def send(self, gen, method, requests):
         node = gen.rng.choice(self.nodes)
         timeout = gen.rng.uniform(0.001, 0.05) if gen.chance(1 / 7) else gen.rng.choice([0.3, 1, 1, 6])
-        key = gen.pick("CreateKeyResponse") if gen.chance(0.15) else None
-        headers = [("authorization", f"Bearer {key.secret}")] if key else []
+        key = gen.pick("CreateKeyResponse") if gen.chance(0.1) else None
+        headers = [("authorization", f"Bearer {key.secret}"), ("origin", "https://shop.example")] if key else []
         if method.client_streaming or method.server_streaming:
             messages = paced(requests, gen.rng.choice([0, 0.01, 0.05]))
             return node.stream(method, messages, min(timeout, 1.5), headers, gen.rng.choice([1, 2, 3, 100]))
         call = node.post if key and gen.chance(0.5) else node.unary
         return call(method, requests[0], timeout, headers)
 
-    def record(self, name, requests, result):
+    def record(self, gen, name, requests, result):
         # A watch has no end but its deadline.
         succeeded = result.code == "OK" or (result.responses and result.code == "DEADLINE_EXCEEDED")
         sent = " | ".join(map(one_line, requests))
@@ -87,29 +86,33 @@ class Load:
             print(f"{time.time():.3f} {name} {result.code} {result.message!r} <- {sent}", file=self.log, flush=True)
         assert result.code not in SERVER_FAULTS.values(), f"{name}: {result.code}: {result.message} <- {sent}"
         for response in result.responses:
-            scenarios.learn(self.recent, requests[0], response)
+            scenarios.learn(gen, requests[0], response)
             for part in walk(response):
                 assert getattr(part, "code", 0) not in SERVER_FAULTS, f"{name}: {one_line(part)} <- {sent}"
-                self.recent.learn(part)
-        for part in walk(requests[-1]) if succeeded else []:
-            self.recent.add(part.DESCRIPTOR.name, part)
+                gen.learn(part)
+        for request in requests if succeeded else []:
+            for part in walk(request):
+                gen.remember(part.DESCRIPTOR.name, part)
+
+    def call(self, gen, name):
+        method = METHODS[name]
+        requests = scenarios.next_stream(gen, name) if method.client_streaming else [scenarios.next_request(gen, name)]
+        for _ in range(1 + gen.chance(1 / 4)):
+            self.record(gen, name, requests, self.send(gen, method, requests))
 
     def run_caller(self, seed):
         gen = Generator(random.Random(seed), self.recent)
         try:
             while name := self.next_rpc(gen):
-                method = METHODS[name]
-                requests = (scenarios.next_stream(gen, name) if method.client_streaming
-                            else [scenarios.next_request(gen, name)])
-                for _ in range(1 + gen.chance(1 / 4)):
-                    self.record(name, requests, self.send(gen, method, requests))
+                for step in scenarios.sequence_to(gen, name):
+                    self.call(gen, step)
         finally:
             with self.lock:
                 self.end = 0
 
 
 def main(directory, seed, addresses):
-    unknown = {*EXEMPT, *WEIGHTS, *scenarios.COPIES, *scenarios.RELATE} - set(METHODS)
+    unknown = {*EXEMPT, *WEIGHTS, *scenarios.COPIES, *scenarios.RELATE, *scenarios.PREREQUISITES} - set(METHODS)
     assert not unknown, f"no such RPCs: {unknown}"
     with open(directory / "calls.txt", "w", encoding="utf-8") as log:
         load = Load(directory, [Node(address) for address in addresses], log)

@@ -4,9 +4,26 @@ import shop
 from schema import METHODS, walk
 
 HELD, COMMITTED, FULFILLED = 1, 2, 3
-# The state of the holds that each RPC is meant for.
-HOLD_STATES = {"CommitHold": HELD, "ReleaseHold": HELD, "ExtendHold": HELD, "MergeHolds": HELD,
-               "ReturnHold": FULFILLED, "UndoShipment": FULFILLED}
+# What a caller may do next with a hold in each state.
+NEXT_STEPS = {
+    HELD: ["CommitHold"] * 6 + ["ExtendHold", "MergeHolds", "MergeHolds", "EditHold", "ReleaseHold", "RecordOrder"],
+    COMMITTED: ["FulfilHold"] * 3 + ["EditHold", "EditHold", "MoveHold", "CancelHold", "ReturnHold", "RecordOrder"],
+    FULFILLED: ["ReturnHold", "ReturnHold", "UndoShipment", "RecordOrder"],
+}
+# The RPC that creates what another one needs.
+PREREQUISITES = {
+    "CreateHold": "QuotePrices", "ReceiveDelivery": "UpsertDelivery", "CancelDelivery": "UpsertDelivery",
+    "SubmitCount": "StartCount", "CloseCount": "SubmitCount", "GetCount": "StartCount", "UnblockLot": "BlockLot",
+    "UnlinkIdentity": "LinkIdentity", "MergeCustomers": "UpsertCustomer", "DeletePreference": "SetPreference",
+    "DeleteSubProfile": "SetPreference", "GenerateSkus": "UpsertProduct", "GetProduct": "UpsertProduct",
+    "DeleteProduct": "UpsertProduct", "DeleteSku": "UpsertSku", "ExplainAnswer": "Recommend",
+    "ReadBackup": "BeginBackup", "DeleteStreamSource": "StreamStockUpdates", "RevokeKey": "CreateKey",
+    "SetLimit": "ListLimits", "IssueCodes": "ApplyMerchandising", "ImportCodes": "ApplyMerchandising",
+    "GetReport": "ApplyMerchandising", "CommitHold": "CreateHold", "ExtendHold": "CreateHold",
+    "ReleaseHold": "CreateHold", "MergeHolds": "CreateHold", "FulfilHold": "CommitHold", "EditHold": "CommitHold",
+    "MoveHold": "CommitHold", "CancelHold": "CommitHold", "PreviewRefund": "CommitHold",
+    "ReturnHold": "FulfilHold", "UndoShipment": "FulfilHold",
+}
 # RPCs that name something that exists: the message to copy from, and the fields.
 COPIES = {
     "ReceiveDelivery": ("Delivery", "sku_id location_id reference"),
@@ -15,6 +32,11 @@ COPIES = {
     "SubmitCount": ("StartCountRequest", "count_id"),
     "CloseCount": ("StartCountRequest", "count_id"),
     "GetCount": ("StartCountRequest", "count_id"),
+    "GenerateSkus": ("Product", "product_id"),
+    "GetProduct": ("Product", "product_id"),
+    "DeleteProduct": ("Product", "product_id"),
+    "DeleteSku": ("Sku", "sku_id"),
+    "DeleteStreamSource": ("StockStreamOpen", "source_id"),
     "UnblockLot": ("LotBlock", "sku_id lot"),
     "UnlinkIdentity": ("LinkIdentityRequest", "customer_id visitor_id"),
     "DeletePreference": ("SetPreferenceRequest", "customer_id profile_id"),
@@ -27,21 +49,32 @@ def copy(source, target, names):
         setattr(target, name, getattr(source, name))
 
 
-def learn(recent, request, response):
+def sequence_to(gen, name):
+    """Mostly the RPC's prerequisites, the RPC, and then the further life of any hold that it returned."""
+    names = [name]
+    while names[0] in PREREQUISITES and gen.chance(0.8):
+        names.insert(0, PREREQUISITES[names[0]])
+    gen.own.values.clear()
+    yield from names
+    while (hold := gen.own.pick(gen.rng, "hold")) and hold.state in NEXT_STEPS and gen.chance(0.75):
+        yield gen.rng.choice(NEXT_STEPS[hold.state])
+
+
+def learn(gen, request, response):
     for name in "hold", "order":
         if hasattr(hold := getattr(response, name, None), "state"):
-            recent.add(("hold", hold.state), hold)
+            gen.remember("hold", hold)
+            gen.remember(("hold", hold.state), hold)
     if getattr(response, "quote_token", ""):
-        recent.add("quote", (request, response.quote_token))
+        gen.remember("quote", (request, response.quote_token))
 
 
 def change_hold(gen, name, request):
-    state = HOLD_STATES.get(name, COMMITTED) if gen.chance(0.85) else gen.rng.randint(1, 6)
-    if (hold := gen.pick(("hold", state))) is None or not hold.lines:
+    if (hold := gen.pick("hold")) is None or not hold.lines:
         return
     request.hold_id = hold.hold_id
     if name == "MergeHolds":
-        request.from_hold_id = gen.pick(("hold", state)).hold_id
+        request.from_hold_id = (gen.recent.pick(gen.rng, ("hold", hold.state)) or hold).hold_id
     for field in "lines", "cancel_lines", "return_lines":
         lines = getattr(request, field, [])
         del lines[len(hold.lines):]
@@ -52,7 +85,7 @@ def change_hold(gen, name, request):
 
 
 def hold_quoted_cart(gen, request):
-    if (quote := gen.pick("quote")) and gen.chance(0.5):
+    if (quote := gen.pick("quote")) and gen.chance(0.7):
         asked, request.quote_token = quote
         request.channel = asked.channel
         request.ClearField("buyer")
@@ -104,6 +137,11 @@ def restrict_key(gen, request):
         gen.set(request.key, request.key.DESCRIPTOR.fields_by_name[field])
 
 
+def merge_customers(gen, request):
+    if (guest := gen.pick("Customer")) and guest.customer_id not in shop.CUSTOMERS[:8]:
+        request.merged_customer_id = guest.customer_id
+
+
 def page(_, request):
     for placement in request.placements:
         for field, _ in placement.ListFields():
@@ -126,7 +164,8 @@ def name_lots(gen, request):
 
 
 RELATE = {"CreateHold": hold_quoted_cart, "RecordOrder": record_order, "ApplyMerchandising": merchandise,
-          "RecommendPage": page, "Recommend": recommend, "ApplyClusterSpec": list_nodes, "CreateKey": restrict_key}
+          "RecommendPage": page, "Recommend": recommend, "ApplyClusterSpec": list_nodes, "CreateKey": restrict_key,
+          "MergeCustomers": merge_customers}
 
 
 def protect_cluster(gen, name, request):
@@ -148,7 +187,10 @@ def next_request(gen, name):
     if (accepted := gen.pick(request.DESCRIPTOR.name)) is not None and gen.chance(0.3):
         request.CopyFrom(accepted)
         gen.mutate(request)
-    elif gen.chance(0.95):
+        related = name in PREREQUISITES and name not in RELATE
+    else:
+        related = gen.chance(0.95)
+    if related:
         if name in COPIES:
             copy(gen.pick(COPIES[name][0]), request, COPIES[name][1])
         elif name in RELATE:

@@ -28,7 +28,8 @@ FREQUENT = set("""
     MoveHold.to_location_id SearchOrders.sku_id SearchOrders.location_id ListRedemptions.hold_id
     ListRedemptions.customer_id PersonaRecord.visitor_id PersonaRecord.merged_customer_id
     PersonaRecord.preference buyer seeds session_items totals QuotePrices.codes CreateHold.owner
-    SetPreference.profile_id to_bucket allow_backorder Sku.price OrderLine.total Consent.evidence_withdrawn UpsertSku.update_mask
+    SetPreference.profile_id to_bucket allow_backorder Sku.price OrderLine.total OrderLine.ship_time OrderLine.return_time
+    Order.update_time Consent.evidence_withdrawn UpsertSku.update_mask
 """.split())
 
 # Exceptions to USUAL.
@@ -77,6 +78,7 @@ LEARNED = {
     "key_id": "key_id", "etag": "etag", "quote_token": "quote_token", "resume_token": "resume_token",
     "ReadBackup.page_token": "page_tokens", "page_token": "next_page_token", "page": "page",
     "cluster_id": "cluster_id", "timeline": "cluster_id", "QuotePrices.codes": "code",
+    "visitor_id": "visitor_id",
 }
 
 WORDS = ["one", "two", "three"]
