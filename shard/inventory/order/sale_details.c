@@ -290,6 +290,16 @@ static bool sku_equal(const struct sale_sku *a, const struct sale_sku *b)
            price_equal(&a->total, &b->total) && price_equal(&a->cost, &b->cost);
 }
 
+static bool line_repeats_sku(const struct hold_row *hold, uint32_t index)
+{
+    for (uint32_t i = index; i-- > 0;) {
+        if (hold->lines[i].sku->node.hash == hold->lines[index].sku->node.hash) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void sale_follow_details(struct inventory *inventory, struct sale_row *sale, bool report)
 {
     const struct hold_row *hold = sale->hold;
@@ -314,6 +324,9 @@ void sale_follow_details(struct inventory *inventory, struct sale_row *sale, boo
         exchanged += reporting.details.lines[i].exchanged;
     }
     for (uint32_t i = 0; i < hold->line_count; i++) {
+        if (line_repeats_sku(hold, i)) {
+            continue; /* a tally covers all lines of its SKU */
+        }
         struct sale_sku *sku = sale_sku_get(sale, hold->lines[i].sku->node.hash);
         const struct sale_sku had = *sku;
         const struct sku_tally tally = tally_sku(&reporting, &had);
