@@ -62,12 +62,13 @@ static bool search_line_has(const struct inventory_hold *hold,
             slice_equal(hold->lines[line->kit_role - KIT_ROLE_PART].sku_id, sku_id));
 }
 
-/* Some line has the SKU at the location. An order is ready if none of its open units there is
- * backordered; the RPC handler checks their levels. */
+/* Some line has the SKU at the location, if the query names either. An order is ready if none of its open units
+ * there is backordered; the RPC handler checks their levels. */
 static bool search_matches(const struct inventory_query *query,
                            const struct inventory_hold *hold)
 {
-    bool has = false, open = false, waits = false;
+    bool has = query->sku_count == 0 && query->location_count == 0;
+    bool open = false, waits = false;
     for (uint32_t i = 0; i < hold->line_count; i++) {
         const struct inventory_hold_line *line = &hold->lines[i];
         if (line->granted > 0 &&
