@@ -58,7 +58,8 @@ struct order_statement {
     int64_t order_ms; /* 0: not said, as with the next two */
     int64_t update_ms;
     int64_t end_ms;
-    int64_t read_ms; /* when the order and its SKUs were read; not stored */
+    enum hold_state end_state; /* FULFILLED, CANCELLED, or 0 to follow from the counts */
+    int64_t read_ms;           /* when the order and its SKUs were read; not stored */
     char currency[4];
     int64_t minor_unit;
     struct slice buyer;  /* shard/base/sale.h */
@@ -88,6 +89,10 @@ MUST_USE enum status order_statement_decode(struct slice bytes, struct arena *ar
 /* INVALID, with the field, for a caller's line that cannot be true. */
 MUST_USE enum status order_statement_check(const struct order_statement *statement,
                                            struct problem *problem);
+
+/* Whether a shard at this feature level knows all that the statement uses. */
+bool order_statement_supported(const struct order_statement *statement,
+                               uint32_t feature_level);
 
 /* Returns NULL for an unknown SKU. */
 typedef const struct inventory_sku *order_sku_lookup(void *context, struct slice sku_id);
@@ -120,6 +125,13 @@ struct order_plan {
 void order_plan_make(const struct inventory_hold *hold,
                      const struct order_statement *statement, struct arena *arena,
                      struct order_plan *out);
+
+/* --- order_journal.c ---------------------------------------------------------------------- */
+
+/* The packed statement that the journal keeps of an order which changed at `update_ms`. */
+struct slice order_journal_encode(const struct inventory *inventory,
+                                  const struct inventory_hold *hold, int64_t update_ms,
+                                  struct arena *arena);
 
 /* --- order_key.c -------------------------------------------------------------------------- */
 

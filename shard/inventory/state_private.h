@@ -24,6 +24,7 @@
 #include "shard/inventory/inventory.h"
 #include "shard/inventory/ledger_index.h"
 #include "shard/inventory/level_history.h"
+#include "shard/inventory/level_rules.h"
 #include "shard/inventory/lots.h"
 #include "shard/inventory/order.h"
 #include "shard/inventory/order_index.h"
@@ -379,6 +380,11 @@ static inline bool state_level_3(const struct inventory *inventory)
 static inline bool state_level_4(const struct inventory *inventory)
 {
     return inventory->apply.position.feature_level >= FEATURE_LEVEL_4;
+}
+
+static inline bool rule_applies(const struct inventory *inventory, enum level_rule rule)
+{
+    return rule_applies_at(inventory->apply.position.feature_level, rule);
 }
 
 /* A dated decrease reports what has happened, so it is not refused for lack of units. */

@@ -140,7 +140,8 @@ static void export_sale(const json_t *hold, const json_t *line, json_t *row)
         {"unit_list_price", "unit_list_price", "list_currency"},
         {"unit_cost", "unit_cost", "cost_currency"}};
     static const char *const copied[] = {"kit_line_id", "lost",      "damaged",
-                                         "exchanged",   "ship_time", "return_time"};
+                                         "exchanged",   "ship_time", "return_time",
+                                         "kit_position"};
     const json_t *sale = json_object_get(line, "sale");
     field_copy(row, hold, "source");
     field_copy(row, hold, "order_number");

@@ -64,12 +64,37 @@ static size_t join_keep_latest(struct order_row *rows, size_t count)
     return kept;
 }
 
+/* Infers the kit of a part in an export without kit_position. Kits may share a line_id. Their parts are listed kit
+ * by kit, so the next such kit begins where a part's SKU repeats. */
+static int64_t join_infer_kit(const struct order_row *rows, size_t at)
+{
+    const struct order_facts *part = &rows[at].facts;
+    int64_t current = 0;
+    bool repeats = false;
+    for (size_t i = at; i-- > 0;) {
+        const struct order_facts *earlier = &rows[i].facts;
+        if (earlier->kit_line_id == part->kit_line_id) {
+            current = current != 0 ? current : earlier->kit_position;
+            repeats = repeats || (earlier->kit_position == current &&
+                                  earlier->sku_hash == part->sku_hash);
+        }
+    }
+    for (size_t i = 0; (current == 0 || repeats) && i < at; i++) {
+        const struct order_facts *kit = &rows[i].facts;
+        if (kit->line_id == part->kit_line_id && kit->kit_line_id == 0 &&
+            kit->position >= current && kit->position < part->position) {
+            return kit->position + 1;
+        }
+    }
+    return current;
+}
+
 /* A stated part belongs to the nearest earlier line of its kit's SKU, so it moves ahead of any other such line. */
 static void join_place_part(struct order_row *rows, size_t at)
 {
     const struct order_row part = rows[at];
     size_t kit = 0;
-    while (kit < at && rows[kit].facts.line_id != part.facts.kit_line_id) {
+    while (kit < at && rows[kit].facts.position != part.facts.kit_position - 1) {
         kit++;
     }
     for (size_t other = kit + 1; other < at; other++) {
@@ -109,6 +134,9 @@ static const char *join_head(struct order_row *head, const struct order_row *row
     if (own->end_ms > all->end_ms) {
         all->end_ms = own->end_ms;
     }
+    if (own->status != all->status) {
+        all->status = ORDER_STATUS_OPEN;
+    }
     if (!join_number(&all->version, own->version)) {
         return "version";
     }
@@ -126,6 +154,12 @@ static void join_write_head(const struct order_row *head, struct buffer *json)
     order_json_time(json, "order_time", head->facts.order_ms);
     order_json_time(json, "update_time", head->facts.update_ms);
     order_json_time(json, "end_time", head->facts.end_ms);
+    if (head->facts.status != ORDER_STATUS_OPEN) {
+        order_json_text(json, "end_state",
+                        head->facts.status == ORDER_STATUS_CANCELLED
+                            ? "HOLD_STATE_CANCELLED"
+                            : "HOLD_STATE_FULFILLED");
+    }
     if (head->texts[actor][0] != '\0') {
         order_json_member(json, "buyer", "{");
         order_json_text(json, order_schema.fields[actor].name, head->texts[actor]);
@@ -179,7 +213,10 @@ enum status order_join(struct order_row *rows, size_t count, struct arena *arena
                                ")",
                                field, rows[i].facts.file_line);
         }
-        if (rows[i].facts.kit_line_id != 0) {
+        if (rows[i].facts.kit_line_id != 0 && rows[i].facts.kit_position == 0) {
+            rows[i].facts.kit_position = join_infer_kit(rows, i);
+        }
+        if (rows[i].facts.kit_position != 0) {
             join_place_part(rows, i);
         }
     }

@@ -44,7 +44,7 @@ const struct schema order_schema = {.kind = "orders", .fields = {
     ORDER_FIELD("lot", "lot_number"), ORDER_FIELD("serials", "serial_numbers"), ORDER_FIELD("kit_sku_id", NULL),
     ORDER_FIELD("line_reference", "line_item_id|order_line_id"), ORDER_FIELD("line_id", NULL),
     ORDER_FIELD("line", "line_number"), ORDER_FIELD("line_count", NULL), ORDER_FIELD("kit_line_id", NULL),
-    ORDER_FIELD("backordered", NULL)}};
+    ORDER_FIELD("backordered", NULL), ORDER_FIELD("kit_position", NULL)}};
 /* clang-format on */
 
 struct hash128 order_identity(const char *source, const char *number, const char *hold_id)
@@ -198,13 +198,6 @@ static bool order_read_whole(const struct order_defaults *defaults, struct row *
 
 /* --- One line --------------------------------------------------------------------------- */
 
-enum order_status {
-    ORDER_STATUS_OPEN,
-    ORDER_STATUS_SHIPPED,
-    ORDER_STATUS_CANCELLED,
-    ORDER_STATUS_UNPLACED,
-};
-
 struct order_counts {
     int64_t quantity, shipped, cancelled;
 };
@@ -238,7 +231,8 @@ static bool order_read_counts(const struct order_defaults *defaults, struct row 
     if (status == ORDER_STATUS_UNPLACED) {
         row->skip = "carts and holds that never became orders";
     } else if (facts->exported) {
-        return true;
+        facts->status =
+            out->shipped + out->cancelled == out->quantity ? status : ORDER_STATUS_OPEN;
     } else if (status == ORDER_STATUS_CANCELLED) {
         out->cancelled = out->quantity - out->shipped;
     } else if ((status == ORDER_STATUS_SHIPPED || defaults->all_shipped) &&
@@ -366,7 +360,8 @@ static bool order_read_numbering(struct row *row, struct order_facts *facts,
     const bool valid = facts->exported
                            ? row_number(row, "line", 0, &facts->position) &&
                                  row_number(row, "line_id", 0, &facts->line_id) &&
-                                 row_number(row, "kit_line_id", 0, &facts->kit_line_id)
+                                 row_number(row, "kit_line_id", 0, &facts->kit_line_id) &&
+                                 row_number(row, "kit_position", 0, &facts->kit_position)
                            : order_read_text(row, "line", out_reference) &&
                                  order_read_text(row, "line_id", out_reference);
     return valid && order_read_text(row, "line_reference", out_reference) &&

@@ -27,6 +27,13 @@ enum order_text {
     ORDER_TEXTS,
 };
 
+enum order_status {
+    ORDER_STATUS_OPEN,
+    ORDER_STATUS_SHIPPED,
+    ORDER_STATUS_CANCELLED,
+    ORDER_STATUS_UNPLACED,
+};
+
 /* A number that the row does not give is 0, and such a text is "". */
 struct order_row {
     struct order_facts {
@@ -38,9 +45,11 @@ struct order_row {
         int64_t line_count;
         uint64_t sku_hash;
         uint64_t line_hash; /* of the SKU and the line's reference */
-        int64_t position;   /* only an export has this and the next two */
+        int64_t position;   /* only an export has this and the next four */
         int64_t line_id;
         int64_t kit_line_id;
+        int64_t kit_position; /* the position of a part's kit, plus 1 */
+        enum order_status status;
         uint32_t file;      /* set by the caller */
         bool identified;    /* its order is known, even if the row is bad */
         bool waits;         /* it says that it has backordered units */

@@ -57,7 +57,7 @@ static const struct view line_sale_view = {
         {"exchanged", view_value},
         {"ship_time", view_time},
         {"return_time", view_time},
-        {"kit_line_id", view_value}),
+        {"kit_line_id", view_value}, {"kit_position", view_value}),
 };
 
 static const struct view hold_line_view = {

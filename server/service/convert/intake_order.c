@@ -4,6 +4,7 @@
 #include "server/service/convert/order_convert.h"
 #include "server/service/service_state.h"
 #include "shard/base/currency.h"
+#include "shard/inventory/level_rules.h"
 #include "shard/inventory/order_restate.h"
 
 enum {
@@ -122,6 +123,23 @@ static enum status order_check_line_count(const Souk__V1__Order *order,
                        problem);
 }
 
+/* An import states it for every ended order, and must still work before an upgrade is finalized. */
+static enum status order_take_end_state(const struct service *service,
+                                        const Souk__V1__Order *order,
+                                        struct order_statement *out,
+                                        struct problem *problem)
+{
+    const enum hold_state state = (enum hold_state)order->end_state;
+    REJECT_IF(state != HOLD_STATE_UNSPECIFIED && state != HOLD_STATE_FULFILLED &&
+                  state != HOLD_STATE_CANCELLED,
+              "end_state",
+              "must be FULFILLED or CANCELLED; leave it out for an open order");
+    if (rule_applies_at(service_cluster_level(service), RULE_STATED_END)) {
+        out->end_state = state;
+    }
+    return STATUS_OK;
+}
+
 enum status intake_order_key(const char *source, const char *number,
                              struct order_statement *out, struct problem *problem)
 {
@@ -162,6 +180,7 @@ enum status intake_order(const struct service *service,
     TRY(order_take_time("order_time", order->order_time, &out->order_ms, problem));
     TRY(order_take_time("update_time", order->update_time, &out->update_ms, problem));
     TRY(order_take_time("end_time", order->end_time, &out->end_ms, problem));
+    TRY(order_take_end_state(service, order, out, problem));
     TRY(intake_buyer(service, order->buyer, arena, &out->buyer, problem));
     TRY(order_check_line_count(order, problem));
     out->line_count = (uint32_t)order->n_lines;

@@ -47,6 +47,7 @@ static void reply_sold_line(struct reply *reply, const struct inventory_hold *ho
     out->sale = reply_line_sale(reply, &details->lines[index]);
     if (out->sale != NULL && role >= KIT_ROLE_PART) {
         out->sale->kit_line_id = details->lines[role - KIT_ROLE_PART].id;
+        out->sale->kit_position = (uint32_t)(role - KIT_ROLE_PART) + 1;
     }
     if (out->sale != NULL && money.priced && known) {
         out->sale->total = reply_order_amount(reply, details, money.paid);

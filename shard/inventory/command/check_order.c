@@ -227,6 +227,7 @@ bool check_record(const struct inventory_order *command, struct check_fault *fau
         order_id_given(command->hold_id) &&
         order_statement_decode(command->statement, &arena, &statement) == STATUS_OK &&
         order_statement_check(&statement, &problem) == STATUS_OK &&
+        order_statement_supported(&statement, fault->feature_level) &&
         check_utf8(statement.reference, INVENTORY_REFERENCE_BYTES_MAX) &&
         check_utf8(statement.channel, INVENTORY_ID_BYTES_MAX) &&
         (statement.buyer.size == 0 || sale_buyer_decode(statement.buyer, &buyer));

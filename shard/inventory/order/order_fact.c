@@ -36,6 +36,26 @@ static struct slice fact_pick_location(const struct inventory *inventory,
     return best;
 }
 
+/* Whether the level, which may be NULL, has no room for the units that the step opens there. */
+static bool fact_overflows(const struct order_step *step, struct slice sku_id,
+                           struct slice location_id, const struct level_row *level)
+{
+    wide units = level == NULL ? 0
+                               : (wide)level->buckets[STOCK_BUCKET_HELD] +
+                                     level->buckets[STOCK_BUCKET_COMMITTED];
+    /* Only RULE_RESTORE_LARGE_LINES admits such items. */
+    for (uint32_t i = 0; location_id.size > 0 && i < step->item_count; i++) {
+        const struct inventory_order_item *item = &step->items[i];
+        if (item->quantity > PRICE_QUANTITY_MAX && order_item_opens(item) &&
+            slice_equal(item->sku_id, sku_id) &&
+            slice_equal(item->location_id, location_id)) {
+            units += item->quantity;
+        }
+    }
+    /* The other half is room for lines of ordinary size, and for steps that are undecided. */
+    return units > INT64_MAX / 2;
+}
+
 /* Returns the field that is at fault, or none. */
 static enum inventory_field fact_place(struct inventory *inventory,
                                        struct order_step *step,
@@ -57,9 +77,7 @@ static enum inventory_field fact_place(struct inventory *inventory,
         }
     }
     const struct level_row *level = state_level_find(sku, location_id);
-    if (level != NULL &&
-        (wide)level->buckets[STOCK_BUCKET_HELD] + level->buckets[STOCK_BUCKET_COMMITTED] >
-            INT64_MAX / 2) {
+    if (fact_overflows(step, item->sku_id, location_id, level)) {
         return INVENTORY_FIELD_QUANTITY;
     }
     for (uint32_t i = 0; i < step->item_count; i++) {

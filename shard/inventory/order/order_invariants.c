@@ -42,20 +42,17 @@ static const char *journal_violation(const struct inventory_hold *order,
     struct order_statement read;
     struct problem problem;
     wide paid = 0, refunded = 0;
-    bool within_limits = true;
     /* The journal can read every order, because one failure would stop it for all later orders. */
     REQUIRE(order_journal_decode(order_statement_pack(&written, arena), arena, &read) ==
             STATUS_OK)
     for (uint32_t i = 0; i < read.line_count; i++) {
         paid += read.lines[i].paid;
         refunded += read.lines[i].refunded;
-        within_limits = within_limits && read.lines[i].paid <= PRICE_SUBTOTAL_MAX &&
-                        read.lines[i].units[STATED_QUANTITY] <= PRICE_QUANTITY_MAX;
     }
     /* The journal has the order's total and refund, so that a restore neither creates nor loses money. */
     REQUIRE(level_clip(paid) == money.paid && level_clip(refunded) == money.refunded)
-    /* A replay accepts the order, or a restore would lose it. Apply refuses lines beyond the limits of RecordOrder. */
-    REQUIRE(IMPLIES(within_limits, order_statement_check(&read, &problem) == STATUS_OK))
+    /* A replay accepts the order, or a restore would lose it. */
+    REQUIRE(order_statement_check(&read, &problem) == STATUS_OK)
     return NULL;
 }
 

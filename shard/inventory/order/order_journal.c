@@ -30,11 +30,15 @@ static bool journal_event_outdated(const struct inventory_hold_event *event,
     return false;
 }
 
-static struct slice journal_statement(const struct inventory_hold_event *event,
-                                      struct arena *arena)
+struct slice order_journal_encode(const struct inventory *inventory,
+                                  const struct inventory_hold *hold, int64_t update_ms,
+                                  struct arena *arena)
 {
-    struct order_statement statement = order_statement_of(&event->hold, arena);
-    statement.update_ms = event->log_ms;
+    struct order_statement statement = order_statement_of(hold, arena);
+    statement.update_ms = update_ms;
+    if (rule_applies(inventory, RULE_STATED_END) && order_state_ended(hold->state)) {
+        statement.end_state = hold->state;
+    }
     return order_statement_pack(&statement, arena);
 }
 
@@ -107,7 +111,8 @@ enum status order_journal_read(const struct inventory *inventory, struct arena *
             .sub = event->position.sub,
             .id = {hold->hold_id.anchor, hold->hold_id.unique},
             .number = sold ? journal_rank(hold) : (uint64_t)hold->create_ms,
-            .body = sold ? journal_statement(event, arena) : slice_of(NULL, 0)};
+            .body = sold ? order_journal_encode(inventory, hold, event->log_ms, arena)
+                         : slice_of(NULL, 0)};
         journal_tally_order(inventory, hold, arena,
                             &page->changes[page->change_count - 1]);
         for (uint32_t i = hold->line_count;

@@ -391,6 +391,43 @@ static void record_restore_details(struct order_details *details,
     }
 }
 
+/* A journal below feature level 5 has only the time of the end. A kit with fewer parts than kits stays open by its
+ * parts, so its stated counts show which call ended the order. */
+static enum hold_state record_end_state(const struct inventory *inventory,
+                                        const struct hold_row *hold,
+                                        const struct order_statement *after)
+{
+    enum hold_state state = HOLD_STATE_UNSPECIFIED;
+    if (after->end_state != HOLD_STATE_UNSPECIFIED || !after->restored ||
+        after->end_ms == 0 || !rule_applies(inventory, RULE_STATED_END)) {
+        return after->end_state;
+    }
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        const struct hold_line_row *line = &hold->lines[i];
+        const int64_t *units = after->lines[i].units;
+        if (units[STATED_SHIPPED] + units[STATED_CANCELLED] < units[STATED_QUANTITY]) {
+            return HOLD_STATE_UNSPECIFIED;
+        }
+        if (hold_line_open(line) > 0) {
+            state = units[STATED_CANCELLED] > line->cancelled ? HOLD_STATE_CANCELLED
+                                                              : HOLD_STATE_FULFILLED;
+        }
+    }
+    return state;
+}
+
+static void record_end(struct inventory *inventory, struct hold_row *hold,
+                       enum hold_state state)
+{
+    if (state == HOLD_STATE_UNSPECIFIED || hold->state != HOLD_STATE_COMMITTED) {
+        (void)order_end_if_done(inventory, hold);
+    } else if (state == HOLD_STATE_CANCELLED) {
+        hold_turn(inventory, hold, HOLD_PHASE_CANCELLED, STOCK_REASON_CANCEL);
+    } else {
+        hold_turn(inventory, hold, HOLD_PHASE_FULFILLED, STOCK_REASON_FULFIL);
+    }
+}
+
 /* 0 if units are open. `had_ms` is what the order says so far. */
 static int64_t record_end_time(const struct hold_row *hold,
                                const struct order_statement *after, int64_t had_ms)
@@ -398,7 +435,8 @@ static int64_t record_end_time(const struct hold_row *hold,
     int64_t shipped_ms = 0;
     for (uint32_t i = 0; i < after->line_count; i++) {
         const struct stated_line *line = &after->lines[i];
-        if (hold_line_open(&hold->lines[i]) > 0) {
+        if (hold_line_open(&hold->lines[i]) > 0 &&
+            after->end_state == HOLD_STATE_UNSPECIFIED) {
             return 0;
         }
         if (line->units[STATED_SHIPPED] > 0 && line->ship_ms > shipped_ms) {
@@ -418,7 +456,9 @@ static bool record_reopens(const struct order_step *step,
                            const struct order_statement *after)
 {
     const struct hold_row *hold = step->hold;
-    bool reopens = !hold_state_sold(hold->state) || after->line_count > hold->line_count;
+    bool reopens =
+        !hold_state_sold(hold->state) || after->line_count > hold->line_count ||
+        (after->end_state != HOLD_STATE_UNSPECIFIED && after->end_state != hold->state);
     for (uint32_t i = 0; !reopens && i < hold->line_count; i++) {
         struct inventory_hold_line line;
         const int64_t *units = after->lines[i].units;
@@ -469,6 +509,7 @@ void order_record_apply(struct inventory *inventory, const struct order_step *st
     edit_price_restate(inventory, step);
     record_details(&details, &after, &arena);
     record_restore_details(&details, &after, &arena);
+    after.end_state = record_end_state(inventory, hold, &after);
     details.end_ms = record_end_time(hold, &after, details.end_ms);
     hold_details_store(inventory, hold, &details, &arena);
     if (after.order_ms != 0 &&
@@ -478,7 +519,7 @@ void order_record_apply(struct inventory *inventory, const struct order_step *st
     sale_name_stated(inventory, hold, &after);
     hold_tell(inventory, hold, was_order ? HOLD_EVENT_RECORDED : HOLD_EVENT_COMMITTED);
     backorder_fill(inventory);
-    (void)order_end_if_done(inventory, hold);
+    record_end(inventory, hold, after.end_state);
     arena_close(&arena);
 }
 

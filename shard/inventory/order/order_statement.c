@@ -18,7 +18,8 @@ enum {
     STATEMENT_END = 16,
     STATEMENT_LINE_IDS = 32,
     STATEMENT_BUYER_CURRENT = 64,
-    STATEMENT_FLAGS = 127,
+    STATEMENT_END_STATE = 128,
+    STATEMENT_FLAGS = 255,
 };
 
 struct stated_fault {
@@ -26,26 +27,36 @@ struct stated_fault {
     const char *message;
 };
 
-static struct stated_fault stated_line_fault(const struct stated_line *line)
+/* A hold can exceed the limits of RecordOrder, so a restored line has none. */
+static struct stated_fault stated_line_fault(const struct order_statement *statement,
+                                             const struct stated_line *line)
 {
 #define STATED_COUNT_NAME(name, field) #field,
     static const char *const names[] = {STATED_COUNTS(STATED_COUNT_NAME)};
 #undef STATED_COUNT_NAME
     const int64_t *units = line->units;
+    const int64_t units_max = statement->restored ? INT64_MAX : PRICE_QUANTITY_MAX;
+    const int64_t paid_max = statement->restored ? INT64_MAX : PRICE_SUBTOTAL_MAX;
     for (unsigned count = 0; count < STATED_COUNT_COUNT; count++) {
-        if (units[count] < 0 || units[count] > PRICE_QUANTITY_MAX) {
+        if (units[count] < 0 || units[count] > units_max) {
             return (struct stated_fault){names[count], "must be from 0 to 10^12"};
         }
     }
-    if (units[STATED_SHIPPED] + units[STATED_CANCELLED] > units[STATED_QUANTITY]) {
+    const wide closed = (wide)units[STATED_SHIPPED] + units[STATED_CANCELLED];
+    if (closed > units[STATED_QUANTITY]) {
         return (struct stated_fault){
             "quantity", "is less than shipped plus cancelled; it must include both"};
+    }
+    if (statement->end_state != HOLD_STATE_UNSPECIFIED &&
+        closed < units[STATED_QUANTITY]) {
+        return (struct stated_fault){
+            "quantity", "has open units, although the order has an end_state"};
     }
     if (units[STATED_RETURNED] > units[STATED_SHIPPED]) {
         return (struct stated_fault){
             "returned", "is more than shipped, which must include the returned units"};
     }
-    if (units[STATED_LOST] + units[STATED_DAMAGED] > units[STATED_RETURNED]) {
+    if ((wide)units[STATED_LOST] + units[STATED_DAMAGED] > units[STATED_RETURNED]) {
         return (struct stated_fault){
             "returned", "is less than lost plus damaged; it must include both"};
     }
@@ -54,8 +65,7 @@ static struct stated_fault stated_line_fault(const struct stated_line *line)
         return (struct stated_fault){"exchanged",
                                      "must be from 0 to cancelled plus returned"};
     }
-    if (line->paid < 0 ||
-        line->paid > (units[STATED_QUANTITY] > 0 ? PRICE_SUBTOTAL_MAX : 0)) {
+    if (line->paid < 0 || line->paid > (units[STATED_QUANTITY] > 0 ? paid_max : 0)) {
         return (struct stated_fault){
             "total",
             "must be from 0 to 10^14 minor units, and 0 for a line without units"};
@@ -84,7 +94,7 @@ enum status order_statement_check(const struct order_statement *statement,
     const bool needs_times = statement->update_ms == 0 && !statement->stock_included;
     for (uint32_t i = 0; i < statement->line_count; i++) {
         const struct stated_line *line = &statement->lines[i];
-        struct stated_fault fault = stated_line_fault(line);
+        struct stated_fault fault = stated_line_fault(statement, line);
         struct problem trace;
         if (fault.field != NULL) {
             return stated_refuse(line, STATUS_INVALID, fault, problem);
@@ -111,6 +121,20 @@ enum status order_statement_check(const struct order_statement *statement,
         }
     }
     return STATUS_OK;
+}
+
+bool order_statement_supported(const struct order_statement *statement,
+                               uint32_t feature_level)
+{
+    bool large = false;
+    for (uint32_t i = 0; i < statement->line_count; i++) {
+        large = large ||
+                statement->lines[i].units[STATED_QUANTITY] > PRICE_QUANTITY_MAX ||
+                statement->lines[i].paid > PRICE_SUBTOTAL_MAX;
+    }
+    return (!large || rule_applies_at(feature_level, RULE_RESTORE_LARGE_LINES)) &&
+           (statement->end_state == HOLD_STATE_UNSPECIFIED ||
+            rule_applies_at(feature_level, RULE_STATED_END));
 }
 
 /* --- In the log ------------------------------------------------------------------------------ */
@@ -140,7 +164,9 @@ static void stated_line_wire(struct wire *wire, struct stated_line *line)
 
 static void statement_wire(struct wire *wire, struct order_statement *statement)
 {
-    unsigned flags = wire_bit(statement->end_ms != 0, STATEMENT_END);
+    unsigned flags =
+        wire_bit(statement->end_ms != 0, STATEMENT_END) |
+        wire_bit(statement->end_state != HOLD_STATE_UNSPECIFIED, STATEMENT_END_STATE);
     for (uint32_t i = 0; i < statement->line_count; i++) {
         flags |= wire_bit(statement->lines[i].id != 0, STATEMENT_LINE_IDS);
     }
@@ -159,6 +185,10 @@ static void statement_wire(struct wire *wire, struct order_statement *statement)
     wire_quantity(wire, &statement->update_ms);
     if (flags & STATEMENT_END) {
         wire_quantity(wire, &statement->end_ms);
+    }
+    if (flags & STATEMENT_END_STATE) {
+        WIRE_BOUNDED(wire, statement->end_state, HOLD_STATE_CANCELLED);
+        wire_require(wire, order_state_ended(statement->end_state));
     }
     wire_string(wire, statement->currency, sizeof statement->currency);
     WIRE_BOUNDED(wire, statement->minor_unit, MONEY_NANOS);
@@ -199,7 +229,7 @@ enum status order_statement_decode(struct slice bytes, struct arena *arena,
     struct order_statement statement;
     TRY(statement_unpack(bytes, arena, &statement));
     for (uint32_t i = 0; i < statement.line_count; i++) {
-        if (stated_line_fault(&statement.lines[i]).field != NULL) {
+        if (stated_line_fault(&statement, &statement.lines[i]).field != NULL) {
             return STATUS_CHECKSUM;
         }
     }

@@ -93,8 +93,8 @@ def upgrade():
     assert [pod.tag for pod in site.nodes().values()] == ["0.5"] * count
     assert len(stops) == count and not any(down for _, down in stops), stops
     assert site.souk("status")["feature_level"] == 2
-    shell(manual("featureLevel=4"))
-    assert site.souk("status")["feature_level"] == 4
+    shell(manual("featureLevel=5"))
+    assert site.souk("status")["feature_level"] == 5
     assert sum(shard["table"] == "sku" for shard in site.souk("status")["shards"]) == 12
     site.check_writes()
     print("ok - it then restarts one pod at a time, and finalizes only when told to")

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whatever order a shard has accepted, the journal restores it. */
 #include "shard/inventory/order_restate.h"
+#include "tests/unit/customer/golden.h"
 #include "tests/unit/inventory/price_shop.h"
 #include "tests/unit/inventory/shop_record.h"
 
@@ -21,28 +22,38 @@ static struct shop *kit_shop(unsigned shard_count, uint32_t feature_level)
     return shop;
 }
 
+static struct inventory_hold stored_order(struct shop *shop, struct inventory_hold_id id)
+{
+    struct inventory_hold order;
+    EXPECT_OK(order_read(world_of(shop, id.anchor)->inventory, id, &shop->shards.arena,
+                         &order, NULL));
+    return order;
+}
+
 static struct order_statement journalled(struct shop *shop, struct inventory_hold_id id)
 {
     struct arena *arena = &shop->shards.arena;
-    struct inventory_hold order;
-    EXPECT_OK(order_read(world_of(shop, id.anchor)->inventory, id, arena, &order, NULL));
-    struct order_statement statement = order_statement_of(&order, arena);
-    EXPECT_OK(
-        order_journal_decode(order_statement_pack(&statement, arena), arena, &statement));
+    const struct inventory_hold order = stored_order(shop, id);
+    const struct world *world = world_of(shop, id.anchor);
+    struct order_statement statement;
+    inventory_raise_level(world->inventory,
+                          world->feature_level); /* as every read does */
+    EXPECT_OK(order_journal_decode(
+        order_journal_encode(world->inventory, &order, 0, arena), arena, &statement));
     return statement;
 }
 
-static void replay(struct shop *copy, struct inventory_hold_id id,
-                   struct order_statement statement, uint64_t step)
+static enum status replay(struct shop *copy, struct inventory_hold_id id,
+                          struct order_statement statement, uint64_t step)
 {
     statement.absent = step == 1;
     statement.replay_step = step;
-    EXPECT_OK(shop_ask(copy, (struct inventory_command){
-                                 .kind = INVENTORY_ORDER_RECORD,
-                                 .order = {.hold_id = id,
-                                           .prepare_ms = WORLD_TTL_MS,
-                                           .statement = order_statement_pack(
-                                               &statement, &copy->shards.arena)}}));
+    return shop_ask(copy, (struct inventory_command){
+                              .kind = INVENTORY_ORDER_RECORD,
+                              .order = {.hold_id = id,
+                                        .prepare_ms = WORLD_TTL_MS,
+                                        .statement = order_statement_pack(
+                                            &statement, &copy->shards.arena)}});
 }
 
 /* Returns the units of the order in one count, without those of kits, which follow their parts. */
@@ -61,7 +72,8 @@ static void expect_restored(struct shop *shop, struct shop *copy,
                             struct inventory_hold_id id, uint64_t step)
 {
     const struct order_statement stored = journalled(shop, id);
-    replay(copy, id, stored, step);
+    EXPECT_OK(replay(copy, id, stored, step));
+    EXPECT_EQ(stored_order(copy, id).state, stored_order(shop, id).state);
     const struct order_statement restored = journalled(copy, id);
     const struct order_details before = shop_details(shop, id),
                                after = shop_details(copy, id);
@@ -84,6 +96,43 @@ TEST(order_restate, a_journal_of_release_0_4_may_have_a_damaged_kit_that_did_not
     EXPECT_STATUS(order_statement_decode(bytes, arena, &statement), STATUS_CHECKSUM);
     EXPECT_OK(order_journal_decode(bytes, arena, &statement));
     EXPECT_EQ(statement.lines->units[STATED_DAMAGED], 0);
+    shop_close(shop);
+}
+
+TEST(order_restate, the_journal_has_the_end_state_from_level_5)
+{
+    for (uint32_t level = FEATURE_LEVEL_4; level <= FEATURE_LEVEL_5; level++) {
+        struct shop *shop = kit_shop(1, level);
+        const struct inventory_hold_id id = shop_record(shop, "1", 1, "A:2 s1 =500");
+        EXPECT_OK(shop_change(shop, INVENTORY_HOLD_CANCEL, id));
+        const struct order_statement statement = journalled(shop, id);
+        EXPECT_EQ(order_statement_supported(&statement, FEATURE_LEVEL_4),
+                  level == FEATURE_LEVEL_4);
+        if (level == FEATURE_LEVEL_5) {
+            golden_expect("golden/inventory/ended_order_5.bin",
+                          order_statement_pack(&statement, &shop->shards.arena));
+        }
+        shop_close(shop);
+    }
+}
+
+TEST(order_restate, a_restored_line_may_be_large_from_level_5)
+{
+    struct shop *shop = kit_shop(2, FEATURE_LEVEL_5),
+                *copy = kit_shop(2, FEATURE_LEVEL_5);
+    const struct inventory_hold_id id = shop_record(shop, "1", 1, "A:2 s1 =5 B:2 =5");
+    const struct order_statement statement = journalled(shop, id);
+    for (uint32_t i = 0; i < statement.line_count; i++) {
+        statement.lines[i].units[STATED_QUANTITY] = INT64_MAX / 2;
+        statement.lines[i].paid = PRICE_SUBTOTAL_MAX + 1;
+    }
+    EXPECT(!order_statement_supported(&statement, FEATURE_LEVEL_4));
+    EXPECT_OK(replay(copy, id, statement, 1));
+    EXPECT_EQ(stored_order(copy, id).lines->granted, INT64_MAX / 2);
+    EXPECT_EQ(journalled(copy, id).lines->paid, PRICE_SUBTOTAL_MAX + 1);
+    statement.lines->units[STATED_QUANTITY] = INT64_MAX;
+    EXPECT_STATUS(replay(copy, id, statement, 2), STATUS_QUANTITY_OVERFLOW);
+    shop_close(copy);
     shop_close(shop);
 }
 
@@ -171,8 +220,8 @@ TEST(order_restate, an_order_is_restored_after_any_changes)
         const unsigned shard_count = 1 + (unsigned)(seed % 2);
         const bool old = seed % 3 == 0;
         struct shop *shop =
-            kit_shop(shard_count, old ? FEATURE_LEVEL_3 : FEATURE_LEVEL_4);
-        struct shop *copy = kit_shop(shard_count, FEATURE_LEVEL_4);
+            kit_shop(shard_count, old ? FEATURE_LEVEL_3 : FEATURE_LEVEL_5);
+        struct shop *copy = kit_shop(shard_count, FEATURE_LEVEL_5);
         struct rng rng;
         rng_init(&rng, seed);
         EXPECT_OK(shop_ask(
@@ -184,9 +233,7 @@ TEST(order_restate, an_order_is_restored_after_any_changes)
         for (unsigned i = 0; old && i < RANDOM_CHANGES / 2; i++) {
             change_randomly(shop, id, 0, &rng);
         }
-        for (unsigned i = 0; i < shard_count; i++) {
-            shop->shards.worlds[i].feature_level = FEATURE_LEVEL_4;
-        }
+        shards_set_level(&shop->shards, FEATURE_LEVEL_5);
         for (uint64_t turn = 1, step = 1; turn <= RANDOM_CHANGES; turn++) {
             change_randomly(shop, id, turn, &rng);
             if (up_to(&rng, 3) == 0) {
