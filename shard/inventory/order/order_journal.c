@@ -30,11 +30,36 @@ static bool journal_event_outdated(const struct inventory_hold_event *event,
     return false;
 }
 
+/* Participants report their lines' list prices and costs after the event, when they acknowledge it. Without those,
+ * a replay would lose the margin and divide a kit's total differently among its parts. */
+static struct inventory_hold journal_with_late_prices(const struct inventory *inventory,
+                                                      struct inventory_hold hold,
+                                                      struct arena *arena)
+{
+    const struct hold_row *row = state_hold_find(inventory, hold.hold_id);
+    struct order_details details, current;
+    if (row == NULL || row->line_count < hold.line_count ||
+        slice_equal(row->details, hold.details) ||
+        !order_details_load(hold.details, hold.line_count, arena, &details) ||
+        !order_details_load(row->details, row->line_count, arena, &current)) {
+        return hold;
+    }
+    for (uint32_t i = 0; i < hold.line_count; i++) {
+        struct line_details *line = &details.lines[i];
+        line->list = money_given(&line->list) ? line->list : current.lines[i].list;
+        line->cost = money_given(&line->cost) ? line->cost : current.lines[i].cost;
+    }
+    hold.details = order_details_pack(&details, arena);
+    return hold;
+}
+
 struct slice order_journal_encode(const struct inventory *inventory,
                                   const struct inventory_hold *hold, int64_t update_ms,
                                   struct arena *arena)
 {
-    struct order_statement statement = order_statement_of(hold, arena);
+    const struct inventory_hold priced =
+        journal_with_late_prices(inventory, *hold, arena);
+    struct order_statement statement = order_statement_of(&priced, arena);
     statement.update_ms = update_ms;
     if (rule_applies(inventory, RULE_STATED_END) && order_state_ended(hold->state)) {
         statement.end_state = hold->state;

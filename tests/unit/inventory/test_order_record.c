@@ -346,6 +346,22 @@ RECORD_TEST(pages_of_the_journal_keep_their_bytes)
     buffer_close(&bytes);
 }
 
+RECORD_TEST(the_journal_has_the_prices_and_costs_of_lines_on_other_shards)
+{
+    struct arena *arena = &shop->shards.arena;
+    struct journal_page page = {.feed = JOURNAL_ORDERS, .next_index = 1};
+    struct order_statement order;
+    shop_set(shop, "A@L1", 1);
+    shop_set(shop, "B@L1", 1);
+    shop_price(shop, 'B', 2000, 700);
+    (void)shop_sell(shop, "A:1 B:1");
+    EXPECT_OK(order_journal_read(shop_world(shop, 'A')->inventory, arena, &page));
+    EXPECT_EQ(page.change_count, 1);
+    EXPECT_OK(order_statement_decode(page.changes[0].body, arena, &order));
+    EXPECT_EQ(order.lines[1].list.units, 20);
+    EXPECT_EQ(order.lines[1].cost.units, 7);
+}
+
 RECORD_TEST(numbers_that_were_just_bound_survive_splits)
 {
     shop_set(shop, "A@L1", 100);
