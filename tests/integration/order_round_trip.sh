@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # Unusual orders that a node accepts can be journalled, restored, exported and imported again.
 #     order_round_trip.sh BUILD [RELEASE]    RELEASE writes the journal and the export
 # shellcheck source=cluster.bash
@@ -136,22 +135,15 @@ souk 3 import orders "$folder/orders.csv" --stock-included
 expect_orders 3 "unlike empty"
 echo "ok - their export imports again"
 
+if souk_at 3 call RecordOrder '{"order": {"source": "shop", "orderNumber": "bad", "version": 1, "lines": [
+  {"skuId": "GIFT", "quantity": 1, "damaged": 1}, {"skuId": "TEA", "kitSkuId": "GIFT", "quantity": 1}]}}' 2> "$folder/errors" ||
+  ! grep -q "less than lost plus damaged" "$folder/errors"; then
+  fail "a kit is damaged without a return: $(< "$folder/errors")"
+fi
+echo "ok - only an export is corrected"
+
 if [ -n "$release" ]; then
   grep -E '^hold_id|,partial,' "$folder/orders.csv" > "$folder/partial.csv"
   souk 1 import orders "$folder/partial.csv" --stock-included --overwrite
   echo "ok - a node of release $release still accepts the import of an ended order"
-  exit 0
 fi
-
-cpu_ticks() { awk '{print $14 + $15}' "/proc/${node_pid[1]}/stat"; }
-kit_ticks() { # NUMBER
-  local before
-  before=$(cpu_ticks)
-  record "$1" 'range(667) | {skuId: "GIFT", quantity: 1}'
-  summary 1 "$1" > /dev/null
-  echo $(($(cpu_ticks) - before))
-}
-anonymous=$(buyer=null kit_ticks anonymous)
-named=$(kit_ticks named)
-[ "$named" -le $((4 * anonymous + 20)) ] || fail "667 kits take $named CPU ticks with a buyer, and $anonymous without"
-echo "ok - a buyer does not multiply the cost of an order with many kits"

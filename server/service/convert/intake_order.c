@@ -109,21 +109,17 @@ static enum status order_take_stated(const Souk__V1__OrderLine *line,
     return order_take_kit(line->kit_sku_id, order, out, problem);
 }
 
-/* Souk adds lines to an order, such as the parts of kits. An export has them all, each with its line_id. */
-static enum status order_check_line_count(const Souk__V1__Order *order,
-                                          struct problem *problem)
+/* In Souk's own export, every line has its line_id. */
+static bool order_is_exported(const Souk__V1__Order *order)
 {
-    bool exported = true;
+    bool exported = order->n_lines > 0;
     for (size_t i = 0; i < order->n_lines; i++) {
         exported = exported && order->lines[i]->line_id != 0;
     }
-    return check_count("lines", order->n_lines, 1,
-                       exported && order->n_lines > 0 ? INVENTORY_HOLD_LINES_MAX
-                                                      : ORDER_LINES_MAX,
-                       problem);
+    return exported;
 }
 
-/* An import states it for every ended order, and must still work before an upgrade is finalized. */
+/* An export states it for every ended order, and must still import before an upgrade is finalized. */
 static enum status order_take_end_state(const struct service *service,
                                         const Souk__V1__Order *order,
                                         struct order_statement *out,
@@ -136,6 +132,8 @@ static enum status order_take_end_state(const struct service *service,
               "must be FULFILLED or CANCELLED; leave it out for an open order");
     if (rule_applies_at(service_cluster_level(service), RULE_STATED_END)) {
         out->end_state = state;
+    } else if (state != HOLD_STATE_UNSPECIFIED && !order_is_exported(order)) {
+        return service_require_level(service, RULE_STATED_END, "end_state", problem);
     }
     return STATUS_OK;
 }
@@ -182,7 +180,10 @@ enum status intake_order(const struct service *service,
     TRY(order_take_time("end_time", order->end_time, &out->end_ms, problem));
     TRY(order_take_end_state(service, order, out, problem));
     TRY(intake_buyer(service, order->buyer, arena, &out->buyer, problem));
-    TRY(order_check_line_count(order, problem));
+    /* An export also has the lines that Souk added, such as the parts of kits. */
+    const bool exported = order_is_exported(order);
+    TRY(check_count("lines", order->n_lines, 1,
+                    exported ? INVENTORY_HOLD_LINES_MAX : ORDER_LINES_MAX, problem));
     out->line_count = (uint32_t)order->n_lines;
     out->lines = arena_zalloc(arena, order->n_lines * sizeof *out->lines);
     for (uint32_t i = 0; i < out->line_count; i++) {
@@ -194,7 +195,9 @@ enum status intake_order(const struct service *service,
                                i, fault.message);
         }
     }
-    order_restate(out, arena);
+    if (exported) {
+        order_restate(out, arena);
+    }
     return order_statement_check(out, problem);
 }
 
