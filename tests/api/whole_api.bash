@@ -22,7 +22,7 @@ export TSAN_OPTIONS=log_path=$folder/report:ignore_noninstrumented_modules=1
 node_settings="--shard-loops 3 --rpc-workers 2 --search-workers 2 --search-hand-over-postings 8 --hedge-percent 100
   --sku-shards 3 --customer-shards 2 --hash-seed $seed --log-segment-bytes 1048576 --persist-interval-ms 5000
   --stop-grace-ms 1000 --hold-ttl-default-s 8 --hold-ttl-max-s 12 --http-hosts $loopback"
-for node in 1 2 3 4 5 6; do node_port[$node]=$((7400 + 10 * node)); done
+for node in {1..7}; do node_port[$node]=$((7400 + 10 * node)); done
 node_flags() { echo "--name n$1 --http-port $((7401 + 10 * $1)) --peer-port $((7402 + 10 * $1))"; }
 address() { echo "$loopback:${node_port[$1]}"; }
 all=("$(address 1)" "$(address 2)" "$(address 3)" "$(address 4)")
@@ -91,13 +91,15 @@ save_state() { # NODE NAME
   must "$1" stock audit
   for kind in $exports; do
     must "$1" export "$kind" "$folder/$2-$kind.jsonl"
-    sort "$folder/$2-$kind.jsonl" >> "$folder/$2.state"
+    # Neither the rows nor a customer's links have an order.
+    jq -c 'if .souk_persona then .souk_persona |= sort else . end' "$folder/$2-$kind.jsonl" | sort >> "$folder/$2.state"
   done
+  jq -csf "$here/order_sums.jq" "$folder/$2-orders.jsonl" > "$folder/$2.orders"
 }
 
-same_state() { # NODE NAME
-  save_state "$@"
-  diff "$folder/loaded.state" "$folder/$2.state" > "$folder/out" || fail "the $2 state differs: $(head -n 6 "$folder/out")"
+same() { # state|orders NODE NAME
+  save_state "$2" "$3"
+  diff "$folder/loaded.$1" "$folder/$3.$1" > "$folder/out" || fail "the $3 $1 changed: $(head -n 6 "$folder/out")"
 }
 
 node_start 1
@@ -128,18 +130,23 @@ node_stop 4
 for each in "${nodes[@]}"; do node_start "$each"; done
 serving "${nodes[@]}"
 step compare_replicas "${all[0]}"
-same_state 3 restarted
+same state 3 restarted
 step end_orders "${all[3]}"
 must 1 stock audit
 for each in "${nodes[@]}"; do node_stop "$each"; done
 
 node_start 5 --restore "$folder/last-backup"
 node_start 6 --restore "$folder/first-backup"
-serving 5 6
+node_start 7
+serving 5 6 7
 must 5 backup forget-journal
-same_state 5 restored
+same state 5 restored
 must 6 backup replay "$folder/vault"
-save_state 6 replayed
-step end_orders "$(address 5)" "$(address 6)"
-node_stop 5
-node_stop 6
+same orders 6 replayed
+for each in ${exports% orders}; do
+  [ ! -s "$folder/loaded-$each.jsonl" ] || must 7 import "$each" "$folder/loaded-$each.jsonl"
+done
+must 7 import orders "$folder/loaded-orders.jsonl" --stock-included
+same orders 7 imported
+step end_orders "$(address 5)" "$(address 6)" "$(address 7)"
+for each in 5 6 7; do node_stop $each; done
