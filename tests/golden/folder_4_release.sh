@@ -3,7 +3,6 @@
 # presets: release
 # targets: soukd souk souk_faults
 # timeout: 120
-# parallel: yes
 # Data written by release 0.4 (53c4fc31): priced, recorded and kit orders, codes, lots, serial numbers, people and keys.
 # The journal's backup precedes the orders. The programs run on a fixed date, so nothing expires.
 #     folder_4_release.sh BUILD --write    writes folder_4_release/; BUILD is release 0.4, with souk_faults.so

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
 # timeout: 120
-# parallel: yes
 # A page with a publishable key does not learn what the customer of a linked visitor bought.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"

@@ -83,7 +83,7 @@ def test_repeated_rows_may_differ_in_descriptions(world: World) -> None:
 
 def test_a_unit_price_is_the_price_if_it_is_an_amount(world: World) -> None:
     sku = world.name("sku")
-    for cells, kept in (("7,3,EUR", {"Unit price": "7"}), (",3,EUR", {}), ("On request,TBD,EUR", {"Unit price": "On request"})):
+    for cells, kept in (("7,3,EUR", {"Unit price": "7"}), (",3,EUR", {}), ("On request,ask,EUR", {"Unit price": "On request"})):
         bring(world, "catalog", f"sku,name,Unit price,Unit cost,currency\n{sku},Peg,{cells}\n")
         found = stored(world.shared, sku)
         same((found.price.units, found.cost.units, attributes(found)), (7, 3, kept))
