@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/pipeline/lists.h"
 
-#include "server/pipeline/public_evidence.h"
 #include <stdlib.h>
 
+#include "server/pipeline/public_evidence.h"
 #include "shard/recommend/walk_list.h"
 
 enum {

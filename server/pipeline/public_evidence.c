@@ -13,6 +13,22 @@ static bool public_has_one_buyer(const struct stage_env *env, uint64_t sku_hash)
                               sku_hash) == 1;
 }
 
+void public_evidence_filter_clicks(const struct stage_env *env,
+                                   struct recommend_query *query)
+{
+    if (!env->plan->is_public || query->click_count == 0) {
+        return;
+    }
+    uint64_t *clicks = arena_copy(arena_child(env->arena, 0), query->clicks,
+                                  query->click_count * sizeof *clicks);
+    for (uint32_t i = 0; i < query->click_count; i++) {
+        /* A hash that no SKU has keeps the positions, and so the weights, of the other clicks. */
+        clicks[i] =
+            public_has_one_buyer(env, clicks[i]) ? hash_mix(clicks[i]) : clicks[i];
+    }
+    query->clicks = clicks;
+}
+
 void public_evidence_filter_sessions(const struct stage_env *env,
                                      struct recommend_partial *sums)
 {

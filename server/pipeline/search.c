@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/pipeline/search.h"
 
+#include "server/pipeline/public_evidence.h"
 #include "server/pipeline/words.h"
 #include "shard/recommend/evidence.h"
 
@@ -118,6 +119,7 @@ static void query_neighbours(struct stage_search *self, const struct stage_env *
     if ((self->sources & SOURCE_BIT(NEIGHBOURS)) == 0) {
         return;
     }
+    public_evidence_filter_clicks(env, query);
     uint32_t sample =
         bucket_sample(plan, stage_min(options->candidates, options->neighbours),
                       RECOMMEND_SESSIONS_MAX);

@@ -76,3 +76,12 @@ echo "ok - a page gets the pairs that several people share, with or without the 
 for _ in 1 2 3; do visit INVENTED SECRET; done
 expect_hidden INVENTED
 echo "ok - invented visitors do not uncover a SKU that has one buyer"
+
+# The same test in the other direction: Ann's session would be the third with SECRET and MARK.
+{ souk sku put MARK --name marker && souk stock set MARK main 9; } > /dev/null
+visit MARK
+souk customer link ann "$visitor" > /dev/null
+for _ in 1 2; do visit MARK SECRET; done
+post RecommendService/Recommend '{"placement": "session", "sessionItems": ["SECRET"]}'
+expect 200 'all(.items[].reasons[].kind; test("NEIGHBOURS") | not)'
+echo "ok - a SKU that has one buyer does not lead to the page's marker"
