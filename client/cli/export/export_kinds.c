@@ -10,6 +10,7 @@
 #include "client/cli/core/text.h"
 #include "client/cli/export/export_orders.h"
 #include "client/cli/formats/sku_columns.h"
+#include "client/cli/reader/schema.h"
 #include "shard/base/memory.h"
 
 #define SKU_COLUMN_NAME(name, ...) name,
@@ -377,6 +378,11 @@ static bool export_lots(struct export_job *job)
     const json_t *rows = json_object_get(page, "lots");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         json_t *row = json_array_get(rows, i);
+        const char *reason = field_text(row, "block_reason");
+        if (reason[0] != '\0' &&
+            schema_means_none(reason)) { /* an import would lift the block */
+            json_object_set_new(row, "block_reason", json_string("blocked"));
+        }
         if (serials || field_text(row, "lot")[0] != '\0') {
             export_put(job, json_incref(row));
         }

@@ -325,8 +325,7 @@ bool import_lot_block(struct row *row, bool whole, struct souk_import_row *out)
 {
     const char *reason = row_value(row, "block_reason"),
                *status = row_value(row, "status");
-    if (reason != NULL && (reason[strspn(reason, "-0")] == '\0' ||
-                           schema_listed("none|no|n/a|null|false", reason))) {
+    if (reason != NULL && schema_means_none(reason)) {
         reason = NULL;
     }
     if (reason == NULL && status != NULL && row_value(row, "serial") == NULL &&
@@ -334,14 +333,18 @@ bool import_lot_block(struct row *row, bool whole, struct souk_import_row *out)
          (whole && schema_listed("blocked|locked|gesperrt|bloqué|bloqueado", status)))) {
         reason = status;
     }
-    if (reason == NULL || row_value(row, "lot") == NULL) {
+    const char *lot = NULL;
+    if (reason == NULL || !row_text(row, "lot", &lot) || lot == NULL ||
+        /* Only a row that can be nothing but a block may name a lot of spaces. */
+        (row_value(row, "lot") == NULL && (!row_has_column(row, "location_id") ||
+                                           row_value(row, "location_id") != NULL))) {
         return false;
     }
     struct souk_import_lot_block *block = &out->record.lot_block;
     out->kind = SOUK_IMPORT_LOT_BLOCK;
+    block->lot = lot;
     block->reason = arena_string(row->arena, reason);
     row_warn(row,
              "the lot is blocked at every location, until you run souk stock unblock");
-    return row_id(row, "sku_id", true, &block->sku_id) &&
-           row_text(row, "lot", &block->lot);
+    return row_id(row, "sku_id", true, &block->sku_id);
 }

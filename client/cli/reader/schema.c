@@ -114,3 +114,9 @@ bool schema_mentions(const char *words, const char *list)
     }
     return false;
 }
+
+bool schema_means_none(const char *text)
+{
+    return text[strspn(text, "-0 \t\r\n")] == '\0' ||
+           schema_listed("none|no|n/a|null|false", text);
+}

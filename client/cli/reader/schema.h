@@ -59,6 +59,8 @@ bool schema_same_name(struct slice a, const char *b);
 bool schema_next(const char **list, char separator, struct slice *out_item);
 /* Whether a text matches one of a list of names. */
 bool schema_listed(const char *list, const char *text);
+/* Whether a cell stands for no value, such as "-" or "n/a". */
+bool schema_means_none(const char *text);
 /* Writes the words of a name in lower case: "^ price type $" for "PriceType" or "price_type". */
 void schema_words(const char *name, char out[SCHEMA_WORDS_BYTES]);
 /* Whether such words contain an item of the list. Spaces, ^ and $ anchor an item. */

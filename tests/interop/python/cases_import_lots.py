@@ -59,6 +59,16 @@ def test_an_export_carries_blocks(world):
         same(lots(world, copy, keys), [("A", 10, 0, 0), ("B", 20, 20, "glass"), ("absent", 0, 0, "glass")])
 
 
+def test_an_export_carries_blocks_whose_texts_look_empty(world):
+    sku, copy = stocked(world), stocked(world)
+    for lot, reason in ("A", "n/a"), ("B", " "), (" ", "glass"):
+        souk(world.shared, "stock", "block", sku, lot, "--reason", reason)
+    file = world.work / f"{sku}.jsonl"
+    souk(world.shared, "export", "lots", str(file))
+    bring(world, "lots", "".join(row for row in file.read_text().splitlines(True) if f'"{sku}"' in row).replace(sku, copy))
+    same(sorted(lots(world, copy, ["lot", "block_reason"])), [(" ", "glass"), ("A", "blocked"), ("B", "blocked")])
+
+
 def test_a_count_file_names_lots(world):
     sku, plain, count = stocked(world), new_sku(world), world.name("count")
     souk(world.shared, "stock", "count", "start", count, "main")
