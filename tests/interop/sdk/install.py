@@ -61,9 +61,9 @@ test.each([
 ])("%s refuses %j", (method, request, message) => expect(client[method](request)).rejects.toThrow(message));
 test("other members of a cart line warn once, or throw under strict", async () => {
   const warn = jest.spyOn(process, "emitWarning").mockImplementation(() => {});
-  const request = { lines: [{ skuId: "MUG", quantity: 1n, title: "Mug", sku_id: "MUG" }] };
+  const request = { lines: [{ skuId: "MUG", quantity: 1n, title: "Mug", sku_id: "MUG" }], code: "SAVE", model: "m" };
   for (const _ of [1, 2]) await client.releaseHold({ holdId: (await client.createHold(request)).hold.holdId });
-  expect(warn.mock.calls.map(([text]) => text.match(/no field (.*?),/)[1])).toEqual(["title", "sku_id"]);
+  expect(warn.mock.calls.map(([text]) => text.match(/no field (.*?),/)[1])).toEqual(["title", "sku_id", "code", "model"]);
   warn.mockRestore();
   const strict = new Client(process.env.SOUK_ADDRESS, { strict: true });
   await expect(strict.createHold(request)).rejects.toThrow("lines[0] has no field title");

@@ -14,13 +14,17 @@ function membersOf(schema: DescMessage): Map<string, DescField | DescOneof> {
 
 const normalize = (name: string): string => name.toLowerCase().replace(/[_-]/g, "");
 
-/** Whether at most `edits` insertions, deletions, replacements or swaps of letters turn one name into the other. */
-function within(a: string, b: string, edits: number): boolean {
+/**
+ * Whether at most `edits` typos turn one name into the other. `length` is that of the field's name: in a short one, a
+ * changed or added letter tends to make another word, as in cost and lost, or model and mode.
+ */
+function within(a: string, b: string, edits: number, length: number): boolean {
   if (a === b) return true;
   if (edits === 0 || Math.abs(a.length - b.length) > edits) return false;
-  if (a[0] === b[0]) return within(a.slice(1), b.slice(1), edits);
-  const after = (ofA: number, ofB: number) => within(a.slice(ofA), b.slice(ofB), edits - 1);
-  return after(1, 0) || after(0, 1) || after(1, 1) || (a[0] === b[1] && a[1] === b[0] && after(2, 2));
+  if (a[0] === b[0]) return within(a.slice(1), b.slice(1), edits, length);
+  const after = (ofA: number, ofB: number) => within(a.slice(ofA), b.slice(ofB), edits - 1, length);
+  return after(0, 1) || ((length > 4 || a === "s") && after(1, 0)) || (length > 7 && after(1, 1))
+    || (a[0] === b[1] && a[1] === b[0] && after(2, 2));
 }
 
 function isAbsent(member: DescField | DescOneof, given: object): boolean {
@@ -34,7 +38,7 @@ function nearest(schema: DescMessage, name: string): DescField | DescOneof | und
   const written = normalize(name);
   for (const [edits, lengthMin] of [0, 4, 12].entries()) {
     const found = [...schema.fields, ...schema.oneofs].find(
-      ({ localName }) => localName.length >= lengthMin && within(written, normalize(localName), edits));
+      ({ localName }) => localName.length >= lengthMin && within(written, normalize(localName), edits, localName.length));
     if (found) return found;
   }
   return undefined;
