@@ -71,6 +71,7 @@ struct meaning {
 #define MEANING_TRANSIT "in_transit|transit|incoming|inbound|on_order|unterwegs"
 #define MEANING_UNSELLABLE MEANING_DAMAGED "|" MEANING_QUARANTINED
 #define MEANING_SET_ASIDE MEANING_UNSELLABLE "|" MEANING_TRANSIT "|reserved|allocated"
+#define MEANING_NOT_FOR_SALE MEANING_SET_ASIDE "|not_available|unavailable"
 #define MEANING_EXPECTED "open|ordered|placed|issued|sent|submitted|confirmed|acknowledged|accepted|expected|scheduled|" \
     "pending|processing|in_progress|in_production|shipped|dispatched|delayed|late|overdue|on_time|backordered|purchase|" \
     "purchase_order|awaiting_delivery|pending_receipt|not_received|offen|bestellt|bestätigt|" MEANING_TRANSIT "|" MEANING_ACTIVE
@@ -146,7 +147,9 @@ static const struct meaning meanings[] = {
      MEANING_UNLISTED, MEANING_EVERYONE, "limit the price to some buyers", "price_list", false, MEANING_REFUSES},
     {"prices", " group|gruppe| segment| member| role | account| company| contract| audience| channel|"
      " market $| market id| market code| country| region| zone | website| store | shop | price code", MEANING_OF_GOODS "| by | manager| origin| url",
-     MEANING_UNLISTED, MEANING_EVERYONE, "limit the price to some buyers", "price_list", false, {KNOWN_PARTS, MEANING_BUYERS}},
+     MEANING_UNLISTED, MEANING_EVERYONE, "limit the price to some buyers", "price_list", false,
+     /* "Staff picks" and "Trade books" are groups of goods. */
+     {KNOWN_PARTS, " wholesale| dealer| reseller|^ trade $| b2b | b2 b | member $| members | staff $| employee| contract $| customers $"}},
     {"prices", "type | typ | kind | method | mode ", MEANING_OF_GOODS "|pric|preis| amount| value| adjust| calc| rule| rate| condition| change| operation| action",
      MEANING_MENTIONED, MEANING_OTHER_AMOUNT,
      "make the amount something other than a price", NULL, false, MEANING_REFUSES},
@@ -190,7 +193,7 @@ static const struct meaning meanings[] = {
 
     {"stock|lots", MEANING_STATUS "| stock type| inventory type|bestandsart", MEANING_OF_GOODS "|^ state $| location| warehouse| store| count | date| reorder| by | updated| changed",
      MEANING_UNLISTED_STATUS, MEANING_SELLABLE "|finished_goods|finished|own|owned|stock|inventory", "mean that the units are not for sale", "status", true,
-     {KNOWN_WORDS, MEANING_SET_ASIDE}},
+     {KNOWN_WORDS, MEANING_NOT_FOR_SALE}},
     {"stock|lots|counts", "quarant| blocked| damage| defect| broken| expired | hold | qc | qa | inspection $| unsellable| non sellable| not sellable|"
      " unavailable| recall| restricted|sperr", " date| by | status| result| passed| age ", MEANING_UNLISTED, MEANING_NO "|ok|pass|passed|released",
      "count units that are not for sale", "quality_control", false, MEANING_IF_SET},
@@ -588,7 +591,7 @@ static void meaning_read_status(struct mapping *mapping, struct row *row,
         delivery ? "open or closed" : "available, quarantine, damaged or incoming";
     if (!meaning_recall(mapping, status, MEANING_RULES + 2, &memo)) {
         memo->verdict = meaning_has_word(
-            delivery ? MEANING_ENDED "|" MEANING_PARTIAL : MEANING_SET_ASIDE, status);
+            delivery ? MEANING_ENDED "|" MEANING_PARTIAL : MEANING_NOT_FOR_SALE, status);
     }
     if (needs == NULL && memo->verdict == 0) {
         char text[WARNING_LIST_BYTES];

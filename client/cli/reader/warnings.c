@@ -30,6 +30,21 @@ void warnings_add(struct warnings *warnings, uint64_t line, const char *text)
     warnings->items[i].rows += line != 0;
 }
 
+/* The list begins at `start`, and ends with a parenthesis. A stream prints the longer list again. */
+static void warning_list_value(struct warning *warning, size_t start, const char *value)
+{
+    char quoted[WARNING_BYTES];
+    (void)snprintf(quoted, sizeof quoted, "'%s'", value);
+    const size_t end = strlen(warning->text) - 1;
+    if (warning->text[end - 1] != '\'' || strstr(warning->text + start, quoted) != NULL) {
+        return;
+    }
+    (void)snprintf(warning->text + end, sizeof warning->text - end, ", %s)",
+                   end - start < WARNING_VALUES_BYTES ? quoted : "and more");
+    utf8_repair(warning->text);
+    warning->printed = false;
+}
+
 void warnings_add_value(struct warnings *warnings, uint64_t line, const char *text,
                         const char *value)
 {
@@ -39,11 +54,12 @@ void warnings_add_value(struct warnings *warnings, uint64_t line, const char *te
     for (size_t i = 0; i < warnings->count; i++) {
         if (strncmp(warnings->items[i].text, text, strlen(text)) == 0) {
             warnings->items[i].rows++;
+            warning_list_value(&warnings->items[i], strlen(text), value);
             return;
         }
     }
     char whole[WARNING_LIST_BYTES];
-    (void)snprintf(whole, sizeof whole, "%s (first value: '%s')", text, value);
+    (void)snprintf(whole, sizeof whole, "%s (values: '%s')", text, value);
     warnings_add(warnings, line, whole);
 }
 

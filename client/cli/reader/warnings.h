@@ -9,6 +9,7 @@
 
 enum {
     WARNINGS_MAX = 32,
+    WARNING_VALUES_BYTES = 240, /* of the values that one warning lists */
     WARNING_BYTES = 320,
     WARNING_LIST_BYTES = 2048, /* of one that lists columns */
 };
@@ -26,7 +27,7 @@ struct warnings {
 
 /* `line` 0 is the whole file. `warnings` may be NULL. */
 void warnings_add(struct warnings *warnings, uint64_t line, const char *text);
-/* Also shows the value of the first such row, so that a column of many values has one warning. */
+/* Also lists the first distinct values, so that a column of many values has one warning. */
 void warnings_add_value(struct warnings *warnings, uint64_t line, const char *text,
                         const char *value);
 /* Prints to stderr those that were not printed before: those about the file, and at its
