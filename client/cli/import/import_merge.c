@@ -23,6 +23,7 @@ enum merge_fault {
 
 struct merge_group {
     uint64_t key;
+    uint64_t first_line; /* only of rows that count no units */
     uint64_t last_line;
     int64_t units[MERGE_NUMBERS];
     int64_t time_ms; /* of an expiry or a delivery */
@@ -256,7 +257,7 @@ static void merge_count_values(struct import_merge *merge, const struct merge_ro
 {
     struct row *row = item->row;
     struct merge_group *group = merge_group(merge, item->key);
-    group->rows++;
+    group->first_line = group->rows++ == 0 ? item->record->line : group->first_line;
     group->last_line = item->record->line;
     /* Removing a price contradicts no other row; they apply in order. */
     if (merge->repeated == IMPORT_REPEATED_LAST ||
@@ -409,6 +410,14 @@ bool import_merge_final(const struct import_merge *merge, uint64_t key,
         stock->set_incoming |= stock->incoming != 0;
     }
     return true;
+}
+
+bool import_merge_continues(const struct import_merge *merge,
+                            const struct merge_row *item)
+{
+    const struct merge_group *group = merge_find(merge, item->key);
+    return group != NULL && group->first_line != item->record->line &&
+           merge->repeated != IMPORT_REPEATED_LAST;
 }
 
 bool import_merge_settle(const struct import_merge *merge, const struct merge_row *item)

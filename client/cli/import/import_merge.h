@@ -52,5 +52,8 @@ bool import_merge_final(const struct import_merge *merge, uint64_t key,
 
 /* The line of the row that is sent for all rows of the key; 0 unless their units are added. */
 uint64_t import_merge_sent_line(const struct import_merge *merge, uint64_t key);
+/* Whether the row adds to an earlier row of its key, and does not replace it. */
+bool import_merge_continues(const struct import_merge *merge,
+                            const struct merge_row *item);
 
 #endif

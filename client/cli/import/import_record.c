@@ -107,6 +107,26 @@ static void import_mask(const struct import_rules *rules, struct row *row,
     out->update_mask_count = count;
 }
 
+void import_record_ignore_blanks(const struct import_rules *rules, struct row *row,
+                                 struct souk_import_row *record)
+{
+    size_t kept = 0;
+    for (size_t i = 0; row->schema->fields[i].name != NULL; i++) {
+        if (row_value(row, row->schema->fields[i].name) == NULL) {
+            row->values[i] = NULL;
+        }
+    }
+    for (size_t i = 0; i < row->attribute_count; i++) {
+        if (row->attributes[i].text[0] != '\0') {
+            row->attributes[kept++] = row->attributes[i];
+        }
+    }
+    row->attribute_count = kept;
+    import_mask(rules, row, record);
+    (void)sku_columns_import(row, rules->feature_level,
+                             record); /* it has accepted these values */
+}
+
 /* --- The catalogue ---------------------------------------------------------------------- */
 
 static bool import_routing(struct row *row, struct souk_import_row *out)

@@ -86,5 +86,8 @@ uint64_t import_key(uint64_t key, const char *text);
 /* Adds a location to rules->locations. */
 void import_rules_locate(struct import_rules *rules,
                          const struct souk_location *location);
+/* Makes a converted catalogue row write only the fields for which it has a value. */
+void import_record_ignore_blanks(const struct import_rules *rules, struct row *row,
+                                 struct souk_import_row *record);
 
 #endif

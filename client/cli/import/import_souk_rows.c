@@ -346,6 +346,12 @@ static void import_relate(struct import *import, struct row *row,
     if (item.key == 0) {
         return;
     }
+    /* A catalogue with a row for each bin may have a SKU's details only on the first. */
+    if (import->rules.kind == IMPORT_CATALOG && !row->bad && row->skip == NULL &&
+        row->record.change == ROW_NO_CHANGE_EVENT && record->update_mask_count > 0 &&
+        import->phase >= IMPORT_COUNT && import_merge_continues(&import->merge, &item)) {
+        import_record_ignore_blanks(&import->rules, row, record);
+    }
     if (row->skip != NULL) {
         import_check_ended(import, row, item.key);
     } else if (row->bad && import->phase == IMPORT_SURVEY) {

@@ -39,6 +39,7 @@ def test_a_column_that_may_change_the_meaning_needs_an_option_unless_its_value_i
             ("prices", "Offer ends", "", "31.01.2022"), ("prices", "Effective date", "2020-01-01", "2090-01-01"),
             ("prices", "Price unit", "1", "100"), ("stock", "Status", "In stock", "Water damaged"),
             ("stock", "Status", "QC passed", "Reserved"), ("stock", "Condition", "Not damaged", "Broken"),
+            ("stock", "Status", "Available", "Not available"), ("prices", "Group", "Staff picks", "Staff"),
             ("stock", "Kind", "Kitchen", "Subtract"), ("prices", "Group", "Fair trade", "Wholesale buyers"),
             ("prices", "Customer group", "Retail", "Gold"), ("deliveries", "Status", "Not yet received", "Cancelled by vendor"),
             ("stock", "Blocked qty", "0.00", "2"), ("stock", "Sellable", "yes", "no"), ("stock", "Sales UoM", "EA", "CS"),
@@ -69,7 +70,7 @@ def test_an_unknown_word_warns(world: World) -> None:
     same((level(world, sku, "available", "incoming"), list_prices(world, sku)), ((3, 4), [(0, 3, 0)]))
     feed = write(world, "sku,price,currency,Group\n" + "".join(f"{sku},{n},EUR,Aisle {n}\n" for n in range(1, 51)))
     said = souk(world.shared, "sku", "stream", str(feed), "--prices", "--source", sku)[1]
-    same((list_prices(world, sku), said.count("Aisle")), ([(0, 50, 0)], 1))
+    same((list_prices(world, sku), said.count("'Aisle 1', 'Aisle 2'"), said.count("and more")), ([(0, 50, 0)], 1, 1))
 
 
 def test_repeated_rows_may_differ_in_descriptions(world: World) -> None:
@@ -79,6 +80,13 @@ def test_repeated_rows_may_differ_in_descriptions(world: World) -> None:
     assert "overwrites" in bring(world, "customers", f"id,city\n{who},Leeds\n{who},York\n")[1]
     same(attributes(profile(world.shared, who)), {"city": "York"})
     assert "differ in marketing_consent" in bring(world, "customers", f"id,newsletter\n{who},no\n{who},yes\n", code=1)[1]
+
+
+def test_a_skus_details_may_be_on_its_first_row_only(world: World) -> None:
+    sku = world.name("sku")
+    bring(world, "catalog", f"sku,name,price,currency,brand,Colour,Bin\n{sku},Mug,5,EUR,Acme,red,A\n{sku},,,,,,B\n{sku},,,EUR,,,\n")
+    found = stored(world.shared, sku)
+    same((found.name, found.price.units, found.brand, attributes(found)), ("Mug", 5, "Acme", {"Colour": "red", "Bin": "B"}))
 
 
 def test_a_unit_price_is_the_price_if_it_is_an_amount(world: World) -> None:
