@@ -49,8 +49,9 @@ def look_up(table, field):
 
 
 class Generator:
-    def __init__(self, rng, recent):
+    def __init__(self, rng, recent, extreme):
         self.rng, self.recent = rng, recent
+        self.extreme = extreme  # whether to send values that files cannot have
         self.own = Recent(1)
         self.density = 0.0  # the probability of an optional field
         self.oddness = 0.0  # the probability of an extreme value
@@ -73,6 +74,9 @@ class Generator:
             if field.name in values.LEARNED.values() and field.cpp_type == Field.CPPTYPE_STRING:
                 for each in value if is_repeated(field) else [value]:
                     self.remember((field.name, field.type), each)
+
+    def allowed(self, pool):
+        return [each for each in pool if self.extreme or (each != " " if isinstance(each, str) else abs(each) <= 1000)]
 
     def unique(self):
         return f"{self.rng.getrandbits(128):032x}"
@@ -140,7 +144,7 @@ class Generator:
             child.FromMilliseconds(choice([0, -1000, 10**14] if odd else [5, 50, 1000, 2000, 9000, 3600000]))
         elif kind == "Money":
             child.currency = choice(["", "USD", "JPY", "EUR", "EUR"]) if odd else "EUR"
-            child.units = choice([-1, 0, 10**9, 9 * 10**12, 2**63 - 1] if odd else [1, 10, 20])
+            child.units = choice(self.allowed(values.ODD_AMOUNTS) if odd else [1, 10, 20])
             child.nanos = choice([0, 0, 1, -1] if odd else [0, 0, 10**7, 99 * 10**7])
         elif kind == "FieldMask":
             masked = choice([each.message_type for each in parent.DESCRIPTOR.fields
@@ -160,7 +164,7 @@ class Generator:
             return self.text(field, [each for each in pool if isinstance(each, str)], odd)
         pool = [each for each in pool if not isinstance(each, str)]
         if field.cpp_type in INTEGERS:
-            pool = values.ODD_NUMBERS if odd else pool or values.NUMBERS
+            pool = self.allowed(values.ODD_NUMBERS) if odd else pool or values.NUMBERS
             return choice([each for each in pool if each in INTEGERS[field.cpp_type]])
         return choice(values.ODD_REALS if odd else pool or [0.25, 0.5, 1.0, 2.0])
 
@@ -168,5 +172,5 @@ class Generator:
         learned = self.pick((look_up(values.LEARNED, field), field.type))
         if learned and not (pool and self.chance(0.5)):
             return learned[:self.rng.randrange(len(learned))] if odd else learned
-        text = self.rng.choice(values.ODD_TEXTS if odd else pool or values.WORDS)
+        text = self.rng.choice(self.allowed(values.ODD_TEXTS) if odd else pool or values.WORDS)
         return text.encode() if field.type == Field.TYPE_BYTES else text

@@ -100,8 +100,8 @@ class Load:
         for _ in range(1 + gen.chance(1 / 4)):
             self.record(gen, name, requests, self.send(gen, method, requests))
 
-    def run_caller(self, seed):
-        gen = Generator(random.Random(seed), self.recent)
+    def run_caller(self, seed, number):
+        gen = Generator(random.Random(f"{seed}/{number}"), self.recent, extreme=seed % 2 == 1)
         try:
             while name := self.next_rpc(gen):
                 for step in scenarios.sequence_to(gen, name):
@@ -118,11 +118,11 @@ def main(directory, seed, addresses):
         load = Load(directory, [Node(address) for address in addresses], log)
         load.flag.touch()
         with concurrent.futures.ThreadPoolExecutor(CALLERS) as pool:
-            list(pool.map(load.run_caller, [f"{seed}/{number}" for number in range(CALLERS)]))
+            list(pool.map(load.run_caller, [seed] * CALLERS, range(CALLERS)))
     assert not load.missing(), f"never succeeded: { {name: load.outcomes[name] for name in load.missing()} }"
     total = sum(load.outcomes.values(), collections.Counter())
     print(f"# {total.total()} calls of {len(METHODS)} RPCs: {dict(total.most_common(6))}")
 
 
 if __name__ == "__main__":
-    main(pathlib.Path(sys.argv[1]), sys.argv[2], sys.argv[3:])
+    main(pathlib.Path(sys.argv[1]), int(sys.argv[2]), sys.argv[3:])

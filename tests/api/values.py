@@ -83,6 +83,7 @@ LEARNED = {
 
 WORDS = ["one", "two", "three"]
 NUMBERS = [1, 1, 1, 2, 2, 3, 5]
-ODD_TEXTS = ["", " ", "unknown", "x" * 64, "x" * 129, "é" * 600, "a\nb", '=1+"<b>",%s%n', "\U0001f6d2"]
+ODD_TEXTS = ["", " ", "no-such-id", "x" * 64, "x" * 129, "é" * 600, "a\nb", '=1+"<b>",%s%n', "\U0001f6d2"]
 ODD_NUMBERS = [0, -1, 1000, 2**31 - 1, -2**31, 2**32 - 1, 10**12, 2**63 - 1, -2**63, 2**64 - 1]
+ODD_AMOUNTS = [-1, 0, 1000, 10**9, 9 * 10**12, 2**63 - 1]
 ODD_REALS = [0.0, -1.0, 1e30, float("inf"), float("nan")]
