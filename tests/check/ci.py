@@ -12,7 +12,8 @@ sys.path.append(str(common.TOP / "tests/lib"))
 from runner import jobs, tiers
 
 ALWAYS = ["integration/split_sku", "integration/restore_cluster", "integration/upgrade_0_3",
-          "integration/upgrade_0_4", "integration/journal_drill", "integration/kafka", "integration/purge", "mutants/regressions"]
+          "integration/upgrade_0_4", "integration/journal_drill", "integration/kafka", "integration/purge",
+          "mutants/regressions", "sim/seeds", "api/asan"]
 
 
 def header_violations(header, text):

@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # timeout: 720
+# all: only
+# ci: always
 # Worlds of every profile from fixed seeds, and every schedule that failed once.
 set -u
 build=$1
