@@ -148,6 +148,10 @@ if ((seed % 2 == 0)); then
   for each in ${exports% orders}; do
     [ ! -s "$folder/loaded-$each.jsonl" ] || must 7 import "$each" "$folder/loaded-$each.jsonl"
   done
+  # An order needs its SKUs, and the catalogue's export has no deleted ones.
+  jq -r .sku_id "$folder/loaded-orders.jsonl" | sort -u | while IFS= read -r each; do
+    souk_at 7 sku get "$each" > /dev/null 2>&1 || must 7 sku put "$each"
+  done
   must 7 import orders "$folder/loaded-orders.jsonl" --stock-included
   same orders 7 imported
 fi
