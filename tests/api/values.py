@@ -2,6 +2,7 @@
 """What the generator knows about fields. A key is `field` or `Message.field`, without "Request".
 
 A field that no table names is still filled now and then, with a value of its type."""
+# ruff: noqa: SIM905
 from shop import CUSTOMERS, LOCATIONS, LOTS, NAMES, SERIALS, SIZES, SKUS, SPARE_SKUS, VISITORS
 
 # Fields that are nearly always set, because few requests are valid without them.

@@ -57,7 +57,7 @@ apply_manifest() { # NODE-TO-DRAIN PAUSED [FLAG...]
     printf '%s\n' 'apiVersion: souk.dev/v1' 'kind: Cluster' 'spec:' '  replicationFactor: 3' "  paused: $2" '  nodes:'
     printf '    - {name: n%s}\n' "${nodes[@]}" | sed "s/n$1}/n$1, drain: true}/"
   } > "$folder/manifest.yaml"
-  await "the manifest" 180 souk_at 1 apply -f "$folder/manifest.yaml" "${@:3}"
+  await "the manifest" 180 timeout 180 "$bin/souk" --address "${all[0]}" apply -f "$folder/manifest.yaml" "${@:3}"
 }
 
 fault_restart() { node_stop "$1" && node_start "$1" && serving "$1"; }
