@@ -3,6 +3,7 @@
 # presets: release
 # targets: soukd souk
 # timeout: 300
+# alone: because a promotion must be stored within the 300 ms before it starts
 # A discount never raises the price, limits bind the buyer, and the prior price is what the public could pay.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"
