@@ -219,8 +219,11 @@ static uint64_t travel_holder(struct loop *loop, uint64_t shard_id, uint64_t rep
 bool loop_travel_lacks(struct loop *loop, uint64_t now_us, struct shard_call *call)
 {
     const struct replica *replica = host_replica(loop->host, call->shard_id);
-    if (loop->network == NULL ||
-        (replica != NULL && (replica_leader(replica) != 0 || call->at_node != 0))) {
+    /* Knowing a leader is not enough: a learner never forgets its last one. */
+    const enum replica_standing standing =
+        replica != NULL ? replica_standing(replica) : REPLICA_OUTSIDE;
+    if (loop->network == NULL || standing == REPLICA_IN_TOUCH ||
+        (replica != NULL && call->at_node != 0)) {
         return false;
     }
     /* Whoever asks from elsewhere looks for another one by itself. */
@@ -229,8 +232,8 @@ bool loop_travel_lacks(struct loop *loop, uint64_t now_us, struct shard_call *ca
         /* Until a half has had a leader, its probes ask whether the other nodes are still loading. */
         const struct outage_probe *probe =
             &runtime_find(loop->runtime, call->shard_id)->probe;
-        const bool asks_others =
-            replica == NULL || (call == probe->call && probe->split_until_us != 0);
+        const bool asks_others = standing == REPLICA_OUTSIDE ||
+                                 (call == probe->call && probe->split_until_us != 0);
         holder = travel_holder(loop, call->shard_id,
                                asks_others ? 0 : replica_id(replica), now_us);
     }

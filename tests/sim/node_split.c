@@ -38,7 +38,8 @@ static void split_send(struct sim_node *node, struct split_driver_call *pending)
     }
     /* As loop_travel_lacks: a replica that was removed hears of no leader. */
     const struct replica *replica = host_replica(node->host, asked->shard_id);
-    bool here = asked->at_node != 0 || (replica != NULL && replica_leader(replica) != 0);
+    bool here = asked->at_node != 0 ||
+                (replica != NULL && replica_standing(replica) == REPLICA_IN_TOUCH);
     conduct_send(call, SIM_REQUEST_SPLIT,
                  here ? 0 : conduct_holder(node, asked->shard_id));
 }

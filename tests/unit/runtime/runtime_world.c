@@ -217,6 +217,7 @@ void runtime_world_start(struct runtime_world *world)
         .hash_seed = RUNTIME_WORLD_HASH_SEED,
         .disk_dir = world->files != NULL ? "/" : NULL,
         .files = world->files,
+        .network = world->network,
     };
     struct problem problem;
     EXPECT_OK(runtime_start(&options, &problem, &world->runtime));

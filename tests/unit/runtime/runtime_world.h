@@ -52,7 +52,8 @@ struct runtime_world {
     struct runtime_shard shards[RUNTIME_WORLD_SHARDS_MAX];
     size_t shard_count;
     struct runtime *runtime;
-    struct file_system *files; /* of the disk watch, or NULL */
+    struct file_system *files;             /* of the disk watch, or NULL */
+    const struct runtime_network *network; /* or NULL */
     const char *folder;
 };
 
