@@ -546,7 +546,7 @@ int main(void)
     shards_open(&maker);
     source_open(&maker);
     for (int step = 1; step <= ENTRIES; step++) {
-        maker.feature_level = FEATURE_LEVEL_1 + (uint32_t)(step - 1) / (ENTRIES / 4);
+        maker.feature_level = FEATURE_LEVEL_1 + (uint32_t)(step - 1) / (ENTRIES / 5);
         apply_one(&maker);
         for (int s = 0; s < SHARDS && step % 1000 == 0; s++) {
             printf("%d %d %016" PRIx64 "\n", step, s,
