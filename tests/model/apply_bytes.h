@@ -7,7 +7,7 @@
 #include "shard/inventory/inventory.h"
 
 enum {
-    ENTRIES = 40000, /* a quarter at each feature level */
+    ENTRIES = 40000, /* a fifth at each feature level */
     SKUS = 8,
     PLACES = 3,
     LOT_SKUS = 4, /* K0 to K3 */
