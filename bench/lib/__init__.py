@@ -37,3 +37,4 @@ class Case:
     bar: str = ""
     optional: bool = False  # Unavailable makes its figures null instead of ending the run
     why: str = ""  # set when it could not run
+    once: bool = False  # runs in the first round only

@@ -61,9 +61,10 @@ def run_one(name, build, options):
     context = Context(build, name, rounds, options.seconds, not options.no_install,
                       options_for(module, options))
     try:
-        cases = module.start(context)
-        samples = measure.take_turns(cases, rounds, options.seconds, context.say)
-        rows = measure.rows_of(cases, samples)
+        rows = []
+        for cases in module.phases(context) if hasattr(module, "phases") else [module.start(context)]:
+            samples = measure.take_turns(cases, rounds, options.seconds, context.say)
+            rows += measure.rows_of(cases, samples)
     finally:
         if hasattr(module, "stop"):
             module.stop(context)

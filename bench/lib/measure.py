@@ -41,6 +41,8 @@ def take_turns(cases, rounds, seconds, say):
     samples = {case.name: {"ours": []} for case in cases}
     for number in range(rounds):
         for case in cases:
+            if case.once and number > 0:
+                continue
             sides = [("ours", case.ours, None)]
             sides += [(peer.name, peer.run, peer) for peer in case.peers if peer.run]
             # Every other round backwards, so that a drift of the machine favours nobody.
