@@ -3,6 +3,7 @@
 import base64
 import csv
 import ctypes
+import datetime
 import json
 import time
 
@@ -38,7 +39,11 @@ def record(number, sku, quantity=1, shipped=0, version=1, **fields):
 
 
 def ship():
-    souk(SHOP, "backup", "journal", VAULT, "--once")
+    """Returns the new files."""
+    before, start_s = set(VAULT.glob("journal/*.journal")), time.time()
+    shown = souk(SHOP, "backup", "journal", VAULT, "--once")
+    assert datetime.datetime.fromisoformat(shown["complete_time"]).timestamp() >= start_s, shown
+    return set(VAULT.glob("journal/*.journal")) - before
 
 
 def buy_after_an_erasure():
@@ -68,9 +73,9 @@ def count_and_overdraw():
     adjust_as_of(SHOP, "OWED", -3, 60)
 
 
-def drop_the_last_orders():
-    """Leaves the newest file as if its orders had changed just after their feed was read."""
-    checksum, path = ctypes.CDLL("libxxhash.so.0").XXH3_64bits_withSeed, max(VAULT.glob("journal/*.journal"))
+def drop_orders(path):
+    """Leaves the file as if its orders had changed just after their feed was read."""
+    checksum = ctypes.CDLL("libxxhash.so.0").XXH3_64bits_withSeed
     checksum.restype, checksum.argtypes = ctypes.c_uint64, [ctypes.c_char_p, ctypes.c_size_t, ctypes.c_uint64]
     seed, kept = 0, b""
     for line in path.read_bytes().splitlines():
@@ -96,8 +101,8 @@ def ship_at_the_last_moment():
         record(f"LAST-{mode}", f"LAST-{mode}", 5, shipped=1)
     ship()
     ship_and_return(SHOP)
-    ship()
-    drop_the_last_orders()
+    for path in ship():
+        drop_orders(path)
 
 
 def recall_and_count():

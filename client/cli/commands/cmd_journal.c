@@ -20,6 +20,8 @@ enum {
     SHIP_RETRY_MS = 2 * 60 * 1000,
     SHIP_IDLE_MS =
         5 * 60 * 1000, /* a segment is stored this often even if nothing has changed */
+    SHIP_CATCH_UP_PAUSE_MS = 50,
+    SHIP_CATCH_UP_ROUNDS_MAX = 100,
     SHIP_KNOWN_MAX = 200 * 1000,
     SHIP_SKUS_PER_CALL = 100,
 };
@@ -337,6 +339,34 @@ static enum command_exit ship_next(struct shipper *shipper)
     return ship_begin(shipper);
 }
 
+static void ship_pause(int64_t pause_ms)
+{
+    (void)nanosleep(&(struct timespec){pause_ms / 1000, pause_ms % 1000 * 1000 * 1000},
+                    NULL);
+}
+
+/* A round leaves out the orders that other shards have not confirmed yet, although their callers have a
+ * response. With --once, no later round would store them. */
+static enum command_exit ship_catch_up(struct shipper *shipper)
+{
+    const int64_t wanted_ms = shipper->newest_ms;
+    enum command_exit result = COMMAND_OK;
+    for (unsigned round = 0; result == COMMAND_OK && shipper->complete_ms <= wanted_ms;
+         round++) {
+        const int64_t changes = shipper->changes;
+        if (round == SHIP_CATCH_UP_ROUNDS_MAX) {
+            fprintf(stderr, "warning: the journal lacks orders after complete_time, "
+                            "because they wait for "
+                            "another shard; check souk status, and run this again\n");
+            break;
+        }
+        ship_pause(SHIP_CATCH_UP_PAUSE_MS);
+        result = ship_next(shipper);
+        shipper->changes += changes;
+    }
+    return result;
+}
+
 static enum command_exit ship_run(struct shipper *shipper, int64_t interval_ms)
 {
     struct cli *cli = shipper->cli;
@@ -353,11 +383,10 @@ static enum command_exit ship_run(struct shipper *shipper, int64_t interval_ms)
             fprintf(stderr, "journal   %lld changes stored\n",
                     (long long)shipper->changes);
         }
-        (void)nanosleep(
-            &(struct timespec){interval_ms / 1000, interval_ms % 1000 * 1000 * 1000},
-            NULL);
+        ship_pause(interval_ms);
         result = ship_next(shipper);
     }
+    result = result == COMMAND_OK ? ship_catch_up(shipper) : result;
     if (result == COMMAND_OK) {
         json_t *shown = json_pack("{s:I}", "changes", (json_int_t)shipper->changes);
         output_time(shown, "complete_time", shipper->complete_ms);
