@@ -24,9 +24,7 @@ from lib.context import Context
 
 TITLE = "experiments: false positives of A/A tests, and a planted lift, on real purchases"
 ROUNDS = 1
-SAME_TRIALS, PLANTED_TRIALS = 1000, 20
-PEEKED_TRIALS, PEEKED_DAYS = 200, 14
-EXPERIMENTS_PER_DOCUMENT = 50
+PEEKED_DAYS = 14
 IDS_PER_COMMAND = 200
 LIFT = 0.2
 METRICS = ("conversion", "order_value", "revenue_per_customer")
@@ -34,6 +32,15 @@ PEEKED_METRICS = (*METRICS, "capped_revenue_per_customer")
 LIMIT_S = 600
 
 Line = tuple[str, str, float]  # customer, time, amount
+
+
+@dataclasses.dataclass
+class Counts:
+    """Of experiments. A run of one second has one of each kind."""
+    same: int = 1000
+    peeked: int = 200
+    planted: int = 20
+    per_document: int = 50
 
 
 @dataclasses.dataclass
@@ -62,6 +69,7 @@ class Trials:
     """One shop's July to September on a node of its own. Each copy of it has a year to itself."""
 
     def __init__(self, context: Context, shop: Shop, path: pathlib.Path) -> None:
+        self.counts = Counts() if context.seconds >= 2 else Counts(1, 1, 1, 1)
         with lzma.open(path, "rt", encoding="utf-8") as source:
             lines = [line for line in map(shop.read, csv.DictReader(source)) if line]
         self.customers = sorted({line[0] for line in lines})
@@ -108,24 +116,24 @@ class Trials:
         return report
 
     def same(self) -> Iterator[Any]:
-        for first in range(0, SAME_TRIALS, EXPERIMENTS_PER_DOCUMENT):
-            names = [f"same-{first + each}" for each in range(EXPERIMENTS_PER_DOCUMENT)]
+        for first in range(0, self.counts.same, self.counts.per_document):
+            names = [f"same-{first + each}" for each in range(self.counts.per_document)]
             self.define(names, 2000)
             yield from map(self.report, names)
-            self.context.say(f"{self.name}: {first + len(names)} of {SAME_TRIALS} A/A experiments")
+            self.context.say(f"{self.name}: {first + len(names)} of {self.counts.same} A/A experiments")
 
     def peeked(self) -> Iterator[list[Any]]:
-        for first in range(0, PEEKED_TRIALS, EXPERIMENTS_PER_DOCUMENT):
-            names = [f"peeked-{first + each}" for each in range(EXPERIMENTS_PER_DOCUMENT)]
+        for first in range(0, self.counts.peeked, self.counts.per_document):
+            names = [f"peeked-{first + each}" for each in range(self.counts.per_document)]
             self.define(names, 2000)
             for name in names:
                 yield [self.report(name, "--until", f"2000-07-{2 + day:02}T00:00:00Z")
                        for day in range(PEEKED_DAYS)]
-            self.context.say(f"{self.name}: {first + len(names)} of {PEEKED_TRIALS} read daily")
+            self.context.say(f"{self.name}: {first + len(names)} of {self.counts.peeked} read daily")
 
     def planted(self) -> Iterator[Any]:
         """Some of the control's customers do not buy, which leaves the other variant LIFT ahead."""
-        for year in range(2001, 2001 + PLANTED_TRIALS):
+        for year in range(2001, 2001 + self.counts.planted):
             self.define([f"planted-{year}"], year)
             chance, absent = random.Random(year), set()
             for first in range(0, len(self.customers), IDS_PER_COMMAND):
@@ -135,7 +143,7 @@ class Trials:
                            if row["variant"] == "a" and chance.random() < LIFT / (1 + LIFT)}
             self.load(year, absent)
             yield self.report(f"planted-{year}")
-            self.context.say(f"{self.name}: {year - 2000} of {PLANTED_TRIALS} planted lifts")
+            self.context.say(f"{self.name}: {year - 2000} of {self.counts.planted} planted lifts")
 
 
 def measure(trials: Trials) -> Iterator[Case]:
@@ -153,7 +161,7 @@ def measure(trials: Trials) -> Iterator[Case]:
     trials.load(2000, set())
     before_s = trials.context.cpu_s([trials.node.pid])
     same = list(trials.same())
-    cpu_s = (trials.context.cpu_s([trials.node.pid]) - before_s) / SAME_TRIALS
+    cpu_s = (trials.context.cpu_s([trials.node.pid]) - before_s) / trials.counts.same
     peeked = list(trials.peeked())
     planted = list(trials.planted())
     for metric in PEEKED_METRICS:

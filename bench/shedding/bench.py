@@ -60,7 +60,7 @@ def without_data(source: pathlib.Path, _seconds: float) -> Sample:
 
 
 def start(context: Context) -> list[Case]:
-    source = pathlib.Path(os.environ.get("SOUK_DATA", "data")) / DATA
+    source = pathlib.Path(os.environ.get("SOUK_DATA") or TOP / ".." / "shared" / "data") / DATA
     if not source.exists():
         return [Case("one node", "personal/s", functools.partial(without_data, source), optional=True)]
     with lzma.open(source, "rt", encoding="latin-1") as file:

@@ -20,7 +20,7 @@ from lib.context import TOP, Context
 TITLE = "memory, disk and CPU of one replica per SKU, level, customer, event and order"
 ROUNDS = 1
 SKUS, CUSTOMERS, EVENTS, ORDERS = 100_000, 100_000, 1_000_000, 10_000
-SMOKE_SHARE = 100  # a run of one second takes so many times fewer rows
+SMOKE_SHARE = 5  # a run of one second takes so many times fewer rows; still fewer would vanish in the noise
 IN_FLIGHT = 50
 ORDER_LINES = 3
 SETTLE_S = 3  # for the item counts, which are built after the start

@@ -25,8 +25,10 @@ def problems_of(document, name):
         missing = ROW_KEYS - set(row)
         if missing:
             found.append(f"{row.get('case')}: lacks {', '.join(sorted(missing))}")
-        elif not isinstance(row["ours"], (int, float)) or row["ours"] <= 0:
+        elif not isinstance(row["ours"], (int, float)) or row["ours"] < 0:
             found.append(f"{row['case']}: ours is {row['ours']!r}")
+        elif row["ours"] == 0 and row["unit"] != "%" and "ours <=" not in (row["bar"] or ""):
+            found.append(f"{row['case']}: ours is 0, and neither a share nor bounded from above")
         elif row["peer"] is None and not row.get("why"):
             found.append(f"{row['case']}: no peer and no reason")
     return found
