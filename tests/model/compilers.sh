@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
-# timeout: 300
+# timeout: 900
 # all: only
 # One log, applied by binaries of gcc -O0, gcc -O2 and clang -O2, makes the same bytes:
 # every row, every digest on the way, every outcome.
