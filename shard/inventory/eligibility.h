@@ -111,10 +111,8 @@ MUST_USE enum status inventory_match(const struct inventory *inventory,
 struct roaring_bitmap_s *eligibility_stocked(const struct inventory *inventory,
                                              const struct eligibility_query *query,
                                              struct eligibility_slice *out);
-/* Adds those of them whose stock only the row can confirm, apart from allotments. True: that is all of them. */
-bool eligibility_doubt_stock(const struct inventory *inventory,
-                             const struct eligibility_query *query,
-                             struct roaring_bitmap_s *skus);
+/* Whether only their rows can confirm that stock. For SKUs with allotments, that is always so. */
+bool eligibility_doubts_stock(const struct eligibility_query *query);
 
 struct eligibility_identity {
     uint64_t sku_hash; /* 0: the hash is of no SKU id, alias or GTIN of this shard */

@@ -50,16 +50,20 @@ static int64_t geo_cosine(int64_t angle)
     return geo_sine(GEO_PI / 2 - (angle < 0 ? -angle : angle));
 }
 
+/* Rounded down. Newton's method, from a power of two that is not below the root. */
 static int64_t geo_root(geo_wide square)
 {
-    geo_wide root = 0;
-    for (int bit = GEO_BITS + 1; bit >= 0; bit--) {
-        geo_wide next = root + ((geo_wide)1 << bit);
-        if (next * next <= square) {
-            root = next;
-        }
+    if (square == 0) {
+        return 0;
     }
-    return (int64_t)root;
+    const uint64_t high = (uint64_t)(square >> 64);
+    const int bits =
+        high != 0 ? 128 - __builtin_clzll(high) : 64 - __builtin_clzll((uint64_t)square);
+    int64_t root = (int64_t)1 << (bits + 1) / 2;
+    for (int64_t next; (next = (root + (int64_t)(square / root)) / 2) < root;) {
+        root = next;
+    }
+    return root;
 }
 
 /* The arc whose sine it is, from 0 to one over the root of two, where the series is quick.
@@ -84,16 +88,52 @@ static int64_t geo_arc(int64_t sine)
     return square >= one ? GEO_PI / 2 : GEO_PI / 2 - geo_arc_near(geo_root(one - square));
 }
 
+struct geo_vector geo_vector_of(struct geo_point point)
+{
+    const int64_t up = geo_radians(point.latitude_e7),
+                  round = geo_radians(point.longitude_e7);
+    const int64_t radius = geo_cosine(up);
+    return (struct geo_vector){{geo_product(radius, geo_cosine(round)),
+                                geo_product(radius, geo_sine(round)), geo_sine(up)}};
+}
+
+struct geo_chord {
+    geo_wide square;
+    geo_wide bound; /* at least its length */
+};
+
+static struct geo_chord geo_chord(const struct geo_vector *a, const struct geo_vector *b)
+{
+    struct geo_chord chord = {0};
+    for (unsigned i = 0; i < 3; i++) {
+        const int64_t side = a->axes[i] - b->axes[i];
+        chord.square += (geo_wide)side * side;
+        chord.bound += side < 0 ? -side : side;
+    }
+    return chord;
+}
+
+int64_t geo_vector_distance_m(const struct geo_vector *a, const struct geo_vector *b)
+{
+    int64_t arc = geo_arc(geo_root(geo_chord(a, b).square / 4));
+    return (int64_t)((geo_wide)arc * 2 * GEO_RADIUS_M / GEO_ONE);
+}
+
 int64_t geo_distance_m(struct geo_point a, struct geo_point b)
 {
-    int64_t a_up = geo_radians(a.latitude_e7), a_round = geo_radians(a.longitude_e7);
-    int64_t b_up = geo_radians(b.latitude_e7), b_round = geo_radians(b.longitude_e7);
-    int64_t x = geo_product(geo_cosine(a_up), geo_cosine(a_round)) -
-                geo_product(geo_cosine(b_up), geo_cosine(b_round));
-    int64_t y = geo_product(geo_cosine(a_up), geo_sine(a_round)) -
-                geo_product(geo_cosine(b_up), geo_sine(b_round));
-    int64_t z = geo_sine(a_up) - geo_sine(b_up);
-    geo_wide chord = (geo_wide)x * x + (geo_wide)y * y + (geo_wide)z * z;
-    int64_t arc = geo_arc(geo_root(chord / 4));
-    return (int64_t)((geo_wide)arc * 2 * GEO_RADIUS_M / GEO_ONE);
+    const struct geo_vector from = geo_vector_of(a), to = geo_vector_of(b);
+    return geo_vector_distance_m(&from, &to);
+}
+
+/* Arcs differ by at least as much as their chords, so chords that differ by over two metres decide. */
+int geo_compare(const struct geo_vector *from, const struct geo_vector *a,
+                const struct geo_vector *b)
+{
+    const struct geo_chord x = geo_chord(from, a), y = geo_chord(from, b);
+    const geo_wide margin = (x.bound + y.bound) * (2 * GEO_ONE / GEO_RADIUS_M);
+    geo_wide difference = x.square - y.square;
+    if (difference != 0 && difference >= -margin && difference <= margin) {
+        difference = geo_vector_distance_m(from, a) - geo_vector_distance_m(from, b);
+    }
+    return (difference > 0) - (difference < 0);
 }

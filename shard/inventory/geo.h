@@ -34,7 +34,17 @@ static inline bool geo_known(struct geo_point point)
     return point.latitude_e7 != 0 || point.longitude_e7 != 0;
 }
 
+/* A point as a unit vector in fixed point. Computing it is most of the work of a distance. */
+struct geo_vector {
+    int64_t axes[3];
+};
+
+struct geo_vector geo_vector_of(struct geo_point point);
+/* The sign of the distance to `a` minus that to `b`, both in whole metres. */
+int geo_compare(const struct geo_vector *from, const struct geo_vector *a,
+                const struct geo_vector *b);
 /* Metres along the surface, rounded down. */
+int64_t geo_vector_distance_m(const struct geo_vector *a, const struct geo_vector *b);
 int64_t geo_distance_m(struct geo_point a, struct geo_point b);
 
 #endif

@@ -51,7 +51,7 @@ enum {
  * and inventory_apply. What is borrowed holds for the call. */
 struct inventory_sink {
     void *context;
-    /* New, or in the place of the SKU of this hash; whatever its state. */
+    /* New, or in the place of the SKU of this hash; whatever its state. Not for a change of prices alone. */
     void (*sku_put)(void *context, uint64_t sku_hash, const struct inventory_sku *sku);
     /* It was put before, and is deleted. */
     void (*sku_remove)(void *context, uint64_t sku_hash);

@@ -171,4 +171,8 @@ enum status read_check(const struct inventory *inventory,
                        const struct inventory_query *query, struct arena *arena,
                        struct inventory_answer *out);
 
+/* What the query's locations can sell of the SKU. Adds the levels that it visits to `levels_read`. */
+struct stock_total read_total(const struct sku_row *sku,
+                              const struct inventory_query *query, uint64_t *levels_read);
+
 #endif

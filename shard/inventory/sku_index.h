@@ -17,6 +17,7 @@
 struct sku_index;
 struct sku_row;
 struct facet_cache;
+struct stock_cache;
 struct word_index;
 struct level_row;
 struct roaring_bitmap_s;
@@ -31,9 +32,8 @@ enum {
 
 /* The index's part of a SKU row. */
 struct sku_index_entry {
-    uint32_t number;                  /* from 1; 0 until the SKU is indexed */
-    uint32_t levels[SKU_STOCK_TERMS]; /* how many of its levels have each stock term */
-    uint32_t stock_bound;             /* the sum of its levels' */
+    uint32_t number;      /* from 1; 0 until the SKU is indexed */
+    uint32_t stock_bound; /* the sum of its levels' */
 };
 
 /* What a listing needs of a SKU, so that it reads few rows. */
@@ -47,6 +47,7 @@ struct sku_summary {
     bool list_priced;
     bool allotted; /* one of its levels may have allotments */
     bool kit;
+    bool has_release;
 };
 
 struct sku_index *sku_index_new(uint64_t hash_seed);
@@ -60,11 +61,18 @@ void sku_index_forget(struct sku_index *index, const struct sku_row *row);
 /* Call after the row's document was set to `sku`. */
 void sku_index_put(struct sku_index *index, struct sku_row *row,
                    const struct inventory_sku *sku);
+/* Call instead of those two if only prices and costs differ. */
+void sku_index_reprice(struct sku_index *index, const struct sku_row *row,
+                       const struct inventory_sku *before,
+                       const struct inventory_sku *after);
 /* Call before a row is deleted, once its levels are empty. */
 void sku_index_remove(struct sku_index *index, struct sku_row *row);
 /* Call after a level's buckets changed. */
 void sku_index_level(struct sku_index *index, struct level_row *level);
 
+/* The term of the SKUs that are in stock at the location, or orderable there. */
+uint64_t sku_index_stock_term(const struct sku_index *index, bool backorders,
+                              struct slice location_id);
 /* Combine a bitmap, in place, with the numbers of the SKUs that have the term. */
 void sku_index_intersect(const struct sku_index *index, uint64_t term,
                          struct roaring_bitmap_s *bitmap);
@@ -77,7 +85,8 @@ void sku_index_unite_stocked(const struct sku_index *index, int64_t units,
                              struct roaring_bitmap_s *bitmap);
 /* `number` comes from a bitmap of this index. */
 const struct sku_row *sku_index_row(const struct sku_index *index, uint32_t number);
-/* Reads fill it, so it is not const. */
+/* Reads fill these two, so they are not const. */
+struct stock_cache *sku_index_stock(const struct sku_index *index);
 struct facet_cache *sku_index_facets(const struct sku_index *index);
 /* Every number is below this. */
 uint32_t sku_index_number_end(const struct sku_index *index);
@@ -85,6 +94,9 @@ uint32_t sku_index_number_end(const struct sku_index *index);
 uint32_t sku_index_numbers(const struct sku_index *index, uint64_t term, uint32_t *out);
 /* By number. Valid until the index changes. */
 const struct sku_summary *sku_index_summaries(const struct sku_index *index);
+/* Of an ACTIVE SKU: its release time if it has one, and INT64_MIN before that; else its creation. */
+int64_t sku_index_arrival_ms(const struct sku_index *index, uint32_t number,
+                             int64_t now_ms);
 const struct word_index *sku_index_words(const struct sku_index *index);
 /* An estimate. */
 uint64_t sku_index_memory_bytes(const struct sku_index *index);

@@ -24,7 +24,7 @@ enum sku_term_field {
     SKU_TERM_ATTRIBUTE = 8,
     SKU_TERM_OPTION = 9,
     SKU_TERM_ACTIVE = 10,
-    SKU_TERM_IN_STOCK = 11,  /* at the location that is the value, or anywhere */
+    SKU_TERM_IN_STOCK = 11,  /* at the location that is the value */
     SKU_TERM_ORDERABLE = 12, /* likewise, counting the backorder limit */
     SKU_TERM_NAME_TRIGRAM = 13,
     SKU_TERM_PRICE_BAND = 14, /* its value is the number of the band */

@@ -34,6 +34,7 @@
 #include "shard/inventory/sales.h"
 #include "shard/inventory/sku_index.h"
 #include "shard/inventory/source_lane.h"
+#include "shard/inventory/stock_cache.h"
 #include "shard/inventory/table.h"
 #include "shard/storage/ancestry.h"
 #include "shard/storage/store.h"
@@ -91,7 +92,8 @@ struct location_row {
     struct table_node node;
     struct list dirty;
     struct inventory_location
-        *view; /* one block of memory with everything it points at */
+        *view;                /* one block of memory with everything it points at */
+    struct geo_vector vector; /* of its coordinates */
     bool copy;
     const struct inventory *inventory;
     struct count_row *count; /* the open count of this location; NULL: none */
@@ -405,6 +407,8 @@ bool state_owns(const struct inventory *inventory, uint64_t hash);
 struct sku_row *state_sku_find(const struct inventory *inventory, struct slice sku_id);
 struct location_row *state_location_find(const struct inventory *inventory,
                                          struct slice location_id);
+/* The index of the location among the levels, or where it would go. */
+uint32_t state_level_place(const struct sku_row *sku, struct slice location_id);
 struct level_row *state_level_find(const struct sku_row *sku, struct slice location_id);
 /* All zero, in the SKU's array, not dirty. */
 struct level_row *state_level_add(struct inventory *inventory, struct sku_row *sku,

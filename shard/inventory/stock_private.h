@@ -15,10 +15,11 @@ int64_t level_clip(wide value);
  * the first that is offered. */
 struct level_source {
     /* For one piece of a split line, at level 4: these come first, however little they have. */
-    bool by_routing;        /* priority, then a preorder's promise, then distance */
-    bool by_preference;     /* the preferred locations */
-    struct geo_point near;  /* not known: where most is */
-    struct slice preferred; /* as of inventory_hold_create */
+    bool by_routing;       /* priority, then a preorder's promise, then distance */
+    bool by_preference;    /* the preferred locations */
+    struct geo_point near; /* not known: where most is */
+    struct geo_vector near_vector; /* set with the first level */
+    struct slice preferred;        /* as of inventory_hold_create */
     struct slice channel;
     int64_t preorder_ms; /* the present time; 0: no preorder */
     wide requested;

@@ -162,10 +162,38 @@ static void catalog_sku_encode(struct inventory *inventory, struct sku_row *row,
     buffer_close(&document);
 }
 
+/* Compares the stored forms, so that a catalogue that is sent again whole is cheap too. */
+static bool catalog_only_repriced(const struct sku_row *row,
+                                  const struct inventory_sku *before,
+                                  struct inventory_sku after)
+{
+    struct buffer document = {0};
+    if (row->document == NULL ||
+        (after.release_ms > before->update_ms && after.release_ms <= after.update_ms)) {
+        return false; /* new, or released since */
+    }
+    after.price = before->price;
+    after.cost = before->cost;
+    after.list_prices = before->list_prices;
+    after.price_history = before->price_history;
+    after.etag = before->etag;
+    after.update_ms = before->update_ms;
+    rows_sku_encode(&document, &after);
+    const bool same =
+        slice_equal(buffer_slice(&document), slice_of(row->document, row->document_size));
+    buffer_close(&document);
+    return same;
+}
+
+/* `before` may not borrow from the row. */
 static void catalog_sku_store(struct inventory *inventory, struct sku_row *row,
+                              const struct inventory_sku *before,
                               const struct inventory_sku *sku)
 {
-    sku_index_forget(inventory->index, row);
+    const bool only_repriced = catalog_only_repriced(row, before, *sku);
+    if (!only_repriced) {
+        sku_index_forget(inventory->index, row);
+    }
     catalog_sku_encode(inventory, row, sku);
     row->state = sku->state;
     row->kit = sku->kit.size > 0;
@@ -174,8 +202,12 @@ static void catalog_sku_store(struct inventory *inventory, struct sku_row *row,
     lots_configure(inventory, row, sku->lots);
     lots_set_shelf_life(inventory, row, sku->min_shelf_life_days);
     state_dirty(inventory, &inventory->dirty_skus, &row->dirty, row->document_size);
-    sku_index_put(inventory->index, row, sku);
-    state_tell_put(inventory, row, sku);
+    if (only_repriced) {
+        sku_index_reprice(inventory->index, row, before, sku);
+    } else {
+        sku_index_put(inventory->index, row, sku);
+        state_tell_put(inventory, row, sku);
+    }
 }
 
 /* The row of the id; refuses a foreign range and an id that shares its hash. */
@@ -324,7 +356,7 @@ void catalog_sku_upsert(struct inventory *inventory,
     }
     merged.etag = state_etag_mint(inventory);
     merged.update_ms = inventory->log_ms;
-    catalog_sku_store(inventory, row, &merged);
+    catalog_sku_store(inventory, row, &before, &merged);
     alias_claim(inventory, command, arena);
     out->status = view_sku(row, arena, &merged);
     if (out->status == STATUS_OK) {
@@ -370,6 +402,7 @@ void catalog_price_strike(struct inventory *inventory,
     if (out->status != STATUS_OK) {
         return;
     }
+    const struct inventory_sku before = sku;
     if (!price_book_strike(&sku, &command->price, command->at_ms, inventory->log_ms,
                            arena)) {
         outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_LIST_PRICES);
@@ -377,7 +410,7 @@ void catalog_price_strike(struct inventory *inventory,
     }
     sku.etag = state_etag_mint(inventory);
     sku.update_ms = inventory->log_ms;
-    catalog_sku_store(inventory, row, &sku);
+    catalog_sku_store(inventory, row, &before, &sku);
 }
 
 void catalog_sku_delete(struct inventory *inventory,

@@ -12,16 +12,14 @@
 #include "shard/inventory/word_index.h"
 
 enum {
-    /* With more locations, "in stock anywhere" selects and the rows decide. */
+    /* With more locations, the channel's bitmap selects and the rows decide. */
     ELIGIBILITY_LOCATIONS_UNITED_MAX = 32,
-    /* Few candidates are sorted by hash. Many are met by walking the table in hash order,
+    /* Sparse candidates are sorted by hash. Dense ones are met by walking the table in hash order,
      * which stops as soon as the slice is full. */
-    ELIGIBILITY_SORTED_MAX = 4096,
-    ELIGIBILITY_SPARSE_RATIO = 4,
+    ELIGIBILITY_SORTED_ALWAYS = 4096,
     ELIGIBILITY_WALK_WORK = 3, /* of stepping to a row */
     ELIGIBILITY_WALK_BATCH = 32,
     ELIGIBILITY_TEST_WORK = 100, /* of parsing a test and looking it up */
-    ELIGIBILITY_SORT_WORK = 6,   /* per row */
 };
 
 /* One slice being read. */
@@ -78,33 +76,6 @@ static void locations_check(const struct reading *reading)
         location_serving(reading->inventory, NULL, query->demand.channel) == NULL;
 }
 
-/* The locations whose stock counts. False: all do, or too many to list. */
-static bool locations_list(const struct reading *reading,
-                           struct slice out_ids[ELIGIBILITY_LOCATIONS_UNITED_MAX],
-                           uint32_t *out_count)
-{
-    const struct eligibility_query *query = reading->query;
-    const struct location_row *row = NULL;
-    uint32_t count = query->location_count;
-    if (count > ELIGIBILITY_LOCATIONS_UNITED_MAX ||
-        (count == 0 && query->demand.channel.size == 0)) {
-        return false;
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        out_ids[i] = query->location_ids[i];
-    }
-    while (query->location_count == 0 &&
-           (row = location_serving(reading->inventory, row, query->demand.channel)) !=
-               NULL) {
-        if (count == ELIGIBILITY_LOCATIONS_UNITED_MAX) {
-            return false;
-        }
-        out_ids[count++] = row->node.id;
-    }
-    *out_count = count;
-    return true;
-}
-
 /* --- Candidates ---------------------------------------------------------------------- */
 
 /* Frees `other`. The first slice counts what this rules out. */
@@ -121,23 +92,29 @@ static uint32_t candidates_intersect(struct reading *reading, roaring_bitmap_t *
 static roaring_bitmap_t *candidates_in_stock(const struct reading *reading)
 {
     const struct inventory *inventory = reading->inventory;
-    struct slice ids[ELIGIBILITY_LOCATIONS_UNITED_MAX];
-    uint32_t count = 0;
-    uint64_t anywhere = sku_term_present(
-        inventory->options.hash_seed,
-        reading->query->demand.allow_backorder ? SKU_TERM_ORDERABLE : SKU_TERM_IN_STOCK,
-        (struct slice){0});
-    roaring_bitmap_t *bitmap = roaring_bitmap_create();
+    const struct eligibility_query *query = reading->query;
+    const struct inventory_demand *demand = &query->demand;
+    const bool by_channel = query->location_count == 0 ||
+                            query->location_count > ELIGIBILITY_LOCATIONS_UNITED_MAX;
+    roaring_bitmap_t *bitmap =
+        by_channel ? roaring_bitmap_copy(stock_cache_skus(inventory, demand))
+                   : roaring_bitmap_create();
     ASSERT(bitmap != NULL);
     sku_index_unite(inventory->index,
                     sku_term_present(inventory->options.hash_seed, SKU_TERM_UNTRACKED,
                                      (struct slice){0}),
                     bitmap);
-    if (!locations_list(reading, ids, &count)) {
-        sku_index_unite(inventory->index, anywhere, bitmap);
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        sku_index_unite(inventory->index, sku_term_text(anywhere, ids[i]), bitmap);
+    for (uint32_t i = 0; i < query->location_count; i++) {
+        const struct location_row *row =
+            state_location_find(inventory, query->location_ids[i]);
+        /* The channel's bitmap lacks the locations that sell only if they are named. */
+        if (row != NULL && location_sells(row, demand->channel, true) &&
+            !(by_channel && location_sells(row, demand->channel, false))) {
+            sku_index_unite(inventory->index,
+                            sku_index_stock_term(inventory->index,
+                                                 demand->allow_backorder, row->node.id),
+                            bitmap);
+        }
     }
     return bitmap;
 }
@@ -211,34 +188,20 @@ roaring_bitmap_t *eligibility_stocked(const struct inventory *inventory,
     return reading.candidates;
 }
 
-bool eligibility_doubt_stock(const struct inventory *inventory,
-                             const struct eligibility_query *query,
-                             roaring_bitmap_t *skus)
+bool eligibility_doubts_stock(const struct eligibility_query *query)
 {
-    uint64_t anywhere = sku_term_present(inventory->options.hash_seed, SKU_TERM_IN_STOCK,
-                                         (struct slice){0});
-    uint32_t closed = 0;
-    for (const struct location_row *row = NULL;
-         (row = location_next(inventory, row)) != NULL;) {
-        if (!location_sells(row, query->demand.channel, query->location_count > 0) &&
-            ++closed <= ELIGIBILITY_LOCATIONS_UNITED_MAX) {
-            sku_index_unite(inventory->index, sku_term_text(anywhere, row->node.id),
-                            skus);
-        }
-    }
-    return closed > ELIGIBILITY_LOCATIONS_UNITED_MAX ||
-           query->location_count > ELIGIBILITY_LOCATIONS_UNITED_MAX ||
+    return query->location_count > ELIGIBILITY_LOCATIONS_UNITED_MAX ||
            query->demand.quantity > 1 || query->demand.allow_backorder;
 }
 
 /* --- The slice ----------------------------------------------------------------------- */
 
-/* False when the slice ends before this row. */
-static bool slice_has_room(struct reading *reading, const struct sku_row *row)
+/* False when the slice ends before this SKU. */
+static bool slice_has_room(struct reading *reading, uint64_t sku_hash)
 {
     struct eligibility_slice *out = reading->out;
     out->more = out->count == reading->limit || row_scan_exhausted(&reading->scan);
-    out->next = out->more ? row->node.hash : 0;
+    out->next = out->more ? sku_hash : 0;
     return !out->more;
 }
 
@@ -268,8 +231,12 @@ static bool slice_meets_condition(struct reading *reading, const struct sku_row 
     return filter_match_facts(reading->condition, &sku, facts);
 }
 
-static void slice_consider(struct reading *reading, const struct sku_row *row)
+/* It reads the row only for what the bitmaps leave open. */
+static void slice_consider(struct reading *reading, uint32_t number)
 {
+    const struct sku_index *index = reading->inventory->index;
+    const struct sku_summary *summary = &sku_index_summaries(index)[number];
+    const struct sku_row *row = sku_index_row(index, number);
     if (reading->condition != NULL && !slice_meets_condition(reading, row)) {
         return;
     }
@@ -278,18 +245,16 @@ static void slice_consider(struct reading *reading, const struct sku_row *row)
         return;
     }
     if (reading->query->in_stock &&
+        (summary->allotted || eligibility_doubts_stock(reading->query)) &&
         !row_scan_sellable(&reading->scan, &reading->stock, row)) {
         reading->out->not_sellable++;
         return;
     }
     if (reading->create_ms != NULL) {
-        struct inventory_sku sku;
-        row_scan_decode(&reading->scan, row, &sku);
-        reading->create_ms[reading->out->count] = sku.release_ms > reading->query->now_ms
-                                                      ? INT64_MIN
-                                                      : inventory_sku_arrival_ms(&sku);
+        reading->create_ms[reading->out->count] =
+            sku_index_arrival_ms(index, number, reading->query->now_ms);
     }
-    reading->hashes[reading->out->count++] = row->node.hash;
+    reading->hashes[reading->out->count++] = summary->hash;
 }
 
 /* Rows and their documents lie all over memory, so a batch is prefetched before it is read. */
@@ -310,53 +275,72 @@ static void slice_walk(struct reading *reading)
             memory_prefetch(rows[i]->document + rows[i]->document_size - 1);
         }
         for (unsigned i = 0; i < count; i++) {
-            if (!slice_has_room(reading, rows[i])) {
+            if (!slice_has_room(reading, rows[i]->node.hash)) {
                 return;
             }
             reading->scan.work += ELIGIBILITY_WALK_WORK;
             if (roaring_bitmap_contains(reading->candidates, rows[i]->indexed.number)) {
-                slice_consider(reading, rows[i]);
+                slice_consider(reading, rows[i]->indexed.number);
             }
         }
     }
 }
 
-struct sorted_row {
-    uint64_t hash;
-    const struct sku_row *row;
-};
-
-static int sorted_row_compare(const void *left, const void *right)
+/* A bucket sort: hashes are uniform, so a bucket's chain is short and is sorted only when it is reached. */
+static void slice_sort(struct reading *reading, uint32_t count)
 {
-    const struct sorted_row *a = left;
-    const struct sorted_row *b = right;
-    return (a->hash > b->hash) - (a->hash < b->hash);
-}
-
-static void slice_sort(struct reading *reading, size_t candidates)
-{
-    uint32_t *numbers = memory_alloc(candidates * sizeof *numbers);
-    struct sorted_row *rows = memory_alloc(candidates * sizeof *rows);
-    size_t count = 0;
+    const struct sku_summary *summaries = sku_index_summaries(reading->inventory->index);
+    const struct key_range range = reading->inventory->options.range;
+    const uint64_t from = reading->from > range.start ? reading->from : range.start;
+    const int spare_bits =
+        __builtin_clzll(count | 2) - __builtin_clzll((range.end - 1 - from) | 1);
+    const int shift = spare_bits >= 0 ? spare_bits + 1 : 0;
+    const size_t buckets = (size_t)((range.end - 1 - from) >> shift) + 1;
+    /* Links are indexes in `numbers` plus 1. */
+    uint32_t *numbers = memory_zalloc((2 * (size_t)count + buckets) * sizeof *numbers),
+             *next = numbers + count, *heads = next + count;
     roaring_bitmap_to_uint32_array(reading->candidates, numbers);
-    for (size_t i = 0; i < candidates; i++) {
-        const struct sku_row *row = sku_index_row(reading->inventory->index, numbers[i]);
-        rows[count] = (struct sorted_row){.hash = row->node.hash, .row = row};
-        count += row->node.hash >= reading->from;
+    for (uint32_t i = 0; i < count; i++) {
+        const uint64_t hash = summaries[numbers[i]].hash;
+        memory_prefetch(&summaries[numbers[i + ELIGIBILITY_WALK_BATCH < count
+                                               ? i + ELIGIBILITY_WALK_BATCH
+                                               : i]]);
+        if (hash >= from) {
+            next[i] = heads[(hash - from) >> shift];
+            heads[(hash - from) >> shift] = i + 1;
+        }
     }
-    qsort(rows, count, sizeof *rows, sorted_row_compare);
-    for (size_t i = 0; i < count && slice_has_room(reading, rows[i].row); i++) {
-        slice_consider(reading, rows[i].row);
+    for (uint32_t *head = heads; head < heads + buckets;) {
+        uint32_t *least = head;
+        if (*head == 0) {
+            head++;
+            continue;
+        }
+        for (uint32_t *link = &next[*head - 1]; *link != 0; link = &next[*link - 1]) {
+            least =
+                summaries[numbers[*link - 1]].hash < summaries[numbers[*least - 1]].hash
+                    ? link
+                    : least;
+        }
+        const uint32_t number = numbers[*least - 1];
+        if (!slice_has_room(reading, summaries[number].hash)) {
+            break;
+        }
+        slice_consider(reading, number);
+        *least = next[*least - 1];
     }
-    free(rows);
     free(numbers);
+    reading->scan.work += count; /* last, so that the slice advances */
 }
 
 static void slice_fill(struct reading *reading, uint64_t candidates)
 {
-    if (candidates <= ELIGIBILITY_SORTED_MAX &&
-        candidates * ELIGIBILITY_SPARSE_RATIO <= reading->inventory->skus.count) {
-        slice_sort(reading, (size_t)candidates);
+    const uint64_t skus = reading->inventory->skus.count;
+    const uint64_t walked = (reading->limit - reading->out->count) * skus / candidates;
+    if (candidates <= ELIGIBILITY_SORTED_ALWAYS ||
+        (candidates <= FILTER_SLICE_WORK &&
+         candidates <= walked * ELIGIBILITY_WALK_WORK)) {
+        slice_sort(reading, (uint32_t)candidates);
     } else {
         slice_walk(reading);
     }
@@ -430,9 +414,7 @@ static enum status group_read(struct reading *reading, struct slice text,
         slice_fill(reading, count);
     }
     /* Counted last, so that the first condition of a slice always advances. */
-    reading->scan.work +=
-        (uint64_t)reading->condition_cost.tests * ELIGIBILITY_TEST_WORK +
-        (count <= ELIGIBILITY_SORTED_MAX ? count * ELIGIBILITY_SORT_WORK : 0);
+    reading->scan.work += (uint64_t)reading->condition_cost.tests * ELIGIBILITY_TEST_WORK;
     roaring_bitmap_free(reading->candidates);
     reading->candidates = all;
     return STATUS_OK;

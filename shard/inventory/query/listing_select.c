@@ -195,14 +195,10 @@ enum status listing_batch_next(struct listing_slice *slice)
                 relevance_of(GRADE_ALL_WORDS, RELEVANCE_SCORE_ONE, false);
         }
     }
-    roaring_bitmap_t *unsure = roaring_bitmap_create();
-    ASSERT(unsure != NULL);
-    if (query->eligible.in_stock &&
-        eligibility_doubt_stock(slice->inventory, &query->eligible, unsure)) {
+    if (query->eligible.in_stock && eligibility_doubts_stock(&query->eligible)) {
         doubts |= DOUBT_STOCK;
     }
     memset(batch->doubts, (int)doubts, batch->count);
-    batch_doubt(batch, unsure, DOUBT_STOCK);
     batch_doubt(batch, suspects, DOUBT_DOCUMENT);
     if (slice->run->pricer != NULL) {
         batch_find_offers(slice, skus);

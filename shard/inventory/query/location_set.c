@@ -4,6 +4,12 @@
 #include <string.h>
 
 #include "shard/base/hash.h"
+#include "shard/inventory/state_private.h"
+
+enum {
+    LEVELS_PER_BISECTION = 4, /* a scan of so many costs as much */
+    LEVELS_PREFETCHED = 6,
+};
 
 _Static_assert(LOCATION_SET_SLOTS >= 2 * INVENTORY_QUERY_IDS_MAX, "at most half full");
 
@@ -46,4 +52,38 @@ bool location_set_has(const struct inventory_query *query, struct slice location
         }
     }
     return false;
+}
+
+void level_list_init(struct level_list *list, const struct sku_row *sku,
+                     const struct slice *location_ids, uint32_t location_count)
+{
+    const bool bisects = location_count > 0 && location_count <= LOCATION_SET_COUNT_MIN &&
+                         location_count * LEVELS_PER_BISECTION < sku->level_count;
+    list->levels = bisects ? list->found : sku->levels;
+    list->count = bisects ? 0 : sku->level_count;
+    for (uint32_t i = 0; bisects && i < location_count; i++) {
+        struct level_row *level = state_level_find(sku, location_ids[i]);
+        uint32_t at = 0;
+        while (at < list->count &&
+               slice_compare(list->found[at]->location->node.id, location_ids[i]) < 0) {
+            at++;
+        }
+        if (level != NULL && (at == list->count || list->found[at] != level)) {
+            memmove((void *)&list->found[at + 1], (void *)&list->found[at],
+                    (list->count++ - at) * sizeof(struct level_row *));
+            list->found[at] = level;
+        }
+    }
+}
+
+struct level_row *level_list_at(const struct level_list *list, uint32_t at)
+{
+    if (at + LEVELS_PREFETCHED < list->count) {
+        const struct level_row *later = list->levels[at + LEVELS_PREFETCHED];
+        memory_prefetch(&later->location);
+        memory_prefetch(&later->etag);
+        memory_prefetch(&later->claim);
+        memory_prefetch(&later->allotments);
+    }
+    return list->levels[at];
 }

@@ -7,6 +7,7 @@
  */
 #include "shard/base/slicing.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/query/location_set.h"
 
 struct check_group {
     const struct sku_row *sku;
@@ -58,6 +59,19 @@ static bool check_counts(const struct inventory_query *query,
                           group->location != NULL || query->location_count > 0);
 }
 
+static void check_list_levels(const struct check_plan *plan,
+                              const struct check_group *group, struct level_list *list)
+{
+    if (group->sku == NULL) {
+        list->count = 0;
+    } else if (group->location != NULL) {
+        level_list_init(list, group->sku, &group->location->node.id, 1);
+    } else {
+        level_list_init(list, group->sku, plan->query->location_ids,
+                        plan->query->location_count);
+    }
+}
+
 /* What the other lines of the SKU take of the level. */
 static wide check_claimed(const struct check_group *group, const struct level_row *level)
 {
@@ -88,8 +102,10 @@ static void check_promise(const struct check_plan *plan, struct check_group *gro
     bool fits = group->status == STATUS_OK;
     bool splits = fits && query->demand.allow_split && group->available > group->room;
     wide stock = 0;
-    for (uint32_t i = 0; i < group->sku->level_count; i++) {
-        const struct level_row *level = group->sku->levels[i];
+    struct level_list list;
+    check_list_levels(plan, group, &list);
+    for (uint32_t i = 0; i < list.count; i++) {
+        const struct level_row *level = list.levels[i];
         bool chosen = level == group->level;
         if (!check_counts(query, group, level) || (fits && !splits && !chosen)) {
             continue;
@@ -208,8 +224,10 @@ static void check_decide(struct check_plan *plan, struct check_group *group)
         group->available = INT64_MAX;
         return;
     }
-    for (uint32_t i = 0; group->sku != NULL && i < group->sku->level_count; i++) {
-        struct level_row *level = group->sku->levels[i];
+    struct level_list list;
+    check_list_levels(plan, group, &list);
+    for (uint32_t i = 0; i < list.count; i++) {
+        struct level_row *level = level_list_at(&list, i);
         if (!check_counts(plan->query, group, level)) {
             continue;
         }

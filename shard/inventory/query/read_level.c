@@ -179,10 +179,13 @@ enum status read_level_batch(const struct inventory *inventory,
                                                              : NULL);
         if (sku == NULL) {
             missing[out->missing_count++] = arena_slice(arena, query->sku_ids[i]);
+            continue;
         }
-        for (uint32_t j = 0; sku != NULL && j < sku->level_count; j++) {
-            if (read_location_wanted(query, sku->levels[j])) {
-                read_level_for(query, sku->levels[j], arena, &levels[out->level_count++]);
+        struct level_list list;
+        level_list_init(&list, sku, query->location_ids, query->location_count);
+        for (uint32_t j = 0; j < list.count; j++) {
+            if (read_location_wanted(query, list.levels[j])) {
+                read_level_for(query, list.levels[j], arena, &levels[out->level_count++]);
             }
         }
     }
@@ -213,12 +216,9 @@ enum status read_level_list(struct read_page *page)
     for (; node != NULL; node = one ? NULL : table_next(table, node)) {
         const struct sku_row *sku = CONTAINER_OF(node, struct sku_row, node);
         bool resumed = slice_equal(node->id, page->token.id);
-        for (uint32_t i = 0; i < sku->level_count; i++) {
+        for (uint32_t i = resumed ? state_level_place(sku, page->token.sub_id) : 0;
+             i < sku->level_count; i++) {
             const struct level_row *level = sku->levels[i];
-            if (resumed &&
-                slice_compare(level->location->node.id, page->token.sub_id) < 0) {
-                continue;
-            }
             if (read_page_full(page, count)) {
                 read_page_end(page,
                               &(struct page_token){.kind = page->query->kind,
@@ -367,48 +367,70 @@ static struct slice read_expiries(const struct sku_row *sku,
     return copy;
 }
 
+struct stock_total read_total(const struct sku_row *sku,
+                              const struct inventory_query *query, uint64_t *levels_read)
+{
+    const struct inventory_demand *demand = &query->demand;
+    struct stock_total total = {0};
+    struct level_list list;
+    wide sum = 0;
+    if (sku->untracked) {
+        return (struct stock_total){.available = INT64_MAX, .best_available = INT64_MAX};
+    }
+    if (stock_cache_get_total(sku, query, &total)) {
+        return total;
+    }
+    level_list_init(&list, sku, query->location_ids, query->location_count);
+    for (uint32_t i = 0; i < list.count; i++) {
+        const struct level_row *level = level_list_at(&list, i);
+        if (!read_location_sells(query, level)) {
+            continue;
+        }
+        const int64_t room =
+            level_clip(level_room(level, demand->channel, demand->allow_backorder) +
+                       read_own_units(query, level));
+        sum += room;
+        if (room > total.best_available) {
+            total.best_available = room;
+            total.best = level->location;
+        }
+    }
+    *levels_read += list.count;
+    total.available = level_clip(sum);
+    stock_cache_put_total(sku, query, total);
+    return total;
+}
+
 static enum status read_availability_of(const struct sku_row *sku,
                                         const struct inventory_query *query,
                                         uint32_t index, struct arena *arena,
+                                        uint64_t *levels_read,
                                         struct inventory_availability *out)
 {
     const struct inventory_demand *demand = &query->demand;
     int64_t wanted = demand->quantity > 0 ? demand->quantity : 1;
     struct inventory_sku *view = arena_zalloc(arena, sizeof *view);
-    wide sum = 0;
     if (view == NULL) {
         return STATUS_TOO_LARGE;
     }
     out->found = true;
     out->sku_hash = sku->node.hash;
-    for (uint32_t i = 0; i < sku->level_count; i++) {
-        const struct level_row *level = sku->levels[i];
-        int64_t room;
-        if (!read_location_sells(query, level)) {
-            continue;
-        }
-        room = level_clip(level_room(level, demand->channel, demand->allow_backorder) +
-                          read_own_units(query, level));
-        sum += room;
-        if (room > out->best_available) {
-            out->best_available = room;
-            out->best_location_id = arena_slice(arena, level->location->node.id);
-        }
-    }
-    if (sku->untracked) {
-        sum = out->best_available = INT64_MAX;
-        out->best_location_id = slice_of(NULL, 0);
+    const struct stock_total total = read_total(sku, query, levels_read);
+    out->available = total.available;
+    out->best_available = total.best_available;
+    if (total.best != NULL) {
+        out->best_location_id = arena_slice(arena, total.best->node.id);
     }
     if (sku->lots != SKU_LOTS_NONE) {
         bool given = query->check_lines != NULL && index < query->sku_count;
         const int64_t quantity = given ? query->check_lines[index].quantity : wanted;
+        *levels_read += sku->level_count;
         out->expire_ms = read_expiry(sku, query, quantity, quantity);
         if (given && quantity > 1 && sku->level_count > 0 &&
             state_level_4(sku->levels[0]->location->inventory)) {
             out->expiries = read_expiries(sku, query, quantity, arena);
         }
     }
-    out->available = level_clip(sum);
     out->sellable = sku->state == SKU_STATE_ACTIVE && out->best_available >= wanted;
     out->sku = view;
     return (query->brief ? read_sku_brief : view_sku)(sku, arena, view);
@@ -498,8 +520,8 @@ enum status read_availability(const struct inventory *inventory,
         read_prefetch(i + READ_SKUS_AHEAD < count ? read.rows[i + READ_SKUS_AHEAD]
                                                   : NULL);
         if (read.rows[i] != NULL) {
-            TRY(read_availability_of(read.rows[i], query, i, arena, &read.items[i]));
-            levels += read.rows[i]->level_count;
+            TRY(read_availability_of(read.rows[i], query, i, arena, &levels,
+                                     &read.items[i]));
         }
         if (count > 1 &&
             read.bytes + arena->used_bytes - mark.used_bytes > READ_ANSWER_BYTES_MAX) {

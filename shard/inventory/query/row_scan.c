@@ -3,6 +3,7 @@
 
 #include <roaring/roaring.h>
 
+#include "shard/inventory/query/location_set.h"
 #include "shard/inventory/state/rows.h"
 #include "shard/inventory/word_index.h"
 
@@ -60,8 +61,10 @@ bool row_scan_sellable(struct row_scan *scan, const struct inventory_query *quer
 {
     const struct inventory_demand *demand = &query->demand;
     scan->work += WORK_ROW;
-    for (uint32_t i = 0; i < row->level_count && row->state == SKU_STATE_ACTIVE; i++) {
-        const struct level_row *level = row->levels[i];
+    struct level_list list;
+    level_list_init(&list, row, query->location_ids, query->location_count);
+    for (uint32_t i = 0; i < list.count && row->state == SKU_STATE_ACTIVE; i++) {
+        const struct level_row *level = list.levels[i];
         scan->work += WORK_LEVEL;
         if (read_location_sells(query, level) &&
             level_room(level, demand->channel, demand->allow_backorder) >=
@@ -75,16 +78,10 @@ bool row_scan_sellable(struct row_scan *scan, const struct inventory_query *quer
 int64_t row_scan_available(struct row_scan *scan, const struct inventory_query *query,
                            const struct sku_row *row)
 {
-    const struct inventory_demand *demand = &query->demand;
-    wide sum = 0;
-    scan->work += WORK_ROW + (uint64_t)WORK_LEVEL * row->level_count;
-    for (uint32_t i = 0; i < row->level_count; i++) {
-        if (read_location_sells(query, row->levels[i])) {
-            sum += level_clip(
-                level_room(row->levels[i], demand->channel, demand->allow_backorder));
-        }
-    }
-    return row->untracked ? INT64_MAX : level_clip(sum);
+    uint64_t levels = 0;
+    const int64_t available = read_total(row, query, &levels).available;
+    scan->work += WORK_ROW + WORK_LEVEL * levels;
+    return available;
 }
 
 /* An embedding is skipped, not read. */

@@ -51,6 +51,7 @@ uint32_t inventory_sourcing(const struct inventory *inventory,
     }
     wide *lent = memory_zalloc((sku->level_count + 1) * sizeof *lent);
     struct sourcing_option *all = memory_alloc((sku->level_count + 1) * sizeof *all);
+    const struct geo_vector near = geo_vector_of(hold->near);
     uint32_t count = 0;
     for (uint32_t i = 0; i < hold->replace_count; i++) {
         sourcing_lend(inventory, hold->replaces[i], sku, lent);
@@ -63,7 +64,7 @@ uint32_t inventory_sourcing(const struct inventory *inventory,
                 .location_id = location->node.id,
                 .priority = location->view->routing.priority,
                 .distance_m = geo_known(hold->near) && geo_known(point)
-                                  ? geo_distance_m(hold->near, point)
+                                  ? geo_vector_distance_m(&near, &location->vector)
                                   : INT64_MAX};
         }
     }

@@ -19,9 +19,10 @@ struct sku_index {
     struct term_sets term_sets;
     struct word_index *words;
     struct facet_cache *facets;
+    struct stock_cache *stock;
     struct sku_row **rows;         /* by number; number 0 is unused */
     struct sku_summary *summaries; /* likewise */
-    size_t summary_capacity;
+    int64_t *arrivals_ms;          /* likewise */
     size_t row_count;
     size_t row_capacity;
     roaring_bitmap_t *free_numbers;
@@ -34,6 +35,7 @@ struct sku_index *sku_index_new(uint64_t hash_seed)
     term_sets_init(&index->term_sets);
     index->words = word_index_new(&index->term_sets, hash_seed);
     index->facets = memory_zalloc(sizeof *index->facets);
+    index->stock = stock_cache_new();
     index->row_count = 1;
     index->free_numbers = roaring_bitmap_create();
     ASSERT(index->free_numbers != NULL);
@@ -50,6 +52,8 @@ void sku_index_free(struct sku_index *index)
     roaring_bitmap_free(index->free_numbers);
     free(index->rows);
     free(index->summaries);
+    free(index->arrivals_ms);
+    stock_cache_free(index->stock);
     facet_cache_close(index->facets);
     free(index->facets);
     free(index);
@@ -122,6 +126,18 @@ void sku_index_forget(struct sku_index *index, const struct sku_row *row)
     arena_close(&scratch);
 }
 
+static void index_reserve(struct sku_index *index, size_t count)
+{
+    if (count > index->row_capacity) {
+        memory_reserve((void **)&index->rows, &index->row_capacity, count,
+                       sizeof(struct sku_row *));
+        index->summaries = memory_realloc(index->summaries,
+                                          index->row_capacity * sizeof *index->summaries);
+        index->arrivals_ms = memory_realloc(
+            index->arrivals_ms, index->row_capacity * sizeof *index->arrivals_ms);
+    }
+}
+
 static uint32_t index_number_take(struct sku_index *index)
 {
     if (!roaring_bitmap_is_empty(index->free_numbers)) {
@@ -130,10 +146,7 @@ static uint32_t index_number_take(struct sku_index *index)
         return number;
     }
     ASSERT(index->row_count < UINT32_MAX);
-    memory_reserve((void **)&index->rows, &index->row_capacity, index->row_count + 1,
-                   sizeof(struct sku_row *));
-    memory_reserve((void **)&index->summaries, &index->summary_capacity,
-                   index->row_count + 1, sizeof *index->summaries);
+    index_reserve(index, index->row_count + 1);
     return (uint32_t)index->row_count++;
 }
 
@@ -149,7 +162,9 @@ static void index_summarize(struct sku_index *index, const struct sku_row *row,
         .tie = (uint32_t)hash64(row->node.id, 0),
         .list_priced = sku->list_prices.size > 0,
         .allotted = summary->allotted,
-        .kit = sku->kit.size > 0};
+        .kit = sku->kit.size > 0,
+        .has_release = sku->release_ms != 0};
+    index->arrivals_ms[row->indexed.number] = inventory_sku_arrival_ms(sku);
     memcpy(summary->currency, sku->price.currency, sizeof summary->currency);
 }
 
@@ -171,11 +186,29 @@ void sku_index_put(struct sku_index *index, struct sku_row *row,
     }
 }
 
+static void index_visit_prices(struct index_change *change,
+                               const struct inventory_sku *sku, sku_term_visit *visit)
+{
+    const struct inventory_sku prices = {.price = sku->price,
+                                         .list_prices = sku->list_prices};
+    sku_terms_each(change->index->seed, &prices, visit, change);
+}
+
+void sku_index_reprice(struct sku_index *index, const struct sku_row *row,
+                       const struct inventory_sku *before,
+                       const struct inventory_sku *after)
+{
+    struct index_change change = {.index = index, .number = row->indexed.number};
+    if (after->state == SKU_STATE_ACTIVE) {
+        index_visit_prices(&change, before, posting_remove);
+        index_visit_prices(&change, after, posting_add);
+        index_summarize(index, row, after);
+    }
+}
+
 void sku_index_remove(struct sku_index *index, struct sku_row *row)
 {
-    for (unsigned i = 0; i < SKU_STOCK_TERMS; i++) {
-        ASSERT(row->indexed.levels[i] == 0);
-    }
+    ASSERT(row->indexed.stock_bound == 0);
     sku_index_forget(index, row);
     index->rows[row->indexed.number] = NULL;
     roaring_bitmap_add(index->free_numbers, row->indexed.number);
@@ -218,36 +251,41 @@ static void index_bound_stock(struct index_change *change, struct level_row *lev
     }
 }
 
+uint64_t sku_index_stock_term(const struct sku_index *index, bool backorders,
+                              struct slice location_id)
+{
+    return sku_term_text(
+        sku_term_present(index->seed, backorders ? SKU_TERM_ORDERABLE : SKU_TERM_IN_STOCK,
+                         (struct slice){0}),
+        location_id);
+}
+
 void sku_index_level(struct sku_index *index, struct level_row *level)
 {
-    static const enum sku_term_field fields[SKU_STOCK_TERMS] = {SKU_TERM_IN_STOCK,
-                                                                SKU_TERM_ORDERABLE};
-    struct sku_index_entry *entry = &level->sku->indexed;
-    struct index_change change = {.index = index, .number = entry->number};
+    struct index_change change = {.index = index, .number = level->sku->indexed.number};
+    bool terms_changed = false;
+    if (change.number == 0) {
+        return;
+    }
     /* Backorders of other channels lower `available`, but not what is allotted. */
     wide available = level->allotments != NULL ? level_sound(level->buckets)
                                                : level_available(level->buckets);
     const bool has[SKU_STOCK_TERMS] = {
         available > 0, available + level->buckets[STOCK_BUCKET_BACKORDER_LIMIT] > 0};
-    for (unsigned i = 0; i < SKU_STOCK_TERMS && entry->number != 0; i++) {
-        if (has[i] == level->indexed[i]) {
-            continue;
-        }
-        sku_term_visit *visit = has[i] ? posting_add : posting_remove;
-        uint64_t anywhere = sku_term_present(index->seed, fields[i], (struct slice){0});
-        level->indexed[i] = has[i];
-        visit(&change, sku_term_text(anywhere, level->location->node.id));
-        if (has[i] ? entry->levels[i]++ == 0 : --entry->levels[i] == 0) {
-            visit(&change, anywhere);
+    for (unsigned i = 0; i < SKU_STOCK_TERMS; i++) {
+        if (has[i] != level->indexed[i]) {
+            level->indexed[i] = has[i];
+            terms_changed = true;
+            (has[i] ? posting_add : posting_remove)(
+                &change, sku_index_stock_term(index, i > 0, level->location->node.id));
         }
     }
-    if (entry->number != 0 && level->allotments != NULL) {
-        index->summaries[entry->number].allotted = true;
+    if (level->allotments != NULL) {
+        index->summaries[change.number].allotted = true;
     }
-    if (entry->number != 0) {
-        index_bound_stock(&change, level,
-                          available + level->buckets[STOCK_BUCKET_BACKORDER_LIMIT]);
-    }
+    index_bound_stock(&change, level,
+                      available + level->buckets[STOCK_BUCKET_BACKORDER_LIMIT]);
+    stock_cache_follow(index->stock, level, terms_changed);
 }
 
 /* --- Reading ------------------------------------------------------------------------- */
@@ -308,6 +346,19 @@ const struct sku_row *sku_index_row(const struct sku_index *index, uint32_t numb
     return index->rows[number];
 }
 
+struct stock_cache *sku_index_stock(const struct sku_index *index)
+{
+    return index->stock;
+}
+
+int64_t sku_index_arrival_ms(const struct sku_index *index, uint32_t number,
+                             int64_t now_ms)
+{
+    const int64_t arrival_ms = index->arrivals_ms[number];
+    return index->summaries[number].has_release && arrival_ms > now_ms ? INT64_MIN
+                                                                       : arrival_ms;
+}
+
 struct facet_cache *sku_index_facets(const struct sku_index *index)
 {
     return index->facets;
@@ -345,7 +396,7 @@ const struct word_index *sku_index_words(const struct sku_index *index)
 uint64_t sku_index_memory_bytes(const struct sku_index *index)
 {
     return term_sets_bytes(&index->term_sets) + word_index_bytes(index->words) +
-           facet_cache_bytes(index->facets) +
-           index->row_capacity * sizeof(struct sku_row *) +
-           index->summary_capacity * sizeof *index->summaries;
+           facet_cache_bytes(index->facets) + stock_cache_bytes(index->stock) +
+           index->row_capacity * (sizeof(struct sku_row *) + sizeof *index->summaries +
+                                  sizeof *index->arrivals_ms);
 }

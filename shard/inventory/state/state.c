@@ -298,8 +298,7 @@ void state_sku_unref(struct inventory *inventory, struct sku_row *sku)
     }
 }
 
-/* The place of the location among the levels, or where it would go. */
-static uint32_t state_level_place(const struct sku_row *sku, struct slice location_id)
+uint32_t state_level_place(const struct sku_row *sku, struct slice location_id)
 {
     uint32_t low = 0, high = sku->level_count;
     while (low < high) {
@@ -399,6 +398,8 @@ void state_location_set(struct location_row *row, const struct inventory_locatio
     view->location_id = row->node.id;
     free(row->view);
     row->view = view;
+    row->vector = geo_vector_of(location_point(row));
+    stock_cache_clear(sku_index_stock(row->inventory->index));
 }
 
 /* --- Holds, owners ------------------------------------------------------------------------- */

@@ -10,16 +10,17 @@ int64_t level_clip(wide value)
     return value < INT64_MIN ? INT64_MIN : (int64_t)value;
 }
 
-/* One whose place nobody knows is farther than all others. */
-static bool level_nearer(struct geo_point near, const struct level_row *level,
-                         const struct level_row *than)
+/* Positive if the level is nearer than the best so far, and negative if farther. A location without
+ * coordinates is farther than all others. */
+static int level_compare_distance(const struct level_source *source,
+                                  const struct level_row *level)
 {
-    struct geo_point here = location_point(level->location);
-    struct geo_point there = location_point(than->location);
-    if (!geo_known(here) || !geo_known(there)) {
-        return geo_known(here);
-    }
-    return geo_distance_m(near, here) < geo_distance_m(near, there);
+    const struct location_row *here = level->location, *best = source->level->location;
+    const bool here_known = geo_known(location_point(here)),
+               best_known = geo_known(location_point(best));
+    return here_known && best_known
+               ? geo_compare(&source->near_vector, &best->vector, &here->vector)
+               : here_known - best_known;
 }
 
 /* The earlier the level's location is in the list, the higher; 0 if it is not. */
@@ -57,9 +58,7 @@ static int level_compare_routing(const struct level_source *source,
             return delivery_sooner(promise_ms, best_ms) ? 1 : -1;
         }
     }
-    return geo_known(source->near) ? level_nearer(source->near, level, source->level) -
-                                         level_nearer(source->near, source->level, level)
-                                   : 0;
+    return geo_known(source->near) ? level_compare_distance(source, level) : 0;
 }
 
 /* The same among levels that may supply only a part of the line. 0 leaves it to level_better. */
@@ -113,7 +112,7 @@ static bool level_better(const struct level_source *source, const struct level_r
         }
     }
     if (geo_known(source->near) && (rank == 2 || stock == source->stock)) {
-        return level_nearer(source->near, level, source->level);
+        return level_compare_distance(source, level) > 0;
     }
     return stock != source->stock || rank == 2 ? stock > source->stock
                                                : room > source->room;
@@ -124,6 +123,9 @@ void level_source_offer(struct level_source *source, struct level_row *level, wi
 {
     const int order = level_compare_partial(source, level, room);
     if (order != 0 ? order > 0 : level_better(source, level, room, stock)) {
+        if (source->level == NULL && geo_known(source->near)) {
+            source->near_vector = geo_vector_of(source->near);
+        }
         source->level = level;
         source->room = room;
         source->stock = stock;

@@ -14,7 +14,7 @@ souk_test(test_inventory
           test_lot_dated.c test_lot_early.c test_lot_promise.c test_lot_transfer.c test_combined.c
           test_words.c test_release.c test_totals.c test_list_prices.c test_price_terms.c
           test_refusals.c test_request.c test_retention.c test_retry.c test_source.c test_split.c test_bypass.c test_staging.c test_stock.c
-          test_line_order.c
+          test_line_order.c test_stock_cache.c
   LINKS souk_test_inventory)
 
 souk_test(test_order_lines SOURCES test_order_money.c test_order_record.c LINKS souk_test_inventory)

@@ -50,6 +50,32 @@ TEST(geo, no_way_round_is_shorter)
     }
 }
 
+TEST(geo, chords_order_points_as_their_distances_in_metres_do)
+{
+    struct rng rng;
+    unsigned ties = 0;
+    rng_init(&rng, 6);
+    for (int i = 0; i < 20000; i++) {
+        const uint64_t spread = UINT64_C(1) << rng_below(&rng, 30);
+        struct geo_point at[3];
+        struct geo_vector vectors[3];
+        for (int j = 0; j < 3; j++) {
+            const bool far = j == 0 && i % 2 == 0;
+            at[j].latitude_e7 =
+                (int32_t)rng_below(&rng, spread) + (far ? -300000000 : 300000000);
+            at[j].longitude_e7 =
+                (int32_t)rng_below(&rng, spread) - (far ? 600000000 * (i % 4 + 1) : 0);
+            vectors[j] = geo_vector_of(at[j]);
+        }
+        const int64_t longer =
+            geo_distance_m(at[0], at[1]) - geo_distance_m(at[0], at[2]);
+        EXPECT_EQ(geo_compare(&vectors[0], &vectors[1], &vectors[2]),
+                  (longer > 0) - (longer < 0));
+        ties += longer == 0;
+    }
+    EXPECT(ties > 1000);
+}
+
 /* --- CheckAvailability ----------------------------------------------------------------------- */
 
 static void place(struct world *world, const char *location_id, int32_t latitude_e7,

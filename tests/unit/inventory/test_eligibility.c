@@ -108,6 +108,17 @@ static void random_sku(struct world *world, struct rng *rng, const char *id)
     }
     enum status status = world_apply(world, command)->status;
     EXPECT(status == STATUS_OK || status == STATUS_SKU_IN_USE);
+    if (status == STATUS_OK && rng_below(rng, 2) == 0) { /* then only its prices change */
+        sku->price = (struct inventory_money){0};
+        if (rng_below(rng, 4) > 0) {
+            memcpy(sku->price.currency, PICK(rng, currencies), 3);
+            sku->price.units = PICK(rng, units);
+        }
+        if (world->feature_level >= FEATURE_LEVEL_3) {
+            sku->list_prices = random_list_prices(world, rng);
+        }
+        EXPECT_OK(world_apply(world, command)->status);
+    }
 }
 
 /* Commands about SKUs that do not exist, or lack the stock, are refused; that is fine. */
