@@ -18,6 +18,7 @@
 
 enum {
     SOURCE_GROUP_SIZE_MAX = 1000,
+    SOURCE_COMMAND_UPDATES_MAX = 128, /* a checkout can pass only between commands */
 };
 
 static enum status source_take_change(const Souk__V1__StockUpdate *update,
@@ -140,10 +141,10 @@ static void source_cut_update(struct source_cut *cut, const Souk__V1__StockUpdat
         shard_map_find(map, SHARD_MAP_SKU, key_hash(key, map->hash_seed));
 }
 
-static enum status source_cut_piece(void *context, const struct fan_group *group,
-                                    struct source_piece *piece)
+static enum status source_cut_command(struct source_cut *cut,
+                                      const struct fan_group *group,
+                                      struct slice *out_bytes)
 {
-    struct source_cut *cut = context;
     struct source_intake *intake = cut->intake;
     const struct source_batch *batch = &cut->message->batch;
     const struct service *service = intake->service;
@@ -180,13 +181,35 @@ static enum status source_cut_piece(void *context, const struct fan_group *group
         command.source_update.mark =
             batch->marks[source_batch_place(batch, items[group->count - 1].sequence)];
     }
-    piece->call.shard_id = range->shard_id;
-    struct slice *bytes = arena_alloc(cut->arena, sizeof *bytes);
-    piece->commands = bytes;
-    piece->command_count = 1;
-    piece->outcomes = &piece->outcome;
-    return bytes != NULL ? command_encode_sku(&command, cut->arena, bytes)
-                         : STATUS_TOO_LARGE;
+    return command_encode_sku(&command, cut->arena, out_bytes);
+}
+
+static enum status source_cut_piece(void *context, const struct fan_group *group,
+                                    struct source_piece *piece)
+{
+    struct source_cut *cut = context;
+    const uint32_t count =
+        (group->count + SOURCE_COMMAND_UPDATES_MAX - 1) / SOURCE_COMMAND_UPDATES_MAX;
+    struct slice *commands = arena_alloc(cut->arena, count * sizeof *commands);
+    piece->call.shard_id =
+        shard_map_range(cut->intake->service->map, SHARD_MAP_SKU, group->shard)->shard_id;
+    piece->commands = commands;
+    piece->command_count = count;
+    piece->outcomes = count > 1 ? arena_alloc(cut->arena, count * sizeof *piece->outcomes)
+                                : &piece->outcome;
+    if (commands == NULL || piece->outcomes == NULL) {
+        return STATUS_TOO_LARGE;
+    }
+    for (unsigned first = 0; first < group->count; first += SOURCE_COMMAND_UPDATES_MAX) {
+        const unsigned left = group->count - first;
+        const struct fan_group run = {.shard = group->shard,
+                                      .items = group->items + first,
+                                      .count = left < SOURCE_COMMAND_UPDATES_MAX
+                                                   ? left
+                                                   : SOURCE_COMMAND_UPDATES_MAX};
+        TRY(source_cut_command(cut, &run, commands++));
+    }
+    return STATUS_OK;
 }
 
 enum status source_message_group(const struct source_intake *intake, struct arena *arena,
@@ -321,22 +344,70 @@ enum status source_message_take(struct source_intake *intake,
 void source_piece_ready(struct source_piece *piece)
 {
     uint64_t shard_id = piece->call.shard_id;
-    arena_reset(&piece->arena);
-    shard_call_init_propose(&piece->call, shard_id, piece->commands, piece->command_count,
-                            piece->outcomes);
+    const uint32_t first = piece->settled_count;
+    if (first == 0) {
+        arena_reset(&piece->arena);
+    }
+    shard_call_init_propose(&piece->call, shard_id, piece->commands + first,
+                            piece->command_count - first, piece->outcomes + first);
     piece->call.arena = &piece->arena;
+}
+
+/* Commands that were applied are not sent again, or their updates would be counted as duplicates. */
+static void source_piece_settle(struct source_piece *piece)
+{
+    const size_t end = piece->call.status == STATUS_OK
+                           ? piece->command_count
+                           : piece->settled_count + piece->call.decided_count;
+    for (const struct replica_outcome *next = piece->outcomes + piece->settled_count;
+         piece->settled_count < end && piece->settled_count + 1 < piece->command_count &&
+         next->status == STATUS_OK && !next->inventory.source.stopped;
+         next++) {
+        piece->settled_count++;
+    }
+}
+
+/* The command after the settled ones is the last, or has ended the piece. */
+static void source_piece_sum(struct source_piece *piece)
+{
+    struct inventory_source_outcome *sum = &piece->outcome.inventory.source;
+    struct buffer failures = {0};
+    piece->outcome = piece->outcomes[piece->settled_count];
+    if (piece->outcome.status != STATUS_OK) {
+        return;
+    }
+    *sum = (struct inventory_source_outcome){.stopped = sum->stopped};
+    for (uint32_t i = 0; i <= piece->settled_count; i++) {
+        const struct inventory_source_outcome *each =
+            &piece->outcomes[i].inventory.source;
+        sum->applied += each->applied;
+        sum->duplicates += each->duplicates;
+        sum->superseded += each->superseded;
+        sum->skipped += each->skipped;
+        sum->failure_count += each->failure_count;
+        buffer_append(&failures, each->failures,
+                      each->failure_count * sizeof *each->failures);
+    }
+    sum->failures = arena_copy(&piece->arena, failures.data, failures.size);
+    buffer_close(&failures);
 }
 
 void source_piece_answer(struct source_piece *piece, struct source_answer *out)
 {
     const struct inventory_source_outcome *told = &piece->outcome.inventory.source;
+    const bool collects = piece->message->kind->collect != NULL;
     *out = (struct source_answer){.status = piece->call.status};
+    if (!collects) {
+        source_piece_settle(piece);
+    }
     if (out->status != STATUS_OK) {
         return;
     }
-    if (piece->message->kind->collect != NULL) {
+    if (collects) {
         piece->message->kind->collect(piece);
         out->limit_stays = true;
+    } else if (piece->command_count > 1) {
+        source_piece_sum(piece);
     }
     out->status = piece->outcome.status;
     out->applied = told->applied;

@@ -47,6 +47,7 @@ struct source_piece {
     struct shard_call call;
     const struct slice *commands;
     uint32_t command_count;
+    uint32_t settled_count; /* of stock commands, which an earlier attempt has applied */
     struct replica_outcome *outcomes; /* one per command */
     const uint64_t *sequences;        /* likewise; of kinds that collect */
     struct replica_outcome outcome;   /* as a source's: what is told of the piece */
