@@ -63,6 +63,25 @@ static void flow_begin_round(struct recommend_flow *flow, enum recommend_phase p
     flow->asks_stamped = flow->asks_sent = flow->asks_open = 0;
 }
 
+/* Without the only SKU shard the answer is empty, so giving up on it early gains nothing. */
+static bool flow_depends_on(const struct recommend_flow *flow,
+                            const struct recommend_ask *ask)
+{
+    return ask->table == SHARD_MAP_SKU && !ask->scans && flow->tier.end > 0 &&
+           flow->selection.list.count == 0 &&
+           shard_map_count(flow->plan.map, SHARD_MAP_SKU) == 1;
+}
+
+static uint64_t flow_ask_end_us(const struct recommend_flow *flow,
+                                const struct recommend_ask *ask)
+{
+    const struct budget *budget = &flow->budget;
+    const uint64_t last_us = budget->soft_us + budget->grace_used_us;
+    return flow_depends_on(flow, ask) && last_us > budget->round_end_us
+               ? last_us
+               : budget->round_end_us;
+}
+
 /* Shards get the grace period in any case, since the flow may yet decide to use it. */
 static void flow_stamp_asks(struct recommend_flow *flow)
 {
@@ -70,7 +89,7 @@ static void flow_stamp_asks(struct recommend_flow *flow)
         struct recommend_ask *ask = &flow->env.round.asks[flow->asks_stamped];
         ask->round = flow->round;
         ask->asked_us = flow->budget.now_us;
-        ask->deadline_us = flow->budget.round_end_us + flow->budget.grace_unused_us;
+        ask->deadline_us = flow_ask_end_us(flow, ask) + flow->budget.grace_unused_us;
         flow->budget.slices += ask->eligibility != NULL;
         flow->asks_open++;
         if (ask->kind != RECOMMEND_CONTEXT) {
@@ -393,7 +412,7 @@ void recommend_flow_tick(struct recommend_flow *flow, struct moment now)
         return;
     }
     flow->budget.now_us = now.monotonic_us;
-    if (now.monotonic_us < flow->budget.round_end_us) {
+    if (now.monotonic_us < recommend_flow_due(flow)) {
         return;
     }
     if (flow_needs_grace(flow)) {
@@ -411,6 +430,12 @@ void recommend_flow_tick(struct recommend_flow *flow, struct moment now)
 
 uint64_t recommend_flow_due(const struct recommend_flow *flow)
 {
+    const struct stage_round *round = &flow->env.round;
+    for (uint32_t i = 0; i < flow->asks_stamped && flow->asks_open > 0; i++) {
+        if (!round->answered[i] && flow_depends_on(flow, &round->asks[i])) {
+            return flow_ask_end_us(flow, &round->asks[i]);
+        }
+    }
     return recommend_flow_done(flow) ? UINT64_MAX : flow->budget.round_end_us;
 }
 

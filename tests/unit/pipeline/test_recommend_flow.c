@@ -76,6 +76,27 @@ TEST(recommend_flow, a_late_shard_is_not_waited_for_beyond_its_stage)
     world_close(&world);
 }
 
+TEST(recommend_flow, the_only_sku_shard_may_take_the_whole_budget)
+{
+    struct world world;
+    struct recommend_flow flow;
+    uint64_t session[5];
+    world_init(&world, &(struct world_options){.customer_shards = 4, .sku_shards = 1});
+    const uint64_t late_us = world.now.monotonic_us + WORLD_SOFT_US * 98 / 100;
+    struct recommend_plan plan = world_plan(&world, session, 3);
+    world_start(&world, &plan, &flow);
+    for (const struct recommend_ask *ask; (ask = recommend_flow_next(&flow)) != NULL;) {
+        if (ask->table == SHARD_MAP_SKU) {
+            world.now.monotonic_us = late_us;
+            recommend_flow_tick(&flow, world.now);
+        }
+        world_answer(&world, &flow, ask);
+    }
+    EXPECT(recommend_flow_done(&flow));
+    EXPECT_EQ(flow.answer.count, 10);
+    world_close(&world);
+}
+
 TEST(recommend_flow, an_answer_that_comes_twice_counts_once)
 {
     struct world world;
