@@ -3,27 +3,33 @@
 
 #include <stdlib.h>
 
+#include "shard/base/sorted.h"
+
+enum {
+    ELIGIBLE_PREFETCHED = 8,
+};
+
 static int compare_hashes(const void *left, const void *right)
 {
     const struct eligible_sku *a = left, *b = right;
     return (a->sku_hash > b->sku_hash) - (a->sku_hash < b->sku_hash);
 }
 
-static int compare_keys(const void *left, const void *right)
+static inline bool eligible_before(const struct eligible_sku *a,
+                                   const struct eligible_sku *b)
 {
-    const struct eligible_sku *a = left, *b = right;
     for (unsigned i = 0; i < ELIGIBLE_KEYS; i++) {
         if (a->keys[i] != b->keys[i]) {
-            return a->keys[i] > b->keys[i] ? -1 : 1;
+            return a->keys[i] > b->keys[i];
         }
     }
-    return compare_hashes(left, right);
+    return a->sku_hash < b->sku_hash;
 }
 
 static void eligible_trim(struct stage_eligible *self)
 {
     if (self->count > RECOMMEND_ELIGIBLE_MAX) {
-        qsort(self->skus, self->count, sizeof *self->skus, compare_keys);
+        SELECT_FIRST(self->skus, self->count, RECOMMEND_ELIGIBLE_MAX, eligible_before)
         self->count = RECOMMEND_ELIGIBLE_MAX;
         self->pass.overflowed = true;
     }
@@ -36,7 +42,7 @@ static enum status eligible_add(struct stage_eligible *self,
         eligible_trim(self);
     }
     if (self->pass.overflowed &&
-        compare_keys(sku, &self->skus[RECOMMEND_ELIGIBLE_MAX - 1]) > 0) {
+        eligible_before(&self->skus[RECOMMEND_ELIGIBLE_MAX - 1], sku)) {
         return STATUS_OK;
     }
     self->skus = stage_grow(arena, self->skus, self->count, &self->capacity, sizeof *sku);
@@ -125,6 +131,9 @@ static enum status eligible_reply(void *stage, struct stage_env *env,
             continue;
         }
         if (self->tier->scan) {
+            degree_table_prefetch(
+                env->tables->degrees[RECOMMEND_DEGREES_SESSIONS],
+                slice->hashes[stage_min(i + ELIGIBLE_PREFETCHED, slice->count - 1)]);
             scan_order_keys(&order, &sku);
         }
         TRY(eligible_add(self, &sku, env->arena));

@@ -5,6 +5,8 @@
 
 #include <stdint.h>
 
+#include "shard/base/hash.h"
+
 /* Ascending order, for qsort and bsearch. */
 static inline int compare_u64(const void *left, const void *right)
 {
@@ -27,5 +29,34 @@ static inline int compare_u64(const void *left, const void *right)
         }                                                                                \
         low_;                                                                            \
     })
+
+/* Partitions the items around a pseudo-random one, and returns its place. `before` compares two pointers to
+ * items, of which no two are equal. */
+#define PARTITION(items, count, before)                                                  \
+    __extension__({                                                                      \
+        const size_t others_ = (size_t)(count)-1,                                        \
+                     chosen_ = hash_mix(others_) % (others_ + 1);                        \
+        const __typeof__(*(items)) pivot_ = (items)[chosen_];                            \
+        size_t place_ = 0;                                                               \
+        (items)[chosen_] = (items)[others_];                                             \
+        for (size_t i_ = 0; i_ < others_; i_++) {                                        \
+            const __typeof__(*(items)) item_ = (items)[i_];                              \
+            (items)[i_] = (items)[place_];                                               \
+            (items)[place_] = item_;                                                     \
+            place_ += before(&item_, &pivot_);                                           \
+        }                                                                                \
+        (items)[others_] = (items)[place_];                                              \
+        (items)[place_] = pivot_;                                                        \
+        place_;                                                                          \
+    })
+
+/* Quickselect: moves the first `limit` items of the order to the front, and the last of them to limit - 1. */
+#define SELECT_FIRST(items, count, limit, before)                                        \
+    for (size_t low_ = 0, end_ = (count), last_ = (size_t)(limit)-1;                     \
+         last_ < end_ && low_ <= last_ && low_ + 1 < end_;) {                            \
+        const size_t at_ = low_ + PARTITION((items) + low_, end_ - low_, before);        \
+        low_ = at_ <= last_ ? at_ + 1 : low_;                                            \
+        end_ = at_ <= last_ ? end_ : at_;                                                \
+    }
 
 #endif

@@ -5,6 +5,19 @@
 #include "shard/base/memory.h"
 #include "shard/recommend/degrees_private.h"
 
+enum {
+    LIST_FRESH_ITEMS_MAX = 8192,
+    LIST_ITEMS_PER_MS = 16,
+    LIST_AGE_MIN_MS = 1000,
+    LIST_AGE_MAX_MS = 10000,
+};
+
+bool degree_list_lasts(size_t items, int64_t age_ms)
+{
+    return items > LIST_FRESH_ITEMS_MAX && age_ms >= 0 && age_ms < LIST_AGE_MAX_MS &&
+           (age_ms < LIST_AGE_MIN_MS || (size_t)age_ms < items / LIST_ITEMS_PER_MS);
+}
+
 struct degree_recent degree_row_recent(const struct degree_row *row, int64_t period_now)
 {
     struct degree_recent recent = {0};
@@ -61,9 +74,7 @@ const struct degree_popular *degree_table_popular(struct degree_table *table,
     struct degree_popular_list *list = &table->popular;
     int64_t period = now_ms / DEGREE_PERIOD_MS;
     uint64_t stamp = degree_table_stamp(table, 0);
-    bool due = degree_table_count(table, 0) <= DEGREE_POPULAR_SCAN_MAX ||
-               now_ms - list->made_ms >= DEGREE_POPULAR_AGE_MAX_MS ||
-               now_ms < list->made_ms;
+    bool due = !degree_list_lasts(degree_table_count(table, 0), now_ms - list->made_ms);
     if (list->items == NULL || period != list->period || (stamp != list->stamp && due)) {
         struct degree_popular *items =
             memory_realloc(list->items, sizeof *items * 2 * DEGREE_POPULAR_MAX);

@@ -34,9 +34,6 @@ enum {
     DEGREE_DELTA_VERSION = 1,
     DEGREE_DELTA_VERSION_PLACES = 2, /* of a delta that names places, alone */
     DEGREE_POPULAR_MAX = 1000,
-    /* Above so many items a list of the popular may be so old, below it never is. */
-    DEGREE_POPULAR_SCAN_MAX = 8192,
-    DEGREE_POPULAR_AGE_MAX_MS = 1000,
 };
 #define DEGREE_PERIOD_MS ((int64_t)7 * 24 * 60 * 60 * 1000)
 /* Stands for periods that are too old to matter; the oldest that the encoding allows. */
@@ -150,5 +147,9 @@ struct degree_popular {
  * Borrowed until the next call on this table. */
 const struct degree_popular *degree_table_popular(struct degree_table *table,
                                                   int64_t now_ms, size_t *out_count);
+
+/* Whether a list that took a scan of so many items may be reused after a change: never for few, otherwise for one
+ * to ten seconds, so that the scans take a fixed share of the time. */
+bool degree_list_lasts(size_t items, int64_t age_ms);
 
 #endif

@@ -5,7 +5,12 @@
 #include <string.h>
 
 #include "shard/base/memory.h"
+#include "shard/base/sorted.h"
 #include "shard/recommend/shared.h"
+
+enum {
+    TRENDING_PREFETCHED = 8,
+};
 
 struct trending_item {
     uint64_t sku_hash;
@@ -100,7 +105,7 @@ int64_t trending_score(const struct trending_query *query, uint64_t sku_hash)
     for (uint32_t t = 0; t < query->table_count; t++) {
         const struct degree_row row =
             degree_table_row(query->tables[t].table, query->tables[t].place, sku_hash);
-        if (row_part(&row, query, t, &part)) {
+        if (row.sessions > 0 && row_part(&row, query, t, &part)) {
             item_add(&item, (trending_wide)part.score);
         }
     }
@@ -127,11 +132,16 @@ static int part_compare(const void *left, const void *right)
     return a->table < b->table ? -1 : a->table > b->table;
 }
 
+static inline bool trending_before(const struct trending_item *a,
+                                   const struct trending_item *b)
+{
+    return trending_compare(a, b) < 0;
+}
+
+/* Keeps the best, in no order. */
 static size_t trending_cut(struct trending_item *items, size_t count)
 {
-    if (count > 0) {
-        qsort(items, count, sizeof *items, trending_compare);
-    }
+    SELECT_FIRST(items, count, DEGREE_POPULAR_MAX, trending_before)
     return count < DEGREE_POPULAR_MAX ? count : DEGREE_POPULAR_MAX;
 }
 
@@ -139,22 +149,24 @@ struct trending_scan {
     struct trending *trending;
     const struct trending_query *query;
     uint32_t table;
+    int64_t floor; /* of one table: an item with a lower score is not among the best */
 };
 
 static void scan_row(void *context, const struct degree_row *row)
 {
-    const struct trending_scan *scan = context;
+    struct trending_scan *scan = context;
     const struct trending_query *query = scan->query;
     struct trending *trending = scan->trending;
     struct trending_item part;
     if (!row_part(row, query, scan->table, &part) ||
-        (query->table_count == 1 && part.score == 0)) {
+        (query->table_count == 1 && part.score < scan->floor)) {
         return;
     }
     MEMORY_APPEND(trending->parts, trending->part_count, trending->part_capacity, part);
     /* One table has no second part of an item: the best so far are known. */
     if (query->table_count == 1 && trending->part_count == 2 * DEGREE_POPULAR_MAX) {
         trending->part_count = trending_cut(trending->parts, trending->part_count);
+        scan->floor = trending->parts[DEGREE_POPULAR_MAX - 1].score;
     }
 }
 
@@ -162,12 +174,15 @@ static void scan_table(struct trending *trending, const struct trending_query *q
                        uint32_t table, const struct sku_set *within)
 {
     const struct trending_table *from = &query->tables[table];
-    struct trending_scan scan = {trending, query, table};
+    struct trending_scan scan = {trending, query, table, 1};
     if (within == NULL) {
         degree_table_scan(from->table, from->place, scan_row, &scan);
         return;
     }
     for (size_t i = 0; i < within->count; i++) {
+        if (from->place == 0 && i + TRENDING_PREFETCHED < within->count) {
+            degree_table_prefetch(from->table, within->hashes[i + TRENDING_PREFETCHED]);
+        }
         const struct degree_row row =
             degree_table_row(from->table, from->place, within->hashes[i]);
         scan_row(&scan, &row);
@@ -219,6 +234,7 @@ static void list_make(struct trending *trending, const struct trending_query *qu
     list->count = trending_cut(trending->parts, trending->part_count);
     list->items = memory_realloc(list->items, (list->count + 1) * sizeof *list->items);
     if (list->count > 0) {
+        qsort(trending->parts, list->count, sizeof *list->items, trending_compare);
         memcpy(list->items, trending->parts, list->count * sizeof *list->items);
     }
     list->query = *query;
@@ -248,9 +264,7 @@ static bool list_current(const struct trending_list *list,
         changed |= degree_table_stamp(from->table, from->place) != list->stamps[t];
         items += degree_table_count(from->table, from->place);
     }
-    int64_t age_ms = query->now_ms - list->query.now_ms;
-    return !changed || (items > DEGREE_POPULAR_SCAN_MAX && age_ms >= 0 &&
-                        age_ms < DEGREE_POPULAR_AGE_MAX_MS);
+    return !changed || degree_list_lasts(items, query->now_ms - list->query.now_ms);
 }
 
 /* The list of a query, current; it takes the place of the one asked for longest ago. */

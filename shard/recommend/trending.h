@@ -9,8 +9,7 @@
  *     score  = sum over the tables of weight * (sessions of all time + recent)  (popular)
  *
  * so that volume counts, and more so when it is new. The newest TRENDING_LISTS_MAX lists
- * are kept, and made anew when what they count changed; above DEGREE_POPULAR_SCAN_MAX items
- * a list may be a second old.
+ * are kept, and made anew when what they count changed, unless degree_list_lasts.
  *
  * Owner: the thread that owns the tables.
  */
