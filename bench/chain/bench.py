@@ -23,7 +23,7 @@ SMALL_SKUS = 4000
 SMOKE_SKUS, SMOKE_STORES = 800, 8
 # By the method of Shoppers: the row, and the most CPU as a multiple of the small shop's.
 REQUESTS = {"checkout": ("checkout", 1.5), "nearest": ("nearest store", 1.5), "search": ("search with facets", 4),
-            "category": ("category page", 5), "for_you": ("for-you in one store", 3)}
+            "category": ("category page", 5), "for_you": ("for-you in one store", 3), "outlet": ("for-you in the outlet", 3)}
 PARTS = (*REQUESTS, "meilisearch", "price", "ranker", "day", "night", "carts", "events", "stock", "scale")
 UNINTERRUPTED = "failed <= 0 and ours <= 2"
 BUDGET_MS = 100
@@ -36,6 +36,7 @@ def arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--skus", type=int, help=f"{FULL_SKUS}, or {SMOKE_SKUS} in a run of one second")
     parser.add_argument("--stores", type=int, help=f"{FULL_STORES}, or {SMOKE_STORES} in a run of one second")
     parser.add_argument("--loops", type=int, default=0, help="shard loops per node; 0 is the node's default")
+    parser.add_argument("--budget-ms", type=int, default=BUDGET_MS, help="of the day and the night; 0 is the server's default")
     parser.add_argument("--only", choices=("grow", *PARTS), nargs="+", action="extend", help="grow, then run these parts")
     parser.add_argument("--skip", choices=PARTS, nargs="+", action="extend", default=[], help="leave out these parts")
 
@@ -114,7 +115,7 @@ class Run:
             self.cluster.train_ranker()
         mix = traffic.mix(self.shoppers)
         capacity = traffic.capacity(mix, self.context.seconds)
-        self.shoppers.budget_ms = BUDGET_MS
+        self.shoppers.budget_ms = self.context.options.budget_ms
 
         def measure(work: Callable[[], object], _seconds: float) -> Sample:
             if not capacity:

@@ -143,8 +143,11 @@ class Shoppers:
         name = rng.choice(CATEGORIES)
         require(all(name in row[4].split("/") for row in self.listing(rng, filter=f"category = {name}")), "wrong category")
 
-    def for_you(self, rng: random.Random) -> None:
-        store = rng.choice(self.chain.stores)
+    def outlet(self, rng: random.Random) -> None:
+        self.for_you(rng, self.chain.outlet)
+
+    def for_you(self, rng: random.Random, store: Location | None = None) -> None:
+        store = store or rng.choice(self.chain.stores)
         _, products = self.recommend(rng, placement="for-you", customer_id=rng.choice(self.customers),
                                      stock={"location_ids": [store.id]})
         require(set(products).issubset(store.products), "not in the store's range")

@@ -31,7 +31,7 @@ VARIANTS = len(SIZES) * PRODUCT_COLOURS
 DESCRIPTION_WORDS, VOCABULARY = 60, 20_000
 EVENTS_PER_SKU = 5
 WAREHOUSES, WAREHOUSE_UNITS = 2, 1_000_000
-RANGE_SHARE, CORE_SHARE = 1 / 16, 1 / 100  # of the products: in one store, and in every store
+RANGE_SHARE, CORE_SHARE = 1 / 16, 1 / 100  # of the products: in one store, and in all but the outlet
 SOLD_OUT_SHARE, RECOUNTED_SHARE = 0.05, 0.1  # of the stores' levels
 TILLS_PER_STORE, SALES_PER_STORE = 4, 500
 Row = Sequence[object]
@@ -97,6 +97,8 @@ class Chain:
         self.stores = [place("store", number, ("store",) if number % 2 else ("store", "web"),
                              [*range(core), *sorted(rng.sample(everything[core:], carried - core))])
                        for number in range(stores)]
+        self.outlet = self.stores[-1]
+        self.outlet.products = sorted(rng.sample(everything, carried))
         self.locations = self.warehouses + self.stores
 
     def seeded(self, purpose: str) -> random.Random:
