@@ -3,13 +3,12 @@
  * Replaces a retired shard by its children while the node runs, one shard at a time:
  *
  *     the parent's loop    stops the parent; its calls are retried meanwhile
- *     two threads          convert its rows through the two writers, then load a child each
- *     the parent's loop    adds the children, publishes the map, then ends the parent's calls
+ *     two threads          convert its rows through the two writers and divide its memory, then open a child each
+ *     the emptiest loop    adds the upper child
+ *     the parent's loop    adds the lower child, publishes the map, then ends the parent's calls
  *
- * Freeing the parent takes about as long as loading a child. It comes last if the memory budget has
- * room for both, and otherwise before the children are loaded.
- *
- * The children stay on the parent's loop until the next start.
+ * Children that cannot inherit memory (replica_halves.h) load from the store. Freeing their parent takes
+ * about as long, so it comes last if the memory budget has room for both.
  */
 #include <errno.h>
 #include <malloc.h>
@@ -23,6 +22,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
+#include "shard/replica/replica_halves.h"
 
 enum {
     SPLIT_CLOSE_POLL_US = 2 * 1000,
@@ -38,8 +38,11 @@ struct runtime_split {
     struct replica *retired; /* the parent's, once its loop has let go of it */
     struct replica *replicas[2];
     struct replica_split rows;
+    struct replica_halves halves;
+    struct loop *loops[2]; /* of the children */
     uint64_t started_us;
     struct runtime_timer timer;
+    struct runtime_task upper_loaded;
     struct runtime_task loaded;
     struct runtime_task ended;
     pthread_t thread;
@@ -91,7 +94,7 @@ static enum status split_write_stage(void *context, struct store_batch *batch)
     return STATUS_OK;
 }
 
-static void split_convert(struct runtime_split *split, struct split_hashes only)
+static void split_convert(struct runtime_split *split, struct store_batch *activity)
 {
     struct replica_split *rows = &split->rows;
     struct runtime *runtime = split->runtime;
@@ -99,7 +102,7 @@ static void split_convert(struct runtime_split *split, struct split_hashes only)
     enum status status = replica_split_prepare(
         runtime->options.store, &split->directory,
         (struct replica_split_node){runtime->options.node_id, runtime->options.hash_seed,
-                                    split_write_stage, split, only},
+                                    split_write_stage, split, activity},
         split->parent->shard_id, rows);
     if (status != STATUS_OK) {
         runtime_fail("split", "the rows of a retired shard cannot be read", status);
@@ -119,6 +122,13 @@ static void *split_free_parent(void *context)
     replica_close(split->retired);
     split->retired = NULL;
     (void)malloc_trim(0); /* the children allocate in other arenas */
+    return NULL;
+}
+
+static void *split_divide(void *context)
+{
+    struct runtime_split *split = context;
+    replica_halves_divide(&split->halves, split->retired);
     return NULL;
 }
 
@@ -149,8 +159,9 @@ static void split_open_child(struct runtime_split *split, unsigned side)
         runtime_replica_options(split->runtime, &split->shards[side]);
     options.campaigns = split->rows.children[side].campaigns;
     /* A child has no log to replay, so opening it writes nothing. */
-    if (options.replica_id != 0 && replica_open(&options, system_clock_now(), &problem,
-                                                &split->replicas[side]) != STATUS_OK) {
+    if (options.replica_id != 0 &&
+        replica_halves_open(&split->halves, &options, system_clock_now(), &problem,
+                            &split->replicas[side]) != STATUS_OK) {
         runtime_fail("split", problem.message, problem.status);
     }
 }
@@ -165,34 +176,38 @@ static void *split_run(void *context)
 {
     struct runtime_split *split = context;
     pthread_t helper;
-    const struct split_hashes only = replica_split_hashes(split->retired);
-    bool room = split_has_room(split);
-    if (!room) {
-        thread_start(&helper, "souk-split", split_free_parent, split);
+    struct store_batch *activity =
+        replica_halves_begin(&split->halves, split->retired, &split->directory.layout);
+    const bool helped = activity != NULL || !split_has_room(split);
+    if (helped) {
+        thread_start(&helper, "souk-split",
+                     activity != NULL ? split_divide : split_free_parent, split);
     }
-    split_convert(split, only);
-    free(only.hashes);
-    if (!room) {
+    split_convert(split, activity);
+    if (helped) {
         pthread_join(helper, NULL);
     }
     thread_start(&helper, "souk-split", split_open_upper, split);
     split_open_child(split, 0);
     pthread_join(helper, NULL);
-    replica_split_close(&split->rows);
-    loop_post_task(split->parent->loop, &split->loaded);
-    if (room) {
-        (void)split_free_parent(split);
+    if (split->loops[1] != split->parent->loop) {
+        loop_post_task(split->loops[1], &split->upper_loaded);
+        split_wait(split);
     }
+    loop_post_task(split->parent->loop, &split->loaded);
+    replica_split_close(&split->rows);
+    replica_halves_close(&split->halves);
+    (void)split_free_parent(split);
     loop_post_task(split->parent->loop, &split->ended);
     return NULL;
 }
 
-/* --- On the parent's loop -------------------------------------------------------------- */
+/* --- On the loops ---------------------------------------------------------------------- */
 
 static void split_add_child(struct runtime_split *split, unsigned side, struct moment now)
 {
     struct runtime *runtime = split->runtime;
-    struct loop *loop = split->parent->loop;
+    struct loop *loop = split->loops[side];
     ASSERT(runtime->place_count < runtime->first_place_count + LAYOUT_CHILDREN_MAX);
     struct runtime_place *place = &runtime->places[runtime->place_count];
     runtime_place_init(place, &split->shards[side], loop);
@@ -210,13 +225,22 @@ static void split_add_child(struct runtime_split *split, unsigned side, struct m
     }
 }
 
+static void split_add_upper(struct runtime_task *task, struct moment now)
+{
+    struct runtime_split *split = CONTAINER_OF(task, struct runtime_split, upper_loaded);
+    split_add_child(split, 1, now);
+    sem_post(&split->written);
+}
+
 static void split_finish(struct runtime_task *task, struct moment now)
 {
     struct runtime_split *split = CONTAINER_OF(task, struct runtime_split, loaded);
     struct runtime *runtime = split->runtime;
     struct runtime_place *parent = split->parent;
     split_add_child(split, 0, now);
-    split_add_child(split, 1, now);
+    if (split->loops[1] == parent->loop) {
+        split_add_child(split, 1, now);
+    }
     struct runtime_split_listener *listener = atomic_load(&runtime->split_listener);
     listener->split(listener, split->shards);
     atomic_store(&parent->retired, true);
@@ -226,7 +250,9 @@ static void split_finish(struct runtime_task *task, struct moment now)
     log_event(LOG_INFO, "shard split", LOG_U64("shard", parent->shard_id),
               LOG_U64("lower", split->shards[0].shard_id),
               LOG_U64("upper", split->shards[1].shard_id),
-              LOG_U64("took_ms", (now.monotonic_us - split->started_us) / 1000));
+              LOG_U64("took_ms", (now.monotonic_us - split->started_us) / 1000),
+              LOG_U64("lower_loop", split->loops[0]->index),
+              LOG_U64("upper_loop", split->loops[1]->index));
 }
 
 static void split_end(struct runtime_task *task, struct moment now)
@@ -252,6 +278,30 @@ static void split_await_close(struct runtime_timer *timer, struct moment now)
     thread_start(&split->thread, "souk-split", split_run, split);
 }
 
+/* Of the other loops, the one with the fewest shards of this kind, and then of any kind. */
+static struct loop *split_choose_loop(struct runtime *runtime,
+                                      const struct runtime_place *parent)
+{
+    struct loop *best = parent->loop;
+    size_t least = SIZE_MAX;
+    for (struct loop *loop = runtime->loops; loop < runtime->loops + runtime->loop_count;
+         loop++) {
+        size_t weight = 0;
+        for (size_t i = 0; i < runtime->place_count; i++) {
+            const struct runtime_place *place = &runtime->places[i];
+            if (place->loop == loop && !place->retired &&
+                place->kind != REPLICA_DIRECTORY) {
+                weight += place->kind == parent->kind ? runtime->place_count : 1;
+            }
+        }
+        if (loop != parent->loop && weight < least) {
+            best = loop;
+            least = weight;
+        }
+    }
+    return best;
+}
+
 static void split_begin(struct runtime *runtime, struct runtime_place *parent,
                         const struct directory *directory)
 {
@@ -261,6 +311,9 @@ static void split_begin(struct runtime *runtime, struct runtime_place *parent,
     split->parent = parent;
     split->started_us = system_clock_monotonic_us();
     split->timer.fire = split_await_close;
+    split->loops[0] = parent->loop;
+    split->loops[1] = split_choose_loop(runtime, parent);
+    split->upper_loaded.run = split_add_upper;
     split->loaded.run = split_finish;
     split->ended.run = split_end;
     directory_init(&split->directory);

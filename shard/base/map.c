@@ -111,6 +111,21 @@ static void map_split(struct map *map)
     }
 }
 
+const struct map_node *map_peek(const struct map *map, uint64_t hash)
+{
+    return map_candidates(map, hash);
+}
+
+void map_reserve(struct map *map, size_t count)
+{
+    while (map->bucket_count < count) {
+        map_grow(map);
+        while (map->unsplit > 0) {
+            map_split(map);
+        }
+    }
+}
+
 void map_insert(struct map *map, struct map_node *node, uint64_t hash)
 {
     if (map->count >= map->bucket_count) {

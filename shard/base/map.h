@@ -41,6 +41,10 @@ struct map_node *map_find(const struct map *map, uint64_t hash, map_equal *equal
                           const void *key);
 /* Prefetches the bucket that map_find will read, which is enough for a key that is absent. */
 void map_prefetch_bucket(const struct map *map, uint64_t hash);
+/* The node that a search for this hash reads first, for prefetching; or NULL. */
+const struct map_node *map_peek(const struct map *map, uint64_t hash);
+/* Saves an empty map from growing until it has so many nodes. */
+void map_reserve(struct map *map, size_t count);
 /* The key must be absent. `node->hash` is set here. */
 void map_insert(struct map *map, struct map_node *node, uint64_t hash);
 /* The node must be present. */

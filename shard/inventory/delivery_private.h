@@ -108,4 +108,7 @@ static inline bool delivery_sooner(int64_t promise_ms, int64_t than_ms)
     return promise_ms != 0 && (than_ms == 0 || promise_ms < than_ms);
 }
 
+/* Stages every row again, for inventory_copy_activity. */
+void deliveries_stage_all(struct inventory *inventory);
+
 #endif

@@ -180,4 +180,7 @@ wide lots_expiring_units(const struct level_row *level, int64_t expire_by_ms);
 void lots_view_expiries(const struct inventory *inventory, const struct level_row *level,
                         struct arena *arena, struct inventory_level *view);
 
+/* Stages every row again, for inventory_copy_activity. */
+void lots_stage_all(struct inventory *inventory);
+
 #endif

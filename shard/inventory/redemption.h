@@ -248,4 +248,10 @@ void edit_price_apply(struct inventory *inventory, const struct order_step *step
                       uint32_t line_count, const struct inventory_money *value,
                       struct inventory_outcome *out);
 
+/* Stages every row again, for inventory_copy_activity. */
+void imported_codes_stage_all(struct inventory *inventory);
+
+/* Stages every row again, for inventory_copy_activity. */
+void redemptions_stage_all(struct inventory *inventory);
+
 #endif

@@ -51,4 +51,7 @@ MUST_USE enum status refusal_load(struct inventory *inventory,
                                   const struct key_state *key, struct slice value);
 uint64_t refusals_digest(const struct inventory *inventory, struct digest_part part);
 
+/* Stages every row again, for inventory_copy_activity. */
+void refusals_stage_all(struct inventory *inventory);
+
 #endif

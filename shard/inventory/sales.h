@@ -154,4 +154,7 @@ uint64_t sales_digest(const struct inventory *inventory, struct digest_part part
 void sales_send_all(struct sales *sales);
 uint64_t sales_due_us(const struct sales *sales);
 
+/* Stages every row again, for inventory_copy_activity. */
+void sales_stage_all(struct inventory *inventory);
+
 #endif

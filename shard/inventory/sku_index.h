@@ -56,6 +56,11 @@ void sku_index_free(struct sku_index *index);
 void sku_index_begin_batch(struct sku_index *index);
 void sku_index_end_batch(struct sku_index *index);
 
+/* Moves the SKUs of `upper` to the second of two new indexes and the others to the first. They keep their
+ * numbers. The parent can then only be freed. */
+void sku_index_divide(struct sku_index *parent, const struct roaring_bitmap_s *upper,
+                      struct sku_index *const halves[2]);
+
 /* Call before the row's document is replaced. Does nothing for a new row. */
 void sku_index_forget(struct sku_index *index, const struct sku_row *row);
 /* Call after the row's document was set to `sku`. */

@@ -30,27 +30,35 @@ struct split_stages {
     size_t bytes; /* a stage ends after so many */
 };
 
-/* Ascending. Empty: not known, so every row is read. */
-struct split_hashes {
-    uint64_t *hashes;
-    size_t count;
-};
-
-/* The hashes whose rows a split has to read, unless a scan is faster. The caller frees them. */
-struct split_hashes inventory_split_hashes(const struct inventory *inventory);
-
 struct inventory_split {
     struct store *store; /* has all of the parent's state, which no longer changes */
     uint64_t hash_seed;
     struct key_range range; /* the parent's */
     uint64_t cut;           /* the first hash of the upper half */
     struct split_stages stages;
-    struct split_hashes only;
+    /* Optional, from inventory_copy_activity. It saves a scan of the store, and the converted holds are added to it. */
+    struct store_batch *activity;
 };
 
 /* Changes the store only through `stages`. CHECKSUM, VERSION, IO. */
 MUST_USE enum status inventory_split(const struct inventory_split *split,
                                      struct store_batch *batch);
+
+/*
+ * Loading a large catalogue takes many seconds, so a running node divides the parent's memory instead:
+ *
+ *     inventory_copy_activity   encodes all rows but SKUs, levels, aliases, products and those of the whole shard
+ *     inventory_divide          moves the first four, and their index; it may run beside inventory_split
+ *     inventory_load_half       loads the rest, once the conversion is written
+ *
+ * The parent's memory must equal the store. The halves then equal those that inventory_load gives.
+ */
+void inventory_copy_activity(struct inventory *parent, struct store_batch *out_activity);
+/* Frees the parent. The halves are new, and their sinks are not told of the SKUs. */
+void inventory_divide(struct inventory *parent, struct inventory *const halves[2]);
+/* Without `activity`, it is inventory_load. */
+MUST_USE enum status inventory_load_half(struct inventory *inventory,
+                                         const struct store_batch *activity);
 
 /* The log index below which the stored shard with this range needs no ledger. */
 MUST_USE enum status inventory_stored_floor(struct store *store, struct key_range range,

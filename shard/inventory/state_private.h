@@ -96,7 +96,8 @@ struct location_row {
     struct geo_vector vector; /* of its coordinates */
     bool copy;
     const struct inventory *inventory;
-    struct count_row *count; /* the open count of this location; NULL: none */
+    struct count_row *count;        /* the open count of this location; NULL: none */
+    struct location_row *halves[2]; /* its successors, during inventory_divide */
 };
 
 static inline struct geo_point location_point(const struct location_row *location)
@@ -402,6 +403,9 @@ static inline bool level_rules_3(const struct level_row *level)
 }
 
 /* --- state.c ------------------------------------------------------------------------ */
+/* The two steps of inventory_free. After the first, nothing but the index refers to a SKU or a level. */
+void state_free_activity(struct inventory *inventory);
+void state_free_rest(struct inventory *inventory);
 uint64_t state_hash(const struct inventory *inventory, struct slice id);
 bool state_owns(const struct inventory *inventory, uint64_t hash);
 struct sku_row *state_sku_find(const struct inventory *inventory, struct slice sku_id);

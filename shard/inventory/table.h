@@ -29,6 +29,8 @@ struct table {
 
 /* Hashes of all nodes lie in [base, base + span); span 0 stands for 2^64. */
 void table_init(struct table *table, uint64_t base, uint64_t span);
+/* Makes room for so many nodes. */
+void table_reserve(struct table *table, size_t count);
 void table_close(struct table *table);
 struct table_node *table_find(const struct table *table, uint64_t hash, struct slice id);
 /* The first node of this hash, whatever its id. */

@@ -47,6 +47,9 @@ void term_sets_begin_batch(struct term_sets *term_sets);
 void term_sets_end_batch(struct term_sets *term_sets);
 /* Raises the number to the first that has the term. False: there is none. */
 bool term_sets_next(const struct term_sets *term_sets, uint64_t term, uint32_t *number);
+/* Moves the numbers of `upper` to the second half and the others to the first. Both must be empty. */
+void term_sets_divide(struct term_sets *term_sets, const struct roaring_bitmap_s *upper,
+                      struct term_sets *const halves[2]);
 /* An estimate. */
 uint64_t term_sets_bytes(const struct term_sets *term_sets);
 

@@ -24,6 +24,8 @@ void word_index_add(struct word_index *index, uint32_t number,
 /* `sku` is as it was added. */
 void word_index_remove(struct word_index *index, uint32_t number,
                        const struct inventory_sku *sku);
+/* Fills a new index whose term sets are a part of the parent's, with the same SKU numbers. */
+void word_index_inherit(struct word_index *half, const struct word_index *parent);
 /* An estimate, without the bitmaps. */
 uint64_t word_index_bytes(const struct word_index *index);
 

@@ -372,3 +372,16 @@ enum status arrivals_rank(const struct arrivals_list *pool,
     *out_ranked = ranked;
     return STATUS_OK;
 }
+
+void arrivals_divide(const struct arrivals *parent, uint64_t cut,
+                     struct arrivals *const halves[2])
+{
+    for (const struct flat_entry *row = NULL;
+         (row = flat_map_next(&parent->rows, row)) != NULL;) {
+        arrivals_put(halves[row->key >= cut], row->key, row_arrival(row).create_ms);
+    }
+    for (const struct flat_entry *row = NULL;
+         (row = flat_map_next(&parent->upcoming, row)) != NULL;) {
+        arrivals_schedule(halves[row->key >= cut], row->key, row_arrival(row).create_ms);
+    }
+}

@@ -68,4 +68,8 @@ MUST_USE enum status arrivals_rank(const struct arrivals_list *pool,
                                    struct arena *arena,
                                    struct recommend_ranked *out_ranked);
 
+/* Copies the SKUs below the cut to the first half, and the others to the second. */
+void arrivals_divide(const struct arrivals *parent, uint64_t cut,
+                     struct arrivals *const halves[2]);
+
 #endif

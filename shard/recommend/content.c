@@ -114,10 +114,16 @@ static void token_add(struct content_index *index, struct content_sku *sku, uint
     degree_note(index, token->node.hash, 1);
 }
 
-/* The last SKU moves into the gap. */
-static void token_take(struct content_index *index, uint64_t hash, uint32_t place)
+/* The last SKU moves into the gap. A stale place is never too low, since a division keeps the order. */
+static void token_take(struct content_index *index, uint64_t hash, uint32_t number,
+                       uint32_t place)
 {
     struct content_token *token = token_find_or_add(index, hash);
+    const uint32_t *numbers = token_numbers(token);
+    for (place = place < token->count ? place : token->count - 1;
+         numbers[place] != number; place--) {
+        ASSERT(index->places_stale && place > 0);
+    }
     struct content_sku *moved = index->skus[token_numbers(token)[--token->count]];
     const uint64_t *slot =
         bsearch(&hash, moved->tokens, moved->token_count, sizeof hash, compare_u64);
@@ -139,7 +145,7 @@ void content_remove(struct content_index *index, uint64_t sku_hash)
         return;
     }
     for (uint32_t i = 0; i < sku->token_count; i++) {
-        token_take(index, sku->tokens[i], sku_places(sku)[i]);
+        token_take(index, sku->tokens[i], sku->number, sku_places(sku)[i]);
     }
     sku_note_change(index, sku);
     index->skus[sku->number] = NULL;
@@ -275,6 +281,70 @@ void content_end_load(struct content_index *index)
     degrees_note_all(index);
 }
 
+/* Gives each half its SKUs of the token. A move is a SKU's new number, doubled, plus its side. */
+static void token_divide(const struct content_token *token, const uint32_t *moves,
+                         struct content_index *const halves[2])
+{
+    const uint32_t *numbers = content_token_numbers(token);
+    uint32_t uppers = 0, *ends[2] = {NULL, NULL};
+    for (uint32_t i = 0; i < token->count; i++) {
+        uppers += moves[numbers[i]] & 1;
+    }
+    for (unsigned side = 0; side < 2; side++) {
+        const uint32_t count = side == 1 ? uppers : token->count - uppers;
+        if (count == 0) {
+            continue;
+        }
+        struct content_token *half = token_find_or_add(halves[side], token->node.hash);
+        if (count > CONTENT_TOKEN_INLINE) {
+            half->many = memory_alloc(count * sizeof *half->many);
+            half->capacity = count;
+        }
+        half->count = count;
+        halves[side]->postings += count;
+        ends[side] = token_numbers(half);
+    }
+    for (uint32_t i = 0; i < token->count; i++) {
+        const uint32_t move = moves[numbers[i]];
+        ASSERT(ends[move & 1] != NULL);
+        *ends[move & 1]++ = move >> 1;
+    }
+}
+
+void content_divide(struct content_index *parent, uint64_t cut,
+                    struct content_index *const halves[2])
+{
+    uint32_t *moves = memory_zalloc(parent->number_count * sizeof *moves);
+    for (unsigned side = 0; side < 2; side++) {
+        map_reserve(&halves[side]->sku_index, parent->sku_index.count / 2);
+        map_reserve(&halves[side]->token_index, parent->token_index.count);
+    }
+    for (size_t number = 0; number < parent->number_count; number++) {
+        struct content_sku *sku = parent->skus[number];
+        memory_prefetch(
+            parent->skus[(number + CONTENT_PREFETCHED) % parent->number_count]);
+        if (sku == NULL) {
+            continue;
+        }
+        const uint64_t hash = sku->node.hash;
+        struct content_index *half = halves[hash >= cut];
+        parent->skus[number] = NULL;
+        sku->number = number_take(half);
+        half->skus[sku->number] = sku;
+        half->places_stale = true;
+        moves[number] = sku->number << 1 | (hash >= cut);
+        map_insert(&half->sku_index, &sku->node, hash);
+        if (parent->dates_ms != NULL) {
+            content_date(half, hash, parent->dates_ms[number]);
+        }
+    }
+    for (const struct map_node *node = NULL;
+         (node = map_next(&parent->token_index, node)) != NULL;) {
+        token_divide((const void *)node, moves, halves);
+    }
+    free(moves);
+}
+
 struct content_index *content_new(void)
 {
     struct content_index *index = memory_zalloc(sizeof *index);
@@ -341,7 +411,8 @@ uint64_t content_digest_part(const struct content_index *index, struct digest_pa
         uint64_t chain = hash_mix(sku->node.hash);
         for (uint32_t n = 0; n < sku->token_count; n++) {
             const struct content_token *token = content_token_find(index, sku->tokens[n]);
-            ASSERT(index->skus[content_token_numbers(token)[sku_places(sku)[n]]] == sku);
+            ASSERT(index->places_stale ||
+                   index->skus[content_token_numbers(token)[sku_places(sku)[n]]] == sku);
             chain = hash_mix(chain ^ sku->tokens[n]);
         }
         digest += chain;

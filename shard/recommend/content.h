@@ -127,4 +127,8 @@ uint32_t content_log2(uint64_t value);
 void content_begin_load(struct content_index *index);
 void content_end_load(struct content_index *index);
 
+/* Moves the SKUs below the cut to the first half, and the others to the second. Both are loading. The parent can then only be freed. */
+void content_divide(struct content_index *parent, uint64_t cut,
+                    struct content_index *const halves[2]);
+
 #endif

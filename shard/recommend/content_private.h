@@ -17,6 +17,7 @@ struct content_sku {
 
 enum {
     CONTENT_TOKEN_INLINE = 2, /* most words have one or two SKUs */
+    CONTENT_PREFETCHED = 8,   /* SKUs ahead of a loop */
 };
 
 /* The numbers of the SKUs with one token, in no order. */
@@ -45,6 +46,8 @@ struct content_index {
     uint32_t *free_numbers;
     size_t free_count;
     size_t free_capacity;
+    bool
+        places_stale; /* content_divide leaves them, because updating them would prolong a split */
     bool loading; /* degrees are noted at the end */
     struct degree_log degree_log;
     struct content_index *first; /* whose log is used instead; or NULL */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "shard/base/encode.h"
+#include "shard/base/memory.h"
 #include "shard/base/slicing.h"
 #include "shard/recommend/best.h"
 #include "shard/recommend/content_private.h"
@@ -15,6 +16,8 @@ enum {
     TOKEN_CACHE_SIZE = 1024,
     SQUARE_CACHE_SIZE = 256,
     SEED_FILTER_SIZE = 4096,
+    SKU_PREFETCH_BYTES = 256,
+    CACHE_LINE_BYTES = 64,
     SLICE_WORK = 32768, /* in tokens that are found in the cache */
     MISS_WORK = 12,     /* of one that is not */
 };
@@ -280,15 +283,18 @@ static bool match_below(const struct content_search *search,
 static bool sku_alike(const struct content_search *search, const struct content_sku *sku)
 {
     uint64_t dots[CONTENT_SEEDS_MAX] = {0};
+    uint8_t next[CONTENT_SEEDS_MAX] = {0}; /* both lists of tokens are sorted */
     for (uint32_t i = 0; i < sku->token_count; i++) {
         uint64_t token = sku->tokens[i];
         for (uint32_t left = search->seed_filter[token % SEED_FILTER_SIZE]; left != 0;
              left &= left - 1) {
             int s = __builtin_ctz(left);
             const struct content_seed *seed = &search->query->seeds[s];
-            for (uint32_t n = 0; n < seed->token_count; n++) {
-                dots[s] += seed->tokens[n] == token ? search->seed_squares[s][n] : 0;
+            while (next[s] + 1U < seed->token_count && seed->tokens[next[s]] < token) {
+                next[s]++;
             }
+            dots[s] +=
+                seed->tokens[next[s]] == token ? search->seed_squares[s][next[s]] : 0;
             if (dots[s] > 0 &&
                 dots[s] * 100 >= search->seed_norms[s] * CONTENT_ALIKE_PERCENT) {
                 return true;
@@ -298,16 +304,27 @@ static bool sku_alike(const struct content_search *search, const struct content_
     return false;
 }
 
-static bool sku_wanted(const struct content_index *index,
-                       const struct content_search *search, uint32_t number)
+static void sku_prefetch(const void *sku)
+{
+    for (size_t at = 0; at < SKU_PREFETCH_BYTES; at += CACHE_LINE_BYTES) {
+        memory_prefetch((const void *)((uintptr_t)sku + at));
+    }
+}
+
+static bool sku_recent(const struct content_index *index,
+                       const struct content_query *query, uint32_t number)
+{
+    return query->from_ms == 0 ||
+           (index->dates_ms != NULL ? index->dates_ms[number] : 0) >= query->from_ms;
+}
+
+static bool sku_wanted(const struct content_search *search, const struct content_sku *sku)
 {
     const struct content_query *query = search->query;
-    if (query->from_ms != 0 &&
-        ((index->dates_ms != NULL ? index->dates_ms[number] : 0) < query->from_ms ||
-         !sku_alike(search, index->skus[number]))) {
+    if (query->from_ms != 0 && !sku_alike(search, sku)) {
         return false;
     }
-    uint64_t sku_hash = index->skus[number]->node.hash;
+    uint64_t sku_hash = sku->node.hash;
     for (uint32_t s = 0; s < query->seed_count; s++) {
         if (query->seeds[s].sku_hash == sku_hash) {
             return false;
@@ -378,15 +395,25 @@ static uint32_t content_candidates(const struct content_index *index,
             for (size_t n = 0; n < token->count; n++) {
                 uint32_t number = numbers[n];
                 uint8_t bit = (uint8_t)(1u << (number & 7));
-                if ((marks[number >> 3] & bit) == 0 &&
-                    sku_wanted(index, search, number)) {
-                    marks[number >> 3] |= bit;
-                    out_hashes[count++] = index->skus[number]->node.hash;
-                }
+                out_hashes[count] = number;
+                count += (marks[number >> 3] & bit) == 0 &&
+                         sku_recent(index, search->query, number);
+                marks[number >> 3] |= bit;
             }
         }
     }
-    return count;
+    uint32_t kept = 0; /* the numbers become hashes */
+    for (uint32_t i = 0; i < count; i++) {
+        if (i + 2 * CONTENT_PREFETCHED < count) {
+            memory_prefetch(
+                (const void *)&index->skus[out_hashes[i + 2 * CONTENT_PREFETCHED]]);
+            sku_prefetch(index->skus[out_hashes[i + CONTENT_PREFETCHED]]);
+        }
+        const struct content_sku *sku = index->skus[out_hashes[i]];
+        out_hashes[kept] = sku->node.hash;
+        kept += sku_wanted(search, sku);
+    }
+    return kept;
 }
 
 /* How far a search has come. It scores the candidates, and then puts the best into the partial. */
@@ -491,10 +518,18 @@ enum status content_search(const struct content_index *index,
         if (slicing_stops(query->slicing, search.work, SLICE_WORK)) {
             return slicing_pause(query->slicing, arena, &scan, sizeof scan);
         }
+        if (scan.next + 2 * CONTENT_PREFETCHED < scan.candidate_count) {
+            map_prefetch_bucket(&index->sku_index,
+                                scan.candidates[scan.next + 2 * CONTENT_PREFETCHED]);
+            sku_prefetch(map_peek(&index->sku_index,
+                                  scan.candidates[scan.next + CONTENT_PREFETCHED]));
+        }
         const struct content_sku *sku =
             content_sku_find(index, scan.candidates[scan.next]);
+        search.work += query->within != NULL ? MISS_WORK : 0;
         if (sku != NULL &&
-            (query->within == NULL || sku_wanted(index, &search, sku->number))) {
+            (query->within == NULL ||
+             (sku_recent(index, query, sku->number) && sku_wanted(&search, sku)))) {
             content_score(&search, sku, &scan);
         }
     }

@@ -124,6 +124,7 @@ struct machine {
     _Atomic(uint32_t) readers; /* searches and digests on other threads */
     uint32_t digests;          /* of those; meanwhile nothing is applied or flushed */
     bool sends_envelopes;      /* set before each take_parcel */
+    bool applied_checkout;     /* until replica_take_checkout */
 };
 
 /* Serves a MESSAGE read from the state that the machine has put into the context. */
@@ -131,12 +132,18 @@ MUST_USE enum status machine_serve_query(struct query_context *context,
                                          struct replica_read *read, int64_t bounded_ms);
 
 struct machine *machine_sku_new(const struct replica_options *options);
-const struct inventory *machine_sku_state(const struct machine *machine);
 struct machine *machine_customer_new(const struct replica_options *options);
 struct machine *machine_directory_new(const struct replica_options *options);
 const struct directory *machine_directory_state(const struct machine *machine);
 const struct document_row *machine_directory_document(const struct machine *machine,
                                                       enum document document);
 const struct token_keys *machine_directory_token_keys(const struct machine *machine);
+
+/* The steps of shard/inventory/split.h. A divided machine can only be freed. */
+void machine_sku_copy_activity(struct machine *parent, struct store_batch *out_activity);
+void machine_sku_divide(struct machine *machine, uint64_t cut,
+                        struct machine *const halves[2]);
+MUST_USE enum status machine_sku_load_half(struct machine *half, uint64_t index,
+                                           const struct store_batch *activity);
 
 #endif

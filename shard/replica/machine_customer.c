@@ -140,6 +140,7 @@ static enum status customer_machine_apply(struct machine *machine, struct slice 
         if (customer_may_withdraw(command.kind)) {
             histories_note_withdrawal(customer_of(machine)->indexes.histories);
         }
+        machine->applied_checkout |= command.kind == CUSTOMER_SALE;
         customer_apply(customer_of(machine)->shard, &command, answers, &out->customer);
         TRY(customer_take_failure(customer_of(machine)->shard));
     } else {

@@ -10,6 +10,7 @@
 #include "shard/inventory/admission.h"
 #include "shard/inventory/order.h"
 #include "shard/inventory/retention.h"
+#include "shard/inventory/split.h"
 #include "shard/replica/envelope.h"
 #include "shard/replica/machine.h"
 #include "shard/replica/sku_tokens.h"
@@ -178,6 +179,7 @@ static enum status sku_apply(struct machine *machine, struct slice bytes,
         return status;
     }
     if (status == STATUS_OK) {
+        machine->applied_checkout |= command.kind == INVENTORY_HOLD_CREATE;
         inventory_apply(sku_of(machine)->inventory, &command, answers, &out->inventory);
     } else {
         /* All replicas see the same bytes, so all refuse them alike. */
@@ -592,11 +594,6 @@ static const struct machine_ops sku_ops = {
     .counters = sku_counters,
 };
 
-const struct inventory *machine_sku_state(const struct machine *machine)
-{
-    return CONTAINER_OF(machine, const struct machine_sku, machine)->inventory;
-}
-
 struct machine *machine_sku_new(const struct replica_options *options)
 {
     struct machine_sku *sku = memory_zalloc(sizeof *sku);
@@ -614,4 +611,29 @@ struct machine *machine_sku_new(const struct replica_options *options)
     sku->arrivals = arrivals_new();
     sku->inventory = inventory_new(&inventory);
     return &sku->machine;
+}
+
+void machine_sku_copy_activity(struct machine *parent, struct store_batch *out_activity)
+{
+    inventory_copy_activity(sku_of(parent)->inventory, out_activity);
+}
+
+void machine_sku_divide(struct machine *machine, uint64_t cut,
+                        struct machine *const halves[2])
+{
+    struct machine_sku *parent = sku_of(machine), *lower = sku_of(halves[0]),
+                       *upper = sku_of(halves[1]);
+    inventory_divide(parent->inventory,
+                     (struct inventory *[]){lower->inventory, upper->inventory});
+    parent->inventory = NULL;
+    sku_tokens_divide(&parent->tokens, cut, &lower->tokens, &upper->tokens);
+    arrivals_divide(parent->arrivals, cut,
+                    (struct arrivals *[]){lower->arrivals, upper->arrivals});
+}
+
+enum status machine_sku_load_half(struct machine *half, uint64_t index,
+                                  const struct store_batch *activity)
+{
+    sku_of(half)->index = sku_of(half)->loaded_index = index;
+    return inventory_load_half(sku_of(half)->inventory, activity);
 }

@@ -23,7 +23,7 @@ struct conversion {
     uint64_t node_id;
     uint64_t hash_seed;
     struct split_stages stages;
-    struct split_hashes only;
+    struct store_batch *activity;
     const struct layout_shard *parent;
     struct meta_descriptor descriptor; /* the parent's; replica 0: it is not here */
     struct freeze_row freeze;
@@ -204,7 +204,7 @@ static enum status split_sku_rows(struct conversion *conversion, uint64_t cut)
                                                      .range = split_range(parent),
                                                      .cut = cut,
                                                      .stages = conversion->stages,
-                                                     .only = conversion->only},
+                                                     .activity = conversion->activity},
                            &conversion->split->state);
 }
 
@@ -298,7 +298,7 @@ enum status replica_split_prepare(struct store *store, const struct directory *d
         .node_id = node.node_id,
         .hash_seed = node.hash_seed,
         .stages = {node.write_stage, node.context, SPLIT_STAGE_BYTES},
-        .only = node.only,
+        .activity = node.activity,
         .parent = layout_find(&directory->layout, parent_id),
         .split = out_split};
     struct buffer value = {0};
@@ -318,16 +318,6 @@ void replica_split_close(struct replica_split *split)
 {
     log_batch_close(&split->log);
     store_batch_close(&split->state);
-}
-
-struct split_hashes replica_split_hashes(const struct replica *parent)
-{
-    bool equals_store = parent != NULL && parent->options.kind == REPLICA_SKU &&
-                        parent->failed == STATUS_OK && parent->freeze.row.frozen &&
-                        parent->freeze.durable == parent->freeze.row.operation &&
-                        !install_freezes(&parent->install);
-    return equals_store ? inventory_split_hashes(machine_sku_state(parent->machine))
-                        : (struct split_hashes){0};
 }
 
 static enum status split_write_here(void *store, struct store_batch *batch)

@@ -31,11 +31,8 @@ struct replica_split_node {
     /* Optional. From feature level 3 on, a large conversion writes some rows early. */
     enum status (*write_stage)(void *context, struct store_batch *batch);
     void *context;
-    struct split_hashes only; /* optional: replica_split_hashes */
+    struct store_batch *activity; /* optional: from replica_halves_begin */
 };
-
-/* Of the closed parent, which may be NULL. The caller frees the hashes. */
-struct split_hashes replica_split_hashes(const struct replica *parent);
 
 /*
  * Changes the store only through `write_stage`. `directory` names the children's replicas, and its layout has retired

@@ -180,6 +180,21 @@ void sku_tokens_end_load(struct sku_tokens *tokens)
     tokens->stems = NULL;
 }
 
+void sku_tokens_divide(struct sku_tokens *parent, uint64_t cut, struct sku_tokens *lower,
+                       struct sku_tokens *upper)
+{
+    sku_tokens_begin_load(lower);
+    sku_tokens_begin_load(upper);
+    content_divide(
+        parent->indexes.attributes, cut,
+        (struct content_index *[]){lower->indexes.attributes, upper->indexes.attributes});
+    content_divide(
+        parent->indexes.words, cut,
+        (struct content_index *[]){lower->indexes.words, upper->indexes.words});
+    sku_tokens_end_load(lower);
+    sku_tokens_end_load(upper);
+}
+
 void sku_tokens_put(struct sku_tokens *tokens, uint64_t sku_hash,
                     const struct inventory_sku *sku)
 {

@@ -26,4 +26,8 @@ uint64_t sku_tokens_bytes(const struct sku_tokens *tokens);
 void sku_tokens_begin_load(struct sku_tokens *tokens);
 void sku_tokens_end_load(struct sku_tokens *tokens);
 
+/* As content_divide, into two new ones. */
+void sku_tokens_divide(struct sku_tokens *parent, uint64_t cut, struct sku_tokens *lower,
+                       struct sku_tokens *upper);
+
 #endif

@@ -159,7 +159,10 @@ static enum status node_add_replica(struct sim_node *node, unsigned place, bool 
         .idle_rows_max = 1,
     };
     struct replica *replica;
-    TRY(replica_open(&options, node_now(node), NULL, &replica));
+    TRY(node->split.parent_id == 0
+            ? replica_halves_open(&node->split.halves, &options, node_now(node), NULL,
+                                  &replica)
+            : replica_open(&options, node_now(node), NULL, &replica));
     seat->opened_id = seat->replica_id;
     lineage_opened(node->world, replica);
     return host_add(node->host, &replica);
@@ -389,6 +392,8 @@ void node_die(struct sim_node *node, enum sim_death how)
     }
     host_free(node->host); /* its cursors and snapshots go first */
     node->host = NULL;
+    replica_close(node->split.retired);
+    node->split.retired = NULL;
     if (how == SIM_DEATH_POWER) {
         crash_files_crash(node->files, &node->disk_rng);
     }

@@ -164,6 +164,8 @@ static void split_end(struct sim_node_split *split)
         replica_split_close(&split->rows);
         directory_close(&split->directory);
     }
+    replica_close(split->retired);
+    split->retired = NULL;
     split->parent_id = 0;
 }
 
@@ -171,6 +173,7 @@ void node_split_stop(struct sim_node *node)
 {
     struct sim_node_split *split = &node->split;
     split_end(split);
+    replica_halves_close(&split->halves);
     if (split->driver != NULL) {
         split_driver_close(split->driver);
         free(split->driver);
@@ -202,7 +205,7 @@ void node_split_follow(struct sim_node *node)
     judge_progress(&node->world->history, node);
     judge_states(&node->world->history, node);
     node->seats[world_shard(node->world, parent_id)].runs = false;
-    host_retire(node->host, parent_id);
+    host_retire_into(node->host, parent_id, &split->retired);
     node_wake(node);
     node_plan(node, CLOSE_POLL_US, SIM_EVENT_NODE_CONVERT, NULL);
 }
@@ -212,7 +215,16 @@ static enum status split_perform(struct sim_node *node)
     struct sim_node_split *split = &node->split;
     if (split->write == SPLIT_WRITE_NOTHING) {
         replica_split_close(&split->rows);
-        return replica_split_prepare(node->store, &split->directory, split_node(node),
+        struct replica_split_node here = split_node(node);
+        /* Planted damage is expected to show when the children load. */
+        if (!atlas_has_damaged_rows(node)) {
+            here.activity = replica_halves_begin(&split->halves, split->retired,
+                                                 &split->directory.layout);
+        }
+        if (here.activity != NULL) {
+            replica_halves_divide(&split->halves, split->retired);
+        }
+        return replica_split_prepare(node->store, &split->directory, here,
                                      split->parent_id, &split->rows);
     }
     if (split->write == SPLIT_WRITE_STATE) {
@@ -240,6 +252,7 @@ static void split_open_children(struct sim_node *node)
             node_seat_child(node, first + side, own[side].campaigns);
         }
     }
+    replica_halves_close(&split->halves);
 }
 
 void node_split_convert(struct sim_node *node)

@@ -10,6 +10,7 @@
 #include "server/coordinator/shard_map.h"
 #include "server/host/split_driver.h"
 #include "server/host/split_follow.h"
+#include "shard/replica/replica_halves.h"
 
 struct node_call;
 struct sim_node;
@@ -21,6 +22,8 @@ struct sim_node_split {
     uint64_t parent_id;          /* being converted; 0: none */
     struct directory directory;  /* as it was when that began */
     struct replica_split rows;
+    struct replica *retired;
+    struct replica_halves halves;
     enum split_write write; /* under way; NOTHING: the parent is closing */
 };
 

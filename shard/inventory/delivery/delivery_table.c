@@ -10,6 +10,7 @@
 
 #include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/state/rows.h"
 
 enum {
     /* With its slot in the SKU's array, which may be half empty. */
@@ -306,4 +307,20 @@ uint64_t deliveries_digest(const struct inventory *inventory, struct digest_part
     }
     buffer_close(&bytes);
     return sum;
+}
+
+void deliveries_stage_all(struct inventory *inventory)
+{
+    struct flush_scratch *scratch = &inventory->scratch;
+    for (struct table_node *node = NULL;
+         (node = table_next(&inventory->deliveries.skus, node)) != NULL;) {
+        const struct delivery_sku *sku = CONTAINER_OF(node, struct delivery_sku, node);
+        for (size_t i = 0; i < sku->count; i++) {
+            const struct delivery_row *row = sku->rows[i];
+            buffer_clear(&scratch->key);
+            delivery_key(&scratch->key, row->level, row->reference->node.id);
+            delivery_encode(&scratch->value, &row->view, row->origin);
+            flush_stage_scratch(inventory);
+        }
+    }
 }

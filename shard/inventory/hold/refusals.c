@@ -7,6 +7,7 @@
 
 #include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/state/rows.h"
 
 enum {
     DAY_MS = 24 * 60 * 60 * 1000,
@@ -260,5 +261,16 @@ void refusals_forget_sku(struct inventory *inventory, struct slice sku_id)
 {
     for (struct refusal_row *row; (row = row_seek(inventory, sku_id, 0)) != NULL;) {
         row_delete(inventory, row);
+    }
+}
+
+void refusals_stage_all(struct inventory *inventory)
+{
+    for (struct table_node *node = NULL;
+         (node = table_next(&inventory->refusals.rows, node)) != NULL;) {
+        const struct refusal_row *row = CONTAINER_OF(node, struct refusal_row, node);
+        (void)row_key(&inventory->scratch.key, row);
+        (void)row_encode(&inventory->scratch.value, row);
+        flush_stage_scratch(inventory);
     }
 }

@@ -9,6 +9,7 @@
  */
 #include "shard/inventory/lot/lot_private.h"
 #include "shard/inventory/state/row_parts.h"
+#include "shard/inventory/state/rows.h"
 
 static struct slice row_key(struct inventory *inventory, const struct lot_book *book,
                             enum row_kind kind, struct slice id)
@@ -203,4 +204,28 @@ uint64_t lots_digest(const struct inventory *inventory, struct digest_part part)
     }
     buffer_close(&row);
     return sum;
+}
+
+void lots_stage_all(struct inventory *inventory)
+{
+    for (struct table_node *at = NULL;
+         (at = table_next(&inventory->lots.books, at)) != NULL;) {
+        const struct lot_book *book = CONTAINER_OF(at, struct lot_book, node);
+        for (struct table_node *node = NULL;
+             (node = table_next(&book->places, node)) != NULL;) {
+            (void)row_key(inventory, book, ROW_LOTS, node->id);
+            place_encode(&inventory->scratch.value,
+                         CONTAINER_OF(node, struct lot_place, node));
+            flush_stage_scratch(inventory);
+        }
+        for (struct table_node *node = NULL;
+             (node = table_next(&book->serials, node)) != NULL;) {
+            lot_serial_store(inventory, CONTAINER_OF(node, struct lot_serial, node));
+        }
+        for (struct table_node *node = NULL;
+             (node = table_next(&book->blocks, node)) != NULL;) {
+            lot_block_store(inventory, book, node->id,
+                            CONTAINER_OF(node, struct lot_block, node)->reason);
+        }
+    }
 }

@@ -11,6 +11,7 @@
 
 #include "shard/base/sale_wire.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/state/rows.h"
 
 enum {
     SALE_RESEND_US = 200 * 1000,
@@ -349,4 +350,15 @@ bool inventory_take_sale(struct inventory *inventory, uint64_t now_us,
     sale->sends += sale->sends < SALE_RESEND_SHIFT_MAX;
     heap_update(&sales->outbox, &sale->outbox);
     return true;
+}
+
+void sales_stage_all(struct inventory *inventory)
+{
+    for (struct map_node *node = NULL;
+         (node = map_next(&inventory->sales.rows, node)) != NULL;) {
+        const struct sale_row *sale = CONTAINER_OF(node, struct sale_row, node);
+        sale_key(&inventory->scratch.key, sale->id);
+        sale_encode(&inventory->scratch.value, sale);
+        flush_stage_scratch(inventory);
+    }
 }

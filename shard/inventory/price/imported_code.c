@@ -157,3 +157,15 @@ void imported_codes_close(struct inventory *inventory)
     }
     map_close(rows);
 }
+
+void imported_codes_stage_all(struct inventory *inventory)
+{
+    struct flush_scratch *scratch = &inventory->scratch;
+    for (struct map_node *node = NULL;
+         (node = map_next(&inventory->redemptions.codes, node)) != NULL;) {
+        buffer_clear(&scratch->key);
+        code_row_encode(CONTAINER_OF(node, struct code_row, node)->code, &scratch->key,
+                        &scratch->value);
+        flush_stage_scratch(inventory);
+    }
+}

@@ -16,6 +16,7 @@
 #include "shard/base/mutant.h"
 #include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/state/rows.h"
 
 enum {
     FORGET_PER_ENTRY_MAX = 1000,
@@ -617,4 +618,26 @@ uint64_t redemptions_digest(const struct inventory *inventory, struct digest_par
     }
     buffer_close(&bytes);
     return sum;
+}
+
+void redemptions_stage_all(struct inventory *inventory)
+{
+    for (struct map_node *node = NULL;
+         (node = map_next(&inventory->redemptions.rows, node)) != NULL;) {
+        const struct redemption_row *row =
+            CONTAINER_OF(node, struct redemption_row, node);
+        row_key(&inventory->scratch.key, &row->view.id);
+        row_encode(&inventory->scratch.value, row);
+        flush_stage_scratch(inventory);
+    }
+    for (unsigned i = 0; i < REDEMPTION_INDEXES; i++) {
+        for (struct map_node *node = NULL;
+             (node = map_next(&inventory->redemptions.groups[i], node)) != NULL;) {
+            const struct redemption_group *group =
+                CONTAINER_OF(node, struct redemption_group, node);
+            if (group_is_stored(group)) {
+                count_put(inventory, group, i);
+            }
+        }
+    }
 }

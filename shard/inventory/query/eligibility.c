@@ -236,17 +236,19 @@ static void slice_consider(struct reading *reading, uint32_t number)
 {
     const struct sku_index *index = reading->inventory->index;
     const struct sku_summary *summary = &sku_index_summaries(index)[number];
-    const struct sku_row *row = sku_index_row(index, number);
-    if (reading->condition != NULL && !slice_meets_condition(reading, row)) {
+    if (reading->condition != NULL &&
+        !slice_meets_condition(reading, sku_index_row(index, number))) {
         return;
     }
-    if (!reading->exact && !row_scan_match(&reading->scan, row)) {
+    if (!reading->exact &&
+        !row_scan_match(&reading->scan, sku_index_row(index, number))) {
         reading->out->filtered++;
         return;
     }
     if (reading->query->in_stock &&
         (summary->allotted || eligibility_doubts_stock(reading->query)) &&
-        !row_scan_sellable(&reading->scan, &reading->stock, row)) {
+        !row_scan_sellable(&reading->scan, &reading->stock,
+                           sku_index_row(index, number))) {
         reading->out->not_sellable++;
         return;
     }

@@ -1,16 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One pass over the parent's rows. */
-#include <stdlib.h>
-
 #include "shard/base/mutant.h"
 #include "shard/inventory/split/split_private.h"
 #include "shard/inventory/state/rows.h"
 #include "shard/inventory/state/walk.h"
-
-enum {
-    SPLIT_ROWS_PER_SEEK = 256, /* a scan reads so many in the time of finding one hash */
-    SPLIT_SEEKS_FEW = 64,
-};
 
 void split_put(struct division *division, enum split_side side, struct key_state key,
                struct slice value)
@@ -111,52 +104,29 @@ static enum status split_visit(void *context, const struct key_state *key,
 static enum status split_rows(struct division *division)
 {
     const struct inventory_split *split = division->split;
-    struct row_walk walk = {split->store, split_visit, division, false};
-    if (split->only.count == 0) {
-        TRY(walk_rows(&walk, split->range));
-    }
-    for (size_t i = 0; i < split->only.count; i++) {
-        walk.short_range = split->only.hashes[i] != split->range.start;
-        TRY(walk_rows(&walk, walk_one_hash(split->only.hashes[i])));
-    }
+    TRY(walk_rows(
+        &(struct row_walk){split->store, split_visit, division, split->activity},
+        split->range));
     store_batch_append(division->last, &division->stage);
+    if (split->activity != NULL) {
+        store_batch_append(split->activity, &division->converted);
+    }
     return STATUS_OK;
 }
 
-static int split_compare_hashes(const void *a, const void *b)
+/* A new kind of row that is keyed by hash and kept in memory needs a line here. */
+void inventory_copy_activity(struct inventory *parent, struct store_batch *out_activity)
 {
-    const uint64_t *x = a, *y = b;
-    return (*x > *y) - (*x < *y);
-}
-
-struct split_hashes inventory_split_hashes(const struct inventory *inventory)
-{
-    size_t most = 1 + inventory->locations.count + inventory->holds.count, count = 0;
-    struct split_hashes only = {0};
-    if (most >
-            1 + (inventory->skus.count + inventory->level_count) / SPLIT_ROWS_PER_SEEK &&
-        most > SPLIT_SEEKS_FEW) {
-        return only;
-    }
-    only.hashes = memory_alloc(most * sizeof *only.hashes);
-    only.hashes[count++] = inventory->options.range.start;
-    for (const struct table_node *node = table_next(&inventory->locations, NULL);
-         node != NULL; node = table_next(&inventory->locations, node)) {
-        if (state_owns(inventory, node->hash)) {
-            only.hashes[count++] = node->hash;
-        }
-    }
-    for (const struct map_node *node = map_next(&inventory->holds, NULL); node != NULL;
-         node = map_next(&inventory->holds, node)) {
-        only.hashes[count++] = CONTAINER_OF(node, const struct hold_row, node)->id.anchor;
-    }
-    qsort(only.hashes, count, sizeof *only.hashes, split_compare_hashes);
-    for (size_t i = 0; i < count; i++) {
-        if (i == 0 || only.hashes[i] != only.hashes[only.count - 1]) {
-            only.hashes[only.count++] = only.hashes[i];
-        }
-    }
-    return only;
+    ASSERT(store_batch_bytes(&parent->staged) == 0);
+    flush_stage_all(parent);
+    deliveries_stage_all(parent);
+    imported_codes_stage_all(parent);
+    lots_stage_all(parent);
+    redemptions_stage_all(parent);
+    refusals_stage_all(parent);
+    sales_stage_all(parent);
+    *out_activity = parent->staged;
+    store_batch_init(&parent->staged);
 }
 
 enum status inventory_split(const struct inventory_split *split,
@@ -176,6 +146,7 @@ enum status inventory_split(const struct inventory_split *split,
     }
     inventory_free(division.scratch);
     store_batch_close(&division.stage);
+    store_batch_close(&division.converted);
     arena_close(&division.arena);
     buffer_close(&division.key);
     buffer_close(&division.value);

@@ -195,6 +195,9 @@ static void split_convert(struct division *division, struct hold_row *hold)
         hold_dirty(scratch, hold);
         flush_stage(scratch);
         store_batch_append(division->batch, &scratch->staged);
+        if (division->split->activity != NULL) {
+            store_batch_append(&division->converted, &scratch->staged);
+        }
         store_batch_clear(&scratch->staged);
     }
     for (uint32_t i = 0; i < hold->line_count; i++) {

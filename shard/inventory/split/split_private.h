@@ -18,6 +18,7 @@ struct division {
     struct store_batch *last;  /* the caller's */
     struct store_batch *batch; /* for the present row: `last` or `stage` */
     struct store_batch stage;
+    struct store_batch converted; /* holds, parts and steps for split->activity */
     /* Has the parent's range, one hold at a time, and stand-ins for the rows that holds name. */
     struct inventory *scratch;
     struct arena arena; /* of one row */

@@ -502,6 +502,45 @@ void flush_stage(struct inventory *inventory)
     }
 }
 
+void flush_stage_scratch(struct inventory *inventory)
+{
+    flush_put(&inventory->staged, &inventory->scratch);
+}
+
+void flush_stage_all(struct inventory *inventory)
+{
+    struct store_batch *batch = &inventory->staged;
+    struct flush_scratch *scratch = &inventory->scratch;
+    for (struct map_node *node = NULL;
+         (node = map_next(&inventory->holds, node)) != NULL;) {
+        flush_hold(inventory, CONTAINER_OF(node, struct hold_row, node), batch, scratch);
+    }
+    for (struct map_node *node = NULL;
+         (node = map_next(&inventory->parts, node)) != NULL;) {
+        flush_part(inventory, CONTAINER_OF(node, struct part_row, node), batch, scratch);
+    }
+    for (struct map_node *node = NULL;
+         (node = map_next(&inventory->prepared, node)) != NULL;) {
+        flush_put_prepared(inventory, CONTAINER_OF(node, struct order_step, node));
+    }
+    for (struct table_node *node = NULL;
+         (node = table_next(&inventory->locations, node)) != NULL;) {
+        state_changed(&inventory->dirty_locations,
+                      &CONTAINER_OF(node, struct location_row, node)->dirty);
+    }
+    for (struct table_node *count = NULL;
+         (count = table_next(&inventory->counts, count)) != NULL;) {
+        for (struct table_node *node = NULL;
+             (node = table_next(&CONTAINER_OF(count, struct count_row, node)->lines,
+                                node)) != NULL;) {
+            state_changed(&inventory->dirty_count_lines,
+                          &CONTAINER_OF(node, struct count_line, node)->dirty);
+        }
+    }
+    flush_catalog(inventory, batch, scratch);
+    flush_counts(inventory, batch, scratch);
+}
+
 void inventory_collect(struct inventory *inventory, struct store_batch *batch)
 {
     struct flush_scratch *scratch = &inventory->scratch;

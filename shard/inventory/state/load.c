@@ -9,6 +9,7 @@
 
 #include "shard/base/mutant.h"
 #include "shard/inventory/inventory_private.h"
+#include "shard/inventory/split.h"
 #include "shard/inventory/state/rows.h"
 #include "shard/inventory/state/walk.h"
 
@@ -22,6 +23,8 @@ struct load {
     struct store_batch steps; /* prepared ones, until the holds are there */
     struct arena arena;       /* of one row */
     struct sku_row *sku;      /* the last one seen */
+    const struct store_batch
+        *activity; /* of a half that has its catalogue already; or NULL */
 };
 
 static struct location_row *load_location_named(struct inventory *inventory,
@@ -621,15 +624,23 @@ static enum status load_visit(void *context, const struct key_state *key,
 {
     struct load *load = context;
     arena_reset(&load->arena);
+    if (load->activity != NULL) {
+        struct table_node *sku = table_find_hash(&load->inventory->skus, key->hash);
+        load->sku = sku != NULL ? CONTAINER_OF(sku, struct sku_row, node) : NULL;
+        if (key->kind == ROW_SKU || key->kind == ROW_LEVEL || key->kind == ROW_ALIAS ||
+            key->kind == ROW_PRODUCT) {
+            return STATUS_OK;
+        }
+    }
     return load_row(load, key, row);
 }
 
 static enum status load_walks(struct load *load)
 {
     const struct inventory_options *options = &load->inventory->options;
-    TRY(walk_rows(&(struct row_walk){options->store, load_visit_first, load, false},
+    TRY(walk_rows(&(struct row_walk){options->store, load_visit_first, load, NULL},
                   walk_one_hash(options->range.start)));
-    TRY(walk_rows(&(struct row_walk){options->store, load_visit, load, false},
+    TRY(walk_rows(&(struct row_walk){options->store, load_visit, load, load->activity},
                   options->range));
     return load_check_locations(load->inventory);
 }
@@ -665,9 +676,16 @@ static enum status load_steps(struct load *load)
 
 enum status inventory_load(struct inventory *inventory)
 {
-    struct load load = {.inventory = inventory};
+    return inventory_load_half(inventory, NULL);
+}
+
+enum status inventory_load_half(struct inventory *inventory,
+                                const struct store_batch *activity)
+{
+    struct load load = {.inventory = inventory, .activity = activity};
     enum status status;
-    ASSERT(inventory->options.store != NULL && inventory->skus.count == 0);
+    ASSERT(inventory->options.store != NULL &&
+           (activity != NULL || inventory->skus.count == 0));
     TRY(ancestry_read(inventory->options.store, NULL, inventory->options.shard_id,
                       &inventory->ancestry));
     arena_init(&load.arena, NULL, 0, 0);

@@ -288,6 +288,32 @@ void sku_index_level(struct sku_index *index, struct level_row *level)
     stock_cache_follow(index->stock, level, terms_changed);
 }
 
+void sku_index_divide(struct sku_index *parent, const roaring_bitmap_t *upper,
+                      struct sku_index *const halves[2])
+{
+    term_sets_divide(
+        &parent->term_sets, upper,
+        (struct term_sets *[]){&halves[0]->term_sets, &halves[1]->term_sets});
+    for (unsigned side = 0; side < 2; side++) {
+        struct sku_index *half = halves[side];
+        word_index_inherit(half->words, parent->words);
+        index_reserve(half, parent->row_count);
+        half->row_count = parent->row_count;
+        for (uint32_t number = 1; number < parent->row_count; number++) {
+            const bool kept = parent->rows[number] != NULL &&
+                              roaring_bitmap_contains(upper, number) == (side == 1);
+            half->rows[number] = kept ? parent->rows[number] : NULL;
+            half->summaries[number] =
+                kept ? parent->summaries[number] : (struct sku_summary){0};
+            half->arrivals_ms[number] =
+                half->summaries[number].hash != 0 ? parent->arrivals_ms[number] : 0;
+            if (!kept) {
+                roaring_bitmap_add(half->free_numbers, number);
+            }
+        }
+    }
+}
+
 /* --- Reading ------------------------------------------------------------------------- */
 
 void sku_index_intersect(const struct sku_index *index, uint64_t term,

@@ -74,10 +74,16 @@ struct inventory *inventory_new(const struct inventory_options *options)
 }
 
 /* The walks step on before they free: from the start each time would cost a square. */
-static void state_free_rows(struct inventory *inventory)
+void state_free_activity(struct inventory *inventory)
 {
+    count_free_all(inventory);
+    redemptions_close(inventory);
+    refusals_close(inventory);
+    sales_close(inventory);
+    deliveries_close(inventory);
+    lots_close(inventory);
+    hold_mail_clear(inventory);
     struct map_node *node = map_next(&inventory->holds, NULL);
-    struct table_node *row;
     while (node != NULL) {
         struct hold_row *hold = CONTAINER_OF(node, struct hold_row, node);
         node = map_next(&inventory->holds, node);
@@ -95,7 +101,11 @@ static void state_free_rows(struct inventory *inventory)
         node = map_next(&inventory->prepared, node);
         order_step_free(step);
     }
-    row = table_next(&inventory->skus, NULL);
+}
+
+static void state_free_rows(struct inventory *inventory)
+{
+    struct table_node *row = table_next(&inventory->skus, NULL);
     while (row != NULL) {
         struct sku_row *sku = CONTAINER_OF(row, struct sku_row, node);
         row = table_next(&inventory->skus, row);
@@ -128,13 +138,12 @@ void inventory_free(struct inventory *inventory)
     if (inventory == NULL) {
         return;
     }
-    count_free_all(inventory);
-    redemptions_close(inventory);
-    refusals_close(inventory);
-    sales_close(inventory);
-    deliveries_close(inventory);
-    lots_close(inventory);
-    hold_mail_clear(inventory);
+    state_free_activity(inventory);
+    state_free_rest(inventory);
+}
+
+void state_free_rest(struct inventory *inventory)
+{
     state_free_rows(inventory);
     requests_free(inventory);
     while (!list_empty(&inventory->blocks)) {

@@ -89,11 +89,16 @@ static void table_grow(struct table *table)
     free(old);
 }
 
-void table_insert(struct table *table, struct table_node *node)
+void table_reserve(struct table *table, size_t count)
 {
-    if (table->count >= (size_t)1 << table->bits) {
+    while (count > (size_t)1 << table->bits) {
         table_grow(table);
     }
+}
+
+void table_insert(struct table *table, struct table_node *node)
+{
+    table_reserve(table, table->count + 1);
     table_link(table, node);
     table->count++;
 }

@@ -180,6 +180,45 @@ bool term_sets_next(const struct term_sets *term_sets, uint64_t term, uint32_t *
     return found;
 }
 
+/* Takes the bitmap. */
+static void term_sets_adopt(struct term_sets *term_sets, uint64_t term,
+                            roaring_bitmap_t *bitmap)
+{
+    ASSERT(bitmap != NULL);
+    const uint64_t count = roaring_bitmap_get_cardinality(bitmap);
+    if (count > 1) {
+        (void)roaring_bitmap_shrink_to_fit(bitmap);
+        (void)flat_map_insert(&term_sets->terms, term, (uintptr_t)bitmap);
+        term_sets->bitmap_count++;
+        term_sets->member_count += count;
+        return;
+    }
+    if (count == 1) {
+        term_sets_add(term_sets, term, roaring_bitmap_minimum(bitmap));
+    }
+    roaring_bitmap_free(bitmap);
+}
+
+void term_sets_divide(struct term_sets *term_sets, const roaring_bitmap_t *upper,
+                      struct term_sets *const halves[2])
+{
+    for (struct flat_entry *entry = NULL;
+         (entry = flat_map_next(&term_sets->terms, entry)) != NULL;) {
+        roaring_bitmap_t *bitmap = term_set_bitmap(term_set_of(entry));
+        if (bitmap == NULL) {
+            const uint32_t number = term_set_only(term_set_of(entry));
+            term_sets_add(halves[roaring_bitmap_contains(upper, number)], entry->key,
+                          number);
+            continue;
+        }
+        term_sets_adopt(halves[1], entry->key, roaring_bitmap_and(bitmap, upper));
+        roaring_bitmap_andnot_inplace(bitmap, upper);
+        term_sets_adopt(halves[0], entry->key, bitmap);
+    }
+    flat_map_close(&term_sets->terms);
+    term_sets_init(term_sets);
+}
+
 uint64_t term_sets_bytes(const struct term_sets *term_sets)
 {
     return term_sets->terms.bytes + term_sets->bitmap_count * BITMAP_BYTES +

@@ -11,7 +11,9 @@ struct row_walk {
     enum status (*visit)(void *context, const struct key_state *key,
                          const struct store_cursor *row);
     void *context;
-    bool short_range; /* so reading ahead would cost more than the rows */
+    /* If not NULL, only the rows under the range's first hash are read from the store, and the others from
+     * these puts. The last put of a key counts. */
+    const struct store_batch *rows;
 };
 
 /* Skips the archive under the range's first hash. Returns the first failure of `visit`, IO or CHECKSUM. */

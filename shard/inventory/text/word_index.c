@@ -34,6 +34,7 @@ void word_index_free(struct word_index *index)
         }
         free(index->buckets[i].entries);
     }
+    term_sets_close(&index->attributes);
     map_close(&index->words);
     free(index->buckets);
     free(index->names);
@@ -43,7 +44,8 @@ void word_index_free(struct word_index *index)
 
 uint64_t word_index_bytes(const struct word_index *index)
 {
-    return index->word_bytes + index->sku_capacity * (sizeof *index->names + 1) +
+    return index->word_bytes + term_sets_bytes(&index->attributes) +
+           index->sku_capacity * (sizeof *index->names + 1) +
            (index->buckets != NULL ? ALL_BUCKETS * sizeof *index->buckets : 0);
 }
 
@@ -131,13 +133,21 @@ static void vocabulary_add(struct word_index *index, struct slice text, uint64_t
     index->word_bytes += word_bytes(text);
 }
 
+static bool word_is_used(const struct word_index *index, uint64_t key)
+{
+    bool used = term_sets_find(&index->attributes, key) != NULL;
+    for (enum word_place place = PLACE_NAME; !used && place <= PLACE_DESCRIPTION;
+         place++) {
+        used = term_sets_find(index->term_sets, word_place_term(key, place)) != NULL;
+    }
+    return used;
+}
+
 static void vocabulary_remove_unused(struct word_index *index, struct slice text,
                                      uint64_t term)
 {
-    for (enum word_place place = PLACE_NAME; place <= PLACE_DESCRIPTION; place++) {
-        if (term_sets_find(index->term_sets, word_place_term(term, place)) != NULL) {
-            return;
-        }
+    if (word_is_used(index, term)) {
+        return;
     }
     struct vocabulary_word *word =
         (void *)map_find(&index->words, term, word_equal, &term);
@@ -181,9 +191,9 @@ static void change_attribute(const struct word_change *change, uint64_t key,
     uint64_t term = word_attribute_term(key, attribute);
     change_term(change, term);
     if (change->adds) {
-        term_sets_add(sets, word_place_term(key, PLACE_ATTRIBUTE), attribute);
+        term_sets_add(&change->index->attributes, key, attribute);
     } else if (term_sets_find(sets, term) == NULL) {
-        term_sets_remove(sets, word_place_term(key, PLACE_ATTRIBUTE), attribute);
+        term_sets_remove(&change->index->attributes, key, attribute);
     }
 }
 
@@ -279,4 +289,32 @@ void word_index_remove(struct word_index *index, uint32_t number,
                        const struct inventory_sku *sku)
 {
     change_sku(&(struct word_change){index, number, false}, sku);
+}
+
+void word_index_inherit(struct word_index *half, const struct word_index *parent)
+{
+    half->id_parts = parent->id_parts;
+    half->sku_capacity = parent->sku_capacity;
+    half->names = memory_copy(parent->names, half->sku_capacity * sizeof *half->names);
+    half->name_lengths = memory_copy(parent->name_lengths, half->sku_capacity);
+    for (const struct flat_entry *word = NULL;
+         (word = flat_map_next(&parent->attributes.terms, word)) != NULL;) {
+        uint32_t attribute = 0;
+        for (bool more = true;
+             more && term_sets_next(&parent->attributes, word->key, &attribute);
+             more = attribute++ < UINT32_MAX) {
+            if (term_sets_find(half->term_sets,
+                               word_attribute_term(word->key, attribute)) != NULL) {
+                term_sets_add(&half->attributes, word->key, attribute);
+            }
+        }
+    }
+    for (const struct map_node *node = NULL;
+         (node = map_next(&parent->words, node)) != NULL;) {
+        const struct vocabulary_word *word =
+            CONTAINER_OF(node, const struct vocabulary_word, node);
+        if (word_is_used(half, node->hash)) {
+            vocabulary_add(half, slice_of(word->text, word->size), node->hash);
+        }
+    }
 }

@@ -20,9 +20,7 @@ enum {
 enum word_place {
     PLACE_NAME,
     PLACE_LABEL,
-    /* This term of a word has the attributes that contain it, and each of those has a term for the SKUs. So a
- * search can leave attributes out. */
-    PLACE_ATTRIBUTE,
+    PLACE_ATTRIBUTE, /* has one term per attribute, so that a search can leave attributes out */
     PLACE_DESCRIPTION,
     PLACE_SUBJECT,
     PLACE_NUMBERED,
@@ -60,6 +58,7 @@ struct vocabulary_bucket {
 
 struct word_index {
     struct term_sets *term_sets;
+    struct term_sets attributes; /* by word_index_key: those that contain the word */
     uint64_t word_term;
     uint64_t identifier_term;
     uint64_t

@@ -148,8 +148,7 @@ static void hits_of_word(struct word_search *search, struct slice word,
     }
     uint32_t attribute = 0;
     bool more = true;
-    for (; more && term_sets_next(search->index->term_sets,
-                                  word_place_term(key, PLACE_ATTRIBUTE), &attribute);
+    for (; more && term_sets_next(&search->index->attributes, key, &attribute);
          more = attribute++ < UINT32_MAX) {
         if (word_attributes_have(&search->query->attributes, attribute)) {
             hit_add(search, word_attribute_term(key, attribute), PLACE_ATTRIBUTE, lookup);

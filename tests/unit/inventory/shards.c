@@ -251,17 +251,36 @@ static void shards_check_stages(const struct world *parent, struct inventory_spl
     (void)!inventory_split(&split, &batch);
     struct inventory *restarted = inventory_new(&options);
     EXPECT_OK(inventory_load(restarted));
-    split.only = inventory_split_hashes(restarted);
+    struct store_batch activity;
+    inventory_copy_activity(restarted, &activity);
+    split.activity = &activity;
     stager.left = UINT64_MAX;
     store_batch_clear(&batch);
     EXPECT_OK(inventory_split(&split, &batch));
     EXPECT_OK(store_write(stager.store, &batch));
     EXPECT_EQ(shards_hash_rows(stager.store), shards_hash_rows(expected));
-    free(split.only.hashes);
+    store_batch_close(&activity);
     inventory_free(restarted);
     store_batch_close(&batch);
     store_close(stager.store);
     store_close(expected);
+}
+
+/* Replaces the loaded halves by those made of the parent's memory, which must be equal. */
+static void shards_divide(struct inventory *parent, struct world *worlds[2],
+                          const struct store_batch *activity)
+{
+    struct inventory *halves[] = {inventory_new(&worlds[0]->options),
+                                  inventory_new(&worlds[1]->options)};
+    inventory_divide(parent, halves);
+    for (unsigned side = 0; side < 2; side++) {
+        EXPECT_OK(inventory_load_half(halves[side], activity));
+        EXPECT_EQ(inventory_digest(halves[side]),
+                  inventory_digest(worlds[side]->inventory));
+        inventory_free(worlds[side]->inventory);
+        worlds[side]->inventory = halves[side];
+        inventory_set_leads(halves[side], true);
+    }
 }
 
 bool shards_split(struct shards *shards, const char *sku_id)
@@ -294,10 +313,20 @@ bool shards_split(struct shards *shards, const char *sku_id)
     upper->feature_level = lower->feature_level;
     upper->index = lower->index;
     upper->requests = lower->requests;
+    struct store_batch activity, unused = {0};
+    struct inventory_split in_memory = split;
+    struct inventory *parent = lower->inventory;
+    inventory_copy_activity(parent, &activity);
+    in_memory.activity = &activity;
+    EXPECT_OK(inventory_split(&in_memory, &unused));
+    store_batch_close(&unused);
+    lower->inventory = NULL;
     shards_become(shards, lower, (struct key_range){split.range.start, split.cut},
                   &ancestry, &batch);
     shards_become(shards, upper, (struct key_range){split.cut, split.range.end},
                   &ancestry, &batch);
+    shards_divide(parent, (struct world *[]){lower, upper}, &activity);
+    store_batch_close(&activity);
     store_batch_close(&batch);
     return true;
 }

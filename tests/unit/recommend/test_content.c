@@ -163,9 +163,20 @@ static int shard_of(const struct shards *shards, uint64_t hash)
     return (int)(evidence_bucket(hash, 64) * (uint32_t)shards->count / 64);
 }
 
+static void shards_publish(struct shards *shards)
+{
+    shards->degrees = degree_table_new();
+    for (int i = 0; i < shards->count; i++) {
+        struct degree_delta delta;
+        content_take_degrees(shards->index[i], 1, &delta);
+        EXPECT_OK(degree_table_apply(shards->degrees, (uint64_t)i + 1, &delta));
+        degree_delta_close(&delta);
+    }
+}
+
 static void shards_open(struct shards *shards, const struct case_ *made, int count)
 {
-    *shards = (struct shards){.degrees = degree_table_new(), .count = count};
+    *shards = (struct shards){.count = count};
     for (int i = 0; i < count; i++) {
         shards->index[i] = content_new();
     }
@@ -179,12 +190,7 @@ static void shards_open(struct shards *shards, const struct case_ *made, int cou
                         sku->tokens, sku->count);
         }
     }
-    for (int i = 0; i < count; i++) {
-        struct degree_delta delta;
-        content_take_degrees(shards->index[i], 1, &delta);
-        EXPECT_OK(degree_table_apply(shards->degrees, (uint64_t)i + 1, &delta));
-        degree_delta_close(&delta);
-    }
+    shards_publish(shards);
 }
 
 static void shards_close(struct shards *shards)
@@ -302,6 +308,69 @@ TEST(content, says_the_same_on_1_3_and_9_shards_to_the_last_digit)
         }
         world_expect_same(&ranked[0], &ranked[1], seed);
         world_expect_same(&ranked[0], &ranked[2], seed);
+        arena_close(&arena);
+    }
+}
+
+/* Puts or removes a random SKU. */
+static void shards_change(struct shards *shards, struct case_ *made, struct rng *rng)
+{
+    struct sku *sku = &made->skus[rng_below(rng, (uint64_t)made->sku_count)];
+    struct content_index *index = shards->index[shard_of(shards, sku->hash)];
+    sku_make(rng, sku);
+    if (sku->here) {
+        content_put(index, sku->hash, sku->tokens, sku->count);
+    } else {
+        content_remove(index, sku->hash);
+    }
+}
+
+/* Halves every shard; degrees and masks stay as they were. */
+static void shards_divide(struct shards *shards)
+{
+    for (size_t i = (size_t)shards->count; i-- > 0;) {
+        struct content_index *halves[] = {content_new(), content_new()};
+        content_begin_load(halves[0]);
+        content_begin_load(halves[1]);
+        content_divide(shards->index[i],
+                       (UINT64_C(1) << 63) / (uint64_t)shards->count * (2 * i + 1),
+                       halves);
+        content_free(shards->index[i]);
+        for (size_t side = 0; side < 2; side++) {
+            content_end_load(halves[side]);
+            shards->index[2 * i + side] = halves[side];
+        }
+    }
+    shards->count *= 2;
+}
+
+TEST(content, divided_indexes_equal_loaded_ones_also_after_further_changes)
+{
+    for (uint64_t seed = 1; seed <= test_rounds(LAW_STORES); seed++) {
+        struct rng rng;
+        struct case_ made;
+        struct shards divided, loaded;
+        struct recommend_ranked ranked[2];
+        struct arena arena;
+        rng_init(&rng, seed);
+        case_make(&rng, &made);
+        arena_init(&arena, NULL, 0, 0);
+        shards_open(&divided, &made, 1);
+        while (divided.count < 4) {
+            shards_divide(&divided);
+            for (uint64_t left = rng_below(&rng, 20); left > 0; left--) {
+                shards_change(&divided, &made, &rng);
+            }
+        }
+        shards_open(&loaded, &made, divided.count);
+        memcpy(divided.masks, loaded.masks, sizeof loaded.masks);
+        degree_table_free(divided.degrees);
+        shards_publish(&divided);
+        shards_ask(&divided, &made, SKUS_MAX, &arena, &ranked[0]);
+        shards_ask(&loaded, &made, SKUS_MAX, &arena, &ranked[1]);
+        world_expect_same(&ranked[0], &ranked[1], seed);
+        shards_close(&divided);
+        shards_close(&loaded);
         arena_close(&arena);
     }
 }
