@@ -69,6 +69,7 @@ static enum status host_propose(struct shard_host *host, struct host_shard *shar
         .deadline_us = call->deadline_us,
         .timeline = call->timeline,
     };
+    host_size_feeds(host, shard, now);
     return replica_propose(shard->replica, now, &call->work.proposal);
 }
 

@@ -7,6 +7,12 @@
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
+#include "shard/replica/replica_backlog.h"
+
+enum {
+    HOST_NARROW_BYTES = 4 << 10, /* of all feeds on a loop, while checkouts arrive */
+    HOST_NARROW_US = 3 * 1000 * 1000,
+};
 
 static bool host_tick_less(const struct heap_node *a, const struct heap_node *b)
 {
@@ -136,6 +142,26 @@ void host_note_dirty(struct shard_host *host, struct host_shard *shard, struct m
     list_append(&host->dirty, &shard->dirty);
 }
 
+uint64_t host_share_checkouts(struct shard_host *host, uint64_t until_us)
+{
+    host->narrow_until_us =
+        until_us > host->narrow_until_us ? until_us : host->narrow_until_us;
+    return host->narrow_until_us;
+}
+
+void host_size_feeds(struct shard_host *host, struct host_shard *shard, struct moment now)
+{
+    if (replica_take_checkout(shard->replica)) {
+        (void)host_share_checkouts(host, now.monotonic_us + HOST_NARROW_US);
+    }
+    const size_t others = host->feeding_count - shard->feeding;
+    shard->feeding = replica_has_feeds(shard->replica);
+    host->feeding_count = others + shard->feeding;
+    replica_narrow_feeds(shard->replica, now.monotonic_us < host->narrow_until_us
+                                             ? 1 + HOST_NARROW_BYTES / (others + 1)
+                                             : 0);
+}
+
 /* What a call to the replica may have left to do. */
 void host_follow(struct shard_host *host, struct host_shard *shard)
 {
@@ -147,6 +173,7 @@ void host_follow(struct shard_host *host, struct host_shard *shard)
     host->quiet_count -= shard->quiet;
     shard->quiet = replica_is_quiet(shard->replica);
     host->quiet_count += shard->quiet;
+    host_size_feeds(host, shard, host->now);
     host_schedule(host, shard);
     if (replica_has_message(shard->replica) && list_empty(&shard->talking)) {
         list_append(&host->talking, &shard->talking);
@@ -249,6 +276,8 @@ void host_retire(struct shard_host *host, uint64_t shard_id)
     host_harvest(host, shard);
     host->quiet_count -= shard->quiet;
     shard->quiet = false;
+    host->feeding_count -= shard->feeding;
+    shard->feeding = false;
     host->moved = true;
     map_remove(&host->by_id, &shard->node);
     heap_remove(&host->ticks, &shard->tick);
@@ -288,6 +317,12 @@ bool host_retiring(const struct shard_host *host, uint64_t shard_id)
     return false;
 }
 
+void host_free_elsewhere(struct shard_host *host, host_machine_taker *take, void *context)
+{
+    host->take_machine = take;
+    host->take_context = context;
+}
+
 static void host_close_retired(struct shard_host *host)
 {
     for (struct list *link = host->retired.next; link != &host->retired;) {
@@ -298,6 +333,10 @@ static void host_close_retired(struct shard_host *host)
             list_remove(&shard->retired);
             if (shard->heir != NULL) {
                 *shard->heir = shard->replica;
+                shard->replica = NULL;
+            } else if (host->take_machine != NULL) {
+                host->take_machine(host->take_context,
+                                   replica_close_but_machine(shard->replica));
                 shard->replica = NULL;
             }
             host_close_shard(shard);

@@ -210,4 +210,13 @@ size_t host_finish(struct shard_host *host);
 /* Calls inside, batches on their way, state not yet written: 0 when it is at rest. */
 size_t host_busy(const struct shard_host *host);
 
+/* Feeds yield to checkouts for a while after one was applied (replica_backlog.h). Takes the end of that time
+ * from other loops, and returns the later of it and this host's. */
+uint64_t host_share_checkouts(struct shard_host *host, uint64_t until_us);
+
+/* From now on, `take` gets the state of each retired replica, and calls replica_free_machine. */
+typedef void host_machine_taker(void *context, struct machine *machine);
+void host_free_elsewhere(struct shard_host *host, host_machine_taker *take,
+                         void *context);
+
 #endif

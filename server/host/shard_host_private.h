@@ -31,6 +31,7 @@ struct host_shard {
     uint64_t seen_index;   /* applied, and */
     bool seen_leading;     /* its role, for host->moved */
     bool quiet;            /* counted in host->quiet_count */
+    bool feeding;          /* counted in host->feeding_count */
     bool sent_parcel;      /* since next_tick_us was reckoned for its parcels */
     bool degrees_held;     /* host_hold_degrees */
     unsigned batches;      /* log batches on their way that hold something of it */
@@ -99,9 +100,11 @@ struct shard_host {
     struct list telling;
     struct list counting; /* may have news of degrees */
     bool moved;
-    struct list retired; /* not in `shards` any more, and not closed yet */
-    struct list jobs;    /* reads that wait for host_take_job */
-    struct list done;    /* calls that have ended */
+    struct list retired;              /* not in `shards` any more, and not closed yet */
+    struct list jobs;                 /* reads that wait for host_take_job */
+    struct list done;                 /* calls that have ended */
+    host_machine_taker *take_machine; /* or NULL */
+    void *take_context;
     size_t call_count;
     bool paces_reads;
     bool has_paced;    /* some replica may have a paced read that is ready */
@@ -110,6 +113,8 @@ struct shard_host {
     struct degree_table *degrees[RECOMMEND_DEGREES_KINDS];
     struct trending *trending;
     size_t quiet_count;
+    size_t feeding_count;     /* replicas with feeds under way */
+    uint64_t narrow_until_us; /* checkouts arrive until then */
     struct host_contact contacts[HOST_CONTACTS_MAX];
     struct host_reads reads;
 
@@ -132,6 +137,9 @@ void host_note_dirty(struct shard_host *host, struct host_shard *shard,
                      struct moment now);
 /* After anything was told to a replica: into the lists where it has something to do. */
 void host_follow(struct shard_host *host, struct host_shard *shard);
+/* Gives the replica its share of the loop's window for feeds. */
+void host_size_feeds(struct shard_host *host, struct host_shard *shard,
+                     struct moment now);
 /* Ends the calls that the replica has an answer for. */
 void host_harvest(struct shard_host *host, struct host_shard *shard);
 /* host_quiet.c: a Raft message has come; wakes the groups of silent nodes; when that is due. */

@@ -112,6 +112,8 @@ enum status memory_budget_find(struct settings *settings, struct problem *proble
 
 void memory_allocator_fit(uint64_t budget_bytes)
 {
+    /* Fast bins are merged all at once, which stops a loop after a shard was freed. */
+    (void)mallopt(M_MXFAST, 0);
     if (budget_bytes < ALLOCATOR_SMALL_BUDGET_BYTES) {
         (void)mallopt(M_MMAP_THRESHOLD, ALLOCATOR_MAPPED_BYTES_MIN);
     }

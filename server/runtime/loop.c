@@ -452,7 +452,7 @@ static void loop_turn(struct loop *loop)
     if (!loop->again || loop->unflushed_us >= LOOP_FLUSH_US) {
         loop_flush(loop);
     }
-    loop_note_turn(loop, end_us - now.monotonic_us);
+    loop_note_turn(loop, now.monotonic_us, end_us);
 }
 
 /* --- libuv ------------------------------------------------------------------------- */
@@ -576,6 +576,7 @@ void loop_init(struct loop *loop, struct runtime *runtime, unsigned index,
     atomic_init(&loop->stopping, false);
     loop->host = host_new(settings);
     host_pace_reads(loop->host);
+    host_free_elsewhere(loop->host, loop_free_machine, loop);
     heap_init(&loop->timers, loop_timer_less);
     list_init(&loop->watchers);
     list_init(&loop->multi_waiting);

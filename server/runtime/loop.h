@@ -77,6 +77,7 @@ struct loop {
     uv_async_t wake;
     _Atomic(size_t) queued_bytes; /* of all calls between submit and done; 0: none */
     _Atomic(uint64_t) longest_turn_us;
+    _Atomic(uint32_t) cpu_percent; /* of one core, in the last complete period */
     _Atomic(bool) disk_full;
     _Atomic(bool) stopping;
     _Atomic(uint64_t)
@@ -105,6 +106,8 @@ struct loop {
     _Atomic(size_t) *tasks_pending; /* of the runtime: posted and not yet run */
     size_t calls_behind;            /* that came and are not taken yet */
     uint64_t unflushed_us;          /* the length of the turns since loop_flush */
+    uint64_t period_us;             /* when the period of cpu_percent began, */
+    uint64_t period_cpu_us;         /* and the thread's CPU time then */
     bool again;                     /* something came while the turn was running */
     bool subscription_news;         /* subscriptions or their publishers may have work */
     bool watcher_news;              /* a watcher is to be told although no shard moved */
@@ -173,13 +176,14 @@ uint64_t loop_multi_due_us(const struct loop *loop);
 /* loop_pace.c. Each runs as many as fit into its share of a turn, and at least one. */
 void loop_run_paced_tasks(struct loop *loop, struct moment now);
 void loop_serve_paced_reads(struct loop *loop, struct moment now);
-void loop_note_turn(struct loop *loop, uint64_t took_us);
+void loop_note_turn(struct loop *loop, uint64_t begin_us, uint64_t end_us);
 
 /* Hands the jobs of reads to other threads. */
 void loop_start_jobs(struct loop *loop);
 
 /* After a state batch was written. */
 void loop_start_loads(struct loop *loop);
+host_machine_taker loop_free_machine;
 
 void loop_watch(struct loop *loop, struct runtime_watcher *watcher);
 void loop_tell_watchers(struct loop *loop, struct moment now);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Installed snapshots are loaded in libuv's thread pool, so that the loop's other replicas
- * keep their heartbeats. */
+/* Installed snapshots are loaded, and retired replicas freed, in libuv's thread pool, so that the loop's other
+ * replicas keep their heartbeats. */
 #include <stdlib.h>
 
 #include "server/runtime/loop.h"
@@ -60,4 +60,25 @@ void loop_start_loads(struct loop *loop)
         int failed = uv_queue_work(&loop->uv, &load->work, loop_load_run, loop_load_done);
         ASSERT(failed == 0);
     }
+}
+
+static void loop_free_run(uv_work_t *work)
+{
+    replica_free_machine(work->data);
+}
+
+static void loop_free_done(uv_work_t *work, int status)
+{
+    ASSERT(status == 0);
+    free(work);
+}
+
+/* The libuv loop does not end while the work is queued. */
+void loop_free_machine(void *context, struct machine *machine)
+{
+    struct loop *loop = context;
+    uv_work_t *work = memory_zalloc(sizeof *work);
+    work->data = machine;
+    int failed = uv_queue_work(&loop->uv, work, loop_free_run, loop_free_done);
+    ASSERT(failed == 0);
 }

@@ -12,6 +12,9 @@
 
 enum {
     LOOP_PACE_US = 500, /* after which no further read or step is begun */
+    LOOP_CPU_PERIOD_US = 10 * 1000 * 1000,
+    LOOP_SHARE_STEP_US =
+        100 * 1000, /* keeps the loops from writing one cache line in every turn */
 };
 
 void runtime_post_paced(struct runtime *runtime, unsigned loop, struct runtime_task *task)
@@ -71,8 +74,38 @@ void loop_serve_paced_reads(struct loop *loop, struct moment now)
     }
 }
 
-void loop_note_turn(struct loop *loop, uint64_t took_us)
+static void loop_share_checkouts(struct loop *loop)
 {
+    const uint64_t shared_us =
+        atomic_load_explicit(&loop->runtime->narrow_until_us, memory_order_relaxed);
+    const uint64_t own_us = host_share_checkouts(loop->host, shared_us);
+    if (own_us > shared_us + LOOP_SHARE_STEP_US) {
+        atomic_store_explicit(&loop->runtime->narrow_until_us, own_us,
+                              memory_order_relaxed);
+    }
+}
+
+static void loop_measure_cpu(struct loop *loop, uint64_t now_us)
+{
+    if (now_us >= loop->period_us + LOOP_CPU_PERIOD_US) {
+        const uint64_t cpu_us = system_clock_thread_cpu_us();
+        loop->cpu_percent =
+            (uint32_t)(100 * (cpu_us - loop->period_cpu_us) / (now_us - loop->period_us));
+        loop->period_us = now_us;
+        loop->period_cpu_us = cpu_us;
+    }
+}
+
+uint32_t runtime_loop_cpu_percent(const struct runtime *runtime, unsigned loop)
+{
+    return runtime->loops[loop].cpu_percent;
+}
+
+void loop_note_turn(struct loop *loop, uint64_t begin_us, uint64_t end_us)
+{
+    const uint64_t took_us = end_us - begin_us;
+    loop_share_checkouts(loop);
+    loop_measure_cpu(loop, end_us);
     metric_observe_us(METRIC_LOOP_TURN, took_us);
     if (took_us > atomic_load_explicit(&loop->longest_turn_us, memory_order_relaxed)) {
         atomic_store_explicit(&loop->longest_turn_us, took_us, memory_order_relaxed);

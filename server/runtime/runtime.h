@@ -203,6 +203,9 @@ uint64_t runtime_free_memory(const struct runtime *runtime);
  * Any thread. */
 void runtime_charge_copy(struct runtime *runtime, uint64_t *charged, uint64_t bytes);
 uint64_t runtime_copies_bytes(const struct runtime *runtime);
+/* Adds the memory of local replicas that `sizes` lacks, as it does before the first spec. Any thread. */
+struct sizes;
+void runtime_add_sizes(const struct runtime *runtime, struct sizes *sizes);
 /* May a shard be paused by a split, here or on a node that is slower? Any thread. */
 bool runtime_near_split(struct runtime *runtime);
 /* Whether the shard is being split, or is a half that awaits other nodes. False without a quorum, and
@@ -311,6 +314,8 @@ void runtime_post_paced(struct runtime *runtime, unsigned loop,
                         struct runtime_task *task);
 /* Runs the job on a thread that is no loop. Any thread; runtime_stop waits for it. */
 void runtime_offload(struct runtime *runtime, struct runtime_job *job);
+/* How much of a core the loop used in its last period of ten seconds. Any thread. */
+uint32_t runtime_loop_cpu_percent(const struct runtime *runtime, unsigned loop);
 /* The longest turn of any loop since the last call. Any thread. */
 uint64_t runtime_take_longest_turn_us(struct runtime *runtime);
 

@@ -31,6 +31,8 @@ struct runtime_place {
     _Atomic(bool) may_vote;                  /* likewise */
     _Atomic(bool) leads;                     /* likewise */
     _Atomic(bool) follows;                   /* likewise: a replica here is in touch */
+    _Atomic(uint64_t) memory_bytes;          /* likewise; 0: no replica is here */
+    _Atomic(uint64_t) fixed_bytes;           /* likewise */
     uint64_t trusted_until_us;               /* without a leader; its loop's */
     /* Its loop's. */
     uint64_t leader_node_id; /* that answered last from elsewhere; 0: not known */
@@ -68,6 +70,7 @@ struct runtime {
     const struct runtime_network *network; /* or NULL */
     _Atomic(uint32_t) cluster_level;
     _Atomic(bool) draining;
+    _Atomic(uint64_t) narrow_until_us; /* host_share_checkouts */
     _Atomic(size_t) tasks_pending;
     struct degree_threads degree_threads;
     pthread_mutex_t degree_lock;

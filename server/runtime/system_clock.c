@@ -103,3 +103,10 @@ struct steady_clock system_clock_state(void)
     pthread_mutex_unlock(&steady_lock);
     return state;
 }
+
+uint64_t system_clock_thread_cpu_us(void)
+{
+    struct timespec used;
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    return (uint64_t)used.tv_sec * 1000000 + (uint64_t)used.tv_nsec / 1000;
+}

@@ -17,6 +17,7 @@ struct moment system_clock_cluster_now(void);
 void system_clock_set_error(int64_t error_ms);
 /* The monotonic half alone, for measuring. */
 uint64_t system_clock_monotonic_us(void);
+uint64_t system_clock_thread_cpu_us(void);
 /* CLOCK_REALTIME with its steps, for `log_options.wall_ms`. */
 int64_t system_clock_wall_ms(void);
 

@@ -104,20 +104,23 @@ static struct hash128 peek_hash(struct slice bytes)
     return hash;
 }
 
-/* Whether an identity is that of a request; kind and id are its first fields. */
-static bool peek_identity(struct slice identity, struct hash128 *out_id)
+_Static_assert((int)INVENTORY_IDENTITY_IMPORT == (int)CUSTOMER_IDENTITY_IMPORT,
+               "one peek serves both");
+
+/* Kind and id are an identity's first fields. */
+static void peek_identity(struct slice identity, struct command_peek *peek)
 {
     struct reader reader;
     struct wire_field field;
     reader_init(&reader, identity);
-    if (!wire_next(&reader, &field) || field.number != FIELD_IDENTITY_KIND ||
-        field.varint != INVENTORY_IDENTITY_REQUEST) {
-        return false;
+    const bool has_kind =
+        wire_next(&reader, &field) && field.number == FIELD_IDENTITY_KIND;
+    peek->is_import = has_kind && field.varint == INVENTORY_IDENTITY_IMPORT;
+    peek->has_request = has_kind && field.varint == INVENTORY_IDENTITY_REQUEST;
+    if (peek->has_request && wire_next(&reader, &field) &&
+        field.number == FIELD_IDENTITY_ID) {
+        peek->request_id = peek_hash(field.bytes);
     }
-    if (wire_next(&reader, &field) && field.number == FIELD_IDENTITY_ID) {
-        *out_id = peek_hash(field.bytes);
-    }
-    return true;
 }
 
 enum status command_peek(struct slice bytes, struct command_peek *out_peek)
@@ -138,7 +141,7 @@ enum status command_peek(struct slice bytes, struct command_peek *out_peek)
             peek.has_anchor = true;
             peek.anchor = field.fixed;
         } else if (field.number == FIELD_IDENTITY) {
-            peek.has_request = peek_identity(field.bytes, &peek.request_id);
+            peek_identity(field.bytes, &peek);
             peek.identity = field.bytes;
         }
         if (field.number > COMMAND_KIND_FIELD_BASE && field.number <= UINT32_MAX) {

@@ -56,6 +56,7 @@ struct command_peek {
     bool has_anchor;
     uint64_t anchor;  /* the key that has to lie in the shard's range */
     bool has_request; /* its outcome is remembered under a request id */
+    bool is_import;   /* a row of an import or of a catalogue stream */
     struct hash128 request_id;
     struct slice bytes;    /* of the whole command, borrowed */
     struct slice identity; /* its message, borrowed */

@@ -56,6 +56,7 @@ enum status replica_open_begin(const struct replica_options *options, struct mom
     list_init(&replica->proposals);
     replica->next_append = &replica->proposals;
     list_init(&replica->done_proposals);
+    list_init(&replica->backlog.proposals);
     replica_pace_init(&replica->pace);
     list_init(&replica->untold_reads);
     list_init(&replica->ticked_reads);
@@ -132,7 +133,17 @@ void replica_close(struct replica *replica)
     if (replica == NULL) {
         return;
     }
-    replica->machine->ops->free(replica->machine);
+    replica_free_machine(replica_close_but_machine(replica));
+}
+
+void replica_free_machine(struct machine *machine)
+{
+    machine->ops->free(machine);
+}
+
+struct machine *replica_close_but_machine(struct replica *replica)
+{
+    struct machine *machine = replica->machine;
     for (size_t i = 0; i < REPLICA_RETIRED_MAX; i++) {
         if (replica->retired[i] != NULL) {
             replica->retired[i]->ops->free(replica->retired[i]);
@@ -153,6 +164,7 @@ void replica_close(struct replica *replica)
     buffer_close(&replica->key);
     buffer_close(&replica->value);
     free(replica);
+    return machine;
 }
 
 /* --- State behind the log ---------------------------------------------------------- */

@@ -169,6 +169,9 @@ MUST_USE enum status replica_discard(const struct replica_options *options);
 /* Frees it; what waits inside is dropped without an answer, so finish it before. Accepts
  * NULL. */
 void replica_close(struct replica *replica);
+/* The same in two steps. The second takes seconds for a large shard, and may run on any thread. */
+struct machine *replica_close_but_machine(struct replica *replica);
+void replica_free_machine(struct machine *machine);
 
 /* --- Feed -------------------------------------------------------------------------- */
 

@@ -263,6 +263,7 @@ static struct replica_read *replica_ripe_read(const struct replica *replica,
 void replica_serve_waiting(struct replica *replica, struct moment now)
 {
     struct replica_read *read;
+    replica_backlog_advance(replica, now);
     replica_serve_indexed(replica, now);
     while ((read = replica_ripe_read(replica, &replica->ticked_reads)) != NULL) {
         replica_serve_read(replica, now, read);

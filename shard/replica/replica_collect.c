@@ -279,6 +279,8 @@ uint64_t replica_collect(struct replica *replica, struct moment now,
         replica_freeze_append(replica, now);
         if (replica_entry_ready(replica)) {
             replica_append_entry(replica, now);
+            replica_backlog_advance(replica,
+                                    now); /* late proposals have left the window */
         }
         replica_ask_reads(replica, now);
     }

@@ -87,7 +87,7 @@ static enum status replica_admit(const struct replica *replica,
 
 void replica_enqueue(struct replica *replica, struct replica_proposal *proposal)
 {
-    for (size_t i = 0; i < proposal->command_count; i++) {
+    for (size_t i = proposal->appended_count; i < proposal->command_count; i++) {
         replica->waiting_bytes += proposal->commands[i].size;
     }
     replica->deferred_until_us = 0;
@@ -139,6 +139,8 @@ enum status replica_propose(struct replica *replica, struct moment now,
     proposal->decided_count = 0;
     proposal->stamp = replica_stamp(replica);
     proposal->shortened = false;
+    proposal->withheld_count = proposal->window_bytes = 0;
+    proposal->arrived_us = now.monotonic_us;
     enum status status = proposal->status =
         replica_leads(replica) && replica->failed == STATUS_OK && !replica->abandoned
             ? replica_admit(replica, proposal)
@@ -147,8 +149,11 @@ enum status replica_propose(struct replica *replica, struct moment now,
         status = replica_pace_add(replica, now, proposal);
     } else if (status == STATUS_OK) {
         replica_pace_before(replica, now, proposal);
-        replica_accept(replica, now, proposal);
+        if (!replica_backlog_add(replica, proposal)) {
+            replica_accept(replica, now, proposal);
+        }
     }
+    replica_backlog_advance(replica, now);
     replica->proposal_count += status == STATUS_OK;
     return status;
 }
@@ -163,8 +168,10 @@ void replica_end_proposal(struct replica *replica, struct replica_proposal *prop
         replica->waiting_bytes -= proposal->commands[i].size;
     }
     list_remove(&proposal->link);
-    proposal->status = status;
-    list_append(&replica->done_proposals, &proposal->link);
+    if (!replica_backlog_resume(replica, proposal)) {
+        proposal->status = status;
+        list_append(&replica->done_proposals, &proposal->link);
+    }
 }
 
 static void replica_end_reads(struct replica *replica, struct list *reads)
@@ -176,18 +183,23 @@ static void replica_end_reads(struct replica *replica, struct list *reads)
     }
 }
 
-void replica_step_down(struct replica *replica)
+static void replica_drop_proposals(struct replica *replica)
 {
-    uint64_t dropped = 0;
     while (!list_empty(&replica->proposals)) {
         struct replica_proposal *proposal = replica_proposal_of(replica->proposals.next);
         bool appended = proposal->appended_count > 0;
-        dropped += appended;
+        metric_add(METRIC_PROPOSALS_DROPPED, appended);
         replica_end_proposal(replica, proposal,
                              appended ? STATUS_OUTCOME_UNKNOWN : STATUS_NOT_LEADER);
     }
+}
+
+void replica_step_down(struct replica *replica)
+{
+    replica_drop_proposals(replica);
+    replica_backlog_drain(replica);
+    replica_drop_proposals(replica);
     replica_pace_abandon(replica);
-    metric_add(METRIC_PROPOSALS_DROPPED, dropped);
     replica->entry_count = 0;
     replica->tick_due = false;
     replica->tick_index = 0;

@@ -107,7 +107,8 @@ bool replica_freeze_blocks(const struct replica *replica)
 bool replica_freeze_ready(const struct replica *replica)
 {
     return replica->freeze.wanted != 0 && list_empty(&replica->proposals) &&
-           replica->entry_count == 0 && replica->backup.paused_until_us == 0;
+           !replica_has_feeds(replica) && replica->entry_count == 0 &&
+           replica->backup.paused_until_us == 0;
 }
 
 void replica_freeze_append(struct replica *replica, struct moment now)
@@ -139,7 +140,8 @@ enum status replica_freeze_apply(struct replica *replica, struct slice payload)
     replica->freeze.row = row;
     replica->freeze.dirty = true;
     /* A new leader may have taken work before it applied its predecessor's freeze. */
-    if (row.frozen && (replica->entry_count > 0 || !list_empty(&replica->proposals))) {
+    if (row.frozen && (replica->entry_count > 0 || !list_empty(&replica->proposals) ||
+                       replica_has_feeds(replica))) {
         replica_step_down(replica);
     }
     return STATUS_OK;

@@ -98,7 +98,9 @@ static void pace_release(struct replica *replica, struct pace_queue *queue,
         status == STATUS_REQUEST_MEMORY_FULL && proposal->admitted_count > 0;
     if (status == STATUS_OK || proposal->shortened) {
         proposal->command_count = proposal->admitted_count;
-        replica_enqueue(replica, proposal);
+        if (!replica_backlog_add(replica, proposal)) {
+            replica_enqueue(replica, proposal);
+        }
     } else {
         proposal->status = status;
         list_append(&replica->done_proposals, &proposal->link);

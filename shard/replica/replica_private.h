@@ -10,6 +10,7 @@
 #include "shard/replica/machine.h"
 #include "shard/replica/peer.h"
 #include "shard/replica/replica.h"
+#include "shard/replica/replica_backlog.h"
 #include "shard/replica/replica_backup.h"
 #include "shard/replica/replica_freeze.h"
 #include "shard/replica/replica_pace.h"
@@ -128,6 +129,7 @@ struct replica {
     size_t waiting_bytes;
     struct list done_proposals;
     struct replica_pace pace;
+    struct replica_backlog backlog;
     struct buffer payload; /* of the entry being made */
 
     /* Reads that need a TICK that is not appended yet, and those whose TICK is; those that

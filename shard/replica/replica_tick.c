@@ -150,6 +150,7 @@ void replica_tick(struct replica *replica, struct moment now)
     replica_snapshot_tick(replica, now);
     replica_pass_allowance(replica, now);
     replica_pace_tick(replica, now);
+    replica_backlog_advance(replica, now);
     if (replica->role == RAFT_LEADER && !replica_tick_on_its_way(replica)) {
         replica->tick_due = replica->machine->ops->tick_wanted(
             replica->machine, replica_bounded_ms(replica, now));

@@ -19,7 +19,8 @@
 #include "shard/storage/store.h"
 
 enum {
-    SENDING_STEP_BYTES = 2 << 20,       /* read on per step of the manifest */
+    SENDING_STEP_BYTES =
+        128 << 10, /* read per turn of the loop, which a checkout needs many of */
     SENDING_IDLE_US = 30 * 1000 * 1000, /* not asked for so long: let go */
 };
 

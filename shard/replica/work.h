@@ -243,6 +243,10 @@ struct replica_proposal {
     size_t admitted_count;
     uint64_t paced_until_us;
     bool shortened;
+    /* replica_backlog.c, which lowers `command_count` by `withheld_count` while a piece is under way. */
+    size_t withheld_count;
+    size_t window_bytes;
+    uint64_t arrived_us;
 };
 
 struct replica_read {

@@ -6,7 +6,7 @@ target_link_libraries(souk_test_shards PUBLIC souk_host souk_replica souk_test_s
                                        PRIVATE souk_warnings)
 
 souk_test(test_replica_command SOURCES test_command.c test_envelope.c test_hold_messages.c sample_command.c LINKS souk_replica souk_proto)
-souk_test(test_replica_cluster SOURCES test_cluster.c test_cluster_install.c
+souk_test(test_replica_cluster SOURCES test_backlog.c test_cluster.c test_cluster_install.c
                                       test_cluster_chance.c test_cluster_quiet.c test_cluster_rounds.c LINKS souk_test_shards)
 souk_test(test_replica_install SOURCES test_install.c test_peer.c LINKS souk_test_shards)
 souk_test(test_replica
