@@ -19,7 +19,7 @@ TITLE = "search, streams, verification, restart and split of one large SKU shard
 ROUNDS = 3
 SKUS, TRIAL_SKUS = 250_000, 2000
 MANY_SHARDS = 12
-SPLIT_SKUS = 32_000  # about the default of sku_shard_max_bytes
+SPLIT_SKUS = 32_000  # about 48 MiB
 
 
 class Store:

@@ -4,7 +4,7 @@ port: 7400
 peer_port: 7401
 admin_port: 7402
 
-# A new store starts with one SKU shard, which splits as it grows. An existing one keeps its shards.
+# A new store starts with one SKU shard. An existing one keeps its shards.
 sku_shards: 1
 
 # The package created these on its first install. See "Debian packages" in the manual.

@@ -83,18 +83,10 @@ bool size_report_make(struct size_report *report, const struct shard_host *host,
             continue;
         }
         replica_status(replica, &status);
-        const struct shard_usage *usage = &status.usage;
         const struct shard_size *recorded =
             sizes_find(&directory->sizes, status.shard_id);
-        /* A customer shard is split by this sum, and its request ids only fill what the budget leaves. */
-        const uint64_t request_bytes =
-            status.kind == REPLICA_SKU ? usage->request_bytes : 0;
-        struct shard_size size = {
-            .shard_id = status.shard_id,
-            .memory_bytes = usage->fixed_bytes + usage->evidence_bytes + request_bytes +
-                            usage->ended_bytes,
-            .fixed_bytes = usage->fixed_bytes,
-            .writes_per_s = report_writes_per_s(report, &status, recorded, now_us)};
+        struct shard_size size = size_report_memory(&status);
+        size.writes_per_s = report_writes_per_s(report, &status, recorded, now_us);
         if (report_leads(replica) && command->size_count < SIZE_REPORT_SHARDS_MAX) {
             size.disk_bytes = replica_disk_bytes(replica);
             report->sizes[command->size_count] = size;
@@ -105,4 +97,16 @@ bool size_report_make(struct size_report *report, const struct shard_host *host,
            node_capacity_differs(
                directory_find_node(directory, command->node_id)->capacity,
                command->capacity);
+}
+
+struct shard_size size_report_memory(const struct replica_status *status)
+{
+    const struct shard_usage *usage = &status->usage;
+    /* A customer shard is split by this sum, and its request ids only fill what the budget leaves. */
+    const uint64_t request_bytes = status->kind == REPLICA_SKU ? usage->request_bytes : 0;
+    return (struct shard_size){.shard_id = status->shard_id,
+                               .memory_bytes = usage->fixed_bytes +
+                                               usage->evidence_bytes + request_bytes +
+                                               usage->ended_bytes,
+                               .fixed_bytes = usage->fixed_bytes};
 }

@@ -38,4 +38,7 @@ bool size_report_make(struct size_report *report, const struct shard_host *host,
                       const struct directory *directory, uint64_t now_us,
                       struct directory_command *command);
 
+/* The size of a replica, without its disk and writes. */
+struct shard_size size_report_memory(const struct replica_status *status);
+
 #endif

@@ -203,6 +203,9 @@ static void driver_end_round(struct split_driver *driver, uint64_t now_us,
     driver_read_survey(driver);
     if (layout->splitting_id != 0) {
         driver_go_on(driver, now_us, layout);
+    } else if (driver->surveys_half) {
+        driver->serving_half_id =
+            split_survey_ready(&driver->survey) ? driver->shard_id : 0;
     } else if (split_survey_ready(&driver->survey)) {
         driver_begin(driver, now_us, layout);
     }
@@ -235,7 +238,12 @@ static void driver_begin_round(struct split_driver *driver, uint64_t now_us,
         driver->rest_until_us =
             now_us + (layout->aborting ? DRIVER_ABORTED_REST_US : DRIVER_REST_US);
     } else if (now_us >= driver->rest_until_us) {
-        driver->shard_id = driver_wanted(driver, directory);
+        /* A node converts one split at a time, so the next shard would wait frozen. */
+        const struct layout_shard *half = split_newest_half(layout);
+        const uint64_t wanted_id = driver_wanted(driver, directory);
+        driver->surveys_half =
+            wanted_id != 0 && half != NULL && half->shard_id != driver->serving_half_id;
+        driver->shard_id = driver->surveys_half ? half->shard_id : wanted_id;
     }
     if (layout->splitting_id != 0 && driver->operation != layout->operation) {
         driver->operation = layout->operation;

@@ -51,6 +51,8 @@ struct split_driver {
     uint64_t began_us;
     uint64_t ready_us;
     uint64_t rest_until_us;
+    uint64_t serving_half_id; /* all of its replicas were seen ready */
+    bool surveys_half;        /* the round only asks for that */
 };
 
 /* `buckets`: the setting virtual_buckets. */

@@ -301,7 +301,9 @@ enum status node_start_servers(struct node *node, struct problem *problem)
     runtime_listen_to_splits(node->runtime, &node->splits);
     node->splitter =
         splitter_start(node->runtime, &node->map, folder_identity(node->folder)->node_id,
-                       (uint64_t)node->settings.sku_shard_max_bytes);
+                       node->settings.sku_shard_max_bytes > 0
+                           ? (uint64_t)node->settings.sku_shard_max_bytes
+                           : 0);
     node_console_connect(node->console, &node->settings, rpc_server_port(node->server));
     cluster_guard(node->cluster, node->server);
     health_start(node->health, &(struct health_options){

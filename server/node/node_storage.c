@@ -168,9 +168,6 @@ static enum status node_find_shards(struct node *node, struct directory *out_kno
         shard_layout_even(&out_known->layout, identity->sku_shards,
                           identity->customer_shards);
     }
-    node->settings.sku_shard_max_bytes = (int64_t)split_max_bytes(
-        node->settings.sku_shard_max_bytes,
-        split_by_default(identity->sku_shards, identity->first_feature_level));
     shard_map_init(&node->map, 1, identity->hash_seed);
     node->map.virtual_buckets = (uint32_t)node->settings.virtual_buckets;
     return shard_layout_to_map(&out_known->layout, &node->map, problem);

@@ -340,8 +340,8 @@ static enum status restore_read_manifest(struct restore *restore, const char *pa
     map.virtual_buckets = (uint32_t)restore->settings->virtual_buckets;
     enum status status = shard_layout_to_map(&layout, &map, restore->problem);
     if (status == STATUS_OK) {
-        const bool skus_split = split_max_bytes(restore->settings->sku_shard_max_bytes,
-                                                header->splits_by_default) != 0;
+        const bool skus_split = split_count_is_minimum(
+            restore->settings->sku_shard_max_bytes, header->splits_by_default);
         status =
             manifest_spec_read(path, &map, skus_split, &restore->spec, restore->problem);
     }

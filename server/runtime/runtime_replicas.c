@@ -2,6 +2,7 @@
 /* The replicas of a runtime come and go: at its start, and while it runs. */
 #include <stdlib.h>
 
+#include "server/host/size_report.h"
 #include "server/runtime/failure.h"
 #include "server/runtime/runtime_private.h"
 #include "server/runtime/system_clock.h"
@@ -93,6 +94,30 @@ void runtime_note_standing(struct runtime_place *place, struct moment now)
     atomic_store_explicit(&place->standing, standing, memory_order_relaxed);
 }
 
+static void runtime_note_size(struct runtime_place *place, const struct replica *replica)
+{
+    struct replica_status status = {0};
+    if (replica != NULL) {
+        replica_status(replica, &status);
+    }
+    const struct shard_size size = size_report_memory(&status);
+    atomic_store_explicit(&place->memory_bytes, size.memory_bytes, memory_order_relaxed);
+    atomic_store_explicit(&place->fixed_bytes, size.fixed_bytes, memory_order_relaxed);
+}
+
+void runtime_add_sizes(const struct runtime *runtime, struct sizes *sizes)
+{
+    for (size_t i = 0; i < runtime->place_count; i++) {
+        const struct runtime_place *place = &runtime->places[i];
+        const struct shard_size size = {.shard_id = place->shard_id,
+                                        .memory_bytes = place->memory_bytes,
+                                        .fixed_bytes = place->fixed_bytes};
+        if (size.memory_bytes != 0 && sizes_find(sizes, size.shard_id) == NULL) {
+            sizes_set(sizes, &size);
+        }
+    }
+}
+
 void runtime_survey(struct runtime *runtime, unsigned loop, struct moment now)
 {
     ASSERT(runtime_on_loop(runtime, loop));
@@ -103,6 +128,7 @@ void runtime_survey(struct runtime *runtime, unsigned loop, struct moment now)
             outage_probe_tend(&runtime->places[i], now.monotonic_us);
             const struct replica *replica =
                 host_replica(runtime->loops[loop].host, runtime->places[i].shard_id);
+            runtime_note_size(&runtime->places[i], replica);
             atomic_store_explicit(&runtime->places[i].leads,
                                   replica != NULL &&
                                       replica_leader(replica) == replica_id(replica),

@@ -51,7 +51,7 @@
     N(rpc_workers,          0, 0, 64,       "",                     "Threads that decode and validate requests; 0: three eighths of the available cores, from 1 to 16") \
     N(shard_loops,          0, 0, 64,       "",                     "Event-loop threads that run shard replicas; 0: a quarter of the available cores, from 1 to 8, and at most one per GiB of the memory budget") \
     N(sku_shards,           4, 1, 1024,     "",                     "Number of SKU shards; applies when a data directory is created") \
-    N(sku_shard_max_bytes,  -1, -1, 70368744177664, "bytes",        "Memory of catalogue, levels and open holds above which a SKU shard is split, unless the manifest has shards.maxBytes; at least 16 MiB. 0: never; -1: 48 MiB if the store was created with one SKU shard, else never") \
+    N(sku_shard_max_bytes,  -1, -1, 70368744177664, "bytes",        "Memory of catalogue, levels and open holds above which a SKU shard is split, unless the manifest has shards.maxBytes; at least 16 MiB. 0 or -1: never. With -1, shards.sku is a minimum if the store was created with one SKU shard") \
     N(customer_shards,      1, 1, 64,       "",                     "Number of customer shards; applies when a data directory is created. If virtual_buckets is below 64, this must divide it") \
     N(hash_seed,            0, 0, 1000000000000000000, "",          "Hash seed of a new data directory; 0 picks a random one. A fixed seed makes results reproducible and keys guessable, so use it only in tests") \
     N(message_max_bytes,    4194304, 65536, 67108864, "bytes",      "Largest request message accepted") \

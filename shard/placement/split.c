@@ -211,12 +211,28 @@ bool split_by_default(uint32_t first_sku_shards, uint32_t first_feature_level)
     return first_sku_shards == 1 && first_feature_level >= FEATURE_LEVEL_4;
 }
 
-uint64_t split_max_bytes(int64_t setting, bool by_default)
+bool split_count_is_minimum(int64_t setting, bool by_default)
 {
-    if (setting >= 0) {
-        return (uint64_t)setting;
+    return setting < 0 ? by_default : setting > 0;
+}
+
+const struct layout_shard *split_newest_half(const struct layout *layout)
+{
+    const struct layout_shard *last =
+        layout->shard_count > 0 ? &layout->shards[layout->shard_count - 1] : NULL;
+    return last != NULL && last->parent_id != 0 ? last : NULL;
+}
+
+uint32_t split_count_for_empty_nodes(const struct spec *spec, uint32_t shard_count)
+{
+    const uint32_t listed = spec->sku_shards + spec->customer_shards,
+                   shards = listed > shard_count ? listed : shard_count;
+    uint32_t voters = 0;
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        voters += !spec->nodes[i].drain && !spec->nodes[i].reader;
     }
-    return by_default ? SPLIT_SKU_BYTES_DEFAULT : 0;
+    const uint32_t needed = voters > 0 ? (voters - 1) / spec->replication_factor + 1 : 0;
+    return needed > shards ? needed - shards : 0;
 }
 
 uint64_t split_outgrown(const struct directory *directory, const struct layout *layout,
@@ -304,8 +320,29 @@ static enum status split_assume(struct directory *directory, uint64_t shard_id,
     return split_commit(directory, &command);
 }
 
+/* A SKU shard hands its catalogue and stock over in memory. Everything else is loaded. The rates are
+ * from docs/benchmarks.md. */
+static uint64_t split_pause_ms(const struct layout_shard *shard,
+                               const struct shard_size *size)
+{
+    enum {
+        AGREE_MS = 500,
+        DIVIDED_BYTES_PER_MS = 400 * 1000,
+        LOADED_BYTES_PER_MS = 50 * 1000,
+        STEP_MS = 100
+    };
+    if (size == NULL) {
+        return 0;
+    }
+    const uint64_t divided = shard->table == LAYOUT_SKU ? size->fixed_bytes : 0;
+    const uint64_t loaded =
+        size->memory_bytes > divided ? size->memory_bytes - divided : 0;
+    return (AGREE_MS + divided / DIVIDED_BYTES_PER_MS + loaded / LOADED_BYTES_PER_MS) /
+           STEP_MS * STEP_MS;
+}
+
 size_t split_preview(const struct directory *directory, const struct layout *layout,
-                     uint32_t buckets, size_t limit, uint64_t *out_shard_ids)
+                     uint32_t buckets, size_t limit, struct split_forecast *out_splits)
 {
     struct directory copy;
     size_t count = 0;
@@ -314,11 +351,13 @@ size_t split_preview(const struct directory *directory, const struct layout *lay
     layout_copy(&copy.layout, layout);
     for (; count <= limit; count++) {
         uint64_t shard_id = split_wanted(&copy, &copy.layout, buckets);
+        if (shard_id != 0 && count < limit) {
+            out_splits[count] = (struct split_forecast){
+                shard_id, split_pause_ms(layout_find(&copy.layout, shard_id),
+                                         sizes_find(&copy.sizes, shard_id))};
+        }
         if (shard_id == 0 || split_assume(&copy, shard_id, buckets) != STATUS_OK) {
             break;
-        }
-        if (count < limit) {
-            out_shard_ids[count] = shard_id;
         }
     }
     directory_close(&copy);

@@ -54,28 +54,34 @@ MUST_USE enum status split_apply(struct directory *directory,
 uint64_t split_wanted(const struct directory *directory, const struct layout *layout,
                       uint32_t buckets);
 
-enum {
-    SPLIT_SKU_BYTES_DEFAULT = 48 << 20,
-};
-
-/* Whether a store has a size limit by default. Only one that began with one SKU shard, at feature
- * level 4 or above, does; the others keep their shards. */
+/* Whether release 0.4 would split the store by size without a setting: it began with one SKU shard, at feature
+ * level 4 or above. Its manifest may then name fewer SKU shards than it has. */
 bool split_by_default(uint32_t first_sku_shards, uint32_t first_feature_level);
-/* The limit that the setting sku_shard_max_bytes stands for; 0: none. */
-uint64_t split_max_bytes(int64_t setting, bool by_default);
+/* Whether shards.sku is a minimum under this value of the setting sku_shard_max_bytes. */
+bool split_count_is_minimum(int64_t setting, bool by_default);
 /* The SKU shard to split for that setting; 0: none. The directory records sizes only with a spec,
  * so without one `measured` has them. */
 uint64_t split_outgrown(const struct directory *directory, const struct layout *layout,
                         const struct sizes *measured, uint64_t max_bytes);
 
+/* The upper half of the newest split; NULL: there was none. A node opens both halves together. */
+const struct layout_shard *split_newest_half(const struct layout *layout);
+/* How many more shards it takes until every voter of the spec can hold a replica. */
+uint32_t split_count_for_empty_nodes(const struct spec *spec, uint32_t shard_count);
+
 /* How many splits the spec takes in all by the present sizes, a running one included. */
 uint32_t split_count_left(const struct directory *directory, const struct layout *layout,
                           uint32_t buckets);
 
-/* Writes the shards that would be split, in order and by the present sizes, to `out_shard_ids`.
+struct split_forecast {
+    uint64_t shard_id;
+    uint64_t pause_ms; /* 0: its size is not known */
+};
+
+/* Writes the shards that would be split, in order and by the present sizes, to `out_splits`.
  * Returns their number, or limit + 1 if there are more. */
 size_t split_preview(const struct directory *directory, const struct layout *layout,
-                     uint32_t buckets, size_t limit, uint64_t *out_shard_ids);
+                     uint32_t buckets, size_t limit, struct split_forecast *out_splits);
 
 /* What one replica of the parent said. */
 struct split_report {

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cases of split_pause.sh."""
 import concurrent.futures
+import contextlib
 import os
 import pathlib
 import signal
 import struct
 import subprocess
+import sys
 import time
 
 import grpc
@@ -105,6 +107,16 @@ def waiting_calls_run_on_the_halves():
     assert all(each.result().items and each.result().coverage.fraction == 1 for each in answers)
 
 
+def the_next_split_waits_for_the_halves():
+    begun = logged('phase="begin"')
+    with contextlib.suppress(subprocess.TimeoutExpired):
+        ended = subprocess.run([os.environ["SOUK"], "shard", "split", "2"], timeout=3, check=False,
+                               env={**os.environ, "SOUK_ADDRESS": sys.argv[5]})  # node 3, which still loads
+        raise AssertionError(ended)
+    time.sleep(1)  # for the node to notice that the caller has gone
+    assert logged('phase="begin"') == begun
+
+
 def a_half_is_verified_once_every_node_has_it():
     assert reason(FIRST.VerifyShard, shard_id=3) == "SHARD_MOVING"
     stall("", 3)
@@ -144,6 +156,7 @@ check_pause()
 run(a_watch_outlasts_the_pause)
 check_pause()  # node 1 now has the halves, and nobody to elect a leader with
 run(waiting_calls_run_on_the_halves)
+run(the_next_split_waits_for_the_halves)
 run(a_half_is_verified_once_every_node_has_it)
 run(other_shards_still_give_a_partial_answer)
 run(nodes_that_die_while_loading_are_an_outage)

@@ -3,7 +3,7 @@
 # targets: soukd souk
 # timeout: 300
 # all: only
-# A store that began with one SKU shard keeps its size limit, so its manifest's count stays a minimum.
+# For a store that began with one SKU shard, the manifest's count stays a minimum.
 # shellcheck source=cluster.bash
 . "$(dirname "$0")/cluster.bash"
 cluster_begin "$1"

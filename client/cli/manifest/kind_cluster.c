@@ -127,6 +127,21 @@ static void cluster_show_steps(struct cli *cli, const json_t *result)
     (void)fputc('\n', cli->output.data);
 }
 
+static void cluster_show_pauses(FILE *out, const json_t *result)
+{
+    const json_t *step;
+    size_t i;
+    json_array_foreach(json_object_get(result, "steps"), i, step)
+    {
+        const char *pause = field_text(step, "estimated_pause");
+        if (pause[0] != '\0') {
+            (void)fprintf(out,
+                          "splitting shard %lld pauses its requests for about %.1f s\n",
+                          number_of(step, "shard_id"), strtod(pause, NULL));
+        }
+    }
+}
+
 static bool cluster_is_reader(const json_t *spec, const json_t *name)
 {
     const json_t *node;
@@ -161,6 +176,7 @@ static void cluster_show(struct cli *cli, json_t *result, bool validate_only)
                   number_of(result, "generation"),
                   field_flag(result, "more_steps") ? "more than " : "", steps,
                   steps == 1 ? "" : "s");
+    cluster_show_pauses(out, result);
     json_array_foreach(json_object_get(result, "missing_nodes"), i, name)
     {
         (void)fprintf(out, "node %s has not joined%s\n", json_string_value(name),

@@ -33,7 +33,7 @@ minReadySeconds: 20
 settings:
   log_format: json
   # The counts of a new cluster; an existing one keeps its own. Change `shards` later, not these.
-  # One SKU shard makes checkouts cheapest, and splits as it grows. See docs/scaling.md.
+  # One SKU shard makes checkouts cheapest. See docs/scaling.md.
   sku_shards: 1
   customer_shards: 4
   # The Service balances connections, not requests.

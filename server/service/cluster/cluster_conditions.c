@@ -14,8 +14,10 @@
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
 #include "shard/base/steady_clock.h"
+#include "shard/placement/split.h"
 #include "shard/query/message.h"
 #include "shard/replica/replica_room.h"
+#include "shard/replica/replica_split.h"
 
 /* The reply is a GetClusterResponse. An earlier release takes the question for the id of an unknown
  * recommendation, and returns NOT_FOUND. */
@@ -27,8 +29,9 @@
 
 enum {
     CONDITIONS_WAIT_US = 1000 * 1000,
-    CONDITIONS_OF_NODE_MAX = 14 + DIRECTORY_NODES_MAX,
+    CONDITIONS_OF_NODE_MAX = 16 + DIRECTORY_NODES_MAX,
     CONDITIONS_LEAD_FAILING_S = 600, /* a quote lasts as long, so fresh ones fail */
+    CONDITIONS_SATURATED_PERCENT = 85,
     CONDITIONS_MESSAGE_BYTES = 400,
     CONDITIONS_JOURNAL_AGE_S = 120,
     CONDITIONS_FIRST_BACKUP_S = 3600, /* as in the alert SoukBackupMissing */
@@ -90,6 +93,10 @@ struct conditions_desk {
     struct shard_call *call;
     unsigned loop;
     unsigned rejecting[STATUS_COUNT]; /* shards led here, by replica_room */
+    unsigned data_replicas;
+    uint32_t missing_shards; /* split_count_for_empty_nodes */
+    uint64_t
+        saturated_shard_id; /* on a saturated loop, a SKU shard if there is one; or 0 */
 };
 
 static void conditions_of_writes(const struct conditions_desk *desk,
@@ -153,6 +160,28 @@ static void conditions_of_splits(const struct service *service,
                            (unsigned long long)shard_id);
             return;
         }
+    }
+}
+
+static void conditions_of_capacity(const struct conditions_desk *desk,
+                                   struct conditions *list)
+{
+    if (desk->saturated_shard_id != 0) {
+        conditions_add(
+            list, "LOOP_SATURATED", false,
+            "the loop that runs shard %llu uses a whole core; if this lasts, %ssplit the "
+            "shard "
+            "(docs/scaling.md#split-shards), which gives each half another loop",
+            (unsigned long long)desk->saturated_shard_id,
+            runtime_loop_count(desk->service->runtime) == 1 ? "raise shard_loops and "
+                                                            : "");
+    }
+    if (desk->data_replicas == 0 && desk->missing_shards > 0) {
+        conditions_add(list, "TOO_FEW_SHARDS", false,
+                       "it holds no data, because the manifest lists more nodes than "
+                       "there are replicas; "
+                       "raise shards.sku or shards.customer by %u to split shards for it",
+                       desk->missing_shards);
     }
 }
 
@@ -233,6 +262,7 @@ static enum status conditions_of_node(const struct conditions_desk *desk)
     conditions_of_files(desk->service, &list);
     conditions_of_splits(desk->service, SHARD_MAP_SKU, &list);
     conditions_of_splits(desk->service, SHARD_MAP_CUSTOMER, &list);
+    conditions_of_capacity(desk, &list);
     conditions_of_evidence(&list);
     conditions_of_clocks(&list);
     for (size_t i = 0; i < state.unreachable_count; i++) {
@@ -250,6 +280,25 @@ static enum status conditions_of_node(const struct conditions_desk *desk)
                : message_pack(&list.response.base, call->arena, &call->reply);
 }
 
+static void conditions_visit(struct conditions_desk *desk, const struct replica *replica)
+{
+    const struct shard_map *map = shard_map_newest(desk->service->map);
+    desk->rejecting[replica_room(replica)]++;
+    if (replica_kind(replica) == REPLICA_DIRECTORY) {
+        desk->missing_shards =
+            split_count_for_empty_nodes(&replica_directory(replica)->spec,
+                                        shard_map_count(map, SHARD_MAP_SKU) +
+                                            shard_map_count(map, SHARD_MAP_CUSTOMER));
+        return;
+    }
+    desk->data_replicas++;
+    if (runtime_loop_cpu_percent(desk->service->runtime, desk->loop) >=
+            CONDITIONS_SATURATED_PERCENT &&
+        (desk->saturated_shard_id == 0 || replica_kind(replica) == REPLICA_SKU)) {
+        desk->saturated_shard_id = replica_shard_id(replica);
+    }
+}
+
 static void conditions_desk_run(struct runtime_task *task, struct moment now)
 {
     struct conditions_desk *desk = CONTAINER_OF(task, struct conditions_desk, task);
@@ -258,7 +307,7 @@ static void conditions_desk_run(struct runtime_task *task, struct moment now)
     struct shard_call *call = desk->call;
     (void)now;
     for (size_t i = 0; i < host_replica_count(host); i++) {
-        desk->rejecting[replica_room(host_replica_at(host, i))]++;
+        conditions_visit(desk, host_replica_at(host, i));
     }
     if (++desk->loop < runtime_loop_count(runtime)) {
         runtime_post(runtime, desk->loop, task);

@@ -194,22 +194,23 @@ static void apply_add_step(void *context, const struct directory *directory,
 }
 
 /* Returns true if there are more than `limit`. */
-static bool apply_add_splits(struct spec_apply *apply, const struct directory *directory,
+static bool apply_add_splits(struct spec_apply *apply, struct directory *directory,
                              size_t limit)
 {
     const struct shard_map *map = apply->edge.service->map;
     struct reply *reply = &apply->reply;
     struct layout first = {0};
-    uint64_t *shard_ids = reply_alloc(reply, (limit + 1) * sizeof *shard_ids);
+    struct split_forecast *splits = reply_alloc(reply, (limit + 1) * sizeof *splits);
     if (reply->failed) {
         return false;
     }
     if (directory->layout.revision == 0) {
         shard_layout_of_map(map, &first);
     }
+    runtime_add_sizes(apply->edge.service->runtime, &directory->sizes);
     size_t count = split_preview(
         directory, directory->layout.revision > 0 ? &directory->layout : &first,
-        map->virtual_buckets, limit, shard_ids);
+        map->virtual_buckets, limit, splits);
     layout_close(&first);
     for (size_t i = 0; i < count && i < limit; i++) {
         Souk__V1__PlacementStep *step = reply_alloc(reply, sizeof *step);
@@ -219,7 +220,10 @@ static bool apply_add_splits(struct spec_apply *apply, const struct directory *d
         souk__v1__placement_step__init(step);
         step->action = reply_string(reply, "split_shard");
         step->reason = reply_string(reply, "shards");
-        step->shard_id = shard_ids[i];
+        step->shard_id = splits[i].shard_id;
+        step->estimated_pause = splits[i].pause_ms != 0
+                                    ? reply_duration_us(reply, splits[i].pause_ms * 1000)
+                                    : NULL;
         apply->response.steps[apply->response.n_steps++] = step;
     }
     return count > limit;
@@ -348,7 +352,9 @@ RPC_INTAKE(ApplyClusterSpec, spec_apply, apply)
     apply->request = request;
     apply->reply.arena = edge->arena;
     souk__v1__apply_cluster_spec_response__init(&apply->response);
-    TRY(cluster_take_spec(service->map, service->settings->sku_shard_max_bytes > 0,
+    TRY(cluster_take_spec(service->map,
+                          split_count_is_minimum(service->settings->sku_shard_max_bytes,
+                                                 service->options.splits_by_default),
                           request->spec, &apply->spec, problem));
     if (spec_needs_level_3(&apply->spec) != NULL) {
         TRY(service_require_level(service, FEATURE_LEVEL_3,

@@ -103,6 +103,15 @@ static void split_begin(struct split_call *split, const struct directory *direct
     layout_close(&seed);
 }
 
+static bool split_last_is_loading(const struct service *service,
+                                  const struct layout *layout)
+{
+    const struct layout_shard *half = split_newest_half(layout);
+    return half != NULL &&
+           (shard_map_names(shard_map_newest(service->map), half->parent_id) ||
+            runtime_shard_is_splitting(service->runtime, half->shard_id));
+}
+
 static void split_go_on(struct split_call *split, const struct directory *directory)
 {
     const struct layout *layout = &directory->layout;
@@ -119,7 +128,8 @@ static void split_go_on(struct split_call *split, const struct directory *direct
         response.upper_shard_id = children[1].shard_id;
         edge_reply(&split->edge, NULL, &response.base);
     } else if (children != NULL || layout->splitting_id != 0 ||
-               layout->operation < split->operation) {
+               layout->operation < split->operation ||
+               split_last_is_loading(split->edge.service, layout)) {
         split_send(split, NULL);
     } else {
         split_begin(split, directory);

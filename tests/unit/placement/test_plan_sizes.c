@@ -240,7 +240,7 @@ TEST(plan_sizes, a_preview_lists_the_splits_of_halves_too)
     struct model *model = model_sized(10000, 100, 1);
     struct directory *directory = &model->directory;
     struct layout layout = {0};
-    uint64_t ids[4] = {0};
+    struct split_forecast splits[4] = {0};
     for (uint64_t id = 1; id <= 9; id++) {
         layout_add(&layout, &(struct layout_shard){
                                 .shard_id = id,
@@ -249,12 +249,15 @@ TEST(plan_sizes, a_preview_lists_the_splits_of_halves_too)
     }
     model_set_size(model, 3, 800, 0);
     model_set_size(model, 9, 700, 0);
-    EXPECT_EQ(split_preview(directory, &layout, 64, 4, ids), 0);
+    EXPECT_EQ(split_preview(directory, &layout, 64, 4, splits), 0);
     directory->spec.shard_max_bytes = 256 << 20;
-    EXPECT_EQ(split_preview(directory, &layout, 64, 2, ids), 3);
-    EXPECT_EQ(ids[2], 0);
-    EXPECT_EQ(split_preview(directory, &layout, 64, 4, ids), 4);
-    EXPECT(ids[0] == 9 && ids[1] == 3 && ids[2] == 10 && ids[3] == 11);
+    EXPECT_EQ(split_preview(directory, &layout, 64, 2, splits), 3);
+    EXPECT_EQ(splits[2].shard_id, 0);
+    EXPECT_EQ(split_preview(directory, &layout, 64, 4, splits), 4);
+    EXPECT(splits[0].shard_id == 9 && splits[1].shard_id == 3 &&
+           splits[2].shard_id == 10 && splits[3].shard_id == 11);
+    EXPECT(splits[0].pause_ms > splits[2].pause_ms &&
+           splits[2].pause_ms == splits[3].pause_ms && splits[3].pause_ms > 0);
     EXPECT_EQ(split_count_left(directory, &layout, 64), 4);
     layout_close(&layout);
     model_free(model);
@@ -303,15 +306,15 @@ TEST(plan_sizes, one_node_leads_while_all_hold_everything_and_writes_are_moderat
     model_free(model);
 }
 
-TEST(plan_sizes, only_a_new_store_of_one_sku_shard_has_a_size_limit_by_default)
+TEST(plan_sizes, the_sku_count_is_a_minimum_wherever_a_store_may_have_split_by_size)
 {
     for (uint32_t skus = 1; skus <= 12; skus++) {
-        EXPECT_EQ(split_max_bytes(-1, split_by_default(skus, FEATURE_LEVEL_4)),
-                  skus == 1 ? SPLIT_SKU_BYTES_DEFAULT : 0);
-        EXPECT_EQ(split_max_bytes(-1, split_by_default(skus, FEATURE_LEVEL_3)), 0);
+        EXPECT_EQ(split_count_is_minimum(-1, split_by_default(skus, FEATURE_LEVEL_4)),
+                  skus == 1);
+        EXPECT(!split_count_is_minimum(-1, split_by_default(skus, FEATURE_LEVEL_3)));
     }
-    EXPECT_EQ(split_max_bytes(0, true), 0);
-    EXPECT_EQ(split_max_bytes(1 << 30, false), 1 << 30);
+    EXPECT(!split_count_is_minimum(0, true));
+    EXPECT(split_count_is_minimum(1 << 30, false));
 }
 
 TEST(plan_sizes, the_setting_splits_only_sku_shards_and_yields_to_the_manifest)
