@@ -131,6 +131,9 @@ static void split_go_on(struct split_call *split, const struct directory *direct
                layout->operation < split->operation ||
                split_last_is_loading(split->edge.service, layout)) {
         split_send(split, NULL);
+    } else if (rpc_call_cancelled(split->edge.rpc)) {
+        edge_fail_status(&split->edge,
+                         STATUS_SHARD_MOVING); /* a split cannot be undone */
     } else {
         split_begin(split, directory);
     }
