@@ -78,6 +78,13 @@ int64_t hold_flow_prepare_ms(int64_t prepare_ms, uint64_t now_us, uint64_t deadl
     return deadline_us != 0 && most_ms < prepare_ms ? most_ms : prepare_ms;
 }
 
+bool hold_flow_fits_attempt(const struct hold_flow *flow, int64_t prepare_ms,
+                            uint64_t now_us, uint64_t deadline_us)
+{
+    return flow->timeouts < HOLD_FLOW_RETRIES_MAX &&
+           now_us + 2000 * (uint64_t)prepare_ms <= deadline_us;
+}
+
 uint64_t hold_flow_wait_until_us(uint64_t now_us, uint64_t deadline_us)
 {
     uint64_t until_us = now_us + HOLD_FLOW_WAIT_US_MAX;

@@ -51,7 +51,8 @@ struct hold_flow {
     enum hold_step step;
     uint32_t attempt;
     uint32_t retries;
-    bool begun; /* an outcome was heard before */
+    uint32_t timeouts; /* attempts that a participant did not answer in time */
+    bool begun;        /* an outcome was heard before */
 };
 
 void hold_flow_init(struct hold_flow *flow, enum inventory_command_kind kind);
@@ -70,5 +71,9 @@ int64_t hold_flow_prepare_ms(int64_t prepare_ms, uint64_t now_us, uint64_t deadl
 uint64_t hold_flow_wait_until_us(uint64_t now_us, uint64_t deadline_us);
 /* The deadline of the next question while it waits; 0: it has waited long enough. */
 uint64_t hold_flow_ask_until_us(uint64_t now_us, uint64_t wait_until_us);
+
+/* Whether another attempt is allowed, and its timeout could still be reported before the deadline. */
+bool hold_flow_fits_attempt(const struct hold_flow *flow, int64_t prepare_ms,
+                            uint64_t now_us, uint64_t deadline_us);
 
 #endif

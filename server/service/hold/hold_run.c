@@ -383,14 +383,24 @@ static bool hold_run_names_outage(struct hold_run *run)
     return false;
 }
 
-/* A participant that a split pauses looks like one without a quorum, but is back soon. */
+/* A participant that is splitting, electing or busy looks like one without a quorum, but is back soon. */
+static bool hold_run_expects_participant(const struct hold_run *run)
+{
+    const struct service *service = run->service;
+    return runtime_near_split(service->runtime) ||
+           (!runtime_has_outage(service->runtime) &&
+            hold_flow_fits_attempt(&run->flow, service->settings->hold_prepare_ms,
+                                   service_now().monotonic_us, run->deadline_us));
+}
+
 static void hold_run_finish(struct hold_run *run)
 {
     const struct inventory_outcome *outcome = &run->outcome.inventory;
     if (outcome->status == STATUS_QUORUM_LOST && outcome->next_attempt != 0 &&
         run->deadline_us != 0 && hold_run_prepare_ms(&run->command) != NULL &&
-        runtime_near_split(run->service->runtime)) {
+        hold_run_expects_participant(run)) {
         run->flow.step = HOLD_STEP_PROPOSE;
+        run->flow.timeouts++;
         run->flow.attempt = outcome->next_attempt;
         hold_run_attempt(run);
     } else {
