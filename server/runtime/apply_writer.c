@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "server/runtime/failure.h"
 #include "server/runtime/system_clock.h"
@@ -15,7 +14,6 @@
 #include "shard/replica/replica.h"
 
 enum {
-    APPLY_WRITER_NICENESS = 6,
     MILLISECOND_US = 1000,
     PERCENT = 100,
 };
@@ -145,7 +143,7 @@ static void *apply_writer_run(void *context)
 {
     struct apply_writer *writer = context;
     /* No request waits for these writes, and their bursts would take a core from those that do. */
-    (void)!nice(APPLY_WRITER_NICENESS);
+    thread_lower_priority();
     for (;;) {
         (void)thread_wait(&writer->wake, APPLY_WRITER_LOOK_MS);
         apply_writer_take(writer);

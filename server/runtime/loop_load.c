@@ -5,6 +5,7 @@
 
 #include "server/runtime/loop.h"
 #include "server/runtime/system_clock.h"
+#include "server/runtime/thread.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
@@ -21,6 +22,7 @@ struct loop_load {
 
 static void loop_load_run(uv_work_t *work)
 {
+    thread_lower_priority();
     replica_load_run(CONTAINER_OF(work, struct loop_load, work)->replica);
 }
 
@@ -64,6 +66,7 @@ void loop_start_loads(struct loop *loop)
 
 static void loop_free_run(uv_work_t *work)
 {
+    thread_lower_priority();
     replica_free_machine(work->data);
 }
 

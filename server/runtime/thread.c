@@ -3,11 +3,14 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <sys/resource.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "shard/base/assert.h"
 
 enum {
+    BACKGROUND_NICENESS = 6,
     SECOND_NS = 1000000000,
     MILLISECOND_NS = 1000000,
     SECOND_MS = 1000,
@@ -43,4 +46,10 @@ bool thread_wait(sem_t *wake, unsigned timeout_ms)
             return false;
         }
     }
+}
+
+void thread_lower_priority(void)
+{
+    (void)setpriority(PRIO_PROCESS, (id_t)gettid(),
+                      getpriority(PRIO_PROCESS, (id_t)getpid()) + BACKGROUND_NICENESS);
 }

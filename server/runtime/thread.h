@@ -14,4 +14,7 @@ void thread_start(pthread_t *thread, const char *name, void *(*run)(void *),
 /* True when posted, false after the time (monotonic). */
 bool thread_wait(sem_t *wake, unsigned timeout_ms);
 
+/* Gives the calling thread about a quarter of the weight of others when cores are short. */
+void thread_lower_priority(void);
+
 #endif
