@@ -10,7 +10,7 @@
 #include "shard/replica/replica_backlog.h"
 
 enum {
-    HOST_NARROW_BYTES = 4 << 10, /* of all feeds on a loop, while checkouts arrive */
+    HOST_NARROW_BYTES = 3 << 10, /* of all feeds on a loop, while checkouts arrive */
     HOST_NARROW_US = 3 * 1000 * 1000,
 };
 

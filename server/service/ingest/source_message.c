@@ -18,7 +18,7 @@
 
 enum {
     SOURCE_GROUP_SIZE_MAX = 1000,
-    SOURCE_COMMAND_UPDATES_MAX = 128, /* a checkout can pass only between commands */
+    SOURCE_COMMAND_UPDATES_MAX = 64, /* a checkout can pass only between commands */
 };
 
 static enum status source_take_change(const Souk__V1__StockUpdate *update,

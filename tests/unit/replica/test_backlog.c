@@ -41,7 +41,7 @@ static void shop_open(struct shop *shop)
     check_out(shop);
 }
 
-/* The narrow window ends inside the second call. */
+/* Each call is about as large as the narrow window. */
 static void start_feed(struct shop *shop)
 {
     char reference[128];
