@@ -258,6 +258,15 @@ static void call_fail(struct call *call, const struct rpc_status *status)
 
 static void call_retry(void *user);
 
+/* An overloaded node is not asked again for a response that would come after its budget. */
+static uint64_t call_last_retry_us(const struct call *call, enum status status)
+{
+    const uint64_t budget_ms = call->due_ms - CALL_BUDGET_SLACK_MS;
+    return status == STATUS_OVERLOADED && call->due_ms > 0 && budget_ms < call->whole_ms
+               ? call->deadline_us - (call->whole_ms - budget_ms) * 1000
+               : call->deadline_us;
+}
+
 /* An attempt has ended: so does the call, or another one follows. */
 static void call_go_on(struct call *call, const struct world_answer *answer)
 {
@@ -267,7 +276,7 @@ static void call_go_on(struct call *call, const struct world_answer *answer)
         .status = answer->status.status,
         .code = answer->status.code,
         .retry_after_ms = answer->status.retry_after_ms,
-        .deadline_us = call->deadline_us,
+        .deadline_us = call_last_retry_us(call, answer->status.status),
     };
     struct rng rng;
     uint64_t start_us = 0;

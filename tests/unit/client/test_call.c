@@ -382,6 +382,26 @@ TEST(call, with_a_budget_leaves_its_first_address_soon_after_that_is_over)
     fake_world_free(world);
 }
 
+TEST(call, asks_an_overloaded_node_again_only_within_its_budget)
+{
+    const int64_t budgets_ms[] = {100, 2000, 0};
+    for (unsigned i = 0; i < 3; i++) {
+        struct fake_world *world = fake_world_new(1);
+        struct souk_client *client = fake_client(world, 6);
+        const struct souk_recommend_request request = {.budget_soft_ms = budgets_ms[i]};
+        enum souk_code code = SOUK_OK;
+        world->script[0] = STATUS_OVERLOADED;
+        world->script[1] = STATUS_NOT_FOUND;
+        world->script_count = 2;
+        world->retry_after_ms = 800;
+        souk_recommend_start(client, &request, NULL, hear_recommended, &code);
+        fake_world_run(world);
+        EXPECT_EQ(code, i == 0 ? SOUK_RESOURCE_EXHAUSTED : SOUK_NOT_FOUND);
+        souk_client_close(client);
+        fake_world_free(world);
+    }
+}
+
 TEST(call, keeps_no_time_back_for_an_attempt_that_it_may_not_make)
 {
     struct fake_world *world = fake_world_new(3);
