@@ -441,4 +441,7 @@ uint64_t state_etag_mint(struct inventory *inventory);
 /* The one that state_etag_mint would return now. */
 uint64_t state_etag_next(const struct inventory *inventory);
 
+/* Stages the row in inventory->scratch. */
+void flush_stage_scratch(struct inventory *inventory);
+
 #endif

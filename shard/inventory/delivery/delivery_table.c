@@ -10,7 +10,6 @@
 
 #include "shard/base/wire.h"
 #include "shard/inventory/inventory_private.h"
-#include "shard/inventory/state/rows.h"
 
 enum {
     /* With its slot in the SKU's array, which may be half empty. */

@@ -9,7 +9,6 @@
  */
 #include "shard/inventory/lot/lot_private.h"
 #include "shard/inventory/state/row_parts.h"
-#include "shard/inventory/state/rows.h"
 
 static struct slice row_key(struct inventory *inventory, const struct lot_book *book,
                             enum row_kind kind, struct slice id)

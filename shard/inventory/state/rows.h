@@ -128,8 +128,6 @@ void flush_hold_stored(const struct hold_row *hold, struct buffer *out);
 void flush_shard_stored(const struct inventory *inventory, struct stored_shard *out);
 void flush_level_stored(const struct level_row *level, struct stored_level *out);
 
-/* Stages the row in inventory->scratch. */
-void flush_stage_scratch(struct inventory *inventory);
 /* Stages every hold, part, prepared step, location and count line again, for inventory_copy_activity. */
 void flush_stage_all(struct inventory *inventory);
 
