@@ -123,7 +123,7 @@ class Run:
             self.shoppers.seen.clear()
             outcome, ranker = traffic.beside(work, mix, capacity / 2), self.cluster.ask("rec", "ranker")
             return outcome.sample((len(outcome.took_s) - outcome.faults.total()) / outcome.seconds, capacity=capacity,
-                                  empty=outcome.faults[EMPTY], ranker=ranker["enabled"] and "for-you" in ranker["tasks"],
+                                  empty=outcome.faults[EMPTY], ranker=ranker["enabled"] and bool(ranker["tasks"]),
                                   **{name: self.shoppers.seen[name] for name in ("partial", "checkouts", "discounted")})
 
         CLEANUP.callback(self.cluster.ask, "rec", "ranker", "off", may_fail=True)  # the feeds would start a training

@@ -151,3 +151,7 @@ class Shoppers:
         _, products = self.recommend(rng, placement="for-you", customer_id=rng.choice(self.customers),
                                      stock={"location_ids": [store.id]})
         require(set(products).issubset(store.products), "not in the store's range")
+
+    def session(self, rng: random.Random) -> None:
+        self.recommend(rng, placement="session", stock={"channel": "web"},
+                       session_items=[sku_id(self.chain.wanted(rng, self.on_sale)) for _ in range(CART_LINES)])

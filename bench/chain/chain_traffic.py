@@ -69,7 +69,7 @@ def grow(shoppers: Shoppers) -> Outcome:
 def shares(shoppers: Shoppers) -> dict[Operation, int]:
     """The operations of a day, in percent."""
     return {shoppers.search: 20, shoppers.category: 10, shoppers.for_you: 20, shoppers.nearest: 15,
-            shoppers.view: 20, shoppers.till: 10, shoppers.checkout: 5}
+            shoppers.session: 5, shoppers.view: 15, shoppers.till: 10, shoppers.checkout: 5}
 
 
 def mix(shoppers: Shoppers) -> Operation:
