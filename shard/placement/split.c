@@ -223,16 +223,18 @@ const struct layout_shard *split_newest_half(const struct layout *layout)
     return last != NULL && last->parent_id != 0 ? last : NULL;
 }
 
-uint32_t split_count_for_empty_nodes(const struct spec *spec, uint32_t shard_count)
+uint32_t split_advised_count(const struct spec *spec, uint32_t sku_shards,
+                             uint32_t customer_shards)
 {
-    const uint32_t listed = spec->sku_shards + spec->customer_shards,
-                   shards = listed > shard_count ? listed : shard_count;
     uint32_t voters = 0;
     for (uint32_t i = 0; i < spec->node_count; i++) {
         voters += !spec->nodes[i].drain && !spec->nodes[i].reader;
     }
     const uint32_t needed = voters > 0 ? (voters - 1) / spec->replication_factor + 1 : 0;
-    return needed > shards ? needed - shards : 0;
+    return needed > sku_shards && needed > customer_shards && needed > spec->sku_shards &&
+                   needed > spec->customer_shards
+               ? needed
+               : 0;
 }
 
 uint64_t split_outgrown(const struct directory *directory, const struct layout *layout,

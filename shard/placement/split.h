@@ -66,8 +66,10 @@ uint64_t split_outgrown(const struct directory *directory, const struct layout *
 
 /* The upper half of the newest split; NULL: there was none. A node opens both halves together. */
 const struct layout_shard *split_newest_half(const struct layout *layout);
-/* How many more shards it takes until every voter of the spec can hold a replica. */
-uint32_t split_count_for_empty_nodes(const struct spec *spec, uint32_t shard_count);
+/* The number of shards of one table at which every voter of the spec gets a replica; 0: a table has as many.
+ * The tables are balanced separately, so their shards do not add up. */
+uint32_t split_advised_count(const struct spec *spec, uint32_t sku_shards,
+                             uint32_t customer_shards);
 
 /* How many splits the spec takes in all by the present sizes, a running one included. */
 uint32_t split_count_left(const struct directory *directory, const struct layout *layout,

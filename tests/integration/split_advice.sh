@@ -29,12 +29,21 @@ echo "ok - diff states the pause before the first manifest"
 write_manifest 1
 souk_at 1 apply -f "$manifest" --wait > "$folder/apply.log" 2>&1 || fail "the manifest"
 cluster_is 1 "sum(s['table'] == 'sku' for s in c['shards']) == 1" > /dev/null || fail "a shard of 64 MB was split"
-advises() { souk_at 1 status > "$folder/status.log" 2>&1 && [ "$(grep -c TOO_FEW_SHARDS "$folder/status.log")" = "$1" ]; }
-await "the advice to split" 30 advises 1
-echo "ok - a large shard stays whole, and status names the node that holds nothing"
+grep -q 'raise shards.sku or shards.customer to 3' "$folder/apply.log" || fail "apply gave no advice"
+advises_empty_nodes() { # LEAST MOST
+  local empty
+  empty=$(souk_at 1 status -o json | jq '[.placement.nodes[] | select(.sku_replicas + .customer_replicas == 0)] | length')
+  ((empty >= $1 && empty <= $2)) && [ "$(souk_at 1 status 2>&1 | grep -c 'TOO_FEW_SHARDS.* to 3')" = "$empty" ]
+}
+await "the advice to split" 30 advises_empty_nodes 1 2
+echo "ok - a large shard stays whole, and status names the nodes that hold nothing"
 
-write_manifest 2
-souk_at 1 apply -f "$manifest" --wait > "$folder/apply.log" 2>&1 || fail "the split"
-advises 0 || fail "the advice outlasts the split"
-[ "$(cat "$folder"/node?.log | grep -cE 'lower_loop=(0 upper_loop=1|1 upper_loop=0)')" = 3 ] || fail "the halves share a loop"
+for count in 2 3; do
+  write_manifest $count
+  souk_at 1 apply -f "$manifest" --wait > "$folder/apply.log" 2>&1 || fail "the split"
+  await "the advice with $count shards" 30 advises_empty_nodes 0 $((3 - count))
+done
+echo "ok - following the advice gives every node data"
+halves_are_apart() { [ "$(cat "$folder"/node?.log | grep -cE 'lower_loop=(0 upper_loop=1|1 upper_loop=0)')" = 6 ]; }
+await "halves on different loops" 30 halves_are_apart
 echo "ok - the halves run on different loops"

@@ -177,6 +177,12 @@ static void cluster_show(struct cli *cli, json_t *result, bool validate_only)
                   field_flag(result, "more_steps") ? "more than " : "", steps,
                   steps == 1 ? "" : "s");
     cluster_show_pauses(out, result);
+    if (number_of(result, "advised_shards") > 0) {
+        (void)fprintf(
+            out,
+            "some nodes may hold nothing; raise shards.sku or shards.customer to %lld\n",
+            number_of(result, "advised_shards"));
+    }
     json_array_foreach(json_object_get(result, "missing_nodes"), i, name)
     {
         (void)fprintf(out, "node %s has not joined%s\n", json_string_value(name),

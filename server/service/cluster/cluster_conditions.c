@@ -94,7 +94,7 @@ struct conditions_desk {
     unsigned loop;
     unsigned rejecting[STATUS_COUNT]; /* shards led here, by replica_room */
     unsigned data_replicas;
-    uint32_t missing_shards; /* split_count_for_empty_nodes */
+    uint32_t advised_shards; /* split_advised_count */
     uint64_t
         saturated_shard_id; /* on a saturated loop, a SKU shard if there is one; or 0 */
 };
@@ -176,12 +176,11 @@ static void conditions_of_capacity(const struct conditions_desk *desk,
             runtime_loop_count(desk->service->runtime) == 1 ? "raise shard_loops and "
                                                             : "");
     }
-    if (desk->data_replicas == 0 && desk->missing_shards > 0) {
+    if (desk->data_replicas == 0 && desk->advised_shards > 0) {
         conditions_add(list, "TOO_FEW_SHARDS", false,
-                       "it holds no data, because the manifest lists more nodes than "
-                       "there are replicas; "
-                       "raise shards.sku or shards.customer by %u to split shards for it",
-                       desk->missing_shards);
+                       "it holds no data, because there are too few shards to spread; "
+                       "raise shards.sku or shards.customer to %u",
+                       desk->advised_shards);
     }
 }
 
@@ -285,10 +284,9 @@ static void conditions_visit(struct conditions_desk *desk, const struct replica 
     const struct shard_map *map = shard_map_newest(desk->service->map);
     desk->rejecting[replica_room(replica)]++;
     if (replica_kind(replica) == REPLICA_DIRECTORY) {
-        desk->missing_shards =
-            split_count_for_empty_nodes(&replica_directory(replica)->spec,
-                                        shard_map_count(map, SHARD_MAP_SKU) +
-                                            shard_map_count(map, SHARD_MAP_CUSTOMER));
+        desk->advised_shards = split_advised_count(
+            &replica_directory(replica)->spec, shard_map_count(map, SHARD_MAP_SKU),
+            shard_map_count(map, SHARD_MAP_CUSTOMER));
         return;
     }
     desk->data_replicas++;

@@ -299,6 +299,9 @@ static enum status apply_preview(struct spec_apply *apply, struct directory *dir
     response->generation = directory->generation;
     response->changed = directory->generation != generation;
     response->spec = cluster_reply_spec(reply, directory);
+    response->advised_shards =
+        split_advised_count(&apply->spec, shard_map_count(map, SHARD_MAP_SKU),
+                            shard_map_count(map, SHARD_MAP_CUSTOMER));
     REPLY_ROOM(reply, response->missing_nodes, SPEC_NODES_MAX);
     REPLY_ROOM(reply, response->steps, 2 * limit);
     for (uint32_t i = 0; i < apply->spec.node_count && !reply->failed; i++) {

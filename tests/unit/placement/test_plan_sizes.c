@@ -346,3 +346,14 @@ TEST(plan_sizes, the_setting_splits_only_sku_shards_and_yields_to_the_manifest)
     layout_close(&layout);
     model_free(model);
 }
+
+TEST(plan_sizes, six_nodes_need_two_shards_of_one_table)
+{
+    static struct spec spec = {.replication_factor = 3, .node_count = 6};
+    EXPECT_EQ(split_advised_count(&spec, 1, 1), 2);
+    EXPECT_EQ(split_advised_count(&spec, 1, 2), 0);
+    spec.node_count = 7;
+    EXPECT_EQ(split_advised_count(&spec, 2, 1), 3);
+    spec.nodes[6].reader = true;
+    EXPECT_EQ(split_advised_count(&spec, 2, 1), 0);
+}
