@@ -21,6 +21,7 @@ STOCK_BATCH = 1000
 BATCHES = 50
 ID_SLOT = "~" * 32  # for a random id; the length byte before it is never a "~"
 BACKOFF_S = 0.02
+NARROW_S = 3  # for which a node holds feeds back after a checkout
 TIME_SHARE, RAMP_SHARE = 0.5, 0.1  # of --seconds
 
 
@@ -81,6 +82,7 @@ class Feed:
             time.sleep(seconds * TIME_SHARE)
             return Sample(0)
 
+        time.sleep(NARROW_S)
         extra = self.during(wait, seconds).extra
         return Sample(extra.pop("rows_per_s"), extra=extra)
 
