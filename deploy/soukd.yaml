@@ -105,7 +105,7 @@ shard_loops: 0
 # Number of SKU shards; applies when a data directory is created (1..1024)
 sku_shards: 4
 
-# Memory of catalogue, levels and open holds above which a SKU shard is split, unless the manifest has shards.maxBytes; at least 16 MiB. 0: never; -1: 48 MiB if the store was created with one SKU shard, else never (-1..70368744177664 bytes)
+# Memory of catalogue, levels and open holds above which a SKU shard is split, unless the manifest has shards.maxBytes; at least 16 MiB. 0 or -1: never. With -1, shards.sku is a minimum if the store was created with one SKU shard (-1..70368744177664 bytes)
 sku_shard_max_bytes: -1
 
 # Number of customer shards; applies when a data directory is created. If virtual_buckets is below 64, this must divide it (1..64)
