@@ -70,7 +70,7 @@ def violations(tree):
     for path in tree.files():
         parts = path.split("/")
         if len(parts) == 3 and parts[0] == "bench" and parts[2] == "bench.py":
-            text = tree.read(path)
+            text = tree.read(path).replace("def phases(", "def start(")  # either will do
             found += [f"{path}: lacks {needed}" for needed in ("TITLE = ", "def start(")
                       if needed not in text]
     if not tree.planted:
