@@ -70,6 +70,8 @@ class Fillers:
             return f"{target} = start_texts(run);"
         if kind == "size_t":
             return f"{target} = START_ITEMS;"
+        if target.endswith("budget_soft_ms"):  # long enough for a throttled call to be sent
+            return f"{target} = start_chosen(run) ? 5000 : 0;"
         if kind == "bool" or NUMBER.fullmatch(kind):
             return f"{target} = ({kind})start_chosen(run);"
         if struct := re.fullmatch(r"struct (\w+)", kind):
