@@ -323,7 +323,7 @@ static enum status split_assume(struct directory *directory, uint64_t shard_id,
 }
 
 /* A SKU shard hands its catalogue and stock over in memory. Everything else is loaded. The rates are
- * from docs/benchmarks.md. */
+ * rough, and assume that a node has a core to itself. */
 static uint64_t split_pause_ms(const struct layout_shard *shard,
                                const struct shard_size *size)
 {
