@@ -22,8 +22,9 @@ lead 1 1 2 3 4 5 > /dev/null
 for shard in 1 2 3 4 5; do
   souk_at 1 shard remove-replica "$shard" 3 --yes > /dev/null || fail "shard remove-replica $shard"
 done
-await "node 3 to lose its replicas" 30 cluster_is 1 \
-  "all(r['node_id'] != 3 for s in c['shards'] if 1 <= s['shard_id'] <= 5 for r in s['replicas'])"
+# A removed replica gets no more writes, and the node subscribes to its shard only after discarding it.
+all_discarded() { [ "$(grep -c 'a replica was discarded' "$folder/node3.log")" = 5 ]; }
+await "node 3 to discard its replicas" 30 all_discarded
 await "the lone node to answer" 20 node_answers 4
 python_with eligibility.py 3 4
 
