@@ -2,6 +2,7 @@
 /* Reads that are finished on another thread, and among them the digest. */
 #include "shard/replica/replica_job.h"
 
+#include "shard/base/working_memory.h"
 #include "shard/query/read_job.h"
 #include "shard/replica/replica_private.h"
 
@@ -81,10 +82,15 @@ static void replica_resume(struct replica *replica, struct moment now)
 
 /* --- Any job ------------------------------------------------------------------------------- */
 
+/* A finished job keeps its memory until its loop has a turn, so those behind it check for room again. */
 void replica_job_run(struct replica_read *read)
 {
     struct read_job *job = read->job;
-    job->status = job->run(job, &job->arena, &job->response);
+    const bool shed =
+        job->arena.charged && read->query->kind != REPLICA_QUERY_DIGEST &&
+        working_memory_level() >= WORKING_MEMORY_CRITICAL &&
+        !working_memory_keeps(job->arena.request, WORKING_MEMORY_SMALL_BYTES + 1);
+    job->status = shed ? STATUS_OVERLOADED : job->run(job, &job->arena, &job->response);
 }
 
 /* The read's arena may be shared with other work of the loop, so the job has not touched it. */

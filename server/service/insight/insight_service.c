@@ -13,6 +13,7 @@
 #include "server/service/persona/persona_read.h"
 #include "shard/base/buffer.h"
 #include "shard/base/feature_level.h"
+#include "shard/base/working_memory.h"
 #include "shard/insight/activity.h"
 #include "shard/insight/favourite.h"
 #include "shard/query/customer_types.h"
@@ -384,6 +385,11 @@ static void insight_take_digest(void *user)
     struct insight_call *run = user;
     struct facts facts = {0};
     enum status status = run->request.status;
+    /* A digest grows several times when it is unpacked, and others may have been since it arrived. */
+    if (status == STATUS_OK &&
+        !working_memory_keeps(run->page->request, run->request.answer.response.size)) {
+        status = STATUS_OVERLOADED;
+    }
     if (status == STATUS_OK) {
         status = facts_response_unpack(run->request.answer.response, run->page, &facts);
     }

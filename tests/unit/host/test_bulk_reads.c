@@ -2,6 +2,8 @@
 #include <stdio.h>
 
 #include "shard/base/working_memory.h"
+#include "shard/query/read_job.h"
+#include "shard/replica/replica_job.h"
 #include "tests/lib/shard_world.h"
 #include "tests/lib/test.h"
 
@@ -137,6 +139,40 @@ TEST(bulk_reads, a_replica_that_retires_during_its_digest_is_kept_until_the_end)
     EXPECT(!host_retiring(world.host, WORLD_SKU_SHARD));
     world_call_close(&digest);
     world_close(&world);
+}
+
+enum {
+    JOB_BYTES = 1 << 20,
+    JOBS = 20,
+};
+
+static enum status large_job_run(struct read_job *job, struct arena *arena,
+                                 struct slice *out_response)
+{
+    (void)job;
+    *out_response = slice_of(arena_alloc(arena, JOB_BYTES), JOB_BYTES);
+    return STATUS_OK;
+}
+
+TEST(bulk_reads, jobs_that_their_loop_has_not_collected_stop_those_behind_them)
+{
+    const struct replica_query query = {.kind = REPLICA_QUERY_MESSAGE};
+    struct read_job jobs[JOBS] = {0};
+    working_memory_set_limit(JOB_BYTES);
+    for (unsigned i = 0; i < JOBS; i++) {
+        jobs[i].run = large_job_run;
+        arena_init(&jobs[i].arena, NULL, 0, 0);
+        arena_charge(&jobs[i].arena, &jobs[i]);
+        replica_job_run(&(struct replica_read){.query = &query, .job = &jobs[i]});
+    }
+    EXPECT_OK(jobs[0].status);
+    EXPECT_EQ(jobs[JOBS - 1].status, STATUS_OVERLOADED);
+    EXPECT(working_memory_used() <= (size_t)4 * JOB_BYTES);
+    for (unsigned i = 0; i < JOBS; i++) {
+        arena_close(&jobs[i].arena);
+        working_memory_release(&jobs[i]);
+    }
+    working_memory_set_limit(0);
 }
 
 enum {
