@@ -19,7 +19,7 @@ WIRE_KNOWS(customer_counters, 56);
 WIRE_KNOWS(evidence_counters, 40);
 WIRE_KNOWS(replica_customer_query, 64);
 WIRE_KNOWS(recommend_customer_search, 224);
-WIRE_KNOWS(recommend_sku_search, 560); /* slicing does not travel */
+WIRE_KNOWS(recommend_sku_search, 576); /* slicing does not travel */
 WIRE_KNOWS(recommend_customer_found, 2208);
 WIRE_KNOWS(recommend_sku_found, 184);
 WIRE_KNOWS(list_report, 32);
@@ -223,7 +223,10 @@ static void wire_list_reports(struct wire *wire, uint32_t sources,
 static void wire_customer_search(struct wire *wire,
                                  struct recommend_customer_search *search)
 {
-    wire_u32(wire, &search->sources);
+    const uint32_t by_product = 1U << 29;
+    const uint64_t bits =
+        WIRE_FLAGS(wire, VARINT, search->sources, {by_product, &search->by_product});
+    WIRE_SET(wire, search->sources, bits & ~by_product);
     if (has_source(search->sources, RECOMMEND_SOURCE_NEIGHBOURS)) {
         WIRE_OWN(wire, &search->neighbours, recommend_query_encode,
                  recommend_query_decode);
@@ -270,7 +273,8 @@ void wire_together(struct wire *wire, struct replica_query *query)
     WIRE_SET(wire, together->pairs, pairs);
     wire_u32(wire, &together->window);
     wire_fixed(wire, &together->exclude_session);
-    wire_bool(wire, &together->exclude_customer);
+    wire_require(wire, WIRE_FLAGS(wire, BYTE, 0, {1, &together->exclude_customer},
+                                  {2, &together->by_product}) <= 3);
     wire_hash(wire, &together->customer);
     WIRE_SET(wire, query->together, together);
 }

@@ -285,6 +285,38 @@ bool host_take_degrees(struct shard_host *host, struct host_news *out_news)
     return false;
 }
 
+bool host_take_products(struct shard_host *host, uint64_t *out_shard_id,
+                        struct product_records *out_records)
+{
+    for (struct list *link = host->counting.next; link != &host->counting;
+         link = link->next) {
+        const struct host_shard *shard = LIST_ENTRY(link, struct host_shard, counting);
+        *out_records = shard->degrees_held ? (struct product_records){0}
+                                           : replica_take_products(shard->replica);
+        if (out_records->count > 0) {
+            *out_shard_id = replica_shard_id(shard->replica);
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t host_pool(struct shard_host *host, uint64_t now_us, bool *out_worked)
+{
+    uint64_t due_us = UINT64_MAX;
+    *out_worked = false;
+    for (size_t i = 0; i < host->shard_count; i++) {
+        struct host_shard *shard = host->shards[host->pooled_next++ % host->shard_count];
+        const uint64_t own_us = replica_pool(shard->replica, now_us, out_worked);
+        if (*out_worked) {
+            host_follow(host, shard);
+            return now_us;
+        }
+        due_us = own_us < due_us ? own_us : due_us;
+    }
+    return due_us;
+}
+
 void host_hold_degrees(struct shard_host *host, uint64_t shard_id, bool held)
 {
     struct host_shard *shard = host_find(host, shard_id);

@@ -257,8 +257,11 @@ uint64_t host_multi_work(const struct shard_host *host, const struct shard_call 
     const struct recommend_query *query = &search->neighbours.neighbours;
     recommend_query_items(query, &items);
     for (uint32_t i = 0; i < items.count; i++) {
-        int64_t held = degree_table_items(host->degrees[RECOMMEND_DEGREES_SESSIONS],
-                                          items.sku_hash[i]);
+        int64_t held =
+            degree_table_items(host->degrees[search->neighbours.by_product
+                                                 ? RECOMMEND_DEGREES_POOLED_SESSIONS
+                                                 : RECOMMEND_DEGREES_SESSIONS],
+                               items.sku_hash[i]);
         work += held < query->candidates ? (uint64_t)(held > 0 ? held : 0)
                                          : query->candidates;
     }

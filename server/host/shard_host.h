@@ -185,6 +185,11 @@ MUST_USE bool host_take_degrees(struct shard_host *host, struct host_news *out_n
 void host_tell_degrees(struct shard_host *host, const struct host_news *news);
 /* Replaces the tables of a host that has no replica yet. */
 void host_share_degrees(struct shard_host *host, struct shard_host *with);
+/* The next changed SKUs of a shard; false when there are none. Call it before host_take_degrees. */
+MUST_USE bool host_take_products(struct shard_host *host, uint64_t *out_shard_id,
+                                 struct product_records *out_records);
+/* replica_pool of one replica that has such work. Its degrees may then have changed. */
+uint64_t host_pool(struct shard_host *host, uint64_t now_us, bool *out_worked);
 /* While held, a new replica's degrees are not taken: the tables have another source. */
 void host_hold_degrees(struct shard_host *host, uint64_t shard_id, bool held);
 /* Borrowed, and for the host's thread only. */

@@ -110,6 +110,7 @@ struct shard_host {
     bool has_paced;    /* some replica may have a paced read that is ready */
     size_t paced_next; /* the place in `shards` whose turn is next */
     size_t queued_bytes;
+    size_t pooled_next; /* the shard whose turn it is in host_pool */
     struct degree_table *degrees[RECOMMEND_DEGREES_KINDS];
     struct trending *trending;
     size_t quiet_count;

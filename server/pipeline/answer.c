@@ -119,7 +119,9 @@ static bool reason_left_out(const struct degree_table *table, uint64_t sku_hash,
            degree_table_items_at(table, place, 0) > 0;
 }
 
-static void answer_mark_left_out(struct shortlist *list, const struct degree_table *table)
+static void answer_mark_left_out(struct shortlist *list,
+                                 const struct stage_pooling *pooling,
+                                 const struct degree_table *table)
 {
     if (list->count == 0 ||
         degree_table_stamp(table, HISTORIES_PLACE_LEFT_OUT_ANY) == 0) {
@@ -129,7 +131,9 @@ static void answer_mark_left_out(struct shortlist *list, const struct degree_tab
         const struct recommend_ranked_item *item = list->items[i].item;
         for (uint32_t r = 0; r < item->reason_count; r++) {
             list->items[i].left_out |=
-                (uint32_t)reason_left_out(table, item->sku_hash, &item->reasons[r]) << r;
+                (uint32_t)reason_left_out(table, pooling_item(pooling, item->sku_hash),
+                                          &item->reasons[r])
+                << r;
         }
     }
 }
@@ -193,8 +197,10 @@ static enum status answer_start(void *stage, struct stage_env *env)
     struct stage_answer *self = stage;
     bool given = env->plan->given_count > 0, holdout = self->enrollment->trial.holdout;
     struct shortlist list;
-    self->personal =
-        self->targeting->personal ? RECOMMEND_PERSONAL_USED : self->history->personal;
+    self->personal = self->targeting->personal || (env->plan->by_product &&
+                                                   self->seeds->pooling->choice.personal)
+                         ? RECOMMEND_PERSONAL_USED
+                         : self->history->personal;
     answer_count_dropped(self, given);
     if (holdout && !given) {
         return STATUS_OK;
@@ -203,7 +209,8 @@ static enum status answer_start(void *stage, struct stage_env *env)
     TRY(shortlist_init(&list, &self->selection->list, env));
     TRY(answer_fill(self, env, &list));
     TRY(answer_build_reasons(&list, env));
-    answer_mark_left_out(&list, env->tables->degrees[RECOMMEND_DEGREES_CUSTOMERS]);
+    answer_mark_left_out(&list, self->seeds->pooling,
+                         env->tables->degrees[RECOMMEND_DEGREES_CUSTOMERS]);
     if (self->pins->list.count > 0) {
         TRY(answer_place_pins(self->pins, &list, env->arena));
         TRY(answer_build_reasons(&list, env));

@@ -74,14 +74,16 @@ const struct experiment *context_experiment(const struct stage_env *env)
                : NULL;
 }
 
-/* In an experiment the placement is not known yet. */
+/* In an experiment the placement is not known yet. Any placement needs the shopper's size. */
 static enum recommend_actions actions_wanted(const struct stage_env *env)
 {
     if (env->plan->exclude_purchased) {
         return RECOMMEND_ACTIONS_AND_OLDER;
     }
-    return context_experiment(env) != NULL ? RECOMMEND_ACTIONS_ALWAYS
-                                           : context_actions_used(env->plan);
+    return context_experiment(env) != NULL ||
+                   (stage_may_pool(env) && !env->plan->degraded)
+               ? RECOMMEND_ACTIONS_ALWAYS
+               : context_actions_used(env->plan);
 }
 
 int64_t context_cap_window_ms(const struct recommend_plan *plan)

@@ -2,7 +2,9 @@
 #include "server/pipeline/eligible.h"
 
 #include <stdlib.h>
+#include <string.h>
 
+#include "shard/base/assert.h"
 #include "shard/base/sorted.h"
 
 enum {
@@ -55,7 +57,8 @@ void eligible_prune(struct stage_eligible *eligible)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < eligible->count; i++) {
-        if (candidates_is_new(eligible->candidates, eligible->skus[i].sku_hash)) {
+        if (candidates_is_new(eligible->candidates, eligible->skus[i].sku_hash,
+                              eligible->skus[i].item)) {
             eligible->skus[kept++] = eligible->skus[i];
         }
     }
@@ -94,7 +97,7 @@ static void scan_order_keys(const struct scan_order *order, struct eligible_sku 
         return;
     }
     for (unsigned i = 0; i < ELIGIBLE_KEYS; i++) {
-        sku->keys[i] = trending_score(&order->queries[i], sku->sku_hash);
+        sku->keys[i] = trending_score(&order->queries[i], sku->item);
     }
 }
 
@@ -122,18 +125,26 @@ static enum status eligible_reply(void *stage, struct stage_env *env,
     pass->candidates += pass->first_round ? slice->candidates : 0;
     pass->filtered += slice->filtered;
     pass->not_sellable += slice->not_sellable;
+    uint64_t keys[ELIGIBILITY_SLICE_MAX];
+    const uint64_t *items = slice->hashes;
+    if (env->plan->by_product && slice->count > 0) {
+        ASSERT(slice->count <= ELIGIBILITY_SLICE_MAX);
+        items = memcpy(keys, slice->hashes, slice->count * sizeof *keys);
+        product_map_keys(env->tables->products, keys, slice->count);
+    }
     scan_order_init(&order, self->tier, env);
     for (uint32_t i = 0; i < slice->count && !probe_found_too_many(self); i++) {
         struct eligible_sku sku = {
             .sku_hash = slice->hashes[i],
+            .item = items[i],
             .create_ms = slice->create_ms != NULL ? slice->create_ms[i] : INT64_MIN};
-        if (!candidates_is_new(self->candidates, sku.sku_hash)) {
+        if (!candidates_is_new(self->candidates, sku.sku_hash, sku.item)) {
             continue;
         }
         if (self->tier->scan) {
             degree_table_prefetch(
                 env->tables->degrees[RECOMMEND_DEGREES_SESSIONS],
-                slice->hashes[stage_min(i + ELIGIBLE_PREFETCHED, slice->count - 1)]);
+                items[stage_min(i + ELIGIBLE_PREFETCHED, slice->count - 1)]);
             scan_order_keys(&order, &sku);
         }
         TRY(eligible_add(self, &sku, env->arena));

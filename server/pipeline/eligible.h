@@ -24,6 +24,7 @@ enum eligible_knowledge {
 
 struct eligible_sku {
     uint64_t sku_hash;
+    uint64_t item;
     int64_t create_ms;
     int64_t keys[ELIGIBLE_KEYS]; /* of a scan: higher ones are kept */
 };

@@ -29,10 +29,13 @@ static uint32_t collect_seen(const struct stage_exclusions *self,
         out[count++] = history->clicks.hashes[i];
     }
     for (uint32_t i = 0; seen && i < self->seeds->count; i++) {
-        out[count++] = self->seeds->hashes[i];
+        out[count++] = self->seeds->skus[i];
     }
     for (uint32_t i = history->action_count; seen && i-- > 0;) {
         out[count++] = history->actions[i].sku_hash;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        out[i] = pooling_sku(self->seeds->pooling, out[i]);
     }
     return count;
 }
@@ -65,6 +68,10 @@ static enum status exclusions_start(void *stage, struct stage_env *env)
         hashes[count++] = plan->session_items[i];
     }
     self->skus = hash_list_sort(hashes, count);
+    struct sku_set items;
+    TRY(pooling_item_set(self->seeds->pooling, (struct sku_set){hashes, self->skus.count},
+                         env->arena, &items));
+    self->items = (struct hash_list){items.hashes, items.count};
     return STATUS_OK;
 }
 

@@ -10,7 +10,8 @@ struct stage_exclusions {
     const struct stage_history *history;
     const struct stage_seeds *seeds;
 
-    struct hash_list skus; /* sorted */
+    struct hash_list skus;  /* sorted */
+    struct hash_list items; /* theirs, sorted */
 };
 
 /* The SKUs that only the placement excludes, newest first. They are shown if nothing else can be. */

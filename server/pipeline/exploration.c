@@ -27,8 +27,9 @@ struct exploration_work {
     struct exploration_search
         searches[EXPLORATION_SEARCHES_MAX]; /* the first lists arrivals */
     uint32_t search_count;
-    struct hash_list own;    /* the SKUs that the shopper knows, sorted */
-    struct sku_set arrivals; /* that qualify */
+    struct hash_list own;        /* the items that the shopper knows, sorted */
+    struct sku_set arrival_skus; /* that qualify */
+    struct sku_set arrivals;     /* their items */
     bool searched;
     bool timed_out;
 };
@@ -52,7 +53,7 @@ static bool exploration_admits(const struct stage_exploration *self,
                                bool is_new)
 {
     return exploration_buyers(env, sku_hash) < (is_new ? EXPLORATION_BUYERS : 1) &&
-           !hash_list_has_sorted(self->exclusions->skus, sku_hash) &&
+           !hash_list_has_sorted(self->exclusions->items, sku_hash) &&
            !hash_list_has_sorted(self->work->own, sku_hash);
 }
 
@@ -83,7 +84,9 @@ static bool exploration_query(const struct stage_exploration *self,
     const struct degree_table *degrees = env->tables->degrees[RECOMMEND_DEGREES_TOKENS];
     *out = (struct content_query){
         .count = EXPLORATION_LIST,
-        .reach = stage_min(env->plan->content_reach, EXPLORATION_REACH),
+        .reach = stage_min(env->plan->content_reach,
+                           EXPLORATION_REACH * env->plan->skus_per_item),
+        .by_product = env->plan->by_product,
         .bucket_count = SHARD_MAP_VIRTUAL_BUCKETS,
         .buckets = UINT64_MAX};
     for (uint32_t i = first; i < first + CONTENT_SEEDS_MAX; i++) {
@@ -113,7 +116,7 @@ static enum status exploration_ask_similar(struct stage_exploration *self,
             (attributes ? SOURCE_BIT(CONTENT) : 0) | (words ? SOURCE_BIT(WORDS) : 0);
         if (query.sources != 0) {
             TRY(exploration_ask(work, env, &query));
-            query.content.within = query.words.within = &work->arrivals;
+            query.content.within = query.words.within = &work->arrival_skus;
             TRY(work->arrivals.count > 0 ? exploration_ask(work, env, &query)
                                          : STATUS_OK);
         }
@@ -176,10 +179,13 @@ static enum status exploration_list_arrivals(struct stage_exploration *self,
          i < all.item_count && all.items[i].create_ms >= sources_arrivals_from_ms(env);
          i++) {
         hashes[count] = all.items[i].sku_hash;
-        count += exploration_admits(self, env, hashes[count], true);
+        count += exploration_admits(
+            self, env, pooling_item(self->seeds->pooling, hashes[count]), true);
     }
-    self->work->arrivals = (struct sku_set){hashes, hash_list_sort(hashes, count).count};
-    return STATUS_OK;
+    self->work->arrival_skus =
+        (struct sku_set){hashes, hash_list_sort(hashes, count).count};
+    return pooling_item_set(self->seeds->pooling, self->work->arrival_skus, env->arena,
+                            &self->work->arrivals);
 }
 
 /* Adds the reason's weight to the SKU's score. */
@@ -218,7 +224,7 @@ static enum status exploration_credit_list(const struct stage_exploration *self,
         parts[count] = words ? &search->found[i]->words : &search->found[i]->content;
         count += parts[count]->item_count > 0;
     }
-    TRY(merge_content(parts, count, query->seed_count, env, &merged));
+    TRY(content_union(parts, count, query, env->arena, &merged));
     TRY(content_rank(&merged, query, &options, env->arena, &ranked));
     for (uint32_t i = 0; i < ranked.item_count; i++) {
         const struct recommend_ranked_item *item = &ranked.items[i];
@@ -265,10 +271,10 @@ static enum status exploration_choose(struct stage_exploration *self,
         best_select(scores->rows, scores->index.count, best, EXPLORATION_CANDIDATES);
     TRY(STAGE_NEW(env, self->items, self->count));
     for (uint32_t i = 0; i < self->count; i++) {
-        self->items[i] =
-            (struct recommend_ranked_item){.sku_hash = best[i].sku_hash,
-                                           .reasons = {scores->reasons[best[i].row]},
-                                           .reason_count = 1};
+        self->items[i] = (struct recommend_ranked_item){
+            .sku_hash = pooling_sku(self->seeds->pooling, best[i].sku_hash),
+            .reasons = {scores->reasons[best[i].row]},
+            .reason_count = 1};
         self->items[i].reasons[0].weight = 1;
     }
     return STATUS_OK;
@@ -295,7 +301,7 @@ static enum status exploration_start(void *stage, struct stage_env *env)
                                   : history->actions[i - seeds->count].sku_hash;
     }
     self->work->own = hash_list_sort(own, own_count);
-    TRY(stage_ask_owners(env, RECOMMEND_TOKENS, seeds->hashes,
+    TRY(stage_ask_owners(env, RECOMMEND_TOKENS, seeds->skus,
                          stage_min(seeds->count, EXPLORATION_SEEDS_MAX),
                          shard_map_count(env->plan->map, SHARD_MAP_SKU)));
     const struct recommend_sku_search arrivals = {

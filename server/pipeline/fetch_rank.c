@@ -20,6 +20,7 @@ struct choice {
     uint32_t *quotas; /* by shortfall */
     uint32_t open;    /* their sum */
     double score_max;
+    struct sku_set wanted; /* by choice_wanted */
     struct arena scratch;
 };
 
@@ -59,20 +60,45 @@ static bool choice_is_new(const struct choice *choice, uint64_t sku_hash)
            !hash_list_has_sorted(choice->candidates->exclusions->skus, sku_hash);
 }
 
+static bool choice_wants(const struct choice *choice, uint32_t shortfall,
+                         uint64_t sku_hash)
+{
+    const struct shortfall *each = &choice->shortfalls->items[shortfall];
+    return choice->quotas[shortfall] > 0 &&
+           hash_list_has_sorted((struct hash_list){each->hashes, each->count}, sku_hash);
+}
+
+/* Of the variants that are wanted, the shopper's first. */
+static uint64_t choice_variant(const struct choice *choice, uint64_t hash)
+{
+    const struct stage_pooling *pooling = choice->candidates->seeds->pooling;
+    const struct variant_query query = {.product = pooling_item(pooling, hash)};
+    if (!choice->env->plan->by_product || choice->open == 0 ||
+        !sku_set_has(&choice->wanted, query.product)) {
+        return hash;
+    }
+    const struct hash_list skus = variants_in_order(&pooling->choice, &query).skus;
+    for (uint32_t v = 0; v < skus.count; v++) {
+        for (uint32_t i = 0; i < choice->shortfalls->count; i++) {
+            if (choice_wants(choice, i, skus.hashes[v])) {
+                return skus.hashes[v];
+            }
+        }
+    }
+    return hash;
+}
+
 /* Takes a copy of the candidate if a shortfall that it matches has room. */
 static enum status choice_offer(struct choice *choice, struct candidate candidate)
 {
     struct fetch_chosen *chosen = choice->chosen;
-    uint64_t sku_hash = candidate.item->sku_hash;
+    uint64_t sku_hash = choice_variant(choice, candidate.item->sku_hash);
     uint32_t open = choice->open;
     if (open == 0 || !choice_is_new(choice, sku_hash)) {
         return STATUS_OK;
     }
     for (uint32_t i = 0; i < choice->shortfalls->count; i++) {
-        const struct shortfall *each = &choice->shortfalls->items[i];
-        if (choice->quotas[i] > 0 &&
-            hash_list_has_sorted((struct hash_list){each->hashes, each->count},
-                                 sku_hash)) {
+        if (choice_wants(choice, i, sku_hash)) {
             choice->quotas[i]--;
             choice->open--;
         }
@@ -84,11 +110,13 @@ static enum status choice_offer(struct choice *choice, struct candidate candidat
         arena_copy(choice->env->arena, candidate.item, sizeof *item);
     TRY(stage_allocated(item));
     item->score = choice->score_max;
-    chosen->items[chosen->count++] = (struct candidate){item, candidate.fallback};
+    item->sku_hash = sku_hash;
+    chosen->items[chosen->count++] =
+        (struct candidate){item, .fallback = candidate.fallback};
     return hash_index_add(&chosen->known, sku_hash, 0, choice->env->arena);
 }
 
-/* The matches that are still wanted, in the scratch arena. */
+/* The items of the matches that are still wanted, in the scratch arena. */
 static enum status choice_wanted(struct choice *choice, struct sku_set *out_set)
 {
     const struct shortfalls *all = choice->shortfalls;
@@ -106,7 +134,11 @@ static enum status choice_wanted(struct choice *choice, struct sku_set *out_set)
             count += choice_is_new(choice, hashes[count]);
         }
     }
-    *out_set = (struct sku_set){hashes, hash_list_sort(hashes, count).count};
+    if (choice->env->plan->by_product) {
+        product_map_keys(choice->env->tables->products, hashes, count);
+    }
+    *out_set = choice->wanted =
+        (struct sku_set){hashes, hash_list_sort(hashes, count).count};
     return STATUS_OK;
 }
 
@@ -123,8 +155,8 @@ static enum status choice_rank(struct choice *choice, ranking *rank, bool fallba
         uint32_t before = choice->chosen->count;
         for (uint32_t i = 0; i < ranked.item_count; i++) {
             const struct recommend_ranked_item *item = &ranked.items[i];
-            TRY(choice_offer(choice,
-                             (struct candidate){item, fallback || item->tier > 0}));
+            TRY(choice_offer(choice, (struct candidate){
+                                         item, .fallback = fallback || item->tier > 0}));
         }
         /* If it took the whole list, and that was short, nothing else has a rank. */
         if (choice->chosen->count - before == ranked.item_count &&
@@ -139,6 +171,7 @@ static enum status choice_make(struct choice *choice)
 {
     const struct stage_candidates *candidates = choice->candidates;
     struct sku_set rest = {0};
+    TRY(choice->env->plan->by_product ? choice_wanted(choice, &rest) : STATUS_OK);
     for (uint32_t i = 0; i < candidates->count && choice->open > 0; i++) {
         TRY(choice_offer(choice, candidates->queue[i]));
     }
@@ -150,7 +183,7 @@ static enum status choice_make(struct choice *choice)
             .sku_hash = rest.hashes[i],
             .reasons = {{.kind = RECOMMEND_REASON_POPULAR, .weight = 1.0}},
             .reason_count = 1};
-        TRY(choice_offer(choice, (struct candidate){&item, true}));
+        TRY(choice_offer(choice, (struct candidate){&item, .fallback = true}));
     }
     return STATUS_OK;
 }
@@ -165,6 +198,9 @@ enum status fetch_choose(const struct shortfalls *shortfalls,
     uint32_t most =
         stage_min((CHOSEN_BASE + 2 * plan_page_size(env->plan)) << pass, CHOSEN_MAX);
     for (uint32_t i = batch->reference_count; i < batch->count; i++) {
+        if (batch->items[i].candidate.replaces != 0) {
+            continue;
+        }
         TRY(hash_index_add(&chosen->known, batch->items[i].sku_hash, 0, env->arena));
         choice.score_max = batch->items[i].candidate.item->score;
     }
@@ -187,16 +223,35 @@ enum status fetch_choose(const struct shortfalls *shortfalls,
     return status;
 }
 
+/* Appends an item's SKUs, up to `end`. Returns the new count. */
+static uint32_t likely_add(const struct stage_pooling *pooling, uint64_t item,
+                           uint64_t *hashes, uint32_t count, uint32_t end)
+{
+    const struct variant_list all =
+        pooling->plan->by_product && count < end
+            ? product_map_variants(pooling->choice.products, item, pooling->choice.arena)
+            : (struct variant_list){0};
+    if (all.count == 0 && count < end) {
+        hashes[count++] = item;
+    }
+    for (uint32_t i = 0; i < all.count && count < end; i++) {
+        hashes[count++] = all.items[i].sku_hash;
+    }
+    return count;
+}
+
 enum status fetch_likely(const struct stage_candidates *candidates,
                          const struct stage_env *env, struct hash_list *out_list)
 {
     static ranking *const rankings[] = {rank_by_sources, rank_by_popularity};
-    uint32_t count = stage_min(candidates->count, RECOMMEND_COUNT_MAX);
+    const struct stage_pooling *pooling = candidates->seeds->pooling;
+    uint32_t count = 0;
     enum status status = STATUS_OK;
     uint64_t *hashes = NULL;
-    TRY(STAGE_NEW(env, hashes, count + 2 * (size_t)RECOMMEND_COUNT_MAX));
-    for (uint32_t i = 0; i < count; i++) {
-        hashes[i] = candidates->queue[i].item->sku_hash;
+    TRY(STAGE_NEW(env, hashes, 3 * (size_t)RECOMMEND_COUNT_MAX));
+    for (uint32_t i = 0; i < candidates->count; i++) {
+        count = likely_add(pooling, candidates->queue[i].item->sku_hash, hashes, count,
+                           RECOMMEND_COUNT_MAX);
     }
     for (size_t r = 0; r < sizeof rankings / sizeof rankings[0] && status == STATUS_OK;
          r++) {
@@ -205,7 +260,8 @@ enum status fetch_likely(const struct stage_candidates *candidates,
         arena_init_scratch(&scratch, env->arena, NULL, 0);
         status = rankings[r](candidates, env, NULL, &scratch, &ranked);
         for (uint32_t i = 0; status == STATUS_OK && i < ranked.item_count; i++) {
-            hashes[count++] = ranked.items[i].sku_hash;
+            count = likely_add(pooling, ranked.items[i].sku_hash, hashes, count,
+                               (uint32_t)(r + 2) * RECOMMEND_COUNT_MAX);
         }
         arena_close(&scratch);
     }

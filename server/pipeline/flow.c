@@ -484,6 +484,7 @@ struct slice recommend_flow_sku_id(const struct recommend_flow *flow, uint64_t s
 {
     const struct recommend_plan *plan = &flow->plan;
     const struct stock_batch *batch = &flow->stock.first;
+    sku_hash = seeds_sku(&flow->seeds, sku_hash);
     for (uint32_t i = 0; i < batch->count; i++) {
         if (batch->items[i].sku_hash == sku_hash && batch->items[i].sku != NULL) {
             return batch->items[i].sku->sku_id;

@@ -32,6 +32,8 @@ struct stage_history {
     struct histories_action *actions; /* oldest first */
     uint32_t action_count;
     bool actions_truncated;
+    struct customer_actions
+        consented; /* all that were read, even if no source uses them */
     struct hash_list dismissed;
     struct hash_list purchased; /* sorted; only with plan.exclude_purchased */
     const struct facts *facts;  /* NULL, or with a digest: incomplete */

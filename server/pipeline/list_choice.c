@@ -65,7 +65,8 @@ static enum status choice_walk(const struct stage_seeds *seeds,
                        seeds->count > CHOICE_FEW_SEEDS;
     const uint32_t head = WALK_LIST_HEAD + (directed ? 0 : WALK_LIST_AFFINE);
     const uint32_t count = seeds->count + (directed ? 0 : seeds->older_count);
-    const uint64_t layout = choice_layout(plan->map, SHARD_MAP_CUSTOMER);
+    const uint64_t layout =
+        choice_layout(plan->map, SHARD_MAP_CUSTOMER) + plan->lists.generation;
     struct walk_query *query = directed ? &search->walk_then : &search->walk;
     uint32_t weights[RECOMMEND_FLOW_SEEDS_MAX];
     uint64_t *rare = NULL;
@@ -130,7 +131,8 @@ static enum status choice_tokens(const struct stage_env *env,
     const struct content_query *query =
         source == RECOMMEND_SOURCE_WORDS ? &search->words : &search->content;
     const bool adaptive = env->plan->placement->adaptive;
-    const uint64_t layout = choice_layout(env->plan->map, SHARD_MAP_SKU);
+    const uint64_t layout =
+        choice_layout(env->plan->map, SHARD_MAP_SKU) + env->plan->by_product;
     struct list_check *check = &search->check;
     uint64_t *keys = NULL;
     if ((search->sources >> source & 1) == 0 ||

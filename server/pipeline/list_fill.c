@@ -72,6 +72,7 @@ static enum status fill_ask_walks(const struct list_fill *fill,
                                   struct stage_env *env)
 {
     struct recommend_customer_search query = {.sources = SOURCES_BY_WALKS,
+                                              .by_product = env->plan->by_product,
                                               .walk = search->customer.walk,
                                               .walk_then = search->customer.walk_then};
     TRY(fill_walk_query(fill, env, RECOMMEND_SOURCE_WALK, &query.walk));
@@ -111,6 +112,7 @@ enum status list_fill_ask(struct list_fill *fill, const struct stage_search *sea
         TRY(search_ask_skus(&query, env));
         each->asks_end = env->round.count;
         each->length = own->count;
+        each->by_product = own->by_product;
         each->best = arena_alloc(fill->scratch, own->count * sizeof *each->best);
         TRY(stage_allocated(each->best));
     }
@@ -185,7 +187,9 @@ enum status list_fill_reply(struct list_fill *fill, const struct recommend_ask *
         if (found->parts[i] < 0 || found->parts[i] > UINT32_MAX) {
             return STATUS_INVALID;
         }
-        each->best_count = best_add(each->best, each->best_count, each->length, &item);
+        each->best_count =
+            (each->by_product && each->replies > 0 ? best_add_distinct : best_add)(
+                each->best, each->best_count, each->length, &item);
     }
     each->last = reply->sku;
     each->slot->list.indexes[ask->shard] = reply->applied_index;

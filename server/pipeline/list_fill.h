@@ -24,6 +24,7 @@ struct token_fill {
     uint32_t asks_end; /* in the round */
     uint32_t replies;
     uint32_t length;
+    bool by_product;
     const struct recommend_sku_found *last; /* a sum comes once for each of its shards */
     struct best_item *best;
     uint32_t best_count;

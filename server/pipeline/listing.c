@@ -161,13 +161,13 @@ static enum status listing_merge_favoured(struct stage_listing *self,
     uint64_t *pool;
     TRY(STAGE_NEW(env, pool, count + total + 1));
     for (uint32_t i = 0; i < count; i++) {
-        pool[i] = self->found[i].sku_hash;
+        pool[i] = listing_item(env->plan, &self->found[i]);
     }
     for (uint32_t p = 0; p < self->replies.count; p++) {
         const struct listing_page *page = &self->replies.pages[p];
         for (uint32_t i = 0; i < page->favoured_count; i++) {
             self->found[self->count++] = page->favoured[i];
-            pool[count++] = page->favoured[i].sku_hash;
+            pool[count++] = listing_item(env->plan, &page->favoured[i]);
         }
     }
     self->pool.skus = (struct sku_set){pool, hash_list_sort(pool, count).count};

@@ -31,6 +31,13 @@ struct stage_listing {
     struct match_pool pool;       /* what the sources rank */
 };
 
+/* What the sources rank for a match. */
+static inline uint64_t listing_item(const struct recommend_plan *plan,
+                                    const struct listing_match *match)
+{
+    return plan->by_product ? match->group : match->sku_hash;
+}
+
 /* Prepares another pass, which leaves out these SKUs and products, and the SKUs with the `closed` terms. */
 MUST_USE enum status listing_continue(struct stage_listing *listing,
                                       const struct stage_env *env, struct hash_list seen,

@@ -46,13 +46,31 @@ static enum status blend_evidence(struct listing_blend *self, struct sources_inp
     }
     self->evidence = lists.blend;
     TRY(STAGE_NEW_ZEROED(&env, self->evidence_of, self->listing->count + 1));
-    for (uint32_t i = 0, place; i < lists.blend.item_count; i++) {
-        if (hash_index_find(&self->listing->places, lists.blend.items[i].sku_hash,
-                            &place)) {
-            self->evidence_of[place] = i + 1;
-        }
+    struct hash_index items = {0};
+    TRY(hash_index_reserve(&items, lists.blend.item_count, env.arena));
+    for (uint32_t i = 0; i < lists.blend.item_count; i++) {
+        TRY(hash_index_add(&items, lists.blend.items[i].sku_hash, i + 1, env.arena));
+    }
+    for (uint32_t place = 0; place < self->listing->count; place++) {
+        (void)hash_index_find(&items, listing_item(&plan, &self->listing->found[place]),
+                              &self->evidence_of[place]);
     }
     return STATUS_OK;
+}
+
+/* Variants share their evidence. Of equally relevant ones, the shopper's own comes first, and then the best seller. */
+static uint64_t variant_tie(const struct sources_input *in,
+                            const struct listing_match *match)
+{
+    const struct variant_choice *choice = &in->seeds->pooling->choice;
+    if (!in->env->plan->by_product || in->env->plan->query.size == 0 ||
+        match->group == match->sku_hash) {
+        return 0;
+    }
+    return variant_was_bought(choice, match->sku_hash)
+               ? UINT16_MAX
+               : stage_min((uint32_t)degree_table_items(choice->buyers, match->sku_hash),
+                           UINT16_MAX - 1);
 }
 
 static double query_part(const struct listing_blend *self, uint32_t place)
@@ -121,6 +139,7 @@ enum status listing_rank(const struct stage_listing *listing,
         order[i].rank =
             (grade << RANK_GRADE_SHIFT) +
             (uint64_t)((query_part(&self, i) + evidence_part(&self, i)) * RANK_ONE);
+        order[i].rank += self.evidence_of[i] > 0 ? variant_tie(in, &order[i]) : 0;
         order[i].detail = UINT32_MAX - i;
     }
     if (self.evidence.item_count > 0) {

@@ -6,7 +6,7 @@ enum {
     POOL_PART_BASE = 60,
 };
 
-_Static_assert(FAVOURED_BY_VOTES + DEGREE_POPULAR_MAX < MATCHES_FAVOURED_MAX,
+_Static_assert(FAVOURED_BY_VOTES + 2 * DEGREE_POPULAR_MAX < MATCHES_FAVOURED_MAX,
                "the history gets the rest");
 
 enum status matches_favoured(const struct stage_matches *self,
@@ -27,6 +27,15 @@ enum status matches_favoured(const struct stage_matches *self,
     for (size_t i = 0; i < popular_count; i++) {
         hashes[count++] = popular[i].sku_hash;
     }
+    /* The best-selling SKUs decide among variants that match a query equally well. */
+    if (env->plan->by_product && env->plan->query.size > 0) {
+        popular =
+            degree_table_popular(self->merge->search->seeds->pooling->choice.sessions,
+                                 env->wall_ms, &popular_count);
+        for (size_t i = 0; i < popular_count; i++) {
+            hashes[count++] = popular[i].sku_hash;
+        }
+    }
     for (uint32_t i = history->action_count; i-- > 0 && count < MATCHES_FAVOURED_MAX;) {
         hashes[count++] = history->actions[i].sku_hash;
     }
@@ -44,6 +53,11 @@ enum status matches_narrow(const struct stage_env *env, unsigned shard,
     query->location_ids = plan->location_ids;
     query->location_count = plan->location_count;
     query->demand = plan->demand;
+    if (plan->by_product) { /* a product may have variants on any shard */
+        query->favoured = favoured.hashes;
+        query->favoured_count = favoured.count;
+        return STATUS_OK;
+    }
     uint64_t *own;
     for (uint32_t i = 0; i < favoured.count; i++) {
         query->favoured_count += favoured.hashes[i] - start <= last;

@@ -49,33 +49,6 @@ static enum status merge_gather(const struct stage_search *search,
     return STATUS_OK;
 }
 
-enum status merge_content(const struct recommend_partial *const *parts, size_t count,
-                          uint32_t related, const struct stage_env *env,
-                          struct recommend_partial *out)
-{
-    size_t rows = 0;
-    for (size_t i = 0; i < count; i++) {
-        rows += parts[i]->item_count;
-    }
-    *out = (struct recommend_partial){.bucket_count = SHARD_MAP_VIRTUAL_BUCKETS,
-                                      .buckets = UINT64_MAX,
-                                      .related = related};
-    TRY(STAGE_NEW(env, out->items, rows));
-    TRY(STAGE_NEW(env, out->parts, rows * related));
-    TRY(STAGE_NEW(env, out->evidence, rows * related));
-    for (size_t i = 0; i < count; i++) {
-        const struct recommend_partial *from = parts[i];
-        size_t to = (size_t)out->item_count * related;
-        size_t cells = (size_t)from->item_count * related;
-        memcpy(out->items + out->item_count, from->items,
-               from->item_count * sizeof *out->items);
-        memcpy(out->parts + to, from->parts, cells * sizeof *out->parts);
-        memcpy(out->evidence + to, from->evidence, cells * sizeof *out->evidence);
-        out->item_count += from->item_count;
-    }
-    return STATUS_OK;
-}
-
 static enum status merge_start(void *stage, struct stage_env *env)
 {
     struct stage_merge *self = stage;
@@ -91,8 +64,7 @@ static enum status merge_start(void *stage, struct stage_env *env)
     TRY(merge_gather(search, env, &parts));
     struct merged_scores *out = self->scores;
     /* The sums replace what one shard would have returned, which the request's limit does not cover. */
-    struct stage_env sums = *env;
-    struct arena *arena = sums.arena =
+    struct arena *arena =
         search->result_count > 1 ? arena_child(env->arena, 0) : env->arena;
     if ((sources & ~search->customer.sources & SOURCE_BIT(NEIGHBOURS)) != 0) {
         out->neighbours = env->plan->page->reads.neighbours;
@@ -110,12 +82,12 @@ static enum status merge_start(void *stage, struct stage_env *env)
         public_evidence_filter_walk(env, out->walk_then.seeds, out->walk_then.seed_count);
     }
     if ((sources & SOURCE_BIT(CONTENT)) != 0) {
-        TRY(merge_content(parts.content, parts.content_count,
-                          search->sku.content.seed_count, &sums, &out->content));
+        TRY(content_union(parts.content, parts.content_count, &search->sku.content, arena,
+                          &out->content));
     }
     if ((sources & SOURCE_BIT(WORDS)) != 0) {
-        TRY(merge_content(parts.words, parts.words_count, search->sku.words.seed_count,
-                          &sums, &out->words));
+        TRY(content_union(parts.words, parts.words_count, &search->sku.words, arena,
+                          &out->words));
     }
     if ((sources & SOURCE_BIT(ARRIVALS)) != 0) {
         TRY(arrivals_merge(parts.arrivals, parts.arrivals_count, env->plan->arrivals.pool,

@@ -28,10 +28,4 @@ struct stage_merge {
     struct merged_scores *scores; /* NULL until a tier has a source on the shards */
 };
 
-/* Each SKU is on one shard, so the rows are concatenated. No part is empty. */
-MUST_USE enum status merge_content(const struct recommend_partial *const *parts,
-                                   size_t count, uint32_t related,
-                                   const struct stage_env *env,
-                                   struct recommend_partial *out);
-
 #endif

@@ -60,9 +60,13 @@ static enum status reference_check(const struct stage_pins *self,
     struct stock_item *read = arena_copy(env->arena, out_item->read, sizeof *read);
     uint32_t queued;
     TRY(stage_allocated(read));
-    bool known = hash_index_find(&self->candidates->index, read->sku_hash, &queued);
+    const struct stage_pooling *pooling = self->candidates->seeds->pooling;
+    bool known = hash_index_find(&self->candidates->index, read->sku_hash, &queued) ||
+                 hash_index_find(&self->candidates->index,
+                                 pooling_item(pooling, read->sku_hash), &queued);
     if (known) {
-        read->candidate = self->candidates->queue[queued];
+        read->candidate = candidate_as(self->candidates->queue[queued], read->sku_hash,
+                                       pooling->choice.arena);
     } else {
         const struct recommend_ranked_item item = {.sku_hash = read->sku_hash};
         read->candidate.item = arena_copy(env->arena, &item, sizeof item);
@@ -121,14 +125,15 @@ static bool slot_is_needless(const struct stage_pins *self, uint64_t sku_hash,
     return false;
 }
 
-/* Another size of a seed, or of a candidate that sells, is no discovery. */
+/* Another size of a seed, or of a candidate that sells, is no discovery. Exploring by product finds none. */
 static bool slot_product_is_known(const struct stage_pins *self,
                                   const struct stage_env *env,
                                   const struct stock_item *read)
 {
     const struct stock_batch *batch = &self->stock->first;
     const struct stage_seeds *seeds = self->exploration->seeds;
-    if (env->plan->separate_variants || read->sku->product_id.size == 0) {
+    if (env->plan->separate_variants || env->plan->by_product ||
+        read->sku->product_id.size == 0) {
         return false;
     }
     for (const struct stock_item *other = batch->items;

@@ -42,6 +42,7 @@ static void products_publish(struct stage_products *self)
 void products_release(struct stage_products *products, struct hash_list skus)
 {
     const struct hash_list excluded = products->exclusions->skus;
+    products->released = skus;
     if (products->of_excluded == NULL) {
         return;
     }
@@ -85,9 +86,16 @@ static enum status products_start(void *stage, struct stage_env *env)
             !hash_list_has(self->exclusions->history->dismissed, excluded.hashes[i])) {
             continue;
         }
+        if (hash_list_has(self->released, excluded.hashes[i])) {
+            continue;
+        }
         const struct stock_item *known = stock_reference(self->stock, excluded.hashes[i]);
         if (known != NULL && known->stock != NULL) {
             self->of_excluded[i] = products_term(plan, known->sku);
+        } else if (plan->by_product) {
+            const uint64_t key =
+                product_map_key(env->tables->products, excluded.hashes[i]);
+            self->of_excluded[i] = key != excluded.hashes[i] ? key : 0;
         } else if (self->lookup.count < ELIGIBILITY_LOOKUP_MAX) {
             sku_lookup_add(&self->lookup, excluded.hashes[i], &self->of_excluded[i]);
         }

@@ -18,6 +18,7 @@ struct stage_products {
 
     uint64_t *of_excluded; /* one term per excluded SKU, or 0; NULL until needed */
     uint64_t *sorted;
+    struct hash_list released;
     struct sku_lookup lookup;
 };
 

@@ -10,6 +10,7 @@ void recommend_plan_init(struct recommend_plan *plan, const struct shard_map *ma
         .placement = placement_at(PLACEMENT_SESSION),
         .bucket_count = map->virtual_buckets,
         .count = 20,
+        .skus_per_item = 1,
         .stock = RECOMMEND_STOCK_VERIFIED,
         .neighbours = {.candidates = 1500,
                        .neighbours = 300,

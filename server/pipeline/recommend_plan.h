@@ -58,6 +58,7 @@ struct recommend_list_options {
     int64_t max_age_us; /* of a neighbour list; 0: the request uses none */
     int64_t
         as_of_us; /* monotonic; searches see the writes that were acknowledged by then */
+    uint64_t generation; /* of the pooled evidence, with `by_product` */
     bool current; /* the walks must see those writes too, so they use no cached list */
 };
 /* As in struct personal_buy_again_options. */
@@ -140,6 +141,9 @@ struct recommend_plan {
     struct price_scope prices;              /* set by the stage `targeting` */
     const struct recommend_page_part *page; /* NULL: the request is not for a page */
     bool is_public; /* the caller has a publishable key (public_evidence.h) */
+    /* Set by the stage `pooling`. Limits that count SKUs, such as a token's reach, are scaled by the second. */
+    bool by_product;
+    uint32_t skus_per_item;
     bool seeds_from_cart;
     bool only_exclusions;  /* other merchandising rules do not apply */
     uint32_t bucket_count; /* V of evidence and histories */

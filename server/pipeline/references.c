@@ -20,10 +20,10 @@ static enum status references_start(void *stage, struct stage_env *env)
     TRY(STAGE_NEW(env, self->hashes,
                   seeds->click_count + seeds->count + self->exploration->count + pinned));
     for (uint32_t i = seeds->click_count; i-- > 0;) {
-        reference_add(self, seeds->clicks[i]);
+        reference_add(self, seeds->click_skus[i]);
     }
     for (uint32_t i = 0; i < seeds->count; i++) {
-        reference_add(self, seeds->hashes[i]);
+        reference_add(self, seeds->skus[i]);
     }
     for (uint32_t i = 0; i < self->exploration->count; i++) {
         reference_add(self, self->exploration->items[i].sku_hash);

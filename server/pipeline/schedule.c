@@ -54,7 +54,9 @@ static uint32_t batch_size(const struct recommend_flow *flow)
     }
     uint64_t size =
         (uint64_t)least * (checked_count(flow) + 1) / (flow->selection.list.count + 1);
-    size = size < BATCH_SIZE_MAX ? size : BATCH_SIZE_MAX;
+    const uint32_t most = BATCH_SIZE_MAX / stage_min(flow->plan.skus_per_item,
+                                                     4); /* leaves room for alternates */
+    size = size < most ? size : most;
     return size > least ? (uint32_t)size : least;
 }
 
@@ -76,7 +78,8 @@ static enum status check_batch(struct recommend_flow *flow, uint32_t size)
 
 static enum status queue_if_new(struct recommend_flow *flow, uint64_t sku_hash)
 {
-    return candidates_is_new(&flow->candidates, sku_hash)
+    return candidates_is_new(&flow->candidates, sku_hash,
+                             pooling_item(&flow->pooling, sku_hash))
                ? candidates_add_unranked(&flow->candidates, sku_hash, flow->env.arena)
                : STATUS_OK;
 }
@@ -139,13 +142,31 @@ static bool eligible_exhausted(struct recommend_flow *flow)
     const struct sku_set *matches = &flow->matches.pool.skus;
     bool matched = matches_complete(&flow->matches);
     for (uint32_t i = 0; matched && i < matches->count; i++) {
-        matched = !candidates_is_new(&flow->candidates, matches->hashes[i]);
+        matched =
+            !candidates_is_new(&flow->candidates, matches->hashes[i], matches->hashes[i]);
     }
     if (matched) {
         return true;
     }
     eligible_prune(&flow->eligible);
     return flow->eligible.knowledge == ELIGIBLE_ALL && flow->eligible.count == 0;
+}
+
+/* The products of the eligible SKUs. One that is queued already would only fill the lists. */
+static enum status restrict_to_products(struct recommend_flow *flow)
+{
+    struct sku_set *items;
+    uint64_t *keys;
+    uint32_t count = 0;
+    TRY(STAGE_NEW(&flow->env, items, 1));
+    TRY(STAGE_NEW(&flow->env, keys, flow->eligible.count));
+    for (uint32_t i = 0; i < flow->eligible.count; i++) {
+        keys[count] = flow->eligible.skus[i].item;
+        count += !hash_index_find(&flow->candidates.index, keys[count], NULL);
+    }
+    *items = (struct sku_set){keys, hash_list_sort(keys, count).count};
+    flow->tier.within_items = items;
+    return STATUS_OK;
 }
 
 /* A late shard may still read an earlier set, so each gets its own memory. */
@@ -173,7 +194,8 @@ static enum status restrict_to_eligible(struct recommend_flow *flow)
     tier->within_rounds = tier->depth == TIER_WITHIN ? tier->within_rounds + 1 : 0;
     tier->depth = TIER_WITHIN;
     tier->widened = true;
-    tier->within = within;
+    tier->within = tier->within_items = within;
+    TRY(flow->plan.by_product ? restrict_to_products(flow) : STATUS_OK);
     return arrivals
                ? arrivals_merge(&all, 1, flow->plan.arrivals.pool, arena, &tier->arrivals)
                : STATUS_OK;
@@ -207,6 +229,38 @@ static enum status check_fetched(struct recommend_flow *flow)
     flow->batch.fetched = flow->fetch.chosen.items;
     flow->batch.fetched_count = flow->fetch.chosen.count;
     return go_to(flow, flow->batch.fetched_count > 0 ? STAGE_stock : STAGE_selection);
+}
+
+/* --- Variants -------------------------------------------------------------------------- */
+
+/* Checks the batch again if other variants may replace dropped ones. */
+static enum status retry_or_fetch(struct recommend_flow *flow)
+{
+    const struct alternates *alternates = &flow->verdicts.alternates;
+    for (uint32_t i = 0; i < alternates->untried_count; i++) {
+        TRY(hash_index_add(&flow->candidates.reopened, alternates->untried[i], 0,
+                           flow->env.arena));
+    }
+    if (alternates->count == 0) {
+        return fetch_or_select(flow);
+    }
+    flow->batch.fetched = alternates->items;
+    flow->batch.fetched_count = alternates->count;
+    return go_to(flow, STAGE_stock);
+}
+
+/* No other product qualifies, so further variants of the shown ones may fill the answer. */
+static enum status queue_siblings(struct recommend_flow *flow)
+{
+    const struct shortlist *shown = &flow->selection.list;
+    const uint32_t end = flow->candidates.count + ALTERNATES_MAX;
+    for (uint32_t i = 0; i < shown->count; i++) {
+        const struct candidate candidate = {shown->items[i].item,
+                                            .fallback = shown->items[i].fallback};
+        TRY(candidates_add_siblings(&flow->candidates, candidate, end));
+    }
+    flow->siblings_queued = shown->count > 0;
+    return STATUS_OK;
 }
 
 /* --- Tiers ----------------------------------------------------------------------------- */
@@ -303,8 +357,16 @@ static enum status relax_exclusions(struct recommend_flow *flow)
 /* No source and no shard has more candidates. */
 static enum status last_resort(struct recommend_flow *flow)
 {
+    TRY(candidates_add_untried(&flow->candidates,
+                               flow->candidates.count + BATCH_SIZE_MAX));
+    if (queued_count(flow) > 0) {
+        return check_batch(flow, UINT32_MAX);
+    }
     if (flow->selection.list.count == 0 && !flow->exclusions_relaxed) {
         TRY(relax_exclusions(flow));
+    }
+    if (flow->plan.by_product && flow->plan.page == NULL && !flow->siblings_queued) {
+        TRY(queue_siblings(flow));
     }
     return queued_count(flow) > 0 || references_due(flow)
                ? check_batch(flow, UINT32_MAX)
@@ -466,7 +528,7 @@ enum status schedule_next(struct recommend_flow *flow)
         return go_to(flow, STAGE_answer);
     }
     if (flow->stage == STAGE_pins) {
-        return fetch_or_select(flow);
+        return retry_or_fetch(flow);
     }
     if (flow->stage == STAGE_fetch) {
         return check_fetched(flow);

@@ -13,7 +13,7 @@ static uint32_t content_wanted(const struct stage_search *self,
                                const struct recommend_plan *plan)
 {
     uint32_t count = tier_list_length(self->tier, plan, SEARCH_CONTENT_BASE) +
-                     self->exclusions->skus.count;
+                     self->exclusions->items.count;
     return plan->given_count > 0 ? RECOMMEND_COUNT_MAX
                                  : stage_min(count, RECOMMEND_COUNT_MAX);
 }
@@ -27,6 +27,7 @@ static void query_content(struct stage_search *self, const struct stage_env *env
     *query = (struct content_query){
         .count = content_wanted(self, plan),
         .reach = plan->content_reach,
+        .by_product = plan->by_product,
         .bucket_count = SHARD_MAP_VIRTUAL_BUCKETS,
         .buckets = UINT64_MAX,
     };
@@ -86,7 +87,8 @@ static void search_reuse_neighbours(struct stage_search *self,
         return;
     }
     recommend_query_encode(&self->customer.neighbours, &bytes);
-    self->neighbours_key = hash64(buffer_slice(&bytes), plan->map->hash_seed) | 1;
+    self->neighbours_key =
+        hash64(buffer_slice(&bytes), plan->map->hash_seed + plan->by_product) | 1;
     buffer_close(&bytes);
     if (self->neighbours_key == plan->page->reads.neighbours_key) {
         self->customer.sources &= ~SOURCE_BIT(NEIGHBOURS);
@@ -234,6 +236,7 @@ static enum status search_start(void *stage, struct stage_env *env)
     self->wanted = (struct wanted_lists){0};
     self->customer.check = self->sku.check = (struct list_check){0};
     self->sources = tier->sources;
+    self->customer.by_product = env->plan->by_product;
     if ((self->sources & SOURCE_BIT(CONTENT)) != 0) {
         query_content(self, env);
         self->sources &=

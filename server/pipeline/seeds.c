@@ -34,12 +34,29 @@ void seeds_weigh(const struct stage_seeds *seeds, uint32_t decay_percent,
     }
 }
 
-static void seed_add(struct stage_seeds *self, uint64_t sku_hash,
+uint64_t seeds_sku(const struct stage_seeds *seeds, uint64_t item)
+{
+    for (uint32_t i = 0; i < seeds->count; i++) {
+        if (seeds->hashes[i] == item) {
+            return seeds->skus[i];
+        }
+    }
+    for (uint32_t i = seeds->click_count; i-- > 0;) {
+        if (seeds->clicks[i] == item) {
+            return seeds->click_skus[i];
+        }
+    }
+    return item;
+}
+
+/* `named` is what the request or the event had for the item. */
+static void seed_add(struct stage_seeds *self, uint64_t sku_hash, uint64_t named,
                      enum recommend_seed_origin origin, uint32_t limit)
 {
     if (self->count < limit &&
         !hash_list_has((struct hash_list){self->hashes, self->count}, sku_hash)) {
         self->hashes[self->count] = sku_hash;
+        self->skus[self->count] = named != 0 ? pooling_sku(self->pooling, named) : 0;
         self->origins[self->count++] = origin;
     }
 }
@@ -101,7 +118,8 @@ static void seeds_add_older(struct stage_seeds *self, const struct recommend_pla
         return;
     }
     for (uint32_t i = self->history->action_count; self->count < limit && i-- > 0;) {
-        seed_add(self, self->history->actions[i].sku_hash, RECOMMEND_SEED_HISTORY, limit);
+        seed_add(self, self->history->actions[i].sku_hash, 0, RECOMMEND_SEED_HISTORY,
+                 limit);
     }
     self->older_count = self->count - count;
     self->count = count;
@@ -140,6 +158,12 @@ static void seeds_choose_clicks(struct stage_seeds *self, uint32_t limit)
     for (uint32_t i = 0; i < count; i++) {
         self->clicks[i] = session.count > 0 ? session.hashes[session.count - count + i]
                                             : self->hashes[count - 1 - i];
+        self->click_skus[i] =
+            session.count > 0
+                ? pooling_sku(
+                      self->pooling,
+                      self->pooling->history->clicks.hashes[session.count - count + i])
+                : self->skus[count - 1 - i];
     }
     self->click_count = count;
 }
@@ -147,7 +171,8 @@ static void seeds_choose_clicks(struct stage_seeds *self, uint32_t limit)
 static enum status seeds_start(void *stage, struct stage_env *env)
 {
     struct stage_seeds *self = stage;
-    const struct stage_history *history = self->history;
+    const struct stage_history *history = self->history = &self->pooling->items,
+                               *named = self->pooling->history;
     const struct recommend_plan *plan = env->plan;
     bool blend = context_needs(plan, RECOMMEND_NEEDS_HISTORY);
     uint32_t limit = plan->walk.seeds_max;
@@ -156,14 +181,17 @@ static enum status seeds_start(void *stage, struct stage_env *env)
     self->click_origin = plan->session_item_count > 0 ? RECOMMEND_SEED_SESSION_ITEMS
                                                       : RECOMMEND_SEED_RECORDED_SESSION;
     for (uint32_t i = 0; i < plan->seed_count; i++) {
-        seed_add(self, plan->seeds[i], RECOMMEND_SEED_REQUEST, limit);
+        seed_add(self, pooling_item_of_id(self->pooling, plan->seeds[i]), plan->seeds[i],
+                 RECOMMEND_SEED_REQUEST, limit);
     }
     for (uint32_t i = blend || self->count == 0 ? history->clicks.count : 0; i-- > 0;) {
-        seed_add(self, history->clicks.hashes[i], self->click_origin, click_limit);
+        seed_add(self, history->clicks.hashes[i], named->clicks.hashes[i],
+                 self->click_origin, click_limit);
     }
     for (uint32_t i = blend || self->count == 0 ? history->action_count : 0;
          self->count < limit && i-- > 0;) {
-        seed_add(self, history->actions[i].sku_hash, RECOMMEND_SEED_HISTORY, limit);
+        seed_add(self, history->actions[i].sku_hash, named->actions[i].sku_hash,
+                 RECOMMEND_SEED_HISTORY, limit);
     }
     self->walk_count = self->count;
     self->walk_customers = plan->walk.customers;

@@ -5,7 +5,7 @@
 #ifndef SOUK_SERVER_PIPELINE_SEEDS_H
 #define SOUK_SERVER_PIPELINE_SEEDS_H
 
-#include "server/pipeline/history.h"
+#include "server/pipeline/pooling.h"
 
 /* Numbered as souk.v1.AnswerSeedOrigin. */
 enum recommend_seed_origin {
@@ -16,13 +16,17 @@ enum recommend_seed_origin {
 };
 
 struct stage_seeds {
-    const struct stage_history *history;
+    const struct stage_pooling *pooling;
 
-    uint64_t hashes[RECOMMEND_FLOW_SEEDS_MAX];
+    const struct stage_history *history;       /* of items */
+    uint64_t hashes[RECOMMEND_FLOW_SEEDS_MAX]; /* items */
+    uint64_t
+        skus[RECOMMEND_FLOW_SEEDS_MAX]; /* that stand for the first `count` of them */
     enum recommend_seed_origin origins[RECOMMEND_FLOW_SEEDS_MAX];
     uint32_t count;
     /* For NEIGHBOURS, oldest first. Without a session, the request's seeds serve as its clicks. */
     uint64_t clicks[RECOMMEND_CLICKS_MAX];
+    uint64_t click_skus[RECOMMEND_CLICKS_MAX];
     uint32_t click_count;
     enum recommend_seed_origin click_origin;
     /* Within the budget, a walk without lists starts from so many seeds and visits so many customers
@@ -43,6 +47,8 @@ struct stage_seeds {
 int64_t seeds_listed_from(double history_length);
 uint32_t seeds_count_from(const struct stage_seeds *seeds,
                           enum recommend_seed_origin origin);
+/* The SKU that stands for a seed or click. Any other hash is returned as it is. */
+uint64_t seeds_sku(const struct stage_seeds *seeds, uint64_t item);
 /* One weight per seed. Each origin starts at the full weight and decays. */
 void seeds_weigh(const struct stage_seeds *seeds, uint32_t decay_percent,
                  uint32_t out_weights[static RECOMMEND_FLOW_SEEDS_MAX]);

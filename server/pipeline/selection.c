@@ -111,7 +111,9 @@ void selection_fill(const struct stage_selection *selection,
     for (uint32_t i = 0; i < selection->deferred_count && list->count < plan->count;
          i++) {
         const struct selection_deferred *each = &selection->deferred[i];
-        if (each->cause == DROP_VARIANT && !variant_capped(list, plan, each->item) &&
+        if (each->cause == DROP_VARIANT &&
+            !shortlist_has(list, each->item->read->sku_hash) &&
+            !variant_capped(list, plan, each->item) &&
             !shortlist_group_full(list, plan, each->item->read->sku)) {
             shortlist_add(list, plan, each->item);
         }

@@ -213,6 +213,30 @@ int64_t sources_arrivals_from_ms(const struct stage_env *env)
     return days > 0 ? env->wall_ms - days * SOURCES_DAY_MS : INT64_MIN;
 }
 
+const struct arrivals_list *sources_arrivals(const struct sources_input *in)
+{
+    return in->tier.depth == TIER_WITHIN ? &in->tier.arrivals : &in->scores->arrivals;
+}
+
+/* A product is as new as its newest variant. */
+static enum status arrivals_by_product(const struct sources_input *in,
+                                       struct arrivals_list *list)
+{
+    const struct arrivals_list skus = *list;
+    struct hash_index products = {0};
+    TRY(STAGE_NEW(in, list->items, skus.item_count));
+    TRY(hash_index_reserve(&products, skus.item_count, in->arena));
+    list->item_count = 0;
+    for (uint32_t i = 0; i < skus.item_count; i++) {
+        const uint64_t key = pooling_item(in->seeds->pooling, skus.items[i].sku_hash);
+        if (hash_index_number(&products, key) == list->item_count) {
+            list->items[list->item_count++] =
+                (struct arrival){key, skus.items[i].create_ms};
+        }
+    }
+    return STATUS_OK;
+}
+
 /* The short list is as long as the answer, so that the explored items are shown. */
 static enum status rank_arrivals(const struct sources_input *in,
                                  const struct recommend_rank_options *options,
@@ -226,9 +250,9 @@ static enum status rank_arrivals(const struct sources_input *in,
         arrivals.rank.count = plan->count;
         arrivals.explored = plan->count * plan->arrivals.explored_percent / 100;
     }
-    return arrivals_rank(in->tier.depth == TIER_WITHIN ? &in->tier.arrivals
-                                                       : &in->scores->arrivals,
-                         &arrivals, in->arena, out);
+    struct arrivals_list pool = *sources_arrivals(in);
+    TRY(plan->by_product ? arrivals_by_product(in, &pool) : STATUS_OK);
+    return arrivals_rank(&pool, &arrivals, in->arena, out);
 }
 
 static enum status rank_source(const struct sources_input *in,
@@ -287,6 +311,12 @@ static bool list_truncated(const struct sources_input *in, enum recommend_source
         (source == RECOMMEND_SOURCE_ARRIVALS && !widened ? in->env->plan->count : limit);
     if (!can_rank_within(in->env->plan)) {
         return full && !widened;
+    }
+    if (source == RECOMMEND_SOURCE_ARRIVALS && in->env->plan->by_product && count > 0) {
+        const struct arrivals_list *skus = sources_arrivals(in);
+        full |= skus->item_count == in->env->plan->arrivals.pool &&
+                skus->items[skus->item_count - 1].create_ms >=
+                    sources_arrivals_from_ms(in->env);
     }
     return full || (in->tier.within == NULL && count > 0 &&
                     count + in->excluded.count >= RECOMMEND_COUNT_MAX);

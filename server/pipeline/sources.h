@@ -52,4 +52,7 @@ struct trending_query sources_trending_query(const struct stage_env *env, bool l
 /* SKUs created earlier are no arrivals. */
 int64_t sources_arrivals_from_ms(const struct stage_env *env);
 
+/* The SKUs that ARRIVALS ranks, if the tier has that source. */
+const struct arrivals_list *sources_arrivals(const struct sources_input *in);
+
 #endif

@@ -8,11 +8,13 @@
 #include "server/pipeline/hashes.h"
 #include "server/pipeline/tier.h"
 #include "shard/base/feature_level.h"
+#include "shard/recommend/product_map.h"
 
 /* The home loop's tables. Only its thread may read them. */
 struct recommend_tables {
     /* TOKENS may be NULL, and so may PLACES if the plan names no place. */
     struct degree_table *degrees[RECOMMEND_DEGREES_KINDS];
+    const struct product_map *products; /* may be NULL, and the pooled counts with it */
     struct trending *trending;
     struct rule_cache *rule_cache; /* may be NULL */
     struct list_cache *lists;      /* may be NULL if the plan uses no lists */
@@ -88,6 +90,13 @@ static inline bool stage_lists_matches(const struct recommend_plan *plan)
 {
     return plan->is_search && plan->feature_level >= FEATURE_LEVEL_4 &&
            (tier_sources(plan->placement, 0, 1) & SOURCE_BIT(QUERY)) != 0;
+}
+
+/* Whether the request may rank products, as far as that is known before the stage `pooling`. */
+static inline bool stage_may_pool(const struct stage_env *env)
+{
+    return product_map_has_variants(env->tables->products) &&
+           env->plan->feature_level >= FEATURE_LEVEL_5 && !env->plan->separate_variants;
 }
 
 static inline bool stage_fills_slots(const struct recommend_plan *plan)

@@ -8,6 +8,7 @@
 #include "server/pipeline/catalogue.h"
 #include "server/pipeline/facets.h"
 #include "server/pipeline/fetch.h"
+#include "server/pipeline/pooling.h"
 #include "server/pipeline/slots.h"
 
 /* The stages of a group run in the table's order. schedule.c chooses what follows a group. */
@@ -32,7 +33,8 @@ enum stage_group {
     X(enrollment,  PREPARE,   CONTEXT,   IN(context) IN(plan)) \
     X(history,     PREPARE,   CONTEXT,   IN(context) IN(fallback)) \
     X(preferences, PREPARE,   CONTEXT,   IN(context) IN(fallback)) \
-    X(seeds,       PREPARE,   CONTEXT,   IN(history)) \
+    X(pooling,     PREPARE,   CONTEXT,   IN(history) IN(plan) IN(tables))\
+    X(seeds,       PREPARE,   CONTEXT,   IN(pooling)) \
     X(targeting,   PREPARE,   CONTEXT,   IN(fallback) IN(history) IN(preferences) \
                                          IN(plan)) \
     X(exclusions,  PREPARE,   CONTEXT,   IN(history) IN(seeds)) \
@@ -117,6 +119,7 @@ struct recommend_flow {
     struct tier tier;
     struct candidate_batch batch;
     bool exclusions_relaxed; /* what only the placement excludes has been queued */
+    bool siblings_queued;    /* so have the other variants of the shown products */
     bool fetch_waits;        /* for the search that is being repeated without lists */
     bool cut_short;          /* the time, the batches or the scan ran out */
     enum stage_id stage;

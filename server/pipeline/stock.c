@@ -33,6 +33,13 @@ static enum status stock_list(struct stage_stock *self, struct stage_env *env)
     }
     for (uint32_t i = references; i < count; i++) {
         items[i].candidate = self->candidates->queue[self->batch->first + i - references];
+        if (items[i].candidate.variants.product != 0) {
+            const struct variant_choice *choice =
+                &self->candidates->seeds->pooling->choice;
+            items[i].candidate = candidate_as(
+                items[i].candidate, variant_best(choice, &items[i].candidate.variants),
+                choice->arena);
+        }
         items[i].sku_hash = items[i].candidate.item->sku_hash;
     }
     self->current = (struct stock_batch){items, references, count};
@@ -51,8 +58,9 @@ static enum status stock_add_fetched(struct stage_stock *self, struct stage_env 
     self->read_before = batch->count;
     for (uint32_t i = 0; i < self->batch->fetched_count; i++) {
         const struct candidate fetched = self->batch->fetched[i];
-        items[batch->count++] = (struct stock_item){
-            .sku_hash = fetched.item->sku_hash, .candidate = fetched, .fetched = true};
+        items[batch->count++] = (struct stock_item){.sku_hash = fetched.item->sku_hash,
+                                                    .candidate = fetched,
+                                                    .fetched = fetched.replaces == 0};
     }
     return STATUS_OK;
 }
@@ -74,10 +82,11 @@ static enum status stock_start(void *stage, struct stage_env *env)
     if (env->late) {
         return STATUS_OK; /* given items are returned even without their stock */
     }
-    /* Listed matches need no such test, but those that rules bring in do. */
-    bool tests_words =
-        env->plan->query.size > 0 && (!stage_lists_matches(env->plan) ||
-                                      self->targeting->has_pins || self->read_before > 0);
+    /* Listed matches need no such test, but their other sizes and those that rules bring in do. */
+    bool tests_words = env->plan->query.size > 0 &&
+                       (!stage_lists_matches(env->plan) || self->targeting->has_pins ||
+                        self->read_before > 0 ||
+                        self->candidates->seeds->pooling->choice.size_count > 0);
     TRY(stage_ask_owners(env, RECOMMEND_RANK, hashes, count, 0));
     for (uint32_t i = 0; i < env->round.count; i++) {
         env->round.asks[i].brief = !self->targeting->reads_attributes && !tests_words;

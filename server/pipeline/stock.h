@@ -18,7 +18,7 @@ struct stock_item {
     bool fetched;  /* for a rule or preference; it has no place in the queue */
 };
 
-/* The references, if this batch has them, the candidates, and then the fetched ones. */
+/* The references, if this batch has them, the candidates, their alternates, and then the fetched ones. */
 struct stock_batch {
     struct stock_item *items;
     uint32_t reference_count;

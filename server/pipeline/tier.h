@@ -35,9 +35,10 @@ struct tier {
     bool scan;         /* the eligible stage scans instead of probing */
 
     /* At TIER_WITHIN. */
-    const struct sku_set *within;  /* the eligible SKUs that are no candidates yet */
-    struct arrivals_list arrivals; /* the newest of them */
-    uint32_t within_rounds;        /* each one takes longer lists */
+    const struct sku_set *within;       /* the eligible SKUs that are no candidates yet */
+    const struct sku_set *within_items; /* what the sources rank of them */
+    struct arrivals_list arrivals;      /* the newest of them */
+    uint32_t within_rounds;             /* each one takes longer lists */
 };
 
 /* The candidates that are checked together. */

@@ -8,7 +8,7 @@ static enum status tokens_start(void *stage, struct stage_env *env)
         return STATUS_OK;
     }
     self->count = stage_min(self->seeds->count, CONTENT_SEEDS_MAX);
-    return stage_ask_owners(env, RECOMMEND_TOKENS, self->seeds->hashes, self->count, 0);
+    return stage_ask_owners(env, RECOMMEND_TOKENS, self->seeds->skus, self->count, 0);
 }
 
 static enum status tokens_reply(void *stage, struct stage_env *env,

@@ -24,7 +24,7 @@ static void append_quoted(struct buffer *text, struct slice value)
 static const struct inventory_sku *upsell_seed(const struct stage_upsell *self)
 {
     const struct stock_item *seed =
-        self->seeds->count > 0 ? stock_reference(self->stock, self->seeds->hashes[0])
+        self->seeds->count > 0 ? stock_reference(self->stock, self->seeds->skus[0])
                                : NULL;
     if (seed == NULL || seed->sku == NULL) {
         return NULL;

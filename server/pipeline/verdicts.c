@@ -3,6 +3,8 @@
 
 #include <math.h>
 
+#include "shard/base/assert.h"
+
 static enum drop_cause ineligibility(const struct stage_upsell *upsell,
                                      const struct stock_item *item,
                                      const struct match_result *match)
@@ -159,19 +161,49 @@ static void verdicts_sort(struct stage_verdicts *self, const struct recommend_pl
     }
 }
 
+/* The first eligible alternate takes the place of its dropped sibling. */
+static enum status verdicts_check_all(struct stage_verdicts *self,
+                                      const struct stage_env *env)
+{
+    const struct stock_batch *batch = &self->stock->current;
+    TRY(STAGE_NEW(env, self->items, batch->count - batch->reference_count));
+    self->count = 0;
+    for (uint32_t i = batch->reference_count; i < batch->count; i++) {
+        const uint32_t replaces = batch->items[i].candidate.replaces;
+        struct checked_item *item = &self->items[self->count];
+        ASSERT(replaces <= self->count);
+        if (replaces == 0 || self->items[replaces - 1].cause != DROP_NONE) {
+            TRY(verdicts_check(self, env, i, item));
+            self->count += replaces == 0;
+            if (replaces != 0 && item->cause == DROP_NONE) {
+                self->items[replaces - 1] = *item;
+            }
+        }
+    }
+    return STATUS_OK;
+}
+
 static enum status verdicts_start(void *stage, struct stage_env *env)
 {
     struct stage_verdicts *self = stage;
-    self->count = self->stock->current.count - self->stock->current.reference_count;
+
     self->reach = (struct reach){0};
     if (self->targeting->reorders && self->stock->batch_count == 1 &&
         reach_applies(env->plan)) {
         TRY(reach_init(&self->reach, self->targeting, env));
     }
-    TRY(STAGE_NEW(env, self->items, self->count));
-    for (uint32_t i = 0; i < self->count; i++) {
-        TRY(verdicts_check(self, env, self->stock->current.reference_count + i,
-                           &self->items[i]));
+    TRY(verdicts_check_all(self, env));
+    self->alternates = (struct alternates){0};
+    if (env->plan->by_product && self->batch->fetched_count == 0 && !env->late) {
+        const bool in_order =
+            !self->targeting->reorders && env->plan->diversity_group_items_max == 0;
+        alternates_list(&self->stock->candidates->seeds->pooling->choice, self->items,
+                        self->count,
+                        in_order ? env->plan->count - self->batch->selected : UINT32_MAX,
+                        &self->alternates);
+    }
+    if (self->alternates.count > 0) {
+        return STATUS_OK;
     }
     if (self->targeting->steering != NULL) {
         self->steered =

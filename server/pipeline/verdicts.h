@@ -5,6 +5,7 @@
 #ifndef SOUK_SERVER_PIPELINE_VERDICTS_H
 #define SOUK_SERVER_PIPELINE_VERDICTS_H
 
+#include "server/pipeline/alternates.h"
 #include "server/pipeline/impressions.h"
 #include "server/pipeline/match.h"
 #include "server/pipeline/reach.h"
@@ -23,8 +24,9 @@ struct stage_verdicts {
 
     struct checked_item *items; /* the batch's candidates, in their new order */
     uint32_t count;
-    struct reach reach;     /* of the first batch */
-    struct steered steered; /* of all batches so far */
+    struct alternates alternates; /* if there are any, the items are not in order yet */
+    struct reach reach;           /* of the first batch */
+    struct steered steered;       /* of all batches so far */
 };
 
 /* Checks the item of the current batch that has this index. Sets all but its position. */

@@ -28,7 +28,8 @@ static double scarcity(int64_t sessions)
 uint32_t words_reach(const struct recommend_plan *plan)
 {
     return stage_min(plan->content_reach,
-                     plan->placement->adaptive ? ADAPTIVE_REACH : SEED_REACH);
+                     (plan->placement->adaptive ? ADAPTIVE_REACH : SEED_REACH) *
+                         plan->skus_per_item);
 }
 
 void words_query(const struct stage_tokens *tokens, const struct stage_env *env,
@@ -41,6 +42,7 @@ void words_query(const struct stage_tokens *tokens, const struct stage_env *env,
     uint32_t weights[RECOMMEND_FLOW_SEEDS_MAX];
     *out_query = (struct content_query){.count = adaptive ? ADAPTIVE_COUNT : count,
                                         .reach = words_reach(plan),
+                                        .by_product = plan->by_product,
                                         .bucket_count = SHARD_MAP_VIRTUAL_BUCKETS,
                                         .buckets = UINT64_MAX,
                                         .from_ms = adaptive && plan->arrivals.days > 0

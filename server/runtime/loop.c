@@ -364,13 +364,18 @@ static struct runtime_place *loop_next_place(const struct loop *loop,
     return NULL;
 }
 
-static void loop_publish_degrees(struct loop *loop)
+static void loop_publish_catalogue(struct loop *loop)
 {
-    struct host_news news;
     for (struct runtime_place *place = loop_next_place(loop, NULL); place != NULL;
          place = loop_next_place(loop, place)) {
         subscription_hand_over(place);
     }
+    loop_publish_products(loop);
+}
+
+static void loop_publish_degrees(struct loop *loop)
+{
+    struct host_news news;
     while (host_take_degrees(loop->host, &news)) {
         runtime_publish_degrees(loop->runtime, loop, &news);
     }
@@ -430,6 +435,10 @@ static void loop_turn(struct loop *loop)
     moved = moved || loop->subscription_news || loop_is_stopping(loop);
     loop_check_replicas(loop);
     if (moved) {
+        loop_publish_catalogue(loop);
+    }
+    moved |= loop_pool(loop, now);
+    if (moved) {
         loop_publish_degrees(loop);
         runtime_note_level(loop->runtime, loop);
     }
@@ -487,6 +496,7 @@ static void loop_arm_timer(struct loop *loop)
     due_us = travel_us < due_us ? travel_us : due_us;
     uint64_t multi_us = loop_multi_due_us(loop);
     due_us = multi_us < due_us ? multi_us : due_us;
+    due_us = loop->pool_due_us < due_us ? loop->pool_due_us : due_us;
     uint64_t wait_us = due_us > now.monotonic_us ? due_us - now.monotonic_us : 0;
     if (loop_is_stopping(loop)) {
         wait_us = MILLISECOND_US; /* others come to rest without telling */

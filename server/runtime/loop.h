@@ -109,6 +109,7 @@ struct loop {
     uint64_t period_us;             /* when the period of cpu_percent began, */
     uint64_t period_cpu_us;         /* and the thread's CPU time then */
     bool again;                     /* something came while the turn was running */
+    uint64_t pool_due_us;           /* of loop_pool */
     bool subscription_news;         /* subscriptions or their publishers may have work */
     bool watcher_news;              /* a watcher is to be told although no shard moved */
     bool loaded;                    /* a snapshot was loaded in this turn */
@@ -201,5 +202,13 @@ void runtime_note_level(struct runtime *runtime, const struct loop *loop);
 /* runtime_degrees.c: tells the tables and subscribers; takes the delta. Loop's thread. */
 void runtime_publish_degrees(struct runtime *runtime, struct loop *from,
                              struct host_news *news);
+
+/* Adds a shard's changed SKUs to the node's product map and to the shard's feed. On its loop. */
+void runtime_publish_products(struct runtime *runtime, uint64_t shard_id,
+                              struct product_records records);
+/* Publishes the changed SKUs of the loop's replicas. */
+void loop_publish_products(struct loop *loop);
+/* Pools evidence for a moment, if the map has changed. Returns whether it did. */
+bool loop_pool(struct loop *loop, struct moment now);
 
 #endif

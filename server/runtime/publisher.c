@@ -55,8 +55,12 @@ static enum status publisher_respond(struct runtime_place *place, struct moment 
                                      uint64_t applied_index)
 {
     struct publisher *publisher = &place->publisher;
-    struct change_source source = {.shard_id = place->shard_id,
-                                   .applied_index = applied_index};
+    struct change_source source = {
+        .shard_id = place->shard_id,
+        .applied_index = applied_index,
+        .products = place->kind == REPLICA_SKU ? place->loop->runtime->products : NULL,
+        .first_hash = place->range.start,
+        .last_hash = place->range.end - 1};
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
         source.degrees[kind] =
             host_degrees(place->loop->host, (enum recommend_degrees)kind);

@@ -287,6 +287,8 @@ struct degree_table *runtime_degrees(struct runtime *runtime, unsigned loop,
                                      enum recommend_degrees kind);
 /* Their memory. Any thread. */
 uint64_t runtime_degrees_bytes(struct runtime *runtime);
+/* Any thread. Its bytes count with those of the degrees. */
+const struct product_map *runtime_products(const struct runtime *runtime);
 /* The node's neighbour lists. Any thread. */
 struct list_cache *runtime_lists(struct runtime *runtime);
 /* What rises in a loop's tables; as runtime_degrees. */

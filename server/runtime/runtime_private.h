@@ -76,6 +76,8 @@ struct runtime {
     pthread_mutex_t degree_lock;
     struct list_cache *lists;
     pthread_mutex_t list_lock;
+    pthread_mutex_t product_lock;
+    struct product_map *products;
 };
 
 /* NULL: there is no such shard. */

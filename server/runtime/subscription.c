@@ -31,6 +31,12 @@ static enum status subscription_take_degrees(void *context, enum recommend_degre
     return STATUS_OK;
 }
 
+static void subscription_take_products(void *context, struct product_records records)
+{
+    const struct runtime_place *place = context;
+    runtime_publish_products(place->loop->runtime, place->shard_id, records);
+}
+
 static void subscription_note_erased(void *context, const struct hash128 *actor)
 {
     struct runtime_place *place = context;
@@ -74,7 +80,7 @@ static void subscription_polled(struct shard_call *call)
     struct runtime_place *place = poll->place;
     struct subscription *subscription = &place->subscription;
     const struct change_sink sink = {subscription_take_degrees, subscription_note_erased,
-                                     place};
+                                     subscription_take_products, place};
     struct moment now = system_clock_now();
     if (subscription->poll != poll || atomic_load(&place->loop->stopping)) {
         subscription_poll_free(poll);

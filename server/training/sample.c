@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "shard/base/memory.h"
+#include "shard/base/wire.h"
 #include "shard/recommend/evidence.h"
 
 enum {
@@ -59,6 +60,11 @@ enum status sample_add_page(struct sample *sample, struct slice page)
         for (uint32_t i = 0; i < actor.event_count; i++) {
             if (actor.events[i].sku_hash == 0) {
                 return STATUS_CHECKSUM;
+            }
+            if (sample->products != NULL) {
+                /* The events are in the sample's own arena. */
+                product_map_keys(sample->products,
+                                 WIRE_MUTABLE(&actor.events[i].sku_hash), 1);
             }
             hash_table_add(&sample->skus, sizeof(struct sample_sku),
                            actor.events[i].sku_hash);

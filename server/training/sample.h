@@ -4,6 +4,7 @@
 #define SOUK_SERVER_TRAINING_SAMPLE_H
 
 #include "shard/customer/replay.h"
+#include "shard/recommend/product_map.h"
 #include "shard/recommend/sources.h"
 
 struct sample_sku {
@@ -12,6 +13,8 @@ struct sample_sku {
 };
 
 struct sample {
+    const struct product_map
+        *products; /* if set before the first page, events get their keys */
     struct replay_actor *actors;
     size_t actor_count;
     size_t actor_capacity;

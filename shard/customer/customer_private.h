@@ -26,6 +26,7 @@
 #include "shard/customer/orders.h"
 #include "shard/customer/outbox.h"
 #include "shard/customer/persona_private.h"
+#include "shard/customer/pooling.h"
 #include "shard/customer/privacy_feed.h"
 #include "shard/customer/row.h"
 #include "shard/customer/tally.h"
@@ -51,6 +52,27 @@ struct told_session {
     uint64_t session_hash;
     uint64_t content; /* hash of its end and items */
     uint64_t marks;   /* hash of its ages and repeats */
+};
+
+/* What a sink has been told of one actor. */
+struct told {
+    struct told_session *sessions; /* by session_hash */
+    uint32_t count;
+    uint32_t left_out; /* items */
+    uint64_t history;  /* hash of the actions; 0: none */
+    struct customer_habits habits;
+};
+
+/* pooling.c; of this replica alone. */
+struct pooled_row {
+    struct told told;
+    uint64_t keys; /* hash of the keys that the events had then */
+};
+
+struct pooling {
+    struct customer_pooling options; /* zeroed: evidence is not pooled */
+    uint64_t rows;
+    uint64_t sessions;
 };
 
 /* Items of events behind those that are kept, by sku_hash; left_out.c. */
@@ -116,11 +138,8 @@ struct customer_row {
     uint64_t *places; /* of each of them (hash_place); NULL: none names a location */
     uint32_t event_kept;
     uint32_t event_capacity;
-    uint32_t told_count;
-    uint32_t told_left_out;    /* items */
-    struct told_session *told; /* by session_hash */
-    uint64_t told_history;     /* hash of the actions told; 0: none */
-    struct customer_habits told_habits;
+    struct told told;
+    struct pooled_row *pooled; /* NULL: the pooled sink knows nothing of the actor */
     struct impressions *impressions; /* NULL: none */
     struct left_out *left_out; /* NULL: all events are kept, as of nearly everybody */
     struct lasting *lasting;
@@ -172,6 +191,7 @@ struct request_row {
 struct customer_shard {
     struct customer_options options;
     struct customer_sink sink;
+    struct pooling pooling;
     struct map customers;
     struct import_lanes lanes;
     struct map requests;
@@ -321,6 +341,37 @@ bool customer_index_event(struct customer_shard *shard, struct customer_row *row
                           const struct customer_event *event, uint64_t ordinal);
 /* Compares the customer's sessions with what the sink was told, and tells it. */
 void customer_derive(struct customer_shard *shard, struct customer_row *row);
+
+/* The events of a row that are evidence for others. */
+struct shared_history {
+    struct session_event *events;
+    uint64_t *places; /* may be NULL */
+    uint32_t event_kept;
+    bool owned;
+};
+
+struct shared_history shared_history_of(const struct customer_row *row);
+void shared_history_close(const struct shared_history *history);
+/* Cuts the history into shard->cut. */
+void derive_cut(struct customer_shard *shard, const struct customer_row *row,
+                const struct shared_history *history);
+
+/* One sink's view of an actor. */
+struct derivation {
+    const struct customer_row *row;
+    const struct shared_history *history;
+    const struct customer_sink *sink;
+    struct told *told;
+    uint64_t *sessions; /* the sink's total */
+};
+
+/* Tells the sink how shard->cut differs from what it knows. */
+void derive_tell(struct customer_shard *shard, const struct derivation *view);
+
+/* pooling.c: the same for the pooled sink, if there is one. Call it before left_out_tell. */
+void pooling_tell(struct customer_shard *shard, struct customer_row *row,
+                  const struct shared_history *history);
+uint64_t pooling_bytes(const struct customer_shard *shard);
 
 /* person.c */
 /* After an event was added to the part's own row. */

@@ -149,13 +149,13 @@ static int told_compare(const void *left, const void *right)
     return a->session_hash < b->session_hash ? -1 : a->session_hash > b->session_hash;
 }
 
-static const struct told_session *told_find(const struct customer_row *row,
+static const struct told_session *told_find(const struct told *told,
                                             uint64_t session_hash)
 {
     const struct told_session key = {.session_hash = session_hash};
-    return row->told_count == 0 ? NULL
-                                : bsearch(&key, row->told, row->told_count,
-                                          sizeof *row->told, told_compare);
+    return told->count == 0
+               ? NULL
+               : bsearch(&key, told->sessions, told->count, sizeof key, told_compare);
 }
 
 static uint64_t session_content(const struct customer_session *session)
@@ -170,18 +170,12 @@ static uint64_t session_content(const struct customer_session *session)
     return hash_mix(items ^ (uint64_t)session->end_ms);
 }
 
-/* The events of a row that are evidence for others. */
-struct shared_history {
-    struct session_event *events;
-    uint64_t *places; /* may be NULL */
-    uint32_t event_kept;
-    bool owned;
-};
-
-static struct shared_history shared_history_of(const struct customer_row *history)
+struct shared_history shared_history_of(const struct customer_row *row)
 {
+    const struct customer_row *history = customer_history_row(row);
+    const uint32_t count = customer_is_evidence(row) ? history->event_kept : 0;
     struct shared_history shared = {.events = history->events, .places = history->places};
-    for (uint32_t i = 0; i < history->event_kept; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         if (history->events[i].is_private && !shared.owned) {
             shared.owned = true;
             shared.events =
@@ -202,14 +196,24 @@ static struct shared_history shared_history_of(const struct customer_row *histor
     return shared;
 }
 
+void shared_history_close(const struct shared_history *history)
+{
+    if (history->owned) {
+        free(history->events);
+        free(history->places);
+    }
+}
+
 /* Tells of one session if it is new or changed; notes it in the scratch. */
-static uint32_t derive_session(struct customer_shard *shard, struct customer_row *row,
-                               const struct shared_history *history, uint32_t items_max,
+static uint32_t derive_session(struct customer_shard *shard,
+                               const struct derivation *view, uint32_t items_max,
                                uint32_t place, uint32_t told_count)
 {
+    const struct shared_history *history = view->history;
     const struct session_part *part = &shard->cut.sessions[place];
-    struct customer_session session = {
-        .session_hash = part->session_hash, .customer = row->id, .end_ms = part->end_ms};
+    struct customer_session session = {.session_hash = part->session_hash,
+                                       .customer = view->row->id,
+                                       .end_ms = part->end_ms};
     memory_reserve((void **)&shard->items, &shard->item_capacity, part->click_count,
                    sizeof *shard->items);
     session.item_count =
@@ -228,10 +232,10 @@ static uint32_t derive_session(struct customer_shard *shard, struct customer_row
     uint64_t content = session_content(&session);
     uint64_t marks =
         tally_session(&shard->tally, &shard->cut, place, history->events, &session);
-    const struct told_session *told = told_find(row, session.session_hash);
+    const struct told_session *told = told_find(view->told, session.session_hash);
     if (told == NULL || told->content != content || told->marks != marks) {
-        shard->sink.session_put(shard->sink.context, &session);
-        shard->sessions += told == NULL;
+        view->sink->session_put(view->sink->context, &session);
+        *view->sessions += told == NULL;
     }
     memory_reserve((void **)&shard->told, &shard->told_capacity, (size_t)told_count + 1,
                    sizeof *shard->told);
@@ -252,38 +256,74 @@ static uint64_t actions_content(const struct customer_action *actions, uint32_t 
 }
 
 /* Tells the whole history, when it differs from what was told. */
-static void derive_history(struct customer_shard *shard, struct customer_row *row,
-                           const struct shared_history *history)
+static void derive_history(struct customer_shard *shard, const struct derivation *view)
 {
-    uint32_t count = 0;
-    if (shard->sink.history_put == NULL) {
+    if (view->sink->history_put == NULL) {
         return;
     }
-    if (customer_is_evidence(row)) {
-        memory_reserve((void **)&shard->actions, &shard->action_capacity,
-                       shard->cut.click_count, sizeof *shard->actions);
-        count = session_cut_actions(&shard->cut, history->events, history->event_kept,
-                                    shard->actions);
-    }
+    memory_reserve((void **)&shard->actions, &shard->action_capacity,
+                   shard->cut.click_count, sizeof *shard->actions);
+    uint32_t count = session_cut_actions(&shard->cut, view->history->events,
+                                         view->history->event_kept, shard->actions);
     uint64_t content = actions_content(shard->actions, count);
-    if (content != row->told_history) {
-        shard->sink.history_put(shard->sink.context, row->id, shard->actions, count);
-        row->told_history = content;
+    if (content != view->told->history) {
+        view->sink->history_put(view->sink->context, view->row->id, shard->actions,
+                                count);
+        view->told->history = content;
     }
 }
 
-static void derive_habits(struct customer_shard *shard, struct customer_row *row,
-                          const struct shared_history *history)
+static void derive_habits(struct customer_shard *shard, const struct derivation *view)
 {
-    struct customer_habits habits = {0};
-    if (shard->sink.habits_change == NULL) {
+    if (view->sink->habits_change == NULL) {
         return;
     }
-    if (customer_is_evidence(row)) {
-        habits = tally_habits(&shard->tally, &shard->cut, history->events);
+    const struct customer_habits habits =
+        tally_habits(&shard->tally, &shard->cut, view->history->events);
+    view->sink->habits_change(view->sink->context, &view->told->habits, &habits);
+    view->told->habits = habits;
+}
+
+void derive_cut(struct customer_shard *shard, const struct customer_row *row,
+                const struct shared_history *history)
+{
+    const struct session_rules rules = customer_rules_of(shard, row);
+    session_cut_make(&shard->cut, row->id, history->events, history->event_kept, &rules);
+}
+
+void derive_tell(struct customer_shard *shard, const struct derivation *view)
+{
+    const uint32_t items_max = customer_rules_of(shard, view->row).items_max;
+    struct told *told = view->told;
+    uint32_t count = 0, seen = 0;
+    derive_history(shard, view);
+    derive_habits(shard, view);
+    tally_begin(&shard->tally, &shard->cut);
+    for (uint32_t i = 0; i < shard->cut.session_count; i++) {
+        count = derive_session(shard, view, items_max, i, count);
     }
-    shard->sink.habits_change(shard->sink.context, &row->told_habits, &habits);
-    row->told_habits = habits;
+    if (count > 0) {
+        qsort(shard->told, count, sizeof *shard->told, told_compare);
+    }
+    for (uint32_t i = 0; i < told->count; i++) {
+        while (seen < count && told_compare(&shard->told[seen], &told->sessions[i]) < 0) {
+            seen++;
+        }
+        if (seen == count ||
+            shard->told[seen].session_hash != told->sessions[i].session_hash) {
+            view->sink->session_remove(view->sink->context, view->row->id,
+                                       told->sessions[i].session_hash);
+            --*view->sessions;
+        }
+    }
+    if (count == 0) {
+        free(told->sessions);
+        told->sessions = NULL;
+    } else {
+        told->sessions = memory_realloc(told->sessions, count * sizeof *told->sessions);
+        memcpy(told->sessions, shard->told, count * sizeof *told->sessions);
+    }
+    told->count = count;
 }
 
 void customer_derive(struct customer_shard *shard, struct customer_row *row)
@@ -291,43 +331,11 @@ void customer_derive(struct customer_shard *shard, struct customer_row *row)
     if (row->person_stale) {
         person_build(shard, row);
     }
-    const struct shared_history shared = shared_history_of(customer_history_row(row)),
-                                *history = &shared;
-    const struct session_rules rules = customer_rules_of(shard, row);
-    uint32_t count = 0, seen = 0;
-    session_cut_make(&shard->cut, row->id, history->events,
-                     customer_is_evidence(row) ? history->event_kept : 0, &rules);
-    derive_history(shard, row, history);
+    const struct shared_history history = shared_history_of(row);
+    derive_cut(shard, row, &history);
+    derive_tell(shard, &(struct derivation){row, &history, &shard->sink, &row->told,
+                                            &shard->sessions});
+    pooling_tell(shard, row, &history);
     left_out_tell(shard, row);
-    derive_habits(shard, row, history);
-    tally_begin(&shard->tally, &shard->cut);
-    for (uint32_t i = 0; i < shard->cut.session_count; i++) {
-        count = derive_session(shard, row, history, rules.items_max, i, count);
-    }
-    if (shared.owned) {
-        free(shared.events);
-        free(shared.places);
-    }
-    if (count > 0) {
-        qsort(shard->told, count, sizeof *shard->told, told_compare);
-    }
-    for (uint32_t i = 0; i < row->told_count; i++) {
-        while (seen < count && told_compare(&shard->told[seen], &row->told[i]) < 0) {
-            seen++;
-        }
-        if (seen == count ||
-            shard->told[seen].session_hash != row->told[i].session_hash) {
-            shard->sink.session_remove(shard->sink.context, row->id,
-                                       row->told[i].session_hash);
-            shard->sessions--;
-        }
-    }
-    if (count == 0) {
-        free(row->told);
-        row->told = NULL;
-    } else {
-        row->told = memory_realloc(row->told, count * sizeof *row->told);
-        memcpy(row->told, shard->told, count * sizeof *row->told);
-    }
-    row->told_count = count;
+    shared_history_close(&history);
 }

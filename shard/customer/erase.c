@@ -43,7 +43,8 @@ bool customer_erasure_pending(const struct customer_shard *shard, struct hash128
 
 void customer_erase_row(struct customer_shard *shard, struct customer_row *row)
 {
-    struct told_session *told = row->told;
+    struct told_session *told = row->told.sessions;
+    struct pooled_row *pooled = row->pooled;
     if (row->stored || customer_has_cold(shard)) {
         customer_erase_stored(shard, row->id);
     }
@@ -55,7 +56,8 @@ void customer_erase_row(struct customer_shard *shard, struct customer_row *row)
     shard->events_erased += row->is_copy ? 0 : row->event_count;
     customer_run_clear(shard, row);
 
-    row->told = NULL;
+    row->told.sessions = NULL;
+    row->pooled = NULL;
 
     /* Blocks that a batch on its way holds are deleted by the batch behind it. */
     customer_row_clear(row);
@@ -67,7 +69,8 @@ void customer_erase_row(struct customer_shard *shard, struct customer_row *row)
     row->stored = row->has_events = false;
     row->profile_withdrawn = 0;
     row->etag = 0;
-    row->told = told;
+    row->told.sessions = told;
+    row->pooled = pooled;
     persona_refresh_row(shard, row);
 }
 
@@ -82,7 +85,7 @@ void customer_erase_history(struct customer_shard *shard, struct hash128 actor,
     }
     if (row != NULL) {
         erased->events += row->event_count;
-        erased->sessions += row->told_count;
+        erased->sessions += row->told.count;
         erased->profile |= row->profile != NULL;
         customer_erase_row(shard, row);
         customer_touch(shard, row);

@@ -81,11 +81,11 @@ void left_out_tell(struct customer_shard *shard, struct customer_row *row)
     struct left_out *left = customer_history_row(row)->left_out;
     uint32_t count = left != NULL && customer_is_evidence(row) ? left->count : 0;
     if (shard->sink.history_left_out != NULL &&
-        (count != row->told_left_out || (count > 0 && left->changed))) {
+        (count != row->told.left_out || (count > 0 && left->changed))) {
         shard->sink.history_left_out(shard->sink.context, row->id,
                                      count > 0 ? left->items : NULL, count);
     }
-    row->told_left_out = count;
+    row->told.left_out = count;
     if (left != NULL) {
         left->changed = false;
     }

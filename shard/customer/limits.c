@@ -62,8 +62,11 @@ uint8_t customer_default_withdrawn(const struct customer_shard *shard,
 
 void customer_limits_tell(const struct customer_shard *shard)
 {
-    if (shard->limits.now.sessions_max != 0 && shard->sink.sessions_limit != NULL) {
-        shard->sink.sessions_limit(shard->sink.context, shard->limits.now.sessions_max);
+    const struct customer_sink *sinks[] = {&shard->sink, &shard->pooling.options.sink};
+    for (unsigned i = 0; i < 2 && shard->limits.now.sessions_max != 0; i++) {
+        if (sinks[i]->sessions_limit != NULL) {
+            sinks[i]->sessions_limit(sinks[i]->context, shard->limits.now.sessions_max);
+        }
     }
 }
 

@@ -78,7 +78,9 @@ void customer_row_clear(struct customer_row *row)
     free(row->profile);
     free(row->events);
     free(row->places);
-    free(row->told);
+    free(row->told.sessions);
+    free(row->pooled != NULL ? row->pooled->told.sessions : NULL);
+    free(row->pooled);
     free(row->impressions);
     free(row->lasting);
     free(row->left_out != NULL ? row->left_out->items : NULL);

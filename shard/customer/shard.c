@@ -448,7 +448,7 @@ struct customer_counters customer_counters(const struct customer_shard *shard)
             shard->left_out * sizeof(struct customer_left_out) +
             shard->impression_slots * sizeof(struct customer_impression) +
             shard->imported_ids * 2 * sizeof(uint64_t) +
-            shard->sessions * sizeof(struct told_session) +
+            shard->sessions * sizeof(struct told_session) + pooling_bytes(shard) +
             shard->ids.capacity *
                 (sizeof *shard->ids.ring + 2 * sizeof *shard->ids.index) +
             shard->requests.count * sizeof(struct request_row) +
@@ -482,9 +482,9 @@ static uint64_t digest_customer(const struct customer_row *row)
             digest = hash_mix(digest ^ row->places[i]);
         }
     }
-    for (uint32_t i = 0; i < row->told_count; i++) {
-        digest =
-            hash_mix(digest ^ row->told[i].session_hash ^ hash_mix(row->told[i].content));
+    for (uint32_t i = 0; i < row->told.count; i++) {
+        digest = hash_mix(digest ^ row->told.sessions[i].session_hash ^
+                          hash_mix(row->told.sessions[i].content));
     }
     for (uint32_t i = 0; i < row->imported.capacity; i++) {
         imported +=

@@ -106,7 +106,8 @@ struct customer_usage customer_usage(const struct customer_shard *shard)
                           shard->places * sizeof(uint64_t) +
                           shard->left_out * sizeof(struct customer_left_out) +
                           shard->imported_ids * 2 * sizeof(uint64_t) +
-                          shard->sessions * sizeof(struct told_session) + id_bytes,
+                          shard->sessions * sizeof(struct told_session) +
+                          pooling_bytes(shard) + id_bytes,
         .request_bytes = shard->requests.count * (sizeof(struct request_row) +
                                                   sizeof(void *) + TRIM_ALLOCATION_BYTES),
         .evidence_from_ms = from_ms,

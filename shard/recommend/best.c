@@ -58,6 +58,24 @@ uint32_t best_add(struct best_item *best, uint32_t count, uint32_t count_max,
     return count;
 }
 
+uint32_t best_add_distinct(struct best_item *best, uint32_t count, uint32_t count_max,
+                           const struct best_item *item)
+{
+    if (count == count_max && best_compare(item, &best[0]) >= 0) {
+        return count;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (best[i].sku_hash == item->sku_hash) {
+            best[i] = item->score > best[i].score ? *item : best[i];
+            if (count == count_max) {
+                best_sift(best, count, i);
+            }
+            return count;
+        }
+    }
+    return best_add(best, count, count_max, item);
+}
+
 /* By the heap that it mostly is already, in place. */
 void best_sort(struct best_item *best, uint32_t count)
 {

@@ -24,6 +24,9 @@ int best_compare(const void *left, const void *right);
 /* Adds one to the `count` kept so far, or drops the worst; the new count. */
 uint32_t best_add(struct best_item *best, uint32_t count, uint32_t count_max,
                   const struct best_item *item);
+/* The same for an item that may be kept already. It then keeps its better score. */
+uint32_t best_add_distinct(struct best_item *best, uint32_t count, uint32_t count_max,
+                           const struct best_item *item);
 void best_sort(struct best_item *best, uint32_t count);
 /* The best `kept` of more than that, in no order. No score is below 0. */
 void best_pick(const struct best_item *items, uint32_t count, struct best_item *best,

@@ -169,7 +169,26 @@ static uint32_t number_take(struct content_index *index)
         index->dates_ms =
             memory_realloc(index->dates_ms, index->number_capacity * sizeof(int64_t));
     }
+    if (index->fingerprints != NULL && index->number_capacity != capacity) {
+        index->fingerprints = memory_realloc(index->fingerprints,
+                                             index->number_capacity * sizeof(uint64_t));
+    }
     return (uint32_t)index->number_count++;
+}
+
+static void sku_set_fingerprint(struct content_index *index,
+                                const struct content_sku *sku)
+{
+    uint64_t fingerprint = sku->product;
+    for (uint32_t i = 0; sku->product != 0 && i < sku->token_count; i++) {
+        fingerprint += (sku->ignored >> i & 1) == 0 ? sku->tokens[i] : 0;
+    }
+    if (index->fingerprints == NULL && fingerprint != 0) {
+        index->fingerprints = memory_zalloc(index->number_capacity * sizeof(uint64_t));
+    }
+    if (index->fingerprints != NULL) {
+        index->fingerprints[sku->number] = fingerprint;
+    }
 }
 
 void content_put(struct content_index *index, uint64_t sku_hash, const uint64_t *tokens,
@@ -208,11 +227,31 @@ void content_put(struct content_index *index, uint64_t sku_hash, const uint64_t 
     if (index->dates_ms != NULL) {
         index->dates_ms[sku->number] = 0;
     }
+    sku_set_fingerprint(index, sku);
     map_insert(&index->sku_index, &sku->node, sku_hash);
     sku_note_change(index, sku);
     degree_note(index, CONTENT_TOKEN_SKUS, 1);
     for (uint32_t i = 0; i < kept; i++) {
         token_add(index, sku, i);
+    }
+}
+
+void content_set_product(struct content_index *index, uint64_t sku_hash, uint64_t product,
+                         const uint64_t *ignored, uint32_t ignored_count)
+{
+    struct content_sku *sku = content_sku_find(index, sku_hash);
+    uint64_t mask = 0;
+    ASSERT(sku != NULL);
+    for (uint32_t i = 0; product != 0 && i < ignored_count; i++) {
+        const uint64_t *token = bsearch(&ignored[i], sku->tokens, sku->token_count,
+                                        sizeof *token, compare_u64);
+        mask |= token != NULL ? UINT64_C(1) << (token - sku->tokens) : 0;
+    }
+    if (sku->product != product || sku->ignored != mask) {
+        sku->product = product;
+        sku->ignored = mask;
+        sku_set_fingerprint(index, sku);
+        sku_note_change(index, sku);
     }
 }
 
@@ -332,6 +371,7 @@ void content_divide(struct content_index *parent, uint64_t cut,
         sku->number = number_take(half);
         half->skus[sku->number] = sku;
         half->places_stale = true;
+        sku_set_fingerprint(half, sku);
         moves[number] = sku->number << 1 | (hash >= cut);
         map_insert(&half->sku_index, &sku->node, hash);
         if (parent->dates_ms != NULL) {
@@ -380,6 +420,7 @@ void content_free(struct content_index *index)
     degree_log_close(&index->degree_log);
     free((void *)index->skus);
     free(index->dates_ms);
+    free(index->fingerprints);
     free(index->change_indexes);
     free(index->free_numbers);
     free(index);
@@ -394,7 +435,8 @@ uint64_t content_memory_bytes(const struct content_index *index)
 {
     return index->sku_index.count * (sizeof(struct content_sku) + 3 * sizeof(void *)) +
            index->number_capacity *
-               (sizeof(void *) + (index->dates_ms != NULL ? sizeof(int64_t) : 0)) +
+               (sizeof(void *) + (index->dates_ms != NULL ? sizeof(int64_t) : 0) +
+                (index->fingerprints != NULL ? sizeof(uint64_t) : 0)) +
            index->free_capacity * sizeof *index->free_numbers +
            (index->change_indexes != NULL ? TOKEN_CHANGE_SLOTS * sizeof(uint64_t) : 0) +
            index->token_index.count *

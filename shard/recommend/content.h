@@ -30,6 +30,7 @@ enum {
     CONTENT_SIM_BITS = 30,
     CONTENT_ALIKE_PERCENT = 25,
     CONTENT_QUERY_VERSION = 1,
+    CONTENT_QUERY_VERSION_PRODUCTS = 2, /* the same layout, with `by_product` */
     /* A token that more SKUs have is weighed, but brings no candidates. */
     CONTENT_TOKEN_REACH_MAX = 1000000,
     CONTENT_TOKEN_REACH_DEFAULT = 5000,
@@ -47,6 +48,9 @@ uint64_t content_token(struct slice name, struct slice value);
  * none at all is a SKU without attributes. The same tokens again change nothing. */
 void content_put(struct content_index *index, uint64_t sku_hash, const uint64_t *tokens,
                  uint32_t token_count);
+/* Sets the SKU's product term, or 0, after content_put. A search by product ignores the tokens in `ignored`. */
+void content_set_product(struct content_index *index, uint64_t sku_hash, uint64_t product,
+                         const uint64_t *ignored, uint32_t ignored_count);
 /* Sets the time that content_query.from_ms is compared with, after content_put. */
 void content_date(struct content_index *index, uint64_t sku_hash, int64_t arrival_ms);
 /* Harmless for a SKU that is not there. */
@@ -88,6 +92,8 @@ struct content_query {
     uint32_t reach;        /* 1 .. CONTENT_TOKEN_REACH_MAX */
     uint32_t bucket_count; /* V, of SKU hashes */
     uint64_t buckets;      /* SKUs of these are asked for */
+    /* Level 5. Seeds and results are keys (product_map.h). A product scores as its most similar variant. */
+    bool by_product;
     /* Searches these SKUs alone, whatever the reach; NULL: all. Not encoded. */
     const struct sku_set *within;
     /* Unless 0, only SKUs of this date or later are found, and only if they share tokens that make
@@ -114,6 +120,10 @@ MUST_USE enum status content_search(const struct content_index *index,
                                     const struct content_query *query,
                                     struct arena *arena,
                                     struct recommend_partial *out_partial);
+/* The rows of several shards, without a cut. A product that several have found keeps its best row. TOO_LARGE. */
+MUST_USE enum status content_union(const struct recommend_partial *const *parts,
+                                   size_t count, const struct content_query *query,
+                                   struct arena *arena, struct recommend_partial *out);
 /* Reason SIMILAR. Only `count`, `excluded` of the options matter here. */
 MUST_USE enum status content_rank(const struct recommend_partial *merged,
                                   const struct content_query *query,

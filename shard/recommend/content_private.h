@@ -12,6 +12,8 @@ struct content_sku {
     struct map_node node; /* its hash is the SKU's */
     uint32_t number;      /* place in content_index.skus */
     uint32_t token_count;
+    uint64_t product;  /* its term, or 0 */
+    uint64_t ignored;  /* bit i: a search by product ignores token i */
     uint64_t tokens[]; /* sorted; as many uint32_t places follow */
 };
 
@@ -43,6 +45,8 @@ struct content_index {
     size_t number_count;
     size_t number_capacity;
     int64_t *dates_ms; /* by number; NULL until a SKU is dated */
+    /* By number: equal for variants that a search by product cannot tell apart, and 0 without a product. NULL until a SKU has one. */
+    uint64_t *fingerprints;
     uint32_t *free_numbers;
     size_t free_count;
     size_t free_capacity;

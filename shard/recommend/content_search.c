@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "shard/base/encode.h"
+#include "shard/base/hash_index.h"
 #include "shard/base/memory.h"
 #include "shard/base/slicing.h"
 #include "shard/recommend/best.h"
@@ -114,7 +115,8 @@ void content_query_bound(struct content_query *query, const struct degree_table 
  * weight, varint n, n * le64 token } */
 void content_query_encode(const struct content_query *query, struct buffer *out)
 {
-    encode_u8(out, CONTENT_QUERY_VERSION);
+    encode_u8(out,
+              query->by_product ? CONTENT_QUERY_VERSION_PRODUCTS : CONTENT_QUERY_VERSION);
     encode_varint(out, query->count);
     encode_varint(out, query->reach);
     encode_varint(out, query->bucket_count);
@@ -138,9 +140,10 @@ enum status content_query_decode(struct slice bytes, struct arena *arena,
     struct content_query query = {0};
     reader_init(&reader, bytes);
     uint8_t version = read_u8(&reader);
-    if (version > CONTENT_QUERY_VERSION) {
+    if (version > CONTENT_QUERY_VERSION_PRODUCTS) {
         return STATUS_VERSION;
     }
+    query.by_product = version == CONTENT_QUERY_VERSION_PRODUCTS;
     query.count = shared_read_small(&reader, RECOMMEND_COUNT_MAX);
     query.reach = shared_read_small(&reader, CONTENT_TOKEN_REACH_MAX);
     query.bucket_count = shared_read_small(&reader, EVIDENCE_BUCKETS_MAX);
@@ -161,7 +164,7 @@ enum status content_query_decode(struct slice bytes, struct arena *arena,
         seed->tokens = tokens;
     }
     TRY(reader_finish(&reader));
-    if (version != CONTENT_QUERY_VERSION) {
+    if (version < CONTENT_QUERY_VERSION) {
         return STATUS_CHECKSUM;
     }
     TRY(content_query_check(&query));
@@ -239,12 +242,21 @@ static const struct token_facts *token_facts(struct content_search *search,
     return facts;
 }
 
+static uint64_t sku_item(const struct content_query *query, const struct content_sku *sku)
+{
+    return query->by_product && sku->product != 0 ? sku->product : sku->node.hash;
+}
+
 static void sku_match(struct content_search *search, const struct content_sku *sku,
                       struct content_match *out)
 {
+    const uint64_t ignored = search->query->by_product ? sku->ignored : 0;
     *out = (struct content_match){0};
     search->work += sku->token_count + search->query->seed_count + MISS_WORK;
     for (uint32_t i = 0; i < sku->token_count; i++) {
+        if ((ignored >> i & 1) != 0) {
+            continue;
+        }
         const struct token_facts *facts = token_facts(search, sku->tokens[i]);
         out->norm += facts->square;
         for (uint32_t seeds = facts->seeds; seeds != 0; seeds &= seeds - 1) {
@@ -326,7 +338,7 @@ static bool sku_wanted(const struct content_search *search, const struct content
     }
     uint64_t sku_hash = sku->node.hash;
     for (uint32_t s = 0; s < query->seed_count; s++) {
-        if (query->seeds[s].sku_hash == sku_hash) {
+        if (query->seeds[s].sku_hash == sku_item(query, sku)) {
             return false;
         }
     }
@@ -379,10 +391,20 @@ static size_t content_candidates_max(const struct content_index *index,
     return most < content_count(index) ? most : content_count(index);
 }
 
+/* Whether a variant that scores the same has been seen. `seen` has no room unless the search is by product. */
+static bool sku_is_repeat(const struct content_index *index, struct hash_index *seen,
+                          uint64_t number)
+{
+    const uint32_t known = seen->count;
+    return seen->capacity > 0 && index->fingerprints != NULL &&
+           index->fingerprints[number] != 0 &&
+           hash_index_number(seen, index->fingerprints[number]) < known;
+}
+
 /* SKUs that share a token that tells something, each once: marks and hashes. */
 static uint32_t content_candidates(const struct content_index *index,
                                    const struct content_search *search, uint8_t *marks,
-                                   uint64_t *out_hashes)
+                                   struct hash_index *seen, uint64_t *out_hashes)
 {
     uint32_t count = 0;
     for (uint32_t s = 0; s < search->query->seed_count; s++) {
@@ -397,7 +419,8 @@ static uint32_t content_candidates(const struct content_index *index,
                 uint8_t bit = (uint8_t)(1u << (number & 7));
                 out_hashes[count] = number;
                 count += (marks[number >> 3] & bit) == 0 &&
-                         sku_recent(index, search->query, number);
+                         sku_recent(index, search->query, number) &&
+                         !sku_is_repeat(index, seen, number);
                 marks[number >> 3] |= bit;
             }
         }
@@ -424,6 +447,8 @@ struct content_scan {
     struct best_item *best;
     uint32_t count;
     struct recommend_partial partial;
+    /* Of a search by product. */
+    struct hash_index seen;
 };
 
 static enum status content_answer_begin(const struct content_query *query,
@@ -450,7 +475,7 @@ static void content_answer_add(struct content_search *search,
     size_t first = (size_t)partial->item_count * partial->related;
     struct content_match match;
     sku_match(search, sku, &match);
-    partial->items[partial->item_count++] = sku->node.hash;
+    partial->items[partial->item_count++] = sku_item(search->query, sku);
     for (uint32_t s = 0; s < partial->related; s++) {
         partial->parts[first + s] = match_part(search, &match, s);
         partial->evidence[first + s] = match.common[s];
@@ -462,6 +487,11 @@ static enum status content_scan_begin(const struct content_index *index,
                                       struct arena *arena, struct content_scan *scan)
 {
     const struct sku_set *within = search->query->within;
+    const size_t most =
+        within != NULL ? within->count : content_candidates_max(index, search);
+    TRY(search->query->by_product
+            ? hash_index_reserve(&scan->seen, most, arena_child(arena, 0))
+            : STATUS_OK);
     scan->best = arena_alloc(arena, search->query->count * sizeof *scan->best);
     if (within != NULL) {
         scan->candidates = within->hashes;
@@ -469,13 +499,12 @@ static enum status content_scan_begin(const struct content_index *index,
         return scan->best != NULL ? STATUS_OK : STATUS_TOO_LARGE;
     }
     uint8_t *marks = arena_zalloc(arena, index->number_count / 8 + 1);
-    uint64_t *hashes =
-        arena_alloc(arena, (content_candidates_max(index, search) + 1) * sizeof *hashes);
+    uint64_t *hashes = arena_alloc(arena, (most + 1) * sizeof *hashes);
     if (scan->best == NULL || marks == NULL || hashes == NULL) {
         return STATUS_TOO_LARGE;
     }
     scan->candidates = hashes;
-    scan->candidate_count = content_candidates(index, search, marks, hashes);
+    scan->candidate_count = content_candidates(index, search, marks, &scan->seen, hashes);
     return STATUS_OK;
 }
 
@@ -496,8 +525,10 @@ static void content_score(struct content_search *search, const struct content_sk
         sum += match_part(search, &match, s);
     }
     if (shared != 0) {
-        const struct best_item item = {(double)sum, sku->node.hash, 0}; /* exact */
-        scan->count = best_add(scan->best, scan->count, query->count, &item);
+        const struct best_item item = {(double)sum /* exact */, sku_item(query, sku),
+                                       scan->next};
+        scan->count = (item.sku_hash != sku->node.hash ? best_add_distinct : best_add)(
+            scan->best, scan->count, query->count, &item);
     }
 }
 
@@ -528,8 +559,9 @@ enum status content_search(const struct content_index *index,
             content_sku_find(index, scan.candidates[scan.next]);
         search.work += query->within != NULL ? MISS_WORK : 0;
         if (sku != NULL &&
-            (query->within == NULL ||
-             (sku_recent(index, query, sku->number) && sku_wanted(&search, sku)))) {
+            (query->within == NULL || (sku_recent(index, query, sku->number) &&
+                                       !sku_is_repeat(index, &scan.seen, sku->number) &&
+                                       sku_wanted(&search, sku)))) {
             content_score(&search, sku, &scan);
         }
     }
@@ -540,8 +572,8 @@ enum status content_search(const struct content_index *index,
         if (slicing_stops(query->slicing, search.work, SLICE_WORK)) {
             return slicing_pause(query->slicing, arena, &scan, sizeof scan);
         }
-        const struct content_sku *sku =
-            content_sku_find(index, scan.best[scan.next - scan.candidate_count].sku_hash);
+        const struct content_sku *sku = content_sku_find(
+            index, scan.candidates[scan.best[scan.next - scan.candidate_count].row]);
         if (sku != NULL) { /* else removed since its slice */
             content_answer_add(&search, sku, &scan.partial);
         }

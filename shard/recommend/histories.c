@@ -494,6 +494,12 @@ void histories_note_withdrawal(struct histories *histories)
         MUTANT(list_outlives_erasure) ? 0 : histories->log_index;
 }
 
+void histories_next_generation(struct histories *histories, uint64_t shard_id)
+{
+    degree_log_note_at(&histories->degree_log, HISTORIES_PLACE_GENERATION, shard_id, 0,
+                       1);
+}
+
 /* A history that outgrows its limit invalidates no list by itself. But the customer then
  * no longer holds every item whose list counts them, so any later withdrawal may concern the item. */
 uint64_t histories_valid_from(const struct histories *histories, uint64_t sku_hash)

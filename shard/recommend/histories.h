@@ -30,6 +30,7 @@ enum {
     /* No locations: histories are not counted by those. */
     HISTORIES_PLACE_LEFT_OUT = 1,     /* actions of kinds that count */
     HISTORIES_PLACE_LEFT_OUT_ANY = 2, /* of any kind, as sessions have them */
+    HISTORIES_PLACE_GENERATION = 4,   /* by shard id; 3 is HABITS_PLACE */
 };
 
 struct histories_options {
@@ -66,6 +67,9 @@ void histories_left_out(struct histories *histories, struct hash128 customer,
 /* Moves one actor between two bins of a habit (habits.h). HABIT_LENGTH is counted here. */
 void histories_habit_move(struct histories *histories, enum habit habit, uint32_t from,
                           uint32_t to);
+
+/* Counts one more generation of the shard: all its histories have their current keys, and older walks are obsolete. */
+void histories_next_generation(struct histories *histories, uint64_t shard_id);
 
 /* Sets the log index of the changes that follow. */
 void histories_set_index(struct histories *histories, uint64_t log_index);

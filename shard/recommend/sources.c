@@ -134,7 +134,8 @@ static enum status content_merge(const struct recommend_sku_found *const *found,
             for (size_t s = 0; s < related; s++) {
                 item.score += (double)from->parts[row * related + s]; /* exact */
             }
-            kept = best_add(best, kept, query->count, &item);
+            kept = (query->by_product && i > 0 ? best_add_distinct : best_add)(
+                best, kept, query->count, &item);
         }
     }
     *out = (struct recommend_partial){

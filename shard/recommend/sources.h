@@ -20,6 +20,8 @@
  * NEIGHBOURS, WALK and WALK_THEN; buckets outside the shard are left out of each. */
 struct recommend_customer_search {
     uint32_t sources;
+    bool
+        by_product; /* level 5: items are keys (product_map.h), and the pooled evidence is searched */
     struct recommend_query neighbours;
     struct walk_query walk;
     struct walk_query walk_then; /* window > 0 */
@@ -99,7 +101,20 @@ enum recommend_degrees {
     RECOMMEND_DEGREES_CUSTOMERS, /* customers per item; histories of customer shards */
     RECOMMEND_DEGREES_TOKENS,    /* SKUs per token; content of SKU shards */
     RECOMMEND_DEGREES_PLACES,    /* sessions per place and item; evidence, as SESSIONS */
+    /* The same counts by key (product_map.h). */
+    RECOMMEND_DEGREES_POOLED_SESSIONS,
+    RECOMMEND_DEGREES_POOLED_CUSTOMERS,
+    RECOMMEND_DEGREES_POOLED_PLACES,
     RECOMMEND_DEGREES_KINDS,
 };
+
+/* The kind that a pooled one corresponds to. Any other is returned as it is. */
+static inline enum recommend_degrees recommend_degrees_by_sku(enum recommend_degrees kind)
+{
+    return kind == RECOMMEND_DEGREES_POOLED_SESSIONS    ? RECOMMEND_DEGREES_SESSIONS
+           : kind == RECOMMEND_DEGREES_POOLED_CUSTOMERS ? RECOMMEND_DEGREES_CUSTOMERS
+           : kind == RECOMMEND_DEGREES_POOLED_PLACES    ? RECOMMEND_DEGREES_PLACES
+                                                        : kind;
+}
 
 #endif

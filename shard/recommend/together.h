@@ -38,6 +38,7 @@ struct together_query {
     uint32_t window;
     uint64_t exclude_session; /* session_hash; 0 none */
     bool exclude_customer; /* of customers; sessions are left out by their hash alone */
+    bool by_product;       /* as in recommend_customer_search */
     struct hash128 customer;
 };
 

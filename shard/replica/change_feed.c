@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/replica/change_feed.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "proto/pack/pack.h"
 #include "proto/souk/internal/v1/subscribe.pb-c.h"
+#include "shard/base/memory.h"
 #include "shard/query/message.h"
 
 #define PB(name) Souk__Internal__V1__##name
@@ -71,6 +73,22 @@ static void changes_append_erased(struct buffer *out, const struct hash128 *acto
     changes_append(out, &changes);
 }
 
+_Static_assert(sizeof(struct product_record) == 32 &&
+                   __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
+               "records travel as they are in memory");
+
+static void changes_append_products(struct buffer *out, struct product_records records)
+{
+    PB(ShardChanges) changes = SOUK__INTERNAL__V1__SHARD_CHANGES__INIT;
+    ProtobufCBinaryData bytes = {records.count * sizeof *records.items,
+                                 (uint8_t *)records.items};
+    changes.products = &bytes;
+    changes.n_products = 1;
+    if (records.count > 0) {
+        changes_append(out, &changes);
+    }
+}
+
 /* A full journal loses its older half, so that subscribers near its end stay in it. */
 static void feed_trim(struct change_feed *feed)
 {
@@ -92,6 +110,14 @@ void change_feed_add_degrees(struct change_feed *feed, enum recommend_degrees ki
 {
     if (feed->id != 0) {
         changes_append_degrees(&feed->journal, kind, delta);
+        feed_trim(feed);
+    }
+}
+
+void change_feed_add_products(struct change_feed *feed, struct product_records records)
+{
+    if (feed->id != 0) {
+        changes_append_products(&feed->journal, records);
         feed_trim(feed);
     }
 }
@@ -152,6 +178,12 @@ static void feed_make_snapshot(struct change_feed *feed,
     buffer_clear(&feed->snapshot);
     feed->snapshot_position = feed_end(feed);
     changes_append_erased(&feed->snapshot, NULL);
+    if (source->products != NULL) {
+        const struct product_records records =
+            product_map_export(source->products, source->first_hash, source->last_hash);
+        changes_append_products(&feed->snapshot, records);
+        free(records.items);
+    }
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
         struct degree_delta delta;
         degree_table_export(source->degrees[kind], source->shard_id, &delta);
@@ -224,6 +256,16 @@ static enum status changes_tell(struct slice bytes, struct arena *arena,
         TRY(degree_delta_decode(slice_of(degrees->delta.data, degrees->delta.len),
                                 &delta));
         TRY(sink->degrees(sink->context, (enum recommend_degrees)degrees->kind, &delta));
+    }
+    for (size_t i = 0; i < changes->n_products; i++) {
+        const ProtobufCBinaryData packed = changes->products[i];
+        if (packed.len == 0 || packed.len % sizeof(struct product_record) != 0) {
+            return STATUS_CHECKSUM;
+        }
+        const struct product_records aligned = {memory_copy(packed.data, packed.len),
+                                                packed.len / sizeof *aligned.items};
+        sink->products(sink->context, aligned);
+        free(aligned.items);
     }
     for (size_t i = 0; i + 1 < changes->n_erased; i += 2) {
         sink->erased(sink->context, &(struct hash128){.high = changes->erased[i],

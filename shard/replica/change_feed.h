@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What a node needs of a shard that it has no replica of: the applied index, changes of the
- * degree vectors, and who was erased. The shard's leader keeps a feed; each subscriber keeps
+ * degree vectors and of the SKUs' products, and who was erased. The shard's leader keeps a feed; each subscriber keeps
  * a cursor (souk/internal/v1/subscribe.proto).
  *
  * The feed is a bounded journal. Replicas cut their deltas at different indexes, so a cursor
@@ -17,6 +17,7 @@
 #include "shard/base/buffer.h"
 #include "shard/base/hash.h"
 #include "shard/recommend/degrees.h"
+#include "shard/recommend/product_map.h"
 #include "shard/recommend/sources.h"
 
 enum {
@@ -40,6 +41,9 @@ struct change_source {
     uint64_t shard_id;
     uint64_t applied_index;
     const struct degree_table *degrees[RECOMMEND_DEGREES_KINDS];
+    const struct product_map *products; /* NULL for a customer shard */
+    uint64_t first_hash;                /* of its range */
+    uint64_t last_hash;
 };
 
 /* `id` is not 0, and no other feed of the shard has had it. */
@@ -47,6 +51,7 @@ void change_feed_open(struct change_feed *feed, uint64_t id);
 void change_feed_close(struct change_feed *feed);
 void change_feed_add_degrees(struct change_feed *feed, enum recommend_degrees kind,
                              const struct degree_delta *delta);
+void change_feed_add_products(struct change_feed *feed, struct product_records records);
 /* NULL: anyone may have been erased. */
 void change_feed_add_erased(struct change_feed *feed, const struct hash128 *actor);
 /* Frees the snapshot, which is built again when needed. */
@@ -86,7 +91,8 @@ struct change_sink {
     /* Takes ownership of the delta. SEQUENCE_GAP if it does not follow the previous one. */
     enum status (*degrees)(void *context, enum recommend_degrees kind,
                            struct degree_delta *delta);
-    void (*erased)(void *context, const struct hash128 *actor); /* NULL: anyone */
+    void (*erased)(void *context, const struct hash128 *actor);      /* NULL: anyone */
+    void (*products)(void *context, struct product_records records); /* borrowed */
     void *context;
 };
 

@@ -101,10 +101,14 @@ struct machine_ops {
     void (*read)(const struct machine *machine, struct replica_read *read,
                  int64_t bounded_ms);
     /* Customer shards; else NULL. Whose evidence, which buckets? */
-    struct evidence *(*evidence)(const struct machine *machine,
+    struct evidence *(*evidence)(const struct machine *machine, bool by_product,
                                  struct recommend_query *search);
     bool (*take_degrees)(struct machine *machine, enum recommend_degrees kind,
                          struct degree_delta *out_delta);
+    /* SKU shards; else NULL. */
+    struct product_records (*take_products)(struct machine *machine);
+    /* Customer shards; else NULL. As replica_pool. */
+    uint64_t (*pool)(struct machine *machine, uint64_t now_us, bool *out_worked);
     /* Customer shards; else NULL. */
     enum replica_erased (*take_erased)(struct machine *machine,
                                        struct hash128 *out_customer);

@@ -10,12 +10,14 @@
 #include "shard/query/customer_types.h"
 #include "shard/replica/customer_indexes.h"
 #include "shard/replica/machine.h"
+#include "shard/replica/pooled_indexes.h"
 #include "shard/replica/recall_job.h"
 
 struct machine_customer {
     struct machine machine;
     struct customer_shard *shard;
     struct customer_indexes indexes;
+    struct pooled_indexes pooled;
     struct facts_cache *facts; /* no part of the state */
     uint64_t buckets;          /* virtual buckets that the range holds */
     uint64_t index;            /* of the newest entry begun, or loaded */
@@ -24,6 +26,7 @@ struct machine_customer {
     struct shard_allowance allowance;
     uint64_t trimmed_from_bytes; /* of evidence, when the last trim was planned */
     size_t step_bytes;           /* of one eviction or step of a rebuild */
+    bool in_entry;               /* stays set if the replica stops at a command */
     bool capped;                 /* level 1 */
     /* For replica_take_erased; no part of the state. */
     struct hash128 erased[REPLICA_ERASED_MAX];
@@ -57,11 +60,21 @@ static const struct machine_customer *customer_of_const(const struct machine *ma
     return (const struct machine_customer *)(const void *)machine; /* first member */
 }
 
+/* NULL while those by product are incomplete. */
+static const struct customer_indexes *
+customer_machine_indexes(const struct machine_customer *customer, bool by_product)
+{
+    return !by_product                 ? &customer->indexes
+           : customer->pooled.complete ? &customer->pooled.indexes
+                                       : NULL;
+}
+
 static void customer_machine_free(struct machine *machine)
 {
     struct machine_customer *customer = customer_of(machine);
     customer_free(customer->shard);
     customer_indexes_close(&customer->indexes);
+    pooled_indexes_close(&customer->pooled);
     facts_cache_free(customer->facts);
     free(customer);
 }
@@ -69,7 +82,9 @@ static void customer_machine_free(struct machine *machine)
 static enum status customer_machine_load(struct machine *machine, uint64_t index)
 {
     customer_of(machine)->index = customer_of(machine)->loaded_index = index;
-    return customer_load(customer_of(machine)->shard);
+    TRY(customer_load(customer_of(machine)->shard));
+    pooled_indexes_load(&customer_of(machine)->pooled, index);
+    return STATUS_OK;
 }
 
 /* The leader's messages and waits look up personas too, but need none that can be cold. */
@@ -84,7 +99,12 @@ static void customer_machine_begin(struct machine *machine,
 {
     customer_machine_forget_failure(customer_of(machine));
     customer_of(machine)->index = position->index;
+    customer_of(machine)->in_entry = true;
     histories_set_index(customer_of(machine)->indexes.histories, position->index);
+    if (customer_of(machine)->pooled.started) {
+        histories_set_index(customer_of(machine)->pooled.indexes.histories,
+                            position->index);
+    }
     customer_of(machine)->capped = position->feature_level < FEATURE_LEVEL_2;
     customer_set_feature_level(customer_of(machine)->shard, position->feature_level);
     customer_entry_begin(customer_of(machine)->shard, position->index, position->log_ms);
@@ -139,6 +159,9 @@ static enum status customer_machine_apply(struct machine *machine, struct slice 
     if (status == STATUS_OK) {
         if (customer_may_withdraw(command.kind)) {
             histories_note_withdrawal(customer_of(machine)->indexes.histories);
+            if (customer_of(machine)->pooled.started) {
+                histories_note_withdrawal(customer_of(machine)->pooled.indexes.histories);
+            }
         }
         machine->applied_checkout |= command.kind == CUSTOMER_SALE;
         customer_apply(customer_of(machine)->shard, &command, answers, &out->customer);
@@ -160,6 +183,7 @@ static enum status customer_machine_apply(struct machine *machine, struct slice 
 static void customer_machine_end(struct machine *machine)
 {
     customer_entry_end(customer_of(machine)->shard);
+    customer_of(machine)->in_entry = false;
     machine->failure = customer_take_failure(customer_of(machine)->shard);
     const struct customer_turnover turnover =
         customer_take_turnover(customer_of(machine)->shard);
@@ -171,16 +195,21 @@ static void customer_machine_end(struct machine *machine)
 }
 
 /* What of the indexes leaves with their actors. */
-static uint64_t customer_machine_index_bytes(const struct machine_customer *customer)
+static uint64_t indexes_actor_bytes(const struct customer_indexes *indexes)
 {
-    const struct evidence_counters sessions =
-        evidence_counters(customer->indexes.evidence);
-    const struct histories_counters histories =
-        histories_counters(customer->indexes.histories);
+    const struct evidence_counters sessions = evidence_counters(indexes->evidence);
+    const struct histories_counters histories = histories_counters(indexes->histories);
     return (sessions.sessions + sessions.waiting) * INDEX_SESSION_BYTES +
            sessions.postings * INDEX_POSTING_BYTES +
            histories.customers * INDEX_HISTORY_BYTES +
            histories.postings * INDEX_HISTORY_POSTING_BYTES;
+}
+
+static uint64_t customer_machine_index_bytes(const struct machine_customer *customer)
+{
+    return indexes_actor_bytes(&customer->indexes) +
+           (customer->pooled.started ? indexes_actor_bytes(&customer->pooled.indexes)
+                                     : 0);
 }
 
 static uint64_t customer_machine_evidence_bytes(const struct machine_customer *customer)
@@ -359,11 +388,14 @@ static enum status customer_machine_tick_make(struct machine *machine, int64_t b
 }
 
 static struct evidence *customer_machine_evidence(const struct machine *machine,
+                                                  bool by_product,
                                                   struct recommend_query *search)
 {
     const struct machine_customer *customer = customer_of_const(machine);
     search->buckets &= customer->buckets;
-    return customer->indexes.evidence;
+    const struct customer_indexes *indexes =
+        customer_machine_indexes(customer, by_product);
+    return indexes != NULL ? indexes->evidence : NULL;
 }
 
 static enum status customer_machine_context(const struct machine_customer *customer,
@@ -401,7 +433,12 @@ static enum status customer_machine_together(const struct machine_customer *cust
     if (query->pair_count > TOGETHER_PAIRS_MAX) {
         return STATUS_INVALID;
     }
-    TRY(together_count(customer->indexes.evidence, customer->indexes.histories, query,
+    const struct customer_indexes *indexes =
+        customer_machine_indexes(customer, query->by_product);
+    if (indexes == NULL) {
+        return STATUS_OVERLOADED;
+    }
+    TRY(together_count(indexes->evidence, indexes->histories, query,
                        replica_read_slicing(read), read->arena, &read->answer->counts));
     read->answer->count_count = query->pair_count;
     return STATUS_OK;
@@ -416,16 +453,21 @@ static enum status customer_machine_search(const struct machine_customer *custom
     if (found == NULL) {
         return STATUS_TOO_LARGE;
     }
+    const struct customer_indexes *indexes =
+        customer_machine_indexes(customer, search->by_product);
+    if (indexes == NULL) {
+        return STATUS_OK; /* the missing sources lower the coverage */
+    }
     if ((search->sources & LIST_CHECK_BIT) != 0) {
         const struct list_origin origin = {.shard_id = customer->shard_id,
                                            .loaded_index = customer->loaded_index,
                                            .applied_index = customer->index,
-                                           .histories = customer->indexes.histories};
+                                           .histories = indexes->histories};
         TRY(list_check_serve(&origin, &search->check, read->arena, &found->reports));
         found->sources |= LIST_CHECK_BIT;
     }
-    return customer_indexes_search(&customer->indexes, search, customer->buckets,
-                                   customer->index, read->arena, found);
+    return customer_indexes_search(indexes, search, customer->buckets, customer->index,
+                                   read->arena, found);
 }
 
 static void customer_machine_read(const struct machine *machine,
@@ -494,8 +536,23 @@ static bool customer_machine_take_degrees(struct machine *machine,
                                           struct degree_delta *out_delta)
 {
     struct machine_customer *customer = customer_of(machine);
+    if (recommend_degrees_by_sku(kind) != kind) {
+        return customer->pooled.complete &&
+               customer_indexes_take_degrees(&customer->pooled.indexes,
+                                             recommend_degrees_by_sku(kind),
+                                             customer->index, out_delta);
+    }
     return customer_indexes_take_degrees(&customer->indexes, kind, customer->index,
                                          out_delta);
+}
+
+static uint64_t customer_machine_pool(struct machine *machine, uint64_t now_us,
+                                      bool *out_worked)
+{
+    return customer_of(machine)->in_entry
+               ? UINT64_MAX
+               : pooled_indexes_advance(&customer_of(machine)->pooled,
+                                        customer_of(machine)->index, now_us, out_worked);
 }
 
 static void customer_machine_collect(struct machine *machine, struct store_batch *batch)
@@ -531,6 +588,11 @@ static void customer_machine_counters(const struct machine *machine,
     out_status->evidence_bytes =
         out_status->evidence.memory_bytes +
         histories_counters(customer->indexes.histories).memory_bytes;
+    if (customer->pooled.started) {
+        out_status->evidence_bytes +=
+            evidence_counters(customer->pooled.indexes.evidence).memory_bytes +
+            histories_counters(customer->pooled.indexes.histories).memory_bytes;
+    }
     out_status->customer.memory_bytes += out_status->evidence_bytes;
     const struct customer_usage usage = customer_usage(customer->shard);
     uint64_t index_bytes = customer_machine_index_bytes(customer);
@@ -636,6 +698,7 @@ static const struct machine_ops customer_ops = {
     .read = customer_machine_read,
     .evidence = customer_machine_evidence,
     .take_degrees = customer_machine_take_degrees,
+    .pool = customer_machine_pool,
     .take_erased = customer_machine_take_erased,
     .collect = customer_machine_collect,
     .flushed = customer_machine_flushed,
@@ -675,5 +738,9 @@ struct machine *machine_customer_new(const struct replica_options *options)
     const struct customer_sink sink =
         customer_indexes_init(&customer->indexes, options->settings);
     customer->shard = customer_new(&shard, &sink);
+    customer->pooled = (struct pooled_indexes){.products = options->products,
+                                               .settings = options->settings,
+                                               .shard = customer->shard,
+                                               .shard_id = options->shard_id};
     return &customer->machine;
 }

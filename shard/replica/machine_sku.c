@@ -13,12 +13,15 @@
 #include "shard/inventory/split.h"
 #include "shard/replica/envelope.h"
 #include "shard/replica/machine.h"
+#include "shard/replica/sku_products.h"
 #include "shard/replica/sku_tokens.h"
 
 struct machine_sku {
     struct machine machine;
     struct inventory *inventory;
     struct sku_tokens tokens;
+    struct sku_products products;
+    uint64_t hash_seed;
     struct arrivals *arrivals;
     uint64_t index; /* of the newest entry begun, or loaded */
     uint64_t loaded_index;
@@ -50,17 +53,22 @@ static void sku_told_remove(void *context, uint64_t sku_hash)
     struct machine_sku *machine = context;
     sku_tokens_remove(&machine->tokens, sku_hash);
     arrivals_remove(machine->arrivals, sku_hash);
+    sku_products_remove(&machine->products, sku_hash);
 }
 
 static void sku_told_put(void *context, uint64_t sku_hash,
                          const struct inventory_sku *sku)
 {
     struct machine_sku *machine = context;
+    const struct product_record record =
+        sku_product_record(machine->hash_seed, sku_hash, sku);
     if (sku->state != SKU_STATE_ACTIVE) {
         sku_told_remove(context, sku_hash);
+        sku_products_put(&machine->products, &record); /* its past sales still count */
         return;
     }
-    sku_tokens_put(&machine->tokens, sku_hash, sku);
+    sku_products_put(&machine->products, &record);
+    sku_tokens_put(&machine->tokens, sku_hash, record.product, sku);
     if (sku->release_ms > sku->update_ms) {
         arrivals_schedule(machine->arrivals, sku_hash, sku->release_ms);
     } else {
@@ -125,6 +133,7 @@ static void sku_free(struct machine *machine)
     inventory_free(sku->inventory);
     sku_tokens_close(&sku->tokens);
     arrivals_free(sku->arrivals);
+    hash_table_close(&sku->products.pending);
     buffer_close(&sku->envelope);
     free(sku);
 }
@@ -514,6 +523,11 @@ static bool sku_take_degrees(struct machine *machine, enum recommend_degrees kin
     return true;
 }
 
+static struct product_records sku_take_products(struct machine *machine)
+{
+    return sku_products_take(&sku_of(machine)->products);
+}
+
 static void sku_collect(struct machine *machine, struct store_batch *batch)
 {
     inventory_collect(sku_of(machine)->inventory, batch);
@@ -587,6 +601,7 @@ static const struct machine_ops sku_ops = {
     .query_waits = sku_query_waits,
     .read = sku_read,
     .take_degrees = sku_take_degrees,
+    .take_products = sku_take_products,
     .collect = sku_collect,
     .flushed = sku_flushed,
     .dirty_bytes = sku_dirty_bytes,
@@ -607,6 +622,7 @@ struct machine *machine_sku_new(const struct replica_options *options)
         .sink = {.context = sku, .sku_put = sku_told_put, .sku_remove = sku_told_remove},
     };
     sku->shard_id = options->shard_id;
+    sku->hash_seed = options->hash_seed;
     sku_tokens_init(&sku->tokens);
     sku->arrivals = arrivals_new();
     sku->inventory = inventory_new(&inventory);
@@ -627,6 +643,8 @@ void machine_sku_divide(struct machine *machine, uint64_t cut,
                      (struct inventory *[]){lower->inventory, upper->inventory});
     parent->inventory = NULL;
     sku_tokens_divide(&parent->tokens, cut, &lower->tokens, &upper->tokens);
+    sku_products_divide(&parent->products, cut,
+                        (struct sku_products *[]){&lower->products, &upper->products});
     arrivals_divide(parent->arrivals, cut,
                     (struct arrivals *[]){lower->arrivals, upper->arrivals});
 }

@@ -473,6 +473,22 @@ bool replica_take_degrees(struct replica *replica, enum recommend_degrees kind,
     return replica->machine->ops->take_degrees(replica->machine, kind, out_delta);
 }
 
+struct product_records replica_take_products(struct replica *replica)
+{
+    const struct machine_ops *ops = replica->machine->ops;
+    return ops->take_products != NULL ? ops->take_products(replica->machine)
+                                      : (struct product_records){0};
+}
+
+uint64_t replica_pool(struct replica *replica, uint64_t now_us, bool *out_worked)
+{
+    struct machine *machine = replica->machine;
+    *out_worked = false;
+    return machine->ops->pool != NULL && machine->failure == STATUS_OK
+               ? machine->ops->pool(machine, now_us, out_worked)
+               : UINT64_MAX;
+}
+
 enum replica_erased replica_take_erased(struct replica *replica,
                                         struct hash128 *out_customer)
 {

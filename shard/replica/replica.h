@@ -46,6 +46,7 @@
 #include "shard/base/status.h"
 #include "shard/raft/members.h"
 #include "shard/recommend/degrees.h"
+#include "shard/recommend/product_map.h"
 #include "shard/replica/work.h"
 #include "shard/storage/ancestry.h"
 #include "shard/storage/key.h"
@@ -81,7 +82,8 @@ struct replica;
 struct replica_options {
     struct store *store;   /* borrowed; read here, written by the host */
     struct log_store *log; /* borrowed; read and released here, appended by the host */
-    const struct settings *settings; /* borrowed */
+    const struct settings *settings;    /* borrowed */
+    const struct product_map *products; /* borrowed; NULL: evidence is not pooled */
     enum replica_kind kind;
     uint64_t shard_id;
     uint64_t replica_id;    /* names its records in the log; not 0 */
@@ -412,5 +414,10 @@ uint64_t replica_digest(const struct replica *replica);
 uint64_t replica_digest_part(const struct replica *replica, struct digest_part part);
 /* Proposals and reads inside: 0 when nobody waits. */
 size_t replica_busy(const struct replica *replica);
+
+/* The SKUs that have changed since the last call, for the node's product map. At first, all. */
+struct product_records replica_take_products(struct replica *replica);
+/* Does a slice of the work that keeps the pooled evidence in step with that map. Returns when the next is due, or UINT64_MAX. */
+uint64_t replica_pool(struct replica *replica, uint64_t now_us, bool *out_worked);
 
 #endif

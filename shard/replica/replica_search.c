@@ -16,7 +16,8 @@ static struct evidence *replica_evidence(const struct replica *replica,
         return NULL; /* histories are read by their own thread alone */
     }
     *out_search = query->customer_search->neighbours;
-    return replica->machine->ops->evidence(replica->machine, out_search);
+    return replica->machine->ops->evidence(
+        replica->machine, query->customer_search->by_product, out_search);
 }
 
 uint64_t replica_search_work(const struct replica *replica,

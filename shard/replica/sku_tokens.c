@@ -7,6 +7,7 @@
 
 #include "shard/base/feature_level.h"
 #include "shard/base/memory.h"
+#include "shard/replica/sku_products.h"
 
 enum {
     /* A SKU's attributes and options, its path of categories, product and brand. */
@@ -73,6 +74,21 @@ static void sku_attributes(struct token_list *list, const struct inventory_sku *
     if (sku->brand.size > 0) {
         sku_token_add(list, content_token(slice_from_string("brand"), sku->brand));
     }
+}
+
+/* Those that say nothing about what kind of product it is. */
+static void sku_variant_tokens(struct token_list *list, const struct inventory_sku *sku)
+{
+    list->count = 0;
+    if (sku->product_id.size == 0) {
+        return;
+    }
+    sku_attribute_tokens(list, sku->options, sku->option_count);
+    for (uint32_t i = 0; sku->option_count == 0 && i < sku->attribute_count; i++) {
+        sku_attribute_tokens(list, &sku->attributes[i],
+                             sku_field_is_size(&sku->attributes[i]));
+    }
+    sku_token_add(list, content_token(slice_from_string("product"), sku->product_id));
 }
 
 /* --- Words ----------------------------------------------------------------------------- */
@@ -195,18 +211,22 @@ void sku_tokens_divide(struct sku_tokens *parent, uint64_t cut, struct sku_token
     sku_tokens_end_load(upper);
 }
 
-void sku_tokens_put(struct sku_tokens *tokens, uint64_t sku_hash,
+void sku_tokens_put(struct sku_tokens *tokens, uint64_t sku_hash, uint64_t product,
                     const struct inventory_sku *sku)
 {
     struct token_list list;
     sku_attributes(&list, sku);
     content_put(tokens->indexes.attributes, sku_hash, list.tokens, list.count);
+    sku_variant_tokens(&list, sku);
+    content_set_product(tokens->indexes.attributes, sku_hash, product, list.tokens,
+                        list.count);
     sku_words(&(struct word_collector){tokens, &list}, sku);
     if (list.count == 0) {
         content_remove(tokens->indexes.words, sku_hash);
         return;
     }
     content_put(tokens->indexes.words, sku_hash, list.tokens, list.count);
+    content_set_product(tokens->indexes.words, sku_hash, product, NULL, 0);
     content_date(tokens->indexes.words, sku_hash, inventory_sku_arrival_ms(sku));
 }
 

@@ -14,7 +14,7 @@ struct sku_tokens {
 
 void sku_tokens_init(struct sku_tokens *tokens);
 void sku_tokens_close(struct sku_tokens *tokens);
-void sku_tokens_put(struct sku_tokens *tokens, uint64_t sku_hash,
+void sku_tokens_put(struct sku_tokens *tokens, uint64_t sku_hash, uint64_t product,
                     const struct inventory_sku *sku);
 void sku_tokens_remove(struct sku_tokens *tokens, uint64_t sku_hash);
 /* Serves REPLICA_QUERY_TOKENS. INVALID, TOO_LARGE. */

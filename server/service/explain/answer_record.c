@@ -51,6 +51,7 @@ struct answer_record {
     uint64_t model_run;
     enum ranker_task model_task;
     uint64_t own_session;
+    const struct product_map *products; /* the node's; NULL unless products were ranked */
     uint32_t walk_window;
     struct recommend_source_report sources[PLACEMENT_SOURCES_MAX];
     uint32_t dropped[DROP_CAUSES];
@@ -190,6 +191,7 @@ static void answer_take_facts(struct answer_record *record, struct answer_block 
         record->model_run = flow->plan.ranker->run;
         record->model_task = flow->candidates.sources.pool->task;
     }
+    record->products = flow->plan.by_product ? flow->tables.products : NULL;
     record->own_session = flow->history.session_hash;
     record->walk_window = flow->plan.walk.window;
     record->consent_used =
@@ -242,7 +244,8 @@ struct answer_head *answer_record_new(const struct recommend_flow *flow,
                          flow->answer.items[i].left_out);
         record->items[i].ranked =
             rerank_row(flow->candidates.sources.pool,
-                       flow->answer.items[i].item->sku_hash, &record->items[i].row);
+                       pooling_item(&flow->pooling, flow->answer.items[i].item->sku_hash),
+                       &record->items[i].row);
     }
     for (size_t i = 0; i < item_count; i++) {
         answer_take_texts(&block, &record->items[i], items[i]);
@@ -267,6 +270,13 @@ static bool answer_countable(const struct answer_reason *reason)
             reason->kind == RECOMMEND_REASON_THEN_BOUGHT);
 }
 
+static uint64_t answer_item_of(const struct answer_record *record, const char *sku_id,
+                               uint64_t hash_seed)
+{
+    const uint64_t hash = hash64(slice_from_string(sku_id), hash_seed);
+    return record->products != NULL ? product_map_key(record->products, hash) : hash;
+}
+
 bool answer_record_together(const struct answer_head *head, uint64_t hash_seed,
                             struct arena *arena, struct together_query *out_query)
 {
@@ -275,6 +285,7 @@ bool answer_record_together(const struct answer_head *head, uint64_t hash_seed,
     struct together_pair *pairs = arena_alloc(arena, TOGETHER_PAIRS_MAX * sizeof *pairs);
     *out_query = (struct together_query){.pairs = pairs,
                                          .window = record->walk_window,
+                                         .by_product = record->products != NULL,
                                          .exclude_session = record->own_session,
                                          .exclude_customer = head->has_actor,
                                          .customer = head->actor};
@@ -284,9 +295,8 @@ bool answer_record_together(const struct answer_head *head, uint64_t hash_seed,
             const struct answer_reason *reason = &item->reasons[n];
             if (answer_countable(reason) && out_query->pair_count < TOGETHER_PAIRS_MAX) {
                 pairs[out_query->pair_count++] = (struct together_pair){
-                    .item = hash64(slice_from_string(item->sku_id), hash_seed),
-                    .related =
-                        hash64(slice_from_string(reason->related_sku_id), hash_seed),
+                    .item = answer_item_of(record, item->sku_id, hash_seed),
+                    .related = answer_item_of(record, reason->related_sku_id, hash_seed),
                     .kind = (enum recommend_reason_kind)reason->kind};
             }
         }

@@ -177,15 +177,19 @@ static enum status reading_actors(struct reading *self, uint64_t shard_id)
 static enum status reading_tokens(struct reading *self, unsigned shard)
 {
     const struct sample_sku *skus = self->sample->skus.slots;
-    uint64_t hashes[REPLICA_TOKENS_SKUS_MAX];
+    uint64_t hashes[REPLICA_TOKENS_SKUS_MAX], items[REPLICA_TOKENS_SKUS_MAX];
     for (uint32_t slot = 0, end = self->sample->skus.capacity; slot < end;) {
         struct replica_query query = {.kind = REPLICA_QUERY_TOKENS,
                                       .tokens.sku_hashes = hashes};
         uint32_t *count = &query.tokens.sku_hash_count;
         for (; slot < end && *count < REPLICA_TOKENS_SKUS_MAX; slot++) {
-            if (skus[slot].sku_hash != 0 &&
-                shard_map_find(self->map, SHARD_MAP_SKU, skus[slot].sku_hash) == shard) {
-                hashes[(*count)++] = skus[slot].sku_hash;
+            const uint64_t item = skus[slot].sku_hash;
+            const uint64_t sku = self->sample->products != NULL
+                                     ? product_map_first_sku(self->sample->products, item)
+                                     : item;
+            if (item != 0 && shard_map_find(self->map, SHARD_MAP_SKU, sku) == shard) {
+                items[*count] = item;
+                hashes[(*count)++] = sku;
             }
         }
         if (*count > 0) {
@@ -194,7 +198,7 @@ static enum status reading_tokens(struct reading *self, unsigned shard)
                             &query, NULL));
         }
         for (uint32_t i = 0; i < *count; i++) {
-            sample_set_tokens(self->sample, hashes[i], &self->request.answer.tokens[i]);
+            sample_set_tokens(self->sample, items[i], &self->request.answer.tokens[i]);
         }
     }
     return STATUS_OK;
@@ -225,6 +229,10 @@ enum status trainer_read_sample(struct service *service,
                               .wanted = request,
                               .map = shard_map_newest(service->map),
                               .sample = sample};
+    if (service_cluster_level(service) >= FEATURE_LEVEL_5 &&
+        product_map_has_variants(runtime_products(service->runtime))) {
+        sample->products = runtime_products(service->runtime);
+    }
     arena_init(&reading.arena, NULL, 0, 0);
     enum status status = reading_run(&reading);
     arena_close(&reading.arena);

@@ -40,8 +40,12 @@ static struct list_cache *refresher_cache(const struct list_refresher *self)
 static void refresher_queue_best_sellers(const struct list_refresher *self,
                                          struct moment now)
 {
+    const struct service *service = self->scan.edge.service;
+    const bool pooled = product_map_has_variants(runtime_products(service->runtime)) &&
+                        service_cluster_level(service) >= FEATURE_LEVEL_5;
     struct degree_table *customers = runtime_degrees(
-        self->scan.edge.service->runtime, self->scan.loop, RECOMMEND_DEGREES_CUSTOMERS);
+        service->runtime, self->scan.loop,
+        pooled ? RECOMMEND_DEGREES_POOLED_CUSTOMERS : RECOMMEND_DEGREES_CUSTOMERS);
     const int64_t least = seeds_listed_from(habit_length(customers));
     size_t count = 0;
     const struct degree_popular *best =

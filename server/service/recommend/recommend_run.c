@@ -553,6 +553,7 @@ struct recommend_tables recommend_loop_tables(const struct service *service,
         .trending = runtime_trending(service->runtime, loop),
         .rule_cache = merchandising_rule_cache(service->merchandising, loop),
         .lists = runtime_lists(service->runtime),
+        .products = runtime_products(service->runtime),
         .lacking = recommend_shards_lacking(service)};
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
         tables.degrees[kind] =

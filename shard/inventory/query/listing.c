@@ -124,15 +124,30 @@ static uint64_t price_rank(enum listing_order order, uint32_t relevance,
                       (relevance_grade(relevance) > GRADE_SOME_WORDS ? 2 * end : 0));
 }
 
+static inline bool run_favours(const struct listing_run *run, uint64_t hash)
+{
+    return (run->favoured_filter[hash % FAVOURED_FILTER_BITS / 64] >> hash % 64 & 1) !=
+               0 &&
+           hash_index_find(&run->favoured, hash, NULL) &&
+           run->page.favoured_count < run->favoured.count;
+}
+
+/* From level 5, the favoured include terms of products. */
+static void run_offer_product(struct listing_run *run, uint32_t limit,
+                              const struct listing_match *best)
+{
+    if (best->sku_hash != 0 && run_favours(run, best->group)) {
+        run->favoured_matches[run->page.favoured_count++] = *best;
+    } else {
+        best_offer(run, limit, best);
+    }
+}
+
 static enum status run_take(struct listing_slice *slice, uint32_t number,
                             const struct listing_match *match)
 {
     struct listing_run *run = slice->run;
-    bool favoured = (run->favoured_filter[match->sku_hash % FAVOURED_FILTER_BITS / 64] >>
-                         match->sku_hash % 64 &
-                     1) != 0 &&
-                    hash_index_find(&run->favoured, match->sku_hash, NULL) &&
-                    run->page.favoured_count < run->favoured.count;
+    const bool favoured = run_favours(run, match->sku_hash);
     if (favoured) {
         run->favoured_matches[run->page.favoured_count++] = *match;
     }
@@ -247,7 +262,7 @@ static enum status run_advance(struct listing_slice *slice, uint64_t work_max,
             for (; run->products_offered < run->products.count &&
                    slice->scan.work < work_max;
                  slice->scan.work++) {
-                best_offer(run, limit, &run->of_product[run->products_offered++]);
+                run_offer_product(run, limit, &run->of_product[run->products_offered++]);
             }
         } else if (run->page.facet_count < slice->query->facet_count) {
             listing_facets_count(slice, work_max);

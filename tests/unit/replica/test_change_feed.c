@@ -13,6 +13,8 @@ enum {
 struct pair {
     struct degree_table *leader[RECOMMEND_DEGREES_KINDS];
     struct degree_table *subscriber[RECOMMEND_DEGREES_KINDS];
+    struct product_map *leader_products;
+    struct product_map *subscriber_products;
     struct change_feed feed;
     struct change_cursor cursor;
     struct rng rng;
@@ -31,7 +33,9 @@ static void pair_open_feed(struct pair *pair, uint64_t id)
 
 static void pair_open(struct pair *pair, uint64_t seed)
 {
-    *pair = (struct pair){.index = 1};
+    *pair = (struct pair){.index = 1,
+                          .leader_products = product_map_new(NULL, NULL),
+                          .subscriber_products = product_map_new(NULL, NULL)};
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
         pair->leader[kind] = degree_table_new();
         pair->subscriber[kind] = degree_table_new();
@@ -48,6 +52,8 @@ static void pair_close(struct pair *pair)
     }
     change_feed_close(&pair->feed);
     change_cursor_reset(&pair->cursor);
+    product_map_free(pair->leader_products);
+    product_map_free(pair->subscriber_products);
 }
 
 /* One session more, in one of more periods than a row keeps apart. */
@@ -66,6 +72,17 @@ static void pair_change(struct pair *pair)
         .change_count = 1};
     EXPECT_OK(degree_table_apply(pair->leader[kind], SHARD, &delta));
     change_feed_add_degrees(&pair->feed, kind, &delta);
+
+    const uint64_t product = rng_below(&pair->rng, 4) * 1000;
+    struct product_record moved = {
+        {.sku_hash = change.sku_hash + 1}, product, product + product / 1000};
+    product_map_apply(pair->leader_products, (struct product_records){&moved, 1});
+    change_feed_add_products(&pair->feed, (struct product_records){&moved, 1});
+}
+
+static void pair_take_products(void *context, struct product_records records)
+{
+    product_map_apply(((struct pair *)context)->subscriber_products, records);
 }
 
 static enum status pair_take_degrees(void *context, enum recommend_degrees kind,
@@ -86,8 +103,12 @@ static void pair_take_erased(void *context, const struct hash128 *actor)
 
 static void pair_poll(struct pair *pair)
 {
-    const struct change_sink sink = {pair_take_degrees, pair_take_erased, pair};
-    struct change_source source = {.shard_id = SHARD, .applied_index = pair->index};
+    const struct change_sink sink = {pair_take_degrees, pair_take_erased,
+                                     pair_take_products, pair};
+    struct change_source source = {.shard_id = SHARD,
+                                   .applied_index = pair->index,
+                                   .products = pair->leader_products,
+                                   .last_hash = UINT64_MAX};
     struct change_request request;
     struct slice bytes;
     struct arena arena;
@@ -110,6 +131,10 @@ static void pair_catch_up(struct pair *pair)
         pair_poll(pair);
     }
     EXPECT_EQ(pair->cursor.next.applied_index, pair->index);
+    for (uint64_t sku = 1; sku <= ITEMS; sku++) {
+        EXPECT_EQ(product_map_key(pair->subscriber_products, sku),
+                  product_map_key(pair->leader_products, sku));
+    }
     for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
         EXPECT_EQ(degree_table_total(pair->subscriber[kind]),
                   degree_table_total(pair->leader[kind]));
