@@ -7,6 +7,7 @@ personal frequency. README.md describes the measures and the files' formats.
 """
 import collections
 import dataclasses
+import json
 import os
 import pathlib
 import random
@@ -14,6 +15,7 @@ import random
 import baselines
 import invoices
 import sets
+import sizes
 import split
 import together
 from lib import Case, Peer, Sample, Unavailable
@@ -27,6 +29,7 @@ IMPORT_S, TRAIN_S, EVALUATE_S = 900, 1800, 1800
 RANKER_CPU_RATIO_MAX = 1.35
 POPULARITY, FREQUENCY, HAND_SET = "popularity", "personal frequency", "hand-set weights"
 INVOICES_CPU_US_MAX = 2000
+SIZED_QUALITY_MIN, SIZED_CPU_RATIO_MAX, IN_SIZE_MIN = 0.95, 1.3, 0.99
 MOST_SHOWN, DISCOVERY_CONCENTRATION_MAX = 20, 0.35
 
 
@@ -45,6 +48,8 @@ def arguments(parser):
                         help="of the node, in place of its default")
     parser.add_argument("--tuned", action="store_true",
                         help="after the defaults, also report settings chosen for each set")
+    parser.add_argument("--sizes", action="store_true",
+                        help="give every item five sizes, and compare with the set as it is")
     parser.add_argument("--queries", type=int, metavar="N", help="ask a fixed sample of N")
     parser.add_argument("--places", type=pathlib.Path, help="a file for the place of each target")
 
@@ -80,12 +85,14 @@ class Work:
 class Quality:
     """One set. Its measures share the nodes: a round evaluates once."""
 
+    suffix = ""
+
     def __init__(self, context, each, tuned=False):
         self.context = context
         self.set = each
         self.given = context.options
         self.tuned = tuned
-        self.name = each.name + (" tuned" if tuned else "")
+        self.name = each.name + (" tuned" if tuned else "") + self.suffix
         self.folder = context.folder / self.name.replace(" ", "-")
         self.folder.mkdir()
         self.work = None
@@ -233,8 +240,10 @@ class Quality:
         used_s = self.context.cpu_s([process.pid]) - before_s
         found["cpu_us"] = used_s * 1e6 / len(self.work.asked)
         lines = (self.folder / "answers.txt").read_text(encoding="utf-8").splitlines()
-        found.update(self.discovery([line.split() for line in lines]))
-        return found
+        return found | self.review([line.split() for line in lines])
+
+    def review(self, answers):
+        return self.discovery(answers)
 
     def judge(self, asked, answers):
         questions, given = self.folder / "judged.tsv", self.folder / "judged.txt"
@@ -345,6 +354,56 @@ class Quality:
         return [self.case(label, key) for label, key in measures.items()]
 
 
+class SizedQuality(Quality):
+    """The set in sizes, judged by product, beside the set as it is."""
+
+    suffix = " in sizes"
+
+    def __init__(self, plain):
+        super().__init__(plain.context, plain.set)
+        self.plain = plain
+
+    def prepare(self):
+        if self.set.kind not in (sets.SESSIONS, sets.HISTORIES):
+            raise Unavailable("--sizes needs a set of sessions or histories")
+        super().prepare()
+        work, attributes = self.work, {}
+        options = dict(zip(work.options[::2], work.options[1::2]))
+        trained = split.trained(work.train, self.set.kind, int(options.get("--hold-out", 0)))
+        if "--attributes" in options:
+            with split.opened(pathlib.Path(options["--attributes"])) as source:
+                attributes = json.load(source)
+        work.train, work.options = self.folder / "sized.txt", self.set.options
+        sizes.write_events(trained, work.train)
+        sizes.write_catalogue(work.known.holders, attributes, self.folder)
+        split.write_questions(sizes.questions(work.asked), work.questions)
+
+    def ask(self, process, address, number):
+        souk = [self.context.build / "bin" / "souk", "--address", address, "-o", "json"]
+        self.context.run_json([*souk, "location", "put", "main"])
+        for kind in "catalog", "stock":
+            self.context.run_json([*souk, "import", kind, self.folder / f"{kind}.csv"],
+                                  timeout_s=IMPORT_S)
+        return super().ask(process, address, number)
+
+    def review(self, answers):
+        return self.judge(self.work.asked, map(sizes.products, answers)) | {
+            "in_size": sizes.share_in_size(self.work.asked, answers)}
+
+    def compare(self, label, key, bar):
+        def sample(quality):
+            return lambda _seconds: Sample(quality.round(0)[0][key])
+        peers = [Peer("without sizes", sample(self.plain), bar=bar)] if "ratio" in bar else []
+        return Case(f"{self.name} {label}", "us" if key == "cpu_us" else "", sample(self), peers,
+                    optional=self.set.name != "tiny", bar="" if peers else bar)
+
+    def cases(self):
+        return [*(self.compare(label, key, f"ratio >= {SIZED_QUALITY_MIN}")
+                  for label, key in self.set.measures.items()),
+                self.compare("share in the shopper's size", "in_size", f"ours >= {IN_SIZE_MIN}"),
+                self.compare("CPU per answer", "cpu_us", f"ratio <= {SIZED_CPU_RATIO_MAX}")]
+
+
 def start(context):
     for name in ("soukd", "souk", "bench_evaluate"):
         if not (context.build / "bin" / name).exists():
@@ -359,6 +418,7 @@ def start(context):
         raise Unavailable("--train and --test go with one SET")
     chosen = [sets.BY_NAME[name] for name in names]
     runs = [Quality(context, each) for each in chosen]
+    runs = [SizedQuality(each) for each in runs] if context.options.sizes else runs
     runs += [Quality(context, each, tuned=True)
              for each in chosen if context.options.tuned and each.tuned]
     return [case for quality in runs for case in quality.cases()]
