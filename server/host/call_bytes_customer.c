@@ -273,8 +273,9 @@ void wire_together(struct wire *wire, struct replica_query *query)
     WIRE_SET(wire, together->pairs, pairs);
     wire_u32(wire, &together->window);
     wire_fixed(wire, &together->exclude_session);
-    wire_require(wire, WIRE_FLAGS(wire, BYTE, 0, {1, &together->exclude_customer},
-                                  {2, &together->by_product}) <= 3);
+    const unsigned flags = WIRE_FLAGS(wire, BYTE, 0, {1, &together->exclude_customer},
+                                      {2, &together->by_product});
+    wire_require(wire, flags <= 3);
     wire_hash(wire, &together->customer);
     WIRE_SET(wire, query->together, together);
 }

@@ -646,6 +646,10 @@ TEST(content, its_query_is_the_golden_one_and_returns)
     golden_expect("golden/recommend/content_query.bin", buffer_slice(&bytes));
     EXPECT_OK(content_query_decode(buffer_slice(&bytes), &arena, &back));
     EXPECT(back.seeds[0].tokens[1] == UINT64_MAX && back.seeds[1].token_count == 0);
+    EXPECT(!back.by_product);
+    bytes.data[0]++;
+    EXPECT_OK(content_query_decode(buffer_slice(&bytes), &arena, &back));
+    EXPECT(back.by_product);
     bytes.data[0]++;
     EXPECT_STATUS(content_query_decode(buffer_slice(&bytes), &arena, &back),
                   STATUS_VERSION);

@@ -567,7 +567,8 @@ TEST(sources, are_the_same_after_a_restart_whatever_was_flushed)
         do_a_bit_of_everything(&world, 7 + flush);
         see_degrees(&world, &before);
         for (unsigned kind = 0; kind < RECOMMEND_DEGREES_KINDS; kind++) {
-            EXPECT(before.totals[kind] > 0);
+            /* Without variants nothing is pooled. */
+            EXPECT_EQ(before.totals[kind] > 0, recommend_degrees_by_sku(kind) == kind);
         }
         uint64_t customers = world_digest(&world, WORLD_CUSTOMER_SHARD);
         uint64_t skus = world_digest(&world, WORLD_SKU_SHARD);
