@@ -3,6 +3,7 @@
 
 #include <math.h>
 
+#include "server/pipeline/words.h"
 #include "shard/recommend/blend.h"
 
 enum {
@@ -204,17 +205,21 @@ enum status rerank_blend(const struct sources_input *in, struct sources_output *
     longer.length_min = forest != NULL ? rerank_list_length(plan) : 0;
     TRY(sources_blend(&longer, out, &lists));
     *out_ranked = lists.blend;
-    if (forest == NULL || lists.blend.item_count == 0) {
-        return STATUS_OK;
+    if (forest != NULL && lists.blend.item_count > 0) {
+        struct reranking self; /* large, and filled as it is needed */
+        self.in = in;
+        TRY(STAGE_NEW_ZEROED(in->env, self.pool, 1));
+        self.pool->task = task;
+        self.pool->forest = forest;
+        TRY(pool_fill(&self, &lists));
+        out->pool = out->pool != NULL ? out->pool : self.pool;
+        TRY(rerank_order(&self, &lists.blend, out_ranked));
     }
-    struct reranking self; /* large, and filled as it is needed */
-    self.in = in;
-    TRY(STAGE_NEW_ZEROED(in->env, self.pool, 1));
-    self.pool->task = task;
-    self.pool->forest = forest;
-    TRY(pool_fill(&self, &lists));
-    out->pool = out->pool != NULL ? out->pool : self.pool;
-    return rerank_order(&self, &lists.blend, out_ranked);
+    if (plan->placement->adaptive && in->tier.end == 1) {
+        words_promote_sequel(&lists.of_source[RECOMMEND_SOURCE_WORDS], in->env,
+                             out_ranked);
+    }
+    return STATUS_OK;
 }
 
 uint32_t rerank_pool_max(enum ranker_task task)

@@ -2,6 +2,7 @@
 #include "server/pipeline/words.h"
 
 #include <math.h>
+#include <string.h>
 
 #define DAY_MS INT64_C(86400000)
 
@@ -12,6 +13,7 @@ enum {
     /* An adaptive placement searches in every answer, so it looks at few SKUs. */
     ADAPTIVE_REACH = 400,
     ADAPTIVE_COUNT = 32,
+    SEQUEL_PLACE = 7, /* from 0 */
 };
 
 static int64_t sessions_of(const struct stage_env *env, uint64_t sku_hash)
@@ -105,4 +107,41 @@ double words_factor(const struct content_query *query, const struct stage_env *e
     return list->item_count > 0 && list->items[0].score > 0
                ? scarcest * fmin(list->items[0].score, 1)
                : 1;
+}
+
+/* Reasons come in the order of their weight. One shared word counts only if it weighs much. */
+static bool words_is_sequel(const struct recommend_ranked_item *item,
+                            const struct stage_env *env)
+{
+    const double share_min = 0.2;
+    return item->reason_count > 1 &&
+           (item->reasons[1].evidence_count > 1 ||
+            item->reasons[1].weight >= share_min) &&
+           degree_table_items(env->tables->degrees[RECOMMEND_DEGREES_CUSTOMERS],
+                              item->sku_hash) == 0 &&
+           sessions_of(env, item->sku_hash) < HALF_SESSIONS;
+}
+
+void words_promote_sequel(const struct recommend_ranked *words,
+                          const struct stage_env *env, struct recommend_ranked *ranked)
+{
+    uint32_t found = 0, at = 0;
+    while (found < words->item_count && !words_is_sequel(&words->items[found], env)) {
+        found++;
+    }
+    if (found == words->item_count) {
+        return;
+    }
+    struct recommend_ranked_item sequel;
+    recommend_item_copy(&sequel, &words->items[found]);
+    while (at + 1 < ranked->item_count && ranked->items[at].sku_hash != sequel.sku_hash) {
+        at++;
+    }
+    if (at > SEQUEL_PLACE) {
+        struct recommend_ranked_item *place = &ranked->items[SEQUEL_PLACE];
+        sequel.score = place->score;
+        sequel.tier = place->tier;
+        memmove(place + 1, place, (at - SEQUEL_PLACE) * sizeof *place);
+        recommend_item_copy(place, &sequel);
+    }
 }

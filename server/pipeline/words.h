@@ -23,4 +23,9 @@ void words_rescore(const struct content_query *query, const struct stage_env *en
 double words_factor(const struct content_query *query, const struct stage_env *env,
                     const struct recommend_ranked *list);
 
+/* A new, unsold item that resembles several seeds, such as the next volume of a series, cannot outscore items with
+ * sales. Moves the best of those in `words`, the source's list, up to a fixed position of `ranked`. */
+void words_promote_sequel(const struct recommend_ranked *words,
+                          const struct stage_env *env, struct recommend_ranked *ranked);
+
 #endif

@@ -97,7 +97,8 @@ struct content_query {
     /* Searches these SKUs alone, whatever the reach; NULL: all. Not encoded. */
     const struct sku_set *within;
     /* Unless 0, only SKUs of this date or later are found, and only if they share tokens that make
-     * up CONTENT_ALIKE_PERCENT of a seed's |s|^2. Few do, so few are scored. Not encoded. */
+     * up CONTENT_ALIKE_PERCENT of a seed's |s|^2, or two rare ones, such as the title of a series.
+     * Few do, so few are scored. Not encoded. */
     int64_t from_ms;
     struct slicing *slicing; /* the shard's own; NULL: the search does not pause */
 };

@@ -17,11 +17,15 @@ enum {
     TOKEN_CACHE_SIZE = 1024,
     SQUARE_CACHE_SIZE = 256,
     SEED_FILTER_SIZE = 4096,
+    RARE_TOKENS_ALIKE = 2,
     SKU_PREFETCH_BYTES = 256,
     CACHE_LINE_BYTES = 64,
     SLICE_WORK = 32768, /* in tokens that are found in the cache */
     MISS_WORK = 12,     /* of one that is not */
 };
+
+/* w(t)^2 of a token that one SKU in 2^7 has. */
+#define RARE_SQUARE (UINT64_C(49) << 2 * LOG_BITS)
 
 uint32_t content_log2(uint64_t value)
 {
@@ -179,6 +183,7 @@ struct content_search {
     const struct content_query *query;
     uint64_t work; /* of this slice */
     uint64_t seed_norms[CONTENT_SEEDS_MAX];
+
     double seed_scales[CONTENT_SEEDS_MAX]; /* weight / root of the norm, in 2^30ths */
     uint64_t seed_squares[CONTENT_SEEDS_MAX][CONTENT_TOKENS_MAX];
     /* Candidates share most of their tokens. By the low bits of the hash; a later token takes
@@ -295,6 +300,7 @@ static bool match_below(const struct content_search *search,
 static bool sku_alike(const struct content_search *search, const struct content_sku *sku)
 {
     uint64_t dots[CONTENT_SEEDS_MAX] = {0};
+    uint8_t rare[CONTENT_SEEDS_MAX] = {0};
     uint8_t next[CONTENT_SEEDS_MAX] = {0}; /* both lists of tokens are sorted */
     for (uint32_t i = 0; i < sku->token_count; i++) {
         uint64_t token = sku->tokens[i];
@@ -307,8 +313,12 @@ static bool sku_alike(const struct content_search *search, const struct content_
             }
             dots[s] +=
                 seed->tokens[next[s]] == token ? search->seed_squares[s][next[s]] : 0;
-            if (dots[s] > 0 &&
-                dots[s] * 100 >= search->seed_norms[s] * CONTENT_ALIKE_PERCENT) {
+            rare[s] =
+                (uint8_t)(rare[s] + (seed->tokens[next[s]] == token &&
+                                     search->seed_squares[s][next[s]] >= RARE_SQUARE));
+            if (rare[s] == RARE_TOKENS_ALIKE ||
+                (dots[s] > 0 &&
+                 dots[s] * 100 >= search->seed_norms[s] * CONTENT_ALIKE_PERCENT)) {
                 return true;
             }
         }
