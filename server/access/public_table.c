@@ -109,7 +109,10 @@ CHECK(check_facets)
     const Souk__V1__RecommendRequest *request = (const void *)message;
     const char *fault = NULL;
     for (size_t i = 0; fault == NULL && i < request->n_facets; i++) {
-        fault = check_groups(caller, message, &request->facets[i]);
+        if (strcmp(request->facets[i], "price") != 0 &&
+            strcmp(request->facets[i], "category.next") != 0) {
+            fault = check_groups(caller, message, &request->facets[i]);
+        }
     }
     return fault;
 }
@@ -195,7 +198,7 @@ static const struct public_field recommend_request[] = {
     SHOPPER_FIELDS, {"placement", .check = check_placement}, {"cart"}, {"count"}, {"exclude_seen"},
     {"exclude_current"}, {"separate_variants"}, {"query"}, {"query_language"}, {"all_words"},
     {"filter", .check = check_filter}, {"offset"}, {"sort"}, {"facets", .check = check_facets},
-    {"attributes", .check = check_item_attributes},
+    {"attributes", .check = check_item_attributes}, {"multi_select"}, {"sold_out_last"},
     {"diversity", FIELDS({"attribute", .check = check_groups}, {"group_items_max"})},
     {NULL},
 };
@@ -209,7 +212,8 @@ static const struct public_field recommend_response[] = {
         {"offer", FIELDS({"list_price", money}, {"offered_price", money}, {"personalized"}, {"description"})})},
     {"answer_id"}, {"coverage", coverage}, {"degraded"},
     {"corrections", FIELDS({"word"}, {"correction"})}, {"total"}, {"approximate"},
-    {"facets", FIELDS({"field"}, {"values", FIELDS({"value"}, {"count"})})},
+    {"facets", FIELDS({"field"}, {"values", FIELDS({"value"}, {"count"})},
+                      {"ranges", FIELDS({"min", money}, {"max", money})})},
     {NULL},
 };
 

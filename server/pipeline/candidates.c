@@ -109,7 +109,7 @@ enum status candidates_add_untried(struct stage_candidates *candidates, uint32_t
     return STATUS_OK;
 }
 
-/* The shards have chosen the most relevant variant. After a query, only its size may change. */
+/* The shards have chosen the most relevant variant. After a query, or if it is the newest, only its size may change. */
 static struct variant_query listed_variants(const struct stage_candidates *self,
                                             const struct recommend_plan *plan,
                                             uint64_t sku_hash)
@@ -121,12 +121,13 @@ static struct variant_query listed_variants(const struct stage_candidates *self,
     const bool resizes = self->seeds->pooling->choice.size_count > 0 &&
                          relevance_grade(relevance) != GRADE_ID &&
                          !relevance_is_partial(relevance);
-    if (match->group == sku_hash || plan_is_sorted(plan) ||
+    if (match->group == sku_hash || listing_is_by_price(plan->listing.order) ||
         (plan->query.size > 0 && !resizes)) {
         return (struct variant_query){0};
     }
     return (struct variant_query){match->group, .listed = sku_hash,
-                                  .keeps_style = plan->query.size > 0};
+                                  .keeps_style =
+                                      plan->query.size > 0 || plan_is_sorted(plan)};
 }
 
 /* The new variants, if the tier ranks by arrival, and otherwise those that are known to be eligible. */

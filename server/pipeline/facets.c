@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "shard/base/buffer.h"
+
 enum {
     FACET_VALUE_WORK = 4,
     FACET_PRODUCTS_PER_WORK = 4,
@@ -20,6 +22,7 @@ struct facet_sums {
     const struct listing_replies *replies;
     struct arena *arena; /* has no limit */
     uint64_t hash_seed;
+    const struct filter *filter;
     uint32_t **
         numbers; /* by page and its index of a product: the product's number over all pages */
     uint32_t *last_value; /* by that number: the last of `values` that counted it */
@@ -75,6 +78,7 @@ static int facet_value_compare(const void *left, const void *right)
 
 /* The values of one facet, with the parts of each. */
 struct facet_union {
+    bool next_level;
     struct hash_index index;
     struct facet_text {
         struct slice text;
@@ -83,30 +87,63 @@ struct facet_union {
     uint32_t capacity;
 };
 
+/* The path down to the category below the filter's; empty if there is none. */
+static struct slice facet_next_level(const struct facet_sums *sums,
+                                     const struct slice *names, uint32_t count)
+{
+    const uint32_t depth = listing_category_depth(sums->filter, names, count);
+    struct buffer path = {0};
+    for (uint32_t i = 0; depth < count && i <= depth; i++) {
+        buffer_append_slice(&path, slice_from_string(i > 0 ? " > " : ""));
+        buffer_append_slice(&path, names[i]);
+    }
+    const struct slice text = arena_slice(sums->arena, buffer_slice(&path));
+    buffer_close(&path);
+    return text;
+}
+
 static enum status facet_union_add(struct facet_union *all, const struct facet_sums *sums,
                                    struct facet_part part, struct slice packed)
 {
-    for (size_t at = 0; at < packed.size && at + packed.data[at] + 2 <= packed.size;
+    struct slice texts[INVENTORY_CATEGORY_DEPTH_MAX];
+    uint32_t count = 0;
+    for (size_t at = 0; count < INVENTORY_CATEGORY_DEPTH_MAX && at < packed.size &&
+                        at + packed.data[at] + 2 <= packed.size;
          at += packed.data[at] + 2U) {
-        const struct slice text = slice_of(packed.data + at + 1, packed.data[at] + 1U);
+        texts[count++] = slice_of(packed.data + at + 1, packed.data[at] + 1U);
+    }
+    if (all->next_level && count > 0) {
+        texts[0] = facet_next_level(sums, texts, count);
+        count = texts[0].size > 0;
+    }
+    for (uint32_t i = 0; i < count; i++) {
         const uint32_t known = all->index.count;
         TRY(hash_index_reserve(&all->index, 1, sums->arena));
         all->texts = stage_grow(sums->arena, all->texts, known, &all->capacity,
                                 sizeof *all->texts);
-        uint32_t place = hash_index_number(&all->index, hash64(text, sums->hash_seed));
+        uint32_t place =
+            hash_index_number(&all->index, hash64(texts[i], sums->hash_seed));
         part.next = place < known ? all->texts[place].parts : NULL;
         all->texts[place] =
-            (struct facet_text){text, arena_copy(sums->arena, &part, sizeof part)};
+            (struct facet_text){texts[i], arena_copy(sums->arena, &part, sizeof part)};
     }
     return STATUS_OK;
 }
 
 static enum status facet_merge(struct facet_sums *sums, uint32_t facet,
+                               const struct listing_field *field,
                                struct facet_values *out)
 {
-    struct facet_union all = {0};
+    struct facet_union all = {.next_level = field->next_level};
     for (uint32_t p = 0; p < sums->replies->count; p++) {
         const struct listing_page *page = &sums->replies->pages[p];
+        for (uint32_t i = 0; field->field == SKU_TERM_PRICE && i < page->prices.count;
+             i++) {
+            (void)price_ranges_add(&out->prices, &page->prices.ranges[i].min,
+                                   sums->arena);
+            (void)price_ranges_add(&out->prices, &page->prices.ranges[i].max,
+                                   sums->arena);
+        }
         for (uint32_t i = 0, products = 0, bytes = 0;
              facet < page->facet_count && i < page->facets[facet].value_count; i++) {
             const struct listing_facet *own = &page->facets[facet];
@@ -139,31 +176,48 @@ static enum status facets_start(void *stage, struct stage_env *env)
     if (self->listing->passes == 0 || self->counted) {
         return STATUS_OK;
     }
-    struct facet_sums sums = {.replies = &self->listing->replies,
+    struct facet_sums sums = {.replies = self->recounts->whole.pages != NULL
+                                             ? &self->recounts->whole
+                                             : &self->listing->replies,
+                              .filter = env->plan->listing.filter,
                               .arena = arena_child(env->arena, 0),
                               .hash_seed = env->plan->map->hash_seed};
     self->counted = true;
     TRY(facets_total(&sums, &self->total));
     for (uint32_t i = 0; i < env->plan->listing.facet_count; i++) {
-        TRY(facet_merge(&sums, i, &self->of_field[i]));
+        struct facet_sums own = sums;
+        uint32_t total = 0;
+        own.replies = &self->recounts->relaxed[i];
+        const bool relaxed = own.replies->pages != NULL;
+        TRY(relaxed ? facets_total(&own, &total) : STATUS_OK);
+        TRY(facet_merge(relaxed ? &own : &sums, relaxed ? 0 : i,
+                        &env->plan->listing.facets[i], &self->of_field[i]));
     }
     return STATUS_OK;
 }
 
-static bool facets_costly(const void *stage, const struct stage_env *env)
+static uint64_t facets_work(const struct listing_replies *replies)
 {
-    const struct stage_facets *self = stage;
     uint64_t work = 0;
-    (void)env;
-    for (uint32_t p = 0; !self->counted && p < self->listing->replies.count; p++) {
-        const struct listing_page *page = &self->listing->replies.pages[p];
+    for (uint32_t p = 0; p < replies->count; p++) {
+        const struct listing_page *page = &replies->pages[p];
         work += page->product_count;
         for (uint32_t i = 0; i < page->facet_count; i++) {
             work += page->facets[i].value_count * FACET_VALUE_WORK +
                     page->facets[i].product_count / FACET_PRODUCTS_PER_WORK;
         }
     }
-    return work > FILTER_SLICE_WORK;
+    return work;
+}
+
+static bool facets_costly(const void *stage, const struct stage_env *env)
+{
+    const struct stage_facets *self = stage;
+    uint64_t work = facets_work(&self->listing->replies);
+    for (uint32_t i = 0; i < env->plan->listing.facet_count; i++) {
+        work += facets_work(&self->recounts->relaxed[i]);
+    }
+    return !self->counted && work > FILTER_SLICE_WORK;
 }
 
 const struct stage_ops stage_facets_ops = {.start = facets_start,

@@ -3,7 +3,7 @@
 #ifndef SOUK_SERVER_PIPELINE_FACETS_H
 #define SOUK_SERVER_PIPELINE_FACETS_H
 
-#include "server/pipeline/listing.h"
+#include "server/pipeline/recounts.h"
 
 enum {
     FACET_VALUES_MAX = 100,
@@ -16,12 +16,14 @@ struct facet_value {
 
 struct stage_facets {
     const struct stage_listing *listing;
+    const struct stage_recounts *recounts;
 
     bool counted;
     uint32_t total;
     struct facet_values {
         struct facet_value *values; /* the most frequent first, then by their text */
         uint32_t count;
+        struct price_ranges prices;
     } of_field[LISTING_FACETS_MAX];
 };
 

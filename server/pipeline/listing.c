@@ -75,6 +75,9 @@ static enum status listing_prepare(struct stage_listing *self,
     self->query.facets = plan->listing.facets;
     self->query.facet_count = plan->listing.facet_count;
     self->query.counts = true;
+    self->query.sold_out_last = plan->listing.sold_out_last;
+    self->query.ranking.marks_weak =
+        plan_is_sorted(plan) && plan->feature_level >= FEATURE_LEVEL_5;
     self->query.lists_kits = plan->stock != RECOMMEND_STOCK_NONE;
     self->approximate = plan->diversity_group_items_max > 0;
     TRY(offer_sheet_pack(plan->merchandising, &self->targeting->offers, env->arena,
@@ -198,6 +201,15 @@ static enum status listing_index(struct stage_listing *self, const struct stage_
     return STATUS_OK;
 }
 
+uint32_t listing_kit_count(const struct listing_replies *replies)
+{
+    uint32_t count = 0;
+    for (uint32_t p = 0; p < replies->count; p++) {
+        count += replies->pages[p].kit_count;
+    }
+    return count;
+}
+
 /* Reads the parts of the kits among the matches, and then lists again without those that are sold out. */
 static enum status listing_settle_kits(struct stage_listing *self, struct stage_env *env,
                                        bool *out_asked)
@@ -207,12 +219,23 @@ static enum status listing_settle_kits(struct stage_listing *self, struct stage_
         return STATUS_OK;
     }
     if (self->kits.parts == NULL) {
+        self->kit_count = listing_kit_count(&self->replies);
         TRY(listing_kits_ask(&self->kits, &self->replies, env));
         *out_asked = self->kits.parts != NULL;
         return STATUS_OK;
     }
     TRY(listing_kits_sold_out(&self->kits, &self->replies, env, &sold_out));
-    TRY(listing_exclude(&self->query, sold_out, env));
+    if (self->query.sold_out_last && sold_out.count > 0) {
+        uint64_t *sorted =
+            arena_copy(env->arena, sold_out.hashes, sold_out.count * sizeof *sorted);
+        TRY(stage_allocated(sorted));
+        self->query.sold_out = sorted;
+        self->query.sold_out_count =
+            stage_min(hash_list_sort(sorted, sold_out.count).count, LISTING_EXCLUDED_MAX);
+    } else {
+        TRY(listing_exclude(&self->query, sold_out, env));
+    }
+    self->kit_count -= self->query.sold_out_last ? 0 : sold_out.count;
     self->query.lists_kits = false;
     self->approximate |= self->kits.incomplete;
     *out_asked = sold_out.count > 0;

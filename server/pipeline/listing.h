@@ -18,7 +18,8 @@ struct stage_listing {
     struct hash_list favoured;
     struct listing_replies replies;
     struct listing_kits kits;
-    bool approximate; /* the shards count SKUs that later stages may drop */
+    uint32_t kit_count; /* among the matches of the first pass */
+    bool approximate;   /* the shards count SKUs that later stages may drop */
     uint32_t
         skipped; /* candidates of earlier pages that are not checked; set by the schedule */
     uint32_t passes;
@@ -44,5 +45,7 @@ MUST_USE enum status listing_continue(struct stage_listing *listing,
                                       struct hash_list closed);
 /* Whether the SKU was listed although it lacks a word of the query. */
 bool listing_is_partial(const struct stage_listing *listing, uint64_t sku_hash);
+
+uint32_t listing_kit_count(const struct listing_replies *replies);
 
 #endif

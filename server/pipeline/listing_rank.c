@@ -137,7 +137,7 @@ enum status listing_rank(const struct stage_listing *listing,
         uint64_t grade = relevance_grade((uint32_t)listing->found[i].detail);
         order[i] = listing->found[i];
         order[i].rank =
-            (grade << RANK_GRADE_SHIFT) +
+            (order[i].rank & LISTING_RANK_IN_STOCK) + (grade << RANK_GRADE_SHIFT) +
             (uint64_t)((query_part(&self, i) + evidence_part(&self, i)) * RANK_ONE);
         order[i].rank += self.evidence_of[i] > 0 ? variant_tie(in, &order[i]) : 0;
         order[i].detail = UINT32_MAX - i;

@@ -40,7 +40,8 @@ static bool pin_try(struct stage_pins *self, const struct recommend_plan *plan,
         return false;
     }
     cursor->tried = true;
-    if (shortlist_has(&self->list, item->read->sku_hash) ||
+    if (stock_comes_last(plan, item->read) ||
+        shortlist_has(&self->list, item->read->sku_hash) ||
         (plan->given_count == 0 &&
          shortlist_check(&self->list, plan, self->products, item) != DROP_NONE)) {
         return false;

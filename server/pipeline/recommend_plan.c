@@ -65,5 +65,6 @@ struct listing_field plan_group_field(enum recommend_diversity kind, struct slic
         [RECOMMEND_DIVERSITY_PRODUCT] = SKU_TERM_PRODUCT,
     };
     return (struct listing_field){
-        fields[kind], kind <= RECOMMEND_DIVERSITY_OPTION ? name : (struct slice){0}};
+        .field = fields[kind],
+        .name = kind <= RECOMMEND_DIVERSITY_OPTION ? name : (struct slice){0}};
 }

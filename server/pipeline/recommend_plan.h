@@ -129,6 +129,10 @@ struct recommend_listing {
     const struct listing_field *facets;
     char *const *facet_names; /* as requested */
     uint32_t facet_count;
+    const struct filter *filter; /* the request's; may be NULL */
+    bool multi_select;
+    bool sold_out_last;
+    bool counts_prices;
 };
 
 struct recommend_plan {
@@ -225,7 +229,7 @@ static inline uint32_t plan_page_size(const struct recommend_plan *plan)
     return plan->listing.page_size > 0 ? plan->listing.page_size : plan->count;
 }
 
-/* Whether the price decides the order, so that no evidence, rule or preference does. */
+/* Whether the price or the age decides the order, so that no evidence, rule or preference does. */
 static inline bool plan_is_sorted(const struct recommend_plan *plan)
 {
     return plan->listing.order != LISTING_BY_RELEVANCE;
@@ -233,7 +237,8 @@ static inline bool plan_is_sorted(const struct recommend_plan *plan)
 
 static inline bool plan_reads_offers(const struct recommend_plan *plan)
 {
-    return plan->offer_filter != NULL || plan_is_sorted(plan);
+    return plan->offer_filter != NULL || listing_is_by_price(plan->listing.order) ||
+           plan->listing.counts_prices;
 }
 
 /* The field as the SKU index knows it. */

@@ -9,6 +9,7 @@
 #include "server/pipeline/facets.h"
 #include "server/pipeline/fetch.h"
 #include "server/pipeline/pooling.h"
+#include "server/pipeline/recounts.h"
 #include "server/pipeline/slots.h"
 
 /* The stages of a group run in the table's order. schedule.c chooses what follows a group. */
@@ -33,7 +34,7 @@ enum stage_group {
     X(enrollment,  PREPARE,   CONTEXT,   IN(context) IN(plan)) \
     X(history,     PREPARE,   CONTEXT,   IN(context) IN(fallback)) \
     X(preferences, PREPARE,   CONTEXT,   IN(context) IN(fallback)) \
-    X(pooling,     PREPARE,   CONTEXT,   IN(history) IN(plan) IN(tables))\
+    X(pooling,     PREPARE,   CONTEXT,   IN(history) IN(plan) IN(tables)) \
     X(seeds,       PREPARE,   CONTEXT,   IN(pooling)) \
     X(targeting,   PREPARE,   CONTEXT,   IN(fallback) IN(history) IN(preferences) \
                                          IN(plan)) \
@@ -48,7 +49,8 @@ enum stage_group {
     X(matches,     RETRIEVE,  LOOKUP,    IN(tier) IN(history) IN(preferences) IN(merge)) \
     X(survey,      RETRIEVE,  LOOKUP,    IN(exclusions)) \
     X(listing,     RETRIEVE,  LOOKUP,    IN(targeting) IN(matches) IN(survey)) \
-    X(facets,      RETRIEVE,  MERGE,     IN(listing)) \
+    X(recounts,    RETRIEVE,  LOOKUP,    IN(listing)) \
+    X(facets,      RETRIEVE,  MERGE,     IN(listing) IN(recounts)) \
     X(candidates,  RETRIEVE,  MERGE,     IN(tier) IN(history) IN(seeds) IN(exclusions) \
                                          IN(search) IN(lists) IN(matches) IN(listing)) \
     X(stock,       CHECK,     RANK,      IN(batch) IN(targeting) IN(references) \

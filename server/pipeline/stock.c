@@ -152,13 +152,23 @@ static void stock_prefetch(const struct stage_stock *self,
     }
 }
 
+/* With sold_out_last, the shards list a sold-out variant only if its product has no other. */
+static bool stock_is_optional(const struct stage_stock *self,
+                              const struct recommend_plan *plan,
+                              const struct stock_item *item)
+{
+    return plan->stock == RECOMMEND_STOCK_NONE || MUTANT(stock_unchecked) ||
+           (plan->listing.sold_out_last &&
+            hash_index_find(&self->candidates->index, item->sku_hash, NULL));
+}
+
 static enum status stock_reply(void *stage, struct stage_env *env,
                                const struct recommend_ask *ask,
                                const struct recommend_reply *reply,
                                struct coverage_range *effect)
 {
     struct stage_stock *self = stage;
-    bool any_stock = env->plan->stock == RECOMMEND_STOCK_NONE || MUTANT(stock_unchecked);
+
     effect->candidates = self->parts == NULL ? ask->sku_hash_count : 0;
     if (reply->status == STATUS_TOO_LARGE) {
         effect->outcome = COVERAGE_NONE;
@@ -187,9 +197,9 @@ static enum status stock_reply(void *stage, struct stage_env *env,
         item->sku = item->stock->found ? item->stock->sku : NULL;
         item->reply = copy;
         item->shard = ask->shard;
-        item->sellable =
-            item->sku != NULL &&
-            (any_stock ? item->sku->state == SKU_STATE_ACTIVE : item->stock->sellable);
+        item->sellable = item->sku != NULL && (stock_is_optional(self, env->plan, item)
+                                                   ? item->sku->state == SKU_STATE_ACTIVE
+                                                   : item->stock->sellable);
     }
     return stage_allocated(copy);
 }
@@ -236,7 +246,7 @@ static enum status stock_limit_kits(struct stage_stock *self, struct stage_env *
         }
         item->stock = stock;
         item->sellable = item->sellable &&
-                         (stock->sellable || env->plan->stock == RECOMMEND_STOCK_NONE);
+                         (stock->sellable || stock_is_optional(self, env->plan, item));
     }
     return STATUS_OK;
 }

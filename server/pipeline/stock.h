@@ -43,4 +43,11 @@ struct stage_stock {
 const struct stock_item *stock_reference(const struct stage_stock *stock,
                                          uint64_t sku_hash);
 
+/* Whether the item is listed after all that are in stock, whatever the rules say. */
+static inline bool stock_comes_last(const struct recommend_plan *plan,
+                                    const struct stock_item *item)
+{
+    return plan->listing.sold_out_last && item->stock != NULL && !item->stock->sellable;
+}
+
 #endif

@@ -149,6 +149,7 @@ static void verdicts_sort(struct stage_verdicts *self, const struct recommend_pl
         if (item.cause == DROP_NONE) {
             item.position =
                 (item.read->fetched ? reach : fmin(++position, reach)) / item.factor;
+            item.position = stock_comes_last(plan, item.read) ? HUGE_VAL : item.position;
         } else {
             /* It is counted as dropped if it stood before a shown item. Given items go last. */
             item.position = plan->given_count > 0 ? HUGE_VAL : position + 1;

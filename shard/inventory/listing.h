@@ -24,6 +24,7 @@ enum {
     LISTING_PRODUCTS_MAX = 1 << 18,
     LISTING_VALUES_MAX = 10000, /* of a facet */
     LISTING_KITS_MAX = 1000,
+    LISTING_CURRENCIES_MAX = 200,
     LISTING_EXCLUDED_MAX = 1 << 15,
     LISTING_ENOUGH =
         10, /* products with every word; with fewer, partial matches follow */
@@ -43,6 +44,11 @@ enum match_grade {
 enum {
     RELEVANCE_SCORE_ONE = 700000, /* of all words, each just somewhere in the name */
     RELEVANCE_GRADE_SHIFT = 30,
+    /* With word_ranking.marks_weak. No score reaches these bits. */
+    RELEVANCE_WEAKNESS_SHIFT = 28,
+    WEAK_WORD = 1,  /* it has some word only within a longer one */
+    WEAK_FIELD = 2, /* or only in its description */
+    WEAKNESS_MAX = WEAK_WORD | WEAK_FIELD,
 };
 
 /* A higher relevance is better. A partial match lacks a word, if only a connective. */
@@ -72,6 +78,7 @@ struct word_ranking {
     uint64_t sufficient; /* any of these makes a partial match */
     const uint32_t *weights;
     uint32_t weight_count;
+    bool marks_weak; /* level 5, for sorted pages */
 };
 
 struct word_spelling {
@@ -89,6 +96,9 @@ uint32_t word_typos_max(const struct word_query *query, uint32_t word);
 uint32_t word_typos(struct slice typed, struct slice word, uint32_t most);
 
 /* --- Matches --------------------------------------------------------------------------- */
+
+/* With sold_out_last, the ranks of matches in stock have this bit. */
+#define LISTING_RANK_IN_STOCK (UINT64_C(1) << 62)
 
 /* It travels as it is in memory, as does struct listing_value. */
 struct listing_match {
@@ -114,17 +124,46 @@ void listing_sort(struct listing_match *matches, uint32_t count);
 
 /* --- The query ------------------------------------------------------------------------- */
 
-/* Partial matches stay after the others, and SKUs without a price come last among each. */
+/* Weak and then partial matches stay after the others, and SKUs without a price come last among each. */
 enum listing_order {
     LISTING_BY_RELEVANCE,
     LISTING_CHEAPEST_FIRST,
     LISTING_DEAREST_FIRST,
+    LISTING_NEWEST_FIRST, /* level 5 */
 };
 
+static inline bool listing_is_by_price(enum listing_order order)
+{
+    return order == LISTING_CHEAPEST_FIRST || order == LISTING_DEAREST_FIRST;
+}
+
 struct listing_field {
-    enum sku_term_field field; /* BRAND, CATEGORY_PATH, PRODUCT, OPTION or ATTRIBUTE */
+    enum sku_term_field
+        field; /* BRAND, CATEGORY_PATH, PRODUCT, OPTION, ATTRIBUTE or PRICE */
     struct slice name;
+    bool next_level; /* of categories; the texts then keep a name that a path repeats */
 };
+
+/* Whether all tests of the filter are of the facet's field. */
+bool listing_tests_only(const struct filter *filter, const struct listing_field *facet);
+/* Whether that is true of one of its AND terms. `filter` may be NULL, also below. */
+bool listing_has_own_term(const struct filter *filter, const struct listing_field *facet);
+/* How many names of a category path lead to the deepest one that the filter selects; 0 if it selects none. */
+uint32_t listing_category_depth(const struct filter *filter, const struct slice *names,
+                                uint32_t count);
+
+/* One for each currency, ordered by its code. */
+struct price_ranges {
+    struct price_range {
+        struct inventory_money min;
+        struct inventory_money max;
+    } * ranges;
+    uint32_t count;
+};
+
+/* The arena has no limit. Returns false if there are too many currencies. */
+bool price_ranges_add(struct price_ranges *all, const struct inventory_money *price,
+                      struct arena *arena);
 
 /* Applies the request's promotions, which this layer does not know. */
 struct listing_pricer {
@@ -149,9 +188,9 @@ struct listing_query {
     uint32_t excluded_count;
     bool separate_variants;
     bool survey;
-    uint64_t misspelled;      /* of a survey; bit i: word i needs corrections */
-    enum listing_order order; /* of offered prices */
-    struct slice offers;      /* packed; empty: the list prices are offered */
+    uint64_t misspelled; /* of a survey; bit i: word i needs corrections */
+    enum listing_order order;
+    struct slice offers; /* packed; empty: the list prices are offered */
     /* Set on the shard. The arena has no limit. */
     enum status (*open_offers)(struct slice offers, int64_t now_ms, struct arena *arena,
                                struct listing_pricer **out_pricer);
@@ -159,6 +198,11 @@ struct listing_query {
     bool lists_kits;
     const struct listing_field *facets;
     uint32_t facet_count;
+    /* Level 5. */
+    bool relaxed; /* the filter's own terms of the first facet are ignored */
+    bool sold_out_last;
+    const uint64_t *sold_out; /* kits that lack parts, ascending */
+    uint32_t sold_out_count;
 };
 
 struct listing_survey {
@@ -216,6 +260,7 @@ struct listing_page {
     struct listing_kit *kits;
     uint32_t kit_count;
     bool approximate;
+    struct price_ranges prices; /* if a facet is PRICE */
 };
 
 /* For both, the page borrows from the shard and the arena. INVALID, BAD_FILTER, TOO_LARGE, OVERLOADED. */

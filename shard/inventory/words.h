@@ -60,6 +60,8 @@ struct word {
 
 typedef void word_visit(void *context, const struct word *word);
 void words_split(struct slice text, word_visit *visit, void *context);
+/* The text in lower case, without accents, and with single spaces only between words. Empty past the arena's limit. */
+struct slice words_normalize(struct slice text, struct arena *arena);
 /* The bytes of the first character. */
 size_t word_initial_size(struct slice word);
 /* The bytes of the first two characters; 0 if there is only one. */

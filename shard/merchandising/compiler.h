@@ -67,6 +67,7 @@ struct targeting_spec {
     size_t segment_count;
     const char *when;
     const struct Souk__V1__Schedule *schedule;
+    bool reads_query;
 };
 MUST_USE enum status compiler_targeting(struct compiler *compiler,
                                         const struct targeting_spec *spec,

@@ -19,7 +19,8 @@ static const struct filter_fact_name fact_names[] = {
     {field, FILTER_FACT_##kind,                                                          \
      FACT_##name == FACT_CUSTOMER_FUNNEL_STAGE ? "INACTIVE, BROWSING, CART, PURCHASED"   \
      : FACT_##name == FACT_CONTEXT_DAY         ? "mon, tue, wed, thu, fri, sat, sun"     \
-                                               : NULL},
+                                               : NULL,                                           \
+     .is_words = FACT_##name == FACT_CONTEXT_QUERY},
     FACT_TABLE(FACT_NAME)
 #undef FACT_NAME
 };
@@ -74,6 +75,7 @@ void visit_init(struct visit *visit, const struct merchandising *document,
     visit->facts[FACT_CONTEXT_CHANNEL] = filter_fact_text(context->channel);
     visit->facts[FACT_CONTEXT_LOCATION] = filter_fact_text(context->location);
     visit->facts[FACT_CONTEXT_MARKET] = filter_fact_text(context->market);
+    visit->facts[FACT_CONTEXT_QUERY] = filter_fact_text(context->query);
     memcpy(visit->currency, context->currency, sizeof visit->currency);
     visit->facts[FACT_CONTEXT_HOUR] = filter_fact_number(visit->minute / 60, 0);
     visit->facts[FACT_CONTEXT_DAY] =

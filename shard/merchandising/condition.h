@@ -15,6 +15,7 @@ enum condition_scope {
     CONDITION_SHOPPER = 4,
     CONDITION_DEMAND = 8, /* of an item; nodes may differ on it, so it decides no price */
     CONDITION_PRICE = 16, /* of an item, for promotions */
+    CONDITION_QUERY = 32, /* of a search; a quote has none, so it decides no price */
 };
 
 /* X(NAME, "field", scope, kind). The field of ATTRIBUTES or MONEY is a prefix with its dot. */
@@ -59,7 +60,9 @@ enum condition_scope {
     /* From here on, feature level 4. */                                                 \
     X(CUSTOMER_YEAR_ORDERS,    "customer.orders_365d",            SHOPPER, NUMBER)       \
     X(CUSTOMER_YEAR_SPEND,     "customer.spend_365d.",            SHOPPER, MONEY)        \
-    X(RULE_AGE,         "age_days",             DEMAND,  NUMBER)
+    X(RULE_AGE,         "age_days",             DEMAND,  NUMBER) \
+    /* From here on, feature level 5. */ \
+    X(CONTEXT_QUERY, "context.query", QUERY, TEXT)
 /* clang-format on */
 
 enum fact {
@@ -106,7 +109,8 @@ struct visit_context {
     struct slice channel;
     struct slice location;
     struct slice market;
-    char currency[4]; /* empty: the request names none */
+    struct slice query; /* words_normalize */
+    char currency[4];   /* empty: the request names none */
     bool has_offset;
     int32_t offset_minutes;
 };

@@ -14,7 +14,7 @@ static enum status choice_compile(struct compiler *compiler,
                                   struct content_choice *out)
 {
     const struct targeting_spec targeting = {spec->segments, spec->n_segments, spec->when,
-                                             spec->schedule};
+                                             .schedule = spec->schedule};
     const char *const texts[][2] = {{"title", spec->title},
                                     {"body", spec->body},
                                     {"url", spec->url},

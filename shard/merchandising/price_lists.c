@@ -49,7 +49,8 @@ static enum status compile_contract(struct compiler *compiler, struct price_list
 static enum status compile_list(struct compiler *compiler,
                                 const Souk__V1__PriceList *spec, struct price_list *out)
 {
-    const struct targeting_spec targeting = {spec->segments, spec->n_segments, "", NULL};
+    const struct targeting_spec targeting = {spec->segments, spec->n_segments,
+                                             .when = ""};
     *out = (struct price_list){.list.name = slice_from_string(spec->name),
                                .markets = spec->markets,
                                .market_count = spec->n_markets,

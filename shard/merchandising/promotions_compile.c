@@ -322,7 +322,7 @@ static enum status compile_promotion(struct compiler *compiler,
                                      struct promotion *out)
 {
     const struct targeting_spec targeting = {spec->segments, spec->n_segments, spec->when,
-                                             spec->schedule};
+                                             .schedule = spec->schedule};
     if (strlen(spec->description) > DESCRIPTION_BYTES_MAX) {
         return compiler_fail(compiler, "description", "is longer than %d bytes",
                              DESCRIPTION_BYTES_MAX);

@@ -91,7 +91,7 @@ static enum status rule_compile(struct compiler *compiler, const Souk__V1__Rule 
                                 struct rule *out)
 {
     const struct targeting_spec targeting = {spec->segments, spec->n_segments, spec->when,
-                                             spec->schedule};
+                                             spec->schedule, .reads_query = true};
     out->name = slice_from_string(spec->name);
     out->items_text = slice_from_string(spec->items);
     TRY(compiler_targeting(compiler, &targeting, &out->targeting));

@@ -113,7 +113,9 @@ enum status compiler_targeting(struct compiler *compiler,
         segment_set_add(&document->segments_used, segment);
     }
     TRY(compiler_condition(compiler, "when", spec->when,
-                           CONDITION_CONTEXT | CONDITION_SHOPPER, &out->when));
+                           (spec->reads_query ? CONDITION_QUERY : 0U) |
+                               CONDITION_CONTEXT | CONDITION_SHOPPER,
+                           &out->when));
     out->personal = out->by_segment || (filter_measure(out->when).facts &
                                         condition_facts_of(CONDITION_SHOPPER)) != 0;
     document->personal |= out->personal;

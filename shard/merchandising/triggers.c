@@ -140,7 +140,7 @@ static enum status triggers_audience(struct compiler *compiler,
                                      const Souk__V1__TriggerSpec *spec,
                                      struct triggers *out)
 {
-    const struct targeting_spec audience = {spec->segments, spec->n_segments, "", NULL};
+    const struct targeting_spec audience = {spec->segments, spec->n_segments, .when = ""};
     const Souk__V1__Schedule *quiet = spec->quiet_hours;
     bool personal = compiler->document->personal;
     memcpy(compiler->entry, "spec.triggers", sizeof "spec.triggers");

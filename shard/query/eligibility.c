@@ -114,7 +114,10 @@ static bool facet_is_whole(const struct listing_facet *facet)
     out->field = arena_copy(arena, in->field.data, in->field.len); \
     TRY(out->field != NULL || out->count == 0 ? STATUS_OK : STATUS_TOO_LARGE);
 
-CODEC(listing_field, ListingField, struct listing_field, (ENUM, field) (BYTES, name))
+CODEC(listing_field, ListingField, struct listing_field, (ENUM, field) (BYTES, name) (NUMBER, next_level))
+CODEC(listing_price_range, ListingPriceRange, struct price_range,
+    (CHARS, currency, min.currency) (NUMBER, min_units, min.units) (NUMBER, min_nanos, min.nanos)
+    (CHARS, currency, max.currency) (NUMBER, max_units, max.units) (NUMBER, max_nanos, max.nanos))
 CODEC(listing_kit, ListingKit, struct listing_kit, (NUMBER, sku_hash) (BYTES, parts))
 
 CODEC(listing_facet, ListingFacet, struct listing_facet,
@@ -128,6 +131,8 @@ QUERY_CODEC(listing_request, ListingRequest, listing_query,
     (NUMBERS, excluded, excluded, excluded_count, LISTING_EXCLUDED_MAX)
     (NUMBER, separate_variants) (NUMBER, survey) (NUMBER, misspelled)
     (ENUM, order) (BYTES, offers) (NUMBER, counts) (NUMBER, lists_kits)
+    (NUMBER, weak_last, ranking.marks_weak) (NUMBER, sold_out_last) (NUMBER, relaxed)
+    (NUMBERS, sold_out, sold_out, sold_out_count, LISTING_EXCLUDED_MAX)
     (LIST, facets, facets, facet_count, LISTING_FACETS_MAX, listing_field))
 
 CODEC(listing_spelling, ListingSpelling, struct word_spelling,
@@ -144,6 +149,7 @@ QUERY_CODEC(listing_response, ListingResponse, listing_page,
     (MESSAGE, eligible, eligible, eligible_response) (MESSAGE, survey, survey, listing_survey)
     (RAW_ARRAY, favoured, favoured_count) (RAW_ARRAY, best, best_count)
     (RAW_ARRAY, products, product_count) (NUMBER, singles) (NUMBER, approximate)
+    (LIST, price_ranges, prices.ranges, prices.count, LISTING_CURRENCIES_MAX, listing_price_range)
     (LIST, facets, facets, facet_count, LISTING_FACETS_MAX, listing_facet)
     (LIST, kits, kits, kit_count, LISTING_KITS_MAX, listing_kit))
 /* clang-format on */

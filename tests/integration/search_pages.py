@@ -87,7 +87,7 @@ def pages_have_each_product_once(cluster):
     for placement in "search", "new":
         item = node.Recommend(placement=placement, filter="sku_id = W1S", attributes=["pockets", "none"]).items[0]
         assert (item.product_id, [each.name for each in item.attributes]) == ("W1", ["pockets"])
-    for bad in ({"sort": "cost"}, {"offset": 10001}, {"facets": ["price"]}, {"facets": ["brand"] * 11},
+    for bad in ({"sort": "cost"}, {"offset": 10001}, {"facets": ["name"]}, {"facets": ["brand"] * 11},
                 {"attributes": [""]}, {"placement": "trending", "sort": "price"}):
         assert refusal(node.Recommend, **bad) == "INVALID_ARGUMENT", bad
 
@@ -160,6 +160,88 @@ def totals_follow_live_stock_and_the_parts_of_kits(cluster):
         assert (total(), total(mode="STOCK_MODE_NONE")) == (left, 2)
 
 
+def counts(facet):
+    return {each.value: each.count for each in facet.values}
+
+
+def one_request_has_the_facets_of_a_category_page(cluster):
+    terms = {"brand": "(brand = north OR brand = west)", "options.size": "options.size = L", "price": "offered_price < 50"}
+    answer = cluster.Recommend(filter=f"({WEAR} AND {' AND '.join(terms.values())})", facets=[*terms, "category.next"],
+                               multi_select=True)
+    for field, facet in zip(terms, answer.facets, strict=False):
+        others = " AND ".join([WEAR, *(term for name, term in terms.items() if name != field)])
+        assert facet == cluster.Recommend(filter=others, facets=[field]).facets[0], field
+    wanted = [each for each in SKUS if each["brand"] in ("north", "west") and each["sku_id"].endswith("L")]
+    assert [(each.min.units, each.max.units, each.max.currency) for each in answer.facets[2].ranges] == [
+        (min(map(price, wanted)), max(map(price, wanted)), "EUR")]
+    assert counts(answer.facets[3]) == collections.Counter(
+        " > ".join(each["category_path"]) for each in wanted if price(each) < 50)
+    assert answer.total == sum(counts(answer.facets[3]).values()) and "south" in counts(answer.facets[0])
+    top = counts(cluster.Recommend(facets=["category.next"]).facets[0])
+    assert top["Wear"] == 1300 and not any(" > " in value for value in top), top
+    assert not cluster.Recommend(filter='category = "Wear > Hats"', facets=["category.next"]).facets[0].values
+
+
+def other_parts_of_a_page_change_no_count(cluster):
+    request = {"filter": WEAR, "facets": FACETS}
+    first, listing = cluster.RecommendPage(placements=[{"placement": "trending", "filter": WEAR}, request]).placements
+    alone = cluster.Recommend(**request)
+    assert (listing.total, listing.facets) == (alone.total, alone.facets)
+    assert not {item.sku_id[:-1] for item in first.items} & {item.sku_id[:-1] for item in listing.items}
+
+
+def weak_matches_follow_on_sorted_pages(cluster):
+    def described(text):
+        return [{"name": "description", "text": text}]
+
+    load(cluster, "yoga", [
+        sku("CUFF", "Yoga cuff", 1, attributes=described("A matte finish")),
+        sku("STRAP", "Strap", 2, attributes=described("Carries a yoga mat")), sku("FLASK", "Matte yoga flask", 3),
+        sku("THIN", "Thin yoga mats", 20, release_time={"seconds": 2000}),
+        sku("THICK", "Thick yoga mat", 30, release_time={"seconds": 1000})])
+    for sort, mats in ("price", ["THIN", "THICK"]), ("-price", ["THICK", "THIN"]), ("newest", ["THIN", "THICK"]):
+        assert shown(cluster, query="yoga mat", sort=sort, all_words=True) == [*mats, "FLASK", "STRAP", "CUFF"], sort
+
+
+def a_rule_can_test_the_query(cluster):
+    rule = {"name": "q", "when": 'context.query:"YOGA Mat"', "items": "sku_id = STRAP", "pin": 1}
+    apply(cluster, rules=[rule])
+    assert [shown(cluster, query=query)[0] == "STRAP" for query in (" Yóga  mats", "yoga")] == [True, False]
+    apply(cluster)
+    offer = {"name": "s", "when": "context.query = a", "percent": "5"}
+    assert refusal(cluster.nodes[0].ApplyMerchandising, spec={"promotions": [offer]}) == "INVALID_ARGUMENT"
+
+
+def sold_out_products_come_last_on_request(cluster):
+    """Of the even boots only size S is left. The others sold best, and the shopper wears L."""
+    load(cluster, "boots", [sku(f"B{n}{size}", "Boot", 1 + n, brand="boots", product_id=f"B{n}", tracking="SKU_TRACKING_TRACKED",
+                                options=[{"name": "size", "text": size}]) for n in range(60) for size in "SL"])
+    cluster.UpsertSku(sku={"sku_id": "PAIR", "name": "Boot", "brand": "boots", "kit": {"parts": [{"sku_id": "B1S", "quantity": 2}]}})
+    for n in range(0, 60, 2):
+        cluster.SetStock(sku_id=f"B{n}S", location_id="a", on_hand=1)
+        buy(cluster, "walker", f"B{n + 1}L", "PAIR")
+    for rules in [], [{"name": "b", "items": "price < 20", "bury": 100}, {"name": "p", "items": "product_id = B3", "pin": 1}]:
+        apply(cluster, rules=rules)
+        for fields in {}, {"query": "boot"}, {"sort": "price"}, {"stock": {"mode": "STOCK_MODE_NONE"}}:
+            items = pages(cluster, count=12, filter="brand = boots", sold_out_last=True, customer_id="walker", **fields)
+            assert [item.stock.available for item in items] == [1] * 30 + [0] * 31, (rules, fields)
+            assert len({item.product_id for item in items}) == 61
+    apply(cluster)
+
+
+def the_next_volume_of_a_series_is_among_her_ten(cluster):
+    def volume(number, **fields):
+        blurb = " ".join(f"{letter * 3}{'xyz'[number]}o" for letter in "bcdfghjklmnp")
+        return sku(f"VOL{number}", "Ember saga", attributes=[{"name": "description", "text": blurb}], **fields)
+
+    load(cluster, "books", [volume(0), volume(1), volume(2, release_time=None)])
+    for reader in range(10):
+        buy(cluster, f"reader{reader}", "VOL0", "VOL1", *(f"W{n}M" for n in range(30)))
+    buy(cluster, "fan", "VOL0", "VOL1", "W0M", "W2M")
+    buy(cluster, "dabbler", "VOL0", "W0M", "W2M")
+    assert ["VOL2" in shown(cluster, placement="for-you", customer_id=who, count=10) for who in ("fan", "dabbler")] == [True, False]
+
+
 def pages_are_the_same_after_a_split(cluster):
     def read():
         answers = [cluster.Recommend(facets=FACETS, **each) for each in (
@@ -180,4 +262,10 @@ if __name__ == "__main__":
     run(rules_hold_on_every_page, everybody)
     run(the_offered_price_filters_and_sorts, everybody)
     run(totals_follow_live_stock_and_the_parts_of_kits, everybody)
+    run(one_request_has_the_facets_of_a_category_page, everybody)
+    run(other_parts_of_a_page_change_no_count, everybody)
+    run(weak_matches_follow_on_sorted_pages, everybody)
+    run(a_rule_can_test_the_query, everybody)
+    run(sold_out_products_come_last_on_request, everybody)
+    run(the_next_volume_of_a_series_is_among_her_ten, everybody)
     run(pages_are_the_same_after_a_split, everybody)

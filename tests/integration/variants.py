@@ -91,6 +91,11 @@ def any_variant_or_the_product_is_the_same_seed():
         assert ask(placement="also-bought", seeds=[seed], count=2) == [("belt", 12), ("socks", 1)], seed
         assert ask(placement="bought-together", cart=[seed], count=1) == [("belt", 12)], seed
         assert ask(placement="session", session_items=[seed], exclude_seen=True, count=1) == [("belt", 12)], seed
+    for node in NODES:
+        answer = node.Recommend(placement="also-bought", seeds=["jeans-XS"], count=1)
+        for each in answer, node.ExplainAnswer(answer_id=answer.answer_id):
+            reason = each.items[0].reasons[0]
+            assert (reason.related_sku_id, reason.related_product_id) == ("jeans-XS", "jeans")
 
 
 def a_buyer_of_three_sizes_votes_once():

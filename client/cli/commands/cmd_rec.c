@@ -83,7 +83,8 @@ bool rec_check(struct cli *cli, json_t *request)
     }
     bool searches = field_text(request, "query")[0] != '\0' ||
                     rec_has(request, "offset") || rec_has(request, "sort") ||
-                    rec_has(request, "facets") ||
+                    rec_has(request, "facets") || field_flag(request, "sold_out_last") ||
+                    field_flag(request, "multi_select") ||
                     field_is(request, "placement", "search");
     if (!at_hand && !searches && !rec_has(request, "placement")) {
         if (!rec_is_personal(request) && !rec_has(request, "filter")) {
@@ -172,6 +173,12 @@ static void rec_print_facets(FILE *out, const json_t *shown)
             text_show(field_text(json_array_get(values, n), "value"), text);
             fprintf(out, "%s %s (%lld)", n > 0 ? "," : "", text,
                     (long long)field_number(json_array_get(values, n), "count"));
+        }
+        const json_t *ranges = json_object_get(facet, "ranges");
+        for (size_t n = 0; n < json_array_size(ranges); n++) {
+            const json_t *range = json_array_get(ranges, n);
+            fprintf(out, "%s %s to %s %s", n > 0 ? "," : "", field_text(range, "min"),
+                    field_text(range, "max"), field_text(range, "currency"));
         }
         fputc('\n', out);
     }

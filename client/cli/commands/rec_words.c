@@ -65,7 +65,11 @@ static void rec_reason_words(const json_t *reason, const json_t *names,
                              char out[REC_WORDS_BYTES])
 {
     const char *id = field_text(reason, "related_sku_id"), *name = field_text(names, id);
-    const char *related = name[0] != '\0' ? name : id[0] != '\0' ? id : "another item";
+    const char *product = field_text(reason, "related_product_id");
+    const char *related = name[0] != '\0'      ? name
+                          : product[0] != '\0' ? product
+                          : id[0] != '\0'      ? id
+                                               : "another item";
     for (size_t i = 0; i < sizeof rec_sentences / sizeof rec_sentences[0]; i++) {
         if (field_is(reason, "kind", rec_sentences[i].kind)) {
             rec_add(out, "%s", rec_sentences[i].before);

@@ -70,6 +70,7 @@ static const struct view reason_view = {
     VIEW_FIELDS(
         {"kind", view_enum, .text = "REASON_KIND_"},
         {"related_sku_id", view_value},
+        {"related_product_id", view_value},
         {"location_id", view_value},
         {"evidence_count", view_always},
         {"at_least", view_always},
@@ -148,8 +149,13 @@ static const struct view facet_value_view = {
     VIEW_FIELDS({"value", view_value}, {"count", view_always}),
 };
 
+static const struct view price_range_view = {
+    VIEW_FIELDS({"min", view_money}, {"max", view_money, .text = "currency"}),
+};
+
 static const struct view facet_view = {
-    VIEW_FIELDS({"field", view_value}, {"values", view_list_always, .view = &facet_value_view}),
+    VIEW_FIELDS({"field", view_value}, {"values", view_list_always, .view = &facet_value_view},
+                {"ranges", view_list, .view = &price_range_view}),
 };
 
 const struct view answer_view = {

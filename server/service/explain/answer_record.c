@@ -13,6 +13,7 @@ struct answer_reason {
     double weight;
     uint64_t evidence_count;
     char *related_sku_id;
+    char *related_product_id;
     char *location_id;
     char *rule;
     uint8_t kind;
@@ -125,6 +126,7 @@ static size_t answer_block_bytes(const struct recommend_flow *flow,
                 strlen(item->sku_id) + strlen(item->name) + 2;
         for (size_t k = 0; k < item->n_reasons; k++) {
             size += strlen(item->reasons[k]->related_sku_id) +
+                    strlen(item->reasons[k]->related_product_id) + 1 +
                     strlen(item->reasons[k]->location_id) +
                     strlen(item->reasons[k]->rule) + 3;
         }
@@ -175,6 +177,8 @@ static void answer_take_texts(struct answer_block *block, struct answer_item *ou
         const char *related = item->reasons[i]->related_sku_id;
         const char *location = item->reasons[i]->location_id;
         out->reasons[i].related_sku_id = answer_text(block, related, strlen(related));
+        const char *product = item->reasons[i]->related_product_id;
+        out->reasons[i].related_product_id = answer_text(block, product, strlen(product));
         out->reasons[i].location_id = answer_text(block, location, strlen(location));
         out->reasons[i].rule =
             answer_text(block, item->reasons[i]->rule, strlen(item->reasons[i]->rule));
@@ -376,6 +380,7 @@ static void answer_tell_reasons(const struct answer_item *item,
         souk__v1__reason__init(each);
         each->kind = (Souk__V1__ReasonKind)item->reasons[i].kind;
         each->related_sku_id = item->reasons[i].related_sku_id;
+        each->related_product_id = item->reasons[i].related_product_id;
         each->location_id = item->reasons[i].location_id;
         each->rule = item->reasons[i].rule;
         each->evidence_count = item->reasons[i].evidence_count;

@@ -83,6 +83,10 @@ static enum status apply_check(const struct document_call *call, struct problem 
         status = service_require_level(call->edge.service, FEATURE_LEVEL_4,
                                        document->level_4_field, problem);
     }
+    if (status == STATUS_OK && (document->facts_used >> FACT_CONTEXT_QUERY & 1) != 0) {
+        status = service_require_level(call->edge.service, FEATURE_LEVEL_5,
+                                       "context.query", problem);
+    }
     merchandising_unpin(document);
     return status;
 }

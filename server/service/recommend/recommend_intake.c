@@ -272,6 +272,7 @@ static enum status recommend_filter_text(struct recommend_run *run, const char *
     TRY(offer_filter_parse(slice_from_string(text), service_now().wall_ms,
                            run->edge.arena, &filter, problem));
     struct filter_measures measures = filter_measure(filter);
+    run->plan.listing.filter = filter;
     run->plan.filter_narrows = measures.narrows && measures.facts == 0;
     if (measures.options) {
         TRY(service_require_level(run->edge.service, FEATURE_LEVEL_2,
@@ -353,6 +354,8 @@ static enum status recommend_query_text(struct recommend_run *run,
     plan->listing.all_words = request->all_words;
     const struct recommend_wanted wanted = {plan->filter_context, query.parsed};
     plan->query = query.packed;
+    plan->context.query = words_normalize(slice_from_string(request->query),
+                                          arena_child(run->edge.arena, 0));
     plan->filter = recommend_wanted_match;
     plan->filter_context = arena_copy(run->edge.arena, &wanted, sizeof wanted);
     plan->filter_narrows = !searches;

@@ -48,7 +48,7 @@ enum status recommend_group_field(const char *path, struct slice *field,
 bool recommend_is_paged(const Souk__V1__RecommendRequest *request)
 {
     return request->_offset_case != 0 || request->sort[0] != '\0' ||
-           request->n_facets > 0;
+           request->n_facets > 0 || request->multi_select || request->sold_out_last;
 }
 
 static enum status listing_read_name(const char *path, const char *text,
@@ -90,6 +90,15 @@ static enum status listing_read_facets(struct recommend_run *run,
         struct slice name;
         TRY(listing_read_name(FIELD_PATH("facets[%zu]", i), request->facets[i], &name,
                               problem));
+        const bool prices = strcmp(request->facets[i], "price") == 0;
+        if (prices || strcmp(request->facets[i], "category.next") == 0) {
+            TRY(service_require_level(run->edge.service, FEATURE_LEVEL_5,
+                                      "the facet price or category.next", problem));
+            fields[i] = (struct listing_field){
+                prices ? SKU_TERM_PRICE : SKU_TERM_CATEGORY_PATH, .next_level = !prices};
+            run->plan.listing.counts_prices |= prices;
+            continue;
+        }
         TRY(recommend_group_field(FIELD_PATH("facets[%zu]", i), &name, &kind, problem));
         fields[i] = plan_group_field(kind, name);
     }
@@ -122,12 +131,25 @@ enum status recommend_listing_intake(struct recommend_run *run,
     }
     plan->listing.order = strcmp(sort, "price") == 0    ? LISTING_CHEAPEST_FIRST
                           : strcmp(sort, "-price") == 0 ? LISTING_DEAREST_FIRST
+                          : strcmp(sort, "newest") == 0 ? LISTING_NEWEST_FIRST
                                                         : LISTING_BY_RELEVANCE;
     REJECT_IF(!plan_is_sorted(plan) && sort[0] != '\0' && strcmp(sort, "relevance") != 0,
-              "sort", "expected price, -price (the highest first) or relevance");
+              "sort", "expected price, -price (the highest first), newest or relevance");
     REJECT_IF(request->offset > RECOMMEND_FLOW_OFFSET_MAX, "offset",
               "at most %d; narrow the filter, or read the whole catalogue with ListSkus",
               RECOMMEND_FLOW_OFFSET_MAX);
+    if (request->multi_select || request->sold_out_last ||
+        plan->listing.order == LISTING_NEWEST_FIRST) {
+        TRY(service_require_level(run->edge.service, FEATURE_LEVEL_5,
+                                  "multi_select, sold_out_last or the order newest",
+                                  problem));
+    }
+    plan->listing.multi_select = request->multi_select;
+    plan->listing.sold_out_last = request->sold_out_last;
+    if (request->sold_out_last && plan->stock == RECOMMEND_STOCK_NONE) {
+        plan->stock =
+            RECOMMEND_STOCK_INDEXED; /* the same read, and it still hides nothing */
+    }
     plan->listing.offset = request->offset;
     plan->listing.page_size = plan->count;
     plan->count += request->offset;
@@ -172,6 +194,15 @@ static Souk__V1__FacetValue *facet_value_reply(const struct facet_value *value,
     return message;
 }
 
+static Souk__V1__PriceRange *price_range_reply(const struct price_range *range,
+                                               struct reply *reply)
+{
+    REPLY_BEGIN(reply, message, PriceRange, price_range);
+    message->min = reply_money(reply, &range->min);
+    message->max = reply_money(reply, &range->max);
+    return message;
+}
+
 static Souk__V1__Facet *facet_reply(const char *field, const struct facet_values *all,
                                     struct reply *reply)
 {
@@ -179,6 +210,8 @@ static Souk__V1__Facet *facet_reply(const char *field, const struct facet_values
     message->field = reply_string(reply, field);
     REPLY_EACH(reply, message, values, all->count,
                facet_value_reply(&all->values[i], reply));
+    REPLY_EACH(reply, message, ranges, all->prices.count,
+               price_range_reply(&all->prices.ranges[i], reply));
     return message;
 }
 
@@ -201,7 +234,7 @@ void recommend_listing_reply(const struct recommend_flow *flow, struct reply *re
     }
     answer->_total_case = SOUK__V1__RECOMMEND_RESPONSE___TOTAL_TOTAL;
     answer->total = flow->facets.total;
-    answer->approximate = flow->listing.approximate;
+    answer->approximate = flow->listing.approximate || flow->recounts.approximate;
     REPLY_EACH(
         reply, answer, facets, flow->plan.listing.facet_count,
         facet_reply(flow->plan.listing.facet_names[i], &flow->facets.of_field[i], reply));

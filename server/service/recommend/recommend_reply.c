@@ -60,6 +60,14 @@ static void recommend_reasons(const struct recommend_flow *flow,
         if (why->related_sku_hash != 0) {
             reason->related_sku_id =
                 reply_text(reply, recommend_flow_sku_id(flow, why->related_sku_hash));
+            const struct stock_item *seed =
+                flow->plan.by_product
+                    ? stock_reference(&flow->stock,
+                                      seeds_sku(&flow->seeds, why->related_sku_hash))
+                    : NULL;
+            if (seed != NULL && seed->sku != NULL) {
+                reason->related_product_id = reply_text(reply, seed->sku->product_id);
+            }
         }
         if (why->place != 0) {
             reason->location_id = recommend_location(flow, why->place, reply);

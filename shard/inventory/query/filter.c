@@ -5,6 +5,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/inventory/query/filter_private.h"
+#include "shard/inventory/words.h"
 
 /* --- Words ------------------------------------------------------------------------- */
 
@@ -367,6 +368,9 @@ static enum status filter_read_value(struct filter_parser *parser, struct filter
     const char *choices = fact ? parser->vocabulary->names[test->fact].choices : NULL;
     if (choices != NULL && !filter_is_choice(choices, value->text)) {
         return filter_fail(parser, at, choices);
+    }
+    if (fact && parser->vocabulary->names[test->fact].is_words) {
+        value->text = words_normalize(value->text, arena_child(parser->arena, 0));
     }
     if (fact && test->fact_kind == FILTER_FACT_FLAG && !value->is_flag) {
         return filter_fail(parser, at, "true or false");

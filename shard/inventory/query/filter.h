@@ -78,6 +78,8 @@ struct filter_fact_name {
     const char *field;
     enum filter_fact_kind kind;
     const char *choices; /* of a TEXT that has only these values: "A, B"; or NULL */
+    bool
+        is_words; /* a TEXT from words_normalize, which is then applied to the values too */
 };
 
 struct filter_vocabulary {

@@ -57,10 +57,10 @@ enum status item_facts_parse(struct slice text, int64_t now_ms, struct arena *ar
                              const struct filter **out_filter)
 {
     static const struct filter_fact_name names[ITEM_FACTS] = {
-        [ITEM_FACT_AVAILABLE] = {"stock.available", FILTER_FACT_NUMBER, NULL},
-        [ITEM_FACT_MARGIN] = {"margin", FILTER_FACT_NUMBER, NULL},
-        [ITEM_FACT_MARGIN_PERCENT] = {"margin_percent", FILTER_FACT_NUMBER, NULL},
-        [ITEM_FACT_COVER] = {"stock.days_of_cover", FILTER_FACT_NUMBER, NULL},
+        [ITEM_FACT_AVAILABLE] = {"stock.available", .kind = FILTER_FACT_NUMBER},
+        [ITEM_FACT_MARGIN] = {"margin", .kind = FILTER_FACT_NUMBER},
+        [ITEM_FACT_MARGIN_PERCENT] = {"margin_percent", .kind = FILTER_FACT_NUMBER},
+        [ITEM_FACT_COVER] = {"stock.days_of_cover", .kind = FILTER_FACT_NUMBER},
     };
     const struct filter_vocabulary vocabulary = {
         .sku = true, .now_ms = now_ms, .names = names, .facts = (1U << ITEM_FACTS) - 1};
@@ -77,7 +77,7 @@ enum status offer_filter_parse(struct slice text, int64_t now_ms, struct arena *
                                const struct filter **out_filter, struct problem *problem)
 {
     static const struct filter_fact_name names[] = {
-        [OFFER_FACT] = {"offered_price", FILTER_FACT_NUMBER, NULL}};
+        [OFFER_FACT] = {"offered_price", .kind = FILTER_FACT_NUMBER}};
     const struct filter_vocabulary vocabulary = {
         .sku = true, .now_ms = now_ms, .names = names, .facts = 1U << OFFER_FACT};
     return filter_parse_facts(text, &vocabulary, arena, out_filter, problem);

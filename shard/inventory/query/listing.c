@@ -2,6 +2,7 @@
 /* Runs a listing in slices, and keeps the best match of each product. */
 #include "shard/inventory/query/listing_private.h"
 
+#include "shard/base/sorted.h"
 #include "shard/inventory/query/location_set.h"
 
 enum {
@@ -30,6 +31,9 @@ static enum status run_begin(struct listing_slice *slice)
     run->page.favoured = run->favoured_matches =
         arena_alloc(run->arena, (query->favoured_count + 1) * sizeof *run->best);
     run->batch.remaining = 1;
+    for (uint32_t i = 0; i < slice->query->facet_count; i++) {
+        run->counts_prices |= slice->query->facets[i].field == SKU_TERM_PRICE;
+    }
     run->favoured_filter = arena_zalloc(run->arena, FAVOURED_FILTER_BITS / 8);
     for (uint32_t i = 0; i < query->favoured_count; i++) {
         run->favoured_filter[query->favoured[i] % FAVOURED_FILTER_BITS / 64] |=
@@ -109,19 +113,49 @@ static void run_note_kit(struct listing_slice *slice, uint32_t number)
         (struct listing_kit){row->node.hash, arena_slice(slice->run->arena, sku.kit)};
 }
 
-static uint64_t price_rank(enum listing_order order, uint32_t relevance,
-                           const struct inventory_money *price)
+/* From 1 to `end` + 2. */
+static int64_t price_rank(enum listing_order order, int64_t end,
+                          const struct inventory_money *price)
 {
-    const int64_t end = INT64_C(1) << 61;
     int64_t micros = price->units < 0 || price->nanos < 0 ? 0
                      : price->units < end / MICROS
                          ? price->units * MICROS + price->nanos / (MONEY_NANOS / MICROS)
                          : end;
-    int64_t rank = !money_given(price)
-                       ? 1
-                       : 2 + (order == LISTING_DEAREST_FIRST ? micros : end - micros);
-    return (uint64_t)(rank +
-                      (relevance_grade(relevance) > GRADE_SOME_WORDS ? 2 * end : 0));
+    return !money_given(price)
+               ? 1
+               : 2 + (order == LISTING_DEAREST_FIRST ? micros : end - micros);
+}
+
+/* Without `marks_weak`, the ranks must equal those of shards at level 4. */
+static uint64_t sorted_rank(const struct listing_slice *slice, uint32_t number,
+                            uint32_t relevance, const struct inventory_money *price)
+{
+    const struct listing_query *query = slice->query;
+    const int64_t end = INT64_C(1) << (query->ranking.marks_weak ? 58 : 61);
+    const uint32_t strongest = 1 + (query->ranking.marks_weak ? WEAKNESS_MAX : 0);
+    const int64_t strength =
+        relevance_grade(relevance) > GRADE_SOME_WORDS
+            ? strongest - (relevance >> RELEVANCE_WEAKNESS_SHIFT & WEAKNESS_MAX)
+            : 0;
+    const int64_t value =
+        listing_is_by_price(query->order)
+            ? price_rank(query->order, end, price)
+            : end +
+                  sku_index_arrival_ms(slice->inventory->index, number, INT64_MAX) % end;
+    return (uint64_t)(value + strength * 2 * end);
+}
+
+static bool run_has_stock(struct listing_slice *slice, uint32_t at,
+                          const struct sku_summary *sku, unsigned doubts)
+{
+    const struct listing_query *query = slice->query;
+    const size_t kit =
+        LOWER_BOUND(i, query->sold_out_count, query->sold_out[i] < sku->hash);
+    struct inventory_money unused;
+    return (doubts & DOUBT_SOLD_OUT) == 0 &&
+           (kit == query->sold_out_count || query->sold_out[kit] != sku->hash) &&
+           ((doubts & DOUBT_STOCK) == 0 ||
+            listing_admits(slice, at, DOUBT_STOCK, &unused));
 }
 
 static inline bool run_favours(const struct listing_run *run, uint64_t hash)
@@ -197,6 +231,8 @@ static enum status run_check_batch(struct listing_slice *slice, uint64_t work_ma
     const struct sku_summary *summaries = sku_index_summaries(slice->inventory->index);
     struct listing_run *run = slice->run;
     struct listing_batch *batch = &run->batch;
+    const unsigned admitting =
+        slice->query->sold_out_last ? DOUBT_PRICE | DOUBT_DOCUMENT : UINT8_MAX;
     for (; batch->checked < batch->count && slice->scan.work < work_max;
          slice->scan.work++) {
         uint32_t at = batch->checked++, number = batch->numbers[at],
@@ -207,7 +243,8 @@ static enum status run_check_batch(struct listing_slice *slice, uint64_t work_ma
         unsigned doubts = batch->doubts[at] | (sku->allotted ? DOUBT_STOCK : 0U);
         struct listing_match match = {
             .rank = relevance,
-            .detail = (uint64_t)sku->tie << 32 | relevance,
+            .detail = (uint64_t)sku->tie << 32 |
+                      (relevance & ~((uint32_t)WEAKNESS_MAX << RELEVANCE_WEAKNESS_SHIFT)),
             .sku_hash = sku->hash,
             .group = sku->product != 0 && !slice->query->separate_variants ? sku->product
                                                                            : sku->hash};
@@ -215,11 +252,19 @@ static enum status run_check_batch(struct listing_slice *slice, uint64_t work_ma
             (run->excluded.count > 0 &&
              (hash_index_find(&run->excluded, match.sku_hash, NULL) ||
               hash_index_find(&run->excluded, match.group, NULL))) ||
-            (doubts != 0 && !listing_admits(slice, at, doubts, &price))) {
+            ((doubts & admitting) != 0 &&
+             !listing_admits(slice, at, doubts & admitting, &price))) {
             continue;
         }
         if (slice->query->order != LISTING_BY_RELEVANCE) {
-            match.rank = price_rank(slice->query->order, relevance, &price);
+            match.rank = sorted_rank(slice, number, relevance, &price);
+        }
+        if (slice->query->sold_out_last && run_has_stock(slice, at, sku, doubts)) {
+            match.rank |= LISTING_RANK_IN_STOCK;
+        }
+        if (run->counts_prices &&
+            !price_ranges_add(&run->page.prices, &price, run->arena)) {
+            run->page.approximate = true;
         }
         if (sku->kit && slice->query->lists_kits) {
             run_note_kit(slice, number);

@@ -66,9 +66,6 @@ static void value_name(struct buffer *out, struct listing_field facet,
     uint32_t count = path ? sku->category_count : 1;
     for (uint32_t i = 0; i < count; i++) {
         bool counted = all[i].size > 0 && all[i].size <= LISTING_VALUE_BYTES_MAX;
-        for (uint32_t before = 0; before < i; before++) {
-            counted = counted && !slice_equal(all[before], all[i]);
-        }
         if (counted) {
             buffer_append(out, &(uint8_t){(uint8_t)(all[i].size - 1)}, 1);
             buffer_append_slice(out, all[i]);
@@ -141,9 +138,25 @@ struct value_tally {
     uint32_t end;       /* of its products so far */
 };
 
+/* Appends packed texts, each once. */
+static void texts_append_distinct(struct buffer *out, struct slice texts)
+{
+    for (size_t at = 0; at < texts.size; at += texts.data[at] + 2U) {
+        const struct slice text = slice_of(texts.data + at, texts.data[at] + 2U);
+        size_t first = 0;
+        while (first < at && memcmp(texts.data + first, text.data, text.size) != 0) {
+            first += texts.data[first] + 2U;
+        }
+        if (first == at) {
+            buffer_append_slice(out, text);
+        }
+    }
+}
+
 /* Drops the repeats among each value's products, and the values without matches. */
 static void facet_pack(struct listing_run *run, const struct facet_column *column,
-                       const struct value_tally *tallies, uint32_t *products)
+                       const struct value_tally *tallies, uint32_t *products,
+                       bool whole_paths)
 {
     struct listing_value *values =
         arena_alloc(run->arena, (column->terms.count + 1) * sizeof *values);
@@ -164,10 +177,12 @@ static void facet_pack(struct listing_run *run, const struct facet_column *colum
             facet.product_count += last_id[product] != id;
             last_id[product] = id;
         }
+        const size_t before = texts.size;
+        (whole_paths ? buffer_append_slice : texts_append_distinct)(&texts,
+                                                                    column->texts[index]);
         values[facet.value_count++] =
             (struct listing_value){tally.counts[1], facet.product_count - first,
-                                   (uint32_t)column->texts[index].size};
-        buffer_append_slice(&texts, column->texts[index]);
+                                   (uint32_t)(texts.size - before)};
     }
     facet.texts = arena_slice(run->arena, buffer_slice(&texts));
     buffer_close(&texts);
@@ -180,6 +195,10 @@ void listing_facets_count(struct listing_slice *slice, uint64_t work_max)
     const struct sku_index *index = slice->inventory->index;
     struct listing_run *run = slice->run;
     const struct listing_field facet = slice->query->facets[run->page.facet_count];
+    if (facet.field == SKU_TERM_PRICE) {
+        run->page.facets[run->page.facet_count++] = (struct listing_facet){0};
+        return;
+    }
     struct facet_column *column = facet_cache_column(
         sku_index_facets(index),
         sku_term_present(slice->inventory->options.hash_seed, facet.field, facet.name),
@@ -207,7 +226,7 @@ void listing_facets_count(struct listing_slice *slice, uint64_t work_max)
         products[tally->end] = members[i].product;
         tally->end += members[i].product < LISTING_PRODUCTS_MAX;
     }
-    facet_pack(run, column, tallies, products);
+    facet_pack(run, column, tallies, products, facet.next_level);
     run->facets.rows_read = 0;
     slice->scan.work += id_end + count / 2;
 }

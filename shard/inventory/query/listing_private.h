@@ -12,6 +12,8 @@ enum doubt {
     DOUBT_STOCK = 1,
     DOUBT_PRICE = 2,    /* a test needs its price */
     DOUBT_DOCUMENT = 4, /* a test needs more */
+    DOUBT_SOLD_OUT =
+        8, /* no doubt: with sold_out_last, the bitmaps say that it has no stock */
 };
 
 /* A part of the filter, or a condition that leaves SKUs out. */
@@ -52,6 +54,7 @@ struct listing_run {
     uint32_t number_end;
     struct listing_test *tests;
     uint32_t test_count;
+    bool counts_prices;
     struct listing_pricer *pricer; /* NULL without offers */
     struct listing_batch batch;
     struct hash_index excluded;

@@ -41,6 +41,20 @@ static void listing_test_add(struct listing_run *run, const struct filter *filte
         test->cost.searches < measures.tests ? test->cost.searches : measures.tests;
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): bounded by FILTER_DEPTH_MAX */
+static void listing_terms_add(struct listing_slice *slice, const struct filter *filter)
+{
+    const struct listing_query *query = slice->query;
+    if (filter->kind == FILTER_AND && !filter->negated) {
+        for (const struct filter *part = filter->parts; part != NULL; part = part->next) {
+            listing_terms_add(slice, part);
+        }
+    } else if (!query->relaxed || query->facet_count == 0 ||
+               !listing_tests_only(filter, query->facets)) {
+        listing_test_add(slice->run, filter, query->eligible.filter, false);
+    }
+}
+
 enum status listing_tests_parse(struct listing_slice *slice)
 {
     const struct eligibility_query *query = &slice->query->eligible;
@@ -52,11 +66,8 @@ enum status listing_tests_parse(struct listing_slice *slice)
     run->tests = arena_alloc(run->arena,
                              (filter_measure(filter).tests + query->condition_count + 1) *
                                  sizeof *run->tests);
-    for (filter = filter != NULL && filter->kind == FILTER_AND && !filter->negated
-                      ? filter->parts
-                      : filter;
-         filter != NULL; filter = filter->next) {
-        listing_test_add(run, filter, query->filter, false);
+    if (filter != NULL) {
+        listing_terms_add(slice, filter);
     }
     for (uint32_t i = 0; i < query->condition_count; i++) {
         TRY(item_facts_parse(arena_slice(run->arena, query->conditions[i]),
@@ -73,7 +84,10 @@ enum status listing_tests_parse(struct listing_slice *slice)
 static unsigned tests_narrow(struct listing_slice *slice, roaring_bitmap_t *skus,
                              roaring_bitmap_t *suspects)
 {
-    unsigned doubts = slice->query->order != LISTING_BY_RELEVANCE ? DOUBT_PRICE : 0;
+    unsigned doubts =
+        listing_is_by_price(slice->query->order) || slice->run->counts_prices
+            ? DOUBT_PRICE
+            : 0;
     for (uint32_t i = 0; i < slice->run->test_count; i++) {
         struct listing_test *test = &slice->run->tests[i];
         bool exact = true;
@@ -174,7 +188,9 @@ enum status listing_batch_next(struct listing_slice *slice)
     const struct listing_query *query = slice->query;
     struct listing_batch *batch = &slice->run->batch;
     TRY(row_scan_set_words(&slice->scan, query->eligible.words));
-    roaring_bitmap_t *skus = eligibility_stocked(slice->inventory, &query->eligible,
+    struct eligibility_query listed = query->eligible;
+    listed.in_stock &= !query->sold_out_last;
+    roaring_bitmap_t *skus = eligibility_stocked(slice->inventory, &listed,
                                                  &slice->run->page.eligible),
                      *suspects = roaring_bitmap_create();
     ASSERT(suspects != NULL);
@@ -200,6 +216,12 @@ enum status listing_batch_next(struct listing_slice *slice)
     }
     memset(batch->doubts, (int)doubts, batch->count);
     batch_doubt(batch, suspects, DOUBT_DOCUMENT);
+    if (query->sold_out_last) {
+        roaring_bitmap_t *stocked = eligibility_stocked(
+            slice->inventory, &query->eligible, &slice->run->page.eligible);
+        batch_doubt(batch, roaring_bitmap_andnot(skus, stocked), DOUBT_SOLD_OUT);
+        roaring_bitmap_free(stocked);
+    }
     if (slice->run->pricer != NULL) {
         batch_find_offers(slice, skus);
     }

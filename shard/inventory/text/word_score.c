@@ -52,7 +52,8 @@ struct scoring {
     /* Of the current term, by SKU number from the first match: a bit for each place and quality. */
     uint32_t *marks;
     uint32_t span;
-    uint32_t *listed; /* room for the numbers of a hit */
+    uint32_t *listed;    /* room for the numbers of a hit */
+    uint8_t *weaknesses; /* beside the tallies; NULL unless they are marked */
     struct tally *tallies;
 };
 
@@ -182,6 +183,24 @@ static void scoring_add(const struct scoring *self, uint32_t term, uint32_t prev
     }
 }
 
+/* Call it for a required word, before scoring_add. */
+static void scoring_note_weakness(const struct scoring *self)
+{
+    uint32_t whole = 0, prominent = 0;
+    for (unsigned place = PLACE_NAME; place <= PLACE_DESCRIPTION; place++) {
+        whole |= (1U << HIT_SAME | 1U << HIT_NEAR) << place * HIT_QUALITIES;
+        prominent |= place != PLACE_DESCRIPTION
+                         ? (unsigned)QUALITY_MASK << place * HIT_QUALITIES
+                         : 0;
+    }
+    for (uint32_t i = 0; i < self->count; i++) {
+        const uint32_t marks = self->marks[self->numbers[i] - self->numbers[0]];
+        const uint32_t best = (marks & prominent) != 0 ? marks & prominent : marks;
+        self->weaknesses[i] |= (uint8_t)(((best & whole) == 0 ? WEAK_WORD : 0) |
+                                         ((best & prominent) == 0 ? WEAK_FIELD : 0));
+    }
+}
+
 static void scoring_weigh(struct scoring *self)
 {
     const uint32_t count = self->search->query->term_count;
@@ -244,6 +263,9 @@ static void scoring_finish(const struct scoring *self, uint32_t *out)
             partial = false;
         }
         out[i] = relevance_of(grade, score_of(sum, permille), partial);
+        if (self->weaknesses != NULL && grade == GRADE_ALL_WORDS) {
+            out[i] |= (uint32_t)self->weaknesses[i] << RELEVANCE_WEAKNESS_SHIFT;
+        }
     }
 }
 
@@ -263,6 +285,7 @@ void word_search_score(const struct word_search *search,
     self.marks = memory_zalloc(self.span * sizeof *self.marks);
     self.listed = memory_alloc(sizeof *self.listed * DIRECT_RATIO * self.count);
     self.tallies = memory_zalloc(self.count * sizeof *self.tallies);
+    self.weaknesses = ranking->marks_weak ? memory_zalloc(self.count) : NULL;
     scoring_weigh(&self);
     for (uint32_t term = 0, previous = 0; term < search->query->term_count; term++) {
         for (size_t i = 0; i < search->hit_count; i++) {
@@ -270,10 +293,15 @@ void word_search_score(const struct word_search *search,
                 scoring_mark(&self, &search->hits[i]);
             }
         }
+        if (self.weaknesses != NULL && term < search->query->count &&
+            (search->query->connectives >> term & 1) == 0) {
+            scoring_note_weakness(&self);
+        }
         scoring_add(&self, term, previous);
         previous = (search->query->connectives >> term & 1) == 0 ? term : previous;
     }
     scoring_finish(&self, out_relevances);
+    free(self.weaknesses);
     free(self.tallies);
     free(self.listed);
     free(self.marks);

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <utf8proc.h>
 
+#include "shard/base/arena.h"
 #include "shard/base/encode.h"
 #include "shard/base/hash.h"
 #include "shard/inventory/text/word_fold.h"
@@ -410,4 +411,21 @@ void sku_words_each(const struct inventory_sku *sku, const struct word_attribute
         }
     }
     sku_walk_attributes(&walk, sku, only);
+}
+
+struct slice words_normalize(struct slice text, struct arena *arena)
+{
+    uint8_t *folded = word_fold(&text), *out = arena_alloc(arena, text.size + 1);
+    size_t size = 0;
+    for (size_t i = 0; out != NULL && i < text.size; i++) {
+        const uint8_t byte = text.data[i];
+        if (byte > ' ' && size > 0 && text.data[i - 1] <= ' ') {
+            out[size++] = ' ';
+        }
+        if (byte > ' ') {
+            out[size++] = byte >= 'A' && byte <= 'Z' ? byte | ' ' : byte;
+        }
+    }
+    free(folded);
+    return slice_of(out, size);
 }
